@@ -47,10 +47,10 @@ static void count_snapshot(struct zkserver *s, int64_t zxid)
 
 /* Reports transactions on disk to the core, which applies them. One fsync can complete thousands, so they are reported
  * in small portions, and the loop can handle other events in between. */
-static void report_persisted(struct zkserver *s, bool all)
+static void report_persisted(struct zkserver *s)
 {
     enum { PORTION = 4 };
-    while (s->told_persisted < s->persisted && (all || !net_late(s->net))) {
+    while (s->told_persisted < s->persisted && !net_late(s->net)) {
         uint64_t left = s->persisted - s->told_persisted;
         s->told_persisted += left < PORTION ? left : PORTION;
         struct event step = {.type = EV_PERSISTED, .ticket = s->told_persisted};
@@ -71,7 +71,7 @@ static void note_persisted(struct zkserver *s, uint64_t ticket)
 void iteration_end(struct zkserver *s)
 {
     if (net_goes_first(s->net)) net_go_on(s->net);
-    report_persisted(s, false);
+    report_persisted(s);
     net_go_on(s->net);
     for (struct update *u; !s->stopping && (u = net_take_update(s->net)); net_go_on(s->net)) {
         if (u->n_disk > 0 || u->n_snap > 0) count_disk(s, u);
@@ -88,7 +88,7 @@ void iteration_end(struct zkserver *s)
         int exit_code = u->exit_code;
         update_clear(u);
         if (exit_code != 0) server_fail(s, exit_code, "exiting because of the fatal error above");
-        if (now && !s->stopping) report_persisted(s, false);
+        if (now && !s->stopping) report_persisted(s);
     }
     if (s->conf->core.observer_masters) members_host_observers(s);
     if (s->supervision) s->supervision->end_iteration(s->supervision);
@@ -124,7 +124,7 @@ static void on_disk_event(void *arg)
         case STORE_PERSISTED:
             mark_step(MARK_TOLD, 0);
             note_persisted(s, e.ticket);
-            report_persisted(s, false);
+            report_persisted(s);
             continue;
         case STORE_SNAPSHOT_MORE: step.type = EV_SNAPSHOT_MORE; break;
         case STORE_SNAPSHOT_DONE:
@@ -134,7 +134,8 @@ static void on_disk_event(void *arg)
         case STORE_REMARK: log_line(LOG_WARN_LINE, "%s", e.error); continue;
         case STORE_FAILED: disk_failed(s, e.error); break;
         }
-        report_persisted(s, true); /* earlier results come first */
+
+        /* The event may overtake results of the log, as it does if the log thread is slow. */
         net_step(s->net, &step);
     }
 }

@@ -25,6 +25,7 @@ struct runtime {
     struct conf conf;
     waiter_fn *on_wake; /* reads the reports of the store */
     bool iterating;
+    bool has_time; /* net_late() has returned false, and no step has followed yet */
 };
 
 static struct machine *current_machine(void)
@@ -95,6 +96,11 @@ uint64_t sim_store_write_now(struct store *store, const struct disk_op *ops, siz
 void net_step(struct net *n, struct event *e)
 {
     (void)n;
+    struct runtime *r = current_machine()->runtime;
+    if (e->type == EV_PERSISTED && !r->has_time)
+        unconditional(current->server->world, "a backlog of writes does not block the event loop", "zoo%" PRId64,
+                      current->server->sid);
+    r->has_time = false;
     if (!current->dead) server_step(current->server, e);
 }
 
@@ -133,9 +139,10 @@ void net_go_on(struct net *n)
 bool net_late(struct net *n)
 {
     (void)n;
-    if (!world_once_in(current->server->world, 8)) return false;
-    process_wake();
-    return true;
+    bool is_late = world_once_in(current->server->world, 8);
+    current_machine()->runtime->has_time = !is_late;
+    if (is_late) process_wake();
+    return is_late;
 }
 
 bool net_goes_first(const struct net *n)
