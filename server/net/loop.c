@@ -34,6 +34,7 @@ struct loop {
     struct event_base *base;
     int64_t began_us; /* time of the first event in this iteration; 0 before it */
     bool was_stopped; /* see loop_was_stopped() */
+    bool is_behind;   /* see loop_is_behind() */
     int64_t cpu_us;   /* processor time of this thread at the end of the last iteration; waiting uses none */
     struct loop_load load;
     struct event *pulse; /* NULL before loop_detect_pauses() */
@@ -103,6 +104,11 @@ bool loop_late_at(const struct loop *l, int64_t now_us)
     return l->began_us != 0 && now_us - l->began_us > TURN_US;
 }
 
+bool loop_is_behind(const struct loop *l)
+{
+    return l->is_behind;
+}
+
 static void detect_pause(struct loop *l)
 {
     int64_t awake_us = clock_read_us(PAUSE_CLOCK);
@@ -138,6 +144,7 @@ void loop_iteration_end(struct loop *l)
     if (took_us > l->load.longest_us) l->load.longest_us = took_us;
     if (cpu_us - l->cpu_us > l->load.longest_cpu_us) l->load.longest_cpu_us = cpu_us - l->cpu_us;
     l->load.iterations++;
+    l->is_behind = took_us > TURN_US;
     l->cpu_us = cpu_us;
     l->began_us = 0;
 }

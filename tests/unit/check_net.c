@@ -48,8 +48,25 @@ static struct {
     bool unwilling;           /* core_accepts_input() returns false */
     bool sessions;            /* every client has a session */
     bool close_on_frame;      /* sends "bye" and closes the connection */
+    bool slow;                /* each frame takes a whole iteration, except "p" */
     const struct link_op *op; /* the link op of the next step */
 } fake;
+
+static struct loop *loop;
+
+/* Like a client that always has one expensive request waiting. */
+static void use_up_the_iteration(void *arg)
+{
+    (void)arg;
+    while (!loop_late_at(loop, clock_us())) continue;
+}
+
+bool core_is_expensive(const struct core *c, int64_t client, struct slice frame)
+{
+    (void)c;
+    (void)client;
+    return fake.slow && !slice_equal(frame, SLICE_OF("p"));
+}
 
 void core_step(struct core *c, const struct event *e, struct update *u)
 {
@@ -59,6 +76,7 @@ void core_step(struct core *c, const struct event *e, struct update *u)
     *n = (struct note){e->type, e->kind, e->id, e->reason, e->frame.len, {0}};
     if (e->frame.len > 0) memcpy(n->frame, e->frame.p, (size_t)(e->frame.len < FRAME_KEPT ? e->frame.len : FRAME_KEPT));
     u->deadline_us = INT64_MAX;
+    if (e->type == EV_LINK_FRAME && core_is_expensive(c, e->id, e->frame)) use_up_the_iteration(NULL);
     if (e->type == EV_LINK_FRAME && fake.close_on_frame) {
         bytes_put(&fake.outputs[e->kind][e->id], "bye", 3);
         update_output(u, e->kind, e->id);
@@ -191,7 +209,6 @@ int accept4(int fd, struct sockaddr *a, socklen_t *len, int flags)
 
 /* --- the network layer of server 2 of 3; the test simulates the other servers --- */
 
-static struct loop *loop;
 static struct net *net;
 static int peer_listener[4]; /* 1 and 3: election ports */
 static int leader_listener;  /* 3's quorum port */
@@ -1013,13 +1030,6 @@ TEST(paused)
     expect(EV_LINK_DOWN, LINK_CLIENT, 0, REASON_CLOSED);
 }
 
-/* Like a client that always has one expensive request waiting. */
-static void use_up_the_iteration(void *arg)
-{
-    (void)arg;
-    while (!loop_late_at(loop, clock_us())) continue;
-}
-
 TEST(a_paused_connection_continues_while_other_work_fills_each_iteration)
 {
     fake.sessions = fake.unwilling = true;
@@ -1043,6 +1053,68 @@ TEST(a_paused_connection_continues_while_other_work_fills_each_iteration)
     close(busy[0]);
     close(busy[1]);
     close(fd);
+}
+
+enum { HERD = 40 };
+
+/* Connects HERD clients, which get the ids from 0. Each sends a first frame. */
+static void herd_connect(int *fds)
+{
+    conf.max_client_cnxns = 0;
+    fake.sessions = true;
+    for (int i = 0; i < HERD; i++) {
+        fds[i] = client();
+        put(fds[i], "\0\0\0\1p", 5);
+        expect(EV_LINK_UP, LINK_CLIENT, i, 0);
+        expect(EV_LINK_FRAME, LINK_CLIENT, i, 0);
+    }
+    fake.slow = true;
+}
+
+/* Returns the number of other events that the core receives before `frames` frames of this link. */
+static int events_before(int frames, enum link_kind kind, int64_t id)
+{
+    int others = 0;
+    while (frames > 0) {
+        const struct note *n = next();
+        if (n->type == EV_LINK_FRAME && n->kind == kind && n->id == id)
+            frames--;
+        else
+            others++;
+    }
+    return others;
+}
+
+TEST(a_ping_overtakes_the_expensive_requests_of_other_clients)
+{
+    int fds[HERD];
+    herd_connect(fds);
+    for (int i = 1; i < HERD; i++) put(fds[i], "\0\0\0\1x", 5);
+    put(fds[0], "\0\0\0\1p", 5);
+
+    int before = events_before(1, LINK_CLIENT, 0);
+    ck_assert_int_lt(before, HERD / 2);
+    for (int i = before + 1; i < HERD; i++) ck_assert_int_eq(next()->frame[0], 'x');
+    for (int i = 0; i < HERD; i++) close(fds[i]);
+}
+
+TEST(a_paused_link_between_servers_does_not_wait_for_all_paused_clients)
+{
+    enum { PACKETS = 6 };
+    int fds[HERD];
+    herd_connect(fds);
+    int learner = connect_to(own_port(PORT_QUORUM));
+    expect(EV_LINK_UP, LINK_LEARNER, 0, 0);
+    for (int i = 0; i < HERD; i++) put(fds[i], "\0\0\0\1x\0\0\0\1x\0\0\0\1x\0\0\0\1x", 20);
+    for (int i = 0; i < HERD; i++) next();
+
+    uint8_t packets[PACKETS][sizeof ping];
+    for (int i = 0; i < PACKETS; i++) memcpy(packets[i], ping, sizeof ping);
+    put(learner, packets, sizeof packets);
+    ck_assert_int_lt(events_before(PACKETS, LINK_LEARNER, 0), HERD);
+
+    close(learner);
+    for (int i = 0; i < HERD; i++) close(fds[i]);
 }
 
 TEST(close_by_the_core)
