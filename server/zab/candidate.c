@@ -12,7 +12,8 @@ enum {
 /* --- members that have failed to lead ---
  *
  * A member with a slow disk, or with links to only a few servers, can win each election and never establish an epoch.
- * So a server that has elected such a member prefers all other candidates to it, until it serves again.
+ * So a server that has elected such a member prefers all other candidates to it, until it serves again. The same
+ * applies to a leader that establishes its epoch, but then commits nothing.
  *
  * A healthy member also fails while it has no healthy quorum. So a server that fails as the leader itself gives all
  * members another chance. Otherwise it could win forever, with the votes of servers that cannot follow it. */
@@ -50,6 +51,12 @@ void candidate_elected(struct zab *z, int64_t sid)
 void candidate_served(struct zab *z)
 {
     use_plain_order(z);
+}
+
+void candidate_stalled(struct zab *z, int64_t sid)
+{
+    int index = member_index(z, sid);
+    if (index >= 0) z->members[index].elected_at = INT64_MIN;
 }
 
 void candidate_begin_election(struct zab *z)
