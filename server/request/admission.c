@@ -68,7 +68,7 @@ void admission_hold(struct core *c, struct client *cl, const struct request_head
 static void held_free(struct core *c, struct held *w)
 {
     struct caller *from = w->caller;
-    if (from->client) from->client->queued--;
+    if (from->client && --from->client->queued == 0) cost_release(c, from->client);
     list_remove(&w->link);
     list_remove(&w->of_caller);
     c->n_held--;
@@ -157,11 +157,13 @@ static void release(struct core *c, struct held *w)
 void admission_run(struct core *c)
 {
     bool moved = false;
-    for (int i = 0; i < AT_ONCE && !list_empty(&c->held); i++) {
+    int64_t cost = 0;
+    for (int i = 0; i < AT_ONCE && cost < COST_EXPENSIVE && !list_empty(&c->held); i++) {
         struct held *w = list_first(&c->held, struct held, link);
         bool stale = c->config->requests.drop_stale && is_stale(c, w);
         if (!stale && c->outstanding >= c->config->requests.max) break;
         moved = true;
+        if (w->body) cost += cost_of(c, w->caller->session, w->header.type, buf_slice(w->body));
         if (stale)
             drop(c, w);
         else

@@ -43,13 +43,19 @@ struct bytes *core_output(struct core *c, enum link_kind kind, int64_t id);
 bool core_more(const struct core *c, enum link_kind kind, int64_t id);
 
 /* Returns false if the core does not want another frame from this link at the moment, because a connect request is in
- * progress, or too many or too expensive requests are outstanding. The shell then stops reading from it and asks again
- * after each update. */
+ * progress or too many requests are outstanding. The shell then stops reading from it and asks again after each
+ * update. */
 bool core_accepts_input(const struct core *c, enum link_kind kind, int64_t id);
 
-/* Returns true if this frame of a client is a request that takes much longer than a usual one, such as getChildren of
- * a thousand children. */
-bool core_is_expensive(const struct core *c, int64_t client, struct slice frame);
+/* Returns the estimated cost of a client's frame. COST_EXPENSIVE takes about 50 us, like getData of 32 KB, getChildren
+ * of 400 children, or 100 small requests. */
+int64_t core_cost(const struct core *c, int64_t client, struct slice frame);
+enum { COST_EXPENSIVE = 32 * 1024 };
+
+/* Returns true if the shell must keep this frame of a client, and ask again after each update. The reads that wait for
+ * a write of their session are answered in the step that commits it, because they must not see the next write. So their
+ * cost is limited. */
+bool core_postpones(const struct core *c, int64_t client, struct slice frame);
 
 /* Returns the writes without a result, in the same form. */
 struct slice core_unfinished_writes(struct core *c);

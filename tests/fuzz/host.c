@@ -189,7 +189,7 @@ void host_step(struct fuzz_host *h, struct event e)
     if (h->stopped) return;
     e.now_us = h->now_us;
     e.wall_ms = 1700000000000 + h->now_us / 1000;
-    if (e.type == EV_LINK_FRAME && e.kind == LINK_CLIENT) core_is_expensive(h->core, e.id, e.frame);
+    if (e.type == EV_LINK_FRAME && e.kind == LINK_CLIENT) assert(core_cost(h->core, e.id, e.frame) >= 0);
     core_step(h->core, &e, &h->u);
     h->stopped = h->u.exit_code != 0;
 }

@@ -69,6 +69,21 @@ TEST(what_is_above_the_limit_waits)
     ck_assert_int_eq(counted()->request_throttle_queue_time_ms.count, 3);
 }
 
+TEST(a_step_admits_one_expensive_request)
+{
+    static char data[COST_EXPENSIVE + 1];
+    memset(data, 'x', COST_EXPENSIVE);
+    ask_create(&d, 0, 1, "/large", data, 0);
+    driver_persist(&d);
+    fill();
+    for (int32_t xid = 1; xid <= 20; xid++) ask_read(&d, 1, xid, OP_GET_DATA, "/large", false);
+
+    driver_persist(&d);
+    ck_assert_int_lt(counted()->request_throttle_queue_time_ms.count, 20);
+    for (int i = 0; i < 20; i++) driver_step(&d, (struct event){.type = EV_TIME});
+    ck_assert_int_eq(counted()->request_throttle_queue_time_ms.count, 20);
+}
+
 TEST(without_a_limit_nothing_waits)
 {
     d.config.requests.max = 0;

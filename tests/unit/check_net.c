@@ -48,7 +48,8 @@ static struct {
     bool unwilling;           /* core_accepts_input() returns false */
     bool sessions;            /* every client has a session */
     bool close_on_frame;      /* sends "bye" and closes the connection */
-    bool slow;                /* each frame takes a whole iteration, except "p" */
+    bool postpones;           /* the result of core_postpones() */
+    int64_t cost;             /* of each frame except "p"; if set, "x" and each packet take a whole iteration */
     const struct link_op *op; /* the link op of the next step */
 } fake;
 
@@ -61,11 +62,19 @@ static void use_up_the_iteration(void *arg)
     while (!loop_late_at(loop, clock_us())) continue;
 }
 
-bool core_is_expensive(const struct core *c, int64_t client, struct slice frame)
+int64_t core_cost(const struct core *c, int64_t client, struct slice frame)
 {
     (void)c;
     (void)client;
-    return fake.slow && !slice_equal(frame, SLICE_OF("p"));
+    return slice_equal(frame, SLICE_OF("p")) ? 0 : fake.cost;
+}
+
+bool core_postpones(const struct core *c, int64_t client, struct slice frame)
+{
+    (void)c;
+    (void)client;
+    (void)frame;
+    return fake.postpones;
 }
 
 void core_step(struct core *c, const struct event *e, struct update *u)
@@ -76,7 +85,8 @@ void core_step(struct core *c, const struct event *e, struct update *u)
     *n = (struct note){e->type, e->kind, e->id, e->reason, e->frame.len, {0}};
     if (e->frame.len > 0) memcpy(n->frame, e->frame.p, (size_t)(e->frame.len < FRAME_KEPT ? e->frame.len : FRAME_KEPT));
     u->deadline_us = INT64_MAX;
-    if (e->type == EV_LINK_FRAME && core_is_expensive(c, e->id, e->frame)) use_up_the_iteration(NULL);
+    bool is_slow = fake.cost > 0 && (e->kind != LINK_CLIENT || slice_equal(e->frame, SLICE_OF("x")));
+    if (e->type == EV_LINK_FRAME && is_slow) use_up_the_iteration(NULL);
     if (e->type == EV_LINK_FRAME && fake.close_on_frame) {
         bytes_put(&fake.outputs[e->kind][e->id], "bye", 3);
         update_output(u, e->kind, e->id);
@@ -1068,7 +1078,7 @@ static void herd_connect(int *fds)
         expect(EV_LINK_UP, LINK_CLIENT, i, 0);
         expect(EV_LINK_FRAME, LINK_CLIENT, i, 0);
     }
-    fake.slow = true;
+    fake.cost = COST_EXPENSIVE;
 }
 
 /* Returns the number of other events that the core receives before `frames` frames of this link. */
@@ -1096,6 +1106,49 @@ TEST(a_ping_overtakes_the_expensive_requests_of_other_clients)
     ck_assert_int_lt(before, HERD / 2);
     for (int i = before + 1; i < HERD; i++) ck_assert_int_eq(next()->frame[0], 'x');
     for (int i = 0; i < HERD; i++) close(fds[i]);
+}
+
+TEST(many_cheap_requests_of_one_client_are_expensive_together)
+{
+    int fds[HERD];
+    herd_connect(fds);
+    fake.cost = COST_EXPENSIVE / 2;
+    for (int i = 1; i < HERD; i++) put(fds[i], "\0\0\0\1a\0\0\0\1x", 10);
+    put(fds[0], "\0\0\0\1p", 5);
+
+    int slow = 0;
+    for (const struct note *n; (n = next())->id != 0;) slow += n->frame[0] == 'x';
+    ck_assert_int_lt(slow, HERD / 2);
+    for (int i = 0; i < HERD; i++) close(fds[i]);
+}
+
+/* The queues are served in changing orders, and the connection moves between them. */
+TEST(expensive_requests_continue_without_other_events)
+{
+    enum { REQUESTS = 30 };
+    fake.sessions = true;
+    fake.cost = COST_EXPENSIVE;
+    int fd = client();
+    for (int i = 0; i < REQUESTS; i++) put(fd, "\0\0\0\1x", 5);
+
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    for (int i = 0; i < REQUESTS; i++) expect(EV_LINK_FRAME, LINK_CLIENT, 0, 0);
+    close(fd);
+}
+
+TEST(a_postponed_request_is_kept)
+{
+    fake.sessions = fake.postpones = true;
+    int fd = client();
+    put(fd, "\0\0\0\1a", 5);
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    for (int i = 0; i < 10; i++) iterate(false);
+    ck_assert_uint_eq(fake.seen, fake.n_notes);
+
+    fake.postpones = false;
+    settle();
+    ck_assert_int_eq(next()->frame[0], 'a');
+    close(fd);
 }
 
 TEST(a_paused_link_between_servers_does_not_wait_for_all_paused_clients)
