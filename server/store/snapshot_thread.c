@@ -38,16 +38,16 @@ static void request_more(struct store *s)
     if (wanted) store_notify(s, &(struct store_event){.type = STORE_SNAPSHOT_MORE});
 }
 
-/* Waits until the log thread has carried out all submitted truncations. A truncation deletes each snapshot above its
- * zxid that it finds. If it were late, it would delete this one, on which the log is about to depend. Returns false if
- * the store has failed before that. */
-static bool await_truncations(struct store *s)
+/* Waits until the log thread has carried out all submitted truncations and a running purge. Each deletes the snapshots
+ * that it finds in a range of zxids. If it were late, it would delete this one, on which the log is about to depend.
+ * Returns false if the store has failed before that. */
+static bool await_deletions(struct store *s)
 {
     pthread_mutex_lock(&s->mutex);
     s->snap_held = true;
-    while (s->ticket < s->trunc_ticket && !s->failed) pthread_cond_wait(&s->snap_work, &s->mutex);
+    while ((s->ticket < s->trunc_ticket || s->purging) && !s->failed) pthread_cond_wait(&s->snap_work, &s->mutex);
     s->snap_held = false;
-    bool done = s->ticket >= s->trunc_ticket;
+    bool done = s->ticket >= s->trunc_ticket && !s->purging;
     pthread_mutex_unlock(&s->mutex);
     return done;
 }
@@ -72,7 +72,7 @@ static int carry_out(struct store *s, struct snapshot_writer **w, const struct s
     case SNAPOP_END: break;
     }
     if (!ending) return 0;
-    if (!await_truncations(s))
+    if (!await_deletions(s))
         return fail_with(why, "the snapshot is cancelled, because writing the transaction log has failed");
     if (s->log.relaxed && log_force(&s->log, why) != 0) return -1;
     *w = NULL;

@@ -290,7 +290,9 @@ struct store {
 
     struct snap_queue snap;
     uint64_t trunc_ticket; /* the newest DISK_TRUNC that was submitted; no snapshot is completed before it */
-    bool snap_held;        /* the thread waits on snap_work for that ticket */
+    bool purging;          /* the log thread purges; no snapshot is completed meanwhile */
+    bool snap_held;        /* the thread waits on snap_work for that ticket, or for the end of the purge */
+    int64_t snap_begun;    /* the zxid of the last SNAPOP_BEGIN; INT64_MAX before the first */
     bool snap_started;     /* snap_thread must be joined */
     bool snap_running;     /* the thread takes ops from the queue; false: it has ended or is about to */
     pthread_cond_t snap_work;

@@ -1371,6 +1371,25 @@ TEST_LOOP(purge_does_not_rely_on_a_snapshot_beyond_the_log, 0, 2)
     stop();
 }
 
+/* After a majority has lost its data, the leader's snapshot can be older than all of this server. The truncation that
+ * installs it deletes the others. */
+TEST(purge_keeps_a_snapshot_that_is_being_installed)
+{
+    start();
+    wait_persisted(append_range(1, 10));
+    write_small_snapshot(7);
+    write_small_snapshot(8);
+    write_small_snapshot(3);
+    store_purge(store, 1);
+
+    wait_persisted(append_range(11, 11)); /* the purge precedes the next batch */
+    wait_persisted(submit_simple(DISK_TRUNC, 3));
+    wait_persisted(submit_simple(DISK_BASE, 3));
+    restart();
+    ck_assert_int_eq(loaded.snapshot_zxid, 3);
+    stop();
+}
+
 TEST(log_and_snapshot_go_on_together)
 {
     struct bytes b = make_snapshot(20000);
