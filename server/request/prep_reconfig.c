@@ -206,6 +206,14 @@ static bool fits_into_vote(const struct membership *m)
     return fits;
 }
 
+/* Counts the servers that either configuration lists. Each needs an index until the change is committed. */
+static size_t servers_of_both(const struct membership *a, const struct membership *b)
+{
+    size_t n = a->n_servers;
+    for (size_t i = 0; i < b->n_servers; i++) n += !membership_find(a, b->servers[i].sid);
+    return n;
+}
+
 static int32_t check_change(const struct prep *p, const struct reconfig_request *a, struct membership *m)
 {
     const struct zab *z = p->c->zab;
@@ -217,9 +225,8 @@ static int32_t check_change(const struct prep *p, const struct reconfig_request 
     if (err != 0) return err;
     if (p->c->config->no_secure_ports && membership_has_secure_ports(m)) return ZK_BAD_ARGUMENTS;
     size_t least = p->c->config->lone_voter ? 1 : 2;
-    if (membership_complete(m, &wrong, &doubt) != 0 || m->n_servers > MEMBERS_MAX || membership_voters(m) < least)
-        return ZK_BAD_ARGUMENTS;
-    if (!fits_into_vote(m)) return ZK_BAD_ARGUMENTS;
+    if (membership_complete(m, &wrong, &doubt) != 0 || membership_voters(m) < least) return ZK_BAD_ARGUMENTS;
+    if (servers_of_both(last, m) > MEMBERS_MAX || !fits_into_vote(m)) return ZK_BAD_ARGUMENTS;
     return zab_synced(z, m) ? 0 : ZK_NEW_CONFIG_NO_QUORUM;
 }
 

@@ -92,6 +92,27 @@ TEST(a_configuration_must_fit_into_a_vote)
     free(line);
 }
 
+/* Adds `count` observers, whose ids begin at `first`. */
+static void ask_observers(int32_t xid, int first, int count, const char *leaving)
+{
+    struct bytes b = {0};
+    for (int sid = first; sid < first + count; sid++)
+        bytes_printf(&b, "%sserver.%d=10.0.0.%d:2888:3888:observer;2181", sid > first ? "," : "", sid, sid);
+    char *joining = bytes_text(&b);
+    ask(xid, joining, leaving, NULL, -1);
+    free(joining);
+}
+
+/* Until the change is committed, the members of both configurations need an index. */
+TEST(both_configurations_together_have_at_most_64_members)
+{
+    lead(true);
+    ask_observers(1, 10, 60, NULL);
+    ask_observers(2, 100, 2, "10,11");
+    ask_observers(3, 100, 1, "10,11");
+    ck_heard(&d, 0, "1 OK, 2 BADARGUMENTS, 3 OK");
+}
+
 TEST(an_address_is_one_members)
 {
     lead(true);
