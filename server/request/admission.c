@@ -130,6 +130,7 @@ static void submit_without_client(struct core *c, const struct held *w)
     struct slice body = buf_slice(w->body);
     if (write_fault(c, type, body) != 0) return;
     session_upgrade(c, session, type, cursor_slice(body));
+    if (!zab_serving(c->zab)) return; /* the leader has no zxid left, so it has stepped down */
     write_submit(c, session, w->header.xid, type, body, vector_trusted(buf_slice(w->ids)));
 }
 

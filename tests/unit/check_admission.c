@@ -221,6 +221,27 @@ TEST(a_local_session_gets_its_ephemeral_when_its_connection_is_gone)
     ck_assert_int_eq(znode_owner(tree_find(zab_tree(core_zab(d.core)), SLICE_OF("/e"))), session);
 }
 
+/* A single voter wins the next election in the same step, but cannot propose before its epoch is on disk. */
+TEST(a_single_voter_without_zxids_drops_the_request_of_a_closed_connection)
+{
+    driver_free(&d);
+    driver_new(&d, 1, 1, 0);
+    d.config.requests = (struct request_limits){.max = 1, .stall_ms = 100};
+    d.config.local_sessions = d.config.local_sessions_upgrade = true;
+    driver_boot(&d, 0, 0);
+    client_connects(&d, 0);
+    d.holds_disk = true;
+    d.core->zab->leader.proposed = Z(1, 0xfffffffd);
+    ask_create(&d, 0, 1, "/a", "", 0);
+    ask_create(&d, 0, 2, "/e", "", MODE_EPHEMERAL);
+    driver_down(&d, LINK_CLIENT, 0, REASON_CLOSED);
+
+    d.holds_disk = false;
+    driver_persist(&d);
+    ck_assert_int_eq(driver_status(&d).epoch, 2);
+    ck_assert(exists("/a") && !exists("/e"));
+}
+
 /* The createSession of the upgrade uses a zxid. If the leader has none left, it steps down and closes the connection
  * before the request itself is processed. */
 TEST(a_leader_without_zxids_drops_the_request)
