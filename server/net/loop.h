@@ -24,7 +24,7 @@ void loop_break(struct loop *l);
 /* Returns true if the current iteration has lasted long enough. Callers should then leave further work to the next
  * one. */
 bool loop_late_at(const struct loop *l, int64_t now_us);
-/* Returns true if the previous iteration has lasted so long that it may have left work to this one. */
+/* Returns true if the previous iteration exceeded its time limit. Work from it may still be waiting. */
 bool loop_is_behind(const struct loop *l);
 /* Makes loop_was_stopped() report pauses without a signal, if they last a second or longer. Call it at most once. */
 void loop_detect_pauses(struct loop *l);
