@@ -32,15 +32,27 @@ OWN = ("packets_received", "packets_sent", "bytes_received_count")
 
 
 class Meeting:
-    """The point at which the two sides compare their output."""
+    """The point at which the two sides compare their output.
 
-    def __init__(self, patience):
+    Each comparison sends requests, which increase the counters of the servers. A repetition of a sequence therefore gets the meeting of
+    the first run, and compares as often as that run did."""
+
+    def __init__(self, patience, first_run=None):
         self.seen, self.over, self.patience = {}, False, patience
+        self.comparisons = 0
+        self.totals = []  # the number of comparisons at the end of each "look"
+        self.minimums = first_run.totals if first_run else []
         self.barrier = threading.Barrier(2, self.compare, timeout=300)
 
     def compare(self):
         one, other = self.seen.values()
+        self.comparisons += 1
+        if self.minimums and self.comparisons < self.minimums[len(self.totals)]:
+            self.over, self.until = False, time.monotonic() + self.patience
+            return
         self.over = one == other or time.monotonic() > self.until
+        if self.over:
+            self.totals.append(self.comparisons)
         if one != other and self.over:
             self.patience = 0  # output after the first difference is not compared
 
@@ -52,7 +64,8 @@ class Meeting:
 
 
 def begin(side):
-    """Resets the counters after every member has applied all earlier transactions, so that both sides count the same operations."""
+    """Resets the counters after every member has applied all earlier transactions, so that both sides count the same operations.
+    Apache counts a request after it has passed it to the next thread, so it sometimes counts an answered request after the reset."""
     side.settle()
     for m in side.members:
         m.word("srst")
