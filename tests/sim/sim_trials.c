@@ -145,6 +145,7 @@ static void reach_epoch(struct world *w, int64_t epoch)
         if (leader) core_status(leader->core, &st);
         if (st.epoch >= epoch) return;
         if (leader) {
+            until = w->now + patience(w); /* The limit applies to each election. */
             server_step(leader, &(struct event){.type = EV_STEP_DOWN});
             server_end_iteration(leader);
         }
