@@ -9,6 +9,33 @@ enum {
     SPLIT_LEAST_US = 300 * 1000,    /* lower limit of split_limit_us(), for short ticks on a busy machine */
 };
 
+/* Returns the voters that answer. This server repeats its vote once in ANSWER_US, and each running voter repeats its
+ * own or answers. */
+static member_set present_voters(const struct zab *z)
+{
+    member_set set = member_bit(z->self);
+    for (int i = 0; i < (int)z->n_members; i++) {
+        const struct election_member *m = &z->members[i];
+        if (m->channel != CHANNEL_DEAD && m->heard_at > z->now - 2 * ANSWER_US) set |= member_bit(i);
+    }
+    return set & voters(z);
+}
+
+/* --- members that some voters do not list ---
+ *
+ * While rolling restarts add or remove a voter, some servers do not list it, so they can neither elect nor follow it.
+ * It may still have the best vote, and attract votes that another candidate needs. So the servers that list it prefer
+ * all other candidates while such a server answers. One notification shows that, so they soon agree. */
+
+/* Returns the voters that answer and do not list this member. */
+static member_set omitted_by(const struct zab *z, int index)
+{
+    member_set set = 0;
+    for (int i = 0; i < (int)z->n_members; i++)
+        if (z->members[i].omits & member_bit(index)) set |= member_bit(i);
+    return set & present_voters(z);
+}
+
 /* --- members that have failed to lead ---
  *
  * A member with a slow disk, or with links to only a few servers, can win each election and never establish an epoch.
@@ -28,7 +55,8 @@ bool others_may_agree(const struct zab *z, int index)
 
 static bool is_avoided(const struct zab *z, int index)
 {
-    return index >= 0 && z->members[index].failed && others_may_agree(z, index);
+    if (index < 0) return false;
+    return omitted_by(z, index) != 0 || (z->members[index].failed && others_may_agree(z, index));
 }
 
 static void forget_failures(struct zab *z)
@@ -83,15 +111,13 @@ void candidate_begin_election(struct zab *z)
  * and a voter that returns later uses the plain order. Voters that still wait for a failed member answer too. */
 static bool too_few_answer(const struct zab *z)
 {
-    /* This server repeats its vote once in ANSWER_US, and each running voter repeats its own or answers. */
     member_set answered = 0;
     for (size_t i = 0; i < z->n_members; i++) {
         const struct election_member *m = &z->members[i];
-        bool is_there = (int)i == z->self || (m->channel != CHANNEL_DEAD && m->heard_at > z->now - 2 * ANSWER_US);
-        bool answers = is_there && (m->voted || m->decided);
+        bool answers = m->voted || m->decided;
         if (answers && (!m->failed || z->election.takes_turns)) answered |= member_bit((int)i);
     }
-    return !is_agreed(z, answered);
+    return !is_agreed(z, answered & present_voters(z));
 }
 
 /* --- turns ---
@@ -102,22 +128,32 @@ static bool too_few_answer(const struct zab *z)
  * round that stays split ends after a time limit. So the member of a healthy quorum that has the most complete history
  * gets the votes of that whole quorum within one cycle of rounds. */
 
-/* Returns the time in which a vote crosses the slowest link that an ensemble can use. */
+/* Returns the time in which a vote crosses the slowest link that an ensemble can use, plus electionWait. A quorum
+ * of the other voters may agree, and a new round would restart its wait. */
 static int64_t split_limit_us(const struct zab *z)
 {
     int64_t one_way_us = ticks_us(z, z->config->sync_limit) / 2;
-    return one_way_us > SPLIT_LEAST_US ? one_way_us : SPLIT_LEAST_US;
+    return (one_way_us > SPLIT_LEAST_US ? one_way_us : SPLIT_LEAST_US) + z->config->election_wait_ms * US_PER_MS;
+}
+
+/* A quorum must count the same candidates. So a member that some voters do not list gets turns only if the remaining
+ * voters are a quorum. */
+static bool gets_turns(const struct zab *z, int index)
+{
+    if (candidate_weight(z, index) == 0) return false;
+    member_set omitting = omitted_by(z, index);
+    return omitting == 0 || is_agreed(z, present_voters(z) & ~omitting);
 }
 
 /* Returns whether this round belongs to the candidate of v. The candidates take turns by descending sid. */
 static bool has_turn(const struct zab *z, struct vote v)
 {
     if (!z->election.takes_turns || !vote_reaches(v, z->current_epoch, z->history.logged)) return false;
-    if (candidate_weight(z, member_index(z, v.leader)) == 0) return false;
+    if (!gets_turns(z, member_index(z, v.leader))) return false;
 
     uint64_t candidates = 0, earlier = 0;
     for (size_t i = 0; i < z->n_members; i++) {
-        if (candidate_weight(z, (int)i) == 0) continue;
+        if (!gets_turns(z, (int)i)) continue;
         candidates++;
         earlier += z->members[i].sid > v.leader;
     }
@@ -190,6 +226,10 @@ bool candidate_wins(const struct zab *z, struct vote a, struct vote b)
 
     bool a_has_turn = has_turn(z, a);
     if (a_has_turn != has_turn(z, b)) return a_has_turn;
+
+    /* A server that avoids itself must still not vote for less than its own history. */
+    bool yields = b.leader == z->config->sid && is_avoided(z, z->self);
+    if (yields && !vote_reaches(a, z->current_epoch, z->history.logged)) return false;
 
     bool a_is_avoided = is_avoided(z, index);
     if (!a_has_turn && a_is_avoided != is_avoided(z, member_index(z, b.leader))) return !a_is_avoided;

@@ -401,6 +401,23 @@ bool members_received(struct zab *z, struct slice text)
     return z->state == PEER_LOOKING && members_hold(z, text, LEADER_UNSAID);
 }
 
+member_set members_omitted(const struct zab *z, struct slice text)
+{
+    if (z->config->reconfig || slice_equal(text, members_text(z))) return 0;
+
+    struct membership list;
+    struct membership_problem wrong;
+    member_set omitted = 0;
+    if (membership_get(&list, text, &wrong) == 0 && membership_voters(&list) > 0) {
+        for (size_t i = 0; i < z->n_members; i++) {
+            const struct membership_server *s = membership_find(&list, z->members[i].sid);
+            if (!s || s->observer) omitted |= member_bit((int)i);
+        }
+    }
+    membership_free(&list);
+    return omitted & voters(z);
+}
+
 /* Returns the configuration in /zookeeper/config, which the applied transactions have written. Returns an empty text if
  * a client has overwritten it with setData, which changes the znode's version from -1. The tree owns the text. */
 static struct slice text_in_tree(const struct zab *z)

@@ -866,6 +866,14 @@ static void split_after_a_failure(void)
     ck_assert_str_eq(next_vote(), "vote leader=1 epoch=1 zxid=0x0 round=3");
 }
 
+/* Returns the candidate of the last new vote, or 0 if there is none. */
+static int64_t last_choice(void)
+{
+    int64_t chosen = 0;
+    for (const char *vote; *(vote = driver_event(&d, TRACE_VOTE));) sscanf(vote, "vote leader=%" SCNd64, &chosen);
+    return chosen;
+}
+
 /* Each row: a round, the candidate whose turn it is, its epoch, and the result if the servers 5 and 4 vote too. */
 static const struct {
     int64_t round, candidate, epoch, chosen;
@@ -882,10 +890,23 @@ TEST_LOOP(candidates_take_turns_after_a_split, 0, sizeof turns / sizeof *turns)
     hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, turns[_i].round);
     hear_vote(&d, 4, PEER_LOOKING, 4, 0, 1, turns[_i].round);
     hear_vote(&d, 2, PEER_LOOKING, turns[_i].candidate, 0, turns[_i].epoch, turns[_i].round);
+    ck_assert_int_eq(last_choice(), turns[_i].chosen);
+}
 
-    int64_t chosen = 0;
-    for (const char *vote; *(vote = driver_event(&d, TRACE_VOTE));) sscanf(vote, "vote leader=%" SCNd64, &chosen);
-    ck_assert_int_eq(chosen, turns[_i].chosen);
+/* The servers 2 to 4 agree on a candidate that this server does not list, and wait for electionWait. */
+TEST(a_split_lasts_longer_than_the_wait_of_a_quorum)
+{
+    driver_new(&d, 1, 4, 0);
+    d.config.sync_limit = 2;
+    d.config.election_wait_ms = 2 * DRIVER_TICK_US / 1000;
+    driver_boot(&d, 1, 1);
+    for (int64_t sid = 2; sid <= 4; sid++) driver_up(&d, LINK_ELECTION, sid);
+    for (int64_t sid = 2; sid <= 4; sid++) hear_vote(&d, sid, PEER_LOOKING, 5, 0, 1, 1);
+    driver_forget(&d);
+
+    driver_time(&d, 2 * DRIVER_TICK_US);
+    ck_event(&d, TRACE_VOTE, "");
+    ck_assert_str_eq(next_vote(), "vote leader=1 epoch=1 zxid=0x0 round=2");
 }
 
 /* The voters can need the vote of this observer for a proposed configuration that it has not received. So it must not
@@ -945,3 +966,80 @@ TEST(events_of_a_closed_link_to_a_stranger_are_ignored)
 }
 
 UNIT("election")
+
+/* --- rolling restarts that add server 5 --- */
+
+CASE("different lists", NULL, teardown)
+
+#define FOUR_VOTERS "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\n"
+
+static void start_with_five(int64_t self)
+{
+    driver_new(&d, self, 5, 0);
+    driver_boot(&d, 1, 1);
+    for (int64_t sid = 1; sid <= 5; sid++)
+        if (sid != self) driver_up(&d, LINK_ELECTION, sid);
+}
+
+/* Sends the vote of a server for itself, with its list of members. */
+static void hear_list(int64_t from, const char *list, int64_t epoch, int64_t round)
+{
+    struct notification n = {.state = PEER_LOOKING, .leader = from, .election_epoch = round, .peer_epoch = epoch};
+    n.config = slice_str(list);
+    hear_notification(&d, from, &n);
+}
+
+TEST(the_round_of_a_vote_for_an_unlisted_server_applies)
+{
+    look();
+    hear_vote(&d, 2, PEER_LOOKING, 5, 0, 0, 23);
+    ck_event(&d, TRACE_VOTE, "vote leader=1 epoch=0 zxid=0x0 round=23");
+}
+
+/* Each row: the list of server 4, and the choice of server 1 between the servers 4 and 5. */
+static const struct {
+    const char *list;
+    int64_t chosen;
+} lists[] = {
+    {FOUR_VOTERS, 4},
+    {FOUR_VOTERS "server.5=e:1:2:observer\n", 4},
+    {FOUR_VOTERS "server.5=e:1:2\n", 5}, /* only the addresses differ */
+    {FOUR_VOTERS "nonsense\n", 5},
+    {"", 5},
+};
+
+TEST_LOOP(a_candidate_that_a_voter_does_not_list_ranks_last, 0, sizeof lists / sizeof *lists)
+{
+    start_with_five(1);
+    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
+    hear_list(4, lists[_i].list, 1, 1);
+    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
+    ck_assert_int_eq(last_choice(), lists[_i].chosen);
+}
+
+TEST(the_list_of_a_silent_voter_does_not_apply)
+{
+    start_with_five(1);
+    hear_list(4, FOUR_VOTERS, 1, 1);
+    driver_time(&d, 2100 * 1000);
+    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
+    ck_assert_int_eq(last_choice(), 5);
+}
+
+TEST(an_unlisted_server_yields_only_to_a_complete_history)
+{
+    start_with_five(5);
+    hear_list(4, FOUR_VOTERS, 0, 1);
+    ck_assert_int_eq(last_choice(), 5);
+
+    hear_list(3, FOUR_VOTERS, 1, 1);
+    ck_assert_int_eq(last_choice(), 3);
+}
+
+/* Round 6 belongs to server 2 among four candidates, and to server 4 among five. */
+TEST(servers_with_different_lists_take_the_same_turns)
+{
+    split_after_a_failure();
+    for (int64_t sid = 4; sid >= 2; sid--) hear_list(sid, FOUR_VOTERS, 1, 6);
+    ck_assert_int_eq(last_choice(), 2);
+}
