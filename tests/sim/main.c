@@ -61,8 +61,9 @@ static void tell(const struct story *s, const struct arguments *a)
         printf("the end of seed %" PRIu64 ":\n", s->first_broken);
         run_seed(s->first_broken, &options, &again);
     }
-    printf("all of it: %s --seed %" PRIu64 " --trace%s%s%s\n", a->program, s->first_broken,
-           options.members ? " --members" : "", options.lasting ? " --lasting" : "", options.no_tap ? " --no-tap" : "");
+    printf("all of it: %s --seed %" PRIu64 " --trace%s%s%s%s\n", a->program, s->first_broken,
+           options.members ? " --members" : "", options.lasting ? " --lasting" : "",
+           options.rolling ? " --rolling" : "", options.no_tap ? " --no-tap" : "");
 }
 
 static int many_seeds(const struct arguments *a)
@@ -153,6 +154,8 @@ static bool read_arguments(struct arguments *a, int argc, char **argv)
             a->many.run.members = true;
         else if (strcmp(word, "--lasting") == 0)
             a->many.run.lasting = true;
+        else if (strcmp(word, "--rolling") == 0)
+            a->many.run.rolling = true;
         else if (strcmp(word, "--no-late-members") == 0)
             a->no_late_members = true;
         else if (strcmp(word, "--keep-going") == 0)
@@ -182,8 +185,8 @@ int main(int argc, char **argv)
 {
     struct arguments a = {.program = argv[0], .first = 1, .many = {.jobs = 1}};
     if (!read_arguments(&a, argc, argv)) {
-        fputs("usage: sim --seed S [--trace] [--members|--lasting] [--no-tap]\n"
-              "       sim --seeds N [--first S] [--jobs J] [--keep-going] [--members|--lasting] [--no-tap]\n"
+        fputs("usage: sim --seed S [--trace] [--members|--lasting|--rolling] [--no-tap]\n"
+              "       sim --seeds N [--first S] [--jobs J] [--keep-going] [--members|--lasting|--rolling] [--no-tap]\n"
               "       sim --scenario FILE... [--rewrite]\n"
               "       sim --search CHANGE|all [--no-late-members]\n"
               "       sim --sweep 1|2|3 FILE...\n"

@@ -18,7 +18,7 @@ static bool has_own_fault(const struct sim_server *s, int64_t since)
     if (!s->core || s->boots != s->world->history->boots[s->index] || s->paused_until > since) return true;
     if (d->slow_until > since || d->failing_until > since || d->snap_held_until > since) return true;
     if (d->extra_us > 0) return true;
-    if (s->foreign || s->got_gap || s->differs) return true;
+    if (s->foreign || s->got_gap || s->differs || s->omitted != 0) return true;
 
     /* A write that began during a fault may end long after the fault. */
     if (d->log_done.node.slot != 0 && d->log_done.node.key > s->world->now + MS(50)) return true;

@@ -45,6 +45,7 @@ char *members_first_text(const struct sim_server *s)
     struct bytes b = {0};
     if (p->standalone) return xstrdup("");
     for (int i = 0; i < p->voters + p->observers; i++) {
+        if (i + 1 == s->omitted) continue;
         put_line(&b, i, i >= p->voters, 0);
         bytes_u8(&b, '\n');
     }
@@ -78,6 +79,15 @@ void members_forget(struct sim_server *s)
     free(s->proposed);
     free(s->listing);
     s->members = s->proposed = s->listing = NULL;
+}
+
+void members_rewrite(struct sim_server *s, int omitted)
+{
+    if (omitted == s->omitted) return;
+    trace_server(s, "gets a list %s zoo%d", omitted != 0 ? "without" : "with", s->world->plan.moving);
+    members_forget(s);
+    s->omitted = omitted;
+    s->members = members_first_text(s);
 }
 
 /* Checks that the configuration which the server activates is the first one or was committed. */
@@ -228,9 +238,17 @@ static bool can_elect(const struct world *w, int old)
     return true;
 }
 
+static bool is_majority_without_moving(const struct sim_plan *p, const bool in[SERVERS_MAX])
+{
+    struct lineup shorter = {0};
+    for (int i = 0; i < p->voters; i++) shorter.votes[i] = i + 1 != p->moving;
+    return is_majority(&shorter, in);
+}
+
 bool members_are_quorum(const struct world *w, int64_t zxid, const bool in[SERVERS_MAX])
 {
     if (w->plan.no_quorum_rule) return true;
+    if (w->plan.moving != 0 && is_majority_without_moving(&w->plan, in)) return true;
     if (!w->plan.changes) return sim_is_quorum(&w->plan, in);
     int at = w->n_lineups - 1;
     while (at > 0 && w->lineups[at].zxid > zxid) at--;

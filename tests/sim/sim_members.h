@@ -15,6 +15,8 @@ void members_choose(struct sim_plan *p, uint64_t seed, bool always);
 /* Returns the configuration for the first start of a server: the ensemble, and the server itself if the ensemble does
  * not include it. */
 char *members_first_text(const struct sim_server *s);
+/* Replaces the static list of a server that is down. omitted: plan.moving, or 0 for the complete list. */
+void members_rewrite(struct sim_server *s, int omitted);
 /* Updates the configuration files of a server as its core requests. */
 void members_carry_out(struct sim_server *s);
 /* To be called before the core of a server is created. */

@@ -11,6 +11,7 @@
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_lasting.h"
 #include "tests/sim/sim_loss.h"
+#include "tests/sim/sim_rolling.h"
 
 /* Prints the plan of the seed in the first lines of the trace. */
 static void describe(struct world *w)
@@ -158,6 +159,7 @@ bool run_seed(uint64_t seed, const struct run_options *options, struct run_repor
     members_choose(&plan, seed, options->members);
     losses_choose(&plan, seed);
     lasting_choose(&plan, seed, options->lasting);
+    rolling_choose(&plan, seed, options->rolling);
     struct world *w = world_new(seed, &plan, (struct trace){.mode = options->trace});
     history_begin(w);
     describe(w);
@@ -165,6 +167,7 @@ bool run_seed(uint64_t seed, const struct run_options *options, struct run_repor
     faults_start(w);
     for (int i = 0; i < w->n_clients; i++) sim_client_start(w->clients[i]);
     if (plan.impaired != 0) lasting_run(w);
+    if (plan.moving != 0) rolling_run(w);
     world_run(w, plan.fault_to_us);
     faults_end(w);
     if (w->adrift) {

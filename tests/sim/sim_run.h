@@ -12,6 +12,7 @@ struct run_options {
     bool no_tap;           /* do not compare messages with the disks: find only the consequences of a bug */
     bool members;          /* change the members in every run, not only in some */
     bool lasting;          /* inject lasting faults in every run that allows them, not only in some */
+    bool rolling;          /* make every run a rolling change of the members, not only some */
 };
 
 /* The result of one run, or of many. */

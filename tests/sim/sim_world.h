@@ -28,6 +28,7 @@
  *   disappear, or close their session
  * - members (sim_members.c): an operator adds, removes and changes members, some or all at once, and there are servers
  *   that no configuration lists
+ * - rolling changes (sim_rolling.c): servers restart with static lists of members that differ in one voter
  * - lost data (sim_loss.c): a server loses its files, or gets an old copy of them, while a quorum of the others has all
  *   data; or a majority loses its files
  * - trials (sim_trials.c): a healed ensemble goes through further recoveries: only a quorum returns at first; an
@@ -234,6 +235,7 @@ struct sim_plan {
     bool tap;            /* check the messages between servers (sim_tap.c) */
     bool no_quorum_rule; /* members_are_quorum() is always true, so only the loss of a transaction is detected */
     unsigned impaired;   /* the servers with a lasting fault, a bit for each index (sim_lasting.h) */
+    int moving;          /* the id of the voter that only some servers list (sim_rolling.h), or 0 */
     bool keep_quorum;    /* faults never affect a quorum */
     bool loses_majority; /* with FAULT_LOSS: a majority may lose its data */
     bool gaps;           /* a DIFF may lack a transaction */
@@ -252,6 +254,7 @@ struct sim_server {
     char *members, *proposed; /* the content of its configuration files; proposed: NULL if there is none newer */
     char *listing;            /* the last active configuration that lists this server; zoo.cfg names it */
     int64_t members_version;  /* of `members` */
+    int omitted;              /* the id of a voter that its static list lacks, or 0 */
     struct core *core;        /* NULL while the server is down */
     struct update update;
     bool stepped;                  /* update has operations to carry out */

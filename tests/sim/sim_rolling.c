@@ -1,0 +1,119 @@
+/* A change of the members by rolling restarts. */
+#include "tests/sim/sim_rolling.h"
+
+#include <inttypes.h>
+
+#include "tests/sim/sim_check.h"
+#include "tests/sim/sim_members.h"
+#include "tests/sim/sim_quorum.h"
+#include "tests/sim/sim_recovery.h"
+
+void rolling_choose(struct sim_plan *p, uint64_t seed, bool always)
+{
+    struct rnd r = {hash_u64(seed ^ 0x726f6c6c696e67)};
+    bool is_plain = !p->standalone && !p->changes && !p->hermits && p->n_groups == 0 && p->impaired == 0;
+    if (!always && (!is_plain || rnd_below(&r, 16) != 0)) return;
+
+    p->standalone = p->changes = p->hermits = p->gaps = p->loses_majority = false;
+    p->spares = p->n_groups = 0;
+    p->faults = p->impaired = 0;
+
+    /* The highest id wins among equal histories, and a new server usually has it. */
+    p->voters = 3 + (int)rnd_below(&r, 5);
+    p->moving = rnd_below(&r, 3) != 0 ? p->voters : 1 + (int)rnd_below(&r, (uint64_t)p->voters);
+
+    /* Equal latencies let an election repeat itself exactly. A light load leaves the histories equal. */
+    if (rnd_below(&r, 2) == 0) p->net_jitter_us = 0;
+    p->think_us = MS(200);
+    p->snap_count = 500;
+    p->fault_to_us = p->fault_from_us + SECONDS(30);
+}
+
+/* --- the rule --- */
+
+static bool works(const struct sim_server *s)
+{
+    return s->core && !server_is_paused(s);
+}
+
+/* A quorum of the complete list without the moving voter is a quorum of the shorter list too. */
+static bool has_common_quorum(const struct world *w)
+{
+    bool in[SERVERS_MAX] = {false};
+    for (int i = 0; i < w->plan.voters; i++) in[i] = works(&w->servers[i]) && w->servers[i].sid != w->plan.moving;
+    return sim_is_quorum(&w->plan, in);
+}
+
+static struct sim_server *working_leader(struct world *w)
+{
+    for (int i = 0; i < w->plan.voters; i++) {
+        struct sim_server *s = &w->servers[i];
+        if (works(s) && zab_leading(core_zab(s->core)) && zab_serving(core_zab(s->core))) return s;
+    }
+    return NULL;
+}
+
+/* Returns the time limit for the election after the next step. If each running voter serves, the election has no reason
+ * to wait for initLimit or syncLimit. A deposed leader may keep its followers for a tick. */
+static int64_t next_limit_us(const struct world *w)
+{
+    for (int i = 0; i < w->plan.voters; i++) {
+        const struct sim_server *s = &w->servers[i];
+        if (s->core && (server_is_paused(s) || !zab_serving(core_zab(s->core)))) return leader_bound_us(w);
+    }
+    return SECONDS(1) + MS(w->plan.tick_ms + 2 * w->plan.wait_ms);
+}
+
+static void expect_leader(struct world *w, int64_t limit_us)
+{
+    int64_t since = w->now;
+    while (!w->violation && w->now < w->plan.fault_to_us && has_common_quorum(w) && !working_leader(w)) {
+        if (w->now - since > limit_us)
+            violation(w, "servers with different lists of members elect a leader",
+                      "they have had none for %" PRId64 " ms", (w->now - since) / 1000);
+        world_run(w, w->now + MS(10));
+    }
+}
+
+/* --- the operator --- */
+
+static void restart(struct sim_server *s, bool lists_all)
+{
+    struct world *w = s->world;
+    server_kill(s);
+    members_rewrite(s, lists_all ? 0 : w->plan.moving);
+    world_run(w, w->now + world_below(w, MS(50)));
+    server_boot(s);
+}
+
+/* Restarts, kills or freezes a server. Returns true if it is frozen, which only a timeout detects. */
+static bool take_step(struct world *w)
+{
+    struct sim_server *s = working_leader(w);
+    if (!s || world_once_in(w, 2)) s = &w->servers[world_below(w, w->n_servers)];
+
+    w->fault_count++;
+    if (!works(s) || !has_common_quorum(w) || !world_once_in(w, 4)) {
+        restart(s, s->sid == w->plan.moving || world_once_in(w, 2));
+    } else if (world_once_in(w, 4)) {
+        trace_server(s, "stays frozen");
+        server_pause(s, w->plan.fault_to_us);
+    } else {
+        server_kill(s);
+    }
+    return server_is_paused(s);
+}
+
+void rolling_run(struct world *w)
+{
+    world_run(w, w->plan.fault_from_us);
+    while (!w->violation && w->now < w->plan.fault_to_us) {
+        int64_t limit_us = next_limit_us(w);
+        if (take_step(w)) limit_us = leader_bound_us(w);
+        world_run(w, w->now + world_below(w, MS(300)));
+        expect_leader(w, limit_us);
+    }
+
+    for (int i = 0; i < w->n_servers; i++)
+        if (w->servers[i].omitted != 0) restart(&w->servers[i], true);
+}
