@@ -740,6 +740,19 @@ TEST(a_late_vote_replaces_the_vote_of_an_elector)
     ck_assert_int_eq(state(), PEER_LOOKING);
 }
 
+/* Server 5 wins again in round 2. The servers 2 and 3 have answered before they lost it as the leader of round 1. They
+ * count the vote of this server only if it has round 2. */
+TEST(a_late_report_does_not_lower_the_round_of_the_decision)
+{
+    driver_new(&d, 1, 5, 0);
+    driver_boot(&d, 1, 1);
+    for (int64_t sid = 2; sid <= 5; sid++) driver_up(&d, LINK_ELECTION, sid);
+    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 2);
+    hear_vote(&d, 5, PEER_LEADING, 5, 0, 1, 2);
+    for (int64_t sid = 2; sid <= 3; sid++) hear_vote(&d, sid, PEER_FOLLOWING, 5, 0, 1, 1);
+    ck_event(&d, TRACE_ELECTED, "elected leader=5 votes=3 voters=5 round=2");
+}
+
 /* During a rolling restart that adds server 4, server 3 still has the old list of members. */
 TEST(a_vote_for_an_unlisted_server_withdraws_the_previous_vote)
 {
