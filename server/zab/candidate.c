@@ -25,7 +25,7 @@ static member_set present_voters(const struct zab *z)
  *
  * While rolling restarts add or remove a voter, some servers do not list it, so they can neither elect nor follow it.
  * It may still have the best vote, and attract votes that another candidate needs. So the servers that list it prefer
- * all other candidates while such a server answers. One notification shows that, so they soon agree. */
+ * all other candidates while such a server answers. Each vote contains the sender's list. */
 
 /* Returns the voters that answer and do not list this member. */
 static member_set omitted_by(const struct zab *z, int index)

@@ -36,7 +36,7 @@ static bool works(const struct sim_server *s)
     return s->core && !server_is_paused(s);
 }
 
-/* A quorum of the complete list without the moving voter is a quorum of the shorter list too. */
+/* Returns whether the working voters, except the moving one, are a quorum of both lists. */
 static bool has_common_quorum(const struct world *w)
 {
     bool in[SERVERS_MAX] = {false};
