@@ -11,6 +11,7 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/page/report.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/test_report.h"
@@ -126,16 +127,11 @@ static json_t *samples_near(const struct events_log *log, const struct incidents
 
 static int write_page(const char *path, struct bytes *page)
 {
-    if (strcmp(path, "-") == 0) {
-        talk_print(page);
-        return EXIT_DONE;
-    }
-    FILE *f = fopen(path, "w");
-    bool ok = f && fwrite(page->data, 1, page->len, f) == page->len;
-    if (f && fclose(f) != 0) ok = false;
+    char *why = NULL;
+    int result = output_file_write(path, OUTPUT_FOLDERS_EXIST, page, &why);
     bytes_free(page);
-    if (!ok) return talk_fail(EXIT_FAILED, xasprintf("cannot write %s: %s", path, strerror(errno)));
-    printf("%s\n", path);
+    if (result != 0) return talk_fail(EXIT_FAILED, why);
+    if (strcmp(path, "-") != 0) printf("%s\n", path);
     return EXIT_DONE;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/system/output_file.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/znodes/znode_text.h"
 
@@ -68,36 +69,31 @@ static void write_all(struct znode_file_writer *w, const struct state *s, const 
 int znode_file_write(const char *file, const struct state *s, const char *from, const char *path, bool ephemerals,
                      size_t *n, size_t *left_out, char **why)
 {
-    bool out = strcmp(file, "-") == 0;
-    char *draft = out ? NULL : xasprintf("%s.new", file);
     const struct znode *top = tree_find(s->tree, slice_str(path));
-    struct znode_file_writer w = {.tree = s->tree, .state = s, .ephemerals = ephemerals};
-    int64_t below = top ? tree_descendants(s->tree, slice_str(path)) : 0;
-    w.total = below < 0 ? 0 : (size_t)below + 1;
-    int exit = EXIT_FAILED;
     if (!top) {
         *why = xasprintf("%s has no znode %s at 0x%" PRIx64, from, path, (uint64_t)s->zxid);
-        exit = EXIT_REFUSED;
-    } else if (!(w.f = out ? stdout : fopen(draft, "w"))) {
-        *why = xasprintf("cannot write %s: %s", draft, strerror(errno));
-    } else {
-        if (!out || !isatty(STDOUT_FILENO)) progress_begin("writing %s", out ? "znodes" : file);
-        write_all(&w, s, top, from);
-        progress_end();
-        bool ok = fflush(w.f) == 0 && !ferror(w.f) && !w.unfit && !interrupted();
-        if (!out) ok = fclose(w.f) == 0 && ok && rename(draft, file) == 0;
-        if (!ok && !out) unlink(draft);
-        if (!ok)
-            *why = interrupted()
-                       ? xasprintf("interrupted; %s", out ? "the output is incomplete" : "no file was written")
-                   : w.unfit ? xasprintf("%s: %s is not valid UTF-8, so JSON cannot contain it; use --apache for the "
-                                         "binary format of Apache ZooKeeper",
-                                         from, w.unfit)
-                             : xasprintf("cannot write %s: %s", file, strerror(errno));
-        exit = ok ? EXIT_DONE : interrupted() ? EXIT_INTERRUPTED : EXIT_FAILED;
+        return EXIT_REFUSED;
     }
+    struct output_file out;
+    if (output_file_open(&out, file, OUTPUT_FOLDERS_EXIST, why) != 0)
+        return interrupted() ? EXIT_INTERRUPTED : EXIT_FAILED;
+
+    int64_t below = tree_descendants(s->tree, slice_str(path));
+    struct znode_file_writer w = {.f = out.stream, .tree = s->tree, .state = s, .ephemerals = ephemerals};
+    w.total = below < 0 ? 0 : (size_t)below + 1;
+    if (!isatty(fileno(out.stream))) progress_begin("writing %s", strcmp(file, "-") == 0 ? "znodes" : file);
+    write_all(&w, s, top, from);
+    progress_end();
     *n = w.n;
     *left_out = w.left_out;
-    free(draft);
-    return exit;
+    if (!interrupted() && !w.unfit) return output_file_close(&out, why) == 0 ? EXIT_DONE : EXIT_FAILED;
+
+    if (interrupted())
+        *why = xasprintf("interrupted; %s", out.target ? "no file was written" : "the output is incomplete");
+    else
+        *why = xasprintf("%s: %s is not valid UTF-8, so JSON cannot contain it; use --apache for the binary format of "
+                         "Apache ZooKeeper",
+                         from, w.unfit);
+    output_file_discard(&out);
+    return interrupted() ? EXIT_INTERRUPTED : EXIT_FAILED;
 }

@@ -1,4 +1,5 @@
 """Tests import: it is atomic, accepts files from common editors, supports logs in a separate folder, and shows its progress."""
+import glob
 import gzip
 import json
 import os
@@ -415,11 +416,12 @@ class Told(Case):
             f.write("former")
         process = self.start(folder, "export", path, stderr=subprocess.PIPE, stdin=subprocess.DEVNULL)
         self.addCleanup(process.stderr.close)
-        wait_for("it to write", lambda: os.path.exists(path + ".new"))
+        drafts = os.path.join(self.folder, ".*.new")
+        wait_for("it to write", lambda: glob.glob(drafts))
         process.send_signal(signal.SIGINT)
         _, err = process.communicate(timeout=DEADLINE)
         self.assertEqual(process.returncode, 130, err)
-        self.assertFalse(os.path.exists(path + ".new"))
+        self.assertEqual(glob.glob(drafts), [])
         with open(path) as f:
             self.assertEqual(f.read(), "former")
 

@@ -11,6 +11,7 @@
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
 #include "launcher/supervisor/cluster_handle.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -97,6 +98,7 @@ static int run_export(const struct command *self, struct globals *g, int argc, c
     if (*given.path != '/') return command_usage(self, "the path '%s' must begin with '/'", given.path);
     bool folder = given.server && source_is_folder(given.server);
     if (given.apache && !folder && (exit = cluster_refuse_attached(g, "export --apache"))) return exit;
+    if (file && output_file_check(file, OUTPUT_FOLDERS_EXIST, &why) != 0) return talk_fail(EXIT_FAILED, why);
     struct selection chosen = {.names = {given.server}, .n = 1, .needs_quorum = true, .auth = &given.auth};
     exit = selection_open(&chosen, g, &why);
     if (!exit) exit = state_read(&chosen.states[0], chosen.from[0], given.at, &why);

@@ -12,7 +12,7 @@
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
 #include "launcher/system/capacity.h"
-#include "launcher/system/report_file.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/system/text_file.h"
 #include "launcher/terminal/progress.h"
@@ -302,7 +302,8 @@ static int take_options(const struct command *self, struct globals *g, int argc,
     }
     const char *files[] = {r->output.junit, r->output.html, r->output.new_known, r->record};
     for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-        if (files[i] && (why = report_file_prepare(files[i]))) return talk_fail(EXIT_USAGE, why);
+        if (files[i] && output_file_check(files[i], OUTPUT_FOLDERS_CREATE, &why) != 0)
+            return talk_fail(EXIT_USAGE, why);
     if (r->steps) r->explore.jobs = r->lanes ? r->lanes : 1;
     if ((exit = surroundings_choose(self, &r->explore, &r->topology)) != EXIT_DONE) return exit;
     decide_modes(r, g);
@@ -346,11 +347,6 @@ static int replay(struct explore_command *r)
     return exit;
 }
 
-static char *cannot_record(const struct explore_command *r)
-{
-    return xasprintf("cannot write %s: %s", r->record, strerror(errno ? errno : EIO));
-}
-
 static int run_explore(const struct command *self, struct globals *g, int argc, char **argv)
 {
     bool over;
@@ -361,11 +357,11 @@ static int run_explore(const struct command *self, struct globals *g, int argc, 
     given.output.options = &given.explore;
     if (given.replay) return replay(&given);
 
-    FILE *recording = given.record ? fopen(given.record, "w") : NULL;
-    if (given.record && !recording) return talk_fail(EXIT_USAGE, cannot_record(&given));
-    if (recording) fcntl(fileno(recording), F_SETFD, FD_CLOEXEC);
-    given.explore.recording = recording;
-    given.explore.setup.records = recording != NULL;
+    struct output_file recording = {0};
+    if (given.record && output_file_open(&recording, given.record, OUTPUT_FOLDERS_CREATE, &why) != 0)
+        return talk_fail(EXIT_USAGE, why);
+    given.explore.recording = recording.stream;
+    given.explore.setup.records = given.record != NULL;
     given.explore.repeated = bytes_slice(&given.output.repeat);
 
     topology_drop_requirements(&given.topology);
@@ -381,12 +377,9 @@ static int run_explore(const struct command *self, struct globals *g, int argc, 
     exit = explore_output_end(&given.output, &summary, exit, why);
     interrupt_release();
 
-    if (recording) {
-        bool has_failed = ferror(recording);
-        errno = 0;
-        if (fclose(recording) != 0 || has_failed)
-            exit = talk_fail(exit == EXIT_DONE ? EXIT_FAILED : exit, cannot_record(&given));
-    }
+    why = NULL;
+    if (given.record && output_file_close(&recording, &why) != 0)
+        exit = talk_fail(exit == EXIT_DONE ? EXIT_FAILED : exit, why);
     point_free(&given.only);
     explore_summary_free(&summary);
     bytes_free(&given.ignored);

@@ -11,6 +11,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -105,15 +106,12 @@ static int write_html(const struct events_log *log, const struct question *q)
 {
     struct bytes page = {0};
     answer_page(&page, log, q);
-    if (strcmp(given.html, "-") == 0) {
-        talk_print(&page);
-        return EXIT_DONE;
-    }
-    FILE *f = fopen(given.html, "w");
-    bool ok = f && fwrite(page.data, 1, page.len, f) == page.len;
-    if (f && fclose(f) != 0) ok = false;
+    char *why = NULL;
+    int result = output_file_write(given.html, OUTPUT_FOLDERS_EXIST, &page, &why);
     bytes_free(&page);
-    if (!ok) return talk_fail(EXIT_FAILED, xasprintf("cannot write %s: %s", given.html, strerror(errno)));
+    if (result != 0) return talk_fail(EXIT_FAILED, why);
+    if (strcmp(given.html, "-") == 0) return EXIT_DONE;
+
     bytes_printf(&page, "%s\n", given.html);
     answer_put_notes(&page, json_object_get(why_logs_event(log)->line, "notes"));
     talk_print(&page);

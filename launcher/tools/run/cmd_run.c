@@ -14,8 +14,8 @@
 #include "launcher/cli/command.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/program.h"
-#include "launcher/system/report_file.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
@@ -302,7 +302,8 @@ static int take_options(const struct command *self, struct globals *g, int argc,
     if (w->scenario && !script_read(&w->script, w->scenario, &why)) return talk_fail(EXIT_USAGE, why);
     const char *reports[] = {w->report.junit, w->report.html};
     for (size_t i = 0; i < sizeof reports / sizeof *reports; i++)
-        if (reports[i] && (why = report_file_prepare(reports[i]))) return talk_fail(EXIT_USAGE, why);
+        if (reports[i] && output_file_check(reports[i], OUTPUT_FOLDERS_CREATE, &why) != 0)
+            return talk_fail(EXIT_USAGE, why);
     if (load && !(w->traffic = traffic_command(load, g, &exit))) return exit;
     *over = false;
     return EXIT_DONE;

@@ -10,8 +10,8 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/history/events/sentence.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/platform.h"
-#include "launcher/system/report_file.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text_file.h"
 #include "launcher/terminal/talk.h"
@@ -19,6 +19,7 @@
 #include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/run/run_verdict.h"
 #include "os/clock.h"
+#include "os/files/file.h"
 #include "os/process/child.h"
 #include "os/process/process.h"
 
@@ -137,10 +138,18 @@ static void write_html(const struct reporting *r)
         bytes_free(&why);
     }
 
-    free(report_file_prepare(path)); /* the command may have deleted the folder */
-    const char *timeline[] = {"pseudo-cluster", "timeline", "--html", path, NULL};
-    if (!run_own(timeline, r->options->quiet ? "/dev/null" : NULL))
-        run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--report", xasprintf("cannot write %s", path));
+    struct bytes page = {0};
+    char *made = xasprintf("%s/run/report.html", r->folder), *why = NULL;
+    const char *timeline[] = {"pseudo-cluster", "timeline", "--html", made, NULL};
+    if (!run_own(timeline, "/dev/null") || file_read(&page, made, FILE_ANY_SIZE) != 0)
+        why = xasprintf("cannot write %s", path);
+    else
+        output_file_write(path, OUTPUT_FOLDERS_CREATE, &page, &why);
+
+    if (why) run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--report", why);
+    if (!why && !r->options->quiet && strcmp(path, "-") != 0) fprintf(stderr, "%s\n", path);
+    bytes_free(&page);
+    free(made);
 }
 
 static void write_junit(const struct reporting *r, const char *verdict)
@@ -149,8 +158,9 @@ static void write_junit(const struct reporting *r, const char *verdict)
     struct scenario_test *tests = run_outcome_tests(r->outcome, verdict);
     struct bytes text = {0};
     scenario_junit(&text, test->script, clock_us() - test->began_us, tests, r->outcome->n);
-    char *why = report_file_write(r->options->junit, &text);
-    if (why) run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--junit", why);
+    char *why = NULL;
+    if (output_file_write(r->options->junit, OUTPUT_FOLDERS_CREATE, &text, &why) != 0)
+        run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--junit", why);
     bytes_free(&text);
     free(tests);
 }

@@ -17,6 +17,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/capacity.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/torture/recovery/recovery_run.h"
@@ -289,10 +290,8 @@ static char *keep_history(const struct torture *t)
     char *path = xasprintf("%s/torture-%" PRIu64 ".history", t->ensemble.cluster.dir, t->last_seed);
     struct bytes b = {0};
     history_put(&b, &t->round.history);
-    FILE *f = fopen(path, "w");
-    bool ok = f && fwrite(b.data, 1, b.len, f) == b.len;
-    if (f) ok &= fclose(f) == 0;
-    if (!ok) fprintf(stderr, "pseudo-cluster: cannot write %s: %s\n", path, strerror(errno));
+    char *why = NULL;
+    if (output_file_write(path, OUTPUT_FOLDERS_EXIST, &b, &why) != 0) talk_fail(EXIT_FAILED, why);
     bytes_free(&b);
     free(path);
     return xstrdup(t->ensemble.cluster.dir);
@@ -375,6 +374,11 @@ static const char *recovery_memory_folder(bool has_jvm)
 static int run_recovery(const struct command *self, const struct globals *g)
 {
     char *why = NULL, *release = NULL;
+    const char *reports[] = {given.junit, given.html};
+    for (size_t i = 0; i < sizeof reports / sizeof *reports; i++)
+        if (reports[i] && output_file_check(reports[i], OUTPUT_FOLDERS_CREATE, &why) != 0)
+            return talk_fail(EXIT_USAGE, why);
+
     struct recovery_options o = {.rig = {.g = g,
                                          .engine = given.engine,
                                          .voters = (int)given.n,

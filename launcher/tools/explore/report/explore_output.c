@@ -8,8 +8,8 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/program.h"
-#include "launcher/system/report_file.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -481,8 +481,8 @@ static void put_known(struct bytes *b, const struct explore_output *o)
 /* Writes a file if its path is not NULL, and frees the text. Returns false if that fails, which is printed. */
 static bool write_file(const char *path, struct bytes *text)
 {
-    char *why = path ? report_file_write(path, text) : NULL;
-    bool is_written = !why;
+    char *why = NULL;
+    bool is_written = !path || output_file_write(path, OUTPUT_FOLDERS_CREATE, text, &why) == 0;
     if (why) talk_fail(EXIT_FAILED, why);
     bytes_free(text);
     return is_written;

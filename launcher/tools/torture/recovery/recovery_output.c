@@ -11,6 +11,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/page/report.h"
+#include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -364,10 +365,9 @@ static void print_summary_json(const struct recovery_output *out)
 /* Frees the text. Returns false after it has printed a message. */
 static bool write_file(const char *path, struct bytes *text)
 {
-    FILE *f = fopen(path, "w");
-    bool ok = f && fwrite(text->data, 1, text->len, f) == text->len;
-    if (f) ok &= fclose(f) == 0;
-    if (!ok) talk_fail(EXIT_FAILED, xasprintf("cannot write %s: %s", path, strerror(errno)));
+    char *why = NULL;
+    bool ok = output_file_write(path, OUTPUT_FOLDERS_CREATE, text, &why) == 0;
+    if (!ok) talk_fail(EXIT_FAILED, why);
     bytes_free(text);
     return ok;
 }
