@@ -1,34 +1,9 @@
 /* Decodes the status of a cluster. launcher/supervisor/process/status.c encodes it. */
 #include "launcher/cluster/cluster_status.h"
 
-#include <string.h>
-
 static bool field_true(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
-}
-
-static enum server_state state_parse(const char *text)
-{
-    static const char *const names[SERVER_STATES] = {
-        [SERVER_DOWN] = "down",
-        [SERVER_CRASHED] = "crashed",
-        [SERVER_UNREACHABLE] = "unreachable",
-        [SERVER_STOPPING] = "stopping",
-        [SERVER_PAUSED] = "paused",
-        [SERVER_STARTING] = "starting",
-        [SERVER_ELECTING] = "electing",
-        [SERVER_READ_ONLY] = "read-only",
-        [SERVER_SYNCHRONISING] = "synchronising",
-        [SERVER_SERVING] = "serving",
-        [SERVER_CLIENTS_BLOCKED] = STATE_CLIENTS_BLOCKED,
-        [SERVER_SILENT] = "silent",
-    };
-
-    /* An exit code or a signal may follow the name. */
-    for (enum server_state state = SERVER_DOWN; state < SERVER_STATES; state++)
-        if (strncmp(text, names[state], strlen(names[state])) == 0) return state;
-    return SERVER_OTHER;
 }
 
 static struct server_status server_status_of(const json_t *row)
@@ -53,7 +28,7 @@ static struct server_status server_status_of(const json_t *row)
         .admin = field_string(row, "admin"),
         .metrics = field_string(row, "metrics"),
 
-        .state = state_parse(field_string(row, "state")),
+        .state = server_state_parse(field_string(row, "state")),
         .state_text = field_string(row, "state"),
         .role = role_parse(field_string(row, "role")),
         .serving = field_true(row, "serving"),

@@ -9,27 +9,9 @@
 #include <jansson.h>
 
 #include "launcher/cluster/availability.h"
-#include "launcher/cluster/view.h"
+#include "launcher/cluster/server_state.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/system/limits.h"
-
-/* The states that `help status` explains. */
-enum server_state {
-    SERVER_OTHER, /* a short transition, such as "restarting" */
-    SERVER_DOWN,
-    SERVER_CRASHED,
-    SERVER_UNREACHABLE,
-    SERVER_STOPPING,
-    SERVER_PAUSED,
-    SERVER_STARTING,
-    SERVER_ELECTING,
-    SERVER_READ_ONLY,
-    SERVER_SYNCHRONISING,
-    SERVER_SERVING,
-    SERVER_CLIENTS_BLOCKED,
-    SERVER_SILENT,
-    SERVER_STATES
-};
 
 struct server_status {
     int64_t id;
@@ -46,7 +28,7 @@ struct server_status {
     const char *admin, *metrics; /* URLs */
 
     enum server_state state;
-    const char *state_text; /* with details: "crashed (exit 10)" */
+    const char *state_text; /* only for printing; with details: "crashed (exit 10)" */
     enum role role;
     bool serving;
     int64_t pid, leader, epoch, zxid;

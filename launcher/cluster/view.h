@@ -14,9 +14,6 @@ const char *role_name(enum role r); /* "-", "looking", ... */
 /* Returns ROLE_NONE if there is no such role. */
 enum role role_parse(const char *name);
 
-/* The state of a server that has its role but whose client connections are blocked by a fault. */
-#define STATE_CLIENTS_BLOCKED "clients blocked"
-
 #define VIEW_FIELD(name, member, help) int64_t name;
 
 /* Zero-initialised: nothing is known. Numbers are -1 until the server reports its status. */

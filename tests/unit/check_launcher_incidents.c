@@ -615,7 +615,7 @@ TEST(the_state_after_each_event)
     ck_assert(now.ensemble.leader == 3 && now.ensemble.epoch == 1 && now.ensemble.stopped_us == 0);
     event(100, 3, "paused", "{\"signal\":\"SIGSTOP\",\"op\":2,\"verb\":\"pause\"}");
     now = last_moment();
-    ck_assert(now.server.activity == ACTIVITY_PAUSED && now.ensemble.leader == 0 && now.ensemble.epoch == 1);
+    ck_assert(now.server.state == SERVER_PAUSED && now.ensemble.leader == 0 && now.ensemble.epoch == 1);
     event(100, 0, "unavailable", "{\"cause\":\"no-leader\"}");
     now = last_moment();
     ck_assert(now.ensemble.stopped_us == 100000 && now.ensemble.cause == OUTAGE_NO_LEADER);
@@ -624,12 +624,12 @@ TEST(the_state_after_each_event)
     event(5001, 2, "elected", "{\"leader\":2,\"votes\":2,\"voters\":3}");
     event(5002, 2, "serving", "{\"state\":\"leading\",\"epoch\":2,\"zxid\":\"0x200000000\"}");
     now = last_moment();
-    ck_assert(now.server.activity == ACTIVITY_LEADING && now.server.zxid == 0x200000000 && now.server.leader == 2);
+    ck_assert(server_now_leads(&now.server) && now.server.zxid == 0x200000000 && now.server.leader == 2);
     event(5003, 2, "write", "{\"unavailable_us\":4903000}");
     /* It still reports that it leads, but the epoch of the other one is later. */
     event(6000, 3, "resumed", "{\"signal\":\"SIGCONT\",\"op\":3,\"verb\":\"resume\"}");
     now = last_moment();
-    ck_assert(now.server.activity == ACTIVITY_LEADING && now.ensemble.leader == 2 && now.ensemble.stopped_us == 0);
+    ck_assert(server_now_leads(&now.server) && now.ensemble.leader == 2 && now.ensemble.stopped_us == 0);
 }
 
 /* The oldest events are deleted first, so the log can begin while servers are running. */
@@ -642,7 +642,7 @@ TEST(a_log_without_its_beginning)
     event(201, 3, "exited", "{\"state\":\"down\",\"signal\":\"SIGKILL\"}");
     event(202, 3, "snapshot", "{\"zxid\":\"0x400000001\"}");
     struct moment now = last_moment();
-    ck_assert(now.server.activity == ACTIVITY_DOWN && now.ensemble.leader == 0);
+    ck_assert(now.server.state == SERVER_DOWN && now.ensemble.leader == 0);
 }
 
 /* The replay of an incident begins with the state before it. */

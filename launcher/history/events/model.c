@@ -11,9 +11,8 @@
 /* A server whose process is started and ended by events. */
 struct server_past {
     struct view view;
-    bool known; /* an event has shown whether its process runs */
-    /* From ACTIVITY_DOWN to ACTIVITY_PAUSED; ACTIVITY_STARTING: the process runs, and `view` has the details */
-    enum activity process;
+    bool known;                /* an event has shown whether its process runs */
+    enum server_state process; /* for SERVER_UP, `view` has the details */
     struct last_writes writes;
 };
 
@@ -40,11 +39,6 @@ void model_begin(struct model *m, bool alone)
     m->alone = alone;
 }
 
-static enum activity activity_now(const struct server_past *p)
-{
-    return p->process == ACTIVITY_STARTING ? activity_of(&p->view) : p->process;
-}
-
 static void take_server(struct server_past *p, const struct event_line *event, bool alone)
 {
     bool reported = event->kind < TRACE_STARTED; /* by the server itself */
@@ -52,24 +46,25 @@ static void take_server(struct server_past *p, const struct event_line *event, b
     case TRACE_STARTED:
     case TRACE_REACHABLE:
         view_reset(&p->view);
-        p->process = ACTIVITY_STARTING;
+        p->process = SERVER_UP;
         break;
     case TRACE_EXITED:
         view_reset(&p->view);
-        p->process = activity_after_exit(event);
+        p->process = server_state_after_exit(event);
+        if (p->process == SERVER_STARTING) p->process = SERVER_UP;
         break;
-    case TRACE_KILLED: p->process = ACTIVITY_DOWN; break;
-    case TRACE_STOPPED: p->process = ACTIVITY_STOPPING; break;
-    case TRACE_PAUSED: p->process = ACTIVITY_PAUSED; break;
-    case TRACE_RESUMED: p->process = ACTIVITY_STARTING; break;
-    case TRACE_UNREACHABLE: p->process = ACTIVITY_UNREACHABLE; break;
+    case TRACE_KILLED: p->process = SERVER_DOWN; break;
+    case TRACE_STOPPED: p->process = SERVER_STOPPING; break;
+    case TRACE_PAUSED: p->process = SERVER_PAUSED; break;
+    case TRACE_RESUMED: p->process = SERVER_UP; break;
+    case TRACE_UNREACHABLE: p->process = SERVER_UNREACHABLE; break;
     default:
         /* An attached server reports `ready` when monitoring begins. Of other servers, the first events may have been
          * deleted from the log. */
-        if (event->kind == TRACE_READY || (reported && !p->known)) p->process = ACTIVITY_STARTING;
+        if (event->kind == TRACE_READY || (reported && !p->known)) p->process = SERVER_UP;
         view_take(&p->view, event, alone);
     }
-    p->known = p->known || p->process != ACTIVITY_DOWN || !reported;
+    p->known = p->known || p->process != SERVER_DOWN || !reported;
 }
 
 enum outage_change outage_change_by(const struct event_line *event)
@@ -97,7 +92,7 @@ static void take_ensemble(struct model *m, const struct event_line *event)
     for (int64_t id = 1; id <= m->last; id++) {
         const struct server_past *p = &m->servers[id];
         if (p->view.epoch > e->epoch) e->epoch = p->view.epoch;
-        if (activity_now(p) != ACTIVITY_LEADING || !view_leads(&p->view, leader)) continue;
+        if (p->process != SERVER_UP || !view_leads(&p->view, leader)) continue;
         leader = &p->view;
         e->leader = id;
     }
@@ -113,7 +108,7 @@ struct moment model_take(struct model *m, const struct event_line *event)
         const struct server_past *leader = m->ensemble.leader > 0 ? &m->servers[m->ensemble.leader] : NULL;
         last_writes_update(&p->writes, event, leader ? &leader->writes : NULL);
         now.writes = p->writes;
-        now.server = server_now(activity_now(p), &p->view);
+        now.server = server_now(p->process, &p->view);
     }
     take_ensemble(m, event);
     now.ensemble = m->ensemble;
@@ -122,14 +117,46 @@ struct moment model_take(struct model *m, const struct event_line *event)
 
 /* --- the state as data --- */
 
-struct server_now server_now(enum activity a, const struct view *v)
+/* Events do not show the short transitions of a process. */
+static enum server_state state_in_events(enum server_state process, const struct view *v)
 {
-    bool runs = a >= ACTIVITY_STOPPING;
-    return (struct server_now){.activity = a,
+    switch (process) {
+    case SERVER_UP: return server_state_of(v);
+    case SERVER_RESTARTING: return SERVER_STARTING;
+    case SERVER_KILLING: return SERVER_STOPPING;
+    default: return process;
+    }
+}
+
+static enum role role_in_state(enum server_state state, const struct view *v)
+{
+    switch (state) {
+    case SERVER_ELECTING:
+    case SERVER_READ_ONLY: return ROLE_LOOKING;
+    case SERVER_ELECTED: return ROLE_LEADER;
+    case SERVER_SYNCHRONISING: return ROLE_FOLLOWER;
+    case SERVER_SERVING:
+        if (view_leads(v, NULL)) return ROLE_LEADER;
+        return v->role == ROLE_OBSERVER ? ROLE_OBSERVER : ROLE_FOLLOWER;
+    default: return ROLE_NONE;
+    }
+}
+
+struct server_now server_now(enum server_state process, const struct view *v)
+{
+    enum server_state state = state_in_events(process, v);
+    bool runs = state != SERVER_DOWN && state != SERVER_CRASHED && state != SERVER_UNREACHABLE;
+    return (struct server_now){.state = state,
+                               .role = role_in_state(state, v),
                                .epoch = v->epoch,
                                .zxid = v->zxid,
                                .leader = runs && v->leader > 0 ? v->leader : 0,
                                .vote = runs ? v->vote : 0};
+}
+
+bool server_now_leads(const struct server_now *s)
+{
+    return s->state == SERVER_SERVING && s->role == ROLE_LEADER;
 }
 
 static json_t *number_or_null(int64_t n)
@@ -141,7 +168,8 @@ json_t *server_now_json(const struct server_now *s)
 {
     char zxid[24];
     snprintf(zxid, sizeof zxid, "0x%" PRIx64, (uint64_t)s->zxid);
-    json_t *all = activity_json(s->activity);
+    json_t *all = json_pack("{s:s, s:s, s:b}", "state", server_state_name(s->state), "role", role_name(s->role),
+                            "serving", s->state == SERVER_SERVING);
     json_object_set_new(all, "epoch", json_integer((json_int_t)s->epoch));
     json_object_set_new(all, "zxid", json_string(zxid));
     json_object_set_new(all, "leader", number_or_null(s->leader));

@@ -9,15 +9,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "launcher/cluster/activity.h"
 #include "launcher/cluster/availability.h"
+#include "launcher/cluster/server_state.h"
 #include "launcher/history/events/last_writes.h"
 
 /* Ids of servers are lower than this. */
 enum { MODEL_SIDS = 256 };
 
 struct server_now {
-    enum activity activity;
+    enum server_state state;
+    enum role role;      /* a standalone server counts as a leader */
     int64_t epoch, zxid; /* the highest ones that it has reported; 0 if unknown */
     int64_t leader;      /* id of the leader that it has elected; 0 if there is none */
     int64_t vote;        /* id of the server that it voted for last; 0 if there is none */
@@ -42,7 +43,10 @@ struct moment {
 enum outage_change { OUTAGE_UNCHANGED, OUTAGE_BEGINS, OUTAGE_ENDS };
 enum outage_change outage_change_by(const struct event_line *event);
 
-struct server_now server_now(enum activity a, const struct view *v);
+/* Combines the state of a process with the reports of its server. */
+struct server_now server_now(enum server_state process, const struct view *v);
+/* Returns true if the server serves as the leader. */
+bool server_now_leads(const struct server_now *s);
 
 /* Return the state as a JSON object; new references. server_now_json() uses the names of a row of `status`, and
  * ensemble_now_json() those of `status` itself. */

@@ -8,7 +8,6 @@
 #include <time.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/activity.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/events/timeline.h"
 #include "launcher/history/incidents/election.h"

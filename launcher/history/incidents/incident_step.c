@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "launcher/cluster/faults/common/at_step.h"
+#include "launcher/cluster/server_state.h"
 #include "launcher/system/text.h"
 
 static bool has_text(const struct event_line *event, const char *key, const char *text)
@@ -43,8 +44,7 @@ static struct sequel find_sequel(const struct events_log *log, size_t at)
         if (e->kind == TRACE_STARTED || e->kind == TRACE_VOTE || e->kind == TRACE_LOST_LEADER) s.restarted = e;
         if (e->kind == TRACE_TRUNCATED) s.truncated = e;
         if (e->kind == TRACE_SYNCED) s.synced = e;
-        bool crashed = e->kind == TRACE_EXITED && has_text(e, "state", "crashed");
-        if (crashed || e->kind == TRACE_SERVING || e->kind == TRACE_STEP) s.end = e;
+        if (event_is_crash(e) || e->kind == TRACE_SERVING || e->kind == TRACE_STEP) s.end = e;
     }
     return s;
 }

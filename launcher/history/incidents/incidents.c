@@ -165,7 +165,7 @@ static char *what_text(const struct events_log *log, const struct incident *i)
         bytes_printf(&b, "zoo%" PRId64 " (leader) lost its quorum", sid);
     } else if (f->kind == TRACE_NOT_SERVING) {
         bytes_printf(&b, "zoo%" PRId64 " (leader) stopped serving: %s", sid, event_line_text(f, "reason"));
-    } else if (i->moments[i->cause].server.activity == ACTIVITY_LEADING) {
+    } else if (server_now_leads(&i->moments[i->cause].server)) {
         bytes_printf(&b, "zoo%" PRId64 " became leader instead of zoo%" PRId64, sid, i->leader_before);
     } else {
         bytes_printf(&b, "zoo%" PRId64 " lost the leader", log->events[i->first].sid);
@@ -189,8 +189,8 @@ static bool is_cause(struct incident_search *w, const struct event_line *event)
 {
     int64_t sid = event->sid;
     if (event->kind == TRACE_EXITED) {
-        if (sid > 0 && sid < SIDS) w->restarting[sid] = strcmp(event_line_text(event, "state"), "starting") == 0;
-        return strcmp(event_line_text(event, "state"), "crashed") == 0;
+        if (sid > 0 && sid < SIDS) w->restarting[sid] = server_state_after_exit(event) == SERVER_STARTING;
+        return event_is_crash(event);
     }
     if (event->kind == TRACE_STARTED && sid > 0 && sid < SIDS && w->restarting[sid]) {
         w->restarting[sid] = false;
@@ -280,7 +280,7 @@ static void begin(struct incident_search *w, size_t first, size_t cause)
 /* Returns true if the event shows that this server leads. */
 static bool leads(const struct incidents *in, const struct event_line *event, size_t at)
 {
-    return event->kind == TRACE_SERVING && in->moments[at].server.activity == ACTIVITY_LEADING;
+    return event->kind == TRACE_SERVING && server_now_leads(&in->moments[at].server);
 }
 
 /* Returns true if the event ends the leadership of the present leader. */

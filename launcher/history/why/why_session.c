@@ -161,8 +161,7 @@ static bool add_server_cause(struct why *w, const struct why_scene *s, const str
             why_add_delay(w, s, f);
             return true;
         }
-        if (f->kind == TRACE_KILLED || f->kind == TRACE_STOPPED ||
-            (f->kind == TRACE_EXITED && strcmp(event_line_text(f, "state"), "crashed") == 0)) {
+        if (f->kind == TRACE_KILLED || f->kind == TRACE_STOPPED || event_is_crash(f)) {
             add_cause(w, s, "server-died", server, at,
                       xasprintf("the client's server %s, and the client did not connect to another server in time",
                                 f->kind == TRACE_KILLED    ? "was killed"

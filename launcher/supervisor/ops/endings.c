@@ -65,8 +65,8 @@ static bool lasts(const struct ending *e, const struct server *v)
 {
     const char *verb = e->fault->verb.reverts_by;
     if (v->member->membership == MEMBER_GONE) return false;
-    if (strcmp(verb, "resume") == 0) return v->state == SUPERVISE_PAUSED;
-    if (strcmp(verb, "restart") == 0) return v->state != SUPERVISE_RESTARTING;
+    if (strcmp(verb, "resume") == 0) return v->state == SERVER_PAUSED;
+    if (strcmp(verb, "restart") == 0) return v->state != SERVER_RESTARTING;
     return *e->client || fault_is_in(e->fault, v->of->faults.faults[v - v->of->servers]);
 }
 

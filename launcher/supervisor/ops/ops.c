@@ -163,9 +163,9 @@ static json_t *brief_servers(const struct supervisor *s)
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (v->member->membership == MEMBER_GONE) continue;
-        const char *role = role_name(v->state == SUPERVISE_UP ? v->view.role : ROLE_NONE);
-        json_array_append_new(all, json_pack("{s:i, s:s, s:s}", "id", v->member->id, "role", role, "state",
-                                             supervise_state_name(v->state)));
+        const char *role = role_name(v->state == SERVER_UP ? v->view.role : ROLE_NONE);
+        json_array_append_new(
+            all, json_pack("{s:i, s:s, s:s}", "id", v->member->id, "role", role, "state", server_state_name(v->state)));
     }
     return all;
 }
@@ -233,7 +233,7 @@ static void op_request_status(struct op *o)
     o->phase = PHASE_ASKING_STATUS;
     o->status_id = ++s->status_id;
     for (size_t i = 0; i < s->n; i++) {
-        if (s->servers[i].state == SUPERVISE_UP) server_request_status(&s->servers[i], o->status_id);
+        if (s->servers[i].state == SERVER_UP) server_request_status(&s->servers[i], o->status_id);
     }
     arm(o, &o->deadline, on_deadline, STATUS_WITHIN_MS, 0);
     supervisor_end_iteration_soon(s);
@@ -255,7 +255,7 @@ static bool status_answered(const struct op *o)
 {
     for (size_t i = 0; i < o->of->n; i++) {
         const struct server *v = &o->of->servers[i];
-        if (v->state == SUPERVISE_UP && v->view.status_id < o->status_id) return false;
+        if (v->state == SERVER_UP && v->view.status_id < o->status_id) return false;
     }
     return true;
 }

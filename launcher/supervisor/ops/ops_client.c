@@ -286,7 +286,7 @@ static bool begin_following(struct op *o, const json_t *request)
     if (!parse_session(field_string(request, "session"), &f->session)) f->session = 0;
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].state == SUPERVISE_UP) server_message(&s->servers[i], json_pack("{s:s}", "cmd", "sessions"));
+        if (s->servers[i].state == SERVER_UP) server_message(&s->servers[i], json_pack("{s:s}", "cmd", "sessions"));
     if (*owner) server_message(leader, json_pack("{s:s, s:o}", "cmd", "owner", "owner", text_hex_json(owner)));
     o->messages.last = s->message_id;
     return true;

@@ -119,7 +119,7 @@ bool op_boot_done(struct op *o)
 {
     struct supervisor *s = o->of;
     bool crashed = false, possible = quorum_is_possible(s);
-    for (size_t i = 0; i < s->n; i++) crashed |= o->target[i] && s->servers[i].state == SUPERVISE_CRASHED;
+    for (size_t i = 0; i < s->n; i++) crashed |= o->target[i] && s->servers[i].state == SERVER_CRASHED;
     bool ready = all_running_serve(s) && leader_id(s) && !outage_ends_soon(s) && op_settled(o);
     if (ready && !o->error && (o->error = kdc_problem(s))) o->exit_code = EXIT_FAILED;
     if (!crashed) return ready;
@@ -127,7 +127,7 @@ bool op_boot_done(struct op *o)
 
     /* A server that is still starting may exit for the same reason. */
     for (size_t i = 0; i < s->n; i++)
-        if (o->target[i] && s->servers[i].state == SUPERVISE_STARTING) return false;
+        if (o->target[i] && s->servers[i].state == SERVER_STARTING) return false;
     if (!o->error) o->error = not_serving_text(s);
     o->exit_code = EXIT_FAILED;
     bool any = false;
@@ -162,7 +162,7 @@ static bool begin_attach(struct op *o, const json_t *request)
 static bool attach_done(struct op *o)
 {
     for (size_t i = 0; i < o->of->n; i++)
-        if (o->of->servers[i].state == SUPERVISE_STARTING) return false;
+        if (o->of->servers[i].state == SERVER_STARTING) return false;
     return true;
 }
 
@@ -186,7 +186,7 @@ static void on_watch_tick(evutil_socket_t fd, short what, void *arg)
     client_send(o->client, now);
     o->status_id = ++s->status_id;
     for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].state == SUPERVISE_UP) server_request_status(&s->servers[i], o->status_id);
+        if (s->servers[i].state == SERVER_UP) server_request_status(&s->servers[i], o->status_id);
 }
 
 /* The first line contains the status. After it, events report the changes. */
@@ -296,8 +296,8 @@ static bool wait_done(struct op *o)
         o->error = xasprintf("zoo%" PRId64 " has been removed", w->id);
         return true;
     }
-    if (w->what == WAIT_READ_ONLY) return v->state == SUPERVISE_UP && v->view.read_only;
-    if (v->state != SUPERVISE_UP || v->view.role != w->role) return false;
+    if (w->what == WAIT_READ_ONLY) return v->state == SERVER_UP && v->view.read_only;
+    if (v->state != SERVER_UP || v->view.role != w->role) return false;
     return v->view.serving || w->role == ROLE_LOOKING;
 }
 
@@ -313,7 +313,7 @@ static char *wait_missing(const struct op *o)
     }
     if (!v) return NULL;
     char *state = server_state_text(v);
-    bool shown = v->state == SUPERVISE_UP && v->view.role != ROLE_NONE;
+    bool shown = v->state == SERVER_UP && v->view.role != ROLE_NONE;
     char *text = shown ? xasprintf("zoo%d is %s, %s", v->member->id, role_name(v->view.role), state)
                        : xasprintf("zoo%d is %s", v->member->id, state);
     free(state);

@@ -23,7 +23,7 @@ static int connect_extension(void *supervisor)
 static const char *admin_of(void *supervisor, long id)
 {
     const struct server *v = server_by_id(supervisor, id);
-    return v && v->state == SUPERVISE_UP ? v->view.admin : "";
+    return v && v->state == SERVER_UP ? v->view.admin : "";
 }
 
 static struct extension_host host_of(struct supervisor *s)

@@ -45,7 +45,7 @@ static bool takes_event(const struct op *o, const struct server *v)
 static bool is_up(const struct op *o, const struct server *v)
 {
     (void)o;
-    return v->state == SUPERVISE_UP;
+    return v->state == SERVER_UP;
 }
 
 static bool is_any(const struct op *o, const struct server *v)
@@ -69,7 +69,7 @@ static const struct server *chosen_leader(const struct op *o)
 {
     for (size_t i = 0; o->verb->event == SUPERVISE_RESUME && i < o->of->n; i++) {
         const struct server *v = &o->of->servers[i];
-        if (v->state == SUPERVISE_PAUSED && v->view.role == ROLE_LEADER) return v;
+        if (v->state == SERVER_PAUSED && v->view.role == ROLE_LEADER) return v;
     }
     return leader_now(o->of);
 }
@@ -83,7 +83,7 @@ static int choose(struct op *o, const char *text, bool (*can)(const struct op *o
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (v->member->membership == MEMBER_GONE) continue;
-        enum role role = v->state == SUPERVISE_UP || v == leader ? v->view.role : ROLE_NONE;
+        enum role role = v->state == SERVER_UP || v == leader ? v->view.role : ROLE_NONE;
         /* It is not the leader yet, or has been replaced */
         if (role == ROLE_LEADER && v != leader) role = ROLE_LOOKING;
         at[n] = i;
@@ -348,20 +348,20 @@ static bool serves_again(const struct op *o, const struct server *v)
 {
     struct supervisor *s = o->of;
     const struct server *leader = leader_now(s);
-    if (v->state != SUPERVISE_UP || v->view.serving) return v->state == SUPERVISE_UP;
+    if (v->state != SERVER_UP || v->view.serving) return v->state == SERVER_UP;
     return v->view.ready && leader && !links_joined(&s->links, (size_t)(v - s->servers), (size_t)(leader - s->servers));
 }
 
 static bool listens_again(const struct op *o, const struct server *v)
 {
     (void)o;
-    return v->state == SUPERVISE_UP && v->view.ready;
+    return v->state == SERVER_UP && v->view.ready;
 }
 
 static bool has_crashed(const struct op *o)
 {
     for (size_t i = 0; i < o->of->n; i++) {
-        if (o->target[i] && o->of->servers[i].state == SUPERVISE_CRASHED) return true;
+        if (o->target[i] && o->of->servers[i].state == SERVER_CRASHED) return true;
     }
     return false;
 }
@@ -417,7 +417,7 @@ static bool struck_done(struct op *o)
 {
     const struct signalling *state = signalling(o);
     const char *verb = step_fault_verb(state->struck.fault);
-    if (server_by_id(o->of, state->struck_id)->state == SUPERVISE_KILLING) return false;
+    if (server_by_id(o->of, state->struck_id)->state == SERVER_KILLING) return false;
     o->outcome = "step";
     o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s %s zoo%d", state->struck_id,
                         step_fault_done(state->struck.fault), recovery_step_name(state->struck.step),
@@ -427,8 +427,8 @@ static bool struck_done(struct op *o)
 
 char *op_overtaken(const struct server *v)
 {
-    if (v->state != SUPERVISE_DOWN && v->state != SUPERVISE_PAUSED) return NULL;
-    return xasprintf("another command has %s zoo%d in the meantime", v->state == SUPERVISE_DOWN ? "stopped" : "paused",
+    if (v->state != SERVER_DOWN && v->state != SERVER_PAUSED) return NULL;
+    return xasprintf("another command has %s zoo%d in the meantime", v->state == SERVER_DOWN ? "stopped" : "paused",
                      v->member->id);
 }
 

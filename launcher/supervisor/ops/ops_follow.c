@@ -30,7 +30,7 @@ struct following {
 /* A server with an adapter has no recorder. */
 static bool can_record(const struct server *v)
 {
-    return v->state == SUPERVISE_UP && !member_kind(v->member->engine)->speak;
+    return v->state == SERVER_UP && !member_kind(v->member->engine)->speak;
 }
 
 /* Sends a control message to all servers that record. Steals the reference. */

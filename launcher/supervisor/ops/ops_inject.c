@@ -212,7 +212,7 @@ static void heal_server(struct op *o, size_t server, const json_t *request)
 
 static bool is_away(const struct server *v)
 {
-    return v->member->membership == MEMBER_IN && (v->state == SUPERVISE_PAUSED || !supervise_alive(v->state));
+    return v->member->membership == MEMBER_IN && (v->state == SERVER_PAUSED || !supervise_alive(v->state));
 }
 
 /* Resumes or starts the targets that are paused or down. Returns false if there are none. */
@@ -233,7 +233,7 @@ static bool return_servers(struct op *o, bool all)
     for (size_t i = 0; i < s->n; i++) {
         struct server *v = &s->servers[i];
         const char *refused;
-        if (away[i]) server_event(v, v->state == SUPERVISE_PAUSED ? SUPERVISE_RESUME : SUPERVISE_START, &refused);
+        if (away[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_START, &refused);
     }
     return true;
 }

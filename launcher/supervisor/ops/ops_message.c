@@ -60,7 +60,7 @@ bool op_able(struct op *o, enum ability what)
     for (size_t i = 0; i < o->of->n; i++) {
         const struct member *m = o->of->servers[i].member;
         const struct member_kind *kind = member_kind(m->engine);
-        bool is_needed = o->target[i] || (needs_peers && o->of->servers[i].state == SUPERVISE_UP);
+        bool is_needed = o->target[i] || (needs_peers && o->of->servers[i].state == SERVER_UP);
         const char *why = is_needed && kind->cannot ? kind->cannot(m, what) : NULL;
         if (!why) continue;
         op_refuse(o, EXIT_REFUSED, xasprintf("zoo%d runs %s: %s", m->id, kind->title, why));
@@ -131,7 +131,7 @@ static bool name_successor(struct op *o, const char *text)
     for (size_t i = 0; i < s->n; i++) {
         if (o->target[i]) to = &s->servers[i];
         n += o->target[i];
-        o->target[i] = s->servers[i].state == SUPERVISE_UP;
+        o->target[i] = s->servers[i].state == SERVER_UP;
     }
     if (!refused && n != 1) {
         refused = EXIT_USAGE;

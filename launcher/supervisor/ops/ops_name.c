@@ -13,7 +13,7 @@
  * server keeps its address, as a pod does until its readiness probe fails. */
 static bool is_endpoint(const struct server *v)
 {
-    return v->state == SUPERVISE_UP || v->state == SUPERVISE_PAUSED;
+    return v->state == SERVER_UP || v->state == SERVER_PAUSED;
 }
 
 void hostnames_publish(struct supervisor *s)

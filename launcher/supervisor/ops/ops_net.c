@@ -140,7 +140,7 @@ static bool links_done(struct op *o)
     }
     injecting(o)->begun = true;
     for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].state == SUPERVISE_UP && s->servers[i].view.status_id < o->status_id) return false;
+        if (s->servers[i].state == SERVER_UP && s->servers[i].view.status_id < o->status_id) return false;
     if (!all_running_serve(s) || !leader_id(s) || outage_ends_soon(s)) return false;
     o->outcome = "done";
     return true;
@@ -201,9 +201,8 @@ bool op_begin_running(struct op *o, const json_t *request)
     int refused = op_choose_members(o, field_string(request, "target"), true, &why);
     for (size_t i = 0; !refused && i < o->of->n; i++) {
         const struct server *v = &o->of->servers[i];
-        if (!o->target[i] || v->state == SUPERVISE_UP) continue;
-        why = xasprintf("zoo%d is %s; this command needs a running server", v->member->id,
-                        supervise_state_name(v->state));
+        if (!o->target[i] || v->state == SERVER_UP) continue;
+        why = xasprintf("zoo%d is %s; this command needs a running server", v->member->id, server_state_name(v->state));
         refused = EXIT_REFUSED;
     }
     if (refused) op_refuse(o, refused, why);

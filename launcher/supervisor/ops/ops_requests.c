@@ -99,7 +99,7 @@ static char *at_request_missing(const struct op *o)
 static void end_at_request(struct op *o)
 {
     for (size_t i = 0; i < o->of->n; i++)
-        if (o->target[i] && o->of->servers[i].state == SUPERVISE_UP && !o->refused)
+        if (o->target[i] && o->of->servers[i].state == SERVER_UP && !o->refused)
             server_message(&o->of->servers[i], json_pack("{s:s, s:s}", "cmd", "lose", "fault", ""));
 }
 

@@ -69,7 +69,7 @@ static char *emptying_problem(const struct op *o, const struct server *v)
         if (o->target[i] && !rolling(o)->one_by_one)
             return xstrdup("a server that switches between zkserver and Apache ZooKeeper must copy its data from "
                            "running servers; add --rolling");
-        if (other->state != SUPERVISE_UP || !other->view.serving)
+        if (other->state != SERVER_UP || !other->view.serving)
             return xasprintf("to switch between zkserver and Apache ZooKeeper, zoo%d must copy its data from the other "
                              "servers, but zoo%d does not serve clients; find out why: %s why %d",
                              v->member->id, other->member->id, s->cluster->call, other->member->id);
@@ -110,7 +110,7 @@ static size_t next_server(const struct op *o)
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (rolling(o)->progress[i] != SERVER_WAITS) continue;
-        if (v->state != SUPERVISE_UP) return i;
+        if (v->state != SERVER_UP) return i;
         if (!next || next == leader) next = v;
     }
     return (size_t)(next - s->servers);
@@ -198,13 +198,13 @@ static bool step_survives(struct op *o)
 {
     /* The other servers of the step may exit for the same reason, and `why` must then find all of them. */
     for (size_t i = 0; i < o->of->n; i++)
-        if (rolling(o)->progress[i] == SERVER_STARTS && o->of->servers[i].state == SUPERVISE_STARTING) return true;
+        if (rolling(o)->progress[i] == SERVER_STARTS && o->of->servers[i].state == SERVER_STARTING) return true;
 
     for (size_t i = 0; i < o->of->n; i++) {
         const struct server *v = &o->of->servers[i];
         if (rolling(o)->progress[i] != SERVER_STARTS) continue;
         if ((o->error = op_overtaken(v))) return false;
-        if (v->state != SUPERVISE_CRASHED) continue;
+        if (v->state != SERVER_CRASHED) continue;
         size_t left = count(o, SERVER_WAITS);
         struct bytes b = {0};
         bytes_printf(&b, "zoo%d exited after its restart%s: %s", v->member->id, rolling(o)->description,
@@ -223,7 +223,7 @@ static bool step_is_complete(struct op *o)
     struct supervisor *s = o->of;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
-        if (rolling(o)->progress[i] == SERVER_STARTS && (v->state != SUPERVISE_UP || !v->view.ready)) return false;
+        if (rolling(o)->progress[i] == SERVER_STARTS && (v->state != SERVER_UP || !v->view.ready)) return false;
     }
     return !quorum_is_possible(s) || (leader_id(s) && all_running_serve(s) && !outage_ends_soon(s));
 }

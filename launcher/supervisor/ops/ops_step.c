@@ -174,10 +174,10 @@ void step_strike(struct server *v, const struct event_line *event)
     if (leader_now(s) == v) outage_begin(s, event->at_us);
     if (fault == STRIKE_ISOLATE) {
         isolate_now(v, event);
-        if (stops && v->state != SUPERVISE_PAUSED) kill(v->pid, SIGCONT);
+        if (stops && v->state != SERVER_PAUSED) kill(v->pid, SIGCONT);
     } else if (fault != STRIKE_PAUSE) {
         kill_now(v, event, fault);
-    } else if (!server_event(v, SUPERVISE_PAUSE, &why) && v->state != SUPERVISE_PAUSED) {
+    } else if (!server_event(v, SUPERVISE_PAUSE, &why) && v->state != SERVER_PAUSED) {
         kill(v->pid, SIGCONT); /* a command is stopping the server, which must be able to exit */
     }
 }

@@ -111,7 +111,7 @@ void depositions_end_iteration(struct supervisor *s)
     bool news = false;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i], *leader = leader_now(s);
-        bool leads = v->state == SUPERVISE_UP && v->view.serving && v->view.role == ROLE_LEADER && leader == v;
+        bool leads = v->state == SERVER_UP && v->view.serving && v->view.role == ROLE_LEADER && leader == v;
         if (!s->links.deposed[i] || leads) continue;
         s->links.deposed[i] = false;
         news = true;
@@ -143,7 +143,7 @@ bool messages_answered(const struct supervisor *s)
 {
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
-        if (v->state == SUPERVISE_UP && v->view.answered < v->last_message) return false;
+        if (v->state == SERVER_UP && v->view.answered < v->last_message) return false;
     }
     return true;
 }

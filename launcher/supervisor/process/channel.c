@@ -70,7 +70,7 @@ static void take_event(struct server *v, const struct event_line *event)
     const char *why;
     switch (event->kind) {
     case TRACE_READY:
-        if (v->state == SUPERVISE_UP) faults_resend(v); /* it has restored a snapshot */
+        if (v->state == SERVER_UP) faults_resend(v); /* it has restored a snapshot */
         server_event(v, SUPERVISE_READY, &why);
         relays_watch(&s->relays, (size_t)(v - s->servers), true);
         break;

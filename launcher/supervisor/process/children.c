@@ -96,7 +96,7 @@ static void start(struct server *v)
         if (pair[0] >= 0) close(pair[0]);
         if (pair[1] >= 0) close(pair[1]);
         v->last_words = why;
-        v->state = SUPERVISE_CRASHED;
+        v->state = SERVER_CRASHED;
         return;
     }
     channel_open(v, pair[0]);
@@ -176,15 +176,15 @@ static void ended(struct server *v, int status)
     v->wait_status = status;
     bool led = v->view.role == ROLE_LEADER || v->view.role == ROLE_STANDALONE;
     view_reset(&v->view);
-    enum supervise_state now = supervise_next(v->state, SUPERVISE_EXITED).next;
-    if (now == SUPERVISE_CRASHED && !v->last_words)
+    enum server_state now = supervise_next(v->state, SUPERVISE_EXITED).next;
+    if (now == SERVER_CRASHED && !v->last_words)
         v->last_words = member_kind(v->member->engine)->last_words(v->member->log);
     int64_t now_us = clock_us();
-    json_t *event = json_pack("{s:s}", "state", supervise_state_name(now));
+    json_t *event = json_pack("{s:s}", "state", server_state_name(now));
     if (WIFSIGNALED(status)) json_object_set_new(event, "signal", json_string(signal_name(WTERMSIG(status))));
     if (WIFEXITED(status)) json_object_set_new(event, "exit", json_integer(WEXITSTATUS(status)));
-    if (now == SUPERVISE_CRASHED && v->last_words) json_object_set_new(event, "last", word_json(v->last_words));
-    if (now == SUPERVISE_CRASHED && led) outage_begin(s, now_us);
+    if (now == SERVER_CRASHED && v->last_words) json_object_set_new(event, "last", word_json(v->last_words));
+    if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
     unfinished_exited(v, now_us, event);
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_event(v, SUPERVISE_EXITED, &why);
@@ -285,13 +285,13 @@ void server_request_status(struct server *v, int64_t id)
 
 bool server_disk_failed(const struct server *v)
 {
-    if (v->state != SUPERVISE_CRASHED || !v->ended || !WIFEXITED(v->wait_status)) return false;
+    if (v->state != SERVER_CRASHED || !v->ended || !WIFEXITED(v->wait_status)) return false;
     return server_exit_is_disk(WEXITSTATUS(v->wait_status));
 }
 
 bool server_rejected_settings(const struct server *v)
 {
-    if (v->state != SUPERVISE_CRASHED || !v->ended || !WIFEXITED(v->wait_status)) return false;
+    if (v->state != SERVER_CRASHED || !v->ended || !WIFEXITED(v->wait_status)) return false;
     return WEXITSTATUS(v->wait_status) == EXIT_CONF || WEXITSTATUS(v->wait_status) == EXIT_SECURITY;
 }
 

@@ -19,7 +19,7 @@ enum { CHANNEL_FD = 3 };
 struct server {
     struct supervisor *of;
     const struct member *member;
-    enum supervise_state state;
+    enum server_state state;
     struct view view;
     pid_t pid;                   /* 0 without a process */
     int64_t begun_us;            /* when the process was requested; its first events may come before its pid */

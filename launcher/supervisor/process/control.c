@@ -160,7 +160,7 @@ static json_t *with_state(struct supervisor *s, const struct event_line *event)
     json_t *line = json_copy(event->line);
     if (v) {
         bool ended = event->kind == TRACE_EXITED;
-        const struct server_now now = server_now(ended ? activity_after_exit(event) : server_activity(v), &v->view);
+        const struct server_now now = server_now(ended ? server_state_after_exit(event) : v->state, &v->view);
         json_object_set_new(line, "now", server_now_json(&now));
     }
     json_object_set_new(line, "ensemble", ensemble_now_json(&ensemble));

@@ -72,7 +72,7 @@ void forks_end(struct supervisor *s)
         if (answers && pid > 0)
             server_started(v, (pid_t)pid);
         else if ((v->last_words = server_execute(v, f->asked[i].channel)))
-            v->state = SUPERVISE_CRASHED;
+            v->state = SERVER_CRASHED;
         close(f->asked[i].channel);
     }
     if (f->fd >= 0) close(f->fd);

@@ -7,7 +7,7 @@ int64_t leader_outside(struct supervisor *s, int64_t *epoch)
     *epoch = -1;
     for (size_t i = 0; i < s->n && !s->cluster->attached; i++) {
         const struct view *w = &s->servers[i].view;
-        bool follows = s->servers[i].state == SUPERVISE_UP && w->serving && w->leader > 0;
+        bool follows = s->servers[i].state == SERVER_UP && w->serving && w->leader > 0;
         if (!follows || w->epoch <= *epoch || server_by_id(s, w->leader)) continue;
         id = w->leader;
         *epoch = w->epoch;
@@ -49,7 +49,7 @@ struct availability availability_outside(struct supervisor *s)
         return (struct availability){.cause = leaderless_cause(&s->cluster->quorum, failing_disks(s)), .door = -1};
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
-        bool follows = v->state == SUPERVISE_UP && v->view.serving && v->view.leader == id;
+        bool follows = v->state == SERVER_UP && v->view.serving && v->view.leader == id;
         if (follows) reached |= member_bit((int)i);
         servers[i] = (struct availability_server){.serves = follows,
                                                   .follows = follows,

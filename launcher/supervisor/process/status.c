@@ -27,7 +27,7 @@ struct server *leader_now(struct supervisor *s)
     struct server *leader = NULL;
     for (size_t i = 0; i < s->n; i++) {
         struct server *v = &s->servers[i];
-        if (v->state == SUPERVISE_UP && view_leads(&v->view, leader ? &leader->view : NULL)) leader = v;
+        if (v->state == SERVER_UP && view_leads(&v->view, leader ? &leader->view : NULL)) leader = v;
     }
     int64_t epoch;
     if (leader && leader_outside(s, &epoch) && epoch > leader->view.epoch) return NULL;
@@ -64,7 +64,7 @@ size_t servers_in(const struct supervisor *s)
 
 static bool takes_part(const struct server *v)
 {
-    return supervise_running(v->state) || v->state == SUPERVISE_RESTARTING;
+    return supervise_running(v->state) || v->state == SERVER_RESTARTING;
 }
 
 static member_set running_set(const struct supervisor *s)
@@ -142,7 +142,7 @@ member_set failing_disks(const struct supervisor *s)
 
 static bool serves(const struct server *v)
 {
-    return v->state == SUPERVISE_UP && v->view.serving;
+    return v->state == SERVER_UP && v->view.serving;
 }
 
 /* Returns true if a quorum acknowledges a proposal before a client gives up its connection. A client with a session
@@ -169,7 +169,7 @@ struct availability availability_now(struct supervisor *s)
         /* In an attached ensemble, only the client ports are polled. A leader that serves has a quorum. */
         servers[i] = (struct availability_server){
             .serves = serves(v),
-            .follows = s->cluster->attached || (v->state == SUPERVISE_UP && view_follows(&v->view, &leader->view)),
+            .follows = s->cluster->attached || (v->state == SERVER_UP && view_follows(&v->view, &leader->view)),
             .takes_clients = links_take_clients(&s->links, i),
             .disk_works = server_disk_works(v),
         };
@@ -236,38 +236,21 @@ bool none_serves(const struct supervisor *s)
     return true;
 }
 
-char *server_state_text(const struct server *v)
+static enum server_state server_state_now(const struct server *v)
 {
-    const struct view *w = &v->view;
-    int status = v->wait_status;
-    switch (v->state) {
-    case SUPERVISE_UP:
-        return xstrdup(w->serving && !server_serves(v) ? STATE_CLIENTS_BLOCKED : activity_state(activity_of(w)));
-    case SUPERVISE_CRASHED:
-        if (!v->ended) return xstrdup("crashed");
-        if (WIFSIGNALED(status)) return xasprintf("crashed (%s)", signal_name(WTERMSIG(status)));
-        return xasprintf("crashed (exit %d)", WEXITSTATUS(status));
-    case SUPERVISE_DOWN:
-        if (v->ended && WIFEXITED(status) && WEXITSTATUS(status))
-            return xasprintf("down (exit %d)", WEXITSTATUS(status));
-        return xstrdup("down");
-    default: return xstrdup(supervise_state_name(v->state));
-    }
+    if (v->state != SERVER_UP) return v->state;
+    return v->view.serving && !server_serves(v) ? SERVER_CLIENTS_BLOCKED : server_state_of(&v->view);
 }
 
-enum activity server_activity(const struct server *v)
+char *server_state_text(const struct server *v)
 {
-    switch (v->state) {
-    case SUPERVISE_DOWN: return ACTIVITY_DOWN;
-    case SUPERVISE_STARTING:
-    case SUPERVISE_RESTARTING: return ACTIVITY_STARTING;
-    case SUPERVISE_PAUSED: return ACTIVITY_PAUSED;
-    case SUPERVISE_STOPPING:
-    case SUPERVISE_KILLING: return ACTIVITY_STOPPING;
-    case SUPERVISE_CRASHED: return ACTIVITY_CRASHED;
-    case SUPERVISE_AWAY: return ACTIVITY_UNREACHABLE;
-    default: return activity_of(&v->view);
-    }
+    const char *name = server_state_name(server_state_now(v));
+    int status = v->wait_status;
+    bool crashed = v->ended && v->state == SERVER_CRASHED;
+    bool failed = v->ended && v->state == SERVER_DOWN && WIFEXITED(status) && WEXITSTATUS(status);
+
+    if (crashed && WIFSIGNALED(status)) return xasprintf("%s (%s)", name, signal_name(WTERMSIG(status)));
+    return crashed || failed ? xasprintf("%s (exit %d)", name, WEXITSTATUS(status)) : xstrdup(name);
 }
 
 char *not_serving_text(const struct supervisor *s)
@@ -276,10 +259,10 @@ char *not_serving_text(const struct supervisor *s)
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         bool shown =
-            v->state == SUPERVISE_CRASHED || (supervise_alive(v->state) && v->state != SUPERVISE_PAUSED && !serves(v));
+            v->state == SERVER_CRASHED || (supervise_alive(v->state) && v->state != SERVER_PAUSED && !serves(v));
         if (!shown) continue;
         char *state = server_state_text(v);
-        bool crashed = v->state == SUPERVISE_CRASHED;
+        bool crashed = v->state == SERVER_CRASHED;
         bytes_printf(&b, "%szoo%d %s%s", b.len ? "; " : "", v->member->id, crashed ? "" : "is ", state);
         if (crashed && v->last_words) bytes_printf(&b, ": %s", v->last_words);
         free(state);
@@ -290,7 +273,7 @@ char *not_serving_text(const struct supervisor *s)
 /* Adds the exit code or signal of the last process if none is running. */
 static void set_end(json_t *row, const struct server *v)
 {
-    if (!v->ended || (v->state != SUPERVISE_CRASHED && v->state != SUPERVISE_DOWN)) return;
+    if (!v->ended || (v->state != SERVER_CRASHED && v->state != SERVER_DOWN)) return;
     if (WIFSIGNALED(v->wait_status))
         json_object_set_new(row, "signal", json_string(signal_name(WTERMSIG(v->wait_status))));
     else
@@ -320,9 +303,9 @@ static void set_ports(json_t *row, const struct member *m)
 static char *server_undo(const struct server *v)
 {
     const struct server *leader = leader_now(v->of);
-    bool has_crashed = v->state == SUPERVISE_CRASHED && !server_disk_failed(v);
+    bool has_crashed = v->state == SERVER_CRASHED && !server_disk_failed(v);
     bool reaches_leader = leader && (reached_by(leader) & member_bit((int)(v - v->of->servers)));
-    bool stays_out = v->state == SUPERVISE_UP && v->view.role == ROLE_LOOKING && reaches_leader;
+    bool stays_out = v->state == SERVER_UP && v->view.role == ROLE_LOOKING && reaches_leader;
     if (v->undo && (has_crashed || stays_out)) return xstrdup(v->undo);
 
     /* The values from before a change are not stored for the next `up`, so the defaults take their place. */
@@ -345,7 +328,7 @@ json_t *server_json(const struct server *v, bool silent)
     const struct member *m = v->member;
     int ids[MEMBERS_MOST];
     bool alive = supervise_alive(v->state);
-    char *state = silent ? xstrdup("silent") : server_state_text(v);
+    char *state = silent ? xstrdup(server_state_name(SERVER_SILENT)) : server_state_text(v);
     char *name = xasprintf("zoo%d", m->id), *zxid = xasprintf("0x%" PRIx64, (uint64_t)w->zxid);
     json_t *row = json_pack("{s:i, s:s, s:s, s:s, s:b, s:b}", "id", m->id, "name", name, "role",
                             role_name(alive ? w->role : ROLE_NONE), "state", state, "serving", server_serves(v),
@@ -375,10 +358,10 @@ json_t *server_json(const struct server *v, bool silent)
 #define SET(name, member, help)                                                                                        \
     json_object_set_new(row, #name, w->name < 0 ? json_null() : json_integer((json_int_t)w->name));
     STATUS_NUMBERS(SET)
-    if (v->state == SUPERVISE_CRASHED) json_object_set_new(row, "crashed", json_true());
+    if (v->state == SERVER_CRASHED) json_object_set_new(row, "crashed", json_true());
     set_end(row, v);
     set_undo(row, v);
-    bool spoke = v->state == SUPERVISE_CRASHED || v->state == SUPERVISE_AWAY;
+    bool spoke = v->state == SERVER_CRASHED || v->state == SERVER_UNREACHABLE;
     if (spoke && v->last_words) json_object_set_new(row, "last", word_json(v->last_words));
     member_ids(v->of, ids);
     json_t *faults = injected_status(&v->of->faults, &v->of->links, (size_t)(v - v->of->servers), ids);
@@ -416,7 +399,7 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (v->member->membership == MEMBER_GONE) continue;
-        bool silent = v->state == SUPERVISE_UP && status_id && v->view.status_id < status_id;
+        bool silent = v->state == SERVER_UP && status_id && v->view.status_id < status_id;
         json_array_append_new(rows, server_json(v, silent));
     }
     char *connect = cluster_connect_string(s->cluster);

@@ -2,7 +2,7 @@
 #ifndef LAUNCHER_STATUS_H
 #define LAUNCHER_STATUS_H
 
-#include "launcher/cluster/activity.h"
+#include "launcher/cluster/server_state.h"
 #include "launcher/history/events/model.h"
 #include "launcher/supervisor/process/children.h"
 
@@ -47,7 +47,6 @@ bool quorum_is_possible(struct supervisor *s);
 bool none_serves(const struct supervisor *s);
 /* "serving", "electing", "paused", "crashed (exit 1)", ...; to be freed. */
 char *server_state_text(const struct server *v);
-enum activity server_activity(const struct server *v);
 /* "zoo1 is electing; zoo2 is starting": running servers that do not serve yet; "" if there are none. The caller frees
  * it. */
 char *not_serving_text(const struct supervisor *s);

@@ -11,54 +11,55 @@ struct cell {
 };
 
 /* clang-format off */
-#define ON(event, next, action) [SUPERVISE_##event] = {true, {SUPERVISE_##next, ACTION_##action, NULL}}
+#define ON(event, next, action) [SUPERVISE_##event] = {true, {SERVER_##next, ACTION_##action, NULL}}
 #define REFUSE(event, text)     [SUPERVISE_##event] = {false, {.action = ACTION_REFUSE, .why = text}}
 
-static const struct cell cells[SUPERVISE_STATES][SUPERVISE_EVENTS] = {
-    [SUPERVISE_DOWN] = {
+static const struct cell cells[SERVER_PROCESS_STATES][SUPERVISE_EVENTS] = {
+    [SERVER_DOWN] = {
         ON(START, STARTING, SPAWN), ON(RESTART, STARTING, SPAWN),
         REFUSE(PAUSE, "is down"), REFUSE(RESUME, "is down, not paused"), REFUSE(STOP, "is already down"),
         REFUSE(KILL, "is already down"), REFUSE(POWER_LOSS, "is already down"),
     },
-    [SUPERVISE_STARTING] = {
+    [SERVER_STARTING] = {
         ON(READY, UP, NONE), ON(PAUSE, PAUSED, STOP), ON(STOP, STOPPING, TERM), ON(KILL, KILLING, KILL),
         ON(POWER_LOSS, KILLING, CUT_POWER), ON(RESTART, RESTARTING, TERM), ON(EXITED, CRASHED, NONE),
-        ON(DYING, KILLING, NONE), ON(LOST, AWAY, NONE),
+        ON(DYING, KILLING, NONE), ON(LOST, UNREACHABLE, NONE),
         REFUSE(START, "is already starting"), REFUSE(RESUME, "is not paused"),
     },
-    [SUPERVISE_UP] = {
+    [SERVER_UP] = {
         ON(PAUSE, PAUSED, STOP), ON(STOP, STOPPING, TERM), ON(KILL, KILLING, KILL), ON(POWER_LOSS, KILLING, CUT_POWER),
-        ON(RESTART, RESTARTING, TERM), ON(EXITED, CRASHED, NONE), ON(DYING, KILLING, NONE), ON(LOST, AWAY, NONE),
+        ON(RESTART, RESTARTING, TERM), ON(EXITED, CRASHED, NONE), ON(DYING, KILLING, NONE),
+        ON(LOST, UNREACHABLE, NONE),
         REFUSE(START, "is already running"), REFUSE(RESUME, "is not paused"),
     },
-    [SUPERVISE_PAUSED] = {
+    [SERVER_PAUSED] = {
         ON(RESUME, UP, CONT), ON(STOP, STOPPING, CONT_TERM), ON(KILL, KILLING, KILL),
         ON(POWER_LOSS, KILLING, CUT_POWER), ON(RESTART, RESTARTING, CONT_TERM), ON(EXITED, CRASHED, NONE),
         ON(DYING, KILLING, NONE),
         REFUSE(START, "is paused; resume it"), REFUSE(PAUSE, "is already paused"),
     },
-    [SUPERVISE_STOPPING] = {
+    [SERVER_STOPPING] = {
         ON(KILL, KILLING, KILL), ON(RESTART, RESTARTING, NONE), ON(EXITED, DOWN, NONE), ON(LATE, KILLING, KILL),
         REFUSE(START, "is stopping"), REFUSE(PAUSE, "is stopping"), REFUSE(RESUME, "is stopping"),
         REFUSE(STOP, "is already stopping"), REFUSE(POWER_LOSS, "is stopping"),
     },
-    [SUPERVISE_KILLING] = {
+    [SERVER_KILLING] = {
         ON(RESTART, RESTARTING, NONE), ON(EXITED, DOWN, NONE), ON(LATE, KILLING, KILL),
         REFUSE(START, "is being killed"), REFUSE(PAUSE, "is being killed"), REFUSE(RESUME, "is being killed"),
         REFUSE(STOP, "is being killed"), REFUSE(KILL, "is already being killed"),
         REFUSE(POWER_LOSS, "is already being killed"),
     },
-    [SUPERVISE_RESTARTING] = {
+    [SERVER_RESTARTING] = {
         ON(STOP, STOPPING, NONE), ON(KILL, KILLING, KILL), ON(EXITED, STARTING, SPAWN), ON(LATE, RESTARTING, KILL),
         REFUSE(START, "is restarting"), REFUSE(PAUSE, "is restarting"), REFUSE(RESUME, "is restarting"),
         REFUSE(POWER_LOSS, "is restarting"), REFUSE(RESTART, "is already restarting"),
     },
-    [SUPERVISE_CRASHED] = {
+    [SERVER_CRASHED] = {
         ON(START, STARTING, SPAWN), ON(RESTART, STARTING, SPAWN),
         REFUSE(PAUSE, "has crashed"), REFUSE(RESUME, "has crashed"), REFUSE(STOP, "has crashed already"),
         REFUSE(KILL, "has crashed already"), REFUSE(POWER_LOSS, "has crashed already"),
     },
-    [SUPERVISE_AWAY] = {
+    [SERVER_UNREACHABLE] = {
         ON(READY, UP, NONE), ON(PAUSE, PAUSED, STOP), ON(STOP, STOPPING, TERM), ON(KILL, KILLING, KILL),
         ON(POWER_LOSS, KILLING, CUT_POWER), ON(RESTART, RESTARTING, TERM), ON(EXITED, CRASHED, NONE),
         ON(DYING, KILLING, NONE),
@@ -67,37 +68,20 @@ static const struct cell cells[SUPERVISE_STATES][SUPERVISE_EVENTS] = {
 };
 /* clang-format on */
 
-struct supervise_move supervise_next(enum supervise_state state, enum supervise_event event)
+struct supervise_move supervise_next(enum server_state state, enum supervise_event event)
 {
-    assert(state < SUPERVISE_STATES && event < SUPERVISE_EVENTS);
+    assert(state < SERVER_PROCESS_STATES && event < SUPERVISE_EVENTS);
     struct cell cell = cells[state][event];
     if (!cell.moves) cell.move.next = state;
     return cell.move;
 }
 
-const char *supervise_state_name(enum supervise_state state)
+bool supervise_alive(enum server_state state)
 {
-    static const char *const names[SUPERVISE_STATES] = {
-        [SUPERVISE_DOWN] = "down",
-        [SUPERVISE_STARTING] = "starting",
-        [SUPERVISE_UP] = "up",
-        [SUPERVISE_PAUSED] = "paused",
-        [SUPERVISE_STOPPING] = "stopping",
-        [SUPERVISE_KILLING] = "killing",
-        [SUPERVISE_RESTARTING] = "restarting",
-        [SUPERVISE_CRASHED] = "crashed",
-        [SUPERVISE_AWAY] = "unreachable",
-    };
-    assert(state < SUPERVISE_STATES);
-    return names[state];
+    return state != SERVER_DOWN && state != SERVER_CRASHED;
 }
 
-bool supervise_alive(enum supervise_state state)
+bool supervise_running(enum server_state state)
 {
-    return state != SUPERVISE_DOWN && state != SUPERVISE_CRASHED;
-}
-
-bool supervise_running(enum supervise_state state)
-{
-    return state == SUPERVISE_STARTING || state == SUPERVISE_UP;
+    return state == SERVER_STARTING || state == SERVER_UP;
 }

@@ -10,25 +10,24 @@
  *
  * A server that has crashed is not restarted automatically, so that users notice the crash.
  *
- * An attached server has no process here: UP --LOST--> AWAY --READY--> UP. For it, START and EXITED refer to the
- * monitoring. */
+ * An attached server has no process here: UP --LOST--> UNREACHABLE --READY--> UP. For it, START and EXITED refer to
+ * the monitoring. */
 #ifndef LAUNCHER_SUPERVISE_H
 #define LAUNCHER_SUPERVISE_H
 
 #include <stdbool.h>
 
-enum supervise_state {
-    SUPERVISE_DOWN,
-    SUPERVISE_STARTING,
-    SUPERVISE_UP,
-    SUPERVISE_PAUSED,
-    SUPERVISE_STOPPING,
-    SUPERVISE_KILLING,
-    SUPERVISE_RESTARTING,
-    SUPERVISE_CRASHED,
-    SUPERVISE_AWAY,
-    SUPERVISE_STATES
-};
+#include "launcher/cluster/server_state.h"
+
+/* Former names of the states, until their last users are converted. */
+#define SUPERVISE_DOWN       SERVER_DOWN
+#define SUPERVISE_STARTING   SERVER_STARTING
+#define SUPERVISE_UP         SERVER_UP
+#define SUPERVISE_PAUSED     SERVER_PAUSED
+#define SUPERVISE_STOPPING   SERVER_STOPPING
+#define SUPERVISE_KILLING    SERVER_KILLING
+#define SUPERVISE_RESTARTING SERVER_RESTARTING
+#define SUPERVISE_CRASHED    SERVER_CRASHED
 
 enum supervise_event {
     SUPERVISE_START,
@@ -59,19 +58,16 @@ enum supervise_action {
 };
 
 struct supervise_move {
-    enum supervise_state next;
+    enum server_state next;
     enum supervise_action action;
     const char *why; /* text of a refusal that follows the server's name: "zoo2 is down already" */
 };
 
-struct supervise_move supervise_next(enum supervise_state state, enum supervise_event event);
-
-/* Returns "down", "starting", ... */
-const char *supervise_state_name(enum supervise_state state);
+struct supervise_move supervise_next(enum server_state state, enum supervise_event event);
 
 /* Returns true if there is a process. */
-bool supervise_alive(enum supervise_state state);
+bool supervise_alive(enum server_state state);
 /* Returns true if the server takes part in the ensemble: its process is not paused and not exiting. */
-bool supervise_running(enum supervise_state state);
+bool supervise_running(enum server_state state);
 
 #endif

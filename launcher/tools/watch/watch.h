@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "launcher/cluster/server_state.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/event_line.h"
@@ -52,7 +53,9 @@ enum { WATCH_FACTS = 512 };
 
 struct watch_server {
     int id;
-    char role[16], state[24];
+    enum role role;
+    enum server_state state;
+    char state_text[24];       /* with details: "crashed (exit 10)" */
     int64_t epoch, zxid, pid;  /* pid: 0 if there is no process */
     int64_t sessions, clients; /* clients: number of connections; -1 if unknown */
     int64_t lag;               /* number of transactions behind the leader, by the last reported zxids; -1 if unknown */

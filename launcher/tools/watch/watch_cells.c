@@ -26,11 +26,9 @@ struct field {
 
 static enum style style_of(const struct watch_model *m, const struct watch_server *v)
 {
-    if (strcmp(v->state, "serving") == 0) return STYLE_GOOD;
-    static const char *const bad[] = {"paused", "silent", "unreachable"};
-    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
-        if (strcmp(v->state, bad[i]) == 0) return STYLE_BAD;
-    return watch_down(m, v) ? STYLE_BAD : STYLE_WARN;
+    if (v->state == SERVER_SERVING) return STYLE_GOOD;
+    bool is_mute = v->state == SERVER_PAUSED || v->state == SERVER_SILENT || v->state == SERVER_UNREACHABLE;
+    return is_mute || watch_down(m, v) ? STYLE_BAD : STYLE_WARN;
 }
 
 static enum style put_server(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
@@ -41,13 +39,13 @@ static enum style put_server(struct bytes *b, const struct watch_model *m, const
 
 static enum style put_role(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
 {
-    bytes_printf(b, "%s", v->role);
+    bytes_printf(b, "%s", role_name(v->role));
     return v->id == m->leader ? STYLE_LEAD : STYLE_PLAIN;
 }
 
 static enum style put_state(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
 {
-    bytes_printf(b, "%s", v->state);
+    bytes_printf(b, "%s", v->state_text);
     return style_of(m, v);
 }
 
@@ -202,7 +200,7 @@ static void put_absent(struct bytes *b, const struct watch_model *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         const struct watch_server *v = &m->servers[i];
-        if (watch_down(m, v) || strcmp(v->state, "paused") == 0)
+        if (watch_down(m, v) || v->state == SERVER_PAUSED)
             bytes_printf(b, "%szoo%d %s", b->len ? ", " : "", v->id, watch_down(m, v) ? "down" : "paused");
     }
 }

@@ -32,8 +32,9 @@ static void take_ensemble(struct watch_model *m, const json_t *now)
 /* Stores the state of a server. now: the field `now` of an event. */
 static void take_state(struct watch_server *v, const json_t *now)
 {
-    copy(v->role, sizeof v->role, field_string(now, "role"));
-    copy(v->state, sizeof v->state, field_string(now, "state"));
+    v->role = role_parse(field_string(now, "role"));
+    copy(v->state_text, sizeof v->state_text, field_string(now, "state"));
+    v->state = server_state_parse(v->state_text);
     v->epoch = field_number(now, "epoch", 0);
     v->zxid = field_number(now, "zxid", 0);
 }
@@ -41,8 +42,9 @@ static void take_state(struct watch_server *v, const json_t *now)
 static void take_server(struct watch_server *v, const struct server_status *row)
 {
     v->id = (int)row->id;
-    copy(v->role, sizeof v->role, role_name(row->role));
-    copy(v->state, sizeof v->state, row->state_text);
+    v->role = row->role;
+    v->state = row->state;
+    copy(v->state_text, sizeof v->state_text, row->state_text);
     v->epoch = row->epoch;
     v->zxid = row->zxid;
     v->pid = row->pid;
@@ -200,8 +202,7 @@ static bool begins(const struct event_line *event, int64_t *op, int64_t last_us)
         *op = -1;
         return true;
     }
-    return event->at_us - last_us > QUIET_US ||
-           (event->kind == TRACE_EXITED && strcmp(event_line_text(event, "state"), "crashed") == 0);
+    return event->at_us - last_us > QUIET_US || event_is_crash(event);
 }
 
 size_t watch_lines(const struct watch_model *m, size_t most, struct watch_line **lines)
@@ -250,7 +251,7 @@ static char *ids_where(const struct watch_model *m,
 static bool is_paused(const struct watch_model *m, const struct watch_server *v)
 {
     (void)m;
-    return strcmp(v->state, "paused") == 0;
+    return v->state == SERVER_PAUSED;
 }
 
 char *watch_dead(const struct watch_model *m)

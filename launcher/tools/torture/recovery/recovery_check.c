@@ -37,10 +37,10 @@ static void check_crashed(struct violation *v, struct rig *r, int id)
 {
     char *first = xstrdup(r->servers[id].last_words);
     for (int other = 1; other <= r->n; other++) /* another crash would end the wait */
-        if (r->servers[other].process == PROCESS_CRASHED) r->servers[other].process = PROCESS_DOWN;
+        if (r->servers[other].process == SERVER_CRASHED) r->servers[other].process = SERVER_DOWN;
     r->servers[id].view.vote = 0;
     if (rig_start(r, "restart", id)) rig_wait(r, has_loaded_its_data, id);
-    if (r->servers[id].process == PROCESS_CRASHED)
+    if (r->servers[id].process == SERVER_CRASHED)
         *v = (struct violation){VIOLATED_START, id, xstrdup("cannot start again"), xstrdup(r->servers[id].last_words)};
     else
         *v = (struct violation){VIOLATED_NO_CRASH, id, xstrdup("has crashed, but starts again"), xstrdup(first)};
@@ -52,11 +52,11 @@ static void put_states(struct bytes *b, const struct rig *r)
 {
     for (int id = 1; id <= r->n; id++) {
         const struct rig_server *s = &r->servers[id];
-        const char *state = s->process == PROCESS_PAUSED    ? "paused"
-                            : s->process != PROCESS_RUNNING ? "down"
-                            : s->isolated                   ? "isolated"
-                            : s->view.role == ROLE_NONE     ? "starting"
-                                                            : role_name(s->view.role);
+        const char *state = s->process == SERVER_PAUSED ? "paused"
+                            : s->process != SERVER_UP   ? "down"
+                            : s->isolated               ? "isolated"
+                            : s->view.role == ROLE_NONE ? "starting"
+                                                        : role_name(s->view.role);
         bytes_printf(b, "%szoo%d %s", id > 1 ? ", " : "", id, state);
     }
 }
@@ -69,7 +69,7 @@ void check_servers(struct violation *v, struct rig *r)
         return;
     }
     int idle = rig_leader(r) ? r->n : 0;
-    while (idle && (rig_serves(r, idle) || r->servers[idle].process != PROCESS_RUNNING)) idle--;
+    while (idle && (rig_serves(r, idle) || r->servers[idle].process != SERVER_UP)) idle--;
     bytes_printf(&states, "after ");
     put_duration(&states, r->patience_us);
     bytes_printf(&states, ": ");

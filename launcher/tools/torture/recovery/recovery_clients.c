@@ -89,7 +89,7 @@ static bool is_recovering(const struct rig *r)
 {
     for (int id = 1; id <= r->n; id++) {
         const struct rig_server *v = &r->servers[id];
-        if (v->process == PROCESS_RUNNING && v->view.ready && !v->view.serving) return true;
+        if (v->process == SERVER_UP && v->view.ready && !v->view.serving) return true;
     }
     return false;
 }

@@ -32,7 +32,7 @@ enum {
 bool rig_serves(const struct rig *r, int id)
 {
     const struct rig_server *v = &r->servers[id];
-    return v->process == PROCESS_RUNNING && !v->isolated && v->view.serving;
+    return v->process == SERVER_UP && !v->isolated && v->view.serving;
 }
 
 int rig_leader(const struct rig *r)
@@ -47,15 +47,15 @@ int rig_leader(const struct rig *r)
 int rig_crashed(const struct rig *r)
 {
     for (int id = 1; id <= r->n; id++)
-        if (r->servers[id].process == PROCESS_CRASHED) return id;
+        if (r->servers[id].process == SERVER_CRASHED) return id;
     return 0;
 }
 
 static void take_exit(struct rig_server *v, const struct event_line *event)
 {
     const char *signal = event_line_text(event, "signal"), *last = event_line_text(event, "last");
-    bool crashed = strcmp(event_line_text(event, "state"), "crashed") == 0;
-    v->process = crashed ? PROCESS_CRASHED : PROCESS_DOWN;
+    bool crashed = event_is_crash(event);
+    v->process = crashed ? SERVER_CRASHED : SERVER_DOWN;
     view_reset(&v->view);
     if (!crashed) return;
     free(v->last_words);
@@ -98,8 +98,8 @@ static void take_event(struct rig *r, json_t *line)
     take_epoch(v, &event);
     switch (event.kind) {
     case TRACE_STARTED:
-    case TRACE_RESUMED: v->process = PROCESS_RUNNING; break;
-    case TRACE_PAUSED: v->process = PROCESS_PAUSED; break;
+    case TRACE_RESUMED: v->process = SERVER_UP; break;
+    case TRACE_PAUSED: v->process = SERVER_PAUSED; break;
     case TRACE_EXITED: take_exit(v, &event); break;
     case TRACE_STEP:
         json_decref(r->step);
@@ -210,7 +210,7 @@ void rig_part(struct rig *r, int a, int b)
 
 static bool is_down(const struct rig *r, int64_t id)
 {
-    return r->servers[id].process == PROCESS_DOWN;
+    return r->servers[id].process == SERVER_DOWN;
 }
 
 static bool is_not_down(const struct rig *r, int64_t id)
@@ -232,7 +232,7 @@ static bool has_started(const struct rig *r, int64_t id)
 
 bool rig_start(struct rig *r, const char *verb, int id)
 {
-    r->servers[id].process = PROCESS_DOWN; /* also after a crash */
+    r->servers[id].process = SERVER_DOWN; /* also after a crash */
     if (strcmp(verb, "lose-data") == 0) r->servers[id].stored_epoch = 0;
     r->last_started = id;
     rig_send(r, verb, id);
@@ -289,7 +289,7 @@ static bool read_once(struct rig *r, struct client_history *h, int64_t until_us)
     for (int id = 1; id <= r->n; id++) {
         hosts[n] = r->servers[id].address;
         ids[n] = id;
-        n += r->servers[id].process == PROCESS_RUNNING;
+        n += r->servers[id].process == SERVER_UP;
     }
     struct trees *trees = trees_begin(h, r->root, hosts, ids, n, cluster_tls(&r->ensemble.cluster), RIG_SESSION_MS);
     while (can_go_on(r) && !trees_done(trees) && clock_us() < until_us) iterate(r, trees, until_us);
@@ -384,7 +384,7 @@ static bool watch(struct rig *r)
     const struct cluster_status cluster = cluster_status_of(status);
     servers_each(row, &cluster) {
         r->servers[++r->n] = (struct rig_server){
-            .process = PROCESS_RUNNING,
+            .process = SERVER_UP,
             .address = xstrdup(row->client),
             .view = {.role = row->role, .ready = true, .serving = server_has_role(row), .epoch = row->epoch}};
     }

@@ -8,7 +8,7 @@
 #include <signal.h>
 
 #include "control/recovery_step.h"
-#include "launcher/cluster/view.h"
+#include "launcher/cluster/server_state.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/tools/torture/verdict/history.h"
 
@@ -23,10 +23,8 @@ struct rig_options {
     volatile sig_atomic_t *interrupts;
 };
 
-enum rig_process { PROCESS_DOWN, PROCESS_RUNNING, PROCESS_PAUSED, PROCESS_CRASHED };
-
 struct rig_server {
-    enum rig_process process;
+    enum server_state process;
     struct view view;
     bool isolated;
     char *last_words; /* why it crashed, or NULL */

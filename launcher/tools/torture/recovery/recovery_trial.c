@@ -24,7 +24,7 @@ static int quorum_of(const struct rig *r)
 
 static bool is_running(const struct rig *r, int id)
 {
-    return r->servers[id].process == PROCESS_RUNNING && !r->servers[id].isolated;
+    return r->servers[id].process == SERVER_UP && !r->servers[id].isolated;
 }
 
 static bool leads_after(const struct rig *r, int64_t epoch)
@@ -320,8 +320,8 @@ static bool recover(struct running_trial *t)
 static bool bring_back(struct rig *r, int id)
 {
     if (r->servers[id].isolated) rig_send(r, "heal", id);
-    if (r->servers[id].process == PROCESS_PAUSED) rig_send(r, "resume", id);
-    return r->servers[id].process != PROCESS_DOWN || rig_start(r, "restart", id);
+    if (r->servers[id].process == SERVER_PAUSED) rig_send(r, "resume", id);
+    return r->servers[id].process != SERVER_DOWN || rig_start(r, "restart", id);
 }
 
 /* Selects the voters of the next quorum: the member, those that are down, and others only as far as they are needed. A
@@ -331,7 +331,7 @@ static void choose_next_quorum(const struct running_trial *t, bool next[MEMBERS_
     const struct rig *r = t->rig;
     int victim = t->result->victims[0], n = 0;
     for (int id = 1; id <= r->o->voters; id++)
-        n += next[id] = id == t->member || (r->servers[id].process == PROCESS_DOWN && id != victim);
+        n += next[id] = id == t->member || (r->servers[id].process == SERVER_DOWN && id != victim);
     for (int leaders = 0; leaders <= 1; leaders++)
         for (int id = 1; id <= r->o->voters; id++) {
             bool is_wanted = n < quorum_of(r) && (r->servers[id].view.role == ROLE_LEADER) == leaders;

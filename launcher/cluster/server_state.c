@@ -1,0 +1,63 @@
+/* Names the states of a server, and derives them from its events. */
+#include "launcher/cluster/server_state.h"
+
+#include <assert.h>
+#include <string.h>
+
+static const char *const names[SERVER_STATES] = {
+    [SERVER_DOWN] = "down",
+    [SERVER_STARTING] = "starting",
+    [SERVER_UP] = "up",
+    [SERVER_PAUSED] = "paused",
+    [SERVER_STOPPING] = "stopping",
+    [SERVER_KILLING] = "killing",
+    [SERVER_RESTARTING] = "restarting",
+    [SERVER_CRASHED] = "crashed",
+    [SERVER_UNREACHABLE] = "unreachable",
+    [SERVER_ELECTING] = "electing",
+    [SERVER_READ_ONLY] = "read-only",
+    [SERVER_ELECTED] = "elected",
+    [SERVER_SYNCHRONISING] = "synchronising",
+    [SERVER_SERVING] = "serving",
+    [SERVER_CLIENTS_BLOCKED] = "clients blocked",
+    [SERVER_SILENT] = "silent",
+};
+
+const char *server_state_name(enum server_state state)
+{
+    assert(state < SERVER_STATES);
+    return names[state];
+}
+
+enum server_state server_state_parse(const char *text)
+{
+    const char *details = strstr(text, " (");
+    size_t length = details ? (size_t)(details - text) : strlen(text);
+    for (enum server_state state = 0; state < SERVER_STATES; state++)
+        if (strlen(names[state]) == length && strncmp(text, names[state], length) == 0) return state;
+    return SERVER_STATES;
+}
+
+enum server_state server_state_of(const struct view *v)
+{
+    if (v->serving) return SERVER_SERVING;
+    if (v->read_only) return SERVER_READ_ONLY;
+    switch (v->role) {
+    case ROLE_NONE: return SERVER_STARTING;
+    case ROLE_LOOKING: return SERVER_ELECTING;
+    case ROLE_LEADER:
+    case ROLE_STANDALONE: return SERVER_ELECTED;
+    default: return SERVER_SYNCHRONISING;
+    }
+}
+
+enum server_state server_state_after_exit(const struct event_line *event)
+{
+    enum server_state state = server_state_parse(event_line_text(event, "state"));
+    return state == SERVER_CRASHED || state == SERVER_STARTING ? state : SERVER_DOWN;
+}
+
+bool event_is_crash(const struct event_line *event)
+{
+    return event->kind == TRACE_EXITED && server_state_after_exit(event) == SERVER_CRASHED;
+}

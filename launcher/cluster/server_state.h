@@ -1,0 +1,48 @@
+/* The state of a server: one list for the supervisor, `status`, `watch`, the timeline and the web page. Pure. */
+#ifndef LAUNCHER_SERVER_STATE_H
+#define LAUNCHER_SERVER_STATE_H
+
+#include "launcher/cluster/view.h"
+#include "launcher/terminal/event_line.h"
+
+enum server_state {
+    /* The states of a process. supervise.h has the transitions between them. */
+    SERVER_DOWN,
+    SERVER_STARTING,
+    SERVER_UP,
+    SERVER_PAUSED,
+    SERVER_STOPPING,
+    SERVER_KILLING,
+    SERVER_RESTARTING,
+    SERVER_CRASHED,
+    SERVER_UNREACHABLE, /* only in an attached ensemble */
+
+    /* `status` shows one of these instead of SERVER_UP. */
+    SERVER_ELECTING,
+    SERVER_READ_ONLY,
+    SERVER_ELECTED, /* it does not serve yet, because it synchronises the others */
+    SERVER_SYNCHRONISING,
+    SERVER_SERVING,
+    SERVER_CLIENTS_BLOCKED, /* it has its role, but a fault blocks the connections of its clients */
+    SERVER_SILENT,          /* it does not answer the supervisor */
+
+    SERVER_STATES,
+    SERVER_PROCESS_STATES = SERVER_ELECTING
+};
+
+/* Returns the word that `status` shows: "down", "electing", "serving", ... */
+const char *server_state_name(enum server_state state);
+/* Parses the field `state` of a status or an event. An exit code or a signal may follow the word: "crashed (exit 10)".
+ * Returns SERVER_STATES for an unknown word. */
+enum server_state server_state_parse(const char *text);
+
+/* Returns the state of a server whose process is up. */
+enum server_state server_state_of(const struct view *v);
+
+/* Returns the state of a server after the event `exited`: SERVER_DOWN, SERVER_CRASHED, or SERVER_STARTING during a
+ * restart. */
+enum server_state server_state_after_exit(const struct event_line *event);
+/* Returns true if the event reports an exit that no command has caused. */
+bool event_is_crash(const struct event_line *event);
+
+#endif
