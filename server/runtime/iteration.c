@@ -50,7 +50,7 @@ static void count_snapshot(struct zkserver *s, int64_t zxid)
 static void report_persisted(struct zkserver *s)
 {
     enum { PORTION = 4 };
-    while (s->told_persisted < s->persisted && !net_late(s->net)) {
+    while (s->told_persisted < s->persisted && net_has_time(s->net, POSTPONED_PERSISTED)) {
         uint64_t left = s->persisted - s->told_persisted;
         s->told_persisted += left < PORTION ? left : PORTION;
         struct event step = {.type = EV_PERSISTED, .ticket = s->told_persisted};
@@ -70,7 +70,6 @@ static void note_persisted(struct zkserver *s, uint64_t ticket)
 
 void iteration_end(struct zkserver *s)
 {
-    if (net_goes_first(s->net)) net_go_on(s->net);
     report_persisted(s);
     net_go_on(s->net);
     for (struct update *u; !s->stopping && (u = net_take_update(s->net)); net_go_on(s->net)) {

@@ -34,7 +34,9 @@ enum event_type {
     /* kind, id, frame: one client frame or election message without its length, one quorum packet, or one snapshot
      * element. The bytes are valid during the step only. */
     EV_LINK_FRAME,
-    EV_LINK_MORE,     /* kind, id: the output of core_output() has been sent, and core_more() returns true */
+    EV_LINK_MORE, /* kind, id: the output of core_output() has been sent, and core_more() returns true */
+    /* id: a client that the shell does not read at the moment is alive. This extends its session like a ping. */
+    EV_CLIENT_ALIVE,
     EV_PERSISTED,     /* all disk ops up to and including ticket are durable */
     EV_SNAPSHOT_MORE, /* the snapshot writer requests the next chunk */
     EV_SNAPSHOT_DONE, /* the snapshot at zxid is complete and durable */

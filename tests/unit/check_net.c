@@ -51,6 +51,7 @@ static struct {
     bool postpones;           /* the result of core_postpones() */
     int64_t cost;             /* of each frame except "p"; if set, "x" and each packet take a whole iteration */
     const struct link_op *op; /* the link op of the next step */
+    int alive;                /* number of EV_CLIENT_ALIVE, which get no note */
 } fake;
 
 static struct loop *loop;
@@ -80,11 +81,15 @@ bool core_postpones(const struct core *c, int64_t client, struct slice frame)
 void core_step(struct core *c, const struct event *e, struct update *u)
 {
     (void)c;
+    u->deadline_us = INT64_MAX;
+    if (e->type == EV_CLIENT_ALIVE) {
+        fake.alive++;
+        return;
+    }
     ck_assert_uint_lt(fake.n_notes, NOTES);
     struct note *n = &fake.notes[fake.n_notes++];
     *n = (struct note){e->type, e->kind, e->id, e->reason, e->frame.len, {0}};
     if (e->frame.len > 0) memcpy(n->frame, e->frame.p, (size_t)(e->frame.len < FRAME_KEPT ? e->frame.len : FRAME_KEPT));
-    u->deadline_us = INT64_MAX;
     bool is_slow = fake.cost > 0 && (e->kind != LINK_CLIENT || slice_equal(e->frame, SLICE_OF("x")));
     if (e->type == EV_LINK_FRAME && is_slow) use_up_the_iteration(NULL);
     if (e->type == EV_LINK_FRAME && fake.close_on_frame) {
@@ -318,6 +323,7 @@ static void start(void)
     peers[2] = (struct net_peer){3, "127.0.0.1", port_of(leader_listener), port_of(peer_listener[3])};
     loop = loop_new();
     conf = (struct conf){.myid = 2,
+                         .core.tick_ms = 10 * PATIENCE_MS,
                          .serves_plain = true,
                          .client_address = "",
                          .max_client_cnxns = 5,
@@ -1169,6 +1175,158 @@ TEST(a_paused_link_between_servers_does_not_wait_for_all_paused_clients)
     close(learner);
     for (int i = 0; i < HERD; i++) close(fds[i]);
 }
+
+/* Makes one paused link between servers use up each iteration, for many iterations. Returns its socket. */
+static int keep_the_first_queue_busy(void)
+{
+    enum { PACKETS = 150 };
+    int learner = connect_to(own_port(PORT_QUORUM));
+    expect(EV_LINK_UP, LINK_LEARNER, 0, 0);
+    fake.cost = COST_EXPENSIVE;
+    for (int i = 0; i < PACKETS; i++) put(learner, ping, sizeof ping);
+    for (int i = 0; i < 3; i++) expect(EV_LINK_FRAME, LINK_LEARNER, 0, 0);
+    return learner;
+}
+
+/* The frame "p" waits in the queue of clients, and "x" in that of expensive requests. */
+TEST_LOOP(each_queue_of_clients_gets_a_share, 0, 2)
+{
+    fake.sessions = fake.postpones = true;
+    int fd = client();
+    put(fd, _i ? "\0\0\0\1x" : "\0\0\0\1p", 5);
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    int learner = keep_the_first_queue_busy();
+
+    fake.postpones = false;
+    ck_assert_int_lt(events_before(1, LINK_CLIENT, 0), HERD);
+    close(learner);
+    close(fd);
+}
+
+TEST(a_closed_connection_gets_a_share)
+{
+    fake.sessions = true;
+    int fd = client();
+    put(fd, "\0\0\0\1p", 5);
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    expect(EV_LINK_FRAME, LINK_CLIENT, 0, 0);
+    int learner = keep_the_first_queue_busy();
+
+    const struct link_op op = {LINK_CLOSE, LINK_CLIENT, 0};
+    bytes_put(&fake.outputs[LINK_CLIENT][0], "bye", 3);
+    fake.op = &op;
+    expect_bytes(fd, "bye", 3);
+    ck_assert_uint_lt(fake.n_notes, HERD);
+    close(learner);
+    close(fd);
+}
+
+TEST(the_reports_of_the_disk_get_a_share)
+{
+    int learner = keep_the_first_queue_busy(), shares = 0;
+    for (int i = 0; i < HERD; i++) {
+        loop_iterate(loop, true);
+        settle();
+        shares += net_has_time(net, POSTPONED_PERSISTED);
+        while (net_has_time(net, POSTPONED_PERSISTED)) continue;
+        loop_iteration_end(loop);
+    }
+    ck_assert_int_ge(shares, HERD / 4);
+    close(learner);
+}
+
+/* --- the sessions of paused clients --- */
+
+static void set_true(void *flag)
+{
+    *(bool *)flag = true;
+}
+
+/* Returns the number of EV_CLIENT_ALIVE during several checks of the paused clients. */
+static int signs_of_life(void)
+{
+    int before = fake.alive;
+    bool is_over = false;
+    struct waiter *timer = waiter_timer(loop, set_true, &is_over);
+    for (int i = 0; i < 4; i++) {
+        waiter_after(timer, conf.core.tick_ms * 1000 / 2);
+        for (is_over = false; !is_over;) iterate(true);
+    }
+    waiter_free(timer);
+    return fake.alive - before;
+}
+
+/* Returns the socket of a client that is paused, because it has this much output or because the core accepts no input.
+ */
+static int paused_client(size_t output)
+{
+    conf.core.tick_ms = 8;
+    fake.sessions = true;
+    fake.unwilling = output == 0;
+    if (output > 0) {
+        memset(bytes_room(&fake.outputs[LINK_CLIENT][0], output), 0, output);
+        bytes_grew(&fake.outputs[LINK_CLIENT][0], output);
+    }
+
+    int fd = client();
+    put(fd, frame, FRAME);
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    expect(EV_LINK_FRAME, LINK_CLIENT, 0, 0);
+    return fd;
+}
+
+enum { MUCH_OUTPUT = 64 << 20 };
+
+static void receive_some(int fd)
+{
+    static char room[256 << 10];
+    ck_assert_int_eq(recv(fd, room, sizeof room, MSG_WAITALL), sizeof room);
+}
+
+TEST_LOOP(a_paused_client_is_alive_only_while_it_sends, 0, 2)
+{
+    int fd = paused_client(_i ? MUCH_OUTPUT : 0);
+    ck_assert_int_eq(signs_of_life(), 0);
+    for (int i = 0; i < 3; i++) {
+        put(fd, frame, FRAME);
+        ck_assert_int_eq(signs_of_life(), 1);
+    }
+    ck_assert_uint_eq(fake.seen, fake.n_notes);
+    close(fd);
+}
+
+TEST(a_client_whose_pings_cannot_arrive_is_alive_while_it_receives)
+{
+    static const char requests[32 << 10];
+    int fd = paused_client(MUCH_OUTPUT);
+    put(fd, requests, sizeof requests);
+    while (signs_of_life() > 0) continue; /* until the buffers of the sockets are full */
+
+    receive_some(fd);
+    receive_some(fd);
+    ck_assert_int_gt(signs_of_life(), 0);
+    close(fd);
+}
+
+TEST(a_client_whose_pings_cannot_arrive_is_alive_while_it_waits_for_the_server)
+{
+    static const char requests[32 << 10];
+    int fd = paused_client(0);
+    put(fd, requests, sizeof requests);
+    for (int i = 0; i < 2; i++) ck_assert_int_gt(signs_of_life(), 0);
+    close(fd);
+}
+
+TEST(a_client_behind_a_cut_is_not_alive)
+{
+    int fd = paused_client(0);
+    net_cut_clients(net, 100);
+    put(fd, frame, FRAME);
+    ck_assert_int_eq(signs_of_life(), 0);
+    close(fd);
+}
+
+/* --- closing and accepting --- */
 
 TEST(close_by_the_core)
 {

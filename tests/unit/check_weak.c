@@ -637,7 +637,9 @@ TEST_LOOP(a_session_expires_while_its_pings_wait, 0, 2)
     ask_create(&d, 0, 2, "/b", "", 0);
     for (int i = 0; i < 4; i++) {
         driver_time(&d, 3 * DRIVER_TICK_US);
-        for (int64_t id = 0; id < 2; id++) ask_raw(&d, id, XID_PING, OP_PING, SLICE_NULL);
+        ask_raw(&d, 0, XID_PING, OP_PING, SLICE_NULL);
+        ask_raw(&d, 1, XID_PING, OP_PING, SLICE_NULL);
+        driver_step(&d, (struct event){.type = EV_CLIENT_ALIVE, .id = 1});
         if (i == 2) driver_step(&d, (struct event){.type = EV_RENEW, .id = d.core->clients[0]->session});
     }
     ck_assert_int_eq(*driver_event(&d, TRACE_SESSION_EXPIRED) != '\0', _i);

@@ -25,7 +25,7 @@ struct runtime {
     struct conf conf;
     waiter_fn *on_wake; /* reads the reports of the store */
     bool iterating;
-    bool has_time; /* net_late() has returned false, and no step has followed yet */
+    bool has_time; /* net_has_time() has returned true, and no step has followed yet */
 };
 
 static struct machine *current_machine(void)
@@ -136,19 +136,14 @@ void net_go_on(struct net *n)
 }
 
 /* An iteration that has taken too long leaves the rest of its work to the next one. */
-bool net_late(struct net *n)
+bool net_has_time(struct net *n, enum postponed kind)
 {
     (void)n;
+    (void)kind;
     bool is_late = world_once_in(current->server->world, 8);
     current_machine()->runtime->has_time = !is_late;
     if (is_late) process_wake();
-    return is_late;
-}
-
-bool net_goes_first(const struct net *n)
-{
-    (void)n;
-    return false;
+    return !is_late;
 }
 
 /* --- the event loop --- */
