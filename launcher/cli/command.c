@@ -51,6 +51,7 @@ static void describe(struct command *c, const struct verb *v)
                                  .left = v->left,
                                  .undo = v->undo,
                                  .operands = OPERANDS_MANY,
+                                 .operand_rows = verb_operand_rows(v),
                                  .run = fault_run};
     describe_options(c, &bare);
 }

@@ -18,6 +18,7 @@ struct command {
     const struct option_row *options; /* NULL if there are none; see command_parse() */
     const char *notes;                /* printed after the options: examples and exit codes; complete lines, or NULL */
     int operands;                     /* the highest number of operands */
+    const struct option_row *operand_rows; /* their names and types; NULL if there are none */
     /* Printed after Ctrl-C while the command waits: the resulting state, and the command that reverts or completes it
      * (NULL: none). */
     const char *left, *undo;

@@ -95,9 +95,7 @@ static bool names_some(const char *target)
     return some;
 }
 
-/* Returns the target with such words replaced by the ids of the clients' servers, which the caller frees. Returns NULL
- * with *why if there is no such client. */
-static char *whose_server(const struct cluster *c, const char *target, char **why)
+char *whose_server(const struct cluster *c, const char *target, char **why)
 {
     if (!names_some(target)) return xstrdup(target);
     struct bytes b = {0}, mute = {0};

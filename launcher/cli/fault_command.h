@@ -11,4 +11,9 @@ int fault_run(const struct command *self, struct globals *g, int argc, char **ar
 /* Sends the request of this command, and prints events and the result. Steals the reference. Returns an exit code. */
 int fault_request(const struct command *self, const struct globals *g, json_t *request);
 
+struct cluster;
+/* Returns the target with session:, owner: and client: replaced by the ids of the clients' servers, which the caller
+ * frees. Returns NULL with *why if there is no such client. */
+char *whose_server(const struct cluster *c, const char *target, char **why);
+
 #endif

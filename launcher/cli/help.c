@@ -85,7 +85,7 @@ static void put_options(struct bytes *b)
                  "  --version     print the version\n\n%s\n"
                  "Write options in full: abbreviations are rejected.\n\n"
                  "TIME is a number with a unit, such as 500ms, 5s, 2m or 1h. A number without a unit means "
-                 "milliseconds for latencies, ticks and outages, and seconds for all other times.\n",
+                 "milliseconds for latencies, ticks and `kill --outage`, and seconds for all other times.\n",
                  cluster_help);
 }
 

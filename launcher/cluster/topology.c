@@ -91,6 +91,11 @@ void topology_vote(const struct topology *t, int id, int64_t *group, int64_t *we
 
 bool topology_fits(const struct topology *t, size_t voters, char **why)
 {
+    if (t->port_step && !t->first_port) {
+        *why = xstrdup("--port-step needs --port");
+        return false;
+    }
+
     bool grouped[65] = {false};
     long id, group = 1, place = 0, weight;
     int64_t all = 0;
@@ -201,6 +206,9 @@ char *topology_take(const struct option_row *row, const char *value)
         if (t->port_base) return xstrdup(PORT_AND_PORTS);
         if (parse_number(value, 1, UINT16_MAX, &t->first_port)) break;
         return xasprintf("--port takes a port from 1 to %d, not '%s'", UINT16_MAX, value);
+    case 's':
+        if (parse_number(value, 1, UINT16_MAX, &t->port_step)) break;
+        return xasprintf("--port-step takes a number from 1 to %d, not '%s'", UINT16_MAX, value);
     case 'P':
         if (t->first_port) return xstrdup(PORT_AND_PORTS);
         if (strcmp(value, "auto") == 0) {
@@ -389,10 +397,11 @@ void topology_load(struct topology *t, const char *dir)
     *t = (struct topology){.observers = (long)json_integer_value(json_object_get(note, "observers")),
                            .tick_ms = (long)json_integer_value(json_object_get(note, "tick_ms")),
                            .port_base = (long)json_integer_value(json_object_get(note, "port_base")),
-                           .first_port = (long)json_integer_value(json_object_get(note, "first_port"))};
+                           .first_port = (long)json_integer_value(json_object_get(note, "first_port")),
+                           .port_step = (long)json_integer_value(json_object_get(note, "port_step"))};
     bool good = t->observers >= 0 && t->observers <= OBSERVERS_MOST && t->tick_ms >= 0 && t->tick_ms <= TICK_MOST_MS &&
                 t->port_base >= PORTS_AUTO && t->port_base <= PORT_BASE_MOST && t->first_port >= 0 &&
-                t->first_port <= UINT16_MAX;
+                t->first_port <= UINT16_MAX && t->port_step >= 0 && t->port_step <= UINT16_MAX;
     if (!good) *t = (struct topology){0};
     const char *groups = json_string_value(json_object_get(note, "groups")),
                *weights = json_string_value(json_object_get(note, "weights"));
@@ -432,6 +441,7 @@ json_t *topology_options_json(const struct topology *t)
     json_t *note = json_pack("{s:I, s:I, s:I, s:o}", "observers", (json_int_t)t->observers, "tick_ms",
                              (json_int_t)t->tick_ms, "port_base", (json_int_t)t->port_base, "set", sets);
     if (t->first_port) json_object_set_new(note, "first_port", json_integer(t->first_port));
+    if (t->port_step) json_object_set_new(note, "port_step", json_integer(t->port_step));
     if (t->groups) json_object_set_new(note, "groups", json_string(t->groups));
     if (t->weights) json_object_set_new(note, "weights", json_string(t->weights));
     if (t->listen) json_object_set_new(note, "listen", json_string(t->listen));

@@ -25,6 +25,7 @@ struct topology {
      * higher */
     long port_base;
     long first_port;        /* client port of zoo1; the next servers have the next ports. 0: port_base applies */
+    long port_step;         /* the distance between these ports; 0: 1 */
     struct bytes sets;      /* lines "key=value", each with a newline, for all configurations */
     char *groups, *weights; /* values of the options; NULL: a majority decides */
     char *listen;           /* address for clients; NULL: as defined by `sets` or the environment, else loopback */
@@ -43,53 +44,56 @@ struct topology {
 };
 
 /* The rows for a command's options. TAKE: topology_take(), or a function that calls it. TO: the topology.
- * SERVER_OPTIONS is the part that also suits a single server. */
-#define TOPOLOGY_ROW(TAKE, TO, CODE, NAME, VALUE, HELP)                                                                \
+ * The help follows VALUE, and further members may follow the help. SERVER_OPTIONS is the part that also suits a single
+ * server. */
+#define TOPOLOGY_ROW(TAKE, TO, CODE, TYPE, NAME, VALUE, ...)                                                           \
     {                                                                                                                  \
-        NAME, NULL, PARAM_OTHER, VALUE, HELP, .take = (TAKE), .to = (TO), .code = (CODE)                               \
+        NAME, NULL, TYPE, VALUE, __VA_ARGS__, .take = (TAKE), .to = (TO), .code = (CODE)                               \
     }
 #define MEMBERS_OPTIONS(TAKE, TO)                                                                                      \
-    TOPOLOGY_ROW(TAKE, TO, 'o', "observers", "M", "number of additional observers (default: 0)"),                      \
-        TOPOLOGY_ROW(TAKE, TO, 'p', "port", "PORT",                                                                    \
+    TOPOLOGY_ROW(TAKE, TO, 'o', PARAM_NUMBER, "observers", "M", "number of additional observers (default: 0)"),        \
+        TOPOLOGY_ROW(TAKE, TO, 'p', PARAM_NUMBER, "port", "PORT",                                                      \
                      "client port of zoo1, for example 2181; zoo2 gets PORT+1, and so on"),                            \
-        TOPOLOGY_ROW(TAKE, TO, 'P', "ports", "BASE|auto",                                                              \
+        TOPOLOGY_ROW(TAKE, TO, 's', PARAM_NUMBER, "port-step", "N", "with --port: give zoo2 PORT+N, and so on"),       \
+        TOPOLOGY_ROW(TAKE, TO, 'P', PARAM_TEXT, "ports", "BASE|auto",                                                  \
                      "give server N the client port BASE+N, the quorum port BASE+100+N and the election port "         \
                      "BASE+200+N; auto chooses free ports"),                                                           \
         TOPOLOGY_ROW(                                                                                                  \
-            TAKE, TO, 'H', "hostnames", NULL,                                                                          \
+            TAKE, TO, 'H', PARAM_FLAG, "hostnames", NULL,                                                              \
             "give each server its own host name and loopback address. `restart --new-address` and `drop-name` need "   \
             "this option. To resolve the names, a program needs the variables that `env` prints"),                     \
         TOPOLOGY_ROW(                                                                                                  \
-            TAKE, TO, 'R', "reconfig", NULL,                                                                           \
+            TAKE, TO, 'R', PARAM_FLAG, "reconfig", NULL,                                                               \
             "allow membership changes without restarts (reconfigEnabled=true). To run `reconfig`, a client must be a " \
             "super user, unless you add --set skipACL=yes"),                                                           \
         TOPOLOGY_ROW(                                                                                                  \
-            TAKE, TO, 'G', "groups", "1:2:3,4:5:6,7:8:9",                                                              \
+            TAKE, TO, 'G', PARAM_TEXT, "groups", "1:2:3,4:5:6,7:8:9",                                                  \
             "use hierarchical quorums with these groups of server ids. A quorum needs the votes of more than half of " \
             "the groups. A group's vote needs more than half of the voting weight in that group"),                     \
-        TOPOLOGY_ROW(TAKE, TO, 'W', "weights", "3,1,1",                                                                \
+        TOPOLOGY_ROW(TAKE, TO, 'W', PARAM_TEXT, "weights", "3,1,1",                                                    \
                      "voting weights of zoo1, zoo2, ..., or ID=WEIGHT pairs such as 2=0,4=3 (default: 1). A server "   \
                      "with weight 0 cannot become leader")
 #define SERVER_OPTIONS(TAKE, TO)                                                                                       \
-    TOPOLOGY_ROW(TAKE, TO, 'T', "tick", "TIME", "set tickTime, for example 200ms (default: 2000ms)"),                  \
-        TOPOLOGY_ROW(TAKE, TO, 'S', "set", "KEY=VALUE",                                                                \
-                     "add this line to the zoo.cfg of every server; can be repeated"),                                 \
-        TOPOLOGY_ROW(TAKE, TO, 'Z', "production", NULL,                                                                \
+    TOPOLOGY_ROW(TAKE, TO, 'T', PARAM_TIME, "tick", "TIME", "set tickTime, for example 200ms (default: 2000ms)"),      \
+        TOPOLOGY_ROW(TAKE, TO, 'S', PARAM_TEXT, "set", "KEY=VALUE",                                                    \
+                     "add this line to the zoo.cfg of every server; can be repeated", .repeats = true),                \
+        TOPOLOGY_ROW(TAKE, TO, 'Z', PARAM_FLAG, "production", NULL,                                                    \
                      "reject four-letter words such as ruok and mntr, as Apache ZooKeeper does by default. "           \
                      "4lw.commands.whitelist then contains only srvr and the words that the `sessions` command "       \
                      "needs. Without this option, all four-letter words are allowed"),                                 \
         TOPOLOGY_ROW(                                                                                                  \
-            TAKE, TO, 'L', "listen", "ADDRESS",                                                                        \
+            TAKE, TO, 'L', PARAM_TEXT, "listen", "ADDRESS",                                                            \
             "listen for clients on this address; 0.0.0.0 also accepts clients in containers and on other machines "    \
             "(default: this machine only)"),                                                                           \
-        TOPOLOGY_ROW(TAKE, TO, 'X', "tls", "[=required]",                                                              \
+        TOPOLOGY_ROW(TAKE, TO, 'X', PARAM_CHOICE, "tls", "[=required]",                                                \
                      "create certificates, and accept clients with and without TLS on the same ports. --tls=required " \
                      "accepts only TLS clients with a certificate. With --set sslQuorum=true, the servers also use "   \
-                     "TLS with each other. `env --client LANGUAGE` prints the settings of a client"),                  \
-        TOPOLOGY_ROW(TAKE, TO, 'Y', "sasl", NULL,                                                                      \
+                     "TLS with each other. `env --client LANGUAGE` prints the settings of a client",                   \
+                     .choices = "required"),                                                                           \
+        TOPOLOGY_ROW(TAKE, TO, 'Y', PARAM_FLAG, "sasl", NULL,                                                          \
                      "create the users `client` and `super` for SASL DIGEST-MD5, for ACLs such as sasl:client:cdrwa. " \
                      "`env` prints the password of `client`. The servers also authenticate to each other"),            \
-        TOPOLOGY_ROW(TAKE, TO, 'K', "kerberos", NULL,                                                                  \
+        TOPOLOGY_ROW(TAKE, TO, 'K', PARAM_FLAG, "kerberos", NULL,                                                      \
                      "run a Kerberos KDC for the realm PSEUDO-CLUSTER.TEST, with the principal "                       \
                      "client@PSEUDO-CLUSTER.TEST. `env` prints the settings of a client. The servers also "            \
                      "authenticate to each other. Needs MIT Kerberos (Debian: krb5-admin-server)")

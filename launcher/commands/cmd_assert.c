@@ -81,5 +81,6 @@ const struct command cmd_assert = {
         "Exit codes: 0 the condition is true, 1 it is false or cannot be checked, 2 usage, 3 the cluster is not "
         "running, 4 there is no such server.\n",
     .operands = OPERANDS_COMMAND,
+    .operand_rows = OPERAND_ROWS(OPERAND("condition", PARAM_TEXT, .repeats = true)),
     .run = run_assert,
 };

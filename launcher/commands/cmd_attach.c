@@ -244,5 +244,6 @@ const struct command cmd_attach = {
              "Exit codes: 0 all servers answer, 1 no server answers, 2 usage, 4 some servers do not answer (the others "
              "are monitored), or the cluster name is in use.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPERAND("addresses", PARAM_TEXT)),
     .run = run_attach,
 };

@@ -102,5 +102,6 @@ const struct command cmd_cli = {
             "  pseudo-cluster cli create /app data\n"
             "\n"
             "Exit codes: those of zkcli; 1 zkcli cannot be started, 2 usage, 3 the cluster is not running.\n",
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("command", PARAM_TEXT, .repeats = true)),
     .run = run_cli,
 };

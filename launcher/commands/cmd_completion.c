@@ -181,7 +181,11 @@ static const char *values_for(const struct typed *t)
         if (fits) return fixed[i].values;
     }
     const struct verb *v = t->verb ? verb_find(t->verb) : NULL;
-    if (v && !option) return t->operands < VERB_OPERANDS ? v->values[t->operands] : NULL;
+    if (v && !option) {
+        const struct option_row *operand = verb_operand_rows(v);
+        for (size_t i = 0; i < t->operands && operand->name; i++) operand++;
+        return operand->choices;
+    }
     for (const struct option_row *p = v ? v->params : NULL; p && p->name; p++)
         if (strcmp(t->before + strspn(t->before, "-"), p->name) == 0) return p->choices;
     return NULL;
@@ -402,5 +406,6 @@ const struct command cmd_completion = {
              "\n"
              "Exit codes: 0 done, 2 usage, 4 there is no completion for LINE.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("shell", PARAM_CHOICE, .choices = "bash zsh fish")),
     .run = run_completion,
 };

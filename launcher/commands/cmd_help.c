@@ -9,6 +9,8 @@ static void print_object(const struct command *c, bool whole)
 {
     json_t *object = json_pack("{s:s, s:s, s:s}", "name", c->name, "args", c->args, "summary", c->summary);
     const struct verb *v = verb_find(c->name);
+    json_object_set_new(object, "operands", options_json(c->operand_rows));
+    json_object_set_new(object, "options", options_json(c->options));
     if (whole) json_object_set_new(object, "help", json_string(c->help));
     if (whole && v) json_object_set_new(object, "verb", verb_json(v));
     talk_json(object);
@@ -48,5 +50,6 @@ const struct command cmd_help = {
             "\n"
             "Exit codes: 0 done, 2 there is no such command or topic.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("command", PARAM_TEXT)),
     .run = run_help,
 };

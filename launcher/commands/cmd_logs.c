@@ -238,5 +238,6 @@ const struct command cmd_logs = {
              "\n"
              "Exit codes: 0 done, 1 failed, 2 usage, 4 there is no such target.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("target", PARAM_TARGET)),
     .run = run_logs,
 };

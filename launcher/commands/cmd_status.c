@@ -4,7 +4,9 @@
 #include "base/xalloc.h"
 #include "control/weak.h"
 #include "launcher/cli/command.h"
+#include "launcher/cli/fault_command.h"
 #include "launcher/cli/table.h"
+#include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/talk.h"
@@ -39,6 +41,46 @@ static void put_guarantees(struct bytes *b, const struct cluster_status *cluster
     }
 }
 
+/* Removes the servers that the target does not select. `object` is the source of `status`. Returns an exit code. */
+static int select_servers(struct cluster_status *status, json_t *object, const char *target, uint64_t seed)
+{
+    struct candidate all[MEMBERS_MOST];
+    size_t n = 0;
+    servers_each(server, status) {
+        bool is_down = server->state == SERVER_DOWN || server->state == SERVER_CRASHED;
+        all[n++] = (struct candidate){.id = (int)server->id, .role = server->role, .able = true, .down = is_down};
+    }
+
+    char *why = NULL;
+    int wrong = targets_choose(target, all, n, &(struct rnd){seed}, &why);
+    if (wrong) return talk_fail(wrong == -1 ? EXIT_USAGE : EXIT_REFUSED, why);
+
+    while (n-- > 0)
+        if (!all[n].chosen) json_array_remove(json_object_get(object, "servers"), n);
+    *status = cluster_status_of(object);
+    return EXIT_DONE;
+}
+
+/* Prints the servers of a target, without the headline of the ensemble. Returns an exit code. */
+static int print_target(const struct cluster *c, const struct globals *g, json_t *object, const char *target)
+{
+    char *why = NULL, *servers = whose_server(c, target, &why);
+    if (!servers) return talk_fail(EXIT_REFUSED, why);
+
+    struct cluster_status status = cluster_status_of(object);
+    int exit = select_servers(&status, object, servers, (uint64_t)g->started_us);
+    free(servers);
+    if (exit) return exit;
+
+    struct bytes b = {0};
+    if (g->json)
+        talk_json(object);
+    else
+        servers_put(&b, &status);
+    talk_print(&b);
+    return EXIT_DONE;
+}
+
 static void print_status(const struct cluster_status *cluster)
 {
     struct bytes b = {0};
@@ -58,33 +100,43 @@ static int run_status(const struct command *self, struct globals *g, int argc, c
     exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
     json_t *end = cluster_handle_status(&ensemble);
-    const json_t *all = json_object_get(end, "cluster");
+    json_t *all = json_object_get(end, "cluster");
     const struct cluster_status status = cluster_status_of(all);
-    if (all && g->json) talk_json(all);
-    if (all && !g->json) print_status(&status);
+    if (all && optind < argc)
+        exit = print_target(&ensemble.cluster, g, all, argv[optind]);
+    else if (all && g->json)
+        talk_json(all);
+    else if (all)
+        print_status(&status);
     cluster_handle_close(&ensemble);
-    return talk_end(end);
+
+    int ended = talk_end(end);
+    return ended ? ended : exit;
 }
 
 #define HELP(name, member, help) #name help ", "
 const struct command cmd_status = {
     .name = "status",
-    .args = "[--json]",
+    .args = "[TARGET] [--json]",
     .summary = "Show the role, state, ports, PID and zxid of every server.",
-    .help = "The state of a server is starting, electing, synchronising, stopping, paused, down, or one of these:\n"
-            "  serving           it has joined the ensemble and accepts clients\n"
-            "  clients blocked   it has joined the ensemble, but a fault blocks its clients\n"
-            "  read-only         it has no leader, and answers only reads\n"
-            "  silent            it has not answered within 1 s, so the values shown are old\n"
-            "  crashed (exit N)  it has exited, although no command stopped it\n"
-            "  unreachable       it belongs to an attached ensemble, and does not answer\n"
-            "\n"
-            "Examples\n"
-            "  pseudo-cluster status --json | jq .leader\n"
-            "\n"
-            "With --json, each server has the statistics " STATUS_NUMBERS(
-                HELP) "and the other fields of docs/json.md.\n"
-                      "\n"
-                      "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running.\n",
+    .help =
+        "The state of a server is starting, electing, synchronising, stopping, paused, down, or one of these:\n"
+        "  serving           it has joined the ensemble and accepts clients\n"
+        "  clients blocked   it has joined the ensemble, but a fault blocks its clients\n"
+        "  read-only         it has no leader, and answers only reads\n"
+        "  silent            it has not answered within 1 s, so the values shown are old\n"
+        "  crashed (exit N)  it has exited, although no command stopped it\n"
+        "  unreachable       it belongs to an attached ensemble, and does not answer\n"
+        "\n"
+        "Examples\n"
+        "  pseudo-cluster status --json | jq .leader\n"
+        "  pseudo-cluster status follower      # only the server that `kill follower` would kill\n"
+        "\n"
+        "With --json, each server has the statistics " STATUS_NUMBERS(
+            HELP) "and the other fields of docs/json.md.\n"
+                  "\n"
+                  "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such target.\n",
+    .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("target", PARAM_TARGET)),
     .run = run_status,
 };

@@ -70,15 +70,17 @@ static char *take_since(const struct option_row *row, const char *value)
 static const struct option_row option_rows[] = {
     OPT_NUMBER("last", "N", &given.last, 1, 1000000, "print the details of the last N incidents"),
     OPT_NUMBER("incident", "N", &given.incident, 1, 1000000, "the same as INCIDENT"),
-    OPT_OTHER("since", "TIME", take_since, &given.since_us,
-              "print the incidents since this time: 10m (ago), 14:30 or '2026-01-31 14:30:05'"),
-    OPT_TEXT("html", "FILE", &given.html,
+    {"since", NULL, PARAM_TIME, "TIME",
+     "print the incidents since this time: 10m (ago), 14:30 or '2026-01-31 14:30:05'", .bare_is_seconds = true,
+     .take = take_since, .to = &given.since_us},
+    OPT_FILE("html", "FILE", &given.html,
              "write a web page that replays each incident; if FILE is -, write it to standard output"),
-    OPT_TEXT("report", "FILE", &given.html, NULL), /* another name of --html */
+    OPT_FILE("report", "FILE", &given.html, NULL), /* another name of --html */
     OPT_SHOWN("json", NULL, "print one object per incident"),
-    OPT_OTHER("samples", "TIME", take_since, &given.samples_us,
-              "instead of incidents, print the throughput and latency that the `traffic` command has measured since "
-              "TIME; needs --json"),
+    {"samples", NULL, PARAM_TIME, "TIME",
+     "instead of incidents, print the throughput and latency that the `traffic` command has measured since "
+     "TIME; needs --json",
+     .bare_is_seconds = true, .take = take_since, .to = &given.samples_us},
     {0}};
 
 /* Returns false after an error message. */
@@ -271,5 +273,6 @@ const struct command cmd_timeline = {
              "\n"
              "Exit codes: 0 done, 1 there are no readable records, 2 usage, 4 there is no such incident.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("incident", PARAM_NUMBER)),
     .run = run_timeline,
 };

@@ -60,16 +60,16 @@ static const struct option_row option_rows[] = {
         "`helm template`, or HOST:PORT,... of a running ensemble. `up` opens at most one session on that ensemble"),
     OPT_FLAG("data", &given.twin.data,
              "also copy the znodes of SOURCE, from its data folder or from its running servers"),
-    OPT_TEXT("data-from", "PATH", &given.twin.data_from,
+    OPT_FILE("data-from", "PATH", &given.twin.data_from,
              "copy the znodes from a backup: a dataDir, a copy made by `save`, a snapshot of Apache ZooKeeper, or a "
              "file or folder that `import` accepts"),
     OPT_FLAG("ephemerals", &given.twin.ephemerals,
              "copy ephemeral znodes as persistent znodes (default: skip ephemeral znodes)"),
     OPT_NUMBER("rate", "N", &given.twin.rate, 1, 1000000,
                "read at most N znodes per second from a running ensemble (default: 1000)"),
-    OPT_OTHER("auth", "SCHEME:CREDENTIAL", command_take_auth, &given.twin.auth,
-              "authenticate with these credentials, such as digest:joe:password, to access znodes with ACLs; can be "
-              "repeated. @FILE reads credentials from a file"),
+    OPT_LIST("auth", "SCHEME:CREDENTIAL", command_take_auth, &given.twin.auth,
+             "authenticate with these credentials, such as digest:joe:password, to access znodes with ACLs; can be "
+             "repeated. @FILE reads credentials from a file"),
     OPT_NUMBER("admin-port", "PORT", &given.twin.admin_port, 1, 65535,
                "AdminServer port of the running ensemble, from which `up` reads settings (default: 8080)"),
     {0}};
@@ -320,5 +320,6 @@ const struct command cmd_up = {
         "Exit codes: 0 all servers serve, 1 failed, 2 usage, 5 timeout (the servers keep running), 6 a port is in "
         "use.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("servers", PARAM_NUMBER)),
     .run = run_up,
 };

@@ -117,16 +117,16 @@ static void print_end(const struct globals *g, const json_t *end)
 
 static char *take_timeout(const struct option_row *row, const char *value)
 {
-    static const struct option_row limited[] = {OPT_MS("timeout", &limit_ms, NULL), {0}};
-    if (strcmp(value, "0") != 0) return options_take(limited, 't', value, NULL);
-    limit_ms = 0;
-    (void)row;
-    return NULL;
+    int64_t us = 0;
+    char *why = strcmp(value, "0") == 0 ? NULL : option_parse_time(row, value, &us);
+    limit_ms = (long)(us / US_PER_MS);
+    return why;
 }
 
 static const struct option_row option_rows[] = {
-    OPT_OTHER("timeout", "TIME", take_timeout, NULL,
-              "maximum time to wait for the condition; 0 waits without a limit (default: 30s)"),
+    {"timeout", NULL, PARAM_TIME, "TIME",
+     "maximum time to wait for the condition; 0 waits without a limit (default: 30s)", .bare_is_seconds = true,
+     .take = take_timeout},
     {0}};
 
 /* Returns the request for a state that the supervisor waits for, or NULL if the arguments are a condition. */
@@ -191,5 +191,6 @@ const struct command cmd_wait = {
         "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server, 5 timeout.\n",
     .operands = OPERANDS_MANY,
     .left = "nothing was changed",
+    .operand_rows = OPERAND_ROWS(OPERAND("condition", PARAM_TEXT, .repeats = true)),
     .run = run_wait,
 };

@@ -72,6 +72,39 @@ void options_put_help(struct bytes *b, const struct option_row *rows)
     }
 }
 
+/* --- description for programs --- */
+
+static json_t *choices_json(const char *choices)
+{
+    json_t *words = json_array();
+    for (const char *word = choices; *word && *word != ':';) {
+        size_t n = strcspn(word, " :");
+        json_array_append_new(words, json_stringn(word, n));
+        word += n + (word[n] == ' ');
+    }
+    return words;
+}
+
+static json_t *row_json(const struct option_row *r)
+{
+#define PARAM_NAME(NAME, TEXT) TEXT,
+    static const char *const types[] = {PARAM_TYPES(PARAM_NAME)};
+    json_t *row = json_pack("{s:s, s:s, s:b, s:b, s:s?}", "name", *long_of(r) ? long_of(r) : r->name, "type",
+                            types[r->type], "needed", r->needed, "repeats", r->repeats, "help", r->help);
+    if (r->type == PARAM_TIME) json_object_set_new(row, "unit", json_string(r->bare_is_seconds ? "s" : "ms"));
+    if (r->type == PARAM_CHOICE) json_object_set_new(row, "words", choices_json(r->choices));
+    if (r->value && *r->value == '[') json_object_set_new(row, "value_is_optional", json_true());
+    return row;
+}
+
+json_t *options_json(const struct option_row *rows)
+{
+    json_t *all = json_array();
+    for (const struct option_row *r = rows; r && r->name; r++)
+        if (is_stored(r)) json_array_append_new(all, row_json(r));
+    return all;
+}
+
 /* --- parsing --- */
 
 void options_tables(const struct option_row *rows, struct option *longs, char *letters)
@@ -209,12 +242,10 @@ static char *wrong_number(const struct option_row *r, int64_t least, int64_t mos
         bytes_printf(&b, "a percentage from 1%% to 100%%");
     } else if (r->type == PARAM_BYTES) {
         bytes_printf(&b, "a number of bytes such as 500, 50KB or 1MB, up to 1GB");
-    } else if (r->type == PARAM_TIME) {
-        bytes_printf(&b, "a time such as 50ms or 1.5s, up to ");
-        put_duration(&b, most);
     } else {
-        bytes_printf(&b, "a time such as 90s or 2m, from ");
-        put_typed(&b, least);
+        bytes_printf(&b, "a time such as %s, ", r->bare_is_seconds ? "90s or 2m" : "50ms or 1.5s");
+        bytes_printf(&b, least ? "from " : "up");
+        if (least) put_typed(&b, least);
         bytes_printf(&b, " to ");
         put_typed(&b, most);
     }
@@ -222,20 +253,42 @@ static char *wrong_number(const struct option_row *r, int64_t least, int64_t mos
     return bytes_text(&b);
 }
 
+char *option_parse_time(const struct option_row *r, const char *value, int64_t *us)
+{
+    int64_t least = r->least || r->most ? r->least : US_PER_MS;
+    int64_t most = r->most ? r->most : INT64_C(86400) * US_PER_S;
+    bool is_time = parse_duration(value, r->bare_is_seconds ? US_PER_S : US_PER_MS, us);
+    return is_time && *us >= least && *us <= most ? NULL : wrong_number(r, least, most, value);
+}
+
+static char *store_time(const struct option_row *r, const char *value, json_t *request)
+{
+    int64_t us;
+    char *why = option_parse_time(r, value, &us);
+    if (why) return why;
+
+    if (r->time_us) *r->time_us = us;
+    if (r->number) *r->number = (long)(us / US_PER_MS);
+    if (r->key) json_object_set_new(request, r->key, json_integer(r->key_is_ms ? us / US_PER_MS : us));
+    return NULL;
+}
+
+static bool parse_amount(const struct option_row *r, const char *value, int64_t *n)
+{
+    if (r->type == PARAM_BYTES) return parse_bytes(value, n);
+    if (r->type == PARAM_SHARE) return parse_share(value, n);
+
+    long whole = 0;
+    bool ok = parse_number(value, (long)r->least, (long)r->most, &whole);
+    *n = whole;
+    return ok;
+}
+
 static char *store_number(const struct option_row *r, const char *value, json_t *request)
 {
-    bool waits = r->type == PARAM_WAIT;
-    int64_t n = 0, least = waits && !r->least ? US_PER_MS : r->least;
-    int64_t most = waits && !r->most ? INT64_C(86400) * US_PER_S : r->most;
-    long whole = 0;
-    bool ok = waits || r->type == PARAM_TIME ? parse_duration(value, waits ? US_PER_S : US_PER_MS, &n)
-              : r->type == PARAM_BYTES       ? parse_bytes(value, &n)
-              : r->type == PARAM_SHARE       ? parse_share(value, &n)
-                                             : parse_number(value, (long)least, (long)most, &whole);
-    if (r->type == PARAM_NUMBER) n = whole;
-    if (!ok || n < least || n > most) return wrong_number(r, least, most, value);
-    if (r->time_us) *r->time_us = n;
-    if (waits) n /= US_PER_MS;
+    int64_t n = 0;
+    if (!parse_amount(r, value, &n) || n < r->least || n > r->most) return wrong_number(r, r->least, r->most, value);
+
     if (r->number) *r->number = (long)n;
     if (r->key) json_object_set_new(request, r->key, json_integer((json_int_t)n));
     return NULL;
@@ -247,7 +300,14 @@ static char *store_text(const struct option_row *r, const char *value, json_t *r
     if (r->type == PARAM_PATH && *value != '/')
         return xasprintf("--%s takes a path that begins with /, not '%s'", r->name, value);
     if (r->text) *r->text = value;
-    if (r->key) json_object_set_new(request, r->key, word_json(value));
+    if (!r->key) return NULL;
+
+    if (r->repeats) {
+        if (!json_object_get(request, r->key)) json_object_set_new(request, r->key, json_array());
+        json_array_append_new(json_object_get(request, r->key), word_json(value));
+    } else {
+        json_object_set_new(request, r->key, word_json(value));
+    }
     return NULL;
 }
 
@@ -266,21 +326,18 @@ char *options_take(const struct option_row *rows, int option, const char *value,
 {
     const struct option_row *r = option >= ROW_FIRST ? &rows[option - ROW_FIRST] : rows;
     while (option < ROW_FIRST && (!is_stored(r) || letter_of(r) != option)) r++;
+    if (r->take) return r->take(r, value);
+
     switch (r->type) {
-    case PARAM_OTHER: return r->take(r, value);
     case PARAM_FLAG:
         if (r->flag) *r->flag = true;
         if (r->key) json_object_set_new(request, r->key, json_true());
         return NULL;
-    case PARAM_TEXTS:
-        if (!json_object_get(request, r->key)) json_object_set_new(request, r->key, json_array());
-        json_array_append_new(json_object_get(request, r->key), word_json(value));
-        return NULL;
     case PARAM_SESSION: return take_session_id(request, r->key, value);
-    case PARAM_TEXT:
-    case PARAM_CHOICE:
-    case PARAM_PATH:
-    case PARAM_SERVER: return store_text(r, value, request);
-    default: return store_number(r, value, request);
+    case PARAM_TIME: return store_time(r, value, request);
+    case PARAM_NUMBER:
+    case PARAM_BYTES:
+    case PARAM_SHARE: return store_number(r, value, request);
+    default: return store_text(r, value, request);
     }
 }

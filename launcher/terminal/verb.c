@@ -1,6 +1,7 @@
 /* Converts command lines of verbs to requests, and generates their help. */
 #include "launcher/terminal/verb.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,11 +43,18 @@ static int timeout_of(const struct verb *v)
 /* Fills the rows with its options, and terminates them. */
 static void fill_rows(const struct verb *v, struct option_row *r, const char *timeout_help)
 {
-    static const struct option_row reverts = {"for", "for_ms", PARAM_WAIT, .value = "TIME",
+    static const struct option_row reverts = {"for",
+                                              "for_ms",
+                                              PARAM_TIME,
+                                              .value = "TIME",
+                                              .bare_is_seconds = true,
+                                              .key_is_ms = true,
                                               .help = "revert the fault after this time, such as 500ms, 5s or 2m"};
     for (const struct option_row *p = params_of(v); p->name; p++) *r++ = *p;
     if (v->reverts_by) *r++ = reverts;
-    *r++ = (struct option_row){"timeout", "timeout_ms", PARAM_WAIT, .value = "TIME", .help = timeout_help};
+    *r++ = (struct option_row){
+        "timeout",         "timeout_ms",        PARAM_TIME, .value = "TIME", .bare_is_seconds = true,
+        .key_is_ms = true, .help = timeout_help};
     *r = (struct option_row){0};
 }
 
@@ -55,6 +63,18 @@ const struct option_row *verb_rows(const struct verb *v)
     struct option_row *rows = xcalloc(OPTION_ROWS_MOST, sizeof *rows);
     fill_rows(v, rows, xasprintf("wait at most this long for the command to complete (default: %ds)", timeout_of(v)));
     return rows;
+}
+
+const struct option_row *verb_operand_rows(const struct verb *v)
+{
+    static const struct option_row needed[] = {OPERAND("target", PARAM_TARGET), {0}};
+    static const struct option_row optional[] = {OPTIONAL_OPERAND("target", PARAM_TARGET), {0}};
+    static const struct option_row none[] = {{0}};
+    if (v->operand_rows) return v->operand_rows;
+    if (strcmp(operands_of(v), "TARGET") == 0) return needed;
+    if (strcmp(operands_of(v), "[TARGET]") == 0) return optional;
+    assert(!*operands_of(v));
+    return none;
 }
 
 json_t *param_preset(const struct option_row *p)
@@ -203,6 +223,6 @@ json_t *verb_json(const struct verb *v)
         json_array_append_new(buttons, json_pack("{s:s, s:s, s:s, s:i}", "group", k->group, "label", k->label, "words",
                                                  k->words, "when", k->when));
     return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:s*, s:s*, s:b}", "name", v->name, "operands", operands_of(v),
-                     "method", !(v->not_in & IN_FIXTURES), "needed", needed, "request", request, "buttons", buttons,
-                     "asks", v->asks, "reverts_by", v->reverts_by, "gentle", v->gentle);
+                     "method", true, "needed", needed, "request", request, "buttons", buttons, "asks", v->asks,
+                     "reverts_by", v->reverts_by, "gentle", v->gentle);
 }

@@ -22,8 +22,7 @@
 
 /* Interfaces of the verbs, in addition to the command line. */
 enum interface {
-    IN_FIXTURES = 1, /* the fixtures have a method with its operands and options */
-    IN_PAGE = 2      /* the web page may send it */
+    IN_PAGE = 1 /* the web page may send it */
 };
 
 /* Conditions for a button of the web page, about the selected server or link. */
@@ -66,8 +65,6 @@ struct watch_key {
 /* Groups in the list of commands. */
 enum verb_group { VERBS_FAULTS = 1, VERBS_MEMBERS };
 
-enum { VERB_OPERANDS = 2 };
-
 struct verb {
     const char *name;
     enum verb_group group; /* default: VERBS_FAULTS */
@@ -80,8 +77,9 @@ struct verb {
      * take_target() */
     char *(*take)(json_t *request, size_t n, char *const *words);
     const char *takes; /* the fields that take() adds, separated by blanks; default: "target" */
-    /* The words that completion offers for each operand, separated by blanks; NULL: targets */
-    const char *values[VERB_OPERANDS];
+    /* The types of the operands; NULL if `operands` is "", "TARGET" or "[TARGET]". Completion offers their `choices`.
+     */
+    const struct option_row *operand_rows;
     /* Checks and completes options that depend on each other. Returns NULL, or an error message. */
     const char *(*check)(json_t *request);
     const struct option_row *params;   /* NULL if there are none */
@@ -119,6 +117,9 @@ const struct verb *verb_find(const char *name); /* returns NULL if there is none
 
 /* Returns all its options: `params`, --for and --timeout. The rows are never freed. */
 const struct option_row *verb_rows(const struct verb *v);
+
+/* Returns the rows of its operands. */
+const struct option_row *verb_operand_rows(const struct verb *v);
 
 /* Returns the default value of an option in the request: a new reference, or NULL if there is none. */
 json_t *param_preset(const struct option_row *p);

@@ -17,7 +17,14 @@ struct twin_source {
 
 /* The rows for a command's options. TO: the source. VALUE and HELP describe --like. */
 #define TWIN_OPTIONS(TO, VALUE, HELP)                                                                                  \
-    OPT_OTHER("like", VALUE, twin_source_take, TO, HELP ". To merge several Compose files, repeat --like"),            \
+    {"like",                                                                                                           \
+     NULL,                                                                                                             \
+     PARAM_FILE,                                                                                                       \
+     VALUE,                                                                                                            \
+     HELP ". To merge several Compose files, repeat --like",                                                           \
+     .repeats = true,                                                                                                  \
+     .take = twin_source_take,                                                                                         \
+     .to = (TO)},                                                                                                      \
         OPT_TEXT(                                                                                                      \
             "service", "NAME", &(TO)->service,                                                                         \
             "if --like finds several ensembles, copy the ensemble of this Compose service or Kubernetes workload")

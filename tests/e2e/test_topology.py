@@ -185,6 +185,15 @@ class Topology(launcher_case.Case):
     def client_ports(self, folder):
         return [int(s["client"].rsplit(":", 1)[1]) for s in self.servers(folder).values()]
 
+    def test_port_step(self):
+        folder = self.cluster()
+        first = self.up_at_port(folder, "2", "--port-step", "10")
+        self.ok(folder, "down")
+        self.ok(folder, "up")
+        self.assertEqual(self.client_ports(folder), [first, first + 10])
+        for wrong in (["--port-step", "10"], ["--port", "65000", "--port-step", "300"]):
+            self.assertEqual(self.pc(self.cluster("other"), "up", "3", *wrong)[0], 2)
+
     def test_port_is_that_of_the_first_server(self):
         folder = self.cluster()
         first = self.up_at_port(folder, "3")

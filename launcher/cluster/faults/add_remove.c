@@ -21,7 +21,7 @@ const struct verb verb_add = {
                      {"weight", "weight", PARAM_NUMBER, .value = "W", .most = 1000000, .preset = PARAM_ABSENT,
                       .help = "voting weight of the new server. A weight above 1 needs reconfigEnabled=true"}),
     .timeout_s = 120,
-    .not_in = IN_FIXTURES | IN_PAGE,
+    .not_in = IN_PAGE,
     .left = LEFT_INCOMPLETE,
 };
 
@@ -38,6 +38,6 @@ const struct verb verb_remove = {
     .params = PARAMS({"keep-data", "keep_data", PARAM_FLAG,
                       .help = "keep the dataDir of the removed server instead of deleting it"}),
     .timeout_s = 120,
-    .not_in = IN_FIXTURES | IN_PAGE,
+    .not_in = IN_PAGE,
     .left = LEFT_INCOMPLETE,
 };

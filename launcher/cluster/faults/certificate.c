@@ -81,7 +81,9 @@ const struct fault fault_certificate = {
              .operands = "TARGET expired|wrong-host|unknown-ca|revoked|renewed",
              .take = take,
              .takes = "target mode",
-             .values = {NULL, "expired wrong-host unknown-ca revoked renewed"},
+             .operand_rows = OPERAND_ROWS(
+                 OPERAND("target", PARAM_TARGET),
+                 OPERAND("mode", PARAM_CHOICE, .choices = "expired wrong-host unknown-ca revoked renewed")),
              .summary = "Give servers invalid certificates, which clients reject, until `heal`.",
              .help = "  expired      expired yesterday\n"
                      "  wrong-host   for another host name\n"
@@ -104,7 +106,6 @@ const struct fault fault_certificate = {
                   .help = "replace the certificate for connections between servers, instead of the one for clients"}),
              .check = check,
              VERB_UNTIL_HEAL,
-             .not_in = IN_FIXTURES,
              .buttons = PAGE_BUTTONS(
                  {"Clients", "Expired certificate", "$ expired --reconnect", WHEN_ALIVE | WHEN_TLS},
                  {"Clients", "Revoked certificate", "$ revoked --reconnect", WHEN_ALIVE | WHEN_TLS},

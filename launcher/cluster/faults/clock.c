@@ -59,7 +59,8 @@ const struct fault fault_clock = {
              .operands = "TARGET +TIME|-TIME|reset",
              .take = take,
              .takes = "target shift_ms reset",
-             .values = {NULL, "+30s reset"},
+             .operand_rows =
+                 OPERAND_ROWS(OPERAND("target", PARAM_TARGET), OPERAND("shift", PARAM_SHIFT, .choices = "+30s reset")),
              .summary = "Shift the wall clock that servers use for transactions, until `heal`.",
              .help = "TIME is the offset from the real time. On the leader, the offset changes the ctime and mtime of "
                      "the znodes that are written, and therefore the age of TTL znodes. Timeouts are not affected. A "
@@ -67,7 +68,6 @@ const struct fault fault_clock = {
              .examples = "clock leader +30s\n"
                          "clock all reset\n",
              VERB_UNTIL_HEAL,
-             .not_in = IN_FIXTURES,
              .buttons = PAGE_BUTTONS({"Disk and clock", "Clock +30 s", "$ +30s", WHEN_ALIVE})},
     .fields = "clock_ms",
     .process_fields = "clock_ms",

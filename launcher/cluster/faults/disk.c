@@ -96,7 +96,9 @@ const struct fault fault_disk = {
              .operands = "TARGET slow TIME|full|eio|ok",
              .take = take,
              .takes = "target mode slow_us",
-             .values = {NULL, "slow full eio ok"},
+             .operand_rows = OPERAND_ROWS(OPERAND("target", PARAM_TARGET),
+                                          OPERAND("mode", PARAM_CHOICE, .choices = "slow full eio ok"),
+                                          OPTIONAL_OPERAND("time", PARAM_TIME)),
              .summary = "Make the disks of servers slow, full or failing, until `heal`.",
              .help =
                  "  slow TIME   each fsync takes this much longer, for example 200ms\n"
@@ -110,7 +112,6 @@ const struct fault fault_disk = {
                          "disk all slow 50ms\n",
              .timeout_s = 60,
              VERB_UNTIL_HEAL,
-             .not_in = IN_FIXTURES,
              .buttons = PAGE_BUTTONS({"Disk and clock", "Disk full", "$ full", WHEN_ALIVE},
                                      {"Disk and clock", "Disk I/O errors", "$ eio", WHEN_ALIVE},
                                      {"Disk and clock", "Slow disk", "$ slow 50ms", WHEN_ALIVE})},

@@ -19,6 +19,7 @@ const struct fault fault_expire = {
              .operands = "SESSION | --owner PATH | --all",
              .take = take,
              .takes = "session",
+             .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("session", PARAM_SESSION)),
              .summary = "Expire sessions, as if their clients had been silent for too long.",
              .help = "The ephemeral znodes of each session are deleted, and its client gets SessionExpired. The "
                      "command returns when the expiry is committed. SESSION is an id that `sessions` lists.\n",
@@ -30,7 +31,6 @@ const struct fault fault_expire = {
                                  "lock or an election recipe, expire the session that owns its first sequential child"},
                         {"all", "all", PARAM_FLAG,
                          .help = "expire all sessions, including any that pseudo-cluster has opened"}),
-             .not_in = IN_FIXTURES,
              .buttons =
                  PAGE_BUTTONS({"", "Expire all sessions", "--all", WHEN_ENSEMBLE}, {"", "Expire", "$", WHEN_SESSION}),
              .keys = WATCH_KEYS({'e', "--all", .help = "expire all sessions"}),

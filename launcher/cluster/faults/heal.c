@@ -24,7 +24,6 @@ const struct fault fault_heal = {
                      "heal 2                        # only the faults of zoo2\n",
          .check = check,
          .timeout_s = 60,
-         .not_in = IN_FIXTURES,
          .buttons = PAGE_BUTTONS({"Repair", "Heal", "$", WHEN_FAULTS},
                                  {"", "Heal both servers", "$,$", WHEN_LINK | WHEN_FAULTS}),
          .keys = WATCH_KEYS({'h', "", .help = "heal the network", .brief = "heal"}),

@@ -69,7 +69,8 @@ const struct fault fault_kerberos = {
              .operands = "down|up|clock +TIME|-TIME|reset",
              .take = take,
              .takes = "mode shift_ms",
-             .values = {"down up clock", "+10m reset"},
+             .operand_rows = OPERAND_ROWS(OPERAND("mode", PARAM_CHOICE, .choices = "down up clock"),
+                                          OPTIONAL_OPERAND("shift", PARAM_SHIFT, .choices = "+10m reset")),
              .summary = "Stop the Kerberos KDC, or shift its clock, until `heal`.",
              .help = "  down         stop the KDC\n"
                      "  up           start the KDC\n"
@@ -82,7 +83,6 @@ const struct fault fault_kerberos = {
              .params =
                  PARAMS({"reconnect", "reconnect", PARAM_FLAG, .help = "also reset the connections of all clients"}),
              VERB_UNTIL_HEAL,
-             .not_in = IN_FIXTURES,
              .buttons = PAGE_BUTTONS({"Clients", "Stop the Kerberos KDC", "down --reconnect", WHEN_KERBEROS})},
     .owner = "the KDC",
     .fields = "kdc_down kdc_problem kdc_clock_ms",

@@ -163,6 +163,7 @@ const struct fault fault_partition = {
              .operands = "SIDE / SIDE [/ SIDE ...]",
              .take = take,
              .takes = "groups",
+             .operand_rows = OPERAND_ROWS(OPERAND("sides", PARAM_TARGET, .repeats = true)),
              .summary = "Partition the network between groups of servers, until `heal`.",
              .help = "A SIDE is a group of servers, with the same syntax as a TARGET. Packets between the sides are "
                      "dropped, and the servers detect this after syncLimit. Client connections are not blocked, and "
@@ -172,7 +173,6 @@ const struct fault fault_partition = {
                          "partition leader / follower   # cut only one link\n",
              .timeout_s = 60,
              VERB_UNTIL_HEAL,
-             .not_in = IN_FIXTURES,
              .buttons = PAGE_BUTTONS({"", "Partition", "$ / $", WHEN_LINK | WHEN_JOINED})},
     .fields = "parted",
     .store = store,

@@ -19,7 +19,7 @@ const struct fault fault_restart = {
              {"rolling", "rolling", PARAM_FLAG,
               .help =
                   "restart one server after the other, the leader last, and print the outage that each restart causes"},
-             {"set", "set", PARAM_TEXTS, .value = "KEY=VALUE", .preset = PARAM_ABSENT,
+             {"set", "set", PARAM_TEXT, .repeats = true, .value = "KEY=VALUE", .preset = PARAM_ABSENT,
               .help = "change a setting in zoo.cfg; can be repeated. An empty VALUE restores the default"},
              {"engine", "engine", PARAM_TEXT, .value = "ENGINE", .preset = PARAM_ABSENT,
               .help = "select the server implementation: zkserver, apache (Apache ZooKeeper), or a specific release "

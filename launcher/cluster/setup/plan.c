@@ -20,17 +20,22 @@ static bool has_scheme(const struct cluster *c)
     return t->first_port || t->port_base > 0 || (t->port_base == PORTS_USUAL && c->fixed);
 }
 
+static long port_number(const struct topology *t, int id)
+{
+    return t->first_port + (id - 1) * (t->port_step ? t->port_step : 1);
+}
+
 /* Returns false with *why if --port leaves no port for the server with this id. */
 static bool has_port_for(const struct topology *t, int id, char **why)
 {
-    if (t->first_port + id - 1 <= UINT16_MAX) return true;
+    if (port_number(t, id) <= UINT16_MAX) return true;
     *why = xasprintf("--port %ld leaves no port for zoo%d; the highest port is %d", t->first_port, id, UINT16_MAX);
     return false;
 }
 
 static uint16_t counted_port(const struct topology *t, int id)
 {
-    return (uint16_t)(t->first_port + id - 1);
+    return (uint16_t)port_number(t, id);
 }
 
 static void take_scheme(const struct cluster *c, struct member *m)
@@ -184,7 +189,7 @@ static void init_member(const struct plan *p, const struct cluster *c, struct me
 static bool plan_users(struct plan *p, struct cluster *c, size_t n, char **why, int *exit)
 {
     struct topology *t = &c->topology;
-    if (!t->said && !topology_exceeds_port(t)) t->first_port = 0; /* without the option, the user's ports apply again */
+    if (!t->said && !topology_exceeds_port(t)) t->first_port = t->port_step = 0; /* the user's ports apply again */
     bool has_options = t->first_port || topology_exceeds_port(t);
     size_t voters = n - (size_t)t->observers;
     p->dir = has_options ? COPIED_CONFS : OWN_CONFS;

@@ -29,11 +29,11 @@ static struct {
 
 static const struct option_row option_rows[] = {
     OPT_FLAG("common", &given.common, "compare at the highest zxid that both servers have (default)"),
-    OPT_OTHER("at", "ZXID", command_take_zxid, &given.at, "compare at this zxid"),
+    OPT_TYPED("at", PARAM_ZXID, "ZXID", command_take_zxid, &given.at, "compare at this zxid"),
     OPT_FLAG("newest", &given.newest, "compare the newest state of each server"),
-    OPT_OTHER("auth", "CRED", command_take_auth, &given.auth,
-              "authenticate to an attached ensemble; CRED is SCHEME:CREDENTIAL, or @FILE with one credential per line "
-              "(default: $PSEUDO_CLUSTER_AUTH)"),
+    OPT_LIST("auth", "CRED", command_take_auth, &given.auth,
+             "authenticate to an attached ensemble; CRED is SCHEME:CREDENTIAL, or @FILE with one credential per line "
+             "(default: $PSEUDO_CLUSTER_AUTH)"),
     {0}};
 
 /* --- a second reading, which excludes changes in progress --- */
@@ -247,5 +247,6 @@ const struct command cmd_diff = {
              "\n"
              "Exit codes: 0 equal, 1 different, 2 usage, 4 the data cannot be read.\n",
     .operands = 2,
+    .operand_rows = OPERAND_ROWS(OPERAND("first", PARAM_SERVER), OPERAND("second", PARAM_SERVER)),
     .run = run_diff,
 };

@@ -32,16 +32,16 @@ static struct export_options given = {.at = STATE_NEWEST, .path = "/"};
 
 static const struct option_row option_rows[] = {
     OPT_FLAG("ephemerals", &given.ephemerals, "include ephemeral znodes, with the id of their session"),
-    OPT_TEXT("apache", "DIR", &given.apache,
+    OPT_FILE("apache", "DIR", &given.apache,
              "write a dataDir for Apache ZooKeeper, with sessions and ephemeral znodes"),
-    OPT_OTHER("at", "ZXID", command_take_zxid, &given.at,
+    OPT_TYPED("at", PARAM_ZXID, "ZXID", command_take_zxid, &given.at,
               "export the data as they were at this zxid (default: the newest zxid). A purged zxid cannot be exported"),
-    OPT_TEXT("server", "TARGET", &given.server,
-             "export the data of this server (default: the one with the highest zxid). TARGET can be the path of a "
-             "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
-    OPT_OTHER("auth", "CRED", command_take_auth, &given.auth,
-              "authenticate to an attached ensemble; CRED is SCHEME:CREDENTIAL, or @FILE with one credential per line "
-              "(default: $PSEUDO_CLUSTER_AUTH)"),
+    OPT_SERVER("server", "TARGET", &given.server,
+               "export the data of this server (default: the one with the highest zxid). TARGET can be the path of a "
+               "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
+    OPT_LIST("auth", "CRED", command_take_auth, &given.auth,
+             "authenticate to an attached ensemble; CRED is SCHEME:CREDENTIAL, or @FILE with one credential per line "
+             "(default: $PSEUDO_CLUSTER_AUTH)"),
     {0}};
 
 static int export(const struct globals *g, const struct export_options *opts, const struct state *s,
@@ -123,5 +123,6 @@ const struct command cmd_export = {
              "Exit codes: 0 done, 1 failed, 2 usage, 4 there is no such znode, server or zxid, or DIR already contains "
              "data, 130 interrupted.\n",
     .operands = 2,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("file", PARAM_FILE), OPTIONAL_OPERAND("path", PARAM_PATH)),
     .run = run_export,
 };

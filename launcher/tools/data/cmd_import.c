@@ -316,16 +316,16 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("replace", &given.replace,
              "replace all znodes except /zookeeper, atomically. If there are more than 5000 znodes, all servers "
              "restart, as with `reset`"),
-    OPT_OTHER("auth", "SCHEME:CREDENTIAL", take_auth, NULL,
-              "authenticate with these credentials, such as digest:joe:password, to access znodes with ACLs; can be "
-              "repeated"),
+    OPT_LIST("auth", "SCHEME:CREDENTIAL", take_auth, NULL,
+             "authenticate with these credentials, such as digest:joe:password, to access znodes with ACLs; can be "
+             "repeated"),
     OPT_FLAG("ephemerals", &given.job.im.ephemerals,
              "copy ephemeral znodes as persistent ones (default: leave them out)"),
     OPT_HEADING("Options for Apache ZooKeeper"),
-    OPT_TEXT("apache", "DIR", &given.apache.dir,
+    OPT_FILE("apache", "DIR", &given.apache.dir,
              "import the dataDir of a stopped Apache ZooKeeper 3.4 to 3.10, with its sessions. If the cluster is "
              "running, its servers restart"),
-    OPT_TEXT(
+    OPT_FILE(
         "logs", "DIR", &given.apache.logs,
         "folder of the transaction logs (default: dataLogDir from a zoo.cfg near the dataDir, otherwise the dataDir)"),
     OPT_FLAG("no-logs", &given.apache.no_logs, "import the snapshot even if its transaction logs are missing"),
@@ -377,5 +377,6 @@ const struct command cmd_import = {
              "Exit codes: 0 done, 1 failed (the message says what was imported), 2 usage, 3 the cluster is not "
              "running, 4 refused, 5 timeout, 130 interrupted.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("file", PARAM_FILE)),
     .run = run_import,
 };

@@ -45,14 +45,14 @@ static char *take_session(const struct option_row *row, const char *value)
 }
 
 static const struct option_row option_rows[] = {
-    OPT_OTHER("path", "PATH", take_path, NULL, "show only changes to this znode or its descendants"),
-    OPT_OTHER("session", "ID", take_session, NULL, "show only transactions of this session"),
-    OPT_OTHER("since", "ZXID", command_take_zxid, &given.since,
+    OPT_TYPED("path", PARAM_PATH, "PATH", take_path, NULL, "show only changes to this znode or its descendants"),
+    OPT_TYPED("session", PARAM_SESSION, "ID", take_session, NULL, "show only transactions of this session"),
+    OPT_TYPED("since", PARAM_ZXID, "ZXID", command_take_zxid, &given.since,
               "show only transactions with this zxid or a higher one"),
     OPT_FLAG("f,follow", &given.following, "print new transactions until Ctrl-C"),
-    OPT_TEXT("server", "TARGET", &given.server,
-             "read the log of this server (default: the one with the highest zxid). TARGET can be the path of a "
-             "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
+    OPT_SERVER("server", "TARGET", &given.server,
+               "read the log of this server (default: the one with the highest zxid). TARGET can be the path of a "
+               "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
     {0}};
 
 struct log_printing {

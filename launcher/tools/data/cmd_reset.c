@@ -55,5 +55,6 @@ const struct command cmd_reset = {
     .operands = 1,
     .left = "the reset may have left servers down; start them, and repeat the reset",
     .undo = "up",
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("name", PARAM_TEXT)),
     .run = run_reset,
 };

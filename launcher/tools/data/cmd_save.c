@@ -132,5 +132,6 @@ const struct command cmd_save = {
     .operands = 1,
     .left = "the znodes may not have been saved; to check, list the saved states",
     .undo = "save --list",
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("name", PARAM_TEXT)),
     .run = run_save,
 };

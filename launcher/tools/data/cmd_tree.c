@@ -21,14 +21,14 @@ static struct {
 } given = {.at = STATE_NEWEST};
 
 static const struct option_row option_rows[] = {
-    OPT_OTHER("at", "ZXID", command_take_zxid, &given.at,
+    OPT_TYPED("at", PARAM_ZXID, "ZXID", command_take_zxid, &given.at,
               "show the znodes as they were at this zxid (default: the newest zxid). A purged zxid cannot be shown"),
-    OPT_TEXT("server", "TARGET", &given.server,
-             "read the data of this server (default: the one with the highest zxid). TARGET can be the path of a "
-             "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
-    OPT_OTHER("auth", "CRED", command_take_auth, &given.auth,
-              "authenticate to an attached ensemble; CRED is SCHEME:CREDENTIAL, or @FILE with one credential per line "
-              "(default: $PSEUDO_CLUSTER_AUTH)"),
+    OPT_SERVER("server", "TARGET", &given.server,
+               "read the data of this server (default: the one with the highest zxid). TARGET can be the path of a "
+               "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
+    OPT_LIST("auth", "CRED", command_take_auth, &given.auth,
+             "authenticate to an attached ensemble; CRED is SCHEME:CREDENTIAL, or @FILE with one credential per line "
+             "(default: $PSEUDO_CLUSTER_AUTH)"),
     {0}};
 
 struct tree_listing {
@@ -162,5 +162,6 @@ const struct command cmd_tree = {
              "\n"
              "Exit codes: 0 done, 1 failed, 2 usage, 4 there is no such znode, server or zxid.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("path", PARAM_PATH)),
     .run = run_tree,
 };

@@ -166,8 +166,8 @@ static const struct option_row option_rows[] = {
              "inject only the faults in this comma-separated list. In the list, `default` stands for the faults that "
              "are injected without this option, and `all` for every fault"),
     OPT_US("outage", &given.explore.outage_us,
-           "duration of the faults `cut off` and `outage`. Use a longer time to make a client run out of retries "
-           "(default and minimum: 2.2s)"),
+           "duration of the faults `cut off` and `outage`; a number without a unit is in seconds. Use a longer time to "
+           "make a client run out of retries (default and minimum: 2.2s)"),
     OPT_TEXT("service", "COMMAND", &given.explore.setup.service,
              "run this shell command in the background as the service under test; faults that kill a process then kill "
              "and restart only this service"),
@@ -177,8 +177,8 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("requests", "PATTERN", &given.explore.filter.requests,
              "inject faults only at requests with a matching name or path, for example '/locks/*'"),
     OPT_TEXT("only", "NAME", &given.repeated, "inject only this fault, and show all output of the command"),
-    OPT_OTHER("with", "REQUEST", take_with, NULL,
-              "with --only: inject the same fault at this additional request, in the same run; can be repeated"),
+    OPT_LIST("with", "REQUEST", take_with, NULL,
+             "with --only: inject the same fault at this additional request, in the same run; can be repeated"),
     OPT_NUMBER("j,jobs", "N", &given.explore.jobs, 1, 256,
                "number of parallel runs (default: 3 for each processor; more if the running commands are mostly idle)"),
     OPT_US("timeout", &given.explore.run_us,
@@ -186,25 +186,24 @@ static const struct option_row option_rows[] = {
     OPT_US("for", &given.explore.all_us, "time limit for all runs together; the time is shared among the fault types"),
     OPT_OTHER("shard", "I/N", take_shard, NULL, "divide the faults into N parts, and try only part I, for example 2/8"),
     OPT_FLAG("separately", &given.separately, "never combine several faults in one run"),
-    OPT_OTHER(
-        "ignore", "PATTERN", take_ignored, NULL,
-        "do not compare znodes whose path matches PATTERN, such as a znode that stores an epoch; can be repeated"),
+    OPT_LIST("ignore", "PATTERN", take_ignored, NULL,
+             "do not compare znodes whose path matches PATTERN, such as a znode that stores an epoch; can be repeated"),
     OPT_TEXT("until", "CONDITION", &given.condition,
              "stop the command when this condition is true; use this for a command that never exits. Write the "
              "condition as for `assert`, for example 'znode /progress = 100'"),
-    OPT_OTHER("known", "FILE", take_known, NULL,
+    OPT_TYPED("known", PARAM_FILE, "FILE", take_known, NULL,
               "do not fail because of the findings that FILE lists. Each line of FILE is a pattern, or the first line "
               "of a finding as `explore` prints it. `explore` warns about lines that match no finding"),
-    OPT_TEXT("write-known", "FILE", &given.output.new_known,
+    OPT_FILE("write-known", "FILE", &given.output.new_known,
              "write a file for use with --known. It contains the lines of the current --known file, and one line for "
              "each new defect"),
-    OPT_TEXT("report", "FILE", &given.output.html, "write a web page that explains each finding and its remedy"),
-    OPT_TEXT("html", "FILE", &given.output.html, NULL), /* another name of --report */
+    OPT_FILE("report", "FILE", &given.output.html, "write a web page that explains each finding and its remedy"),
+    OPT_FILE("html", "FILE", &given.output.html, NULL), /* another name of --report */
     OPT_FLAG("tap", &given.output.tap,
              "print a TAP 14 report, with one test for each fault; other output goes to standard error"),
-    OPT_TEXT("junit", "FILE", &given.output.junit, "write a JUnit XML report, with one test for each fault"),
-    OPT_TEXT("record", "FILE", &given.record, "write the requests, output and data of all runs to this file"),
-    OPT_TEXT("replay", "FILE", &given.replay,
+    OPT_FILE("junit", "FILE", &given.output.junit, "write a JUnit XML report, with one test for each fault"),
+    OPT_FILE("record", "FILE", &given.record, "write the requests, output and data of all runs to this file"),
+    OPT_FILE("replay", "FILE", &given.replay,
              "print the results from a file that --record wrote; needs no command and no server"),
     OPT_FLAG("steps", &given.steps,
              "let a test framework run the test, and exchange JSON lines with that framework; see docs/explore.md"),
@@ -213,14 +212,14 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("sandbox", &given.explore.setup.sandbox,
              "isolate each run, with a separate network, process ids and /tmp. The server of each run listens on "
              "localhost:2181 (Linux only)"),
-    TOPOLOGY_ROW(take_ensemble, &given.topology, 'p', "port", "PORT",
+    TOPOLOGY_ROW(take_ensemble, &given.topology, 'p', PARAM_NUMBER, "port", "PORT",
                  "use this fixed client port, for example 2181. Parallel runs then need --sandbox"),
     SERVER_OPTIONS(take_ensemble, &given.topology),
     /* without a help, because they are refused */
     OPT_OTHER("engine", "ENGINE", take_engine, NULL, NULL),
     OPT_OTHER("observers", "M", take_impossible, NULL, NULL),
     OPT_OTHER("ports", "BASE", take_impossible, NULL, NULL),
-    OPT_OTHER("reconfig", NULL, take_impossible, NULL, NULL),
+    OPT_TYPED("reconfig", PARAM_FLAG, NULL, take_impossible, NULL, NULL),
     OPT_OTHER("groups", "GROUPS", take_impossible, NULL, NULL),
     OPT_OTHER("weights", "WEIGHTS", take_impossible, NULL, NULL),
     {0}};
@@ -416,5 +415,6 @@ const struct command cmd_explore = {
              "fault was checked, 5 the time limit expired before all faults "
              "were tried, 125 an ensemble did not start.\n",
     .operands = OPERANDS_COMMAND,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("command", PARAM_TEXT, .repeats = true)),
     .run = run_explore,
 };

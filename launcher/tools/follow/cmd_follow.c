@@ -16,8 +16,8 @@ static struct recording_plan plan = {.timeout_ms = 60000};
 static const char *session_text, *incident_text;
 
 static const struct option_row option_rows[] = {
-    OPT_TEXT("through", "SERVER", &plan.through,
-             "send the request to this server: an id, leader, follower or observer (default: leader)"),
+    OPT_SERVER("through", "SERVER", &plan.through,
+               "send the request to this server: an id, leader, follower or observer (default: leader)"),
     OPT_FLAG("s,sequential", &plan.own.sequential, "with the request `create`: append a sequence number to the name"),
     OPT_FLAG("e,ephemeral", &plan.own.ephemeral,
              "with the request `create`: make the znode ephemeral, so that it is deleted when the command exits"),
@@ -203,5 +203,6 @@ const struct command cmd_follow = {
              "Exit codes: 0 the steps are shown, even if the request has failed, 1 failed, 2 usage, 3 the cluster is "
              "not running, 4 there is no such server or write, 5 timeout.\n",
     .operands = 3,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("request", PARAM_TEXT, .repeats = true)),
     .run = run_follow,
 };

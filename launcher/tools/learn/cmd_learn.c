@@ -368,5 +368,6 @@ const struct command cmd_learn = {
              "Exit codes: 0 done, 1 a result differs from the lesson's description, 2 usage, 4 the cluster was not "
              "created by `learn`, 125 the ensemble did not start.\n",
     .operands = 1,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("lesson", PARAM_TEXT)),
     .run = run_learn,
 };

@@ -32,17 +32,18 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("until", "TIME", &given.until, "explain only problems that began before this time"),
     OPT_FLAG("sessions", &given.sessions, "list each session that has expired"),
     OPT_FLAG("scenario", &given.scenario, "print a script for `run --faults` that reproduces the longest outage"),
-    OPT_TEXT("html", "FILE", &given.html,
+    OPT_FILE("html", "FILE", &given.html,
              "write the report to FILE as a web page that includes the cited log lines; use - for standard output"),
-    OPT_TEXT("report", "FILE", &given.html, "the same as --html"),
+    OPT_FILE("report", "FILE", &given.html, "the same as --html"),
     OPT_FLAG("hide", &given.hide, "replace addresses, host names, paths and session ids with aliases in all output"),
-    OPT_TEXT(
+    OPT_FILE(
         "into", "DIR", &given.into,
         "extract the events from the logs and store them in DIR. You can then run `timeline` and `why` with -C DIR"),
     OPT_TEXT("dates", "ORDER", &given.dates,
              "read ambiguous dates such as 25/12/26 in this order of year, month and day: ymd, dmy or mdy (default: "
              "the first of these three that gives a valid date)"),
-    OPT_MS("tick", &given.story.tick_ms, "tickTime of the ensemble (default: from the logs, else 2s)"),
+    {"tick", NULL, PARAM_TIME, "TIME", "tickTime of the ensemble (default: from the logs, else 2s)",
+     .number = &given.story.tick_ms},
     OPT_NUMBER("sync-limit", "N", &given.story.sync_limit, 1, 100000,
                "syncLimit of the ensemble (default: from the logs, else 5)"),
     {0}};
@@ -311,5 +312,6 @@ const struct command cmd_postmortem = {
         "Exit codes: 0 done, 1 a file cannot be read or none is a log, 2 usage, 4 the logs contain no such session, "
         "time or fault.\n",
     .operands = OPERANDS_MANY,
+    .operand_rows = OPERAND_ROWS(OPERAND("logs", PARAM_FILE, .repeats = true)),
     .run = run_postmortem,
 };

@@ -49,21 +49,21 @@ static const char *load;
 
 static const struct option_row option_rows[] = {
     OPT_NUMBER("n", "N", &given.n, 1, MEMBERS_MOST, "number of servers (default: 3)"),
-    OPT_TEXT("faults", "SCRIPT", &given.scenario,
+    OPT_FILE("faults", "SCRIPT", &given.scenario,
              "run this shell script (with sh -e) to inject faults while COMMAND runs. With this option, COMMAND is "
              "optional. The script can call pseudo-cluster's commands as shell functions; see SCENARIOS in the manual"),
     OPT_TEXT("traffic", "LIST", &load,
              "generate client load while COMMAND runs. LIST sets options of `pseudo-cluster traffic`, such as "
              "reads=90,rate=500"),
-    OPT_TEXT("report", "FILE", &given.report.html,
+    OPT_FILE("report", "FILE", &given.report.html,
              "write a web page with the result, a suggested fix, each fault and its effects, and a chart of the load "
              "from --traffic"),
-    OPT_TEXT("html", "FILE", &given.report.html, NULL), /* another name of --report */
+    OPT_FILE("html", "FILE", &given.report.html, NULL), /* another name of --report */
     OPT_FLAG(
         "tap", &given.report.tap,
         "print the results as TAP 14. The fault script, COMMAND and each `assert` in the script appear as separate "
         "tests. Other output goes to standard error. To read this format, Perl's `prove` needs Test::Harness 3.48"),
-    OPT_TEXT("junit", "FILE", &given.report.junit,
+    OPT_FILE("junit", "FILE", &given.report.junit,
              "write the test results to this file as JUnit XML, with the same tests as --tap"),
     OPT_FLAG("allow-missed-faults", &given.report.allows_missed,
              "do not fail the run if a fault is never triggered; only print a warning. Such a fault waits for a "
@@ -324,7 +324,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     int exit = take_options(self, g, argc, argv, &over);
     if (over) return exit;
     struct cluster_handle ensemble;
-    if (!given.report.quiet) command_doubt_settings(self, &given.topology, given.engine);
+    command_doubt_settings(self, &given.topology, given.engine);
     if (given.original.n && (exit = run_twin(&given.original, &given.topology, &given.n, given.report.quiet)))
         return exit;
     struct access lent;
@@ -376,5 +376,6 @@ const struct command cmd_run = {
              "not written; 2 usage; 125 the ensemble did not start; 126 the command cannot be executed; 127 the "
              "command was not found.\n",
     .operands = OPERANDS_COMMAND,
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("command", PARAM_TEXT, .repeats = true)),
     .run = run_run,
 };

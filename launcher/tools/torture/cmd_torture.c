@@ -49,7 +49,8 @@ static struct torture_options given = {.n = 3, .seed = -1};
 static const struct option_row option_rows[] = {
     {.name = "seconds",
      .value = "N",
-     .type = PARAM_WAIT,
+     .type = PARAM_TIME,
+     .bare_is_seconds = true,
      .number = &given.seconds_ms,
      .least = US_PER_S,
      .most = 0,
@@ -68,14 +69,15 @@ static const struct option_row option_rows[] = {
     OPT_NUMBER("rate", "N", &given.rate, 1, 100000, "operations per second of all clients together (default: 800)"),
     {.name = "round",
      .value = "N",
-     .type = PARAM_WAIT,
+     .type = PARAM_TIME,
+     .bare_is_seconds = true,
      .number = &given.round_ms,
      .least = US_PER_S,
      .most = INT64_C(3600) * US_PER_S,
      .help = "split a long run into rounds of N seconds, each with its own seed. The run stops after the first round "
              "that fails a check (default: 120)"},
     OPT_FLAG("here", &given.here, "test the running cluster instead of a temporary one"),
-    OPT_TEXT("judge", "FILE", &given.judge,
+    OPT_FILE("judge", "FILE", &given.judge,
              "start no servers, and only check a recorded history for consistency. FILE contains the requests and "
              "replies of your own test (- for standard input)"),
     OPT_FLAG("k,keep", &given.keep, "keep the recorded requests and the logs, even if no violation is found"),
@@ -91,13 +93,13 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("engine", "ENGINE", &given.engine,
              "the server implementation to test: zkserver (built in), apache (Apache ZooKeeper), or a release such as "
              "apache@3.10.0; see `up` (default: zkserver)"),
-    TOPOLOGY_ROW(topology_take, &given.settings, 'S', "set", "KEY=VALUE",
-                 "add this line to the zoo.cfg of every server; can be repeated"),
+    TOPOLOGY_ROW(topology_take, &given.settings, 'S', PARAM_TEXT, "set", "KEY=VALUE",
+                 "add this line to the zoo.cfg of every server; can be repeated", .repeats = true),
     OPT_NUMBER("jobs", "N", &given.jobs, 1, 64,
                "number of ensembles that run in parallel (default: depends on the number of processors)"),
-    OPT_TEXT("junit", "FILE", &given.junit, "write a JUnit XML file with a test for each trial"),
-    OPT_TEXT("report", "FILE", &given.html, "write a web page with the table of results and a replay of each trial"),
-    OPT_TEXT("html", "FILE", &given.html, NULL), /* another name of --report */
+    OPT_FILE("junit", "FILE", &given.junit, "write a JUnit XML file with a test for each trial"),
+    OPT_FILE("report", "FILE", &given.html, "write a web page with the table of results and a replay of each trial"),
+    OPT_FILE("html", "FILE", &given.html, NULL), /* another name of --report */
     {0}};
 
 enum {
