@@ -21,10 +21,14 @@ remove-header-lists:
 bin_PROGRAMS =
 noinst_PROGRAMS =
 noinst_LIBRARIES =
-check_PROGRAMS =
-check_LIBRARIES =
-TESTS =
-CLEANFILES =
+# The programs of the tests are not check_PROGRAMS, because Automake builds all of those before any test. tests/rings.mk selects among them.
+EXTRA_PROGRAMS = $(C_TESTS) $(TEST_HELPERS) $(BENCHMARKS)
+EXTRA_LIBRARIES =
+C_TESTS =
+TEST_HELPERS =
+BENCHMARKS =
+TESTS = $(QUICK_TESTS) $(C_TESTS)
+CLEANFILES = $(EXTRA_PROGRAMS) $(EXTRA_LIBRARIES)
 UNIT_TESTS =
 CORPUS_TESTS =
 FUZZERS =
@@ -54,17 +58,14 @@ include packaging/local.mk
 dist_man_MANS = docs/pseudo-cluster.1 docs/zkcli.1 docs/zkserver.1 docs/zoo.cfg.5
 # Installed as they lie here, for they link to each other.
 nobase_dist_doc_DATA = CONTRIBUTING.md LICENSE README.md confs/zoo_sample.cfg confs/zoo1.cfg confs/zoo2.cfg confs/zoo3.cfg $(PAGES) \
-	docs/outage/zk1.log docs/outage/zk2.log docs/outage/zk3.log packaging/RELEASING.md tests/bench/README.md tests/compared/README.md \
-	tests/defects/README.md
+	docs/outage/zk1.log docs/outage/zk2.log docs/outage/zk3.log packaging/RELEASING.md tests/README.md tests/explore/README.md tests/outages/README.md \
+	tests/bench/README.md tests/compared/README.md tests/defects/README.md
 
 # The distribution contains all files that git lists, and MANIFEST, from which a copy without git makes its own distribution.
 dist-hook:
 	@if test -e $(srcdir)/.git; then git -c safe.directory='*' -C $(srcdir) ls-files; else cat $(srcdir)/MANIFEST; fi >$(distdir)/MANIFEST
 	@tar -C $(srcdir) -cf - -T - <$(distdir)/MANIFEST | tar -C $(distdir) -xf -
 
-# Only the tests that are C programs: what is worth running again under a sanitizer.
-.PHONY: check-unit
-check-unit:
-	@all=' $(TESTS) '; tests=; for t in $(check_PROGRAMS); do \
-	    case $$all in *" $$t "*) tests="$$tests $$t" ;; esac; done; \
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$$tests"
+# Each of these goals starts another make. Beside a second goal, both makes would write the same files, so the goals then run in succession.
+RECURSIVE_GOALS = all check check-all check-peers check-slow check-unit install recheck
+$(if $(and $(word 2,$(MAKECMDGOALS)),$(filter $(RECURSIVE_GOALS),$(MAKECMDGOALS))),.NOTPARALLEL,.goals-in-parallel):

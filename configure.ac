@@ -73,6 +73,20 @@ AS_IF([test "x$srcdir" != x.], [
   CFLAGS=$former_cflags])
 AC_SUBST([PREFIX_CFLAGS])
 
+dnl The tests are more than a hundred programs. They use a faster linker if one is installed, unless the user has chosen a linker.
+FAST_LINKER=
+AS_CASE(["$CC $CFLAGS $LDFLAGS"], [*-fuse-ld=*], [], [
+  AS_IF([test "x$SAN_CFLAGS" = x], [
+    AC_MSG_CHECKING([for a fast linker])
+    former_ldflags=$LDFLAGS
+    for linker in mold lld gold; do
+      LDFLAGS="$former_ldflags -fuse-ld=$linker"
+      AC_LINK_IFELSE([AC_LANG_PROGRAM([], [])], [FAST_LINKER=-fuse-ld=$linker; break])
+    done
+    LDFLAGS=$former_ldflags
+    AC_MSG_RESULT([${FAST_LINKER:-none}])])])
+AC_SUBST([FAST_LINKER])
+
 dnl Asserts state what cannot be; they stay on in every build.
 case " $CPPFLAGS $CFLAGS " in
   *" -DNDEBUG "* | *" -DNDEBUG="*) AC_MSG_ERROR([asserts stay on in every build: remove -DNDEBUG from CPPFLAGS and CFLAGS]);;

@@ -1,9 +1,8 @@
 # tests: the test programs in C. Each tests/unit/check_NAME.c and each tests/fuzz/fuzz_NAME.c is one. rings.mk contains the other tests.
 if HAVE_CHECK
-check_LIBRARIES += libtests.a
+EXTRA_LIBRARIES += libtests.a
 libtests_a_SOURCES = $(tests_lib) tests/fuzz/host.c tests/fuzz/make.c tests/unit/disk_model.c tests/unit/txn_make.c
-check_PROGRAMS += $(UNIT_TESTS) $(CORPUS_TESTS)
-TESTS += $(UNIT_TESTS) $(CORPUS_TESTS)
+C_TESTS += $(UNIT_TESTS) $(CORPUS_TESTS)
 endif
 LDADD = libtests.a libfaults.a libadmin.a libnet.a $(LAUNCHER_LIBS) $(LIBEDIT_LIBS) $(CHECK_LIBS)
 CLEANFILES += $(CORPUS_TESTS:=.crash)
@@ -19,10 +18,12 @@ fuzz_%: AM_LDFLAGS += $(FUZZ_LDFLAGS)
 # Optimizing would take longer than it saves in these tests.
 tests/unit/%.o: CFLAGS += -O0 -DCONFS_DIR='"$(abs_top_srcdir)/confs"' -DUNIT_DIR='"$(abs_top_srcdir)/tests/unit"'
 tests/fuzz/%.o: CFLAGS += -O0
+# With the default linker, the links of the test programs take as long as their compilation.
+check_% corpus_%: AM_LDFLAGS += $(FAST_LINKER)
 
 # The simulator. It links only with the pure layers, so the linker verifies that they make no system calls.
-check_PROGRAMS += sim
-check_LIBRARIES += libsim.a
+TEST_HELPERS += sim
+EXTRA_LIBRARIES += libsim.a
 libsim_a_SOURCES = $(tests_sim) launcher/tools/torture/verdict/history.c launcher/tools/torture/verdict/verdict.c launcher/tools/torture/verdict/verdict_lines.c \
 	launcher/tools/torture/verdict/verdict_order.c launcher/tools/torture/verdict/verdict_reads.c launcher/tools/torture/verdict/verdict_time.c
 sim_SOURCES = tests/sim/main.c
@@ -43,8 +44,8 @@ mostlyclean-local: remove-header-lists
 # The simulator with the real store (tests/sim/store/machine.h). redirect.h leads the calls of the system to a simulated one. Its threads
 # need swapcontext().
 if HAVE_SWAPCONTEXT
-check_PROGRAMS += sim_store
-check_LIBRARIES += libstore_sim.a libiteration_sim.a
+TEST_HELPERS += sim_store
+EXTRA_LIBRARIES += libstore_sim.a libiteration_sim.a
 endif
 libstore_sim_a_SOURCES = $(libstore_a_SOURCES)
 libstore_sim_a_CPPFLAGS = $(AM_CPPFLAGS) -include tests/sim/store/redirect.h
@@ -58,21 +59,21 @@ sim_store_LDADD = libiteration_sim.a libstore_sim.a libsim.a libcore.a libwire.a
 noinst_PROGRAMS += tests/bench/loadgen
 tests_bench_loadgen_SOURCES = tests/bench/load_conn.c tests/bench/load_outage.c tests/bench/load_run.c tests/bench/loadgen.c
 tests_bench_loadgen_LDADD = libclient.a $(SECURE_LIBS)
-check_PROGRAMS += bench_store bench_restart
+BENCHMARKS += bench_store bench_restart
 bench_store_SOURCES = tests/bench/bench_store.c
 bench_store_LDADD = libfaults.a libstore.a libcore.a libos.a libwire.a $(SQLITE_LIBS) $(CRYPTO_LIBS)
 bench_restart_SOURCES = tests/bench/bench_restart.c
 bench_restart_LDADD = libstore.a libcore.a libos.a libwire.a $(SQLITE_LIBS) $(CRYPTO_LIBS)
 
 # A server that records the time of each step of a write, for tests/bench/steps.
-EXTRA_PROGRAMS = zkserver_steps
+EXTRA_PROGRAMS += zkserver_steps
 zkserver_steps_SOURCES = $(zkserver_SOURCES) $(libnet_a_SOURCES) $(libstore_a_SOURCES) tests/bench/marks.c
 zkserver_steps_CPPFLAGS = $(AM_CPPFLAGS) -DMARK_STEPS
 zkserver_steps_LDADD = libfaults.a libadmin.a libcore.a libconf.a $(SECURE_LIBS) $(LIBEVENT_LIBS) $(SQLITE_LIBS)
 
 # Programs with Apache's C client. cflows calls each of its functions.
 if HAVE_ZOOKEEPER_C
-check_PROGRAMS += tests/e2e/cload tests/e2e/creads tests/interop/cflows
+TEST_HELPERS += tests/e2e/cload tests/e2e/creads tests/interop/cflows
 tests_e2e_cload_CPPFLAGS = $(AM_CPPFLAGS) -DTHREADED
 tests_e2e_cload_LDADD = -lzookeeper_mt
 tests_e2e_creads_CPPFLAGS = $(AM_CPPFLAGS) -DTHREADED
@@ -82,7 +83,7 @@ tests_interop_cflows_LDADD = -lzookeeper_mt
 endif
 
 if LINUX
-check_PROGRAMS += tests/e2e/shared_folder.so
+TEST_HELPERS += tests/e2e/shared_folder.so
 tests_e2e_shared_folder_so_SOURCES = tests/e2e/shared_folder.c
 tests_e2e_shared_folder_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) -U_FORTIFY_SOURCE -fPIC
 tests_e2e_shared_folder_so_LDFLAGS = -shared
@@ -90,9 +91,9 @@ tests_e2e_shared_folder_so_LDADD = -ldl
 endif
 
 # Our end-to-end tests with Apache ZooKeeper, which must pass them as well, and ensembles with servers of both kinds.
-check-apache: $(check_PROGRAMS)
+check-apache: test-helpers
 	ENGINE=apache top_builddir=. $(srcdir)/tests/run --folder e2e
-check-interop: $(check_PROGRAMS)
+check-interop: test-helpers
 	top_builddir=. $(srcdir)/tests/run --folder interop
 
 # Each package, installed in an isolated environment. debian.py creates a Debian system; this takes minutes and a mirror. macos.py checks that

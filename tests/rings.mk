@@ -3,8 +3,8 @@
 #   make check-peers    tests that start a JVM, a browser or another project's suite
 #   make check-slow     2,000 seeds, seeded bugs, long kill tests, torture and packages
 #   make check-all      all three
-# Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are quick: their folders add them to
-# TESTS. This is the list of all other test programs. Programs that take long come first.
+# Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are quick: they are the C_TESTS.
+# This is the list of all other test programs. Programs that take long come first.
 QUICK_TESTS = \
 	tests/check_quick.py \
 	tests/bugs/check_patches.sh \
@@ -50,8 +50,15 @@ SLOW_TESTS = \
 	tests/packages/check_workflows.py \
 	tests/packages/check_arm64.py \
 	tests/e2e/test_torture.sh
-TESTS += $(QUICK_TESTS)
 
+# A C test is built when its turn comes, so `make check TESTS=check_tree` links one program. A script may start any of the helpers.
+# `make check TESTS=` builds all programs and runs none.
+check_SCRIPTS = $(if $(strip $(TESTS)),$(if $(filter %.py %.sh,$(TESTS)),$(TEST_HELPERS)),$(TEST_HELPERS) $(C_TESTS) $(BENCHMARKS))
+test-helpers: all-am $(TEST_HELPERS)
+
+# Only the C tests, which are worth running again under a sanitizer.
+check-unit:
+	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(C_TESTS)'
 check-peers:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(PEERS_TESTS)'
 check-slow:
@@ -62,7 +69,7 @@ check-all:
 	    $(MAKE) $(AM_MAKEFLAGS) RINGS=all $$ring || failed="$$failed $$ring"; \
 	done; \
 	test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
-.PHONY: check-peers check-slow check-all
+.PHONY: test-helpers check-unit check-peers check-slow check-all
 
 # The ring of each test program, for tests/repo/check_rings.py.
 rings:
