@@ -6,6 +6,11 @@
 set -u
 bugs=$(cd "$(dirname "$0")" && pwd)
 passed=0 failed=0
+for bug; do
+    grep -qs '^Found by: ' "$bugs/$(basename "$bug" .patch).patch" && continue
+    echo "$bug is no patch in $bugs with a line \"Found by:\"" >&2
+    exit 2
+done
 [ $# -gt 0 ] || set -- "$bugs"/*.patch
 for bug; do
     bug=$(basename "$bug" .patch)

@@ -1,15 +1,28 @@
 #!/usr/bin/env python3
-"""Tests that each test belongs to exactly one ring: every test program is in one list of tests/rings.mk or is run by tests/run."""
+"""Tests that each test belongs to exactly one ring: every test program is in one list of tests/rings.mk or is run by tests/run. Each
+command of the launcher must occur in a quick test."""
 import collections
+import contextlib
 import glob
+import inspect
+import io
+import json
 import os
 import pathlib
 import re
+import runpy
 import subprocess
 import sys
+import types
 import unittest
 
+sys.dont_write_bytecode = True
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(TESTS, "support"))
+import harness
+
+RUNNER = runpy.run_path(os.path.join(TESTS, "run"))
+MODULES = RUNNER["modules"](None)
 BUILD = os.environ.get("top_builddir", ".")
 RINGS = ("quick", "peers", "slow")
 # Files that look like test programs but are run by another one.
@@ -41,21 +54,48 @@ def output(*command):
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, env=env).stdout.splitlines()
 
 
-def harness(*args):
-    return output(sys.executable, "-B", os.path.join(TESTS, "run"), *args)
+def strings(code):
+    """Yields the string constants of a function's code."""
+    for constant in code.co_consts if isinstance(code, types.CodeType) else code:
+        if isinstance(constant, str):
+            yield constant
+        elif isinstance(constant, (types.CodeType, tuple)):
+            yield from strings(constant)
+
+
+def commands_of(test):
+    """Returns the words that may be commands in a test: the first of each string, and those after `pseudo-cluster` in a transcript."""
+    name = test.id().rpartition(".test_")[2]
+    if test.id().startswith("test_transcripts."):
+        return set(re.findall(r"(?m)^\$ pseudo-cluster ([\w-]+)", pathlib.Path(TESTS, "transcripts", name + ".txt").read_text()))
+    return {text.partition(" ")[0] for text in strings(inspect.unwrap(getattr(test, test._testMethodName)).__code__)}
 
 
 class Rings(unittest.TestCase):
     def test_each_program_runs_in_one_ring(self):
         files = ["tests/" + os.path.relpath(f, TESTS) for f in glob.glob(TESTS + "/*/*")]
+        marked = ["tests/" + os.path.relpath(f, TESTS) for f in RUNNER["files"]()]
         rings = [line.split() for line in output("make", "-s", "--no-print-directory", "-C", BUILD, "rings")]
         self.assertEqual({ring for ring, _ in rings}, set(RINGS))
-        self.assertEqual(wrong(files, rings + [("marks", f) for f in harness("--files")]), [])
+        self.assertEqual(wrong(files, rings + [("marks", f) for f in marked]), [])
 
     def test_each_test_of_the_harness_runs_in_one_ring(self):
-        tests = [harness("--list", "--ring", ring) for ring in RINGS]
-        self.assertEqual(sorted(sum(tests, [])), sorted(harness("--list")))
+        tests = [[t.id() for t in harness.chosen(MODULES, (), [ring])] for ring in RINGS]
+        self.assertEqual(sorted(sum(tests, [])), sorted(t.id() for t in harness.chosen(MODULES)))
         self.assertTrue(all(tests))
+
+    def test_each_command_and_fault_is_in_a_quick_test(self):
+        commands = {json.loads(line)["name"] for line in output(os.path.join(BUILD, "pseudo-cluster"), "help", "--json")}
+        self.assertLessEqual({"up", "kill"}, commands)
+        self.assertEqual(commands.difference(*map(commands_of, harness.chosen(MODULES, (), ["quick"]))), set())
+
+    def test_each_name_must_select_a_test(self):
+        slow = harness.chosen(MODULES, (), ["slow"])[0].id()
+        for name, cause in ("test_timelnie", "did you mean test_timeline?"), (slow, "another ring: slow"):
+            with contextlib.redirect_stderr(io.StringIO()) as printed, self.assertRaises(SystemExit) as end:
+                harness.chosen_or_exit(MODULES, ["test_help", name], ["quick"])
+            self.assertEqual(end.exception.code, 2)
+            self.assertIn(cause, printed.getvalue())
 
     def test_no_file_imports_a_test(self):
         importing = re.compile(r"^(import|from) (test|check)_", re.MULTILINE)

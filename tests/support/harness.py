@@ -3,8 +3,10 @@
 tests/run runs them. Its exit status is 0 if all tests passed, 1 if some failed, 77 if kazoo is missing, and 99 if there
 is no server to run."""
 import contextlib
+import difflib
 import logging
 import os
+import re
 import signal
 import sys
 import threading
@@ -209,6 +211,12 @@ class Case(unittest.TestCase):
 
 # -- running -----------------------------------------------------------------------------------------------------------
 
+def name_of(test):
+    """Returns the name that selects a test. For a failed setUpClass() it is that of the class, and for a subtest that of its test."""
+    name = getattr(test, "test_case", test).id()
+    return re.sub(r"^\w+ \((.*)\)$", r"\1", name).removeprefix("__main__.")
+
+
 class TapResult(unittest.TestResult):
     """Prints a line of TAP for each test with its duration in seconds; the trace of a failure follows as comments."""
 
@@ -225,8 +233,7 @@ class TapResult(unittest.TestResult):
 
     def line(self, verdict, test, note=""):
         self.n += 1
-        name = ".".join(test.id().split(".")[-2:])
-        print("%s %d - %s (%.2f s)%s" % (verdict, self.n, name, time.monotonic() - self.began, note),
+        print("%s %d - %s (%.2f s)%s" % (verdict, self.n, name_of(test), time.monotonic() - self.began, note),
               file=self.out, flush=True)
 
     def comment(self, text):
@@ -238,7 +245,7 @@ class TapResult(unittest.TestResult):
 
     def addSkip(self, test, reason):
         super().addSkip(test, reason)
-        self.line("ok", test, " # SKIP " + reason)
+        self.line("ok", test, " # SKIP " + " ".join(reason.split()))
 
     def fail(self, test, err):
         self.line("not ok", test)
@@ -265,6 +272,23 @@ def chosen(modules, names=(), rings=RINGS):
     """Returns the tests of `modules` that belong to one of the rings. With names, only those that contain one of them."""
     tests = {t.id(): t for m in modules for t in flatten(unittest.defaultTestLoader.loadTestsFromModule(m))}
     return [t for t in tests.values() if ring(t) in rings and (not names or any(n in t.id() for n in names))]
+
+
+def chosen_or_exit(modules, names=(), rings=RINGS):
+    """Returns chosen(). Exits with 2 if one of the names selects no test, and prints the cause."""
+    tests = chosen(modules, names, rings)
+    unmatched = [name for name in names if not any(name in t.id() for t in tests)]
+    for name in unmatched:
+        elsewhere = sorted({ring(t) for t in chosen(modules, [name])})
+        if elsewhere:
+            print("%s selects only tests of another ring: %s" % (name, ", ".join(elsewhere)), file=sys.stderr)
+            continue
+        parts = {part for t in chosen(modules) for part in t.id().split(".")}
+        similar = difflib.get_close_matches(name.split(".")[-1], parts, 1)
+        print("no test has %s in its name%s" % (name, "; did you mean %s?" % similar[0] if similar else ""), file=sys.stderr)
+    if unmatched:
+        sys.exit(2)
+    return tests
 
 
 def run(tests):
@@ -317,7 +341,7 @@ def flatten(suite):
 
 def main(*modules):
     """The main function of a test program that tests/run cannot run, such as those of the packages. Arguments are parts of test names."""
-    run_and_exit(chosen(modules or (sys.modules["__main__"],), sys.argv[1:]))
+    run_and_exit(chosen_or_exit(modules or (sys.modules["__main__"],), sys.argv[1:]))
 
 
 def run_and_exit(tests, jobs=None):

@@ -39,9 +39,9 @@ def units(tests):
 def run(tests, jobs, run_unit):
     """Runs the tests in `jobs` parallel processes. run_unit(tests) runs some of them and prints TAP to standard output.
 
-    Prints one TAP report. Returns the numbers of passed, failed and skipped tests."""
+    Prints one TAP report, which ends with the command that repeats each failure. Returns the numbers of passed, failed and skipped tests."""
     print("1..%d" % len(tests), flush=True)
-    count, waiting, running = collections.Counter(), units(tests), {}
+    count, waiting, running, failures = collections.Counter(), units(tests), {}, []
     gc.freeze()  # keeps the memory shared between all processes
     os.environ["E2E_SHARED"] = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-shared-")
     try:
@@ -51,20 +51,22 @@ def run(tests, jobs, run_unit):
                 running[start(unit, out, run_unit)] = unit, out, time.monotonic()
             pid, status, used = os.wait4(-1, 0)
             if pid in running:
-                report(*running.pop(pid), status, used, count)
+                failures += report(*running.pop(pid), status, used, count)
     finally:
         for pid in running:
             os.kill(pid, signal.SIGTERM)
         shutil.rmtree(os.environ.pop("E2E_SHARED"), ignore_errors=True)
+    for name in dict.fromkeys(failures):
+        print("# repeat: %s %s" % (os.path.relpath(sys.argv[0]), name))
     return count["passed"], count["failed"], count["skipped"]
 
 
 def report(unit, out, began, status, used, count):
-    """Prints the output of one process of tests, with test numbers of the whole run."""
+    """Prints the output of one process of tests, with test numbers of the whole run. Returns the names of the failed tests."""
     with out:
         out.seek(0)
         lines = out.read().splitlines()
-    seen = 0
+    seen, failures = 0, []
     for line in lines:
         match = LINE.match(line)
         if match:
@@ -74,13 +76,19 @@ def report(unit, out, began, status, used, count):
             line = "%s %d - %s" % (match[1], sum(count.values()), match[2])
             if len(unit) == 1:
                 line += " (%.2f s of processor time)" % (used.ru_utime + used.ru_stime) if verdict != "skipped" else ""
+            if verdict == "failed":
+                failures.append(match[2].split()[0])
         print(line)
+    if len(unit) > 1:
+        print("# %s: %.2f s of processor time" % (unit[0].id().rpartition(".")[0], used.ru_utime + used.ru_stime))
     if os.waitstatus_to_exitcode(status) not in (0, FAILED) or not seen:
         count["failed"] += 1
+        failures.append(unit[0].id() if len(unit) == 1 else unit[0].id().rpartition(".")[0])
         print("not ok %d - %s: its process ended with status %d after %.0f s" % (
             sum(count.values()), unit[0].id(), os.waitstatus_to_exitcode(status), time.monotonic() - began))
         print("".join("# %s\n" % line for line in lines[-100:]), end="")
     sys.stdout.flush()
+    return failures
 
 
 def start(unit, out, run_unit):

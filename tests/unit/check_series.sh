@@ -1,7 +1,7 @@
 #!/bin/sh
 # Tests the pure part of the page's chart, launcher/page/scripts/series.js. Exits with 77 without node.
 set -eu
-command -v node >/dev/null || exit 77
+command -v node >/dev/null || { echo "1..0 # SKIP there is no node" && exit 77; }
 SERIES=$(cd "${srcdir:-.}" && pwd)/launcher/page/scripts/series.js
 export SERIES
 node --input-type=module - <<'END_OF_TESTS'

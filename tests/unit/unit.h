@@ -3,6 +3,8 @@
 #define UNIT_UNIT_H
 
 #include <check.h>
+#include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,7 +31,7 @@ struct unit_entry {
     int from, to;
 };
 
-enum { UNIT_ENTRIES_MOST = 512, UNIT_TIMEOUT_S = 120 };
+enum { UNIT_ENTRIES_MOST = 512, UNIT_TIMEOUT_S = 120, UNIT_EXIT_NO_MATCH = 2 };
 __attribute__((unused)) static struct unit_entry unit_entries[UNIT_ENTRIES_MOST];
 __attribute__((unused)) static int unit_count;
 
@@ -64,7 +66,14 @@ static inline int unit_run(const char *name)
     SRunner *runner = srunner_create(s);
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);
+    int ran = srunner_ntests_run(runner);
     srunner_free(runner);
+
+    bool selected = only || getenv("CK_RUN_CASE") || getenv("CK_RUN_SUITE");
+    if (selected && ran == 0) {
+        fprintf(stderr, "%s: no test matches UNIT_TEST, CK_RUN_CASE or CK_RUN_SUITE\n", name);
+        return UNIT_EXIT_NO_MATCH;
+    }
     return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
