@@ -13,10 +13,10 @@ plant() {
     cat >"$tmp/$1.log"
 }
 
-# expect STATUS LINE: runs tests/count on the prepared results, checks its output, and deletes them
+# expect STATUS LINES [OPTION]: runs tests/count on the prepared results, checks its output, and deletes them
 expect() {
     status=0
-    line=$(sh "$count" "$tmp") || status=$?
+    line=$(sh "$count" ${3:+"$3"} "$tmp") || status=$?
     if [ "$status $line" = "$1 $2" ]; then
         passed=$((passed + 1))
     else
@@ -89,6 +89,23 @@ plant check_lying PASS <<'END'
 5 passed, 1 failed
 END
 expect 1 '5 passed, 1 failed'
+
+# Each skipped test has a reason, or the name of its log. The comment of a failure is no skip.
+plant tests/e2e/run PASS <<'END'
+ok 1 - a (0.00 s) # SKIP there is no go
+# ok 1 - quoted # SKIP not this
+ok 2 - b (0.00 s) # SKIP there is no go
+# 0 passed, 0 failed, 2 skipped with ours in 0.3 s
+END
+plant tests/python PASS <<'END'
+test_a (__main__.A.test_a) ... skipped 'needs root'
+Ran 2 tests in 0.300s
+OK (skipped=1)
+END
+plant tests/away SKIP </dev/null
+expect 0 "   2 there is no go
+   1 needs root
+   1 no reason in $tmp/tests/away.log" --skips
 
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]
