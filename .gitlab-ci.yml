@@ -6,14 +6,37 @@ default:
   before_script:
     - apt-get update && apt-get install -y --no-install-recommends ca-certificates git
 
+.for-each-change:
+  rules:
+    - if: $CI_PIPELINE_SOURCE != "schedule" && $CI_PIPELINE_SOURCE != "merge_request_event"
+
 # Tests that create namespaces are skipped if the runner does not allow them.
 check:
+  extends: .for-each-change
   stage: check
   timeout: 90 minutes
   script:
-    - .ci/run
+    - LOGS=$PWD/ci-logs .ci/run
+  artifacts:
+    when: on_failure
+    paths: [ci-logs]
+
+# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only this job.
+nightly:
+  stage: check
+  timeout: 150 minutes
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script:
+    - apt-get install -y --no-install-recommends clang libclang-rt-dev llvm
+    - ./bootstrap tests
+    - .ci/nightly --minutes 60 --logs ci-logs
+  artifacts:
+    when: on_failure
+    paths: [ci-logs]
 
 packages:
+  extends: .for-each-change
   stage: build
   variables:
     PSEUDO_CLUSTER_CROSS: $CI_PROJECT_DIR/cross-cache
@@ -27,6 +50,7 @@ packages:
     paths: [dist]
 
 install:
+  extends: .for-each-change
   stage: install
   script:
     - apt-get install -y --no-install-recommends cargo default-jdk-headless golang-go maven nodejs npm python3-venv

@@ -15,7 +15,12 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
       - uses: actions/checkout@v4
-      - run: .ci/run
+      - run: LOGS=$PWD/ci-logs .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: check-logs
+          path: ci-logs
 
   build:
     runs-on: ubuntu-latest
@@ -57,6 +62,13 @@ jobs:
       - run: brew install autoconf automake check gsasl jansson krb5 libedit libevent libyaml ncurses openssl@3 pkgconf snappy sqlite tmux
       - run: python3 -m pip install --break-system-packages kazoo prometheus_client pure-sasl pytest
       - run: ./bootstrap check
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: macos-logs
+          path: |
+            *.log
+            tests/**/check_*.log
 
   release:
     if: startsWith(github.ref, 'refs/tags/v')

@@ -12,6 +12,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parent.parent.parent
 GITHUB = TOP / ".github" / "workflows" / "packages.yml"
+NIGHTLY = GITHUB.with_name("nightly.yml")
 GITLAB = TOP / ".gitlab-ci.yml"
 # `CI=1 ./bootstrap tests` installs check-jsonschema there.
 PATH = os.pathsep.join([str(TOP / "linters" / "bin"), os.environ["PATH"]])
@@ -30,10 +31,10 @@ class Workflows(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_actionlint(self):
-        self.run_tool("actionlint", "go install github.com/rhysd/actionlint/cmd/actionlint@latest", GITHUB)
+        self.run_tool("actionlint", "go install github.com/rhysd/actionlint/cmd/actionlint@latest", GITHUB, NIGHTLY)
 
     def test_schemas(self):
-        for schema, file in (("github-workflows", GITHUB), ("gitlab-ci", GITLAB)):
+        for schema, file in (("github-workflows", GITHUB), ("github-workflows", NIGHTLY), ("gitlab-ci", GITLAB)):
             with self.subTest(schema):
                 self.run_tool("check-jsonschema", "pip install check-jsonschema", "--builtin-schema", f"vendor.{schema}", file)
 
