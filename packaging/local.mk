@@ -57,7 +57,7 @@ else
 PORTABLE = $(PACKAGE)-$(VERSION)-macos-$(host_cpu)
 FILL_BIN = cp zkserver pseudo-cluster zkcli "$$root/bin"
 endif
-EXTRA_LIBRARIES = libportable.a
+EXTRA_LIBRARIES += libportable.a
 libportable_a_SOURCES = packaging/portable/main.c packaging/portable/static_libc.c
 if HAVE_GSASL
 libportable_a_SOURCES += packaging/portable/no_gssapi.c
