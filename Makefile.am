@@ -22,11 +22,11 @@ bin_PROGRAMS =
 noinst_PROGRAMS =
 noinst_LIBRARIES =
 # The programs of the tests are not check_PROGRAMS, because Automake builds all of those before any test. tests/rings.mk selects among them.
-EXTRA_PROGRAMS = $(C_TESTS) $(TEST_HELPERS) $(BENCHMARKS)
+EXTRA_PROGRAMS = $(C_TESTS) $(TEST_HELPERS) $(LATER_HELPERS)
 EXTRA_LIBRARIES =
 C_TESTS =
 TEST_HELPERS =
-BENCHMARKS =
+LATER_HELPERS =
 TESTS = $(QUICK_TESTS) $(C_TESTS)
 CLEANFILES = $(EXTRA_PROGRAMS) $(EXTRA_LIBRARIES)
 UNIT_TESTS =

@@ -44,7 +44,7 @@ mostlyclean-local: remove-header-lists
 # The simulator with the real store (tests/sim/store/machine.h). redirect.h leads the calls of the system to a simulated one. Its threads
 # need swapcontext().
 if HAVE_SWAPCONTEXT
-TEST_HELPERS += sim_store
+LATER_HELPERS += sim_store
 EXTRA_LIBRARIES += libstore_sim.a libiteration_sim.a
 endif
 libstore_sim_a_SOURCES = $(libstore_a_SOURCES)
@@ -59,7 +59,7 @@ sim_store_LDADD = libiteration_sim.a libstore_sim.a libsim.a libcore.a libwire.a
 noinst_PROGRAMS += tests/bench/loadgen
 tests_bench_loadgen_SOURCES = tests/bench/load_conn.c tests/bench/load_outage.c tests/bench/load_run.c tests/bench/loadgen.c
 tests_bench_loadgen_LDADD = libclient.a $(SECURE_LIBS)
-BENCHMARKS += bench_store bench_restart
+LATER_HELPERS += bench_store bench_restart
 bench_store_SOURCES = tests/bench/bench_store.c
 bench_store_LDADD = libfaults.a libstore.a libcore.a libos.a libwire.a $(SQLITE_LIBS) $(CRYPTO_LIBS)
 bench_restart_SOURCES = tests/bench/bench_restart.c

@@ -21,7 +21,6 @@ QUICK_TESTS = \
 	tests/repo/check_rings.py \
 	tests/sim/check_search.sh \
 	tests/sim/check_seeds.sh \
-	tests/sim/check_seeds_store.sh \
 	tests/sim/check_sim.sh \
 	tests/sim/check_sweep.sh \
 	tests/unit/check_series.sh
@@ -37,6 +36,7 @@ PEERS_TESTS = \
 SLOW_TESTS = \
 	tests/check_slow.py \
 	tests/sim/check_seeds_store_more.sh \
+	tests/sim/check_seeds_store.sh \
 	tests/sim/check_seeds_1.sh \
 	tests/sim/check_seeds_2.sh \
 	tests/bugs/check_bugs.sh \
@@ -51,10 +51,12 @@ SLOW_TESTS = \
 	tests/packages/check_arm64.py \
 	tests/e2e/test_torture.sh
 
-# A C test is built when its turn comes, so `make check TESTS=check_tree` links one program. A script may start any of the helpers.
-# `make check TESTS=` builds all programs and runs none.
-check_SCRIPTS = $(if $(strip $(TESTS)),$(if $(filter %.py %.sh,$(TESTS)),$(TEST_HELPERS)),$(TEST_HELPERS) $(C_TESTS) $(BENCHMARKS))
+# A C test is built when its turn comes, so `make check TESTS=check_tree` links one program. A script may start any of the TEST_HELPERS.
+# No quick test starts one of the LATER_HELPERS. `make check TESTS=` builds all programs and runs none.
+needed_helpers = $(if $(filter %.py %.sh,$(TESTS)),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS),$(TESTS)),$(LATER_HELPERS))
+check_SCRIPTS = $(if $(strip $(TESTS)),$(needed_helpers),$(TEST_HELPERS) $(LATER_HELPERS) $(C_TESTS))
 test-helpers: all-am $(TEST_HELPERS)
+quick-programs: test-helpers $(C_TESTS)
 
 # Only the C tests, which are worth running again under a sanitizer.
 check-unit:
@@ -69,7 +71,7 @@ check-all:
 	    $(MAKE) $(AM_MAKEFLAGS) RINGS=all $$ring || failed="$$failed $$ring"; \
 	done; \
 	test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
-.PHONY: test-helpers check-unit check-peers check-slow check-all
+.PHONY: test-helpers quick-programs check-unit check-peers check-slow check-all
 
 # The ring of each test program, for tests/repo/check_rings.py.
 rings:

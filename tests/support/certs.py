@@ -59,10 +59,13 @@ class Certs:
         """Replaces the trust store, because Java needs an attribute that only keytool adds."""
         if os.path.exists(self["ca.jks"]):
             return
+
+        def make_stores(folder):
+            for kind, name in ("PKCS12", "ca.p12"), ("JKS", "ca.jks"):
+                run("keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", self["ca.pem"], "-storetype", kind,
+                    "-keystore", os.path.join(folder, name), "-storepass", PASSWORD)
         os.remove(self["ca.p12"])
-        for kind, name in ("PKCS12", "ca.p12"), ("JKS", "ca.jks"):
-            run("keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", self["ca.pem"], "-storetype", kind,
-                "-keystore", self[name], "-storepass", PASSWORD)
+        fill_once(self.folder, "java-stores", make_stores)
 
     def __getitem__(self, name):
         return os.path.join(self.folder, name)
@@ -109,16 +112,24 @@ def certs():
 
 @functools.lru_cache(None)
 def made_once():
-    """Returns the certificates in a temporary folder. The processes of spread.run() copy those that the first of them has
-    created."""
-    folder, shared = tempfile.mkdtemp(prefix="pseudo-cluster-certs-"), os.environ.get("E2E_SHARED")
+    """Returns the certificates in a temporary folder."""
+    folder = tempfile.mkdtemp(prefix="pseudo-cluster-certs-")
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    fill_once(folder, "certs", lambda empty: Certs(empty).make())
+    return Certs(folder)
+
+
+def fill_once(folder, name, fill):
+    """Adds the files that fill(folder) creates. The processes of spread.run() copy those that the first of them has created."""
+    shared = os.environ.get("E2E_SHARED")
     if not shared:
-        return Certs(folder).make()
-    made = os.path.join(shared, "certs")
+        fill(folder)
+        return
+    made = os.path.join(shared, name)
     with open(made + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.isdir(made):
-            os.rename(Certs(tempfile.mkdtemp(dir=shared)).make().folder, made)
+            draft = tempfile.mkdtemp(dir=shared)
+            fill(draft)
+            os.rename(draft, made)
     shutil.copytree(made, folder, dirs_exist_ok=True)
-    return Certs(folder)
