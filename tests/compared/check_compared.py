@@ -9,6 +9,7 @@ sys.path[:0] = [os.path.dirname(os.path.abspath(__file__)), os.path.join(os.path
 
 import page  # noqa: E402
 from page import cell  # noqa: E402
+import harness
 import launcher_case  # noqa: E402
 from ensemble import program  # noqa: E402
 
@@ -67,6 +68,7 @@ class PseudoCluster(page.Column, launcher_case.Case):
         there = {os.path.basename(folder) for folder in glob.glob(os.path.join(page.TOP, "fixtures", "*")) if os.path.exists(folder + "/README.md")}
         self.assertEqual(there, {"pytest", "node", "go", "junit5", "rust"})
 
+    @harness.slow
     @cell("a fault at each request of a test", "`explore`")
     def test_each_request(self):
         result = self.objects(None, "explore", "--", program("zkcli"), "create", "/a", "1")[-1]
@@ -80,6 +82,7 @@ class PseudoCluster(page.Column, launcher_case.Case):
 class Toxics(launcher_case.Case):
     """Tests the table of README.md: each command runs and injects a fault that `status` shows, unless it only resets connections."""
 
+    @harness.slow
     def test_each_fault_of_toxiproxy(self):
         folder = self.cluster()
         self.ok(folder, "up", "1")

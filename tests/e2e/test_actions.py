@@ -137,6 +137,7 @@ class TestSnapshot(ActionCase):
         self.assertEqual(status, 200, body)
         return json.loads(body)
 
+    @harness.slow
     def test_restore(self):
         """Restores the tree and the sessions of the snapshot. They also survive a restart if the state is persisted."""
         m = self.started()
@@ -229,6 +230,7 @@ class TestRestoredEnsemble(ActionCase):
             self.assertEqual((copy.get("/a")[0], copy.exists("/b"), copy.get("/c")[0]), (b"then", None, b"new"), m)
         self.assert_same_trees(ens.members)
 
+    @harness.slow
     def test_a_fresh_ensemble(self):
         """If one member is restored to a state that is newer than that of the others, all members get it, whatever its epoch was."""
         for later in 0, 2:

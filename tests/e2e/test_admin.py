@@ -441,6 +441,7 @@ class Long(harness.Case):
 
     WATCHES = 30000
 
+    @harness.slow
     def test_many_watches_and_connections(self):
         ens = pages_ensemble(self, 1, "ours").start()
         m = ens[1]
@@ -470,6 +471,7 @@ class Long(harness.Case):
         self.assertEqual(sorted(answers["wchp"].splitlines()), sorted(["", *paths, *["\t0x%x" % s for s in sessions] * self.WATCHES]))
         self.assertGreaterEqual(c.ping().zxid, before)
 
+    @harness.slow
     def test_the_asker_goes_away(self):
         ens = pages_ensemble(self, 1, "ours").start()
         m = ens[1]

@@ -17,6 +17,7 @@ NOT_ALLOWED = b"%s is not executed because it is not in the whitelist.\n"
 
 
 class Looking(Case):
+    @harness.slow
     def test_all_that_only_asks_makes_no_transaction(self):
         ens = self.foreign(3, observers=1)
         before = self.zxids(ens)
@@ -83,6 +84,7 @@ class Looking(Case):
         wait_for("its return", lambda: self.servers(folder)[old.name]["serving"])
         self.assertEqual(self.incidents(folder)[-1]["kind"], "reachable")
 
+    @harness.slow
     def test_a_server_that_hangs(self):
         ens = self.foreign()
         folder = self.attach(ens.hosts)
@@ -114,6 +116,7 @@ class Looking(Case):
         self.ok(folder, "assert", "outage", ">", "0ms")
         self.ok(folder, "assert", "outage", "<", "20s")
 
+    @harness.slow
     def test_down_ends_the_watching_alone(self):
         ens = self.foreign()
         pids = [m.process.pid for m in ens.members]
@@ -138,6 +141,7 @@ class Looking(Case):
 
 
 class Reading(Case):
+    @harness.slow
     def test_trees(self):
         ens = self.foreign()
         self.fill(ens)
@@ -174,6 +178,7 @@ class Reading(Case):
         self.assertEqual(status, 2)
         self.assertNotIn(SECRET, err)
 
+    @harness.slow
     def test_differences(self):
         ens = self.foreign()
         zk = self.fill(ens)
@@ -203,6 +208,7 @@ class Reading(Case):
         self.assertGreater(len(rounds), 10)
         self.assertTrue(json.loads(self.ok(folder, "diff", "1", "2", "--json"))["equal"])
 
+    @harness.slow
     def test_a_server_without_a_quorum(self):
         ens = self.foreign(options={"readonlymode.enabled": "true", "localSessionsEnabled": "true",
                                     "localSessionsUpgradingEnabled": "true"},
@@ -223,6 +229,7 @@ class Reading(Case):
         self.assertEqual(last.zxid(), before, "a session with it is no transaction")
         self.assertEqual([self.status(folder)[key] for key in ("running", "voters")], [1, 3])
 
+    @harness.slow
     def test_an_export(self):
         ens = self.foreign()
         self.fill(ens)
@@ -244,6 +251,7 @@ class Refusals(Case):
              "clock 1 +5s", "save s", "save --list", "reset s", "import x.json", "import --apache x", "export --apache x", "log",
              "logs", "torture --here", "traffic --for 1s", "cli create /x", "tree --at 0x1", "diff 1 2 --at 0x1", "diff 1 2 --common")
 
+    @harness.slow
     def test_whatever_would_change_something(self):
         ens = self.foreign()
         folder = self.attach(ens.hosts)

@@ -105,6 +105,7 @@ class OneCause(Case):
             self.fail("%s: %r" % (e, seen))
         return seen.pop()[0]
 
+    @harness.slow
     def test_scenes(self):
         folder = self.cluster()
         self.ok(folder, "up", "3", "--tick", "200ms")

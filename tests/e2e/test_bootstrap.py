@@ -62,6 +62,7 @@ class Bootstrap(harness.Case):
             self.assertEqual((self.top / "bootstrap.log").read_text().count("  CC  "), 200)
             self.assertEqual(self.bootstrap(shell=shell), "", "there is nothing to do")
 
+    @harness.slow
     def test_a_failure_shows_the_error_and_the_log(self):
         self.imitate(make='echo "a.c:1: error: wrong" >&2; for f in lib/*.c; do echo "  CC       $f"; done; exit 2')
         for shell in SHELLS:
@@ -76,6 +77,7 @@ class Bootstrap(harness.Case):
         (self.folder / "brew/opt/snappy/include/snappy-c.h").touch()
         self.assertNotIn("snappy", self.bootstrap())
 
+    @harness.slow
     def test_optional_libraries_do_not_stop_the_build_and_are_used_later(self):
         self.imitate_mac()
         self.lack("snappy", "libgsasl", "mit-krb5-gssapi", "libedit", "ncursesw", "ncurses", "check")

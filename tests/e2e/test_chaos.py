@@ -125,6 +125,7 @@ class Chaos(harness.Case):
                 m.start()
             self.lasting(self.rnd.choice((0, 0, 0.1)))
 
+    @harness.slow
     def test_any_member_at_any_time(self):
         ens = self.ensemble(3).start()
 

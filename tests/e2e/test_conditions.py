@@ -2,6 +2,7 @@
 import json
 import subprocess
 
+import harness
 import launcher_case
 from ensemble import DEADLINE, program
 
@@ -32,6 +33,7 @@ class Conditions(launcher_case.Case):
             self.assertEqual(self.check(folder, "children", "/absent", relation, "1"), (False, "absent"))
         self.assertEqual(self.check(folder, "znode", "/absent", "absent"), (True, "absent"))
 
+    @harness.slow
     def test_a_reset_begins_the_measured_time(self):
         folder = self.up(3)
         for before in "leader", "all":  # without a quorum, the reset belongs to the incident that it ends
@@ -42,6 +44,7 @@ class Conditions(launcher_case.Case):
             self.assertEqual(self.check(folder, "leader-changes", "1"), (True, "1"))
             self.assertTrue(self.check(folder, "outage", ">", "0")[0])
 
+    @harness.slow
     def test_wait_for_a_condition(self):
         folder = self.up(3)
         self.assertEqual(self.pc(folder, "wait", "znode", "/workers/w1", "--timeout", "100ms")[0], 5)

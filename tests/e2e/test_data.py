@@ -25,6 +25,7 @@ from data_case import ApacheCase, CREATE_CONTAINER, CREATE_TTL, Case
 
 
 class Read(Case):
+    @harness.slow
     def test_tree_says_what_is_there_and_what_was(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -83,6 +84,7 @@ class Read(Case):
         self.refused(folder, "log", "--since", "0x1")
         self.assertIn("old", self.ok(folder, "tree"))
 
+    @harness.slow
     def test_log_tells_transactions_by_path_and_session(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -112,6 +114,7 @@ class Read(Case):
         self.assertEqual(since[0]["zxid"], rows[1]["zxid"])
         self.assertEqual(self.lines(folder, "log", "--server", "1"), self.lines(folder, "log", "--server", "3"))
 
+    @harness.slow
     def test_log_follows(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -129,6 +132,7 @@ class Read(Case):
         zk.retry(zk.set, "/f", b"after")
         self.assertEqual(json.loads(process.stdout.readline())["data"], "after")
 
+    @harness.slow
     def test_diff_finds_what_differs_and_nothing_else(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -172,6 +176,7 @@ class Read(Case):
         self.ok(folder, "up")
         wait_for("zoo1 to follow", lambda: self.pc(folder, "diff", last, other, "--newest")[0] == 0)
 
+    @harness.slow
     def test_diff_right_after_a_write(self):
         """A member that has not applied the latest transactions yet does not count as different."""
         folder = self.up(3)
@@ -182,6 +187,7 @@ class Read(Case):
             for a, b in (("1", "2"), ("2", "3"), ("3", "1")):
                 self.ok(folder, "diff", a, b)
 
+    @harness.slow
     def test_reading_disturbs_nobody(self):
         folder = self.up(3)
         row = self.leader(folder)
@@ -235,6 +241,7 @@ class Folders(Case):
             os.chmod(top, 0o755)
         shutil.rmtree(self.given)
 
+    @harness.slow
     def test_nothing_else_is_needed_and_nothing_is_changed(self):
         self.given = tempfile.mkdtemp(prefix="given-")
         self.addCleanup(self.open_up)
@@ -287,6 +294,7 @@ class Folders(Case):
 
 
 class SaveAndReset(Case):
+    @harness.slow
     def test_back_to_a_save_with_faults_and_sessions_gone(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -325,6 +333,7 @@ class SaveAndReset(Case):
         self.assertEqual(zk.get("/new")[0], b"n")
         self.ok(folder, "diff", "1", "2")
 
+    @harness.slow
     def test_nobody_is_ahead_of_the_servers(self):
         """A client that has seen the highest zxids is not rejected, neither by an ensemble nor by a standalone server."""
         for n in (1, 3):
@@ -346,6 +355,7 @@ class SaveAndReset(Case):
                     self.assertEqual(old.resume(sessions[0], last_zxid=seen).id, 0) # the session has expired, and the server reports that
                     self.assertGreater(c.ok(wire.EXISTS, wire.watched("/")).zxid, seen)
 
+    @harness.slow
     def test_the_c_client_is_told_that_its_session_is_over(self):
         load.need_c_client(self)
         folder = self.up(3)
@@ -360,6 +370,7 @@ class SaveAndReset(Case):
         held.wait_line("expired")
         self.assertNotIn("/held", self.everything(folder))
 
+    @harness.slow
     def test_without_a_name_all_is_gone(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -409,6 +420,7 @@ class SaveAndReset(Case):
         self.ok(folder, "down", "--clean")
         self.assertFalse(os.path.exists(os.path.join(folder, "saves")))
 
+    @harness.slow
     def test_a_save_has_every_write_acknowledged_before(self):
         folder = self.up(3)
         stop, done = threading.Event(), []
@@ -458,6 +470,7 @@ class SaveAndReset(Case):
         self.assertEqual(set(self.everything(folder)), {"/"})
         self.assertFalse(os.path.exists(os.path.join(folder, "run", "reset")))
 
+    @harness.slow
     def test_a_note_of_nothing_or_that_a_loss_of_power_brings_back_takes_nothing_away(self):
         folder = self.up(3)
         self.ok(folder, "save", "s")
@@ -473,6 +486,7 @@ class SaveAndReset(Case):
             self.assertEqual(set(self.everything(folder)), {"/", "/after"})
             self.assertFalse(os.path.exists(os.path.join(folder, "run", "reset")))
 
+    @harness.slow
     def test_a_kill_at_any_moment_leaves_the_old_state_or_the_saved_one(self):
         folder = self.up(3)
         self.ok(folder, "save", "s")
@@ -559,6 +573,7 @@ class Json(Case):
             del z["stat"]
         self.assertEqual(second, znodes)
 
+    @harness.slow
     def test_ephemerals_one_server_and_the_past(self):
         """Tests export --ephemerals --server --at, import --ephemerals, and diff --at."""
         folder = self.up(3)
@@ -655,6 +670,7 @@ class Json(Case):
         self.ok(folder, "down")
         self.refused(folder, "import", file, code=3)
 
+    @harness.slow
     def test_a_large_file(self):
         folder = self.up(3)
         file = os.path.join(self.folder, "l.json")

@@ -47,6 +47,7 @@ class Case(launcher_case.Case):
 
 
 class OldMember(Case):
+    @harness.slow
     def test_the_majority_keeps_what_it_acknowledged(self):
         """zoo3 has a later epoch than zoo1 and zoo2 have reached since, and would win an election."""
         folder = self.up(3)
@@ -64,6 +65,7 @@ class OldMember(Case):
         self.follow(folder, why)
         self.assertIsNotNone(zk.exists("/new"))
 
+    @harness.slow
     def test_a_member_that_would_have_to_drop_committed_data(self):
         """zoo3 has no later epoch, but more transactions in this one than the others."""
         folder = self.up(3)
@@ -74,6 +76,7 @@ class OldMember(Case):
         self.assertEqual(self.servers(folder)["zoo3"]["exit"], 13)
         self.follow(folder, self.why(folder, "zoo3"))
 
+    @harness.slow
     def test_data_that_differ_are_replaced_by_the_leaders(self):
         """zoo3 has no later epoch, and its zxids are compatible, but they belong to other transactions."""
         folder = self.up(3)

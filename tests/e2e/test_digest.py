@@ -104,6 +104,7 @@ class Digest(harness.Case):
     def test_a_single_server(self):
         self.check(1)
 
+    @harness.slow
     def test_an_ensemble(self):
         self.check(3)
 

@@ -102,6 +102,7 @@ class Sizes(EnsembleCase):
         for m in [m for m in ens.members if m.running()]:
             self.conn(m.address).create(self.fresh())
 
+    @harness.slow
     def test_of_seven(self):
         self.check_size(7)
 
@@ -170,6 +171,7 @@ class Losses(EnsembleCase):
     def setUp(self):
         self.ens = self.ensemble(3).start()
 
+    @harness.slow
     def test_reads_after_sync_are_up_to_date_on_every_member(self):
         leader, (a, b) = self.ens.leader(), self.ens.followers()
         conns = {m: self.conn(m.address) for m in (leader, a, b)}
@@ -211,6 +213,7 @@ class Losses(EnsembleCase):
         self.assertIs(self.ens.leader(), leader)
         self.check_record(self.ens.members, root, w.stop())
 
+    @harness.slow
     def test_the_leader_hangs(self):
         leader = self.ens.leader()
         root = self.root(leader)
@@ -227,6 +230,7 @@ class Losses(EnsembleCase):
         self.wait_progress(w, "with the old leader back")
         self.check_record(self.ens.members, root, w.stop())
 
+    @harness.slow
     def test_a_follower_hangs(self):
         leader, (a, _) = self.ens.leader(), self.ens.followers()
         root = self.root(leader)
@@ -340,15 +344,18 @@ class Returning(EnsembleCase):
     def test_nothing_was_missed(self):
         self.check_return(0, load=False)
 
+    @harness.slow
     def test_a_few_were_missed(self):
         self.check_return(100)
 
     def test_more_than_five_hundred_were_missed(self):
         self.check_return(800)
 
+    @harness.slow
     def test_several_thousand_were_missed(self):
         self.check_return(6000)
 
+    @harness.slow
     def test_large_ones_were_missed(self):
         self.check_return(60, data=bytes(range(256)) * 1000)
 
@@ -392,6 +399,7 @@ class Returning(EnsembleCase):
 
 
 class Restarts(EnsembleCase):
+    @harness.slow
     def test_kill_of_all_at_once_keeps_everything_acknowledged(self):
         ens = self.ensemble(3).start()
         root = self.root(ens[1])
@@ -429,6 +437,7 @@ class Restarts(EnsembleCase):
         self.wait_progress(w, "after the restarts")
         self.check_record(ens.members, root, w.stop())
 
+    @harness.slow
     def test_a_single_server_keeps_everything_acknowledged(self):
         ens = self.ensemble(1).start()
         m = ens[1]
@@ -615,6 +624,7 @@ class Strangers(EnsembleCase):
 class BothClients(EnsembleCase):
     """The Apache C client and kazoo can be used in parallel."""
 
+    @harness.slow
     def test_a_load_of_both(self):
         need_c_client(self)
         ens = self.ensemble(3).start()

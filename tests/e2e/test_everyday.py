@@ -54,6 +54,7 @@ class Case(launcher_case.Case):
 
 
 class BesideConfs(Case):
+    @harness.slow
     def test_the_examples_and_remedies_of_the_manual(self):
         folder = self.checkout()
         before = self.own_files(folder)
@@ -85,6 +86,7 @@ class BesideConfs(Case):
         self.ok(folder, "up", "--fast", "--kerberos")
         self.assertIn("sasl", self.ok(folder, "cli", "whoami"))
 
+    @harness.slow
     def test_options_replace_only_their_lines(self):
         folder = self.checkout("maxSessionTimeout=77000\nmaxClientCnxns=9\nzookeeper.forceSync=yes\n")
         own_port = re.search(r"clientPort=(\d+)", read(folder, "confs", "zoo1.cfg"))[1]
@@ -125,6 +127,7 @@ class BesideConfs(Case):
         self.ok(folder, "up", "--timeout", "120s")
         self.assertEqual((self.servers(folder)["zoo3"]["engine"], self.settings(folder, "zoo3")["tickTime"]), ("apache", "500"))
 
+    @harness.slow
     def test_each_option_has_its_effect(self):
         folder = self.checkout()
         own_port = re.search(r"clientPort=(\d+)", read(folder, "confs", "zoo1.cfg"))[1]
@@ -176,6 +179,7 @@ class OtherVoters(Case):
         self.ok(folder, "up", "--fast", "--weights", "1,0,0")
         self.assertEqual(self.znodes(folder), {"first"})
 
+    @harness.slow
     def test_a_change_in_the_log_does_not_undo_the_new_members(self):
         """After a kill, the log does not show that the removal was committed, so a server processes it again."""
         folder = self.cluster()
@@ -265,6 +269,7 @@ class Commands(Case):
         self.assertEqual(self.states(folder), ["serving"] * 3)
         self.assertEqual(self.done(folder, "heal")["outcome"], "nothing")
 
+    @harness.slow
     def test_faults_that_change_during_a_pause(self):
         """After the pause, a follower reads the control messages and the messages of the leader in one loop iteration."""
         folder = self.fast()
@@ -279,6 +284,7 @@ class Commands(Case):
             self.ok(folder, "resume", follower)
         self.assertEqual(self.states(folder), ["serving"] * 3)
 
+    @harness.slow
     def test_reset_after_a_server_has_replaced_a_removed_one(self):
         folder = self.cluster()
         self.ok(folder, "up", "4", "--fast", "--ports", "auto")
@@ -312,6 +318,7 @@ class Commands(Case):
         self.assertEqual(read(folder, "confs", "zoo1.cfg"), taken_over)
         self.assertEqual(self.done(folder, "down", "--clean")["deleted"], [])
 
+    @harness.slow
     def test_why_reverts_a_setting_that_keeps_a_server_out(self):
         folder = self.fast("--tls")
         self.assertEqual(self.pc(folder, "restart", "all", "--rolling", "--set", "sslQuorum=true", "--timeout", "1s")[0], 5)
@@ -333,6 +340,7 @@ class Commands(Case):
         self.assertEqual(self.pc(folder, "up", "3", "--set", "sslQuorum=true")[0], 1)
         self.repair(folder)
 
+    @harness.slow
     def test_tls_between_the_servers_in_three_rolling_restarts(self):
         folder = self.fast("--tls")
         for setting in "portUnification=true", "sslQuorum=true", "portUnification=false":

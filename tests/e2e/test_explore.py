@@ -163,6 +163,7 @@ class Handled(Case):
         self.assertEqual(status, 0)
         self.assertEqual(results["create /a:reply lost"]["reported"], "ConnectionLoss")
 
+    @harness.slow
     def test_an_earlier_message_of_a_go_test_is_a_gap(self):
         status, _, end = self.results(CONNECT + """
 try:
@@ -187,6 +188,7 @@ client.stop()
 
 
 class Options(Case):
+    @harness.slow
     def test_options_of_the_server(self):
         """Each run has a server with these options. The command that repeats a finding has them, too."""
         options = ("--tick", "200ms", "--set", "maxClientCnxns=7", "--listen", "127.0.0.1", "--sasl")
@@ -203,6 +205,7 @@ class Options(Case):
         self.assertEqual(self.pc(None, *again[1:])[0], 1)
         self.assertEqual(self.pc(None, *[word for word in again[1:] if "tick" not in word])[0], 4, "the command fails without the option")
 
+    @harness.slow
     def test_health_checks_as_in_production(self):
         status, results, _ = self.results("""
             import os, socket, subprocess
@@ -237,6 +240,7 @@ class Services(Case):
 
 
 class Refused(Case):
+    @harness.slow
     def test_a_command_that_cannot_be_explored(self):
         status, _, err = self.explore("raise SystemExit('no database')")
         self.assertEqual(status, 4)

@@ -37,6 +37,7 @@ class Case(explore_case.Case):
 
 
 class Promise(Case):
+    @harness.slow
     def test_a_failure_that_does_not_repeat_has_a_rate(self):
         once = os.path.join(self.folder, "once")
         status, rows, _ = self.rows(f'ensure /a; if [ "$PSEUDO_CLUSTER_FAULT" ] && mkdir {once}; then echo two owners; exit 1; fi')
@@ -44,11 +45,13 @@ class Promise(Case):
         self.assertEqual((status, row["failures"], row["runs"]), (1, 1, 5))
         self.assertIn("two owners", row["text"])
 
+    @harness.slow
     def test_a_name_with_a_process_id_gets_its_fault(self):
         status, rows, _ = self.rows("zk create /box-$$")
         self.assertEqual((status, self.findings(rows)), (1, ["create /box-*:reply lost"]))
         self.assertEqual(self.shell("zk create /box-$$", "--only", "create /box-*:reply lost")[0], 1)
 
+    @harness.slow
     def test_nothing_was_judged(self):
         self.assertEqual(self.shell("zk create /locks", "--requests", "/lock/*")[0], 4)
         status, rows, end = self.rows('[ "$PSEUDO_CLUSTER_FAULT" ] || zk create /a')
@@ -56,6 +59,7 @@ class Promise(Case):
         self.assertEqual(self.gaps(end)["not-sent"], ["create /a:reply lost"])
         self.assertIn("killed", self.gaps(end)["not-chosen"])
 
+    @harness.slow
     def test_strict_excuses_no_error(self):
         self.assertEqual(self.rows('"$0" create /a')[1]["create /a:reply lost"]["result"], "reported")
         status, rows, _ = self.rows('"$0" create /a', "--strict")
@@ -67,6 +71,7 @@ class Promise(Case):
         _, rows, _ = self.rows(f'"$0" create /a 2>/dev/null || {{ printf "{error}"; exit 1; }}')
         self.assertEqual(rows["create /a:reply lost"]["result"], "reported")
 
+    @harness.slow
     def test_a_value_that_depends_on_the_time(self):
         """The clock is a file that appears with the first fault, so the first three runs have the same time."""
         later = os.path.join(self.folder, "later")
@@ -78,11 +83,13 @@ class Promise(Case):
         status, _, end = self.rows('ensure /t; zk set /t "0${PSEUDO_CLUSTER_FAULT:+$(date +%s)}"', "--requests", "set *")
         self.assertEqual((status, self.gaps(end)["time"]), (0, ["/t"]))
 
+    @harness.slow
     def test_an_acl_is_compared(self):
         status, rows, _ = self.rows('ensure /a; "$0" setAcl /a world:anyone:r || true', "--faults", "request-lost", "--requests", "setAcl *")
         self.assertEqual(status, 1, rows)
         self.assertIn("ACL", rows["setAcl /a:request lost"]["text"])
 
+    @harness.slow
     def test_a_znode_that_may_differ(self):
         script = 'ensure /epoch; zk set /epoch "1${PSEUDO_CLUSTER_FAULT:+1}"'
         status, rows, _ = self.rows(script, "--requests", "set *")
@@ -108,17 +115,20 @@ class Promise(Case):
 
 
 class Plan(Case):
+    @harness.slow
     def test_many_faults_in_one_run(self):
         script = "for name in a b c d e; do ensure /$name; done"
         status, _, end = self.rows(script)
         self.assertEqual((status, end["handled"], end["runs"]), (0, 5, 1))
         self.assertEqual(self.rows(script, "--separately")[2]["runs"], 5)
 
+    @harness.slow
     def test_a_combined_run_is_split(self):
         """The second job is noticed only at the end."""
         status, rows, end = self.rows("ensure /a; zk create -s /job; for name in b c d; do ensure /$name; done")
         self.assertEqual((status, self.findings(rows), end["handled"]), (1, ["create /job#:reply lost"], 4))
 
+    @harness.slow
     def test_a_fault_that_an_earlier_one_has_disarmed(self):
         """After the lost reply for /a, the script does not create /a/b, so its first `create /a/b/c` fails, and can be repeated safely."""
         script = 'if "$0" create /a; then ensure /a/b; fi; "$0" create /a/b/c || { ensure /a/b; "$0" create /a/b/c; }; ensure /d; ensure /e'
@@ -175,6 +185,7 @@ class Plan(Case):
         assertion = script.replace("%s", "AssertionError: late")
         self.assertEqual((self.rows(assertion)[0], self.rows(assertion, "--strict")[0]), (0, 1))
 
+    @harness.slow
     def test_quick_and_shards(self):
         script = "ensure /a; ensure /job-1; ensure /job-2"
         _, rows, end = self.rows(script, "--quick")
@@ -191,6 +202,7 @@ class Plan(Case):
 
 
 class InCi(Case):
+    @harness.slow
     def test_one_defect_is_one_entry_and_one_line(self):
         script, known = "zk create /job-1; zk create /job-2", os.path.join(self.folder, "known")
         written, junit = os.path.join(self.folder, "a", "known"), os.path.join(self.folder, "b", "c", "zk.xml")
@@ -207,6 +219,7 @@ class InCi(Case):
         self.assertEqual(status, 0, err)
         self.assertIn("set /renamed*", err)
 
+    @harness.slow
     def test_one_error_without_a_mistake_and_with_two_paths_is_one_entry(self):
         script = 'for name in a b; do "$0" create /$name 2>/dev/null || { echo "error: cannot register /$name"; exit 1; }; done'
         status, out, _ = self.shell(script, "--faults", "reply-lost,request-lost", "--requests", "create *")
@@ -224,6 +237,7 @@ check("/b")
 """, "--faults", "request-lost", "--requests", "create *")
         self.assertEqual((end["findings"], end["defects"]), (2, 1))
 
+    @harness.slow
     def test_one_rejected_write_with_two_errors_is_one_entry(self):
         script = """
             fail() { for i in 1 2 3; do "$0" create /a 2>/dev/null || true; done; echo "error: $1"; exit 1; }

@@ -176,6 +176,7 @@ raise SystemExit(7)
         run.terminate()
         self.assertEqual((run.communicate(timeout=60)[0], run.returncode), ("", 128 + signal.SIGTERM))
 
+    @harness.slow
     def test_explore_serves_a_built_in_address(self):
         """All runs have the same port and the same file."""
         text = 'import socket\nown = socket.create_server(("127.0.0.1", 8080))\nopen("/tmp/only-once", "x")\nhosts = "localhost:2181"' + COUNT
@@ -209,11 +210,13 @@ raise SystemExit(7)
 
 
 class Ports(Base):
+    @harness.slow
     def test_port_lets_the_runs_follow_each_other(self):
         port = self.reserved_port()
         status, results, _ = self.results(f'hosts = "localhost:{port}"' + COUNT, "--port", str(port), *LOST)
         self.assertEqual((status, findings(results)), (1, ["set /visits:reply lost"]))
 
+    @harness.slow
     def test_no_request_proposes_the_sandbox(self):
         for command in ("true", "false"):
             status, _, err = self.pc(None, "explore", "--", command)
@@ -282,6 +285,7 @@ class OwnServers(Base):
     def own(self, text):
         return OWN_SERVER % program("zkserver") + text
 
+    @harness.slow
     def test_zkserver_hands_out_the_server_of_the_run(self):
         text = self.own('conf, hosts = own_server()\nassert "standalone" in zkserver("status", conf)' + COUNT + 'zkserver("stop", conf)')
         status, results, _ = self.results(text, *LOST)
@@ -305,6 +309,7 @@ client.retry(client.set, "/", b"last")
         self.assertIn("own server", end["no_kills"])
         self.assertIn("other-server", [gap["reason"] for gap in end["gaps"]])
 
+    @harness.slow
     def test_a_test_that_stops_the_server_of_its_run(self):
         write = f'{program("zkcli")} -server "$ZOOKEEPER_CONNECT" set / x; {program("pseudo-cluster")} '
         status, _, err = self.pc(None, "explore", *LOST, "--", "sh", "-c", write + "kill all")

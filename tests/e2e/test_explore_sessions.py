@@ -83,6 +83,7 @@ class Case(explore_case.Case):
 
 
 class Kills(Case):
+    @harness.slow
     def test_half_of_the_data(self):
         status, results, _ = self.results(CONNECT + FILLS_IN_STEPS + STOP, "--faults", "killed,quick-restart")
         self.assertEqual((status, list(results)), (1, ["create /config:killed", "create /config/db:killed"]))
@@ -151,6 +152,7 @@ if not zk.exists("/job/taken") and not zk.get("/job")[0]:
 
 
 class FalseAlarms(Case):
+    @harness.slow
     def test_a_service_finishes_its_work_after_the_test(self):
         """The pause stands for the backoff of a client, and is longer than a service gets if its data are right. The test ends
         after the first attempt of the service."""
@@ -168,6 +170,7 @@ except ConnectionLoss:
         _, results, _ = self.with_service(service, test, "--faults", "request-lost", "--requests", "create /done")
         self.assert_handled(results["create /done:request lost"])
 
+    @harness.slow
     def test_the_unfinished_work_of_a_killed_client_is_one_entry(self):
         _, results, end = self.results(CONNECT + """
 zk.create("/a")
@@ -182,16 +185,19 @@ os._exit(0)
         self.assertEqual((end["findings"], end["defects"]), (2, 1))
         self.assertIn("--service", results["set /a:request lost"]["text"])
 
+    @harness.slow
     def test_a_registration_of_a_killed_client_is_unfinished_work(self):
         row = self.only(CONNECT + ACCEPTS_ANY_ZNODE + "os._exit(0)\n", "create /api:quick restart")
         self.assert_finding(row, "wrong data", "old-ephemeral")
         self.assertIn("--service", row["text"])
 
+    @harness.slow
     def test_a_killed_test_cannot_delete_its_folder(self):
         folder = 'import uuid\nfolder = zk.create("/test-" + uuid.uuid4().hex)\nzk.delete(folder)\n'
         status, results, _ = self.results(CONNECT + folder + STOP, "--faults", "killed")
         self.assertEqual((status, results["create /test-*:killed"]["reason"]), (0, "leftover"))
 
+    @harness.slow
     def test_the_epoch_of_a_leader_may_differ(self):
         _, results, end = self.results(CONNECT + """
 zk.create("/epoch")
@@ -204,6 +210,7 @@ zk.retry(zk.exists, "/a")
         self.assert_handled(results["exists /a:request lost"])
         self.assertIn({"reason": "epoch", "count": 1, "names": ["/epoch"]}, end["gaps"])
 
+    @harness.slow
     def test_a_znode_with_further_writes_is_no_epoch(self):
         _, results, _ = self.results(CONNECT + """
 zk.create("/n")
@@ -215,6 +222,7 @@ zk.retry(lambda: zk.set("/n", b"%d" % (int(zk.get("/n")[0]) + 1)))
 """ + STOP, "--faults", "reply-lost", "--requests", "set /n")
         self.assert_finding(results["set /n:reply lost"], "wrong data", "repeated-write")
 
+    @harness.slow
     def test_a_znode_that_is_named_after_a_sequence_number(self):
         _, results, end = self.results(CONNECT + """
 block = zk.retry(zk.create, "/block-", ephemeral=True, sequence=True)
@@ -234,6 +242,7 @@ zk.create("/last", b"part_%d" % number)
         self.assert_handled(self.only(text + '    zk.delete("/failover/items/1")\n' + STOP, "exists /a:request lost"))
         self.assert_finding(self.only(text + STOP, "exists /a:request lost"), "wrong data", "unknown")
 
+    @harness.slow
     def test_a_lost_event_for_an_own_write_loses_its_reply(self):
         _, results, _ = self.results(CONNECT + 'zk.exists("/a", watch=print)\nzk.retry(zk.create, "/a")\n' + STOP, "--faults", "event-lost")
         self.assert_finding(results["created /a:event lost"], "failed", "node-exists")
@@ -242,6 +251,7 @@ zk.create("/last", b"part_%d" % number)
 class Sessions(Case):
     """Each command asserts what the fault has done."""
 
+    @harness.slow
     def test_an_early_expiry(self):
         self.assert_handled(self.only(CONNECT + """
 first = zk.client_id[0]
@@ -253,12 +263,14 @@ if FAULT:
     zk.create("/me", ephemeral=True)
 """ + STOP, "create /me:early expiry"))
 
+    @harness.slow
     def test_an_expiry_closes_the_connection_without_a_reset(self):
         self.assert_handled(self.only(WITHOUT_A_LIBRARY + """
 c.exists("/a")
 assert not os.environ["PSEUDO_CLUSTER_FAULT"] or c.sock.recv(1) == b""
 """, "exists /a:session expired"))
 
+    @harness.slow
     def test_a_lost_registration(self):
         text = CONNECT + """
 states = states_of(zk)
@@ -312,10 +324,12 @@ threading.Event().wait()
             row = self.only(test, "create /me:session expired", "--service", shlex.join([sys.executable, path]))
             self.assertEqual(row["result"], result, row)
 
+    @harness.slow
     def test_a_run_that_ends_before_the_registration(self):
         row = self.only(REGISTERS_WITHOUT_A_LIBRARY, "create /me:session expired")
         self.assertEqual((row["result"], row["reason"]), ("not judged", "not-registered"))
 
+    @harness.slow
     def test_a_registration_of_a_command_without_a_pause(self):
         """One run without a pause is enough. With one job, a stall of the machine cannot pause all three."""
         _, _, end = self.results(CONNECT + """
@@ -359,6 +373,7 @@ if FAULT:
         self.assert_finding(self.only(text + STOP, "set /api:session expired"), "wrong data", "lost-session")
         self.assert_handled(self.only(text + '    zk.set("/api", b"host:81")\n' + STOP, "set /api:session expired"))
 
+    @harness.slow
     def test_all_connections_break(self):
         self.assert_handled(self.only(CONNECT + """
 other = connect()

@@ -132,6 +132,7 @@ class OtherClients(Case):
             self.assertEqual(names(way), ["request", "forward", *BROADCAST, "reply"])
         self.assertEqual(self.follow_while(folder, act, "--reads", "--path", "/orders")["request"], "get /orders")
 
+    @harness.slow
     def test_a_request_is_chosen_before_all_servers_are_ready(self):
         """With steady writes, the first server chooses a request before the others have confirmed the recording."""
         folder = self.serving(5)
@@ -147,6 +148,7 @@ class OtherClients(Case):
 
 
 class Interruptions(Case):
+    @harness.slow
     def test_the_leader_dies_at_each_step(self):
         folder = self.serving()
         for at, before in (("propose", ["propose", "crash", "log"]), ("quorum-acked", [*BROADCAST[:-1], "crash"]), ("commit", [*BROADCAST, "crash"])):

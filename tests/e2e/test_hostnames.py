@@ -73,6 +73,7 @@ func main() {
 
 
 class Hostnames(hostnames_case.Case):
+    @harness.slow
     def test_python_resolves_the_present_address(self):
         folder, env = self.named("3")
         self.assertEqual([server.split(":")[0] for server in env["ZOOKEEPER_CONNECT"].split(",")], [name_of(i) for i in (1, 2, 3)])
@@ -82,6 +83,7 @@ class Hostnames(hostnames_case.Case):
         self.assertEqual(self.output(env, sys.executable, "-c", OTHER_FUNCTIONS).split(),
                          ["127.1.0.2", name_of(2), "127.1.9.2", name_of(2), "127.0.0.1"])
 
+    @harness.slow
     def test_a_client_in_c_follows_a_server_with_tls(self):
         folder, env = self.named("1", "--tls=required")
         old = self.servers(folder)["zoo1"]["client"].split(":")
@@ -95,6 +97,7 @@ class Hostnames(hostnames_case.Case):
         out = self.ok(None, "run", "-q", "-n", "1", "--hostnames", "--", sys.executable, "-c", KAZOO, program("pseudo-cluster"))
         self.assertEqual(out.split(), [name_of(1), "True"])
 
+    @harness.slow
     def test_one_name_follows_all_servers(self):
         folder, env = self.named("3")
         self.assertEqual(self.status(folder)["headless"], env["ZOOKEEPER_HEADLESS"])

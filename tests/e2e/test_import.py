@@ -45,6 +45,7 @@ class Case(data_case.Case):
 
 
 class Replace(Case):
+    @harness.slow
     def test_a_file_that_the_servers_refuse_changes_nothing(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -70,6 +71,7 @@ class Replace(Case):
                     self.assertIn("znodes[%d]" % len(others), said)
         self.assertEqual(self.everything(folder), before)
 
+    @harness.slow
     def test_few_are_replaced_in_one_transaction(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -97,6 +99,7 @@ class Replace(Case):
             zk.create("/joes", b"", acl=[make_digest_acl("joe", "secret", all=True)])
             zk.create("/joes/own", b"")
 
+    @harness.slow
     def test_many_are_given_to_all_members_at_once(self):
         """Sessions continue, and watches are triggered. Ephemerals and faults are removed."""
         folder = self.up(3)
@@ -132,6 +135,7 @@ class Replace(Case):
             self.ok(folder, "diff", "1", other)
         return {r["path"] for r in self.lines(folder, "tree")[1:]} - {"/zookeeper", "/zookeeper/config", "/zookeeper/quota"}
 
+    @harness.slow
     def test_a_crash_on_the_way_leaves_the_old_or_the_new(self):
         folder = self.up(3)
         self.fill(self.zk(folder))
@@ -189,6 +193,7 @@ class Replace(Case):
         self.assertEqual(zk.exists("/a").aversion, 1)
 
 
+    @harness.slow
     def test_nobody_waits_for_each_znode(self):
         """With one round trip per znode, this import would take minutes."""
         folder = self.up(3)
@@ -288,6 +293,7 @@ class ByHand(Case):
                                              "/bin": b"\0\1\2"})
         self.assertEqual(self.zk(folder).get_acls("/n")[0], [make_acl("world", "anyone", read=True)])
 
+    @harness.slow
     def test_missing_parents_are_created_and_others_stay(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -350,6 +356,7 @@ class ByHand(Case):
 
 
 class Told(Case):
+    @harness.slow
     def test_ctrl_c_says_what_was_done(self):
         folder = self.up(3)
         self.ok(folder, "slow", "all", "--delay", "30ms")
@@ -408,6 +415,7 @@ class Told(Case):
         self.assertEqual((process.stderr.read(), process.wait(DEADLINE)), ("", 0))
 
 
+    @harness.slow
     def test_an_export_that_is_interrupted_leaves_no_file(self):
         folder = self.up(1)
         self.ok(folder, "import", self.file(self.many(50000)))
@@ -458,6 +466,7 @@ class Mixed(Case):
         self.assertEqual(set(self.everything(folder)), want)
 
 
+@harness.slow
 class Logs(Case):
     """Imports an Apache dataDir from `export --apache`, which needs no Java."""
 

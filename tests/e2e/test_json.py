@@ -8,6 +8,7 @@ import shlex
 import subprocess
 
 import ensemble
+import harness
 import network_case
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -193,6 +194,7 @@ class Json(network_case.Case):
             kinds = set(re.findall(r'F(?:, |\()TRACE_\w+, "([a-z-]+)"', f.read()))
         self.assertEqual(kinds - {"answer", "status", "cluster", "note"}, set(self.docs.facts))
 
+    @harness.slow
     def test_verbs_and_options_all_have_a_test(self):
         """A test file must use the command together with each of its options, in the long or short form."""
         tests = pathlib.Path(HERE).parent

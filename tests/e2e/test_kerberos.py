@@ -41,6 +41,7 @@ class Case(tls_case.Case):
 
 
 class Kerberos(Case):
+    @harness.slow
     def test_a_principal_owns_znodes(self):
         folder = self.up("3", "--kerberos")
         self.assertIs(self.status(folder)["kerberos"], True)
@@ -67,6 +68,7 @@ class Kerberos(Case):
         self.assertEqual(status, 0, err)
         self.assertIn("sasl: " + CLIENT, out)
 
+    @harness.slow
     def test_explore(self):
         """Each run has a KDC of its own."""
         command = '"$0" whoami | grep -q "sasl: $1" && "$0" create /a'
@@ -112,6 +114,7 @@ class Kerberos(Case):
         self.ok(folder, "kerberos", "down", "--for", "200ms")
         wait_for("the end of the fault", lambda: self.kdc_answers(folder))
 
+    @harness.slow
     def test_servers_need_tickets(self):
         folder = self.up("3", "--kerberos")
         follower = next(n for n, s in self.servers(folder).items() if s["role"] == "follower")
@@ -260,6 +263,7 @@ class Settings(harness.Case):
             with self.subTest(**options):
                 self.assertEqual(self.user(engine, zoo, jaas, **options), user)
 
+    @harness.slow
     def test_users_of_principals(self):
         self.check_users("ours")
 

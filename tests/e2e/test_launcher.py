@@ -15,6 +15,7 @@ import subprocess
 import sys
 import unittest
 
+import harness
 from ensemble import DEADLINE, program, wait_for
 from zkserver_case import alive
 from launcher_case import Case
@@ -48,6 +49,7 @@ class Boot(Case):
         zk.create("/up", b"yes")
         self.assertEqual(zk.get("/up")[0], b"yes")
 
+    @harness.slow
     def test_sizes(self):
         for n in (1, 2, 5):
             folder = self.up(n, "c%d" % n)
@@ -170,6 +172,7 @@ class Boot(Case):
         _, err = up.communicate(timeout=self.limit)
         self.assertEqual(up.returncode, 0, err)
 
+    @harness.slow
     def test_two_clusters_side_by_side(self):
         one, two = self.up(3, "one"), self.up(3, "two")
         ports = [set(s[k] for s in self.servers(f).values() for k in ("client", "quorum", "election")) for f in (one, two)]
@@ -233,6 +236,7 @@ class Faults(Case):
         wait_for("the old leader to follow", lambda: self.servers(folder)[leader["name"]]["role"] == "follower")
         self.assertEqual(self.servers(folder)[leader["name"]]["pid"], leader["pid"])
 
+    @harness.slow
     def test_stop_and_restart(self):
         folder = self.up(3)
         before = self.servers(folder)
@@ -313,6 +317,7 @@ class Faults(Case):
                     free.bind(("127.0.0.1", int(s["client"].rsplit(":", 1)[1])))
             self.assertEqual(self.ok(None, "ps", "--json"), "")
 
+    @harness.slow
     def test_data_outlives_a_kill_of_all_and_down_but_not_a_clean_one(self):
         folder = self.up(3)
         self.write_and_read(folder)

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import urllib.request
 
+import harness
 import launcher_case
 from ensemble import program, wait_for
 
@@ -36,6 +37,7 @@ class Learn(launcher_case.Case):
     def nothing_is_left(self):
         return not [name for name in os.listdir(self.folder) if name.startswith("pseudo-cluster-")]
 
+    @harness.slow
     def test_each_result_is_that_of_the_text(self):
         told = [json.loads(line) for line in self.ok(None, "--json", "learn").splitlines()]
         self.assertEqual([(lesson["lesson"], lesson["as_described"]) for lesson in told], [(n, True) for n in range(1, 7)], told)
@@ -47,6 +49,7 @@ class Learn(launcher_case.Case):
         self.assertEqual(told[4]["way"]["killed_at"], "quorum-acked")
         self.assertTrue(self.nothing_is_left())
 
+    @harness.slow
     def test_a_prediction_on_a_terminal(self):
         pid, terminal = self.start()
         self.read(terminal, b"(Enter: 1, q: quit): ")

@@ -14,6 +14,7 @@ SECRETS = ("hunter2", "super:abcdef", "letmein")
 
 
 class Files(Case):
+    @harness.slow
     def test_zoo_cfg_as_people_save_it(self):
         text = ("# production\r\ntickTime\t=\t1500\r\ninitLimit: \"12\"\r\nsyncLimit 4\r\nmaxClientCnxns = 250\r\n"
                 "dataDir=/var/lib/zookeeper\r\ndataLogDir=/var/lib/zookeeper/log\r\nclientPort=2181\r\nsecureClientPort=2281\r\n"
@@ -141,6 +142,7 @@ spec:
             self.assertIn("tickTime=1100", settings, path)
             self.assertIn("snapCount=900", settings, path)
 
+    @harness.slow
     def test_a_long_file(self):
         """With a cost that grows with the square of the lines, the command would not end within its deadline."""
         path = self.write("zoo.cfg", "dataDir=/d\n" + "".join("k%d=1\nssl.%d=1\n" % (i, i) for i in range(20000)))
@@ -162,6 +164,7 @@ spec:
         self.assertEqual(len(status["servers"]), 2)
         self.assertEqual(self.conf()["snapCount"], "777")
 
+    @harness.slow
     def test_a_twin_stays_one(self):
         path = self.write("zoo.cfg", "tickTime=1000\ninitLimit=9\nsyncLimit=5\ndataDir=/d\nclientPort=2181\n"
                           "server.3=a:1:2\nserver.5=b:1:2\nserver.7=c:1:2:observer\n")
@@ -277,6 +280,7 @@ class Data(Case):
         self.assertEqual(len(sessions()), before)
         self.assert_differs(status["like"], "zoo.cfg", None)
 
+    @harness.slow
     def test_from_files(self):
         folder, zk = self.original()
         zk.stop()
@@ -317,6 +321,7 @@ class Data(Case):
         self.assertEqual(self.conf()["4lw.commands.whitelist"], "srvr,cons,dump,wchc")
         self.assertEqual(len(self.objects(folder, "log")), before + 2) # one session
 
+    @harness.slow
     def test_ephemerals_on_request(self):
         folder, _ = self.original()
         status = self.twin(self.status(folder)["connect"], "--data", "--ephemerals", "--admin-port", "1")

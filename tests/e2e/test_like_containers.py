@@ -5,6 +5,7 @@ import shutil
 import subprocess
 
 import compose_case
+import harness
 from compose_case import SERVERS
 
 # Each script writes $CONF from the variables TICK=1500 and N=3. bash decides what is right.
@@ -89,6 +90,7 @@ class Scripts(Case):
         roles = ["observer" if v.endswith("observer") else "voter" for k, v in lines.items() if k.startswith("server.")]
         return roles, dict({"initLimit": "10", "syncLimit": "5"}, **{k: v for k, v in lines.items() if k not in DEFAULTS and "server." not in k})
 
+    @harness.slow
     def test_the_settings_are_those_that_bash_writes(self):
         variables = {"CONF": "/conf/zoo.cfg", "TICK": "1500", "N": "3", "ZOO_SNAPCOUNT": "4"}
         env = [{"name": name, "value": value} for name, value in variables.items()]
@@ -143,6 +145,7 @@ class Scripts(Case):
         self.assert_has(result, 3, snapCount=None, forceSync="no")
         self.assert_differs(result[0]["like"], "snapCount=?", None)
 
+    @harness.slow
     def test_scripts_without_an_end(self):
         for script in ("f() { f; f; }; f", "A=aaaa; for i in `seq 99`; do A=$A$A; done", "echo " + "`(" * 100000, "if " * 100000,
                        "for a in `seq 999`; do for b in `seq 999`; do for c in `seq 999`; do :; done; done; done"):
@@ -224,6 +227,7 @@ class Merges(Case):
                 self.write("%d/project/%s" % (i, name), text)
             yield os.path.join(self.source, str(i), "project"), files, expected
 
+    @harness.slow
     def test_files_are_merged(self):
         for folder, files, (count, connections) in self.folders():
             for path in folder, os.path.dirname(folder):

@@ -169,6 +169,7 @@ class Property(compose_case.Case):
         # A reader that reports everything as unknown must not pass.
         self.assertGreater(results.count("exact"), (len(results) - results.count("skipped")) * 0.4)
 
+    @harness.slow
     def test_random_scripts(self):
         self.check(0, 59)
 

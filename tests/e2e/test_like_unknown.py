@@ -4,6 +4,7 @@ import os
 import subprocess
 
 import compose_case
+import harness
 from compose_case import SERVERS
 from ensemble import program
 
@@ -160,6 +161,7 @@ class HostileFiles(Case):
         servers, _, unknown = self.planned("--like", self.write("zoo.cfg", text))
         self.assertEqual((servers, len(unknown)), (3, 2))
 
+    @harness.slow
     def test_files_that_multiply(self):
         keys, server = "".join("  k%d: 1\n" % i for i in range(3000)), "services:\n  z: {image: zookeeper}\n"
         laughs = "kind: List\nl0: &l0 [{}]\n" + "".join("l%d: &l%d [{items: *l%d}, {items: *l%d}]\n" % (i, i, i - 1, i - 1) for i in range(1, 60))

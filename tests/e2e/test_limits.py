@@ -22,9 +22,11 @@ class Limits(harness.Case):
                 self.assertGreaterEqual(figure, 0, what)
             self.assertTrue(figures or members == 1, name)
 
+    @harness.slow
     def test_every_case_with_one_server(self):
         self.every_case(1)
 
+    @harness.slow
     def test_every_case_with_three_servers(self):
         self.every_case(3)
 
@@ -37,6 +39,7 @@ class Limits(harness.Case):
         m.word("srst")
         self.assertLess(int(limits.metrics(m)["loop_turns"]), int(first["loop_turns"]) + 3)
 
+    @harness.slow
     def test_a_new_client_is_served_during_a_steady_backlog_of_writes(self):
         m = self.ensemble(1, options={"maxClientCnxns": 0}).start()[1]
         writers = [self.conn(m.address) for _ in range(40)]
@@ -78,6 +81,7 @@ class Limits(harness.Case):
             soft, hard = next(line.split()[3:5] for line in f if line.startswith("Max open files"))
         self.assertEqual(soft, hard)
 
+    @harness.slow
     def test_a_member_dies_while_it_gets_a_snapshot(self):
         """A member is killed repeatedly while it receives a snapshot. The sender must continue, and the member gets the
         snapshot after its last start."""

@@ -142,6 +142,7 @@ class WithApache(Case):
 
 
 class AddAndRemove(Case):
+    @harness.slow
     def test_nobody_restarts(self):
         folder = self.start()
         w = members_case.Writer(self, self.status(folder)["connect"])
@@ -178,6 +179,7 @@ class AddAndRemove(Case):
         self.ok(folder, "down", "--clean")
         self.assertFalse(os.path.exists(os.path.join(folder, "confs")))
 
+    @harness.slow
     def test_one_server_grows_and_shrinks(self):
         folder = self.start(1)
         self.ok(folder, "add")
@@ -189,6 +191,7 @@ class AddAndRemove(Case):
         self.ok(folder, "add")
         self.assert_all_lists_agree(folder)
 
+    @harness.slow
     def test_groups(self):
         folder = self.start(6, "--groups", "1:2,3:4,5:6", "--weights", "1=2,2=0")
         self.ok(folder, "add", "--group", "3", "--weight", "3")
@@ -197,6 +200,7 @@ class AddAndRemove(Case):
         groups = {g["group"]: (g["voters"], g["weight"]) for g in self.status(folder)["quorum"]["groups"]}
         self.assertEqual(groups, {1: ([1], 2), 2: ([3, 4], 2), 3: ([5, 6, 7], 5)})
 
+    @harness.slow
     def test_confs_of_ones_own(self):
         folder = self.start()
         self.ok(folder, "down")
@@ -240,6 +244,7 @@ class AddAndRemove(Case):
             self.assertEqual([m[0] for m in self.members(folder)], after)
             self.assert_all_lists_agree(folder)
 
+    @harness.slow
     def test_the_end_of_the_supervisor(self):
         folder = self.start()
         self.kazoo(self.status(folder)["connect"]).create("/kept")
@@ -262,6 +267,7 @@ class AddAndRemove(Case):
 class KillAtReconfig(Case):
     """Tests a leader that is killed when a change of members is agreed upon, before any other server is notified."""
 
+    @harness.slow
     def test_the_next_leader_finishes_it(self):
         folder = self.start()
         old = self.leader(folder)
@@ -295,6 +301,7 @@ class KillAtReconfig(Case):
 class ByClients(Case):
     """Tests that the launcher follows changes by clients."""
 
+    @harness.slow
     def test_who_is_taken_out_and_comes_back(self):
         folder = self.start(3, "--set", "skipACL=yes")
         gone = next(s["id"] for s in self.status(folder)["servers"] if s["role"] == "follower")
@@ -315,6 +322,7 @@ class ByClients(Case):
         self.assertNotIn(gone, [m[0] for m in self.members(folder)])
         self.assert_all_lists_agree(folder)
 
+    @harness.slow
     def test_roles_and_ports(self):
         folder = self.start(3, "--set", "skipACL=yes")
         sid = next(s["id"] for s in self.status(folder)["servers"] if s["role"] == "follower")
@@ -385,6 +393,7 @@ class SomebodyElseLeads(Case):
         wait_for("four voters", lambda: self.status(folder)["voters"] == 4)
         return process
 
+    @harness.slow
     def test_it_is_known(self):
         folder = self.start(3, "--set", "skipACL=yes")
         process = self.outsider(folder)
@@ -425,6 +434,7 @@ class Versions(Case):
         self.ok(folder, "up")
         return self.version(folder)
 
+    @harness.slow
     def test_a_list_that_stays_keeps_it(self):
         folder = self.start(3)
         first = self.version(folder)
@@ -452,6 +462,7 @@ class Versions(Case):
             self.assertNotEqual(self.servers(folder)["zoo1"]["client"], client)
             self.assertGreater(self.version(folder), before)
 
+    @harness.slow
     def test_without_the_data_it_begins_anew(self):
         """Otherwise every later change would have a lower version."""
         folder = self.start(3)

@@ -3,6 +3,7 @@ and servers."""
 import re
 import subprocess
 
+import harness
 import launcher_case
 from ensemble import DEADLINE, program
 
@@ -59,6 +60,7 @@ class Messages(launcher_case.Case):
             self.assertIn(option, shown.splitlines()[0])
             self.assertIn(limit, shown.splitlines()[0])
 
+    @harness.slow
     def test_users_text_begins_no_line(self):
         folder = self.up(1)
         connect = self.status(folder)["connect"]

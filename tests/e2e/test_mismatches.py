@@ -5,6 +5,7 @@ import shutil
 import subprocess
 
 import attach_case
+import harness
 import launcher_case
 from ensemble import program, wait_for
 
@@ -23,6 +24,7 @@ class OwnConfs(launcher_case.Case):
             with open(os.path.join(self.mine, "confs", "zoo%d.cfg" % sid), "w") as f:
                 f.write("tickTime=500\ninitLimit=10\nsyncLimit=5\ndataDir=data/zoo%d\nclientPort=%d\n%s" % (sid, 2190 + sid, text))
 
+    @harness.slow
     def test_the_odd_one_is_named(self):
         same = {1: lines(), 2: lines(), 3: lines()}
         for lists, message in (({**same, 3: ""}, "zoo3.cfg does not belong.*standalone"),
@@ -91,6 +93,7 @@ class Attached(attach_case.Case):
         ens, alone = self.foreign(3), self.foreign(1)
         self.assertEqual(list(self.verdict(ens.members + alone.members).values()), ["standalone"])
 
+    @harness.slow
     def test_a_member_of_another_ensemble(self):
         ens, other = self.foreign(3), self.foreign(4)
         self.assertEqual(self.verdict(ens.members + [other[4]]), {4: "other-ensemble"})
@@ -109,6 +112,7 @@ class Attached(attach_case.Case):
 
 
 class Ports(launcher_case.Case):
+    @harness.slow
     def test_the_shell_names_the_kind_of_a_port(self):
         secure = self.objects(self.cluster("secure"), "up", "1", "--tls=required")[0]["servers"][0]
         folder = self.up()

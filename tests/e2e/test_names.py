@@ -9,6 +9,7 @@ import sys
 import tempfile
 import unittest
 
+import harness
 from ensemble import DEADLINE, NotAvailable, apache_command, program, wait_for, with_parent
 from harness import ENGINE, Case, peers
 from machine import Machine
@@ -92,6 +93,7 @@ class Containers(Machines):
         self.kill(2)  # zoo1 must find zoo3 at its new address
         self.wait_modes(m, zoo1="follower", zoo3="leader")
 
+    @harness.slow
     def test_a_name_server_that_does_not_answer(self):
         m = self.machine("127.0.1.1 zoo1\n127.0.1.2 zoo2\n")
         m.silence_names()
@@ -101,6 +103,7 @@ class Containers(Machines):
         self.wait_modes(m, zoo1="follower", zoo2="leader")
         wait_for("the cause in the log", lambda: re.search(r"WARN .*\bzoo3\b", self.log(1)))
 
+    @harness.slow
     def test_the_shell_and_a_name_server_that_does_not_answer(self):
         m = self.machine("127.0.1.1 zoo1\n")
         m.silence_names()
@@ -113,6 +116,7 @@ class Containers(Machines):
         self.assertNotEqual(status, 0)
         self.assertIn("zoo3: ", said)
 
+    @harness.slow
     def test_a_server_that_waits_for_its_own_name_can_be_stopped(self):
         m = self.machine(LOCAL)
         m.silence_names()

@@ -68,6 +68,7 @@ class Outage(Case):
                  all(r["state"] != "serving" for r in self.servers(folder).values()))
         return p
 
+    @harness.slow
     def test_why_names_it_and_heal_ends_it(self):
         folder = self.up(3)
         name = self.leader(folder)["name"]
@@ -102,6 +103,7 @@ class Outage(Case):
 
 
 class Successor(Case):
+    @harness.slow
     def test_each_server_in_turn(self):
         """Under load, the chosen server becomes the leader each time, and no acknowledged write is lost."""
         folder = self.up(3)

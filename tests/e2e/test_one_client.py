@@ -174,6 +174,7 @@ class OneClient(Rules, launcher_case.Case):
     def test_the_holder_of_a_lock_is_cut_off(self):
         self.assertIn("`drop-clients --cut --owner /locks/a` blocked", " ".join(self.check_the_holder_of_a_lock_is_cut_off(self.up()).split()))
 
+    @harness.slow
     def test_the_fault_follows_the_client(self):
         self.check_the_fault_follows_the_client(self.up())
 
@@ -195,6 +196,7 @@ class OneClient(Rules, launcher_case.Case):
         self.ok(folder, "restart", down["name"])
         self.assertRaises(ConnectionResetError, Attempt(self, down["client"], *session).answer)
 
+    @harness.slow
     def test_each_client_has_its_own_duration(self):
         folder = self.up(1)
         (brief, _), (lasting, _) = self.instance(folder), self.instance(folder)

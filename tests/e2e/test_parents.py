@@ -13,6 +13,7 @@ import struct
 import subprocess
 import unittest
 
+import harness
 import launcher_case
 from ensemble import DEADLINE, ports, program, wait_for
 from zkserver_case import alive
@@ -238,6 +239,7 @@ class Descriptors(Case):
         return [["pseudo-cluster", "-C", folder, "--json", "log"], ["pseudo-cluster", "-C", folder, "tree", "/"],
                 ["pseudo-cluster", "-C", folder, "export", "-"], ["zkcli", "-server", connect, "ls", "-R", "/"]]
 
+    @harness.slow
     def test_large_output_into_what_does_not_block(self):
         def pipe():
             return os.pipe()

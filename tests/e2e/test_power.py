@@ -51,6 +51,7 @@ class Disks(Case):
         zk.set("/s", b"x")
         return time.monotonic() - since
 
+    @harness.slow
     def test_slow_disks_make_writes_slow_when_a_quorum_has_them(self):
         folder = self.up(3)
         leader = self.leader(folder)["name"]
@@ -72,6 +73,7 @@ class Disks(Case):
         self.ok(folder, "disk", b, "ok")
         self.assert_faults(folder)
 
+    @harness.slow
     def test_a_full_disk_ends_a_follower_which_comes_back_when_there_is_room(self):
         folder = self.up(3)
         leader = self.leader(folder)
@@ -95,6 +97,7 @@ class Disks(Case):
         wait_for("the client of %s" % name, lambda: there.connected)
         self.assertIn("/n19", self.trees(folder))
 
+    @harness.slow
     def test_an_io_error_ends_a_leader_and_heal_brings_it_back(self):
         folder = self.up(3)
         old = self.leader(folder)
@@ -114,6 +117,7 @@ class Disks(Case):
         zk.ensure_path("/more")
         self.assertEqual({"/kept", "/more"} - set(self.trees(folder)), set())
 
+    @harness.slow
     def test_full_disks_of_all_lose_nothing_acknowledged(self):
         folder = self.up(3)
         zk = self.connected(folder)
@@ -126,6 +130,7 @@ class Disks(Case):
         wait_for("all to serve", lambda: {s["state"] for s in self.servers(folder).values()} == {"serving"})
         self.assertEqual(set(acknowledged) - set(self.trees(folder)), set())
 
+    @harness.slow
     def test_beside_other_faults(self):
         folder = self.up(5)
         leader = self.leader(folder)["name"]
@@ -179,6 +184,7 @@ class PowerLoss(Case):
         zk.create_async("/half-written")
         wait_for("the write", lambda: self.on_disk(folder, b"/half-written"))
 
+    @harness.slow
     def test_a_kill_keeps_what_a_loss_of_power_takes(self):
         for args, there in (((), True), (("--power-loss",), False)):
             folder = self.up(1, "c%d" % there)
@@ -217,6 +223,7 @@ class PowerLoss(Case):
             self.assertEqual(set(acknowledged) - set(self.trees(folder)), set())
         self.assertGreater(len(acknowledged), 3)
 
+    @harness.slow
     def test_a_paused_one_and_an_isolated_one(self):
         folder = self.up(3)
         leader = self.leader(folder)["name"]
@@ -278,19 +285,24 @@ class Steps(Case):
         self.assertIn("/before", tree)
         return "/written" in tree
 
+    @harness.slow
     def test_propose(self):
         self.die_at("propose")  # no server has acknowledged the proposal, so only the agreement of the servers can be checked
 
+    @harness.slow
     def test_a_quorum_has_it(self):
         self.assertTrue(self.die_at("quorum-acked"))
 
+    @harness.slow
     def test_one_has_committed_it(self):
         self.assertTrue(self.die_at("commit"))
 
+    @harness.slow
     def test_without_power(self):
         self.assertTrue(self.die_at("commit", "--power-loss"))
         self.ok(os.path.join(self.folder, "c"), "down")
 
+    @harness.slow
     def test_a_proposal_that_reached_nobody_is_gone(self):
         folder = self.up(3)
         old = self.leader(folder)["name"]
@@ -306,6 +318,7 @@ class Steps(Case):
         self.ok(folder, "restart", old)
         self.assertNotIn("/written", self.trees(folder))
 
+    @harness.slow
     def test_alone(self):
         for step, power, there in (("propose", "--power-loss", False), ("quorum-acked", "--power-loss", True)):
             folder = self.up(1, step)
@@ -323,6 +336,7 @@ class Steps(Case):
             self.ok(folder, "restart", "zoo1")
             self.assertEqual(self.connected(folder).exists("/written") is not None, there)
 
+    @harness.slow
     def test_taken_back(self):
         folder = self.up(3)
         old = self.leader(folder)

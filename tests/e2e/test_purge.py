@@ -7,6 +7,7 @@ import shutil
 import sqlite3
 import subprocess
 
+import harness
 import remedies_case
 from ensemble import DEADLINE, program, wait_for
 
@@ -83,6 +84,7 @@ class Purge(Case):
         self.assertEqual(status, 0, err)
         self.assertEqual(self.unused(m), 0)
 
+    @harness.slow
     def test_no_room_for_a_copy(self):
         """Space that can be freed without a copy is freed. The message names the folder and a command for the rest."""
         m = self.filled()
@@ -104,6 +106,7 @@ class Purge(Case):
         self.assertEqual(self.unused(m), 0)
         self.assert_serves(m, value)
 
+    @harness.slow
     def test_a_full_disk(self):
         """The log cannot be opened there before a snapshot is deleted."""
         folder = os.path.join(self.single().ensemble.folder, "small")

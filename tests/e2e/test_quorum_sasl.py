@@ -53,9 +53,11 @@ class QuorumSasl(Case):
                 self.assertEqual(self.lines(m, secret), [])
         return ens
 
+    @harness.slow
     def test_survives_the_leader(self):
         self.survives()
 
+    @harness.slow
     def test_inside_tls(self):
         ens = self.survives(**quorum_tls_setup.quorum_options())
         self.assertEqual(quorum_tls_setup.subject_at(ens.leader().quorum_port), "localhost")
@@ -86,6 +88,7 @@ class QuorumSasl(Case):
         self.reconfigure(ens, out, **normal)
         ens.wait_serving()
 
+    @harness.slow
     def test_wrong_password(self):
         for sid in 1, 3:
             with self.subTest(sid=sid):
@@ -96,6 +99,7 @@ class QuorumSasl(Case):
         self.kept_out(3, r"rejecting server\.3 at 127.0.0.1: SASL authentication failed", "rejects the SASL user or password",
                       **quorum_sasl(**{LOGIN: "UnknownLearner"}))
 
+    @harness.slow
     def test_a_member_without_sasl(self):
         for sid in 1, 3:
             with self.subTest(sid=sid):
@@ -116,6 +120,7 @@ class QuorumSasl(Case):
         with self.assertRaises(AssertionError):
             ens[3].wait_serving(timeout=3)
 
+    @harness.slow
     def test_rolling_upgrade(self):
         """The steps of Apache's manual: members that can authenticate, then do, and then must."""
         ens = self.sasl_ensemble(3, options={}).start()
@@ -148,6 +153,7 @@ class Exchange(Case):
                 with self.subTest(port=port, user=user, password=password, **change):
                     self.assertEqual(self.peer(port, sid).login(user, password, **change), expected)
 
+    @harness.slow
     def test_malformed_data(self):
         """Malformed packets end the connection, and the ensemble is not disturbed. Silent connections are closed after cnxTimeout."""
         ens = self.sasl_ensemble(3, options=quorum_sasl(cnxTimeout=1000)).start()

@@ -28,6 +28,7 @@ class TestQuorumTls(harness.Case):
         if m.running():
             m.restart()
 
+    @harness.slow
     @unittest.skipUnless(since(3, 10), "new in 3.10")
     def test_other_stores_for_one_direction(self):
         """Servers present one certificate to those that connect, and another one, of another authority, when they connect themselves."""
@@ -37,6 +38,7 @@ class TestQuorumTls(harness.Case):
                                                       "ssl.quorum.server.trustStore.location": c["otherca.pem"]})).start()
         self.assertEqual((handshake(ens[1].election_port, "calls") or [None])[0], "localhost")
 
+    @harness.slow
     def test_survives_the_leader(self):
         ens = self.ensemble(3, observers=1, options=quorum_options()).start()
         self.conn(ens[1].address).create("/kept", b"1")
@@ -56,10 +58,12 @@ class TestQuorumTls(harness.Case):
             self.assertEqual(sorted(c.children("/kept")), ["0", "1"])
         self.assert_same_trees(ens.members)
 
+    @harness.slow
     def test_suites_of_one_version(self):
         ens = self.ensemble(3, options=quorum_options(**{"ssl.quorum.ciphersuites": "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"})).start()
         self.assertEqual(handshake(ens.leader().quorum_port)[1], "TLSv1.2")
 
+    @harness.slow
     def test_an_authority_that_has_expired(self):
         quorum_options()
         c = certs.certs()
@@ -89,16 +93,19 @@ class TestQuorumTls(harness.Case):
         self.reconfigure(ens, out, **usual)
         ens.wait_serving()
 
+    @harness.slow
     def test_a_member_without_tls(self):
         for sid in 1, 3:
             with self.subTest(sid=sid):
                 self.kept_out(sid, "it does not use TLS")
 
+    @harness.slow
     def test_a_certificate_of_another_authority(self):
         for sid in 1, 3:
             with self.subTest(sid=sid):
                 self.kept_out(sid, "TLS failed: certificate verification failed", **quorum_options("stranger"))
 
+    @harness.slow
     def test_revoked_certificates(self):
         """With ssl.quorum.crl and ssl.quorum.ocsp, a revoked member can neither connect to the others nor accept them."""
         authority = revoked.Authority()
@@ -128,11 +135,13 @@ class TestQuorumTls(harness.Case):
                 f.write(text)
         return ens
 
+    @harness.slow
     def test_certificates_with_the_name_of_a_member(self):
         if ENGINE != "ours":
             self.skipTest("Apache 3.9.6 requires the IP address of a server that connects")
         self.members_with_names().start()
 
+    @harness.slow
     def test_certificates_without_an_address(self):
         """With allowReverseDnsLookup=false, a server that connects needs a certificate with its address."""
         ens = self.members_with_names(**{"ssl.quorum.allowReverseDnsLookup": "false"})
@@ -144,6 +153,7 @@ class TestQuorumTls(harness.Case):
         with self.assertRaises(AssertionError):
             ens.wait_serving(timeout=3)
 
+    @harness.slow
     def test_silent_connections(self):
         """After ssl.quorum.handshakeDetectionTimeoutMillis, TLS can no longer begin on a connection."""
         for unified in "false", "true":
@@ -157,6 +167,7 @@ class TestQuorumTls(harness.Case):
                 ens = self.ensemble(3, options=quorum_options(portUnification=unified)).start()
                 self.assertEqual(handshake(ens[1].election_port, silence=0.5)[0], "localhost")
 
+    @harness.slow
     def test_clients_without_host_names(self):
         """With clientHostnameVerification=false, only the servers to which others connect need a certificate with their address."""
         usual = quorum_options(**{"ssl.quorum.clientHostnameVerification": "false"})
@@ -168,6 +179,7 @@ class TestQuorumTls(harness.Case):
         ens[3].start().wait_serving()
         self.assertEqual(ens[3].mode(), "follower")
 
+    @harness.slow
     def test_stores_with_passwords(self):
         c, key, trust = certs.certs(), "ssl.quorum.keyStore.", "ssl.quorum.trustStore."
         files = {key + "location": c["server.p12"], key + "type": "PKCS12", trust + "location": c["ca.p12"], trust + "type": "PKCS12"}
@@ -177,6 +189,7 @@ class TestQuorumTls(harness.Case):
                 ens = self.ensemble(3, options=quorum_options(**dict(files, **passwords))).start()
                 self.assertEqual(subject_at(ens[1].election_port), "localhost")
 
+    @harness.slow
     def test_versions_suites_and_clients(self):
         """With TLS 1.2, a missing certificate ends the handshake of the client. With TLS 1.3, it ends the connection later."""
         options = quorum_options(**{"ssl.quorum.protocol": "TLSv1.2", "ssl.quorum.enabledProtocols": "TLSv1.2",
@@ -188,6 +201,7 @@ class TestQuorumTls(harness.Case):
                 self.assertEqual(handshake(ens[1].election_port), expected)
                 self.assertEqual(handshake(ens[1].election_port, certificate=None), stranger)
 
+    @harness.slow
     def test_rolling_upgrade(self):
         """The steps of Apache's manual: a plain ensemble, both kinds of connections, connections with TLS, and only those. A client writes all
         the time: no acknowledged write is lost, and the restart of a follower interrupts no other server."""
@@ -205,6 +219,7 @@ class TestQuorumTls(harness.Case):
         record = writer.stop()
         self.assertEqual(check(self.assert_same_trees(ens.members, root), root, [record]), [])
 
+    @harness.slow
     def test_new_certificate(self):
         options = quorum_options(sslQuorumReloadCertFiles="true")
         c = certs.certs()

@@ -239,6 +239,7 @@ class Moving(ReconfigCase):
         for port in m.client_port, extra:
             self.conn(("127.0.0.1", port)).create(self.fresh())
 
+    @harness.slow
     @unittest.skipIf(ENGINE == "apache", "Apache's first port with TLS rejects clients until the server finds a leader again")
     def test_a_client_port_with_tls(self):
         """Tests that a reconfiguration opens, moves and closes the port for clients with TLS, also without another port."""
@@ -292,6 +293,7 @@ class Moving(ReconfigCase):
         self.change(ens.leader(), line(m))
         self.restart_all([m])
 
+    @harness.slow
     def test_all_ports_between_servers(self):
         ens = self.start(3)
         for kind in ("election_port", "quorum_port"):
@@ -325,6 +327,7 @@ class Moving(ReconfigCase):
 
 
 class Groups(ReconfigCase):
+    @harness.slow
     def test_a_majority_becomes_groups_and_a_majority_again(self):
         ens = self.start(4)
         lines = ",".join(map(line, ens.members))
@@ -431,6 +434,7 @@ class Kills(ReconfigCase):
             m.start()
         ens.wait_serving()
 
+    @harness.slow
     def test_while_members_change(self):
         rnd = random.Random(self.STEPS)
         ens = self.start(5)
@@ -471,6 +475,7 @@ class Files(ReconfigCase):
         self.restart_all(ens.members[:2])
 
 
+    @harness.slow
     def test_a_zoo_cfg_that_cannot_be_written(self):
         ens = self.start(3)
         m = ens.followers()[0]

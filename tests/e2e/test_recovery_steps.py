@@ -60,6 +60,7 @@ class Steps(Case):
     def test_each_fault_strikes_a_follower(self):
         self.each_fault_strikes_a_follower(self.up())
 
+    @harness.slow
     def test_the_next_leader_is_not_the_present_one(self):
         folder = self.up(5)
         old = self.leader(folder)

@@ -42,6 +42,7 @@ class RevocationCase(security_case.SecurityCase):
         return self.authority.asked.count(path)
 
 
+@harness.slow
 class TestLists(RevocationCase):
     @staticmethod
     def options():

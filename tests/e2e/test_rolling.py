@@ -24,6 +24,7 @@ class Case(launcher_case.Case):
 
 
 class Rolling(Case):
+    @harness.slow
     def test_one_after_the_other_and_the_leader_last(self):
         folder = self.up()
         self.ok(folder, "stepdown", "--to", "1" if self.leader(folder)["id"] != 1 else "2")

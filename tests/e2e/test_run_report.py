@@ -10,6 +10,7 @@ import struct
 import sys
 import termios
 
+import harness
 import launcher_case
 from ensemble import DEADLINE, program
 from report_program import PAY_LINE, write_pay
@@ -111,6 +112,7 @@ class Verdict(Case):
         self.assertEqual(self.pc(None, "run", "--report", self.page, *words)[0], 1)
         return self.reported_test()["verdict"]
 
+    @harness.slow
     def test_a_repeated_write_has_its_remedy_and_its_requests(self):
         for fault, named in ((["drop-reply", "--path", "/visits"], "`drop-reply` interrupted set /visits"), (["kill", "leader", "--at", "quorum-acked"], "survived")):
             with self.subTest(fault[0]):
@@ -123,6 +125,7 @@ class Verdict(Case):
                 marked = [(row["text"], row["fault"]) for row in verdict["requests"]["faulty"] if "fault" in row]
                 self.assertEqual(marked, [("set /visits = 1", "reply lost"), ("set /visits = 2", "repeated")])
 
+    @harness.slow
     def test_an_expired_session_is_named_with_the_answer_of_why(self):
         script = self.scenario("wait znode /worker\nexpire --owner /worker\nassert znode /worker\n")
         verdict = self.verdict_of("--faults", script, "--", sys.executable, "-c", WORKER)
@@ -137,6 +140,7 @@ class Verdict(Case):
         self.assertIn("script", verdict["remedy"])
         self.assertIn("serving", self.reported_test()["why"])
 
+    @harness.slow
     def test_explore_reports_a_command_that_fails_without_a_fault(self):
         path = os.path.join(self.folder, "broken.py")
         with open(path, "w") as f:

@@ -445,6 +445,7 @@ class TestStores(harness.Case):
             self.addCleanup(conn.drop)
             self.assertEqual(conn.sock.version(), version)
 
+    @harness.slow
     def test_an_authority_that_has_expired(self):
         """Java does not verify the dates of the certificates in its trust store."""
         need_openssl()
@@ -452,6 +453,7 @@ class TestStores(harness.Case):
         certs.certs().issue("late", "/CN=late", "expired-ca")
         self.assertIn(("x509", "CN=late"), self.serves("late", **{"ssl.trustStore.location": certs.certs()["expired-ca.pem"]}))
 
+    @harness.slow
     def test_a_key_that_java_accepts(self):
         """Old authorities issue certificates for RSA keys of 1024 bits."""
         need_openssl()
@@ -468,6 +470,7 @@ class TestStores(harness.Case):
         conn.connect()
         self.assertIn(("x509", "CN=localhost"), identities(conn))
 
+    @harness.slow
     def test_one_file_as_key_store_and_trust_store(self):
         """The server sends the chain of its own certificate. Java clients reject a chain of more than 10 certificates."""
         need_openssl()
@@ -486,6 +489,7 @@ class TestStores(harness.Case):
         self.addCleanup(conn.drop)
         conn.connect()
 
+    @harness.slow
     def test_certificates_change(self):
         """client.certReload updates a server's certificate and its trust store without a restart."""
         need_openssl()
@@ -585,6 +589,7 @@ class TestBroken(harness.Case):
                          "password")
         self.refuses(tls_options(**{"ssl.keyStore.location": jks}), self.EXIT_SECURITY, "ssl.keyStore.location", "no private key")
 
+    @harness.slow
     def test_stores(self):
         c, code = self.c, self.EXIT_SECURITY
         empty = c.write("empty.pem", "")

@@ -14,9 +14,11 @@ class Sequences(launcher_case.Case):
             report = sequences.run(seed)
             self.assertIsNone(report, "\n" + str(report))
 
+    @harness.slow
     def test_with_generated_configurations(self):
         self.run_seeds(range(0, 10, 2))
 
+    @harness.slow
     def test_with_own_configurations(self):
         self.run_seeds(range(1, 10, 2))
 

@@ -1288,6 +1288,7 @@ class Limits(harness.Case):
         for c in conns[1:]:
             c.drop()
 
+    @harness.slow
     def test_connections_without_a_session_are_dropped_in_time(self):
         ens = self.ensemble(1).start()
         # Apache checks every ten seconds, so it may take twenty.

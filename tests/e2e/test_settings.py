@@ -106,6 +106,7 @@ class TestValues(harness.Case):
     def large(self, value):
         return self.single("jute.maxbuffer=" + value, properties=["jute.maxbuffer=" + value])
 
+    @harness.slow
     def test_large_requests(self):
         m = self.large("0x9fffff")
         self.assertTrue(self.create(m, 0x9fff00))
@@ -180,6 +181,7 @@ class TestDigest(harness.Case):
             self.assertEqual(security_case.auth(c, "digest", user), 0)
         return c
 
+    @harness.slow
     def test_algorithms(self):
         for algorithm, name in self.ALGORITHMS.items():
             with self.subTest(algorithm):
@@ -279,6 +281,7 @@ class TestHttps(harness.Case):
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.1", port))
 
+    @harness.slow
     def test_large_pages(self):
         port = self.pages(portUnification="true")
         c = self.conn(self.server.address)

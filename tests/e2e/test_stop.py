@@ -47,6 +47,7 @@ class Stop(harness.Case):
     def snapshots(self, m):
         return [n for n in os.listdir(m.folder) if n.startswith("snapshot.")]
 
+    @harness.slow
     def test_during_a_snapshot(self):
         """While a snapshot is written. The tree is so large that writing it takes longer than detecting its beginning."""
         ens = self.ensemble(1, engines=["ours"], options={"snapCount": 4000}).start()
@@ -70,6 +71,7 @@ class Stop(harness.Case):
         except OSError:
             return None
 
+    @harness.slow
     def test_while_it_reads(self):
         """While the server loads a log with many small transactions."""
         ens = self.ensemble(1, engines=["ours"], options={"snapCount": 10000000}).start()
@@ -104,6 +106,7 @@ class Stop(harness.Case):
             if m.running():
                 self.stops(m, "a server that has just lost its leader")
 
+    @harness.slow
     def test_with_a_thousand_clients_and_writes_under_way(self):
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(4096, hard), hard))
@@ -117,6 +120,7 @@ class Stop(harness.Case):
                 c.send(wire.SET, wire.set_data("/a", b"%d" % k, -1))
         self.stops(m, "a leader with a thousand clients")
 
+    @harness.slow
     def test_while_the_disk_takes_its_time(self):
         """While ten times as many transactions are queued as the disk can write in a second."""
         ens = self.ensemble(1, engines=["ours"]).start()

@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 import ensemble
+import harness
 import launcher_case
 from ensemble import DEADLINE, program
 
@@ -22,6 +23,7 @@ class SharedFolder(launcher_case.Case):
         self.shared = self.cluster()
         self.env.update(LD_PRELOAD=library, SHARED_FOLDER=self.shared, ASAN_OPTIONS="verify_asan_link_order=0")
 
+    @harness.slow
     def test_the_commands_reach_the_cluster(self):
         self.ok(self.shared, "up", "3")
         self.assertTrue(os.path.isfile(os.path.join(self.shared, "run", "control.sock")))
@@ -60,6 +62,7 @@ class Variables(launcher_case.Case):
         return subprocess.run(["sh", "-c", script, program("pseudo-cluster"), program("zkcli")], cwd=self.folder, env=dict(self.env, **env),
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=DEADLINE).stdout.splitlines()
 
+    @harness.slow
     def test_of_another_cluster(self):
         old, new = self.cluster("old folder"), self.cluster("new")
         self.ok(old, "up", "1", "--tls", "--sasl")

@@ -81,6 +81,7 @@ class Exported(Case):
         self.assertEqual(status, EXIT_DATA_DIR, out)
         self.assertIn("already", err)
 
+    @harness.slow
     def test_a_compressed_snapshot_and_a_log_without_one(self):
         m = self.single(options={"extendedTypesEnabled": "true"})
         want = self.exported(m)
@@ -151,6 +152,7 @@ class Exported(Case):
         self.started(m)
         self.assertEqual(self.tree(m), want)
 
+    @harness.slow
     def test_a_cluster_of_the_launcher(self):
         m = self.single(options={"extendedTypesEnabled": "true"})
         want = self.exported(m)

@@ -24,6 +24,7 @@ def address(server):
 
 
 class Optional(Case):
+    @harness.slow
     def test_clients_with_and_without_tls(self):
         folder = self.up("3", "--tls")
         self.assertEqual(self.status(folder)["tls"], "optional")
@@ -36,6 +37,7 @@ class Optional(Case):
         for name in keys:
             self.assertEqual(stat.S_IMODE(os.stat(os.path.join(folder, "security", name)).st_mode), 0o600, name)
 
+    @harness.slow
     def test_tls_stays(self):
         """Restarts, new servers and the next `up` keep it, and clients keep their certificate."""
         folder = self.up("3", "--tls")
@@ -52,6 +54,7 @@ class Optional(Case):
         self.assertNotIn("tls", self.status(folder))
         self.assertNotIn("ZOOKEEPER_CA", self.objects(folder, "env")[0])
 
+    @harness.slow
     def test_files_of_a_removed_server(self):
         """The private keys of a server are deleted with it, and all others by `down --clean`."""
         folder = self.up("3", "--tls", "--sasl", "--set", "sslQuorum=true")
@@ -104,6 +107,7 @@ class Required(Case):
                     raise ConnectionError
         self.python_client(folder).create("/by-tls", b"x")
 
+    @harness.slow
     def test_the_commands_work(self):
         folder = self.up("3", "--tls=required")
         zk = self.python_client(folder)
@@ -178,6 +182,7 @@ class Certificates(Case):
         with open(os.path.join(folder, "security", "crl.url")) as f, urllib.request.urlopen(f.read().strip(), timeout=ensemble.DEADLINE) as r:
             return r.read()
 
+    @harness.slow
     def test_revoked(self):
         """Only clients that check revocation reject the certificate."""
         folder = self.up("2", "--tls")
@@ -192,6 +197,7 @@ class Certificates(Case):
         self.ok(folder, "heal")
         self.assertEqual((self.verify(folder, "zoo1", True), self.status(folder)["broken"]), (0, []))
 
+    @harness.slow
     def test_servers_check_the_clients(self):
         folder = self.up("1", "--tls=required", "--set", "ssl.crl=true")
         self.python_client(folder).get("/")
@@ -199,6 +205,7 @@ class Certificates(Case):
         self.ok(folder, "up")
         self.python_client(folder).get("/")
 
+    @harness.slow
     def test_how_a_fault_ends(self):
         folder = self.up("1", "--tls")
         server, first = address(self.servers(folder)["zoo1"]), None
@@ -217,6 +224,7 @@ class Certificates(Case):
         self.ok(folder, "up")
         self.assertEqual((self.verify(folder), self.status(folder)["broken"]), (0, []))
 
+    @harness.slow
     def test_clients_cannot_reconnect_until_heal(self):
         folder = self.up("1", "--tls")
         zk = self.python_client(folder)
@@ -227,6 +235,7 @@ class Certificates(Case):
         wait_for("the client to reconnect", lambda: zk.connected)
         zk.get("/")
 
+    @harness.slow
     def test_the_launcher_sees_the_servers(self):
         """With required TLS, outages are measured and sessions are listed in spite of the fault."""
         folder = self.up("3", "--tls=required")
@@ -265,9 +274,11 @@ class BetweenServers(Case):
         self.ok(folder, "heal")
         self.assertTrue(self.serves(folder, "zoo1"))
 
+    @harness.slow
     def test_expired(self):
         self.loses("expired", None)
 
+    @harness.slow
     def test_revoked(self):
         self.loses("revoked", [2, 3], "--set", "ssl.quorum.crl=true")
 
@@ -316,6 +327,7 @@ class Sasl(Case):
             self.kazoo(server["client"]).get(path)
         return zk, path
 
+    @harness.slow
     def test_a_user_owns_znodes(self):
         folder = self.up("2", "--sasl", "--tls=required")
         self.assertIs(self.status(folder)["sasl"], True)
@@ -337,6 +349,7 @@ class Sasl(Case):
         port = self.servers(folder)["zoo%d" % self.status(folder)["leader"]]["quorum"]
         return [quorum_sasl_setup.Peer(port).login("zoo", word)[0] for word in (password, "wrong")]
 
+    @harness.slow
     def test_servers_authenticate(self):
         folder = self.up("3", "--sasl")
         self.assertEqual(self.quorum_login(folder), [quorum_sasl_setup.SUCCESS, quorum_sasl_setup.ERROR])
@@ -364,6 +377,7 @@ class Sasl(Case):
         self.assertNotEqual(after, before)
         self.assertEqual(stat.S_IMODE(os.stat(path).st_mode), 0o600)
 
+    @harness.slow
     def test_why_a_server_is_rejected(self):
         folder = self.up("3", "--sasl")
         path = os.path.join(folder, "security", "jaas.conf")
@@ -381,6 +395,7 @@ class Sasl(Case):
             self.ok(folder, "restart", name)
             self.assertTrue(self.objects(folder, "why")[0]["well"])
 
+    @harness.slow
     def test_reconfiguration(self):
         folder = self.up("3", "--sasl", "--reconfig")
         for _ in range(2):

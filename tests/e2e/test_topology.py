@@ -64,6 +64,7 @@ class Topology(launcher_case.Case):
     def serving(self, folder):
         return self.status(folder)["leader"] is not None
 
+    @harness.slow
     def test_groups_decide(self):
         folder = self.cluster()
         self.ok(folder, "up", "9", "--groups", "1:2:3,4:5:6,7:8:9", "--tick", "200ms")
@@ -100,6 +101,7 @@ class Topology(launcher_case.Case):
             shutil.rmtree(os.path.join(folder, "data", "zoo%d" % sid))
         self.assertNotEqual(self.pc(folder, "save", "part")[0], 0)
 
+    @harness.slow
     def test_weights_decide(self):
         folder = self.cluster()
         self.ok(folder, "up", "5", "--weights", "3,1,1,1,0", "--observers", "1", "--tick", "200ms")
@@ -194,6 +196,7 @@ class Topology(launcher_case.Case):
         for wrong in (["--port-step", "10"], ["--port", "65000", "--port-step", "300"]):
             self.assertEqual(self.pc(self.cluster("other"), "up", "3", *wrong)[0], 2)
 
+    @harness.slow
     def test_port_is_that_of_the_first_server(self):
         folder = self.cluster()
         first = self.up_at_port(folder, "3")
@@ -255,6 +258,7 @@ class Topology(launcher_case.Case):
 
 
 class Finding(launcher_case.Case):
+    @harness.slow
     def test_ps_finds_every_cluster(self):
         self.assertEqual(self.objects(None, "ps"), [])
         a, b = self.up(1, "a"), self.up(3, "b")
@@ -301,6 +305,7 @@ class Finding(launcher_case.Case):
         self.assertEqual(done.stderr, "")
         return done.stdout.split()
 
+    @harness.slow
     def test_completion_knows_what_there_is(self):
         if not shutil.which("bash"):
             self.skipTest("there is no bash")

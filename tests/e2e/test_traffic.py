@@ -8,6 +8,7 @@ import subprocess
 import threading
 
 import data_case
+import harness
 from ensemble import DEADLINE, program, wait_for
 
 
@@ -46,6 +47,7 @@ class Traffic(data_case.Case):
         self.addCleanup(end)
         return process, seen
 
+    @harness.slow
     def test_a_killed_leader(self):
         """The clients' outage and that of the ensemble have the same cause and are both in the summary and in the event log."""
         folder = self.up(3)
@@ -90,6 +92,7 @@ class Traffic(data_case.Case):
         self.assertFalse(summary["ensemble_outage"]["over"])
         self.assertIn(summary["ensemble_outage"]["cause"], ("no-leader", "no-quorum"))
 
+    @harness.slow
     def test_kinds_of_load(self):
         folder = self.up(1)
         for args, some, none in ((("--reads", "100"), "reads", "writes"), (("--reads", "0"), "writes", "reads"),

@@ -6,6 +6,7 @@ import os
 import re
 import socket
 
+import harness
 from ensemble import DEADLINE, wait_for
 from ui_case import Case
 
@@ -176,6 +177,7 @@ class Requests(Case):
         self.assertLessEqual({"killed", "vote"}, {kind for kind, text in said if text})
         self.assertNotIn(old, [f.get("leader") for f in facts if f["fact"] == "elected"])
 
+    @harness.slow
     def test_a_window_that_closes_is_forgotten(self):
         folder = self.page()
         for _ in range(70):  # more than are served at the same time

@@ -6,6 +6,7 @@ import signal
 import socket
 
 import certs
+import harness
 from ensemble import ports, wait_for
 from zkserver_case import Case, alive, zkserver
 
@@ -66,6 +67,7 @@ class Verbs(Case):
             f.writelines(lines)
         return m, port
 
+    @harness.slow
     def test_status_of_one_with_a_secure_port_alone(self):
         """The status is requested over TLS with the server's own certificate: a user who can read its key store may do so."""
         for options in ({}, {"ssl.keyStore.password": certs.PASSWORD}):

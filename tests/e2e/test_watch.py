@@ -14,6 +14,7 @@ import subprocess
 import termios
 import time
 
+import harness
 import network_case
 from ensemble import DEADLINE, Timeout, program, wait_for
 
@@ -97,6 +98,7 @@ class Screen(Case):
         """Waits until writes are available."""
         wait_for("writes", lambda: self.status(folder)["stopped_us"] is None)
 
+    @harness.slow
     def test_it_shows_what_status_says(self):
         for n, width, height in ((3, 80, 24), (5, 80, 24), (7, 80, 24), (3, 140, 45)):
             folder = self.up(n, "c%d%d" % (n, width))
@@ -155,6 +157,7 @@ class Screen(Case):
         # After `watch` has ended, the cluster keeps running.
         self.assertEqual(len(self.servers(folder)), 3)
 
+    @harness.slow
     def test_a_key_that_is_pressed_twice_acts_once(self):
         folder = self.up(5)
         t = self.watch(folder, height=40)
@@ -165,6 +168,7 @@ class Screen(Case):
         facts = [fact["fact"] for incident in self.objects(folder, "timeline", "--last", "9") for fact in incident["facts"]]
         self.assertEqual((facts.count("killed"), facts.count("paused"), facts.count("resumed")), (1, 1, 0))
 
+    @harness.slow
     def test_time_runs_while_writes_are_stopped(self):
         folder = self.up(3)
         t = self.watch(folder)
@@ -176,6 +180,7 @@ class Screen(Case):
         t.see(r"\A(?![^\n]* [\d.]+ m?s\b)")
         self.see_writes(folder)
 
+    @harness.slow
     def test_other_people_s_faults_are_seen(self):
         folder = self.up(3)
         t = self.watch(folder, width=140, height=40)
@@ -201,6 +206,7 @@ class Screen(Case):
         self.ok(folder, "down")
         t.see("exit=0")
 
+    @harness.slow
     def test_the_terminal_is_as_before(self):
         folder = self.up(3)
         for end in ("q", "C-c", signal.SIGTERM, signal.SIGHUP):

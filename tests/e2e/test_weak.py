@@ -213,11 +213,13 @@ class Faults(Ensemble):
             return late
         return attempt
 
+    @harness.slow
     def test_early_renewal(self):
         self.begin()
         _, one, other = self.roles()
         self.see(self.unseen_write(one, other), 400)
 
+    @harness.slow
     def test_renewal_on_the_same_server(self):
         self.begin()
         _, one, other = self.roles()
@@ -247,6 +249,7 @@ class Faults(Ensemble):
         self.see(attempt, 20)
         self.told("wrong-reply")
 
+    @harness.slow
     def test_early_expiry(self):
         self.begin("tickTime=500")
         _, one, _ = self.roles()
@@ -317,11 +320,13 @@ class Faults(Ensemble):
             return seconds > 0.2
         return attempt
 
+    @harness.slow
     def test_old_leader(self):
         self.begin()
         self.see(self.lose_quorum(), 5)
         self.told("old-leader")
 
+    @harness.slow
     def test_learners_of_an_old_leader(self):
         self.begin(n=5, observers=1)
         self.see(self.lose_quorum(), 5)
@@ -414,6 +419,7 @@ class Faults(Ensemble):
         self.see(self.create_and_reconnect(one, one), 100)
         self.told("late-upgrade")
 
+    @harness.slow
     def test_expired_ttl(self):
         self.begin("extendedTypesEnabled=true", "znode.container.checkIntervalMs=500")
         c = self.client(self.roles()[0])
@@ -470,6 +476,7 @@ class NoFaults(Ensemble):
             return err == wire.NOT_EMPTY and c.sync() and c.children(parent) == []
         self.see(attempt, 300)
 
+    @harness.slow
     def test_old_reads(self):
         self.begin(5)
         leader, *others = self.roles()
@@ -485,6 +492,7 @@ class NoFaults(Ensemble):
             return readers[0].get(path)[0] != value
         self.see(attempt, 3000)
 
+    @harness.slow
     def test_late_events(self):
         self.begin()
         _, one, _ = self.roles()
@@ -524,17 +532,20 @@ class NoFaults(Ensemble):
 class OnlyOurs(Ensemble):
     """What Apache ZooKeeper does not survive or cannot do, or needs a fault that the launcher cannot inject there."""
 
+    @harness.slow
     def test_strict_reads_after_a_pause(self):
         self.begin("guarantees=strict")
         attempt = self.read_after_pause()
         self.assertEqual([n for n in range(60) if attempt()], [])
         self.assertRegex(self.ok(self.folder, "status"), r"(?m)^weak +none$")
 
+    @harness.slow
     def test_no_late_upgrade(self):
         self.begin("guarantees=strict", *self.LOCAL)
         attempt = self.create_and_reconnect(*self.roles()[1:])
         self.assertEqual([n for n in range(100) if attempt()], [])
 
+    @harness.slow
     def test_production(self):
         self.folder = self.cluster()
         self.ok(self.folder, "up", "1", "--production")
@@ -548,6 +559,7 @@ class OnlyOurs(Ensemble):
                    "print(s.recv(99))")
         self.assertIn("not in the whitelist", self.ok(None, "run", "-n", "1", "--production", "--", sys.executable, "-c", command))
 
+    @harness.slow
     def test_large_session(self):
         self.begin("jute.maxbuffer=20000")
         c = self.client(self.roles()[1])

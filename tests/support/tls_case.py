@@ -72,6 +72,7 @@ class ClientTests:
         self.assertEqual(WHO in said, any(o.startswith("--tls") for o in options), said)
         self.assertEqual("sasl: client" in said, "--sasl" in options, said)
 
+    @harness.slow
     def test_python(self):
         for name, options in self.modes().items():
             with self.subTest(name):
