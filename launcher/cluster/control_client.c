@@ -20,7 +20,7 @@
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "os/clock.h"
 #include "os/process/platform.h"
@@ -126,11 +126,11 @@ static int explain(const struct cluster *cluster, enum connect_result *reach, ch
 
 static void show_waiting(const json_t *line)
 {
-    const char *what = *field_string(line, "waiting") ? field_string(line, "waiting") : "waiting";
+    const char *what = *FIELD(line, progress_line, waiting) ? FIELD(line, progress_line, waiting) : "waiting";
     if (progress_on()) /* the line of the command stays and shows this text */
         progress_begin("%s", what);
     else
-        progress_show("%.0f s  %s", (double)(clock_us() - field_number(line, "since_us", 0)) / 1e6, what);
+        progress_show("%.0f s  %s", (double)(clock_us() - FIELD(line, progress_line, since_us)) / 1e6, what);
 }
 
 /* --- public functions --- */
@@ -239,11 +239,11 @@ json_t *control_await(struct control *c, const struct event_listener *l)
             heard = false;
             continue;
         }
-        if (!line || json_object_get(line, "end")) {
+        if (!line || FIELD_HAS(line, result_line, end)) {
             progress_hide();
             return line;
         }
-        if (json_object_get(line, "waiting")) {
+        if (FIELD_HAS(line, progress_line, waiting)) {
             show_waiting(line);
         } else {
             progress_hide();
@@ -263,7 +263,7 @@ json_t *control_status(const struct cluster *cluster)
         return NULL;
     }
     json_t *end = control_run(&control, json_pack("{s:s}", "cmd", "status"), NULL);
-    json_t *all = json_incref(json_object_get(end, "cluster"));
+    json_t *all = json_incref(FIELD(end, result_line, cluster));
     json_decref(end);
     control_close(&control);
     return all;

@@ -8,7 +8,7 @@
 #include "launcher/cluster/setup/release.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "os/files/real_path.h"
 
 static const char *const names[] = {
@@ -73,7 +73,7 @@ bool engine_use_release(const char *release, char **why)
 
 bool engine_add_home(json_t *request, char **why)
 {
-    const char *engine = field_string(request, "engine"), *own = getenv("ZOOKEEPER_HOME");
+    const char *engine = FIELD(request, restart_request, engine), *own = getenv("ZOOKEEPER_HOME");
     char *release = NULL;
     int apaches = 0;
     if (*engine && !engine_parse(engine, &apaches, &release, NULL)) return true; /* the supervisor reports it */

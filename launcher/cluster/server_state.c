@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "launcher/terminal/fields.h"
+
 static const char *const names[SERVER_STATES] = {
     [SERVER_DOWN] = "down",
     [SERVER_STARTING] = "starting",
@@ -53,7 +55,7 @@ enum server_state server_state_of(const struct view *v)
 
 enum server_state server_state_after_exit(const struct event_line *event)
 {
-    enum server_state state = server_state_parse(event_line_text(event, "state"));
+    enum server_state state = server_state_parse(FIELD(event, TRACE_EXITED, state));
     return state == SERVER_CRASHED || state == SERVER_STARTING ? state : SERVER_DOWN;
 }
 

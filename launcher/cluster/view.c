@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "launcher/terminal/fields.h"
+
 static const char *const role_names[] = {
     [ROLE_NONE] = "-",        [ROLE_LOOKING] = "looking",   [ROLE_FOLLOWER] = "follower",
     [ROLE_LEADER] = "leader", [ROLE_OBSERVER] = "observer", [ROLE_STANDALONE] = "standalone",
@@ -44,10 +46,10 @@ void view_reset(struct view *v)
 static void take_ready(struct view *v, const json_t *event)
 {
     v->ready = true;
-    snprintf(v->engine, sizeof v->engine, "%s", field_string(event, "engine"));
-    snprintf(v->version, sizeof v->version, "%s", field_string(event, "version"));
-    snprintf(v->admin, sizeof v->admin, "%s", field_string(event, "admin"));
-    snprintf(v->metrics, sizeof v->metrics, "%s", field_string(event, "metrics"));
+    snprintf(v->engine, sizeof v->engine, "%s", FIELD(event, TRACE_READY, engine));
+    snprintf(v->version, sizeof v->version, "%s", FIELD(event, TRACE_READY, version));
+    snprintf(v->admin, sizeof v->admin, "%s", FIELD(event, TRACE_READY, admin));
+    snprintf(v->metrics, sizeof v->metrics, "%s", FIELD(event, TRACE_READY, metrics));
 }
 
 static enum role role_of_state(const char *state, bool alone)
@@ -70,16 +72,16 @@ static void set_serving(struct view *v, bool serving, int64_t at_us)
 static void take_status(struct view *v, const struct event_line *told, bool alone)
 {
     const json_t *event = told->line;
-    v->role = role_of_state(field_string(event, "state"), alone);
-    set_serving(v, json_is_true(json_object_get(event, "serving")), told->at_us);
-    v->read_only = json_is_true(json_object_get(event, "read_only"));
-    v->epoch = field_number(event, "epoch", v->epoch);
-    v->zxid = field_number(event, "zxid", v->zxid);
-    v->leader = field_number(event, "leader", -1);
+    v->role = role_of_state(FIELD(event, TRACE_STATUS, state), alone);
+    set_serving(v, FIELD(event, TRACE_STATUS, serving), told->at_us);
+    v->read_only = FIELD(event, TRACE_STATUS, read_only);
+    v->epoch = FIELD_OR(event, TRACE_STATUS, epoch, v->epoch);
+    v->zxid = FIELD_OR(event, TRACE_STATUS, zxid, v->zxid);
+    v->leader = FIELD_OR(event, TRACE_STATUS, leader, -1);
     if (v->leader > 0) v->vote = v->leader;
 #define READ(name, member, help) v->name = field_number(event, #name, -1);
     STATUS_NUMBERS(READ)
-    v->status_id = field_number(event, "id", v->status_id);
+    v->status_id = FIELD_OR(event, TRACE_STATUS, id, v->status_id);
 }
 
 static void raise_to(int64_t *v, int64_t to)
@@ -92,39 +94,39 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
     const json_t *f = event->line;
     switch (event->kind) {
     case TRACE_STATE:
-        v->role = role_of_state(field_string(f, "state"), alone);
+        v->role = role_of_state(FIELD(f, TRACE_STATE, state), alone);
         v->read_only = false;
         set_serving(v, false, event->at_us);
         break;
     case TRACE_READ_ONLY:
         v->role = ROLE_LOOKING;
         v->read_only = true;
-        raise_to(&v->zxid, field_number(f, "zxid", -1));
+        raise_to(&v->zxid, FIELD_OR(f, TRACE_READ_ONLY, zxid, -1));
         break;
     case TRACE_SERVING:
-        v->role = role_of_state(field_string(f, "state"), alone);
+        v->role = role_of_state(FIELD(f, TRACE_SERVING, state), alone);
         set_serving(v, true, event->at_us);
-        raise_to(&v->epoch, field_number(f, "epoch", -1));
-        raise_to(&v->zxid, field_number(f, "zxid", -1));
+        raise_to(&v->epoch, FIELD_OR(f, TRACE_SERVING, epoch, -1));
+        raise_to(&v->zxid, FIELD_OR(f, TRACE_SERVING, zxid, -1));
         break;
     case TRACE_NOT_SERVING: set_serving(v, false, event->at_us); break;
-    case TRACE_VOTE: v->vote = field_number(f, "leader", 0); break;
-    case TRACE_ELECTED: v->vote = v->leader = field_number(f, "leader", -1); break;
+    case TRACE_VOTE: v->vote = FIELD(f, TRACE_VOTE, leader); break;
+    case TRACE_ELECTED: v->vote = v->leader = FIELD_OR(f, TRACE_ELECTED, leader, -1); break;
     case TRACE_LOST_LEADER:
         v->leader = -1;
         v->vote = 0;
         v->role = ROLE_LOOKING; /* its next event says so, too */
         set_serving(v, false, event->at_us);
         break;
-    case TRACE_EPOCH: raise_to(&v->epoch, field_number(f, "epoch", -1)); break;
+    case TRACE_EPOCH: raise_to(&v->epoch, FIELD_OR(f, TRACE_EPOCH, epoch, -1)); break;
     case TRACE_SYNCED:
-    case TRACE_FIRST_COMMIT: raise_to(&v->zxid, field_number(f, "zxid", -1)); break;
+    case TRACE_FIRST_COMMIT: raise_to(&v->zxid, FIELD_OR(f, TRACE_FIRST_COMMIT, zxid, -1)); break;
     case TRACE_READY:
     case TRACE_REACHABLE: take_ready(v, f); break;
     case TRACE_SLOW_FSYNC:
     case TRACE_JVM_PAUSE:
     case TRACE_NO_CHANNEL: return; /* the server may have a leader that no poll has shown yet */
-    case TRACE_ANSWER: raise_to(&v->answered, field_number(f, "id", 0)); break;
+    case TRACE_ANSWER: raise_to(&v->answered, FIELD(f, TRACE_ANSWER, id)); break;
     case TRACE_STATUS: take_status(v, event, alone); break;
     default: break; /* other events do not change the state */
     }

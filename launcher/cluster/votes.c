@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 
 /* --- counting --- */
@@ -58,17 +59,17 @@ json_t *votes_json(const struct cluster *c, member_set running, int64_t joined)
 
 struct votes votes_of(const json_t *object)
 {
-    const json_t *q = json_object_get(object, "quorum") ? json_object_get(object, "quorum") : object;
+    const json_t *q = FIELD(object, status_cluster, quorum) ? FIELD(object, status_cluster, quorum) : object;
     struct votes v = {
-        .all = field_number(q, "all", field_number(q, "voters", 0)),
-        .running = field_number(q, "running", 0),
-        .needed = field_number(q, "needed", 0),
-        .attached = json_object_get(object, "attached") != NULL,
-        .groups = json_object_get(q, "groups"),
+        .all = FIELD_OR(q, status_quorum, all, FIELD(q, status_cluster, voters)),
+        .running = FIELD(q, status_quorum, running),
+        .needed = FIELD(q, status_quorum, needed),
+        .attached = FIELD_HAS(object, status_cluster, attached),
+        .groups = FIELD(q, status_quorum, groups),
     };
-    v.joined = field_number(q, "joined", v.running);
-    if (strcmp(field_string(q, "counted"), "weight") == 0) v.unit = VOTES_WEIGHT;
-    if (strcmp(field_string(q, "counted"), "groups") == 0) v.unit = VOTES_GROUPS;
+    v.joined = FIELD_OR(q, status_quorum, joined, v.running);
+    if (strcmp(FIELD(q, status_quorum, counted), "weight") == 0) v.unit = VOTES_WEIGHT;
+    if (strcmp(FIELD(q, status_quorum, counted), "groups") == 0) v.unit = VOTES_GROUPS;
     return v;
 }
 
@@ -127,9 +128,9 @@ void votes_put_groups(struct bytes *b, const struct votes *v, const char *before
     json_t *group, *id;
     json_array_foreach(v->groups, i, group)
     {
-        int64_t weight = field_number(group, "weight", 0), running = field_number(group, "running", 0);
-        bytes_printf(b, "%sgroup %" PRId64 " (", before, field_number(group, "group", 0));
-        json_array_foreach(json_object_get(group, "voters"), k, id)
+        int64_t weight = FIELD(group, status_group, weight), running = FIELD(group, status_group, running);
+        bytes_printf(b, "%sgroup %" PRId64 " (", before, FIELD(group, status_group, group));
+        json_array_foreach(FIELD(group, status_group, voters), k, id)
             bytes_printf(b, "%szoo%" JSON_INTEGER_FORMAT, k ? ", " : "", json_integer_value(id));
         bytes_printf(b, "): the running servers have a weight of %" PRId64 " out of %" PRId64 ", %s\n", running, weight,
                      running > weight / 2 ? "more than half" : "and more than half is needed");

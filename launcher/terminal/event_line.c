@@ -1,16 +1,16 @@
 /* Parses events. */
-#include "launcher/terminal/event_line.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text/utf8.h"
+#include "launcher/terminal/fields.h"
 
 struct event_line event_line_of(const json_t *line)
 {
-    return (struct event_line){.kind = trace_kind_named(field_string(line, "fact")),
-                               .at_us = field_number(line, "t", 0),
-                               .sid = field_number(line, "sid", 0),
+    return (struct event_line){.kind = trace_kind_named(FIELD(line, any_event, fact)),
+                               .at_us = FIELD(line, any_event, t),
+                               .sid = FIELD(line, any_event, sid),
                                .line = (json_t *)line};
 }
 
@@ -32,18 +32,37 @@ int64_t field_number(const json_t *object, const char *key, int64_t missing)
     return missing;
 }
 
-bool field_lists(const json_t *object, const char *key, int64_t number)
+int64_t field_number_or_zero(const json_t *object, const char *key)
 {
-    const json_t *all = json_object_get(object, key);
-    for (size_t i = 0; i < json_array_size(all); i++)
-        if (json_integer_value(json_array_get(all, i)) == number) return true;
-    return false;
+    return field_number(object, key, 0);
+}
+
+const char *field_string_or(const json_t *object, const char *key, const char *missing)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text ? text : missing;
 }
 
 const char *field_string(const json_t *object, const char *key)
 {
-    const char *s = json_string_value(json_object_get(object, key));
-    return s ? s : "";
+    return field_string_or(object, key, "");
+}
+
+bool field_flag(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+bool field_lists(const json_t *object, const char *key, int64_t number)
+{
+    return numbers_contain(json_object_get(object, key), number);
+}
+
+bool numbers_contain(const json_t *array, int64_t number)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (json_integer_value(json_array_get(array, i)) == number) return true;
+    return false;
 }
 
 json_t *word_json(const char *text)

@@ -19,16 +19,19 @@ struct event_line {
 /* Parses a line. The result borrows it. */
 struct event_line event_line_of(const json_t *line);
 
-/* Return a field of the event. A number may be an integer or a string such as "0x100000002"; if the field does not
- * exist, the result is `missing`. A missing text is "". */
+/* Return a field of any JSON object, for a key that is computed or belongs to another program. FIELD() of fields.h
+ * checks the key. A number may be an integer or a string such as "0x100000002". A missing text is "". */
+int64_t field_number(const json_t *object, const char *key, int64_t missing);
+int64_t field_number_or_zero(const json_t *object, const char *key);
+const char *field_string(const json_t *object, const char *key);
+const char *field_string_or(const json_t *object, const char *key, const char *missing);
+bool field_flag(const json_t *object, const char *key);
 int64_t event_line_number(const struct event_line *event, const char *key, int64_t missing);
 const char *event_line_text(const struct event_line *event, const char *key);
-
-/* Return a field of any JSON object in the same way. */
-int64_t field_number(const json_t *object, const char *key, int64_t missing);
-const char *field_string(const json_t *object, const char *key);
-/* Returns true if the field is an array that contains the number. */
 bool field_lists(const json_t *object, const char *key, int64_t number);
+
+/* Returns true if the array contains the number. */
+bool numbers_contain(const json_t *array, int64_t number);
 /* Returns a command line argument or a path as a JSON string; a new reference. Bytes that are not valid UTF-8 are
  * escaped: "caf\xe9". */
 json_t *word_json(const char *text);

@@ -6,7 +6,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 int talk_fail(int code, char *why)
 {
@@ -20,8 +20,8 @@ int talk_end(json_t *end)
 {
     if (!end)
         return talk_fail(EXIT_FAILED, xstrdup("the supervisor exited before it answered; see logs/supervisor.log"));
-    int code = (int)field_number(end, "exit", EXIT_FAILED);
-    if (code) talk_fail(code, xstrdup(*field_string(end, "error") ? field_string(end, "error") : "failed"));
+    int code = (int)FIELD_OR(end, result_line, exit, EXIT_FAILED);
+    if (code) talk_fail(code, xstrdup(*FIELD(end, result_line, error) ? FIELD(end, result_line, error) : "failed"));
     json_decref(end);
     return code;
 }

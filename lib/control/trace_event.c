@@ -17,12 +17,15 @@ struct kind_row {
     struct {
         enum trace_field type;
         const char *name;
-    } fields[FIELDS_MAX];
+    } fields[FIELDS_MAX + 1]; /* terminated by FIELD_NONE */
 };
 
-#define TRACE_ROW(kind, name, level, t0, n0, t1, n1, t2, n2, t3, n3)                                                   \
-    [kind] = {name, level, {{FIELD_##t0, n0}, {FIELD_##t1, n1}, {FIELD_##t2, n2}, {FIELD_##t3, n3}}},
-static const struct kind_row kinds[TRACE_KINDS] = {TRACE_EVENTS(TRACE_ROW)};
+static const struct kind_row kinds[TRACE_KINDS] = {
+#define VALUE(type, name) {FIELD_##type, #name},
+#define KEY(type, name)
+#define EVENT(kind, name, level, source, fields, meaning) [kind] = {name, level, {fields{FIELD_NONE, NULL}}},
+#include "control/trace_rows.h"
+};
 
 #define REASON_ROW(reason, text) [reason] = text,
 static const char *const reasons[REASON_COUNT] = {REASONS(REASON_ROW)};
@@ -91,7 +94,7 @@ void trace_json(struct bytes *b, int64_t sid, const struct trace_event *f, struc
     struct json_writer w = {.to = b, .compact = true};
     char hex[24];
     trace_json_begin(&w, f->at_us, sid, row->name);
-    for (int i = 0; i < FIELDS_MAX && row->fields[i].type != FIELD_NONE; i++) {
+    for (int i = 0; row->fields[i].type != FIELD_NONE; i++) {
         if (row->fields[i].type == FIELD_NUMBER)
             json_put_int(&w, row->fields[i].name, f->v[i]);
         else
@@ -107,7 +110,7 @@ void trace_text(struct bytes *b, const struct trace_event *f)
     const struct kind_row *row = &kinds[f->kind];
     char hex[24];
     bytes_printf(b, "%s", row->name);
-    for (int i = 0; i < FIELDS_MAX && row->fields[i].type != FIELD_NONE; i++) {
+    for (int i = 0; row->fields[i].type != FIELD_NONE; i++) {
         enum trace_field type = row->fields[i].type;
         const char *quote = type == FIELD_REASON ? "'" : "";
         if (type == FIELD_NUMBER)

@@ -1,5 +1,5 @@
 /* Events of servers and ensembles. The core emits them, the server logs them and sends them to its supervisor, which
- * adds its own. The simulator prints them, and tests compare them. One table defines all kinds. */
+ * adds its own. The simulator prints them, and tests compare them. trace_rows.h defines all kinds. */
 #ifndef CONTROL_TRACE_EVENT_H
 #define CONTROL_TRACE_EVENT_H
 
@@ -19,117 +19,12 @@ enum trace_field {
     FIELD_WEAK
 };
 
-/* An event that the core does not emit. The server's shell, the supervisor or `watch` writes it as JSON; docs/events.md
- * lists its fields. */
-#define TOLD(F, kind, name) F(kind, name, 'd', NONE, "", NONE, "", NONE, "", NONE, "")
-
-/* Each row: kind, name, level, then type and name of up to four fields. Levels: 'i' info, 'w' warning, 'd' for the
- * supervisor only (neither logged nor in the simulator's traces).
- *
- * - read-only: the server has no leader and serves clients that accept read-only mode, until its next state.
- * - first-write: the first write of a client that this server answered since it began to serve.
- * - last-write: sent when the server stops serving; the last write it applied, its time (us, the clock of the events),
- * the number of writes, and a list of the last ones in its log.
- * - session-opened, session-resumed: a client created a session on this server, or connected with an existing one.
- * - session-refused: a client connected with a session that does not exist.
- * - session-left: the connection of a session ended.
- * - session-closed: a client closed its session.
- * - digest-mismatch: the first of consecutive transactions after which the tree does not match its digest.
- * - unauthenticated: the SASL authentication of `server` to the server `to` has failed. One of the two reports it.
- * - unfinished: the server has stopped serving, and these writes have no result: transactions in its log above
- * `committed`, and requests of its clients that it has not answered.
- * - unanswered: connections of clients broke while they waited for these writes, which have been committed since.
- * - forwarded: the leader has lost a learner, whose log may lack these writes of the learner's clients.
- * - truncated: the server has deleted these writes, because the leader's history replaces them. With TRUNC, its log
- * ends at `zxid` afterwards. With SNAP, the leader's snapshot at `zxid` may contain some of them.
- * - inherited: a new leader commits the history that it was elected with, which ends at `zxid`. Other transactions of
- * earlier epochs are lost.
- * - session-full: a session owns so many ephemeral znodes that Apache ZooKeeper could not close it; see
- * `large-session` in weak-guarantees.md.
- * - weak: clients have experienced a behaviour of weak-guarantees.md.
- * - reconfig: a configuration with other members was proposed.
- * - reconfigured: the configuration is active on this server; leader is the designated leader, or 0. */
-#define TRACE_EVENTS(F)                                                                                                \
-    F(TRACE_STATE, "state", 'i', STATE, "state", NONE, "", NONE, "", NONE, "")                                         \
-    F(TRACE_VOTE, "vote", 'i', NUMBER, "leader", NUMBER, "epoch", HEX, "zxid", NUMBER, "round")                        \
-    F(TRACE_ELECTED, "elected", 'i', NUMBER, "leader", NUMBER, "votes", NUMBER, "voters", NUMBER, "round")             \
-    F(TRACE_EPOCH_PROPOSED, "epoch-proposed", 'd', NUMBER, "epoch", NONE, "", NONE, "", NONE, "")                      \
-    F(TRACE_EPOCH_ACKED, "epoch-acked", 'd', NUMBER, "epoch", NUMBER, "leader", NONE, "", NONE, "")                    \
-    F(TRACE_EPOCH, "epoch", 'i', NUMBER, "epoch", NONE, "", NONE, "", NONE, "")                                        \
-    F(TRACE_SYNC_SENT, "sync-sent", 'i', NUMBER, "peer", SYNC_MODE, "mode", HEX, "zxid", NUMBER, "transactions")       \
-    F(TRACE_SYNCED, "synced", 'i', NUMBER, "leader", SYNC_MODE, "mode", HEX, "zxid", NUMBER, "transactions")           \
-    F(TRACE_SERVING, "serving", 'i', STATE, "state", NUMBER, "epoch", HEX, "zxid", NONE, "")                           \
-    F(TRACE_READ_ONLY, "read-only", 'i', HEX, "zxid", NONE, "", NONE, "", NONE, "")                                    \
-    F(TRACE_NOT_SERVING, "not-serving", 'i', REASON, "reason", NONE, "", NONE, "", NONE, "")                           \
-    F(TRACE_LOST_LEADER, "lost-leader", 'i', NUMBER, "leader", REASON, "reason", NONE, "", NONE, "")                   \
-    F(TRACE_LOST_LEARNER, "lost-learner", 'i', NUMBER, "peer", REASON, "reason", NONE, "", NONE, "")                   \
-    F(TRACE_LOST_QUORUM, "lost-quorum", 'i', NUMBER, "synced", NUMBER, "needed", NONE, "", NONE, "")                   \
-    F(TRACE_FIRST_COMMIT, "first-commit", 'i', HEX, "zxid", NUMBER, "epoch", NONE, "", NONE, "")                       \
-    F(TRACE_SNAPSHOT, "snapshot", 'i', HEX, "zxid", NONE, "", NONE, "", NONE, "")                                      \
-    F(TRACE_FIRST_WRITE, "first-write", 'd', HEX, "zxid", HEX, "session", NONE, "", NONE, "")                          \
-    F(TRACE_LAST_WRITE, "last-write", 'd', HEX, "zxid", NUMBER, "at", NUMBER, "writes", NONE, "")                      \
-    F(TRACE_UNFINISHED, "unfinished", 'd', HEX, "committed", HEX, "logged", NUMBER, "more", NONE, "")                  \
-    F(TRACE_UNANSWERED, "unanswered", 'd', NUMBER, "more", NONE, "", NONE, "", NONE, "")                               \
-    F(TRACE_FORWARDED, "forwarded", 'd', NUMBER, "peer", NUMBER, "more", NONE, "", NONE, "")                           \
-    F(TRACE_TRUNCATED, "truncated", 'd', SYNC_MODE, "mode", HEX, "zxid", NUMBER, "more", NONE, "")                     \
-    F(TRACE_INHERITED, "inherited", 'd', HEX, "zxid", NUMBER, "epoch", NONE, "", NONE, "")                             \
-    F(TRACE_SESSION_OPENED, "session-opened", 'd', HEX, "session", NUMBER, "timeout", NONE, "", NONE, "")              \
-    F(TRACE_SESSION_RESUMED, "session-resumed", 'd', HEX, "session", NUMBER, "timeout", NONE, "", NONE, "")            \
-    F(TRACE_SESSION_REFUSED, "session-refused", 'd', HEX, "session", REASON, "reason", NONE, "", NONE, "")             \
-    F(TRACE_SESSION_LEFT, "session-left", 'd', HEX, "session", REASON, "reason", NONE, "", NONE, "")                   \
-    F(TRACE_SESSION_CLOSED, "session-closed", 'd', HEX, "session", NONE, "", NONE, "", NONE, "")                       \
-    F(TRACE_SESSION_EXPIRED, "session-expired", 'i', HEX, "session", NUMBER, "timeout", REASON, "reason", NONE, "")    \
-    F(TRACE_PEER_REJECTED, "offender", 'w', LINK, "link", NUMBER, "id", REASON, "reason", NONE, "")                    \
-    F(TRACE_DIGEST_MISMATCH, "digest-mismatch", 'w', HEX, "zxid", NUMBER, "expected", NUMBER, "actual", NONE, "")      \
-    F(TRACE_RECONFIG, "reconfig", 'i', HEX, "version", NUMBER, "voters", NUMBER, "observers", NONE, "")                \
-    F(TRACE_RECONFIGURED, "reconfigured", 'i', HEX, "version", NUMBER, "voters", NUMBER, "observers", NUMBER,          \
-      "leader")                                                                                                        \
-    F(TRACE_UNAUTHENTICATED, "unauthenticated", 'd', NUMBER, "server", NUMBER, "to", REASON, "reason", NONE, "")       \
-    F(TRACE_SESSION_FULL, "session-full", 'w', HEX, "session", NUMBER, "bytes", NUMBER, "limit", REASON, "reason")     \
-    F(TRACE_WEAK, "weak", 'd', HEX, "session", WEAK, "behaviour", NONE, "", NONE, "")                                  \
-    F(TRACE_FATAL, "fatal", 'w', REASON, "reason", NUMBER, "exit", HEX, "zxid", NONE, "")                              \
-    /* written by the server's shell: the state of the process, and replies to its supervisor */                       \
-    TOLD(F, TRACE_READY, "ready")                                                                                      \
-    TOLD(F, TRACE_EXITING, "exiting")                                                                                  \
-    TOLD(F, TRACE_DYING, "dying")                                                                                      \
-    TOLD(F, TRACE_STEP, "step")                                                                                        \
-    TOLD(F, TRACE_DROPPED, "dropped")                                                                                  \
-    TOLD(F, TRACE_ANSWER, "answer")                                                                                    \
-    TOLD(F, TRACE_STATUS, "status")                                                                                    \
-    /* from the log of a member */                                                                                     \
-    TOLD(F, TRACE_SLOW_FSYNC, "slow-fsync")                                                                            \
-    TOLD(F, TRACE_JVM_PAUSE, "jvm-pause")                                                                              \
-    TOLD(F, TRACE_NO_CHANNEL, "no-channel")                                                                            \
-    /* written by the supervisor: its actions, and the state of the ensemble */                                        \
-    TOLD(F, TRACE_STARTED, "started")                                                                                  \
-    TOLD(F, TRACE_KILLED, "killed")                                                                                    \
-    TOLD(F, TRACE_STOPPED, "stopped")                                                                                  \
-    TOLD(F, TRACE_PAUSED, "paused")                                                                                    \
-    TOLD(F, TRACE_RESUMED, "resumed")                                                                                  \
-    TOLD(F, TRACE_EXITED, "exited")                                                                                    \
-    TOLD(F, TRACE_FAULT, "fault")                                                                                      \
-    TOLD(F, TRACE_HIT, "hit")                                                                                          \
-    TOLD(F, TRACE_UNAVAILABLE, "unavailable")                                                                          \
-    TOLD(F, TRACE_WRITE, "write")                                                                                      \
-    TOLD(F, TRACE_DOWN, "down")                                                                                        \
-    TOLD(F, TRACE_CLUSTER, "cluster")                                                                                  \
-    TOLD(F, TRACE_SLEPT, "slept")                                                                                      \
-    TOLD(F, TRACE_CLOCK_SET, "clock-set")                                                                              \
-    /* for attached ensembles */                                                                                       \
-    TOLD(F, TRACE_ATTACHED, "attached")                                                                                \
-    TOLD(F, TRACE_REACHABLE, "reachable")                                                                              \
-    TOLD(F, TRACE_UNREACHABLE, "unreachable")                                                                          \
-    TOLD(F, TRACE_LED, "led")                                                                                          \
-    /* written by `postmortem`: the files that it has read, and a conclusion that no other kind stands for */          \
-    TOLD(F, TRACE_LOGS, "logs")                                                                                        \
-    TOLD(F, TRACE_FINDING, "finding")                                                                                  \
-    /* written by `traffic`: what its clients have experienced in a short interval */                                  \
-    TOLD(F, TRACE_SAMPLE, "sample")                                                                                    \
-    /* written by `watch`: a key was pressed */                                                                        \
-    TOLD(F, TRACE_NOTE, "note")
-
-#define TRACE_ENUM(kind, ...) kind,
-enum trace_kind { TRACE_EVENTS(TRACE_ENUM) TRACE_KINDS };
+enum trace_kind {
+#define EVENT(kind, ...) kind,
+#include "control/trace_rows.h"
+#undef EVENT
+    TRACE_KINDS
+};
 
 enum sync_mode { SYNC_DIFF, SYNC_TRUNC, SYNC_SNAP };
 

@@ -190,8 +190,8 @@ class Json(network_case.Case):
 
     def test_every_kind_of_fact_is_documented(self):
         """The documentation must list all kinds of events, except replies to the supervisor and those that only `watch` uses."""
-        with open(os.path.join(HERE, "..", "..", "lib", "control", "trace_event.h")) as f:
-            kinds = set(re.findall(r'F(?:, |\()TRACE_\w+, "([a-z-]+)"', f.read()))
+        with open(os.path.join(HERE, "..", "..", "lib", "control", "trace_rows.h")) as f:
+            kinds = set(re.findall(r'EVENT\(TRACE_\w+, "([a-z-]+)"', f.read()))
         self.assertEqual(kinds - {"answer", "status", "cluster", "note"}, set(self.docs.facts))
 
     @harness.slow

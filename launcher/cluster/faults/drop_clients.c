@@ -3,13 +3,13 @@
 
 #include "base/share.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
 static const char *check(json_t *request)
 {
-    bool refuse = json_is_true(json_object_get(request, "refuse"));
-    if (refuse && json_is_true(json_object_get(request, "cut"))) return "--refuse and --cut cannot be combined";
-    return refuse && field_number(request, "share", 0) < SHARE_ALL
+    bool refuse = FIELD(request, drop_clients_request, refuse);
+    if (refuse && FIELD(request, drop_clients_request, cut)) return "--refuse and --cut cannot be combined";
+    return refuse && FIELD(request, clients_request, share) < SHARE_ALL
                ? "--refuse and --share cannot be combined: a closed port refuses every connection"
                : one_client_check(request);
 }
@@ -27,7 +27,7 @@ static const struct session_cause ends_sessions[] = {
 
 static void store_client(json_t *faults, const json_t *request)
 {
-    const char *effect = json_is_true(json_object_get(request, "cut")) ? "cut" : "refuse";
+    const char *effect = FIELD(request, drop_clients_request, cut) ? "cut" : "refuse";
     if (json_is_true(json_object_get(request, effect)))
         one_client_store(faults, "blocked", request, json_pack("{s:b}", effect, true));
 }
@@ -39,9 +39,9 @@ static void store(json_t *faults, const json_t *request)
         store_client(faults, request);
         return;
     }
-    int64_t share = field_number(request, "share", SHARE_ALL);
-    if (json_is_true(json_object_get(request, "refuse"))) json_object_set_new(faults, "refuses_clients", json_true());
-    if (!json_is_true(json_object_get(request, "cut"))) return;
+    int64_t share = FIELD_OR(request, clients_request, share, SHARE_ALL);
+    if (FIELD(request, drop_clients_request, refuse)) json_object_set_new(faults, "refuses_clients", json_true());
+    if (!FIELD(request, drop_clients_request, cut)) return;
     json_object_del(faults, "cuts_clients");
     if (share == SHARE_ALL) json_object_set_new(faults, "cuts_clients", json_true());
     fault_put_number(faults, "cuts_share", share < SHARE_ALL ? share : 0);
@@ -50,33 +50,33 @@ static void store(json_t *faults, const json_t *request)
 /* Returns the percentage of the connections that are blocked. */
 static int64_t cut_share(const json_t *faults)
 {
-    return json_object_get(faults, "cuts_clients") ? SHARE_ALL : field_number(faults, "cuts_share", 0);
+    return FIELD_HAS(faults, status_faults, cuts_clients) ? SHARE_ALL : FIELD(faults, status_faults, cuts_share);
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)
 {
-    l->refuses[server] = json_object_get(faults, "refuses_clients");
+    l->refuses[server] = FIELD_JSON(faults, status_faults, refuses_clients);
     l->cuts_clients[server] = cut_share(faults);
     json_decref(l->blocked[server]);
-    l->blocked[server] = json_incref(json_object_get(faults, "blocked"));
+    l->blocked[server] = json_incref(FIELD(faults, status_faults, blocked));
 }
 
 static void describe_client(json_t *lines, const json_t *blocked)
 {
     struct bytes b = {0};
-    bool cut = json_object_get(blocked, "cut") != NULL;
-    bytes_printf(&b, "connections of %s are %s", field_string(blocked, "client"), cut ? "blocked" : "reset");
+    bool cut = FIELD_HAS(blocked, status_client, cut);
+    bytes_printf(&b, "connections of %s are %s", FIELD(blocked, status_client, client), cut ? "blocked" : "reset");
     fault_line_take(lines, cut ? "cuts-client" : "refuses-client", &b);
     fault_brief(lines, cut ? "one client blocked" : "one client refused");
 }
 
 static void describe(json_t *lines, const json_t *faults)
 {
-    const json_t *blocked = json_object_get(faults, "blocked");
+    const json_t *blocked = FIELD(faults, status_faults, blocked);
     for (size_t i = 0; i < json_array_size(blocked); i++) describe_client(lines, json_array_get(blocked, i));
     int64_t share = cut_share(faults);
     struct bytes b = {0};
-    if (json_object_get(faults, "refuses_clients")) {
+    if (FIELD_HAS(faults, status_faults, refuses_clients)) {
         fault_line(lines, "refuses-clients", "new client connections are refused");
         fault_brief(lines, "clients refused");
     }
@@ -89,8 +89,8 @@ static void describe(json_t *lines, const json_t *faults)
 
 static void headline(struct bytes *b, const char *who, const json_t *request)
 {
-    int64_t share = field_number(request, "share", SHARE_ALL);
-    bool cut = json_is_true(json_object_get(request, "cut")), refuse = json_is_true(json_object_get(request, "refuse"));
+    int64_t share = FIELD_OR(request, clients_request, share, SHARE_ALL);
+    bool cut = FIELD(request, drop_clients_request, cut), refuse = FIELD(request, drop_clients_request, refuse);
     bool one = one_client_is_named(request);
     bytes_printf(b, "client%s %s: %s", one ? "" : "s", cut ? "blocked" : "disconnected", one ? "" : who);
     if (one) one_client_put(b, request, who);
@@ -105,16 +105,17 @@ static void headline(struct bytes *b, const char *who, const json_t *request)
 static void put(json_t *message, const json_t *faults)
 {
     int64_t share = cut_share(faults);
-    json_object_set_new(message, "refuse", json_boolean(json_object_get(faults, "refuses_clients")));
+    json_object_set_new(message, "refuse", json_boolean(FIELD_JSON(faults, status_faults, refuses_clients)));
     json_object_set_new(message, "cut", json_boolean(share > 0));
     json_object_set_new(message, "cut_share", json_integer(share));
-    json_object_set(message, "blocked", json_object_get(faults, "blocked"));
+    json_object_set(message, "blocked", FIELD(faults, status_faults, blocked));
 }
 
 /* Connections that are blocked are not reset. */
 static void act(json_t *message, const json_t *request)
 {
-    int64_t share = json_is_true(json_object_get(request, "cut")) ? 0 : field_number(request, "share", SHARE_ALL);
+    int64_t share =
+        FIELD(request, drop_clients_request, cut) ? 0 : FIELD_OR(request, clients_request, share, SHARE_ALL);
     json_object_set_new(message, "drop", json_boolean(share > 0));
     json_object_set_new(message, "drop_share", json_integer(share));
 }

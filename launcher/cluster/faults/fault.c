@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 const struct session_cause fault_cuts_sessions[] = {{.cause = "server-cut",
                                                      .did = "disconnected the client's server from other servers",
@@ -100,7 +100,7 @@ void fault_store(const struct fault *f, json_t *faults, const json_t *request)
 
 const char *fault_check_jitter(json_t *request)
 {
-    bool longer = field_number(request, "jitter_us", 0) > field_number(request, "delay_us", 0);
+    bool longer = FIELD(request, slow_request, jitter_us) > FIELD(request, slow_request, delay_us);
     return longer ? "--jitter cannot be longer than --delay" : NULL;
 }
 

@@ -2,19 +2,19 @@
 #include <string.h>
 
 #include "launcher/cluster/faults/common/at_step.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
 /* A second request can add the other direction. */
 static void store(json_t *faults, const json_t *request)
 {
-    const char *way = field_string(request, "way"), *before = field_string(faults, "isolated");
+    const char *way = FIELD(request, isolate_request, way), *before = FIELD(faults, status_faults, isolated);
     bool both = !*way || (*before && strcmp(way, before) != 0);
     json_object_set_new(faults, "isolated", json_string(both ? "both" : way));
 }
 
 static void describe(json_t *lines, const json_t *faults)
 {
-    const char *way = field_string(faults, "isolated");
+    const char *way = FIELD(faults, status_faults, isolated);
     fault_line(lines, "cut",
                strcmp(way, "in") == 0    ? "isolated: incoming packets are dropped"
                : strcmp(way, "out") == 0 ? "isolated: outgoing packets are dropped"
@@ -23,7 +23,7 @@ static void describe(json_t *lines, const json_t *faults)
 
 static void headline(struct bytes *b, const char *who, const json_t *request)
 {
-    const char *way = field_string(request, "way");
+    const char *way = FIELD(request, isolate_request, way);
     bytes_printf(b, "isolated: %s; %s", who,
                  strcmp(way, "in") == 0    ? "incoming packets are dropped"
                  : strcmp(way, "out") == 0 ? "outgoing packets are dropped"
@@ -40,14 +40,14 @@ static void incident(struct bytes *b, const char *headline)
 
 static void affect(struct links *l, size_t server, const json_t *faults)
 {
-    const char *way = field_string(faults, "isolated");
+    const char *way = FIELD(faults, status_faults, isolated);
     l->deaf[server] = *way && strcmp(way, "out") != 0;
     l->mute[server] = *way && strcmp(way, "in") != 0;
 }
 
 static int cuts(const json_t *request)
 {
-    const char *way = field_string(request, "way");
+    const char *way = FIELD(request, isolate_request, way);
     return !*way || strcmp(way, "both") == 0 ? 2 : 1;
 }
 

@@ -9,16 +9,16 @@
 #include "base/text/typed.h"
 #include "control/crash_point.h"
 #include "launcher/cluster/faults/common/at_step.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
 static const char *check(json_t *request)
 {
-    bool at_step = *json_string_value(json_object_get(request, "at"));
-    int64_t outage_ms = field_number(request, "outage_us", 0) / US_PER_MS;
+    bool at_step = *FIELD_OR(request, kill_request, at, NULL);
+    int64_t outage_ms = FIELD(request, kill_request, outage_us) / US_PER_MS;
     if (at_step && outage_ms) return "--outage cannot be combined with --at";
     /* The command waits for the outage in addition to its timeout. */
     json_object_set_new(request, "timeout_ms",
-                        json_integer((json_int_t)(field_number(request, "timeout_ms", 0) + outage_ms)));
+                        json_integer((json_int_t)(FIELD(request, any_request, timeout_ms) + outage_ms)));
     return at_step_check(request);
 }
 
@@ -37,13 +37,12 @@ static const char *check(json_t *request)
 
 static void store(json_t *faults, const json_t *request)
 {
-    const char *step = field_string(request, "at");
-    if (json_is_true(json_object_get(request, "leaderless"))) json_object_set_new(faults, "leaderless", json_true());
+    const char *step = FIELD(request, kill_request, at);
+    if (FIELD(request, kill_request, leaderless)) json_object_set_new(faults, "leaderless", json_true());
     if (!*step) return;
     json_object_set_new(faults, "dies_at", json_string(step));
     json_object_del(faults, "dies_powerless");
-    if (json_is_true(json_object_get(request, "power_loss")))
-        json_object_set_new(faults, "dies_powerless", json_true());
+    if (FIELD(request, kill_request, power_loss)) json_object_set_new(faults, "dies_powerless", json_true());
 }
 
 /* The outage ends for all servers. */
@@ -55,12 +54,12 @@ static void forget(json_t *faults, size_t healed)
 
 static void describe(json_t *lines, const json_t *faults)
 {
-    const char *step = field_string(faults, "dies_at");
+    const char *step = FIELD(faults, status_faults, dies_at);
     struct bytes b = {0};
     if (!*step) return;
     bytes_printf(&b, "will be killed at step `%s` of the next %s%s", step,
                  crash_point_of(crash_point_named(slice_str(step))),
-                 json_object_get(faults, "dies_powerless") ? ", with a power failure" : "");
+                 FIELD_HAS(faults, status_faults, dies_powerless) ? ", with a power failure" : "");
     fault_line_take(lines, "dies", &b);
     fault_brief(lines, "crash at %s", step);
 }
@@ -73,14 +72,14 @@ static void describe_all(json_t *lines, const struct links *l, const int *ids)
 
 static void put(json_t *message, const json_t *faults)
 {
-    const char *step = field_string(faults, "dies_at");
+    const char *step = FIELD(faults, status_faults, dies_at);
     json_object_set_new(message, "at", json_string(*step ? step : "never"));
-    json_object_set_new(message, "power_loss", json_boolean(json_object_get(faults, "dies_powerless")));
+    json_object_set_new(message, "power_loss", json_boolean(FIELD_JSON(faults, status_faults, dies_powerless)));
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)
 {
-    l->leaderless[server] = json_object_get(faults, "leaderless");
+    l->leaderless[server] = FIELD_JSON(faults, status_faults, leaderless);
 }
 
 /* --- torture --- */

@@ -1,27 +1,27 @@
 /* Latency of the links between servers. */
 #include "base/text/typed.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
 static void store(json_t *faults, const json_t *request)
 {
-    fault_put_number(faults, "delay_us", field_number(request, "delay_us", 0));
-    fault_put_number(faults, "jitter_us", field_number(request, "jitter_us", 0));
+    fault_put_number(faults, "delay_us", FIELD(request, slow_request, delay_us));
+    fault_put_number(faults, "jitter_us", FIELD(request, slow_request, jitter_us));
 }
 
 static void describe(json_t *lines, const json_t *faults)
 {
     struct bytes b = {0};
-    latency_put(&b, field_number(faults, "delay_us", 0), field_number(faults, "jitter_us", 0));
+    latency_put(&b, FIELD(faults, status_faults, delay_us), FIELD(faults, status_faults, jitter_us));
     bytes_printf(&b, " to and from other servers");
     fault_line_take(lines, "slow", &b);
-    fault_brief(lines, "latency +%g ms", (double)field_number(faults, "delay_us", 0) / US_PER_MS);
+    fault_brief(lines, "latency +%g ms", (double)FIELD(faults, status_faults, delay_us) / US_PER_MS);
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)
 {
-    l->delay_us[server] = field_number(faults, "delay_us", 0);
-    l->jitter_us[server] = field_number(faults, "jitter_us", 0);
+    l->delay_us[server] = FIELD(faults, status_faults, delay_us);
+    l->jitter_us[server] = FIELD(faults, status_faults, jitter_us);
 }
 
 const struct fault fault_slow = {

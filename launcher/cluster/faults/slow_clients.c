@@ -4,8 +4,9 @@
 #include "base/share.h"
 #include "base/text/typed.h"
 #include "launcher/cluster/faults/common/one_client.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 enum { GB = 1000 * 1000 * 1000 };
 
@@ -33,12 +34,12 @@ static const struct option_row params[] = {
 
 static const char *check(json_t *request)
 {
-    bool pieces = field_number(request, "slice", 0) > 0;
-    if (json_is_true(json_object_get(request, "requests")) && !field_number(request, "delay_us", 0))
+    bool pieces = FIELD(request, slow_clients_request, slice) > 0;
+    if (FIELD(request, slow_clients_request, requests) && !FIELD(request, slow_request, delay_us))
         return "--requests needs --delay, because it applies that delay to requests";
-    if (!pieces && field_number(request, "gap_us", 0))
+    if (!pieces && FIELD(request, slow_clients_request, gap_us))
         return "--gap needs --slice, because it sets the pause before each piece of a response";
-    if (pieces && field_number(request, "gap_us", 0) < US_PER_MS)
+    if (pieces && FIELD(request, slow_clients_request, gap_us) < US_PER_MS)
         json_object_set_new(request, "gap_us", json_integer(US_PER_MS));
     const char *wrong = one_client_check(request);
     return wrong ? wrong : fault_check_jitter(request);
@@ -66,9 +67,9 @@ static void store(json_t *faults, const json_t *request)
 
 static void affect(struct links *l, size_t server, const json_t *faults)
 {
-    l->pace[server] = client_pace_of(json_object_get(faults, "clients"));
+    l->pace[server] = client_pace_of(FIELD(faults, status_faults, clients));
     json_decref(l->slowed[server]);
-    l->slowed[server] = json_incref(json_object_get(faults, "slowed"));
+    l->slowed[server] = json_incref(FIELD(faults, status_faults, slowed));
 }
 
 static void put_share(struct bytes *b, const struct client_pace *p)
@@ -111,7 +112,7 @@ static void describe_client(json_t *lines, const json_t *slowed)
 {
     struct bytes b = {0};
     const struct client_pace pace = client_pace_of(slowed);
-    bytes_printf(&b, "for %s, ", field_string(slowed, "client"));
+    bytes_printf(&b, "for %s, ", FIELD(slowed, status_client, client));
     put_pace(&b, &pace, "responses");
     fault_line_take(lines, "slow-client", &b);
     fault_brief(lines, "one client slowed down");
@@ -119,11 +120,11 @@ static void describe_client(json_t *lines, const json_t *slowed)
 
 static void describe(json_t *lines, const json_t *faults)
 {
-    const json_t *slowed = json_object_get(faults, "slowed");
+    const json_t *slowed = FIELD(faults, status_faults, slowed);
     for (size_t i = 0; i < json_array_size(slowed); i++) describe_client(lines, json_array_get(slowed, i));
-    if (!json_object_get(faults, "clients")) return;
+    if (!FIELD(faults, status_faults, clients)) return;
     struct bytes b = {0};
-    const struct client_pace pace = client_pace_of(json_object_get(faults, "clients"));
+    const struct client_pace pace = client_pace_of(FIELD(faults, status_faults, clients));
     put_pace(&b, &pace, "responses to clients");
     fault_line_take(lines, "slow-clients", &b);
     fault_brief(lines, pace.silent ? "responses blocked" : "clients slowed down");
@@ -142,8 +143,8 @@ static void headline(struct bytes *b, const char *who, const json_t *request)
 
 static void put(json_t *message, const json_t *faults)
 {
-    json_object_update(message, json_object_get(faults, "clients"));
-    json_object_set(message, "slowed", json_object_get(faults, "slowed"));
+    json_object_update(message, FIELD(faults, status_faults, clients));
+    json_object_set(message, "slowed", FIELD(faults, status_faults, slowed));
 }
 
 /* --- torture --- */

@@ -2,6 +2,7 @@
 #include "launcher/cluster/network/relayed_client.h"
 
 #include "launcher/cluster/faults/common/one_client.h"
+#include "launcher/cluster/status_fields.h"
 
 /* Returns the beginning of a buffer, which is enough for the session in a connect request or response. */
 static struct slice first_bytes(struct evbuffer *in)
@@ -27,8 +28,8 @@ void relayed_client_choose(struct relayed_client *c, const struct links *l, size
 {
     if (!c->requested) return;
     const json_t *blocked = fault_in(l->blocked[server], c), *slowed = fault_in(l->slowed[server], c);
-    c->cut = json_object_get(blocked, "cut") != NULL;
-    c->refused = json_object_get(blocked, "refuse") != NULL;
+    c->cut = FIELD_HAS(blocked, status_client, cut);
+    c->refused = FIELD_HAS(blocked, status_client, refuse);
     c->slow = slowed != NULL;
     c->pace = client_pace_of(slowed);
 }

@@ -17,6 +17,7 @@
 #include "launcher/history/events/fates_table.h"
 #include "launcher/history/events/model.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "os/files/mapped.h"
 
@@ -317,7 +318,7 @@ static bool write_sample(struct events *e, const struct queued_event *n)
                                           "max_us",  "waiting_us", "outage_since", "outage_until"};
     enum { FIRST = 3, NUMBERS = sizeof numbers / sizeof *numbers };
     json_t *more = json_loads(n->more, 0, NULL);
-    char *errors = json_dumps(json_object_get(more, "errors"), JSON_COMPACT);
+    char *errors = json_dumps(FIELD(more, TRACE_SAMPLE, errors), JSON_COMPACT);
     sqlite3_bind_int64(e->sample, 1, e->run);
     sqlite3_bind_int64(e->sample, 2, n->at_us);
     for (int i = 0; i < NUMBERS; i++) {
@@ -493,14 +494,14 @@ void events_add(struct events *e, const struct event_line *event)
     json_t *more = json_copy(event->line);
     n->at_us = event->at_us;
     n->server = event->sid;
-    n->session = field_number(event->line, "session", 0);
+    n->session = FIELD(event, any_event, session);
     n->id = event->kind;
-    n->kind = xstrdup(field_string(event->line, "fact"));
-    n->wall_us = field_number(event->line, "wall_us", 0);
+    n->kind = xstrdup(FIELD(event, any_event, fact));
+    n->wall_us = FIELD(event, TRACE_CLOCK_SET, wall_us);
     n->outage = outage_change_by(event);
     n->sample = event->kind == TRACE_SAMPLE;
-    if (n->outage == OUTAGE_BEGINS) n->cause = xstrdup(field_string(event->line, "cause"));
-    n->continues = field_number(event->line, "since", 0) != 0;
+    if (n->outage == OUTAGE_BEGINS) n->cause = xstrdup(FIELD(event, TRACE_UNAVAILABLE, cause));
+    n->continues = FIELD(event, TRACE_UNAVAILABLE, since) != 0;
     n->traffic = trace_is_traffic(event->kind);
     json_object_del(more, "t");
     json_object_del(more, "sid");

@@ -10,6 +10,7 @@
 #include "launcher/history/events/events.h"
 #include "launcher/history/events/events_schema.h"
 #include "launcher/history/events/fates_table.h"
+#include "launcher/terminal/fields.h"
 
 /* --- events --- */
 
@@ -204,11 +205,11 @@ void events_log_free(struct events_log *log)
 void events_take_flush(struct events_log *log, const json_t *reply)
 {
     const struct events_run *run = log->n_runs ? &log->runs[log->n_runs - 1] : NULL;
-    int64_t n = field_number(reply, "unwritten", 0);
+    int64_t n = FIELD(reply, result_line, unwritten);
     bool cut_off = !reply && run && run->supervisor && !run->ended_us;
     if (n > 0)
         log->unwritten = xasprintf("%" PRId64 " event%s not recorded yet: %s", n, n == 1 ? " is" : "s are",
-                                   field_string(reply, "write_error"));
+                                   FIELD(reply, result_line, write_error));
     else if (cut_off)
         log->unwritten = xstrdup("the last events may be missing: the supervisor was killed, or its disk was full");
 }
@@ -221,8 +222,8 @@ char *events_gap(const struct events_log *log)
     bool was_reset = false;
     for (size_t at = log->n_events; !was_reset && at > 0 && log->events[at - 1].run == log->n_runs - 1; at--) {
         const struct event_line *event = &log->events[at - 1];
-        if (event->kind == TRACE_DROPPED) dropped += event_line_number(event, "lines", 0);
-        was_reset = strcmp(event_line_text(event, "verb"), "reset") == 0;
+        if (event->kind == TRACE_DROPPED) dropped += FIELD(event, TRACE_DROPPED, lines);
+        was_reset = strcmp(FIELD(event, any_event, verb), "reset") == 0;
     }
 
     if (dropped > 0)

@@ -7,7 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/events/fates_table.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 #define OUTAGE_COLUMNS                                                                                                 \
     "(id integer primary key, run integer not null, since integer not null, until integer, cause text not null)"
@@ -40,7 +40,7 @@ const char events_schema[] =
 static bool add_outage(sqlite3_stmt *events, sqlite3_stmt *outages)
 {
     json_t *more = json_loads((const char *)sqlite3_column_text(events, 2), 0, NULL);
-    int64_t until_us = sqlite3_column_int64(events, 1), lasted_us = field_number(more, "unavailable_us", 0);
+    int64_t until_us = sqlite3_column_int64(events, 1), lasted_us = FIELD(more, TRACE_WRITE, unavailable_us);
     json_decref(more);
     if (lasted_us <= 0) return true;
     sqlite3_bind_int64(outages, 1, sqlite3_column_int64(events, 0));

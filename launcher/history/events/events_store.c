@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/events/events_schema.h"
+#include "launcher/terminal/fields.h"
 
 /* Runs a statement that sqlite3_mprintf() has made, and frees it. */
 static bool run_made(sqlite3 *db, char *sql)
@@ -21,7 +22,7 @@ static bool store_event(sqlite3 *db, const struct event_line *event)
     json_object_del(more, "sid");
     json_object_del(more, "fact");
     char *text = json_dumps(more, JSON_COMPACT);
-    long long at_us = event->at_us, sid = event->sid, session = event_line_number(event, "session", 0);
+    long long at_us = event->at_us, sid = event->sid, session = FIELD(event, any_event, session);
     bool ok = run_made(
         db, trace_is_traffic(event->kind)
                 ? sqlite3_mprintf(

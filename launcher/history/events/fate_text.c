@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "launcher/history/events/fates.h"
+#include "launcher/terminal/fields.h"
 
 enum { SIDS = 256 };
 
@@ -155,7 +156,7 @@ void fate_put(struct bytes *b, const struct write_fate *w)
 /* Appends the number of writes that an event is about: "3 writes". */
 static void put_count(struct bytes *b, const json_t *event)
 {
-    int64_t n = (int64_t)json_array_size(json_object_get(event, "writes")) + field_number(event, "more", 0);
+    int64_t n = (int64_t)json_array_size(FIELD(event, TRACE_UNFINISHED, writes)) + FIELD(event, TRACE_UNFINISHED, more);
     bytes_printf(b, "%" PRId64 " write%s", n, plural(n));
 }
 
@@ -177,7 +178,7 @@ void put_forwarded(struct bytes *b, const json_t *event)
     put_count(b, event);
     bytes_printf(
         b, " from clients of zoo%" PRId64 ", and that server may not have received the proposals for these writes",
-        field_number(event, "peer", 0));
+        FIELD(event, TRACE_FORWARDED, peer));
 }
 
 void put_truncated(struct bytes *b, const json_t *event)
@@ -189,6 +190,6 @@ void put_truncated(struct bytes *b, const json_t *event)
 
 void put_inherited(struct bytes *b, const json_t *event)
 {
-    bytes_printf(b, "commits its history up to zxid %s, and begins epoch %" PRId64, field_string(event, "zxid"),
-                 field_number(event, "epoch", 0));
+    bytes_printf(b, "commits its history up to zxid %s, and begins epoch %" PRId64,
+                 FIELD_TEXT(event, TRACE_INHERITED, zxid), FIELD(event, TRACE_INHERITED, epoch));
 }

@@ -7,6 +7,7 @@
 
 #include "base/map.h"
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "wire/proto.h"
 
 /* WRITES_KEPT: the latest writes whose fate is updated. LEADERS_KEPT: the latest elections that can decide it. */
@@ -117,22 +118,22 @@ static char *clean(const char *text)
 /* Adds a write of an event, or what the event says about a known one. */
 static struct write_fate *take_write(struct fates *f, const struct event_line *event, const json_t *from)
 {
-    int64_t zxid = field_number(from, "zxid", 0), session = field_number(from, "session", 0);
-    int32_t cxid = (int32_t)field_number(from, "cxid", 0);
+    int64_t zxid = FIELD(from, listed_write, zxid), session = FIELD(from, listed_write, session);
+    int32_t cxid = (int32_t)FIELD(from, listed_write, cxid);
     struct write_fate *w = find_write(f, zxid, session, cxid);
     if (!w) {
         w = add_write(f, &(struct write_fate){.since = {f->run, event->at_us},
                                               .session = session,
                                               .cxid = cxid,
-                                              .type = xstrdup(field_string(from, "type")),
-                                              .path = clean(field_string(from, "path")),
-                                              .error = xstrdup(field_string(from, "error"))});
+                                              .type = xstrdup(FIELD(from, listed_write, type)),
+                                              .path = clean(FIELD(from, listed_write, path)),
+                                              .error = xstrdup(FIELD(from, listed_write, error))});
     } else if (w->since.run == f->run && event->at_us < w->since.at_us) {
         w->since.at_us = event->at_us;
     }
     w->changed = true;
     if (zxid) w->zxid = zxid;
-    if (json_is_true(json_object_get(from, "waiting"))) w->reply = REPLY_CONNECTION_LOSS;
+    if (FIELD(from, listed_write, waiting)) w->reply = REPLY_CONNECTION_LOSS;
     return w;
 }
 
@@ -156,7 +157,7 @@ static void take_writes(struct fates *f, const struct event_line *event)
         if (event->kind == TRACE_UNFINISHED && f->stops[event->sid].exited_us != event->at_us) w->interrupted = true;
         if (event->kind == TRACE_DYING) continue; /* its log may lack them */
         /* Without a zxid, the server has only the client of the write. */
-        if (field_number(from, "zxid", 0)) fate_set_on(w, event->sid);
+        if (FIELD(from, listed_write, zxid)) fate_set_on(w, event->sid);
         if (event->kind != TRACE_UNANSWERED) continue;
         w->reply = REPLY_CONNECTION_LOSS;
         if (w->zxid && !w->settled) settle(w, *w->error ? FATE_REFUSED : FATE_SURVIVED, w->since);
@@ -169,13 +170,13 @@ static void take_range(struct fates *f, const struct event_line *event)
     struct stop *s = &f->stops[event->sid];
     s->run = f->run;
     s->unfinished_us = event->at_us;
-    s->committed = event_line_number(event, "committed", 0);
-    s->logged = event_line_number(event, "logged", 0);
+    s->committed = FIELD(event, TRACE_UNFINISHED, committed);
+    s->logged = FIELD(event, TRACE_UNFINISHED, logged);
 }
 
 static void take_connection(struct fates *f, const struct event_line *event)
 {
-    uint64_t session = (uint64_t)event_line_number(event, "session", 0);
+    uint64_t session = (uint64_t)FIELD(event, any_event, session);
     struct connection *c = map_get(&f->connections, session);
     if (event->kind == TRACE_SESSION_CLOSED || event->kind == TRACE_SESSION_EXPIRED) {
         free(map_del(&f->connections, session));
@@ -193,8 +194,8 @@ static void take_connection(struct fates *f, const struct event_line *event)
 static void add_leader(struct fates *f, const struct event_line *event, bool known)
 {
     if (f->n_leaders == LEADERS_KEPT) memmove(f->leaders, f->leaders + 1, --f->n_leaders * sizeof *f->leaders);
-    f->leaders[f->n_leaders++] = (struct inheritance){.epoch = event_line_number(event, "epoch", 0),
-                                                      .zxid = known ? event_line_number(event, "zxid", 0) : 0,
+    f->leaders[f->n_leaders++] = (struct inheritance){.epoch = FIELD(event, TRACE_INHERITED, epoch),
+                                                      .zxid = known ? FIELD(event, TRACE_INHERITED, zxid) : 0,
                                                       .at = {f->run, event->at_us},
                                                       .known = known};
 }
@@ -203,7 +204,7 @@ static void add_leader(struct fates *f, const struct event_line *event, bool kno
  * leader reports nothing. */
 static void take_joined(struct fates *f, const struct event_line *event)
 {
-    int64_t epoch = event_line_number(event, "epoch", 0);
+    int64_t epoch = FIELD(event, any_event, epoch);
     for (size_t i = 0; i < f->n; i++) {
         struct write_fate *w = f->writes[i];
         bool has = w->zxid && fate_is_on(w, event->sid) && zxid_epoch(w->zxid) < epoch && !w->removed.run;
@@ -214,9 +215,9 @@ static void take_joined(struct fates *f, const struct event_line *event)
 /* A server of Apache ZooKeeper begins to lead without `inherited`. */
 static void take_serving(struct fates *f, const struct event_line *event)
 {
-    int64_t epoch = event_line_number(event, "epoch", 0);
-    bool leads = strcmp(event_line_text(event, "state"), "leading") == 0 ||
-                 strcmp(event_line_text(event, "state"), "leader") == 0;
+    int64_t epoch = FIELD(event, TRACE_SERVING, epoch);
+    bool leads = strcmp(FIELD(event, TRACE_SERVING, state), "leading") == 0 ||
+                 strcmp(FIELD(event, TRACE_SERVING, state), "leader") == 0;
     if (!leads) {
         take_joined(f, event);
         return;
@@ -230,8 +231,8 @@ static void take_serving(struct fates *f, const struct event_line *event)
 /* A discarded write is deleted when its server has joined the leader. */
 static void take_removal(struct fates *f, const struct event_line *event)
 {
-    bool snap = strcmp(event_line_text(event, "mode"), "SNAP") == 0;
-    int64_t zxid = event_line_number(event, "zxid", 0);
+    bool snap = strcmp(FIELD(event, TRACE_TRUNCATED, mode), "SNAP") == 0;
+    int64_t zxid = FIELD(event, TRACE_TRUNCATED, zxid);
     for (size_t i = 0; i < f->n; i++) {
         struct write_fate *w = f->writes[i];
         if (!w->zxid || !fate_is_on(w, event->sid) || (!snap && w->zxid <= zxid)) continue;
@@ -391,12 +392,12 @@ void fates_take(struct fates *f, const struct event_line *event)
         s->exited_before_us = s->run == f->run ? s->exited_us : 0;
         s->run = f->run;
         s->exited_us = event->at_us;
-        s->applied = event_line_number(event, "applied", 0);
-        s->answering = event_line_number(event, "answering", 0);
+        s->applied = FIELD(event, TRACE_EXITED, applied);
+        s->answering = FIELD(event, TRACE_EXITED, answering);
         take_committed(f, s->applied);
         if (f->leader == event->sid) f->leader = 0;
         break;
-    case TRACE_LAST_WRITE: take_committed(f, event_line_number(event, "zxid", 0)); break;
+    case TRACE_LAST_WRITE: take_committed(f, FIELD(event, TRACE_LAST_WRITE, zxid)); break;
     case TRACE_NOT_SERVING:
         s->run = f->run;
         s->not_serving_us = event->at_us;

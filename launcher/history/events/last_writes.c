@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "launcher/terminal/fields.h"
+
 static void add(struct last_writes *w, int64_t zxid, bool committed, const json_t *what)
 {
     size_t at = w->n;
@@ -38,21 +40,21 @@ static void truncate_to(struct last_writes *w, int64_t zxid, bool snapshot)
 
 void last_writes_update(struct last_writes *w, const struct event_line *event, const struct last_writes *leader)
 {
-    int64_t zxid = event_line_number(event, "zxid", 0);
+    int64_t zxid = FIELD(event, any_event, zxid);
     size_t i;
     const json_t *one;
     switch (event->kind) {
     case TRACE_LAST_WRITE:
         *w = (struct last_writes){0};
         add(w, zxid, true, NULL);
-        json_array_foreach(json_object_get(event->line, "last"), i, one)
-            add(w, field_number(one, "zxid", 0), json_is_true(json_object_get(one, "committed")), one);
+        json_array_foreach(FIELD(event, TRACE_LAST_WRITE, last), i, one)
+            add(w, FIELD(one, listed_write, zxid), FIELD(one, listed_write, committed), one);
         break;
     case TRACE_UNFINISHED:
-        json_array_foreach(json_object_get(event->line, "writes"), i, one) if (field_number(one, "zxid", 0))
-            add(w, field_number(one, "zxid", 0), false, one);
+        json_array_foreach(FIELD(event, TRACE_UNFINISHED, writes), i, one) if (FIELD(one, listed_write, zxid))
+            add(w, FIELD(one, listed_write, zxid), false, one);
         break;
-    case TRACE_TRUNCATED: truncate_to(w, zxid, strcmp(event_line_text(event, "mode"), "SNAP") == 0); break;
+    case TRACE_TRUNCATED: truncate_to(w, zxid, strcmp(FIELD(event, TRACE_TRUNCATED, mode), "SNAP") == 0); break;
     case TRACE_INHERITED:
         for (i = 0; i < w->n; i++) w->all[i].committed = true;
         break;
@@ -77,7 +79,8 @@ json_t *last_writes_json(const struct last_writes *w)
         char zxid[24];
         snprintf(zxid, sizeof zxid, "0x%" PRIx64, (uint64_t)w->all[i].zxid);
         json_t *one = json_pack("{s:s, s:b}", "zxid", zxid, "committed", (int)w->all[i].committed);
-        json_t *type = json_object_get(w->all[i].what, "type"), *path = json_object_get(w->all[i].what, "path");
+        json_t *type = FIELD_JSON(w->all[i].what, listed_write, type),
+               *path = FIELD_JSON(w->all[i].what, listed_write, path);
         if (type) json_object_set(one, "type", type);
         if (path) json_object_set(one, "path", path);
         json_array_append_new(all, one);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 
 /* A server whose process is started and ended by events. */
 struct server_past {
@@ -79,8 +80,8 @@ static void take_ensemble(struct model *m, const struct event_line *event)
     struct ensemble_now *e = &m->ensemble;
     switch (outage_change_by(event)) {
     case OUTAGE_BEGINS:
-        e->stopped_us = event_line_number(event, "since", event->at_us);
-        e->cause = outage_cause_named(event_line_text(event, "cause"));
+        e->stopped_us = FIELD_OR(event, TRACE_UNAVAILABLE, since, event->at_us);
+        e->cause = outage_cause_named(FIELD(event, TRACE_UNAVAILABLE, cause));
         break;
     case OUTAGE_ENDS:
         e->stopped_us = 0;

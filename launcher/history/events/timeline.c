@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 
 /* Identical sentences of several servers are merged into one line if they are at most TOGETHER_US apart, in
  * microseconds. */
@@ -62,8 +63,8 @@ void timeline_free(struct timeline *t)
 static void follow_leader(struct timeline *t, const struct event_line *event)
 {
     bool *leading = &t->leading[event->sid];
-    if (event->kind == TRACE_ELECTED) *leading = field_number(event->line, "leader", -1) == event->sid;
-    if (event->kind == TRACE_STATE) *leading = strcmp(field_string(event->line, "state"), "leading") == 0;
+    if (event->kind == TRACE_ELECTED) *leading = FIELD_OR(event, TRACE_ELECTED, leader, -1) == event->sid;
+    if (event->kind == TRACE_STATE) *leading = strcmp(FIELD(event, TRACE_STATE, state), "leading") == 0;
 }
 
 void timeline_add(struct timeline *t, const struct event_line *event)

@@ -3,12 +3,12 @@
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/requests/client_cause.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 static void put_write(struct bytes *b, const json_t *event)
 {
-    const json_t *write = json_array_get(json_object_get(event, "writes"), 0);
-    if (write) bytes_printf(b, " `%s %s`", field_string(write, "type"), field_string(write, "path"));
+    const json_t *write = json_array_get(FIELD(event, TRACE_WEAK, writes), 0);
+    if (write) bytes_printf(b, " `%s %s`", FIELD(write, listed_write, type), FIELD(write, listed_write, path));
 }
 
 /* The experience of a session with each behaviour that servers report: the text before and after the name of its write.
@@ -39,10 +39,10 @@ static const struct {
 
 void put_weak(struct bytes *b, const json_t *event)
 {
-    const char *name = field_string(event, "behaviour");
+    const char *name = FIELD(event, TRACE_WEAK, behaviour);
     int i = 0;
     while (i < WEAK_COUNT && strcmp(name, weak_behaviours[i].name) != 0) i++;
-    bytes_printf(b, "session %s ", field_string(event, "session"));
+    bytes_printf(b, "session %s ", FIELD_TEXT(event, TRACE_WEAK, session));
     if (i == WEAK_COUNT || !stories[i].before) {
         bytes_printf(b, "was affected by `%s` (weak-guarantees.md)", name);
         return;
@@ -55,6 +55,6 @@ void put_weak(struct bytes *b, const json_t *event)
 
 void put_session_full(struct bytes *b, const json_t *event)
 {
-    bytes_printf(b, "session %s cannot create more ephemeral znodes: %s", field_string(event, "session"),
-                 field_string(event, "reason"));
+    bytes_printf(b, "session %s cannot create more ephemeral znodes: %s",
+                 FIELD_TEXT(event, TRACE_SESSION_FULL, session), FIELD(event, TRACE_SESSION_FULL, reason));
 }

@@ -15,6 +15,7 @@
 #include "launcher/history/incidents/incident_verdict.h"
 #include "launcher/history/incidents/incident_writes.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 
 enum { TEXT_COLUMN = 25 };
@@ -410,7 +411,7 @@ static json_t *before_json(const struct incident *i, const struct events_log *lo
         if (!is_before && event->kind == TRACE_LAST_WRITE)
             committed = last_writes_committed(&i->moments[at - 1].writes);
     }
-    const json_t *cut = fault ? json_object_get(fault->line, "cut") : NULL;
+    const json_t *cut = fault ? FIELD(fault, TRACE_FAULT, cut) : NULL;
     json_t *servers = json_array();
     for (int id = 1; id < MODEL_SIDS; id++) {
         if (!seen[id]) continue;

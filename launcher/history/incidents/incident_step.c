@@ -7,6 +7,7 @@
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/server_state.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 static bool has_text(const struct event_line *event, const char *key, const char *text)
 {
@@ -17,15 +18,15 @@ void step_put_title(struct bytes *b, const struct event_line *step)
 {
     const struct step_trap trap = at_step_of(step->line);
     bytes_printf(b, "zoo%" PRId64 "%s %s at step %s", step->sid, trap.side == SIDE_LEADER ? " (leader)" : "",
-                 step_fault_done(trap.fault), event_line_text(step, "at"));
+                 step_fault_done(trap.fault), FIELD(step, TRACE_STEP, at));
 }
 
 void step_put_state(struct bytes *b, const struct event_line *step)
 {
     const struct step_trap trap = at_step_of(step->line);
-    const char *mode = event_line_text(step, "mode");
+    const char *mode = FIELD(step, TRACE_STEP, mode);
     bytes_printf(b, "zoo%" PRId64 " was %s at step %s%s%s: %s", step->sid, step_fault_done(trap.fault),
-                 event_line_text(step, "at"), *mode ? " of a " : "", mode, recovery_step_text(trap.step));
+                 FIELD(step, TRACE_STEP, at), *mode ? " of a " : "", mode, recovery_step_text(trap.step));
 }
 
 /* The events of a server after the fault, up to the end of its next recovery. Each is NULL if it was not recorded. */
@@ -51,8 +52,8 @@ static struct sequel find_sequel(const struct events_log *log, size_t at)
 
 static void put_received(struct bytes *b, const struct sequel *s)
 {
-    int64_t n = event_line_number(s->synced, "transactions", -1), leader = event_line_number(s->synced, "leader", 0);
-    bytes_printf(b, "received a %s", event_line_text(s->synced, "mode"));
+    int64_t n = FIELD_OR(s->synced, TRACE_SYNCED, transactions, -1), leader = FIELD(s->synced, TRACE_SYNCED, leader);
+    bytes_printf(b, "received a %s", FIELD(s->synced, TRACE_SYNCED, mode));
     if (n >= 0 && has_text(s->synced, "mode", "DIFF")) bytes_printf(b, " with %" PRId64 " transaction%s", n, plural(n));
     if (leader > 0) bytes_printf(b, " from zoo%" PRId64, leader);
     if (s->truncated) bytes_printf(b, ", and truncated its log to remove transactions that the leader did not have");
@@ -68,12 +69,12 @@ void step_put_sequel(struct bytes *b, const struct events_log *log, size_t at)
     }
     bytes_printf(b, "%s, zoo%" PRId64 " ", s.restarted ? "in its next recovery" : "afterwards", id);
     if (s.end->kind == TRACE_EXITED)
-        bytes_printf(b, "crashed%s%s", *event_line_text(s.end, "last") ? ": " : "", event_line_text(s.end, "last"));
+        bytes_printf(b, "crashed%s%s", *FIELD(s.end, TRACE_EXITED, last) ? ": " : "", FIELD(s.end, TRACE_EXITED, last));
     else if (s.end->kind == TRACE_STEP)
         bytes_printf(b, "was %s at step %s", step_fault_done(at_step_of(s.end->line).fault),
-                     event_line_text(s.end, "at"));
+                     FIELD(s.end, TRACE_STEP, at));
     else if (has_text(s.end, "state", "leading"))
-        bytes_printf(b, "became the leader of epoch %" PRId64, event_line_number(s.end, "epoch", 0));
+        bytes_printf(b, "became the leader of epoch %" PRId64, FIELD(s.end, TRACE_SERVING, epoch));
     else if (s.synced)
         put_received(b, &s);
     else
@@ -83,12 +84,12 @@ void step_put_sequel(struct bytes *b, const struct events_log *log, size_t at)
 json_t *step_json(const struct events_log *log, size_t at)
 {
     const struct event_line *step = &log->events[at];
-    const char *mode = event_line_text(step, "mode");
+    const char *mode = FIELD(step, TRACE_STEP, mode);
     struct bytes next = {0};
     step_put_sequel(&next, log, at);
     json_t *all = json_pack("{s:I, s:s, s:s, s:s, s:s?, s:s, s:o}", "server", (json_int_t)step->sid, "at",
-                            event_line_text(step, "at"), "fault", event_line_text(step, "fault"), "as",
-                            event_line_text(step, "as"), "mode", *mode ? mode : NULL, "state",
+                            FIELD(step, TRACE_STEP, at), "fault", FIELD(step, TRACE_STEP, fault), "as",
+                            FIELD(step, TRACE_STEP, as), "mode", *mode ? mode : NULL, "state",
                             recovery_step_text(at_step_of(step->line).step), "next", word_json(bytes_text(&next)));
     bytes_free(&next);
     return all;

@@ -7,6 +7,7 @@
 
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_writes.h"
+#include "launcher/terminal/fields.h"
 
 static bool is_selected(const struct client_filter *only, int64_t session, int64_t at_us)
 {
@@ -16,7 +17,7 @@ static bool is_selected(const struct client_filter *only, int64_t session, int64
 /* Returns the cause for a fault at one request. */
 static enum client_cause cause_of_hit(const struct event_line *hit)
 {
-    const char *fault = event_line_text(hit, "fault"), *request = event_line_text(hit, "request");
+    const char *fault = FIELD(hit, TRACE_HIT, fault), *request = FIELD(hit, TRACE_HIT, request);
     if (strcmp(fault, "event lost") == 0) return CAUSE_LOST_WATCH;
     if (strcmp(fault, "late write") == 0) return CAUSE_LATE_WRITE;
     if (strcmp(fault, "reply lost") != 0) return CAUSE_LOST_CONNECTION;
@@ -26,19 +27,19 @@ static enum client_cause cause_of_hit(const struct event_line *hit)
 static enum client_cause cause_of_weak(const struct event_line *event)
 {
     for (enum weak w = 0; w < WEAK_COUNT; w++)
-        if (strcmp(weak_behaviours[w].name, event_line_text(event, "behaviour")) == 0) return client_cause_of_weak(w);
+        if (strcmp(weak_behaviours[w].name, FIELD(event, TRACE_WEAK, behaviour)) == 0) return client_cause_of_weak(w);
     return CAUSE_NONE;
 }
 
 static bool has_reason(const struct event_line *event, enum reason reason)
 {
-    return strcmp(event_line_text(event, "reason"), reason_text(reason)) == 0;
+    return strcmp(FIELD(event, any_event, reason), reason_text(reason)) == 0;
 }
 
 /* Returns the effect that an event shows, without its text. */
 static struct incident_verdict verdict_of_event(const struct incident *i, const struct event_line *event)
 {
-    struct incident_verdict v = {.session = (int64_t)strtoull(event_line_text(event, "session"), NULL, 16),
+    struct incident_verdict v = {.session = (int64_t)strtoull(FIELD_TEXT(event, any_event, session), NULL, 16),
                                  .at_us = event->at_us};
     bool has_fault = strcmp(i->kind, "boot") != 0;
     bool is_refused = event->kind == TRACE_SESSION_REFUSED && has_reason(event, REASON_SESSION_GONE);

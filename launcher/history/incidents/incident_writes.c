@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 
 /* Returns whether the time is in the incident. It ends when the next one begins. */
 static bool contains(const struct incident *i, const struct events_log *log, struct fate_time t)
@@ -29,8 +30,8 @@ static int64_t count_reported(const struct incident *i, const struct events_log 
     int64_t most = 0;
     for (size_t at = i->first; at < i->end; at++) {
         const struct event_line *e = &log->events[at];
-        int64_t more = e->kind == TRACE_UNFINISHED ? event_line_number(e, "more", 0) : 0;
-        int64_t all = more ? more + (int64_t)json_array_size(json_object_get(e->line, "writes")) : 0;
+        int64_t more = e->kind == TRACE_UNFINISHED ? FIELD(e, TRACE_UNFINISHED, more) : 0;
+        int64_t all = more ? more + (int64_t)json_array_size(FIELD(e, TRACE_UNFINISHED, writes)) : 0;
         if (all > most) most = all;
     }
     return most;
@@ -42,7 +43,7 @@ bool incident_writes_unknown(const struct incident *i, const struct events_log *
     for (size_t at = i->end; at > 0 && events_run_of(log, &log->events[at - 1]) == i->run; at--) {
         const struct event_line *e = &log->events[at - 1];
         bool ready = e->kind == TRACE_READY || e->kind == TRACE_REACHABLE;
-        if (ready && !*event_line_text(e, "client")) return true; /* only zkserver reports this address */
+        if (ready && !*FIELD(e, TRACE_READY, client)) return true; /* only zkserver reports this address */
     }
     return false;
 }

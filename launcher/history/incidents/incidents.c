@@ -10,7 +10,7 @@
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_step.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 /* In microseconds. TOGETHER_US: events of the same kind within this time belong to one incident, even if no common
  * command caused them. EXPLAINS_US: a fault can be the cause of a loss up to this time later, because servers detect
@@ -59,7 +59,7 @@ static const struct event_word words[TRACE_KINDS] = {
 static bool is_expire_command(const struct event_line *event)
 {
     return event->kind == TRACE_SESSION_EXPIRED &&
-           strcmp(event_line_text(event, "reason"), reason_text(REASON_ORDERED)) == 0;
+           strcmp(FIELD(event, TRACE_SESSION_EXPIRED, reason), reason_text(REASON_ORDERED)) == 0;
 }
 
 static const struct event_word *word_of(const struct event_line *event)
@@ -72,12 +72,12 @@ static const struct event_word *word_of(const struct event_line *event)
 /* Appends all targets of the operation: "zoo1, zoo3 (leader)". */
 static void put_hit(struct bytes *b, const struct events_log *log, const struct incident *i)
 {
-    int64_t op = event_line_number(&log->events[i->cause], "op", 0);
+    int64_t op = FIELD(&log->events[i->cause], any_event, op);
     bool named[SIDS] = {false};
     for (size_t at = i->cause; at < i->end; at++) {
         const struct event_line *f = &log->events[at];
         int64_t sid = f->sid;
-        if (sid <= 0 || sid >= SIDS || (at != i->cause && (!op || event_line_number(f, "op", 0) != op))) continue;
+        if (sid <= 0 || sid >= SIDS || (at != i->cause && (!op || FIELD(f, any_event, op) != op))) continue;
         named[sid] = true;
     }
     for (int64_t sid = 1; sid < SIDS; sid++) {
@@ -89,15 +89,15 @@ static void put_hit(struct bytes *b, const struct events_log *log, const struct 
 
 static const struct fault *fault_of(const struct event_line *event)
 {
-    return event->kind == TRACE_FAULT ? fault_find(event_line_text(event, "verb")) : NULL;
+    return event->kind == TRACE_FAULT ? fault_find(FIELD(event, any_event, verb)) : NULL;
 }
 
 /* Appends a fault as its event describes it, or with its servers first, among which the leader is named: "zoo3 (leader)
  * isolated". */
 static void put_fault(struct bytes *b, const struct event_line *f, const struct incident *i)
 {
-    const json_t *targets = json_object_get(f->line, "targets");
-    const char *text = event_line_text(f, "text");
+    const json_t *targets = FIELD(f, TRACE_FAULT, targets);
+    const char *text = FIELD(f, TRACE_FAULT, text);
     const struct fault *fault = fault_of(f);
     if (!fault || !fault->incident || !json_array_size(targets)) {
         bytes_printf(b, "%s", text);
@@ -115,7 +115,7 @@ static void put_fault(struct bytes *b, const struct event_line *f, const struct 
 static const struct event_line *hit_of(const struct events_log *log, const struct incident *i)
 {
     for (const struct event_line *f = &log->events[i->cause]; f < &log->events[i->end]; f++)
-        if (f->kind == TRACE_HIT && strcmp(event_line_text(f, "verb"), i->kind) == 0) return f;
+        if (f->kind == TRACE_HIT && strcmp(FIELD(f, TRACE_HIT, verb), i->kind) == 0) return f;
     return NULL;
 }
 
@@ -125,12 +125,12 @@ static char *what_text(const struct events_log *log, const struct incident *i)
     int64_t sid = f->sid;
     const struct event_word *word = word_of(f);
     struct bytes b = {0};
-    if (*event_line_text(f, "brief")) {
-        bytes_printf(&b, "%s", event_line_text(f, "brief"));
+    if (*FIELD(f, inferred_event, brief)) {
+        bytes_printf(&b, "%s", FIELD(f, inferred_event, brief));
     } else if (strcmp(i->kind, "boot") == 0) {
         bytes_printf(&b, "boot of %d server%s", i->run->servers, plural(i->run->servers));
     } else if (f->kind == TRACE_FAULT && hit_of(log, i)) {
-        bytes_printf(&b, "%s hit %s", i->kind, event_line_text(hit_of(log, i), "request"));
+        bytes_printf(&b, "%s hit %s", i->kind, FIELD(hit_of(log, i), TRACE_HIT, request));
     } else if (is_expire_command(f)) {
         int n = 0;
         for (size_t at = i->cause; at < i->end; at++) n += is_expire_command(&log->events[at]);
@@ -148,23 +148,23 @@ static char *what_text(const struct events_log *log, const struct incident *i)
         bytes_printf(&b, "attached to %d server%s", i->run->servers, plural(i->run->servers));
     } else if (f->kind == TRACE_EXITED) {
         bytes_printf(&b, "zoo%" PRId64 "%s ", sid, sid == i->leader_before && i->run->servers > 1 ? " (leader)" : "");
-        if (*event_line_text(f, "signal"))
-            bytes_printf(&b, "crashed with %s", event_line_text(f, "signal"));
+        if (*FIELD(f, TRACE_EXITED, signal))
+            bytes_printf(&b, "crashed with %s", FIELD(f, TRACE_EXITED, signal));
         else
-            bytes_printf(&b, "crashed with exit code %" PRId64, event_line_number(f, "exit", 0));
+            bytes_printf(&b, "crashed with exit code %" PRId64, FIELD(f, TRACE_EXITED, exit));
     } else if (word) {
         put_hit(&b, log, i);
-        bool again = strcmp(event_line_text(f, "verb"), "restart") == 0;
+        bool again = strcmp(FIELD(f, any_event, verb), "restart") == 0;
         bytes_printf(&b, " %s", again ? "restarted" : word->done);
-        if (*event_line_text(f, "signal") && !again && strcmp(word->kind, "resume") != 0)
-            bytes_printf(&b, " with %s", event_line_text(f, "signal"));
-        if (f->kind == TRACE_UNREACHABLE) bytes_printf(&b, ": %s", event_line_text(f, "reason"));
+        if (*FIELD(f, TRACE_EXITED, signal) && !again && strcmp(word->kind, "resume") != 0)
+            bytes_printf(&b, " with %s", FIELD(f, TRACE_EXITED, signal));
+        if (f->kind == TRACE_UNREACHABLE) bytes_printf(&b, ": %s", FIELD(f, TRACE_UNREACHABLE, reason));
     } else if (f->kind == TRACE_UNAVAILABLE) {
-        bytes_printf(&b, "writes became unavailable: %s", event_line_text(f, "text"));
+        bytes_printf(&b, "writes became unavailable: %s", FIELD(f, TRACE_UNAVAILABLE, text));
     } else if (f->kind == TRACE_LOST_QUORUM) {
         bytes_printf(&b, "zoo%" PRId64 " (leader) lost its quorum", sid);
     } else if (f->kind == TRACE_NOT_SERVING) {
-        bytes_printf(&b, "zoo%" PRId64 " (leader) stopped serving: %s", sid, event_line_text(f, "reason"));
+        bytes_printf(&b, "zoo%" PRId64 " (leader) stopped serving: %s", sid, FIELD(f, TRACE_NOT_SERVING, reason));
     } else if (server_now_leads(&i->moments[i->cause].server)) {
         bytes_printf(&b, "zoo%" PRId64 " became leader instead of zoo%" PRId64, sid, i->leader_before);
     } else {
@@ -179,7 +179,7 @@ static char *what_text(const struct events_log *log, const struct incident *i)
  * other, so a new leader may be seen before the old one is found to be unreachable. */
 static bool is_reported_late(const struct incident *now, const struct event_line *event)
 {
-    int64_t since = event->at_us - event_line_number(event, "within_us", 0);
+    int64_t since = event->at_us - FIELD(event, any_event, within_us);
     return strcmp(now->kind, "lost") == 0 && event->kind == TRACE_UNREACHABLE && since <= now->at_us &&
            event->sid == now->leader_before;
 }
@@ -197,7 +197,7 @@ static bool is_cause(struct incident_search *w, const struct event_line *event)
         return false;
     }
     if (event->kind == TRACE_RECONFIG) {
-        int64_t version = (int64_t)strtoull(event_line_text(event, "version"), NULL, 16), before = w->members;
+        int64_t version = (int64_t)strtoull(FIELD_TEXT(event, TRACE_RECONFIG, version), NULL, 16), before = w->members;
         if (version <= before || !trace_changes_members(event)) return false;
         w->members = version;
         bool ordered = w->changing;
@@ -205,15 +205,15 @@ static bool is_cause(struct incident_search *w, const struct event_line *event)
         return !ordered;
     }
     const struct fault *fault = fault_of(event);
-    if (fault && (fault->acts_later || *event_line_text(event, "at"))) return false;
+    if (fault && (fault->acts_later || *FIELD(event, TRACE_FAULT, at))) return false;
     return word_of(event) != NULL;
 }
 
 /* Returns true if the event is the signal or the isolation with which the supervisor completes a fault at a step. */
 static bool completes_step(const struct event_line *step, const struct event_line *event)
 {
-    if (step->kind != TRACE_STEP || event_line_number(event, "op", 0)) return false;
-    if (event->kind == TRACE_FAULT) return field_lists(event->line, "targets", step->sid);
+    if (step->kind != TRACE_STEP || FIELD(event, any_event, op)) return false;
+    if (event->kind == TRACE_FAULT) return numbers_contain(FIELD(event, TRACE_FAULT, targets), step->sid);
     return event->sid == step->sid && (event->kind == TRACE_KILLED || event->kind == TRACE_PAUSED);
 }
 
@@ -229,10 +229,10 @@ static bool joins(const struct incident_search *w, const struct event_line *even
     if (completes_step(cause, event)) return true;
     /* The leader needs several steps to expire many sessions. */
     if (is_expire_command(cause) && is_expire_command(event)) return t - w->expired_us <= TOGETHER_US;
-    int64_t op = event_line_number(event, "op", 0);
-    if (op) return op == event_line_number(cause, "op", 0);
+    int64_t op = FIELD(event, any_event, op);
+    if (op) return op == FIELD(cause, any_event, op);
     bool alike =
-        cause->kind == event->kind && strcmp(event_line_text(cause, "verb"), event_line_text(event, "verb")) == 0;
+        cause->kind == event->kind && strcmp(FIELD(cause, any_event, verb), FIELD(event, any_event, verb)) == 0;
     return alike && t - now->at_us <= TOGETHER_US;
 }
 
@@ -264,13 +264,13 @@ static void begin(struct incident_search *w, size_t first, size_t cause)
                                 .leader_before = leader_before(w, first)};
     const struct event_word *word = word_of(event);
     bool boot = event->kind == TRACE_STARTED && !same_run;
-    w->now->kind = boot                              ? "boot"
-                   : event->kind == TRACE_EXITED     ? "crash"
-                   : event->kind == TRACE_DOWN       ? "down"
-                   : event->kind == TRACE_STEP       ? step_fault_verb(at_step_of(event->line).fault)
-                   : *event_line_text(event, "verb") ? event_line_text(event, "verb")
-                   : word                            ? word->kind
-                                                     : "lost";
+    w->now->kind = boot                             ? "boot"
+                   : event->kind == TRACE_EXITED    ? "crash"
+                   : event->kind == TRACE_DOWN      ? "down"
+                   : event->kind == TRACE_STEP      ? step_fault_verb(at_step_of(event->line).fault)
+                   : *FIELD(event, any_event, verb) ? FIELD(event, any_event, verb)
+                   : word                           ? word->kind
+                                                    : "lost";
     w->changing = strcmp(w->now->kind, "add") == 0 || strcmp(w->now->kind, "remove") == 0;
     w->now->stopped = boot;
     w->now->over = !boot;
@@ -294,7 +294,7 @@ static bool ends_leadership(const struct incident_search *w, size_t at)
     /* While another server leads, an election alone ends nothing: a former leader can win it by old votes, but no
      * quorum accepts its epoch. A former leader that still reports its role has an old epoch. */
     if (leader) return leads(w->in, event, at) && after->server.epoch >= after->ensemble.epoch;
-    return event->kind == TRACE_ELECTED && event_line_number(event, "leader", -1) == sid && w->now->over;
+    return event->kind == TRACE_ELECTED && FIELD_OR(event, TRACE_ELECTED, leader, -1) == sid && w->now->over;
 }
 
 /* Processes the loss of the leader or of the availability of writes. The last incident is the cause, unless it was too
@@ -322,14 +322,13 @@ static void follow(struct incident_search *w, size_t at)
     if (ends_leadership(w, at)) mark_lost(w, at);
     if (event->kind == TRACE_LED) {
         w->now->over = true;
-        w->now->leaderless_us = event_line_number(event, "leaderless_us", 0);
+        w->now->leaderless_us = FIELD(event, TRACE_LED, leaderless_us);
         w->first_loss = SIZE_MAX;
     }
     if (event->kind == TRACE_WRITE) {
         w->now->over = true;
-        bool own = !json_is_true(json_object_get(event->line, "client"));
-        if (own && event_line_number(event, "unavailable_us", 0) > 0 && !w->now->probe_us)
-            w->now->probe_us = event->at_us;
+        bool own = !FIELD(event, TRACE_WRITE, client);
+        if (own && FIELD(event, TRACE_WRITE, unavailable_us) > 0 && !w->now->probe_us) w->now->probe_us = event->at_us;
         w->first_loss = SIZE_MAX;
     }
 }
@@ -373,15 +372,15 @@ static void finish_marks(struct incident_search *w, struct incident *i)
         int64_t t = f->at_us, sid = f->sid;
         if (leads(w->in, f, at) && !i->leader_after) {
             i->leader_after = sid;
-            i->epoch = event_line_number(f, "epoch", 0);
+            i->epoch = FIELD(f, any_event, epoch);
             marks[MARK_SYNCHRONISED] = t;
         }
         if (!i->leader_after) continue;
         if (f->kind == TRACE_EPOCH && sid == i->leader_after && !marks[MARK_ESTABLISHED]) marks[MARK_ESTABLISHED] = t;
-        if (f->kind == TRACE_ELECTED && sid == i->leader_after && event_line_number(f, "leader", 0) == sid &&
+        if (f->kind == TRACE_ELECTED && sid == i->leader_after && FIELD(f, TRACE_ELECTED, leader) == sid &&
             !marks[MARK_ELECTED])
             marks[MARK_ELECTED] = t;
-        bool for_it = f->kind == TRACE_VOTE && event_line_number(f, "leader", 0) == i->leader_after;
+        bool for_it = f->kind == TRACE_VOTE && FIELD(f, TRACE_VOTE, leader) == i->leader_after;
         if (for_it && marks[MARK_ELECTED] && !marks[MARK_VOTED]) marks[MARK_VOTED] = t;
     }
 }
@@ -389,13 +388,13 @@ static void finish_marks(struct incident_search *w, struct incident *i)
 /* Stores the time of the last change that was applied before a server served again. */
 static void take_last_write(struct incident *i, const struct event_line *f)
 {
-    int64_t last = event_line_number(f, "at", 0), again = i->marks[MARK_SYNCHRONISED];
+    int64_t last = FIELD(f, TRACE_LAST_WRITE, at), again = i->marks[MARK_SYNCHRONISED];
     if ((!again || last < again) && last > i->client_last_us) i->client_last_us = last;
 }
 
 static void count(struct incident *i, const struct event_line *f, bool is_cause)
 {
-    int64_t within = event_line_number(f, "within_us", 0);
+    int64_t within = FIELD(f, any_event, within_us);
     if (within > i->within_us) i->within_us = within;
     i->asked |= within > 0;
     switch (f->kind) {
@@ -407,7 +406,7 @@ static void count(struct incident *i, const struct event_line *f, bool is_cause)
         if (i->stopped && !is_cause && f->at_us >= i->at_us && !i->marks[MARK_DETECTED])
             i->marks[MARK_DETECTED] = f->at_us;
         break;
-    case TRACE_ELECTED: i->rounds += event_line_number(f, "leader", 0) == f->sid; break;
+    case TRACE_ELECTED: i->rounds += FIELD(f, TRACE_ELECTED, leader) == f->sid; break;
     case TRACE_FIRST_WRITE:
         if (i->stopped && !i->client_first_us && f->at_us >= i->marks[MARK_SYNCHRONISED]) i->client_first_us = f->at_us;
         break;

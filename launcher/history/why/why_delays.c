@@ -7,6 +7,7 @@
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* A delay explains the present state for this time, in microseconds. */
 enum { RECENT_US = 60 * US_PER_S };
@@ -17,7 +18,8 @@ void why_add_delay(struct why *w, const struct why_scene *s, const struct event_
     trace_sentence(&text, event, false, DETAIL_ALL);
     why_add(w, trace_name(event->kind), event->sid, event->at_us, bytes_text(&text))->run =
         events_run_of(s->log, event);
-    why_advise(w, event->kind == TRACE_SLOW_FSYNC ? "disk" : trace_name(event->kind), event_line_text(event, "reason"));
+    why_advise(w, event->kind == TRACE_SLOW_FSYNC ? "disk" : trace_name(event->kind),
+               FIELD(event, TRACE_NO_CHANNEL, reason));
 }
 
 static bool has_cause_about(const struct why *w, int64_t server)
@@ -32,7 +34,7 @@ static void add_no_channel(struct why *w, const struct why_scene *s, int64_t ser
 {
     size_t at = why_last(s->log, TRACE_NO_CHANNEL, server, SIZE_MAX);
     if (at == SIZE_MAX || why_time(s, at) < why_time(s, why_last(s->log, TRACE_SERVING, server, SIZE_MAX))) return;
-    int64_t peer = event_line_number(&s->log->events[at], "peer", 0);
+    int64_t peer = FIELD(&s->log->events[at], TRACE_NO_CHANNEL, peer);
     bool has_started_since = why_time(s, why_last(s->log, TRACE_READY, peer, SIZE_MAX)) > why_time(s, at);
     if (!has_started_since && !has_cause_about(w, peer)) why_add_delay(w, s, &s->log->events[at]);
 }

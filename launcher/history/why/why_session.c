@@ -9,6 +9,7 @@
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* A fault that closes connections caused a disconnect that follows within this time, in microseconds. */
 enum { DROPPED_US = 1000000 };
@@ -46,7 +47,7 @@ static void add_weak(struct why *w, const struct why_scene *s, int64_t session)
     for (size_t at = 0; at < s->log->n_events; at++) {
         const struct event_line *f = trace_at(s, at);
         struct bytes text = {0};
-        if (f->kind != TRACE_WEAK || event_line_number(f, "session", 0) != session) continue;
+        if (f->kind != TRACE_WEAK || FIELD(f, TRACE_WEAK, session) != session) continue;
         put_weak(&text, f->line);
         add(w, s, "weak", at, bytes_text(&text));
     }
@@ -57,19 +58,20 @@ static void follow_life(struct life *l, const struct events_log *log)
 {
     for (size_t at = 0; at < log->n_events; at++) {
         const struct event_line *f = &log->events[at];
-        if (!trace_is_traffic(f->kind) || event_line_number(f, "session", 0) != l->id) continue;
+        if (!trace_is_traffic(f->kind) || FIELD(f, any_event, session) != l->id) continue;
         switch (f->kind) {
         case TRACE_SESSION_OPENED:
         case TRACE_SESSION_RESUMED:
             l->attached = at;
             l->left = SIZE_MAX;
-            l->timeout_ms = event_line_number(f, "timeout", l->timeout_ms);
+            l->timeout_ms = FIELD_OR(f, TRACE_SESSION_RESUMED, timeout, l->timeout_ms);
             break;
         case TRACE_SESSION_LEFT:
             if (l->end == SIZE_MAX) l->left = at;
             break;
         case TRACE_SESSION_REFUSED: l->refused = at; break;
-        case TRACE_SESSION_EXPIRED: l->timeout_ms = event_line_number(f, "timeout", l->timeout_ms); /* fall through */
+        case TRACE_SESSION_EXPIRED:
+            l->timeout_ms = FIELD_OR(f, TRACE_SESSION_EXPIRED, timeout, l->timeout_ms); /* fall through */
         case TRACE_SESSION_CLOSED: l->end = at; break;
         default: break;
         }
@@ -86,15 +88,15 @@ static void add_cause(struct why *w, const struct why_scene *s, const char *code
 /* Returns the command that injected a fault, with its options if they were recorded. */
 static const char *command_of(const struct event_line *fault)
 {
-    const char *command = event_line_text(fault, "command");
-    return *command ? command : event_line_text(fault, "verb");
+    const char *command = FIELD(fault, any_event, command);
+    return *command ? command : FIELD(fault, any_event, verb);
 }
 
 /* Returns how this event can have ended sessions of clients of the server; NULL if it cannot. */
 static const struct session_cause *effect_of(const struct event_line *event, int64_t server)
 {
-    const struct fault *f = event->kind == TRACE_FAULT && field_lists(event->line, "targets", server)
-                                ? fault_find(event_line_text(event, "verb"))
+    const struct fault *f = event->kind == TRACE_FAULT && numbers_contain(FIELD(event, TRACE_FAULT, targets), server)
+                                ? fault_find(FIELD(event, any_event, verb))
                                 : NULL;
     for (const struct session_cause *c = f ? f->ends_sessions : NULL; c && c->cause; c++)
         if (!c->option || strstr(command_of(event), c->option)) return c;
@@ -105,9 +107,9 @@ static const struct session_cause *effect_of(const struct event_line *event, int
 static bool ends(const struct event_line *event, const struct event_line *began, int64_t server)
 {
     if (began->kind == TRACE_PAUSED) return event->kind == TRACE_RESUMED && event->sid == server;
-    const char *end = fault_find(event_line_text(began, "verb"))->verb.reverts_by;
-    return event->kind == TRACE_FAULT && strcmp(event_line_text(event, "verb"), end) == 0 &&
-           field_lists(event->line, "targets", server);
+    const char *end = fault_find(FIELD(began, any_event, verb))->verb.reverts_by;
+    return event->kind == TRACE_FAULT && strcmp(FIELD(event, any_event, verb), end) == 0 &&
+           numbers_contain(FIELD(event, TRACE_FAULT, targets), server);
 }
 
 /* Returns true if the pause or fault with this index can have caused the expiry: it lasted for at least half of the
@@ -133,7 +135,7 @@ static bool is_drop(const struct why_scene *s, const struct life *l, size_t at)
 /* Returns false if the fault follows the client of other sessions. */
 static bool concerns(const struct event_line *fault, int64_t session)
 {
-    const json_t *sessions = json_object_get(fault->line, "sessions");
+    const json_t *sessions = FIELD(fault, TRACE_FAULT, sessions);
     int64_t listed;
     for (size_t i = 0; i < json_array_size(sessions); i++) {
         const char *text = json_string_value(json_array_get(sessions, i));
@@ -156,7 +158,7 @@ static bool add_server_cause(struct why *w, const struct why_scene *s, const str
         }
         if (f->sid != server) continue;
         if ((f->kind == TRACE_SLOW_FSYNC || f->kind == TRACE_JVM_PAUSE) &&
-            event_line_number(f, "lasted_us", 0) >= l->timeout_ms * 500 &&
+            FIELD(f, TRACE_JVM_PAUSE, lasted_us) >= l->timeout_ms * 500 &&
             f->at_us > time_at(s, l->end) - l->timeout_ms * 1000) {
             why_add_delay(w, s, f);
             return true;
@@ -185,7 +187,7 @@ static void add_client_cause(struct why *w, const struct why_scene *s, const str
     if (l->left != SIZE_MAX) {
         add(w, s, "client-gone", l->left,
             xasprintf("its client disconnected without closing the session (%s) and did not reconnect",
-                      event_line_text(trace_at(s, l->left), "reason")));
+                      FIELD(trace_at(s, l->left), any_event, reason)));
         return;
     }
     size_t lost = SIZE_MAX;
@@ -196,7 +198,7 @@ static void add_client_cause(struct why *w, const struct why_scene *s, const str
     if (lost != SIZE_MAX) {
         add(w, s, "server-stopped-serving", lost,
             xasprintf("the client's server stopped serving (%s), and the client did not reconnect in time",
-                      event_line_text(trace_at(s, lost), "reason")));
+                      FIELD(trace_at(s, lost), TRACE_NOT_SERVING, reason)));
         return;
     }
     why_add(w, "client-silent", server, time_at(s, l->attached),
@@ -242,7 +244,7 @@ static void add_disconnect(struct why *w, const struct why_scene *s, const struc
         return;
     }
     add(w, s, "client-gone", l->left,
-        xasprintf("its client disconnected: %s", event_line_text(trace_at(s, l->left), "reason")));
+        xasprintf("its client disconnected: %s", FIELD(trace_at(s, l->left), any_event, reason)));
 }
 
 /* Adds the present faults that affect the client: those of its server, or of all servers if it is disconnected. */
@@ -295,14 +297,13 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
         why_print(w, false,
                   xasprintf("session 0x%" PRIx64 " does not exist: it ended before the oldest recorded event",
                             (uint64_t)session));
-        add(w, s, "unknown", l.refused,
-            xasprintf("rejected it: %s", event_line_text(trace_at(s, l.refused), "reason")));
+        add(w, s, "unknown", l.refused, xasprintf("rejected it: %s", FIELD(trace_at(s, l.refused), any_event, reason)));
     } else if (l.end == SIZE_MAX) {
         explain_alive(w, s, &l);
     } else if (trace_at(s, l.end)->kind == TRACE_SESSION_CLOSED) {
         why_print(w, false, xasprintf("session 0x%" PRIx64 " was closed by its client", (uint64_t)session));
         add(w, s, "closed", l.end, xstrdup("the client closed the session on this server"));
-    } else if (strcmp(event_line_text(trace_at(s, l.end), "reason"), reason_text(REASON_ORDERED)) == 0) {
+    } else if (strcmp(FIELD(trace_at(s, l.end), any_event, reason), reason_text(REASON_ORDERED)) == 0) {
         why_print(w, false, xasprintf("session 0x%" PRIx64 " was expired with `expire`", (uint64_t)session));
         add(w, s, "expire", l.end,
             xstrdup("expired the session because of the `expire` command, although the client may have been healthy"));

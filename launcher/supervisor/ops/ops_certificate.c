@@ -10,6 +10,7 @@
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* Creates the certificates of all targets. Returns false if the operation was refused. */
 static bool issue_all(struct op *o, enum certificate_use use, enum certificate_fault f)
@@ -130,11 +131,12 @@ static void disconnect(struct server *v, enum certificate_use use)
 static bool begin_certificate(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->of;
-    bool reconnect = json_is_true(json_object_get(request, "reconnect"));
+    bool reconnect = FIELD(request, certificate_request, reconnect);
     enum certificate_use use =
-        json_is_true(json_object_get(request, "quorum")) ? CERTIFICATE_FOR_SERVERS : CERTIFICATE_FOR_CLIENTS;
+        FIELD(request, certificate_request, quorum) ? CERTIFICATE_FOR_SERVERS : CERTIFICATE_FOR_CLIENTS;
     enum certificate_fault f = CERTIFICATE_RENEWED;
-    while (f < CERTIFICATE_FAULTS && strcmp(certificate_fault_name(f), field_string(request, "mode")) != 0) f++;
+    while (f < CERTIFICATE_FAULTS && strcmp(certificate_fault_name(f), FIELD(request, certificate_request, mode)) != 0)
+        f++;
     if (f == CERTIFICATE_FAULTS) {
         op_refuse(o, EXIT_USAGE,
                   xstrdup("specify the kind of certificate: expired, wrong-host, unknown-ca, revoked or renewed"));

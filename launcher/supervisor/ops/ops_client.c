@@ -10,12 +10,14 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/one_client.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
 
 /* A connection that has a session. */
@@ -61,13 +63,13 @@ static bool add_relayed(void *op, struct client_identity *id)
 static void take_answer(struct op *o, const json_t *answer)
 {
     struct following *f = following(o);
-    int64_t id = field_number(answer, "id", -1), session;
-    const struct server *v = server_by_id(o->of, field_number(answer, "sid", 0));
+    int64_t id = FIELD_OR(answer, TRACE_ANSWER, id, -1), session;
+    const struct server *v = server_by_id(o->of, FIELD(answer, any_event, sid));
     if (id < o->messages.first || id > o->messages.last || !v) return;
-    if (*field_string(answer, "error")) op_on_answer(o, answer);
-    if (*field_string(answer, "znode") && parse_session(field_string(answer, "session"), &f->session))
-        f->znode = xstrdup(field_string(answer, "znode"));
-    const json_t *sessions = json_object_get(answer, "sessions");
+    if (*FIELD(answer, TRACE_ANSWER, error)) op_on_answer(o, answer);
+    if (*FIELD(answer, TRACE_ANSWER, znode) && parse_session(FIELD_TEXT(answer, TRACE_ANSWER, session), &f->session))
+        f->znode = xstrdup(FIELD(answer, TRACE_ANSWER, znode));
+    const json_t *sessions = FIELD(answer, TRACE_ANSWER, sessions);
     f->listing = (size_t)(v - o->of->servers);
     for (size_t i = 0; i < json_array_size(sessions); i++) {
         const json_t *pair = json_array_get(sessions, i);
@@ -184,7 +186,7 @@ static char *refusal(struct op *o)
 {
     const struct following *f = following(o);
     const char *call = o->of->cluster->call;
-    if (*field_string(f->request, "owner") && !f->session)
+    if (*FIELD(f->request, clients_request, owner) && !f->session)
         return xstrdup("the leader exited before it answered the command");
     if (!choose(o))
         return f->session ? xasprintf("no client with the session 0x%" PRIx64 " is connected; list the clients: %s "
@@ -192,7 +194,7 @@ static char *refusal(struct op *o)
                                       (uint64_t)f->session, call)
                           : xasprintf("process %" PRId64 " has no connection to a server, or the operating system does "
                                       "not show the connection; list the clients: %s sessions",
-                                      field_number(f->request, "pid", 0), call);
+                                      FIELD(f->request, clients_request, pid), call);
     for (size_t i = 0; i < o->of->n && !followed_already(o); i++)
         if (json_array_size(json_object_get(o->of->faults.faults[i], o->fault->clients_field)) >= CHOSEN_MOST)
             return xasprintf("`%s` already affects %d individually selected clients, which is the limit; remove these "
@@ -229,12 +231,12 @@ static void reset_connections(struct op *o, json_t *chosen)
 static char *note_text(const struct following *f, const json_t *chosen)
 {
     struct bytes b = {0};
-    size_t spared = json_array_size(json_object_get(chosen, "spared"));
+    size_t spared = json_array_size(FIELD(chosen, status_client, spared));
     if (f->znode) bytes_printf(&b, "the client owns %s\n", f->znode);
     if (spared)
         bytes_printf(&b, "not affected: %zu other session%s of the client's process\n", spared,
                      plural((int64_t)spared));
-    if (!json_object_get(chosen, "pid"))
+    if (!FIELD_HAS(chosen, status_client, pid))
         bytes_printf(&b,
                      "the fault will not affect later sessions of this client: either the client's process is unknown, "
                      "or that process has more than %d other sessions\n",
@@ -247,7 +249,7 @@ static char *note_text(const struct following *f, const json_t *chosen)
 static void inject(struct op *o)
 {
     struct following *f = following(o);
-    json_t *chosen = json_object_get(f->request, "chosen");
+    json_t *chosen = FIELD(f->request, clients_request, chosen);
     char *who = op_targets_text(o);
     struct bytes headline = {0};
     o->sessions = sessions_of(f, true, 0);
@@ -259,9 +261,9 @@ static void inject(struct op *o)
     o->of->acting = NULL;
     o->messages.first = o->of->message_id + 1;
     faults_apply(o->of);
-    if (o->fault->act && !json_is_true(json_object_get(f->request, "cut"))) reset_connections(o, chosen);
+    if (o->fault->act && !FIELD(f->request, drop_clients_request, cut)) reset_connections(o, chosen);
     o->messages.last = o->of->message_id;
-    ending_plan(o, field_number(f->request, "for_ms", 0), field_string(chosen, "client"));
+    ending_plan(o, FIELD(f->request, any_request, for_ms), FIELD(chosen, status_client, client));
     bytes_free(&headline);
     free(who);
 }
@@ -273,7 +275,7 @@ static bool begin_following(struct op *o, const json_t *request)
     struct supervisor *s = o->of;
     struct following *f = following(o);
     struct server *leader = leader_now(s);
-    const char *owner = field_string(request, "owner");
+    const char *owner = FIELD(request, clients_request, owner);
     if (!op_begin_targets(o, request)) return false;
     if (*owner && !leader) {
         op_refuse(o, EXIT_REFUSED,
@@ -282,8 +284,8 @@ static bool begin_following(struct op *o, const json_t *request)
         return false;
     }
     f->request = json_deep_copy(request);
-    f->pid = sandbox_outer_pid(field_number(request, "pid_space", 0), (pid_t)field_number(request, "pid", 0));
-    if (!parse_session(field_string(request, "session"), &f->session)) f->session = 0;
+    f->pid = sandbox_outer_pid(FIELD(request, clients_request, pid_space), (pid_t)FIELD(request, clients_request, pid));
+    if (!parse_session(FIELD_TEXT(request, clients_request, session), &f->session)) f->session = 0;
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP) server_message(&s->servers[i], json_pack("{s:s}", "cmd", "sessions"));

@@ -14,6 +14,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* The state of `wait`. */
@@ -46,7 +47,7 @@ static bool has_options(const struct cluster *c, const json_t *options)
 static bool begin_up(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->of;
-    int64_t n = field_number(request, "n", 0);
+    int64_t n = FIELD(request, up_request, n);
     if (n && n != member_count(s->cluster->quorum.voters) && (size_t)n != servers_in(s)) {
         op_refuse(o, EXIT_FAILED,
                   xasprintf("the cluster is already running with %zu server%s, not %" PRId64
@@ -54,15 +55,15 @@ static bool begin_up(struct op *o, const json_t *request)
                             servers_in(s), plural(servers_in(s)), n, s->cluster->call));
         return false;
     }
-    if (json_is_true(json_object_get(request, "engine"))) {
+    if (FIELD(request, up_request, engine)) {
         op_refuse(o, EXIT_FAILED,
                   xasprintf("`up --engine` cannot change a running cluster; use `restart all --rolling --engine "
                             "ENGINE`, or stop the cluster first: %s down",
                             s->cluster->call));
         return false;
     }
-    bool gives_options = json_is_true(json_object_get(request, "topology"));
-    if (gives_options && !has_options(s->cluster, json_object_get(request, "options"))) {
+    bool gives_options = FIELD(request, up_request, topology);
+    if (gives_options && !has_options(s->cluster, FIELD(request, up_request, options))) {
         op_refuse(
             o, EXIT_FAILED,
             xasprintf(
@@ -142,9 +143,9 @@ bool op_boot_done(struct op *o)
 static bool begin_attach(struct op *o, const json_t *request)
 {
     const struct cluster *c = o->of->cluster;
-    const char *to = field_string(request, "to");
+    const char *to = FIELD(request, attach_request, to);
     bool same = c->attached && strcmp(c->attached, to) == 0;
-    bool probes = json_is_true(json_object_get(request, "probe"));
+    bool probes = FIELD(request, attach_request, probe);
     o->outcome = "already-attached";
     if (same && probes == c->probes) return true;
     char *why =
@@ -197,9 +198,9 @@ static bool begin_watch(struct op *o, const json_t *request)
     json_object_set_new(now, "fact", json_string("cluster"));
     client_send(o->client, now);
     o->client->hears_now = true;
-    o->client->hears_all = json_is_true(json_object_get(request, "sessions"));
-    o->client->hears_samples = json_is_true(json_object_get(request, "samples"));
-    int64_t every_ms = field_number(request, "every_ms", 0);
+    o->client->hears_all = FIELD(request, watch_request, sessions);
+    o->client->hears_samples = FIELD(request, watch_request, samples);
+    int64_t every_ms = FIELD(request, watch_request, every_ms);
     if (every_ms < WATCH_LEAST_MS) return true;
     struct timeval every = {every_ms / 1000, every_ms % 1000 * 1000};
     o->tick = event_new(o->of->base, -1, EV_PERSIST, on_watch_tick, o);
@@ -229,7 +230,7 @@ static bool begin_flush(struct op *o, const json_t *request)
 
 static bool begin_down(struct op *o, const json_t *request)
 {
-    if (json_is_true(json_object_get(request, "keep"))) o->of->keep = true;
+    if (FIELD(request, down_request, keep)) o->of->keep = true;
     supervisor_end(o->of, "asked to");
     return true;
 }
@@ -250,8 +251,8 @@ static bool begin_wait(struct op *o, const json_t *request)
         [WAIT_LEADER] = "leader", [WAIT_SERVING] = "serving", [WAIT_ROLE] = "role", [WAIT_READ_ONLY] = "read-only"};
     struct waiting *w = waiting(o);
     while (w->what < WAITS && strcmp(names[w->what], field_string(request, "for")) != 0) w->what++;
-    w->id = field_number(request, "id", -1);
-    w->role = role_parse(field_string(request, "role"));
+    w->id = FIELD_OR(request, wait_request, id, -1);
+    w->role = role_parse(FIELD(request, wait_request, role));
     if ((w->what == WAIT_ROLE || w->what == WAIT_READ_ONLY) && !server_by_id(o->of, w->id)) {
         op_refuse(o, EXIT_REFUSED, xasprintf("there is no zoo%" PRId64, w->id));
         return false;

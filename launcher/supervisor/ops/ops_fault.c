@@ -9,6 +9,7 @@
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan_apply.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
@@ -134,7 +135,7 @@ static bool begin_at_step(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->of;
     struct server *leader = leader_now(s);
-    const char *at = field_string(request, "at"),
+    const char *at = FIELD(request, kill_request, at),
                *power = signalling(o)->event == SUPERVISE_KILL ? "" : ", with a power failure";
     enum crash_point step = crash_point_named(slice_str(at));
     if (step < CRASH_PROPOSE || step == CRASH_STEPS) {
@@ -212,7 +213,7 @@ static bool begin_outage(struct op *o, const json_t *request)
 {
     signalling(o)->outage_us = 0; /* op_refuse() ends the operation */
     if (!targets_leader(o, "--outage") || !can_prevent_election(o)) return false;
-    signalling(o)->outage_us = field_number(request, "outage_us", 0);
+    signalling(o)->outage_us = FIELD(request, kill_request, outage_us);
     separate(o, false);
     struct bytes text = {0};
     op_put_targets(&text, o);
@@ -282,18 +283,18 @@ static bool begin(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->of;
     char *why = NULL;
-    bool powerless = json_is_true(json_object_get(request, "power_loss"));
+    bool powerless = FIELD(request, kill_request, power_loss);
     signalling(o)->event = powerless ? SUPERVISE_POWER_LOSS : o->verb->event;
     signalling(o)->was_outage = outage_ends_soon(s);
-    int refused = choose(o, field_string(request, "target"), takes_event, &why);
+    int refused = choose(o, FIELD(request, kill_request, target), takes_event, &why);
     if (refused || (why = refusal(o))) {
         op_refuse(o, refused ? refused : EXIT_REFUSED, why);
         return false;
     }
-    bool inside = signalling(o)->event == SUPERVISE_POWER_LOSS || *field_string(request, "at");
+    bool inside = signalling(o)->event == SUPERVISE_POWER_LOSS || *FIELD(request, kill_request, at);
     if (inside && !op_able_inside(o)) return false;
-    if (*field_string(request, "at")) return begin_at_step(o, request);
-    if (field_number(request, "outage_us", 0)) return begin_outage(o, request);
+    if (*FIELD(request, kill_request, at)) return begin_at_step(o, request);
+    if (FIELD(request, kill_request, outage_us)) return begin_outage(o, request);
     strike(o);
     return true;
 }
@@ -374,7 +375,7 @@ static bool at_step_done(struct op *o)
     for (size_t i = 0; i < o->of->n; i++) {
         if (!o->target[i]) continue;
         if (o->error) injected_heal(&o->of->faults, i, o->name);
-        members = strcmp(field_string(o->of->faults.faults[i], "dies_at"), crash_point_name(CRASH_RECONFIG)) == 0;
+        members = strcmp(FIELD(o->of->faults.faults[i], status_faults, dies_at), crash_point_name(CRASH_RECONFIG)) == 0;
     }
     if (!o->error)
         o->note = xasprintf("the leader will be killed when %s\nto wait for the next leader: %s wait leader\n"
@@ -545,7 +546,7 @@ static void note_event(struct op *o, const struct event_line *event)
     const struct server *ended = event->kind == TRACE_EXITED ? server_by_id(o->of, event->sid) : NULL;
     if (ended) signalling(o)->exited[ended - o->of->servers] = true;
     if (event->kind != TRACE_LOST_LEARNER) return;
-    const struct server *peer = server_by_id(o->of, field_number(event->line, "peer", -1));
+    const struct server *peer = server_by_id(o->of, FIELD_OR(event, TRACE_LOST_LEARNER, peer, -1));
     if (peer) signalling(o)->noticed[peer - o->of->servers] = true;
 }
 

@@ -14,6 +14,7 @@
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
 
 /* A server that does not answer within this time does not delay the others. */
 enum { ANSWER_WITHIN_US = 5 * 1000 * 1000 };
@@ -60,15 +61,15 @@ static void start_recorders(struct op *o)
 static json_t *record_message(const json_t *request)
 {
     return json_pack(
-        "{s:s, s:o, s:I, s:b}", "cmd", "follow-record", "path", text_hex_json(field_string(request, "path")), "session",
-        (json_int_t)field_number(request, "session", 0), "reads", json_is_true(json_object_get(request, "reads")));
+        "{s:s, s:o, s:I, s:b}", "cmd", "follow-record", "path", text_hex_json(FIELD(request, follow_request, path)),
+        "session", (json_int_t)FIELD(request, follow_request, session), "reads", FIELD(request, follow_request, reads));
 }
 
 static bool begin_follow(struct op *o, const json_t *request)
 {
     struct following *f = o->state;
     struct supervisor *s = o->of;
-    enum crash_point kill_at = crash_point_named(slice_str(field_string(request, "kill_at")));
+    enum crash_point kill_at = crash_point_named(slice_str(FIELD(request, follow_request, kill_at)));
     struct server *killed = kill_at == CRASH_STEPS ? NULL : leader_now(s);
     if (kill_at != CRASH_STEPS && (!killed || !can_record(killed))) {
         op_refuse(o, EXIT_REFUSED, xstrdup("--kill-at needs a leader, and the leader must be a zkserver process"));
@@ -86,7 +87,7 @@ static bool begin_follow(struct op *o, const json_t *request)
     if (killed) {
         json_t *message = json_copy(f->record);
         json_object_set_new(message, "kill_at", json_integer(kill_at));
-        json_object_set_new(message, "unsent", json_boolean(json_is_true(json_object_get(request, "unsent"))));
+        json_object_set_new(message, "unsent", json_boolean(FIELD(request, follow_request, unsent)));
         server_message(killed, message);
         f->pids[killed - s->servers] = killed->pid;
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
@@ -14,7 +15,7 @@
 static bool refuses(struct op *o, const json_t *request)
 {
     const struct kdc *k = &o->of->kdc;
-    const char *mode = field_string(request, "mode");
+    const char *mode = FIELD(request, kerberos_request, mode);
     const json_t *faults = o->of->faults.faults[WHOLE_CLUSTER];
     bool down = strcmp(mode, "down") == 0, up = strcmp(mode, "up") == 0, clock = strcmp(mode, "clock") == 0;
     if (!k->port)
@@ -26,7 +27,7 @@ static bool refuses(struct op *o, const json_t *request)
             o, EXIT_REFUSED,
             xstrdup("the KDC's clock cannot be shifted: the library wallclock.so is missing, or this system does not "
                     "support it"));
-    else if (down && json_object_get(faults, "kdc_down"))
+    else if (down && FIELD_HAS(faults, status_faults, kdc_down))
         op_nothing(o, xstrdup("the KDC is down already"));
     else if (up && k->pid)
         op_nothing(o, xstrdup("the KDC is running"));
@@ -42,7 +43,7 @@ static bool begin_kerberos(struct op *o, const json_t *request)
     injected_request(&s->faults, o->fault, WHOLE_CLUSTER, request);
     op_injected(o, "", request);
     o->messages.first = s->message_id + 1;
-    for (size_t i = 0; i < s->n && json_is_true(json_object_get(request, "reconnect")); i++)
+    for (size_t i = 0; i < s->n && FIELD(request, kerberos_request, reconnect); i++)
         if (s->servers[i].channel) server_reset_clients(&s->servers[i]);
     o->messages.last = s->message_id;
     return true;

@@ -12,6 +12,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 enum progress { SERVER_STAYS, SERVER_WAITS, SERVER_STOPS, SERVER_STARTS, SERVER_DONE };
@@ -42,8 +43,8 @@ static size_t count(const struct op *o, enum progress progress)
 
 static bool takes_rolling(const json_t *request)
 {
-    return json_is_true(json_object_get(request, "rolling")) || json_object_get(request, "set") ||
-           json_object_get(request, "engine") || json_is_true(json_object_get(request, "new_address"));
+    return FIELD(request, restart_request, rolling) || FIELD(request, restart_request, set) ||
+           FIELD_HAS(request, restart_request, engine) || FIELD(request, restart_request, new_address);
 }
 
 bool ops_are_rolling(const struct supervisor *s)
@@ -264,15 +265,15 @@ static void step_end(struct op *o)
 
 static char *describe_change(const json_t *request)
 {
-    const json_t *sets = json_object_get(request, "set");
-    const char *engine = field_string(request, "engine");
+    const json_t *sets = FIELD(request, restart_request, set);
+    const char *engine = FIELD(request, restart_request, engine);
     struct bytes b = {0};
     if (*engine) bytes_printf(&b, " with %s", engine);
     for (size_t i = 0; i < json_array_size(sets); i++) {
         const char *line = json_string_value(json_array_get(sets, i));
         bytes_printf(&b, "%s %s", b.len ? "," : " with", line);
     }
-    if (json_is_true(json_object_get(request, "new_address"))) bytes_printf(&b, " at another address");
+    if (FIELD(request, restart_request, new_address)) bytes_printf(&b, " at another address");
     return bytes_text(&b);
 }
 
@@ -280,9 +281,9 @@ static bool begin_rolling(struct op *o, const json_t *request)
 {
     enum { TIMEOUT_MS = 30000 };
     struct rolling *r = rolling(o);
-    int64_t timeout_ms = field_number(request, "timeout_ms", TIMEOUT_MS);
+    int64_t timeout_ms = FIELD_OR(request, any_request, timeout_ms, TIMEOUT_MS);
     char *why = NULL;
-    r->one_by_one = json_is_true(json_object_get(request, "rolling"));
+    r->one_by_one = FIELD(request, restart_request, rolling);
     r->timeout = (struct timeval){(time_t)(timeout_ms / 1000), (suseconds_t)(timeout_ms % 1000 * 1000)};
     if (!member_change_read(&r->change, request, &why)) {
         op_refuse(o, EXIT_USAGE, why);

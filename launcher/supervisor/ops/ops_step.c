@@ -15,6 +15,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
 
 static void set_trap(struct supervisor *s, size_t server, struct step_trap trap)
 {
@@ -135,7 +136,7 @@ static void kill_now(struct server *v, const struct event_line *event, enum step
 {
     const char *why;
     char *how =
-        xasprintf("%s, at step %s", fault == STRIKE_KILL ? "SIGKILL" : "a loss of power", event_line_text(event, "at"));
+        xasprintf("%s, at step %s", fault == STRIKE_KILL ? "SIGKILL" : "a loss of power", FIELD(event, TRACE_STEP, at));
     send_own(v->of, TRACE_KILLED, event->at_us, v->member->id,
              json_pack("{s:s, s:s, s:i}", "signal", how, "role", role_name(v->view.role), "pid", (int)v->pid));
     free(how);

@@ -10,6 +10,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
+#include "launcher/terminal/fields.h"
 
 #define LOG_PATH "logs/traffic.log"
 
@@ -51,8 +52,8 @@ static void stop(struct supervisor *s)
  * starts or ends such a command in the background instead. */
 static bool begin_traffic(struct op *o, const json_t *request)
 {
-    const char *options = json_string_value(json_object_get(request, "start"));
-    bool stops = json_is_true(json_object_get(request, "stop"));
+    const char *options = FIELD_OR(request, traffic_request, start, NULL);
+    bool stops = FIELD(request, traffic_request, stop);
     char *why = options ? start(o->of, options) : NULL;
     if (stops) stop(o->of);
     if (why) {

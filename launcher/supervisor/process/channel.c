@@ -15,18 +15,19 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* Processes the last event of a server that exits because of a control message. Records a crash at a step of a write;
  * an immediate one has been recorded before. */
 static void take_last_words(struct server *v, const json_t *event)
 {
-    const char *at = field_string(event, "at"), *why;
-    bool powerless = json_is_true(json_object_get(event, "power_loss"));
-    if (leader_now(v->of) == v) outage_begin(v->of, field_number(event, "t", 0));
+    const char *at = FIELD(event, TRACE_DYING, at), *why;
+    bool powerless = FIELD(event, TRACE_DYING, power_loss);
+    if (leader_now(v->of) == v) outage_begin(v->of, FIELD(event, any_event, t));
     if (strcmp(at, "now") != 0) {
-        char *how =
-            xasprintf("%s, at %s of %s", powerless ? "a loss of power" : "SIGKILL", at, field_string(event, "zxid"));
-        send_own(v->of, TRACE_KILLED, field_number(event, "t", 0), v->member->id,
+        char *how = xasprintf("%s, at %s of %s", powerless ? "a loss of power" : "SIGKILL", at,
+                              FIELD_TEXT(event, TRACE_DYING, zxid));
+        send_own(v->of, TRACE_KILLED, FIELD(event, any_event, t), v->member->id,
                  json_pack("{s:s, s:s, s:i}", "signal", how, "role", role_name(v->view.role), "pid", (int)v->pid));
         free(how);
     }
@@ -40,7 +41,7 @@ static void take_loss(struct server *v, json_t *event)
     json_object_set_new(event, "role", json_string(role_name(v->view.role)));
     view_reset(&v->view);
     free(v->last_words);
-    v->last_words = xstrdup(field_string(event, "reason"));
+    v->last_words = xstrdup(FIELD(event, any_event, reason));
     server_event(v, SUPERVISE_LOST, &why);
 }
 
@@ -50,8 +51,8 @@ static void take_members(struct server *v, const struct event_line *event)
 {
     struct supervisor *s = v->of;
     char *why = NULL;
-    int64_t version = (int64_t)strtoull(field_string(event->line, "version"), NULL, 16),
-            leader = field_number(event->line, "leader", 0);
+    int64_t version = (int64_t)strtoull(FIELD_TEXT(event, TRACE_RECONFIGURED, version), NULL, 16),
+            leader = FIELD(event, TRACE_RECONFIGURED, leader);
     const struct server *led = leader_now(s);
     v->members_version = version;
     if (version <= s->members_version) return;
@@ -78,9 +79,9 @@ static void take_event(struct server *v, const struct event_line *event)
     case TRACE_UNREACHABLE: take_loss(v, event->line); break;
     case TRACE_DYING: take_last_words(v, event->line); break;
     case TRACE_EXITING:
-        if (!*field_string(event->line, "text")) break;
+        if (!*FIELD(event, TRACE_EXITING, text)) break;
         free(v->last_words);
-        v->last_words = xstrdup(field_string(event->line, "text"));
+        v->last_words = xstrdup(FIELD(event, TRACE_EXITING, text));
         break;
     case TRACE_SERVING:
         free(v->undo);
@@ -101,7 +102,7 @@ static void take_line(struct server *v, const char *text, size_t len)
     struct supervisor *s = v->of;
     const struct server *led = leader_now(s);
     json_t *line = json_loadb(text, len, 0, NULL);
-    if (!*field_string(line, "fact")) {
+    if (!*FIELD(line, any_event, fact)) {
         fprintf(stderr, "zoo%d sent an invalid event: %.*s\n", v->member->id, (int)len, text);
         json_decref(line);
         return;
@@ -109,7 +110,7 @@ static void take_line(struct server *v, const char *text, size_t len)
     json_object_set_new(line, "sid", json_integer(v->member->id));
     const struct event_line event = event_line_of(line);
     view_take(&v->view, &event, v->member->standalone);
-    if (event.kind == TRACE_STATUS) last_writes_take(v, json_object_get(line, "writes"));
+    if (event.kind == TRACE_STATUS) last_writes_take(v, FIELD(line, TRACE_STATUS, writes));
     take_event(v, &event);
     if (s->cluster->attached && led && leader_now(s) != led) outage_leader_replaced(s, event.at_us);
     supervisor_end_iteration_soon(s);

@@ -11,6 +11,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/apache/apache_process.h"
 #include "launcher/cluster/setup/kerberos.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/system/text.h"
 #include "os/names/address.h"
@@ -62,8 +63,9 @@ static void start(struct supervisor *s)
 void kdc_apply(struct supervisor *s)
 {
     struct kdc *k = &s->kdc;
-    int64_t ms = field_number(faults_of(s), "kdc_clock_ms", 0);
-    bool runs = k->port && !json_object_get(faults_of(s), "kdc_down") && !json_object_get(faults_of(s), "kdc_problem");
+    int64_t ms = FIELD(faults_of(s), status_faults, kdc_clock_ms);
+    bool runs = k->port && !FIELD_HAS(faults_of(s), status_faults, kdc_down) &&
+                !FIELD_HAS(faults_of(s), status_faults, kdc_problem);
     if (ms != k->clock_ms && k->pid) apache_clock_shift(clock_owner.id, ms);
     k->clock_ms = ms;
     if (runs && !k->pid && !s->ending) start(s);
@@ -116,7 +118,7 @@ bool kdc_settled(const struct supervisor *s)
 
 char *kdc_problem(const struct supervisor *s)
 {
-    const char *problem = field_string(faults_of(s), "kdc_problem");
+    const char *problem = FIELD(faults_of(s), status_faults, kdc_problem);
     return *problem ? xasprintf("the Kerberos KDC has exited: %s", problem) : NULL;
 }
 

@@ -11,6 +11,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
 #include "store/applied.h"
 #include "store/reader.h"
 
@@ -94,7 +95,7 @@ static void add_last_writes(struct server *v, const json_t *unfinished)
     json_array_foreach(unfinished, i, one)
     {
         json_t *last = json_array_get(all, json_array_size(all) - 1);
-        if (last && field_number(one, "zxid", 0) <= field_number(last, "zxid", 0)) continue;
+        if (last && FIELD(one, listed_write, zxid) <= FIELD(last, listed_write, zxid)) continue;
         json_array_append_new(all, json_copy(one));
         json_object_set_new(json_array_get(all, json_array_size(all) - 1), "committed", json_false());
         if (json_array_size(all) > SHOWN) json_array_remove(all, 0);

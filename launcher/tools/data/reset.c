@@ -9,6 +9,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/saves.h"
 #include "os/clock.h"
@@ -20,8 +21,8 @@ static int reset_result(const struct reset *r, char **why)
         *why = xstrdup("the supervisor exited before it answered; its log is logs/supervisor.log");
         return EXIT_FAILED;
     }
-    int exit = (int)field_number(r->end, "exit", EXIT_FAILED);
-    if (exit) *why = xstrdup(*field_string(r->end, "error") ? field_string(r->end, "error") : "failed");
+    int exit = (int)FIELD_OR(r->end, result_line, exit, EXIT_FAILED);
+    if (exit) *why = xstrdup(*FIELD(r->end, result_line, error) ? FIELD(r->end, result_line, error) : "failed");
     return exit;
 }
 
@@ -68,7 +69,7 @@ int reset_print(const struct globals *g, const struct reset *r)
         bytes_printf(&b, " in ");
         put_duration(&b, clock_us() - g->started_us);
         if (cluster.n > 1) bytes_printf(&b, ", leader zoo%" PRId64 ", epoch %" PRId64, cluster.leader, cluster.epoch);
-        bytes_printf(&b, "\nall sessions have expired (%s)\n", field_string(r->end, "note"));
+        bytes_printf(&b, "\nall sessions have expired (%s)\n", FIELD(r->end, result_line, note));
     } else {
         bytes_printf(&b, "; the cluster is down: %s up\n", r->cluster->call);
     }

@@ -12,6 +12,7 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "os/clock.h"
@@ -177,7 +178,7 @@ static int line_take(struct recording *r, bool *idle)
 {
     json_t *line = cluster_handle_next(&r->lines, IDLE_MS, idle);
     if (*idle) return EXIT_DONE;
-    if (!line || json_object_get(line, "end")) {
+    if (!line || FIELD_HAS(line, result_line, end)) {
         progress_end();
         return talk_end(line);
     }

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
+#include "launcher/tools/follow/way_fields.h"
 #include "wire/proto.h"
 
 const struct way_server *way_server(const struct way *w, int id)
@@ -68,27 +70,27 @@ static void time_set_once(int64_t *at_us, int64_t value)
 static void take_chosen(struct way *w, const json_t *line)
 {
     assert(w->kind == WAY_NONE);
-    bool syncs = strcmp(field_string(line, "type"), opcode_name(OP_SYNC)) == 0;
-    w->kind = json_is_true(json_object_get(line, "writes")) ? WAY_WRITE : syncs ? WAY_SYNC : WAY_READ;
-    w->type = xstrdup(field_string(line, "type"));
-    if (!w->path) w->path = xstrdup(field_string(line, "path")); /* a reply may have named a sequential znode */
-    w->session = field_number(line, "session", 0);
-    w->cxid = (int32_t)field_number(line, "cxid", 0);
+    bool syncs = strcmp(FIELD(line, waypoint_line, type), opcode_name(OP_SYNC)) == 0;
+    w->kind = FIELD(line, waypoint_line, writes) ? WAY_WRITE : syncs ? WAY_SYNC : WAY_READ;
+    w->type = xstrdup(FIELD(line, waypoint_line, type));
+    if (!w->path) w->path = xstrdup(FIELD(line, waypoint_line, path)); /* a reply may have named a sequential znode */
+    w->session = FIELD(line, waypoint_line, session);
+    w->cxid = (int32_t)FIELD(line, waypoint_line, cxid);
 }
 
 static void take_server_waypoint(struct way *w, const json_t *line)
 {
     enum waypoint_kind kind = 0;
-    while (kind < WAYPOINT_KINDS && strcmp(waypoint_name(kind), field_string(line, "waypoint")) != 0) kind++;
+    while (kind < WAYPOINT_KINDS && strcmp(waypoint_name(kind), FIELD(line, waypoint_line, waypoint)) != 0) kind++;
     struct way_server *s = server_add(w, field_number(line, kind == WAYPOINT_ACK ? "peer" : "sid", 0));
     if (!s || kind == WAYPOINT_KINDS) return;
-    time_set_once(kind == WAYPOINT_ACK ? &s->acked_us : &s->at_us[kind], field_number(line, "at_us", 0));
+    time_set_once(kind == WAYPOINT_ACK ? &s->acked_us : &s->at_us[kind], FIELD(line, waypoint_line, at_us));
     if (kind == WAYPOINT_REQUEST) w->entry = s->id;
     /* An isolated server may still have a leader that the ensemble has replaced. */
-    w->leader = (int)field_number(line, "leader", w->leader);
+    w->leader = (int)FIELD_OR(line, waypoint_line, leader, w->leader);
     if (kind != WAYPOINT_PROPOSAL) return;
-    w->zxid = field_number(line, "zxid", 0);
-    if (!w->code) w->code = (int32_t)field_number(line, "code", 0);
+    w->zxid = FIELD(line, waypoint_line, zxid);
+    if (!w->code) w->code = (int32_t)FIELD(line, waypoint_line, code);
 }
 
 static bool is_end_of_process(enum trace_kind kind)
@@ -104,8 +106,8 @@ static void take_earlier_event(struct way *w, const struct event_line *e)
     if (!s) return;
     s->serving = !stops;
     if (stops) return;
-    s->observer = strcmp(event_line_text(e, "state"), "observing") == 0;
-    if (strcmp(event_line_text(e, "state"), "leading") == 0) w->leader = s->id;
+    s->observer = strcmp(FIELD(e, TRACE_SERVING, state), "observing") == 0;
+    if (strcmp(FIELD(e, TRACE_SERVING, state), "leading") == 0) w->leader = s->id;
 }
 
 /* Takes an event that happened during the request or after it. */
@@ -116,10 +118,10 @@ static void take_later_event(struct way *w, const struct event_line *e)
     if (s->rejoined_us && e->at_us > s->rejoined_us) return; /* it belongs to a later incident */
     if (is_end_of_process(e->kind)) time_set_once(&s->died_us, e->at_us);
     if (e->kind == TRACE_NOT_SERVING) time_set_once(&s->stopped_us, e->at_us);
-    if (e->kind == TRACE_DYING && w->zxid && event_line_number(e, "zxid", 0) == w->zxid)
-        w->crashed_at = crash_point_named(slice_str(event_line_text(e, "at")));
-    if (e->kind == TRACE_UNFINISHED && event_line_number(e, "committed", 0) < w->zxid &&
-        w->zxid <= event_line_number(e, "logged", 0))
+    if (e->kind == TRACE_DYING && w->zxid && FIELD(e, TRACE_DYING, zxid) == w->zxid)
+        w->crashed_at = crash_point_named(slice_str(FIELD(e, TRACE_DYING, at)));
+    if (e->kind == TRACE_UNFINISHED && FIELD(e, TRACE_UNFINISHED, committed) < w->zxid &&
+        w->zxid <= FIELD(e, TRACE_UNFINISHED, logged))
         s->logged = true;
 }
 
@@ -130,14 +132,14 @@ static void take_succession(struct way *w, const struct event_line *e)
     if (s) time_set_once(&s->rejoined_us, e->at_us);
     if (e->kind != TRACE_INHERITED || w->next_leader) return;
     w->next_leader = (int)e->sid;
-    w->next_epoch = event_line_number(e, "epoch", 0);
+    w->next_epoch = FIELD(e, TRACE_INHERITED, epoch);
     w->elected_us = e->at_us;
-    w->inherited = event_line_number(e, "zxid", 0);
+    w->inherited = FIELD(e, TRACE_INHERITED, zxid);
 }
 
 void way_take(struct way *w, const json_t *line)
 {
-    const char *waypoint = field_string(line, "waypoint");
+    const char *waypoint = FIELD(line, waypoint_line, waypoint);
     const struct event_line e = event_line_of(line);
     if (strcmp(waypoint, "chosen") == 0 && w->kind == WAY_NONE) {
         take_chosen(w, line);
@@ -161,7 +163,7 @@ static size_t epoch_begin(const struct way *w, const struct events_log *log, int
     size_t found = 0;
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *e = &log->events[i];
-        bool begins = e->kind == TRACE_INHERITED && event_line_number(e, "epoch", 0) == zxid_epoch(w->zxid);
+        bool begins = e->kind == TRACE_INHERITED && FIELD(e, TRACE_INHERITED, epoch) == zxid_epoch(w->zxid);
         if (begins && events_run_of(log, e)->id == run && e->at_us <= since_us) found = i;
     }
     return found;
@@ -175,7 +177,7 @@ static void take_run(struct way *w, const struct events_log *log, int64_t run, i
     for (size_t i = first; i < log->n_events; i++) {
         const struct event_line *e = &log->events[i];
         if (events_run_of(log, e)->id != run) continue;
-        if (w->zxid && event_line_number(e, "epoch", 0) > zxid_epoch(w->zxid)) take_succession(w, e);
+        if (w->zxid && FIELD(e, any_event, epoch) > zxid_epoch(w->zxid)) take_succession(w, e);
         if (e->at_us >= since_us) take_later_event(w, e);
     }
 }
@@ -221,7 +223,7 @@ void way_of_fate(struct way *w, const struct events_log *log, const struct write
         if (events_run_of(log, e)->id != f->since.run) continue;
         bool connects = e->kind == TRACE_SESSION_OPENED || e->kind == TRACE_SESSION_RESUMED;
         if (e->at_us < since_us) take_earlier_event(w, e);
-        if (connects && e->at_us <= f->since.at_us && event_line_number(e, "session", 0) == f->session)
+        if (connects && e->at_us <= f->since.at_us && FIELD(e, TRACE_SESSION_RESUMED, session) == f->session)
             w->entry = (int)e->sid;
     }
     take_fate(w, f);

@@ -12,6 +12,7 @@
 #include "client/zk.h"
 #include "launcher/system/text.h"
 #include "launcher/tools/follow/way.h"
+#include "launcher/tools/follow/way_fields.h"
 
 enum { CLIENT = 0 };     /* the id of the client in the parts of a step */
 enum { NAMED_MOST = 5 }; /* a sentence gives only the number of more servers */
@@ -74,7 +75,7 @@ static void step_time(struct story *s, enum spent_on on, int64_t from_us, int64_
 /* Makes the step the next link of the chain. A time that includes steps without a time counts as waiting. */
 static void step_awaited(struct story *s, enum spent_on on, int64_t until_us)
 {
-    assert(json_is_false(json_object_get(s->step, "awaited"))); /* a step is one link of the chain */
+    assert(json_is_false(FIELD_JSON(s->step, way_step_object, awaited))); /* a step is one link of the chain */
     json_object_set_new(s->step, "awaited", json_true());
     if (s->has_gap) on = ON_WAITING;
     s->has_gap = !until_us;
@@ -87,7 +88,7 @@ static void step_awaited(struct story *s, enum spent_on on, int64_t until_us)
 /* Adds a message to the step, or with from == to, the work of one server. late: the quorum did not need it. */
 static void step_part(struct story *s, int from, int to, int64_t from_us, int64_t until_us, bool late)
 {
-    json_array_append_new(json_object_get(s->step, "parts"),
+    json_array_append_new(FIELD(s->step, way_step_object, parts),
                           json_pack("{s:i, s:i, s:o, s:b}", "from", from, "to", to, "took_us",
                                     duration_json(from_us, until_us), "late", late));
 }

@@ -7,6 +7,7 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/tools/follow/way.h"
+#include "launcher/tools/follow/way_fields.h"
 
 enum { SENTENCE_COLUMN = 31 };
 
@@ -28,16 +29,16 @@ static void put_step_lines(struct bytes *b, const json_t *steps)
     json_array_foreach(steps, i, step)
     {
         struct bytes time = {0};
-        bool aside = !json_is_true(json_object_get(step, "awaited"));
-        if (*field_string(step, "spent")) {
+        bool aside = !FIELD(step, way_step_object, awaited);
+        if (*FIELD(step, way_step_object, spent)) {
             bytes_printf(&time, "%s", aside ? "(" : "");
-            put_short_duration(&time, field_number(step, "took_us", 0));
+            put_short_duration(&time, FIELD(step, way_step_object, took_us));
             bytes_printf(&time, "%s", aside ? ")" : " ");
         }
         size_t start = b->len;
-        bytes_printf(b, "  %-8s %10s %-7s  ", field_string(step, "step"), bytes_text(&time),
-                     field_string(step, "spent"));
-        put_wrapped(b, field_string(step, "says"), (int)(b->len - start), SENTENCE_COLUMN);
+        bytes_printf(b, "  %-8s %10s %-7s  ", FIELD(step, way_step_object, step), bytes_text(&time),
+                     FIELD(step, way_step_object, spent));
+        put_wrapped(b, FIELD(step, way_step_object, says), (int)(b->len - start), SENTENCE_COLUMN);
         bytes_free(&time);
     }
 }
@@ -53,10 +54,10 @@ static void put_copies(struct bytes *b, const json_t *servers)
     json_array_foreach(servers, i, row)
     {
         const char **cell = cells + (i + 1) * COLUMNS;
-        cell[0] = names[i] = xasprintf("zoo%d", (int)field_number(row, "id", 0));
-        cell[1] = field_string(row, "role");
-        cell[2] = field_string(json_object_get(row, "before"), "says");
-        cell[3] = field_string(json_object_get(row, "after"), "says");
+        cell[0] = names[i] = xasprintf("zoo%d", (int)FIELD(row, way_member_object, id));
+        cell[1] = FIELD(row, way_member_object, role);
+        cell[2] = FIELD(FIELD(row, way_member_object, before), way_remark_object, says);
+        cell[3] = FIELD(FIELD(row, way_member_object, after), way_remark_object, says);
     }
     bytes_printf(b, "\n");
     table_put(b, cells, COLUMNS, n + 1);
@@ -69,33 +70,33 @@ static void put_copies(struct bytes *b, const json_t *servers)
 static void put_spent(struct bytes *b, const json_t *spent)
 {
     bytes_printf(b, "network ");
-    put_short_duration(b, field_number(spent, "network_us", 0));
+    put_short_duration(b, FIELD(spent, way_spent_object, network_us));
     bytes_printf(b, ", disk ");
-    put_short_duration(b, field_number(spent, "disk_us", 0));
+    put_short_duration(b, FIELD(spent, way_spent_object, disk_us));
     bytes_printf(b, ", waiting ");
-    put_short_duration(b, field_number(spent, "waiting_us", 0));
+    put_short_duration(b, FIELD(spent, way_spent_object, waiting_us));
     bytes_printf(b, "\n");
 }
 
 void way_put_text(struct bytes *b, const json_t *way)
 {
-    const json_t *servers = json_object_get(way, "members"), *client = json_object_get(way, "client"), *note;
-    bool interrupted = json_is_true(json_object_get(way, "interrupted"));
-    bool has_latency = !interrupted && strcmp(field_string(client, "got"), fate_reply_name(REPLY_SENT)) == 0;
+    const json_t *servers = FIELD(way, way_object, members), *client = FIELD(way, way_object, client), *note;
+    bool interrupted = FIELD(way, way_object, interrupted);
+    bool has_latency = !interrupted && strcmp(FIELD(client, way_remark_object, got), fate_reply_name(REPLY_SENT)) == 0;
     struct bytes result = {0};
     size_t i;
-    put_step_lines(b, json_object_get(way, "steps"));
-    if (json_is_object(json_object_get(json_array_get(servers, 0), "before"))) put_copies(b, servers);
-    bytes_printf(&result, "%s", field_string(way, "says"));
+    put_step_lines(b, FIELD(way, way_object, steps));
+    if (json_is_object(FIELD(json_array_get(servers, 0), way_member_object, before))) put_copies(b, servers);
+    bytes_printf(&result, "%s", FIELD(way, way_object, says));
     if (has_latency) {
         bytes_printf(&result, " in ");
-        put_short_duration(&result, field_number(way, "took_us", 0));
+        put_short_duration(&result, FIELD(way, way_object, took_us));
         bytes_printf(&result, ":");
     }
     bytes_printf(b, "\n");
     put_wrapped(b, bytes_text(&result), 0, 0);
     bytes_free(&result);
-    if (has_latency) put_spent(b, json_object_get(way, "spent"));
-    if (interrupted) put_wrapped(b, field_string(client, "says"), 0, 0);
-    json_array_foreach(json_object_get(way, "notes"), i, note) put_wrapped(b, json_string_value(note), 0, 0);
+    if (has_latency) put_spent(b, FIELD(way, way_object, spent));
+    if (interrupted) put_wrapped(b, FIELD(client, way_remark_object, says), 0, 0);
+    json_array_foreach(FIELD(way, way_object, notes), i, note) put_wrapped(b, json_string_value(note), 0, 0);
 }

@@ -18,7 +18,7 @@
 #include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "os/clock.h"
 #include "os/process/child.h"
@@ -289,10 +289,10 @@ static json_t *own_votes(void)
     while ((incident = json_loadb((const char *)said.data + at, said.len - at, JSON_DISABLE_EOF_CHECK, NULL))) {
         json_array_foreach(json_object_get(incident, "facts"), i, fact)
         {
-            int64_t sid = field_number(fact, "sid", 0);
+            int64_t sid = FIELD(fact, any_event, sid);
             char id[24];
             snprintf(id, sizeof id, "%d", (int)sid);
-            if (strcmp(field_string(fact, "fact"), "vote") == 0 && field_number(fact, "leader", 0) == sid)
+            if (strcmp(FIELD(fact, any_event, fact), "vote") == 0 && FIELD(fact, TRACE_VOTE, leader) == sid)
                 json_object_set(votes, id, fact);
         }
         json_decref(incident);
@@ -316,8 +316,8 @@ static json_t *table_of_votes(const json_t *candidates)
         const json_t *vote = json_object_get(votes, key);
         name[3] = key[0];
         json_array_append_new(head, json_string(name));
-        json_array_append_new(epochs, json_integer(field_number(vote, "epoch", 0)));
-        json_array_append_new(zxids, json_string(field_string(vote, "zxid")));
+        json_array_append_new(epochs, json_integer(FIELD(vote, TRACE_VOTE, epoch)));
+        json_array_append_new(zxids, json_string(FIELD_TEXT(vote, TRACE_VOTE, zxid)));
         json_array_append_new(ids, json_integer(id));
     }
     int decides = 0;

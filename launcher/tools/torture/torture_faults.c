@@ -13,6 +13,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 enum {
@@ -285,7 +286,7 @@ static void take_status(struct random_faults *f, struct active *a, const json_t 
 
 static void take_answer(struct random_faults *f, struct active *a, const json_t *end)
 {
-    bool refused = field_number(end, "exit", EXIT_FAILED) == EXIT_REFUSED;
+    bool refused = FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_REFUSED;
     switch (a->phase) {
     case PHASE_ASKING: take_status(f, a, end); break;
     case PHASE_DOING:
@@ -305,7 +306,7 @@ static void active_listen(struct random_faults *f, struct active *a)
     bool timed_out = false;
     json_t *line = NULL;
     while (a->open && (line = cluster_handle_next(&a->ensemble, 0, &timed_out))) {
-        if (json_object_get(line, "end")) {
+        if (FIELD_HAS(line, result_line, end)) {
             active_close(a);
             a->settled = true;
             take_answer(f, a, line);

@@ -13,10 +13,10 @@
 #include "client/zk.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/availability.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/awake.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/workload/traffic_options.h"
@@ -96,8 +96,8 @@ static void hear(struct traffic_report *r)
     while ((line = cluster_handle_next(&r->target, 0, &timed_out))) {
         struct event_line event = event_line_of(line);
         if (event.kind == TRACE_UNAVAILABLE) {
-            r->ensemble.open_us = field_number(line, "since", event.at_us);
-            r->ensemble.open_cause = outage_cause_named(field_string(line, "cause"));
+            r->ensemble.open_us = FIELD_OR(line, TRACE_UNAVAILABLE, since, event.at_us);
+            r->ensemble.open_cause = outage_cause_named(FIELD(line, TRACE_UNAVAILABLE, cause));
         }
         if (event.kind == TRACE_WRITE) end_outage(&r->ensemble, event.at_us);
         json_decref(line);
@@ -305,10 +305,10 @@ static int begin(struct traffic_report *r, char **connect)
     json_t *line = cluster_handle_send(&r->target, json_pack("{s:s}", "cmd", "traffic"))
                        ? cluster_handle_next(&r->target, -1, &timed_out)
                        : NULL;
-    if (!line || json_object_get(line, "end")) return talk_end(line);
-    *connect = xstrdup(field_string(line, "connect"));
-    r->ensemble.open_us = field_number(line, "stopped_us", 0);
-    r->ensemble.open_cause = outage_cause_named(field_string(line, "stopped_cause"));
+    if (!line || FIELD_HAS(line, result_line, end)) return talk_end(line);
+    *connect = xstrdup(FIELD(line, status_cluster, connect));
+    r->ensemble.open_us = FIELD(line, status_cluster, stopped_us);
+    r->ensemble.open_cause = outage_cause_named(FIELD(line, status_cluster, stopped_cause));
     json_decref(line);
     return 0;
 }

@@ -20,7 +20,7 @@
 #include "base/xalloc.h"
 #include "launcher/page/lessons.h"
 #include "launcher/page/pages.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/tools/ui/ui_private.h"
 
@@ -290,7 +290,7 @@ static void answer_verb(struct ui *ui, struct evhttp_request *req)
     json_t *body = body_of(req);
     char *why = NULL;
     json_t *request = verb_parse(field_string(body, "words"), &why);
-    const struct verb *v = request ? verb_find(field_string(request, "cmd")) : NULL;
+    const struct verb *v = request ? verb_find(FIELD(request, any_request, cmd)) : NULL;
     bool later = *field_string(body, "ticket") != '\0';
     if (request && later) json_object_set(request, "ticket", json_object_get(body, "ticket"));
     if (request) json_object_set(request, "line", json_object_get(body, "words"));
@@ -477,7 +477,7 @@ static json_t *answer_address(const struct extension_host *host, const json_t *r
 {
     if (!serve(host, why)) return NULL;
     json_t *answer = json_pack("{s:s, s:i}", "address", served->address, "visitors", (int)ui_visitors(served));
-    const char *folder = field_string(request, "folder"), *file = NULL;
+    const char *folder = FIELD(request, ui_request, folder), *file = NULL;
     if (*folder == '/') file = ui_redirect(served, folder);
     if (*folder && !file) file = ui_redirect(served, host->dir);
     if (file) json_object_set_new(answer, "file", word_json(file));

@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/events/sentence.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
 /* BACKLOG_MOST: a browser is disconnected if more data than this are waiting for it. PIECE: maximum size of a read.
@@ -81,7 +82,7 @@ static void answer(struct visit *v, const json_t *line)
 /* Processes a line. Returns false if it was the last one and the visit has been freed. */
 static bool take(struct visit *v, json_t *line)
 {
-    bool ends = json_object_get(line, "end") != NULL;
+    bool ends = FIELD_HAS(line, result_line, end);
     if (line && v->kind == VISIT_EVENTS) return pass_event(v, line);
     if (ends && v->kind == VISIT_LATER)
         answer_later(v, line);

@@ -10,6 +10,7 @@
 #include "launcher/history/events/timeline.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/watch/watch.h"
 
@@ -45,8 +46,8 @@ static void receive_text(void *arg, const json_t *heard)
         talk_print(&line);
         return;
     }
-    if (event.kind == TRACE_ELECTED) w->leading[sid] = field_number(heard, "leader", -1) == sid;
-    if (event.kind == TRACE_STATE) w->leading[sid] = strcmp(field_string(heard, "state"), "leading") == 0;
+    if (event.kind == TRACE_ELECTED) w->leading[sid] = FIELD_OR(heard, TRACE_ELECTED, leader, -1) == sid;
+    if (event.kind == TRACE_STATE) w->leading[sid] = strcmp(FIELD(heard, TRACE_STATE, state), "leading") == 0;
     put_local_time(&line, event.at_us, 3);
     if (sid > 0)
         bytes_printf(&line, "  zoo%-3" PRId64 "  ", sid);

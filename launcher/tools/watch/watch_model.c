@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/timeline.h"
@@ -24,19 +25,19 @@ static void copy(char *to, size_t size, const char *from)
 /* Stores the leader and the outage. now: the field `ensemble` of an event. */
 static void take_ensemble(struct watch_model *m, const json_t *now)
 {
-    m->leader = field_number(now, "leader", 0);
-    m->epoch = m->leader ? field_number(now, "epoch", 0) : 0;
-    m->stopped_us = field_number(now, "stopped_us", 0);
+    m->leader = FIELD(now, status_cluster, leader);
+    m->epoch = m->leader ? FIELD(now, status_cluster, epoch) : 0;
+    m->stopped_us = FIELD(now, status_cluster, stopped_us);
 }
 
 /* Stores the state of a server. now: the field `now` of an event. */
 static void take_state(struct watch_server *v, const json_t *now)
 {
-    v->role = role_parse(field_string(now, "role"));
-    copy(v->state_text, sizeof v->state_text, field_string(now, "state"));
+    v->role = role_parse(FIELD(now, status_server, role));
+    copy(v->state_text, sizeof v->state_text, FIELD(now, status_server, state));
     v->state = server_state_parse(v->state_text);
-    v->epoch = field_number(now, "epoch", 0);
-    v->zxid = field_number(now, "zxid", 0);
+    v->epoch = FIELD(now, status_server, epoch);
+    v->zxid = FIELD(now, status_server, zxid);
 }
 
 static void take_server(struct watch_server *v, const struct server_status *row)
@@ -74,7 +75,7 @@ static void put_ids(struct bytes *b, const char *word, const json_t *ids, size_t
 static void take_links(struct watch_server *v, const json_t *faults, size_t peers)
 {
     struct bytes b = {0};
-    const json_t *in = json_object_get(faults, "cut_in"), *out = json_object_get(faults, "cut_out");
+    const json_t *in = FIELD(faults, status_faults, cut_in), *out = FIELD(faults, status_faults, cut_out);
     if (json_equal(in, out)) {
         put_ids(&b, "cut", in, peers);
     } else {
@@ -139,14 +140,14 @@ static void take_cluster(struct watch_model *m, const json_t *object)
 /* Applies an event. It contains the state after it, so the screen does not have to wait for the next status. */
 static void apply(struct watch_model *m, const struct event_line *event)
 {
-    const json_t *now = json_object_get(event->line, "now"), *ensemble = json_object_get(event->line, "ensemble");
+    const json_t *now = FIELD(event, any_event, now), *ensemble = FIELD(event, any_event, ensemble);
     if (ensemble) take_ensemble(m, ensemble);
     for (size_t i = 0; i < m->n && now; i++) {
         struct watch_server *v = &m->servers[i];
         if (v->id != event->sid) continue;
         take_state(v, now);
         bool ends = event->kind == TRACE_EXITED || event->kind == TRACE_UNREACHABLE || event->kind == TRACE_KILLED;
-        if (event->kind == TRACE_STARTED) v->pid = event_line_number(event, "pid", 0);
+        if (event->kind == TRACE_STARTED) v->pid = FIELD(event, TRACE_STARTED, pid);
         if (ends) v->pid = 0;
     }
 }
@@ -191,14 +192,14 @@ static void add_line(void *arg, int64_t at_us, const char *names, const char *te
 static bool begins(const struct event_line *event, int64_t *op, int64_t last_us)
 {
     enum { QUIET_US = 5000000 };
-    int64_t its = event_line_number(event, "op", 0);
+    int64_t its = FIELD(event, any_event, op);
     bool other = its && its != *op && event->kind != TRACE_NOTE;
     if (other) {
         bool first = *op != -1; /* operations that a key has started belong to its line */
         *op = its;
         return first;
     }
-    if (json_is_true(json_object_get(event->line, "begins"))) {
+    if (FIELD(event, TRACE_NOTE, begins)) {
         *op = -1;
         return true;
     }
@@ -298,7 +299,7 @@ void watch_model_take(struct watch_model *m, const json_t *line)
     }
     apply(m, &event);
     keep(m, json_incref(event.line));
-    int64_t us = event_line_number(&event, "unavailable_us", 0);
+    int64_t us = FIELD(&event, TRACE_WRITE, unavailable_us);
     if (event.kind != TRACE_WRITE || us <= 0) return;
     struct bytes text = {0};
     put_unavailable_for(&text, us);

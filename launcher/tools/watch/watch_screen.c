@@ -36,6 +36,7 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 #include "base/xalloc.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
 #include "os/clock.h"
 
@@ -184,13 +185,13 @@ static void take_lines(struct screen *s)
 {
     bool timed_out = false;
     for (json_t *line; !s->over && (line = cluster_handle_next(s->ensemble, 0, &timed_out)); json_decref(line)) {
-        if (!json_object_get(line, "end")) {
+        if (!FIELD_HAS(line, result_line, end)) {
             watch_model_take(&s->model, line);
             continue;
         }
         s->over = true;
-        s->exit = (int)field_number(line, "exit", EXIT_FAILED);
-        if (*field_string(line, "error")) s->why = xstrdup(field_string(line, "error"));
+        s->exit = (int)FIELD_OR(line, result_line, exit, EXIT_FAILED);
+        if (*FIELD(line, result_line, error)) s->why = xstrdup(FIELD(line, result_line, error));
     }
     if (s->over || timed_out) return;
     s->over = true;
@@ -204,8 +205,8 @@ static void take_answers(struct screen *s)
         bool timed_out = false;
         while (o->open && !timed_out) {
             json_t *line = cluster_handle_next(&o->ensemble, 0, &timed_out);
-            bool end = line && json_object_get(line, "end");
-            bool idle = end && strcmp(field_string(line, "outcome"), "nothing") == 0;
+            bool end = line && FIELD_HAS(line, result_line, end);
+            bool idle = end && strcmp(FIELD(line, result_line, outcome), "nothing") == 0;
             const char *said = field_string(line, idle ? "note" : "error");
             if (end && *said) watch_model_note(&s->model, said);
             json_decref(line);

@@ -4,22 +4,22 @@
 #include <string.h>
 
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/watch/watch.h"
 
 enum { SECOND_US = 1000000, ERRORS_US = 10 * SECOND_US };
 
 void watch_traffic_take(struct watch_traffic *t, const json_t *line)
 {
-    int64_t max_us = field_number(line, "max_us", -1), waiting_us = field_number(line, "waiting_us", 0);
-    struct watch_sample s = {.at_us = field_number(line, "t", 0),
-                             .span_us = field_number(line, "span_us", 0),
-                             .operations = field_number(line, "operations", 0),
-                             .median_us = field_number(line, "median_us", -1),
+    int64_t max_us = FIELD_OR(line, TRACE_SAMPLE, max_us, -1), waiting_us = FIELD(line, TRACE_SAMPLE, waiting_us);
+    struct watch_sample s = {.at_us = FIELD(line, any_event, t),
+                             .span_us = FIELD(line, TRACE_SAMPLE, span_us),
+                             .operations = FIELD(line, TRACE_SAMPLE, operations),
+                             .median_us = FIELD_OR(line, TRACE_SAMPLE, median_us, -1),
                              .longest_us = waiting_us > max_us ? waiting_us : max_us};
     const char *name;
     json_t *number;
-    json_object_foreach(json_object_get(line, "errors"), name, number) s.errors += json_integer_value(number);
+    json_object_foreach(FIELD(line, TRACE_SAMPLE, errors), name, number) s.errors += json_integer_value(number);
     if (t->n == WATCH_SAMPLES) memmove(t->samples, t->samples + 1, --t->n * sizeof *t->samples);
     t->samples[t->n++] = s;
 }

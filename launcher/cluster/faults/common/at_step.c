@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
-#define FIELD "at_step"
+#define STORED_AS "at_step"
 
 /* --- requests --- */
 
@@ -18,18 +18,18 @@ static enum recovery_side side_of_target(const char *target)
 
 struct step_trap at_step_requested(const json_t *request)
 {
-    bool loses_power = json_is_true(json_object_get(request, "power_loss"));
-    enum step_fault fault = step_fault_named(slice_str(field_string(request, "cmd")));
-    return (struct step_trap){.step = recovery_step_named(slice_str(field_string(request, "at"))),
+    bool loses_power = FIELD(request, kill_request, power_loss);
+    enum step_fault fault = step_fault_named(slice_str(FIELD(request, any_request, cmd)));
+    return (struct step_trap){.step = recovery_step_named(slice_str(FIELD(request, kill_request, at))),
                               .fault = fault == STRIKE_KILL && loses_power ? STRIKE_POWER_LOSS : fault,
-                              .side = side_of_target(field_string(request, "target"))};
+                              .side = side_of_target(FIELD(request, kill_request, target))};
 }
 
 const char *at_step_check(json_t *request)
 {
     const struct step_trap trap = at_step_requested(request);
-    const char *way = field_string(request, "way");
-    if (*field_string(request, "at") && field_number(request, "for_ms", 0))
+    const char *way = FIELD(request, isolate_request, way);
+    if (*FIELD(request, kill_request, at) && FIELD(request, any_request, for_ms))
         return "--for cannot be combined with --at, because it is not known when the fault will begin";
     if (trap.step == STEP_NONE)
         return trap.side == SIDE_ANY ? NULL
@@ -56,23 +56,23 @@ json_t *at_step_json(struct step_trap trap)
 
 struct step_trap at_step_of(const json_t *fields)
 {
-    const struct step_trap trap = {.step = recovery_step_named(slice_str(field_string(fields, "at"))),
-                                   .fault = step_fault_named(slice_str(field_string(fields, "fault"))),
-                                   .side = recovery_side_named(slice_str(field_string(fields, "as"))),
-                                   .after_vote = json_is_true(json_object_get(fields, "after_vote"))};
+    const struct step_trap trap = {.step = recovery_step_named(slice_str(FIELD(fields, status_at_step, at))),
+                                   .fault = step_fault_named(slice_str(FIELD(fields, status_at_step, fault))),
+                                   .side = recovery_side_named(slice_str(FIELD(fields, status_at_step, as))),
+                                   .after_vote = FIELD(fields, status_at_step, after_vote)};
     return trap.step != STEP_NONE && trap.fault != STRIKE_COUNT ? trap : (struct step_trap){0};
 }
 
 struct step_trap at_step_stored(const json_t *faults)
 {
-    return at_step_of(json_object_get(faults, FIELD));
+    return at_step_of(json_object_get(faults, STORED_AS));
 }
 
 static void store(json_t *faults, const json_t *request)
 {
     const struct step_trap trap = at_step_of(request);
-    json_object_del(faults, FIELD);
-    if (trap.step != STEP_NONE) json_object_set_new(faults, FIELD, at_step_json(trap));
+    json_object_del(faults, STORED_AS);
+    if (trap.step != STEP_NONE) json_object_set_new(faults, STORED_AS, at_step_json(trap));
 }
 
 static void put(json_t *message, const json_t *faults)
@@ -104,7 +104,7 @@ static void describe(json_t *lines, const json_t *faults)
 }
 
 const struct fault fault_at_step = {.verb = {.name = "at-step", .examples = ""},
-                                    .fields = FIELD,
+                                    .fields = STORED_AS,
                                     .store = store,
                                     .describe = describe,
                                     .message = "step",

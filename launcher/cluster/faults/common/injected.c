@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
 static void replace(json_t **old, json_t *new)
 {
@@ -152,8 +152,8 @@ json_t *injected_sentences(const json_t *report)
     size_t i;
     json_array_foreach(report, i, fault)
     {
-        const json_t *servers = json_object_get(fault, "servers");
-        const char *what = field_string(fault, "what");
+        const json_t *servers = FIELD(fault, status_broken, servers);
+        const char *what = FIELD(fault, status_broken, what);
         char *one = json_array_size(servers) == 1
                         ? xasprintf("zoo%d: %s", (int)json_integer_value(json_array_get(servers, 0)), what)
                         : xstrdup(what);

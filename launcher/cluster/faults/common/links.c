@@ -4,21 +4,21 @@
 #include <inttypes.h>
 
 #include "base/share.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 
 struct client_pace client_pace_of(const json_t *options)
 {
-    return (struct client_pace){.share = field_number(options, "share", SHARE_ALL),
-                                .requests = json_is_true(json_object_get(options, "requests")),
-                                .delay_us = field_number(options, "delay_us", 0),
-                                .jitter_us = field_number(options, "jitter_us", 0),
-                                .pace = {.rate = field_number(options, "rate", 0),
-                                         .slice = field_number(options, "slice", 0),
-                                         .gap_us = field_number(options, "gap_us", 0)},
-                                .limit = field_number(options, "limit", 0),
-                                .end_us = field_number(options, "end_us", 0),
-                                .silent = json_is_true(json_object_get(options, "silent"))};
+    return (struct client_pace){.share = FIELD_OR(options, clients_request, share, SHARE_ALL),
+                                .requests = FIELD(options, slow_clients_request, requests),
+                                .delay_us = FIELD(options, slow_clients_request, delay_us),
+                                .jitter_us = FIELD(options, slow_clients_request, jitter_us),
+                                .pace = {.rate = FIELD(options, slow_clients_request, rate),
+                                         .slice = FIELD(options, slow_clients_request, slice),
+                                         .gap_us = FIELD(options, slow_clients_request, gap_us)},
+                                .limit = FIELD(options, slow_clients_request, limit),
+                                .end_us = FIELD(options, slow_clients_request, end_us),
+                                .silent = FIELD(options, slow_clients_request, silent)};
 }
 
 /* Returns the percentage of connections on which a client gets no responses. */
@@ -82,7 +82,8 @@ void latency_put(struct bytes *b, int64_t delay_us, int64_t jitter_us)
 
 const char *links_put_cut(struct bytes *b, const json_t *faults, int64_t leader)
 {
-    bool in = field_lists(faults, "cut_in", leader), out = field_lists(faults, "cut_out", leader);
+    bool in = numbers_contain(FIELD(faults, status_faults, cut_in), leader),
+         out = numbers_contain(FIELD(faults, status_faults, cut_out), leader);
     if (!in && !out) return NULL;
     bytes_printf(b, "%s leader zoo%" PRId64,
                  in && out ? "it is disconnected from"
@@ -94,7 +95,7 @@ const char *links_put_cut(struct bytes *b, const json_t *faults, int64_t leader)
 
 const char *links_put_latency(struct bytes *b, const json_t *faults, const json_t *of_leader, int64_t leader)
 {
-    int64_t us = field_number(faults, "delay_us", 0) + field_number(of_leader, "delay_us", 0);
+    int64_t us = FIELD(faults, status_faults, delay_us) + FIELD(of_leader, status_faults, delay_us);
     if (!us) return NULL;
     bytes_printf(b, "packets between it and zoo%" PRId64 " take ", leader);
     put_duration(b, us);

@@ -7,13 +7,13 @@
 #include "base/share.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/terminal/operands.h"
 
 static int count_names(const json_t *request)
 {
-    return !!json_object_get(request, "session") + !!json_object_get(request, "owner") +
-           !!json_object_get(request, "pid");
+    return !!FIELD_HAS(request, clients_request, session) + !!FIELD_HAS(request, clients_request, owner) +
+           !!FIELD_HAS(request, clients_request, pid);
 }
 
 bool one_client_is_named(const json_t *request)
@@ -30,7 +30,7 @@ const char *one_client_check(const json_t *request)
 {
     if (count_names(request) > 1)
         return "--session, --owner and --client cannot be combined, because each selects a client";
-    bool some = field_number(request, "share", SHARE_ALL) < SHARE_ALL;
+    bool some = FIELD_OR(request, clients_request, share, SHARE_ALL) < SHARE_ALL;
     return some && one_client_is_named(request) ? "--share cannot be combined with --session, --owner or --client"
                                                 : NULL;
 }
@@ -39,19 +39,20 @@ const char *one_client_check(const json_t *request)
  * text, in the terms of the request. */
 static json_t *chosen_of(const json_t *request)
 {
-    json_t *chosen = json_object_get(request, "chosen");
-    const char *session = field_string(request, "session"), *owner = field_string(request, "owner");
+    json_t *chosen = FIELD(request, clients_request, chosen);
+    const char *session = FIELD_TEXT(request, clients_request, session),
+               *owner = FIELD(request, clients_request, owner);
     if (chosen) return json_copy(chosen);
     return json_pack("{s:o}", "client",
                      *session ? json_sprintf("session %s", session)
                      : *owner ? json_sprintf("the owner of %s", owner)
-                              : json_sprintf("process %" PRId64, field_number(request, "pid", 0)));
+                              : json_sprintf("process %" PRId64, FIELD(request, clients_request, pid)));
 }
 
 void one_client_put(struct bytes *b, const json_t *request, const char *who)
 {
     json_t *chosen = chosen_of(request);
-    bytes_printf(b, "%s on %s", field_string(chosen, "client"), who);
+    bytes_printf(b, "%s on %s", FIELD(chosen, status_client, client), who);
     json_decref(chosen);
 }
 
@@ -62,7 +63,7 @@ bool one_client_remove(json_t *faults, const char *field, const char *client)
     size_t i;
     json_array_foreach(before, i, one)
     {
-        if (strcmp(field_string(one, "client"), client) != 0) json_array_append(rest, one);
+        if (strcmp(FIELD(one, status_client, client), client) != 0) json_array_append(rest, one);
     }
     bool removed = json_array_size(rest) < json_array_size(before);
     json_object_del(faults, field);
@@ -74,7 +75,7 @@ bool one_client_remove(json_t *faults, const char *field, const char *client)
 void one_client_store(json_t *faults, const char *field, const json_t *request, json_t *options)
 {
     json_t *chosen = chosen_of(request);
-    one_client_remove(faults, field, field_string(chosen, "client"));
+    one_client_remove(faults, field, FIELD(chosen, status_client, client));
     if (options) {
         json_object_update_missing(chosen, options);
         if (!json_object_get(faults, field)) json_object_set_new(faults, field, json_array());
@@ -86,9 +87,9 @@ void one_client_store(json_t *faults, const char *field, const json_t *request, 
 
 struct chosen_client one_client_rule(const json_t *chosen)
 {
-    const json_t *spared = json_object_get(chosen, "spared");
-    struct chosen_client c = {.pid = (pid_t)field_number(chosen, "pid", 0)};
-    if (!parse_session(field_string(chosen, "session"), &c.session)) c.session = 0;
+    const json_t *spared = FIELD(chosen, status_client, spared);
+    struct chosen_client c = {.pid = (pid_t)FIELD(chosen, status_client, pid)};
+    if (!parse_session(FIELD_TEXT(chosen, status_client, session), &c.session)) c.session = 0;
     for (size_t i = 0; i < json_array_size(spared) && c.n_spared < SPARED_MOST; i++)
         c.n_spared += parse_session(json_string_value(json_array_get(spared, i)), &c.spared[c.n_spared]);
     return c;
