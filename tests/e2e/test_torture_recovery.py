@@ -51,11 +51,12 @@ class Quick(Case):
         junit, page = os.path.join(self.folder, "junit.xml"), os.path.join(self.folder, "page.html")
         cells, summary = self.torture("--only", "history-stored power-loss", "--jobs", "2", "--junit", junit, "--report", page, *PATIENT)
         self.assertEqual({c["kind"]: c["result"] for c in cells},
-                         dict.fromkeys(["DIFF", "caught-up", "TRUNC", "SNAP", "empty", "rejoin", "differs", "observer", "blackout", "large", "reconfig"],
+                         dict.fromkeys(["DIFF", "caught-up", "TRUNC", "SNAP", "empty", "rejoin", "differs", "observer", "blackout", "large", "reconfig",
+                                        "slow-disk"],
                                        "passed"), cells)
         self.assertTrue(all(c["acknowledged"] > 0 and c["faults"][0]["server"] for c in cells))
-        self.assertEqual((summary["passed"], summary["failed"], summary["untried"]), (11, 0, 0))
-        self.assertEqual(len(xml.etree.ElementTree.parse(junit).findall(".//testcase")), 11)
+        self.assertEqual((summary["passed"], summary["failed"], summary["untried"]), (12, 0, 0))
+        self.assertEqual(len(xml.etree.ElementTree.parse(junit).findall(".//testcase")), 12)
         with open(page) as f:
             recorded = json.loads(f.read().split('id="recorded">')[1].split("</script>")[0])
         for cell in recorded["recovery"]["cells"]:
@@ -137,6 +138,17 @@ class Whole(Case):
             with self.subTest(bug):
                 self.seed_bug(bug)
                 self.assertIn(self.pc(None, "torture", "--recovery", "--only", "DIFF follower sync-received pause", *PATIENT)[0], (1, 125))
+
+    def test_a_commit_before_the_fsync_of_the_leader_is_found(self):
+        self.seed_bug("leader-counts-itself-early")
+        cells, _ = self.torture("--only", "slow-disk follower uptodate newleader-acked", *PATIENT, code=1)
+        self.assertIn("lost-write", [c["violation"] for c in cells])
+
+    def test_commits_during_a_snapshot_must_follow_it(self):
+        self.torture("--only", "busy", *PATIENT)
+        self.seed_bug("snapshot-skips-commits")
+        cells, _ = self.torture("--only", "busy", *PATIENT, code=1)
+        self.assertEqual([c["result"] for c in cells], ["failed"])
 
     def test_losses_that_a_recovery_repairs_or_hides_are_found(self):
         for bug, only, violation in (("persisted-covers-the-next-batch", "blackout", "lost-write"),  # only some cells lose a write

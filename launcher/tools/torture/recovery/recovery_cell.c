@@ -14,7 +14,8 @@ static const char *const kind_names[KIND_COUNT] = {
     [KIND_DIFF] = "DIFF",       [KIND_CAUGHT_UP] = "caught-up", [KIND_TRUNC] = "TRUNC",
     [KIND_SNAP] = "SNAP",       [KIND_EMPTY] = "empty",         [KIND_REJOIN] = "rejoin",
     [KIND_DIFFERS] = "differs", [KIND_OBSERVER] = "observer",   [KIND_BLACKOUT] = "blackout",
-    [KIND_LARGE] = "large",     [KIND_RECONFIG] = "reconfig"};
+    [KIND_LARGE] = "large",     [KIND_RECONFIG] = "reconfig",   [KIND_SLOW_DISK] = "slow-disk",
+    [KIND_BUSY] = "busy"};
 
 const char *kind_name(enum recovery_kind kind)
 {
@@ -23,7 +24,7 @@ const char *kind_name(enum recovery_kind kind)
 
 bool kind_joins_leader(enum recovery_kind kind)
 {
-    return kind == KIND_REJOIN || kind == KIND_DIFFERS || kind == KIND_OBSERVER;
+    return kind == KIND_REJOIN || kind == KIND_DIFFERS || kind == KIND_OBSERVER || kind == KIND_BUSY;
 }
 
 const char *cell_role(enum recovery_kind kind, enum recovery_side side)
@@ -42,6 +43,8 @@ bool kind_has_step(enum recovery_kind kind, enum recovery_side side, enum recove
 {
     struct recovery_trigger trigger = recovery_step_trigger(step, side);
     if (!role_has_step(side, step)) return false;
+    /* The pause at this step is what makes the transfer last. */
+    if (kind == KIND_BUSY) return side == SIDE_LEARNER && step == STEP_SYNC_HALF;
     /* Before its snapshot, this member is like any other. Its leader has a quorum again only with its ACK. */
     if (kind == KIND_DIFFERS) return step >= STEP_SYNC_SENT;
     if (trigger.sign == SIGN_LOG_CUT) return kind == KIND_TRUNC;
@@ -58,7 +61,8 @@ bool kind_has_step(enum recovery_kind kind, enum recovery_side side, enum recove
  * an isolation, so those faults add nothing to KIND_DIFF. */
 static bool kind_has_fault(enum recovery_kind kind, enum step_fault fault)
 {
-    if (kind == KIND_BLACKOUT) return fault == STRIKE_POWER_LOSS;
+    if (kind == KIND_BLACKOUT || kind == KIND_SLOW_DISK) return fault == STRIKE_POWER_LOSS;
+    if (kind == KIND_BUSY) return fault == STRIKE_PAUSE;
     return kind != KIND_RECONFIG || fault == STRIKE_KILL || fault == STRIKE_POWER_LOSS;
 }
 
@@ -201,7 +205,7 @@ bool cells_choose(struct cells *cells, struct cell_choice choice, char **why)
     for (enum step_fault fault = 0; fault < STRIKE_COUNT; fault++)
         for (enum recovery_kind kind = 0; kind < KIND_COUNT; kind++) {
             bool is_wanted = is_in(s[0].kinds, kind) && kind_has_fault(kind, fault);
-            if (kind == KIND_DIFFERS && choice.has_jvm) is_wanted = false;
+            if ((kind == KIND_DIFFERS || kind == KIND_SLOW_DISK) && choice.has_jvm) is_wanted = false;
             size_t n = is_wanted ? list_traps(firsts, &s[0], kind, fault) * n_seconds : 0;
             if (n) cells->all = xrealloc(cells->all, (cells->n + n) * sizeof *cells->all);
             for (size_t i = 0; i < n; i++)

@@ -21,6 +21,8 @@ enum recovery_kind {
     KIND_BLACKOUT,
     KIND_LARGE,
     KIND_RECONFIG,
+    KIND_SLOW_DISK,
+    KIND_BUSY,
     KIND_COUNT
 };
 
@@ -50,7 +52,7 @@ struct cell_choice {
     const char *only;
     bool pairs;
     uint64_t seed;
-    bool has_jvm; /* Apache ZooKeeper does not repair data that differ, so that kind is left out */
+    bool has_jvm; /* leaves out two kinds: Apache ZooKeeper does not repair data that differ, and has no slow disk */
 };
 
 /* Lists the cells that `only` selects; NULL selects all. It consists of kinds, roles, steps and faults, in any order.

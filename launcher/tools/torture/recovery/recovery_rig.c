@@ -326,15 +326,15 @@ static bool all_are_down(const struct rig *r, int64_t unused)
     return true;
 }
 
-bool rig_black_out(struct rig *r)
+bool rig_black_out(struct rig *r, int slow)
 {
     /* The delay is short enough for an election and a synchronisation within initLimit. */
     int64_t slow_us = r->tick_us / 2;
     if (!r->o->has_jvm) {
-        json_t *slow = request_of("disk", "all", 0, 1);
-        json_object_set_new(slow, "mode", json_string("slow"));
-        json_object_set_new(slow, "slow_us", json_integer(slow_us));
-        json_decref(ask(r, slow));
+        json_t *disk = request_of("disk", "all", slow, 1);
+        json_object_set_new(disk, "mode", json_string("slow"));
+        json_object_set_new(disk, "slow_us", json_integer(slow_us));
+        json_decref(ask(r, disk));
         rig_settle(r);
     }
     if (!rig_wait(r, takes_writes, 0)) return false;

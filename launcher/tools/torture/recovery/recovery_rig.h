@@ -119,9 +119,9 @@ char *rig_set_trap(struct rig *r, struct step_trap trap, int id);
 bool rig_write(struct rig *r);
 /* Sends writes to a server that cannot commit them, and gives it this time to log them. */
 bool rig_write_in_vain(struct rig *r, int id, int64_t us);
-/* Makes all disks slow until `heal`, and cuts the power of all servers directly after an acknowledged write. A JVM
- * supports neither, so an ensemble with one is only killed. */
-bool rig_black_out(struct rig *r);
+/* Makes the disk of the server `slow`, or with 0 each disk, slow until `heal`. Then cuts the power of all servers
+ * directly after an acknowledged write. A JVM supports neither, so an ensemble with one is only killed. */
+bool rig_black_out(struct rig *r, int slow);
 /* Reads the znodes of the trial from all servers that serve into h->trees. A znode that was read must never be
  * lost, so its write becomes WRITE_READ. */
 bool rig_read(struct rig *r, struct client_history *h);

@@ -40,6 +40,11 @@ static bool running_ones_serve(const struct rig *r, int64_t unused)
     return rig_leader(r) != 0;
 }
 
+static bool has_joined(const struct rig *r, int64_t id)
+{
+    return rig_serves(r, (int)id) && rig_leader(r);
+}
+
 /* Returns true if the supervisor has completed a fault at a step. */
 static bool has_struck(const struct rig *r, int64_t unused)
 {
@@ -221,10 +226,47 @@ static bool prepare_blackout(struct running_trial *t)
 {
     struct rig *r = t->rig;
     t->member = 1;
-    if (!rig_black_out(r)) return false;
+    if (!rig_black_out(r, 0)) return false;
     for (int id = 2; id <= quorum_of(r); id++)
         if (!rig_start(r, "restart", id)) return false;
     return true;
+}
+
+/* Only the leader has a slow disk when a bare quorum loses power. The next quorum contains no other server of that one.
+ * So a write is lost if the leader has acknowledged it before its own fsync. */
+static bool prepare_slow_disk(struct running_trial *t)
+{
+    struct rig *r = t->rig;
+    if (!leave_follower_behind(t) || !rig_write(r)) return false;
+    int leader = rig_leader(r), needed = quorum_of(r) - 2;
+    bool has_run[MEMBERS_MOST + 1] = {false};
+    for (int id = 1; id <= r->o->voters; id++) has_run[id] = is_running(r, id);
+    if (!rig_black_out(r, leader) || !rig_start(r, "restart", leader)) return false;
+
+    /* With an even number of voters, two quorums share two servers. */
+    for (int ran = 0; ran <= 1; ran++)
+        for (int id = 1; id <= r->o->voters && needed > 0; id++) {
+            if (id == leader || id == t->member || has_run[id] != ran) continue;
+            if (!rig_start(r, "restart", id)) return false;
+            needed--;
+        }
+    return true;
+}
+
+/* The member needs a snapshot of 12 MB from a leader that serves. That is more than the buffers of two sockets take, so
+ * the leader cannot finish the snapshot while the member is paused. */
+static bool prepare_busy(struct running_trial *t)
+{
+    enum { BURSTS = 4 };
+    struct rig *r = t->rig;
+    bool is_written = true;
+    r->value_size = 512 * 1024;
+    for (int i = 0; i < BURSTS && is_written; i++) is_written = rig_write(r);
+    r->value_size = 0;
+    if (!is_written || !keep_bare_quorum(r, 1) || !rig_write(r)) return false;
+
+    t->member = rig_leader(r);
+    return strand_leader(t) && rig_wait(r, running_ones_serve, 0) && rig_write(r);
 }
 
 /* Like KIND_SNAP, with 768 KB of data. zkserver sends and stores a snapshot in pieces of 256 KB. */
@@ -274,7 +316,8 @@ static const struct {
     [KIND_EMPTY] = {prepare_empty, "lose-data", NULL},     [KIND_REJOIN] = {prepare_rejoin, "restart", NULL},
     [KIND_DIFFERS] = {prepare_differs, "restart", "SNAP"}, [KIND_OBSERVER] = {prepare_observer, "restart", NULL},
     [KIND_BLACKOUT] = {prepare_blackout, "restart", NULL}, [KIND_LARGE] = {prepare_large, "restart", "SNAP"},
-    [KIND_RECONFIG] = {prepare_reconfig, "restart", NULL},
+    [KIND_RECONFIG] = {prepare_reconfig, "restart", NULL}, [KIND_SLOW_DISK] = {prepare_slow_disk, "restart", NULL},
+    [KIND_BUSY] = {prepare_busy, "restart", "SNAP"},
 };
 
 /* --- the phases --- */
@@ -324,6 +367,13 @@ static bool bring_back(struct rig *r, int id)
     return r->servers[id].process != SERVER_DOWN || rig_start(r, "restart", id);
 }
 
+/* Lets the leader commit writes in the middle of the member's snapshot, and then finish the snapshot. */
+static bool write_during_snapshot(struct running_trial *t)
+{
+    struct rig *r = t->rig;
+    return rig_write(r) && bring_back(r, t->member) && rig_wait(r, has_joined, t->member);
+}
+
 /* Selects the voters of the next quorum: the member, those that are down, and others only as far as they are needed. A
  * leader that the fault has struck stays away. */
 static void choose_next_quorum(const struct running_trial *t, bool next[MEMBERS_MOST + 1])
@@ -364,6 +414,7 @@ static bool swap(struct running_trial *t)
     struct rig *r = t->rig;
     const struct step_trap second = t->cell->second;
     bool next[MEMBERS_MOST + 1] = {false};
+    if (t->cell->kind == KIND_BUSY && !write_during_snapshot(t)) return false;
     choose_next_quorum(t, next);
     /* A leader that has a quorum acknowledges writes, which the next quorum must not lose. */
     bool has_quorum = t->cell->kind == KIND_REJOIN || t->cell->kind == KIND_OBSERVER;
@@ -426,7 +477,7 @@ enum rig_shape trial_shape(const struct cell *c)
 /* KIND_DIFFERS needs the first epoch. Large data would slow down each later trial. */
 bool trial_needs_new_ensemble(const struct cell *c)
 {
-    return c->kind == KIND_DIFFERS || c->kind == KIND_LARGE;
+    return c->kind == KIND_DIFFERS || c->kind == KIND_LARGE || c->kind == KIND_BUSY;
 }
 
 void trial_run(struct trial *result, struct rig *r, const struct cell *c)

@@ -4,7 +4,11 @@
  *   recover   The fault is set, and that member starts. The fault strikes at its step.
  *   swap      The servers that have led this recovery stop, and those that were down start. So the next leader must
  *             come from what the recovering member has stored and acknowledged. The second fault of a pair strikes
- * here. restore   All faults end, and all servers start. check     recovery_check.h
+ *             here.
+ *   restore   All faults end, and all servers start. A client resumes an abandoned session, and closes it.
+ *   check     recovery_check.h
+ *
+ * A leader goes through the steps once for each follower, and gets the fault the first time that it reaches the step.
  *
  * No trial loses more than a correct ensemble tolerates: each write that it checks stays on a quorum of disks, or on
  * one member of each quorum that can form. */
