@@ -24,6 +24,19 @@ class Promises(launcher_case.Case):
         _, rules = self.rules("-n", "5", "--seconds", "4", "--faults", "clock", code=1)
         self.assertEqual(["timeout" in rule for rule in rules], [True], rules)
 
+    def test_slow_readers_keep_their_sessions_under_overload(self):
+        self.assertEqual(self.rules("--overload", "--seconds", "2", code=0)[1], set())
+
+    def test_back_pressure_that_hides_a_client_is_found(self):
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("paused-clients-expire", "zkserver"))
+        _, rules = self.rules("--overload", "--seconds", "1", "--faults", "clock", code=1)
+        self.assertEqual(rules, {"a session does not expire before its timeout"})
+
+    def test_a_close_without_a_reply_is_found(self):
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("closes-get-no-share", "zkserver"))
+        _, rules = self.rules("--overload", "--seconds", "1", "--faults", "clock", code=1)
+        self.assertEqual(rules, {"servers follow the protocol"})
+
     def test_lasting_faults_stay_on_a_minority(self):
         result, rules = self.rules("-n", "5", "--lasting", "--seconds", "10", "--faults", "pause,kill", code=0)
         self.assertEqual((sum(result["faults"].values()), rules), (2, set()))

@@ -30,7 +30,7 @@
 struct torture_options {
     long seconds_ms, round_ms, n, clients, rate, seed;
     long seconds, round; /* the same times in seconds */
-    bool here, keep, lasting;
+    bool here, keep, lasting, overload;
     const char *kinds; /* names of the faults; NULL: all */
     const char *judge; /* file with a recorded history; NULL: runs an ensemble */
     struct fault_choice faults;
@@ -61,6 +61,9 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("lasting", &given.lasting,
              "inject faults only into a minority of the servers, and keep the faults active for a whole round "
              "(--round). The other servers must keep accepting writes"),
+    OPT_FLAG("overload", &given.overload,
+             "add clients that keep one server busy with expensive requests, and clients that receive their replies "
+             "slowly. Each round takes about 7 s longer"),
     OPT_NUMBER("seed", "S", &given.seed, 0, 999999999,
                "seed for the random faults and the load. Pass the seed of an earlier run to repeat its faults and load "
                "(default: a random seed)"),
@@ -139,9 +142,9 @@ static char *check_recovery_options(const struct globals *g)
     if (!given.recovery) return needs ? xasprintf("%s needs --recovery", needs) : NULL;
     if (given.here || given.judge || g->dir || g->name)
         return xstrdup("--recovery creates temporary ensembles; remove --here, --judge, -C and --name");
-    if (given.round_ms || given.clients || given.rate || given.lasting)
-        return xstrdup(
-            "--recovery does not use the options for random faults; remove --clients, --rate, --round and --lasting");
+    if (given.round_ms || given.clients || given.rate || given.lasting || given.overload)
+        return xstrdup("--recovery does not use the options for random faults; remove --clients, --rate, --round, "
+                       "--lasting and --overload");
     if (given.n < 3 || given.n == MEMBERS_MOST)
         return xasprintf("--recovery needs from 3 to %d servers, so that a quorum remains when one server fails",
                          MEMBERS_MOST - 1);
@@ -262,6 +265,7 @@ static void run_rounds(struct torture *t)
                              .n = t->n,
                              .clients = (size_t)o->clients,
                              .rate = (int)o->rate,
+                             .overload = o->overload,
                              .guest = o->here,
                              .limits = t->limits,
                              .old_leaders = t->old_leaders,

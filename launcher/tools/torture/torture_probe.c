@@ -30,8 +30,7 @@ struct probes {
 
 /* --- connections --- */
 
-/* Fills in the server of a configuration, and connects. The client is closed if the connection fails. */
-static struct zk *open_at(const char *address, struct zk_config config)
+struct zk *probe_connect(const char *address, struct zk_config config)
 {
     const char *why, *colon = strrchr(address, ':');
     bool has_brackets = address[0] == '[';
@@ -54,8 +53,8 @@ static void connect_probe(struct probe *p, enum probe_phase phase, int64_t sessi
     const struct load_options *o = &p->of->o;
     enter(p, phase, INT64_MAX);
     p->sent_us = clock_us();
-    p->zk =
-        open_at(o->hosts[p->server], (struct zk_config){.session = session, .timeout = o->timeout_ms, .tls = o->tls});
+    p->zk = probe_connect(o->hosts[p->server],
+                          (struct zk_config){.session = session, .timeout = o->timeout_ms, .tls = o->tls});
 }
 
 /* A pending request ends with a lost connection. */
@@ -222,7 +221,7 @@ struct history_limits probe_limits(const char *address, struct tls_context *tls,
     /* The default of cnxTimeout, and an allowance for the back-off of elections and for a busy machine. */
     enum { CONNECT_US = 5 * 1000 * 1000, LATE_US = 2 * 1000 * 1000 };
 
-    struct zk *zk = open_at(address, (struct zk_config){.word = "conf", .timeout = ANSWER_WITHIN_MS, .tls = tls});
+    struct zk *zk = probe_connect(address, (struct zk_config){.word = "conf", .timeout = ANSWER_WITHIN_MS, .tls = tls});
     int64_t until_us = clock_us() + ANSWER_WITHIN_MS * 1000;
     while (zk_state(zk) < ZK_STATE_EXPIRED && clock_us() < until_us) zk_step(zk, WAIT_MOST_MS);
     const char *conf = zk_word_answer(zk) ? zk_word_answer(zk) : "";

@@ -6,6 +6,7 @@
 #ifndef LAUNCHER_TORTURE_PROBE_H
 #define LAUNCHER_TORTURE_PROBE_H
 
+#include "client/zk.h"
 #include "launcher/tools/torture/torture_load.h"
 
 struct probes;
@@ -19,6 +20,10 @@ void probes_free(struct probes *p);
 size_t probes_fds(const struct probes *p);
 int probes_polls(const struct probes *p, struct pollfd *fds);
 void probes_iterate(struct probes *p, const struct pollfd *fds);
+
+/* Connects to one server, such as "127.0.0.1:2182", with the other fields of config. The client is closed if the
+ * connection fails. */
+struct zk *probe_connect(const char *address, struct zk_config config);
 
 /* Asks a server for its configuration with the word `conf`, and returns the limits that follow from it. They are all 0
  * if it does not answer. address: "127.0.0.1:2182". Blocks for some seconds at most. */

@@ -11,6 +11,7 @@
 #include "client/zk.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/tools/torture/torture_overload.h"
 #include "launcher/tools/torture/torture_probe.h"
 #include "os/clock.h"
 
@@ -30,6 +31,8 @@ struct running_round {
     struct torture_load *load;
     struct random_faults *faults;
     struct probes *probes; /* NULL after the faults */
+    struct overload *overload; /* NULL without --overload, and after its znodes were deleted */
+    int silent_server;         /* see overload_silent_server() */
     struct trees *trees;   /* NULL unless the trees are being read */
     int64_t shown_us;
 };
@@ -53,6 +56,11 @@ static void show(struct running_round *t)
 static bool has_started(const struct running_round *t)
 {
     return load_started(t->load);
+}
+
+static bool has_read_slowly(const struct running_round *t)
+{
+    return overload_has_read(t->overload);
 }
 
 static bool is_false(const struct running_round *t)
@@ -93,6 +101,11 @@ static bool go_on(struct running_round *t, bool (*done)(const struct running_rou
         other = t->probes ? probes_polls(t->probes, of_probes) : wait;
         if (t->probes) n += probes_fds(t->probes);
         if (other < wait) wait = other;
+        struct pollfd *of_overload = fds + n;
+        bool overloads = t->overload && t->probes;
+        other = overloads ? overload_polls(t->overload, of_overload) : wait;
+        if (overloads) n += overload_fds(t->overload);
+        if (other < wait) wait = other;
         if (left < wait) wait = left;
         if (poll(fds, (nfds_t)n, wait) < 0) {
             for (size_t i = 0; i < n; i++) fds[i].revents = 0;
@@ -101,6 +114,7 @@ static bool go_on(struct running_round *t, bool (*done)(const struct running_rou
         if (t->faults) faults_iterate(t->faults, fds + loads);
         if (t->trees) trees_iterate(t->trees, fds + loads + breaks);
         if (t->probes) probes_iterate(t->probes, of_probes);
+        if (overloads) overload_iterate(t->overload, of_overload);
         show(t);
     }
     return true;
@@ -156,6 +170,16 @@ static const char *read_trees_until_settled(struct running_round *t)
     return complete ? NULL : "the znodes of one server could not be read";
 }
 
+/* Deletes the znodes of --overload, if they exist. */
+static void end_overload(struct running_round *t)
+{
+    if (!t->overload) return;
+    t->silent_server = overload_silent_server(t->overload);
+    overload_stop(t->overload);
+    overload_free(t->overload);
+    t->overload = NULL;
+}
+
 /* Runs all phases before the check. Returns NULL, or the reason why the round cannot be checked. */
 static const char *inject_faults(struct running_round *t)
 {
@@ -174,16 +198,21 @@ static const char *inject_faults(struct running_round *t)
     t->r->began_us = t->r->ended_us = clock_us();
     if (!begin(t)) return *c->interrupts ? "interrupted" : "the clients could not connect";
 
+    if (c->overload) t->overload = overload_new(&load);
+    if (c->overload && !t->overload) return "the znodes for --overload could not be created";
+
     /* A request near a fault guarantees no timeout, so the probes send their first ones before the faults. That is of
      * no use in a round that ends before they return. */
     t->probes = probes_new(&load);
     if (c->seconds * 1000 >= SESSION_MS) go_on(t, is_false, CALM_S);
+    if (t->overload) go_on(t, has_read_slowly, START_WITHIN_S);
 
     t->faults = faults_new(c->cluster, c->faults, c->seed, &t->r->history);
     t->r->began_us = clock_us();
     go_on(t, is_false, c->seconds);
     probes_free(t->probes);
     t->probes = NULL;
+    if (t->overload) overload_stop(t->overload);
     t->r->ended_us = clock_us();
     load_stop(t->load);
     faults_heal(t->faults);
@@ -194,6 +223,7 @@ static const char *inject_faults(struct running_round *t)
                               : "the ensemble did not serve all clients within a minute after the faults were removed";
     load_last_words(t->load);
     if (!go_on(t, is_complete, HEAL_WITHIN_S)) return "the last requests of the clients were not answered";
+    end_overload(t);
     return read_trees_until_settled(t);
 }
 
@@ -208,6 +238,8 @@ static void judge(struct running_round *t, const char *stuck)
     verdict_give(v, &t->r->history);
     if (stuck) verdict_add(v, RULE_SERVES_AGAIN, none, "%s", stuck);
     if (crash) verdict_add(v, RULE_NO_CRASH, none, "%s", crash);
+    if (t->silent_server)
+        verdict_add(v, RULE_PROTOCOL, none, "zoo%d did not answer closeSession under overload", t->silent_server);
 }
 
 /* --- public functions --- */
@@ -222,6 +254,7 @@ void round_run(struct round *r, const struct round_config *c)
     r->history.old_leaders = c->old_leaders;
     r->history.limits = c->limits;
     const char *stuck = inject_faults(&t);
+    end_overload(&t);
     if (!stuck || (t.faults && !*c->interrupts && !faults_broken(t.faults))) {
         judge(&t, stuck);
         r->judged = true;

@@ -25,7 +25,8 @@ struct round_config {
     uint64_t seed;
     int64_t seconds; /* duration of the fault injection */
     size_t clients;
-    int rate; /* operations per second */
+    int rate;      /* operations per second */
+    bool overload; /* adds the clients of torture_overload.h */
     /* The ensemble contains other data, which is not checked; the workload's data is deleted at the end */
     bool guest;
     struct history_limits limits;
