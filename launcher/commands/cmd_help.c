@@ -12,7 +12,7 @@ static void print_object(const struct command *c, bool whole)
     json_object_set_new(object, "operands", options_json(c->operand_rows));
     json_object_set_new(object, "options", options_json(c->options));
     if (whole) json_object_set_new(object, "help", json_string(c->help));
-    if (whole && v) json_object_set_new(object, "verb", verb_json(v));
+    if (v) json_object_set_new(object, "verb", verb_json(v));
     talk_json(object);
     json_decref(object);
 }

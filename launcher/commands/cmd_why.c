@@ -195,6 +195,6 @@ const struct command cmd_why = {
             "\n"
             "Exit codes: 0 done, 1 failed, 2 usage, 3 no cluster has run here, 4 there is no such server or session.\n",
     .operands = 1,
-    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("subject", PARAM_TEXT)),
+    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("subject", PARAM_SERVER)),
     .run = run_why,
 };
