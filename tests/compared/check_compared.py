@@ -9,7 +9,7 @@ sys.path[:0] = [os.path.dirname(os.path.abspath(__file__)), os.path.join(os.path
 
 import page  # noqa: E402
 from page import cell  # noqa: E402
-import harness
+import harness  # noqa: E402
 import launcher_case  # noqa: E402
 from ensemble import program  # noqa: E402
 

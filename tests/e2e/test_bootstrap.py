@@ -1,14 +1,18 @@
 """Tests ./bootstrap on imitated systems. Small scripts stand for the package manager and the build tools, so nothing is installed or compiled."""
+import contextlib
 import os
 import pathlib
+import pty
+import re
 import shutil
 import subprocess
 import tempfile
 
 import harness
+from ensemble import wait_for
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-TOOLS = ("awk", "tr", "grep", "sed", "cat", "dirname", "tail", "rm", "find", "env", "chmod")
+TOOLS = ("awk", "tr", "grep", "sed", "cat", "dirname", "tail", "rm", "find", "env", "chmod", "sh", "sort", "head", "uniq", "wc", "sleep", "touch")
 SHELLS = [words for words in (["sh"], ["bash", "--posix"], ["busybox", "sh"]) if shutil.which(words[0])]
 
 
@@ -102,3 +106,47 @@ class Bootstrap(harness.Case):
         self.lack("jansson")
         self.imitate(dpkg_query="exit 1", apt_get='echo "E: no such package"; exit 100')
         self.assertIn("E: no such package", self.bootstrap(3))
+
+    def prepare_check(self, ring):
+        """Imitates a machine with the packages of the tests. `make check` runs the script `ring`."""
+        shutil.copy(TOP / "tests/count", self.top / "tests")
+        self.imitate(python3=":", tmux=":", patch=":", openssl=":", make=f'case "$*" in *RINGS*) {ring} ;; esac')
+
+    def check(self, stdout):
+        return subprocess.Popen([shutil.which("sh"), self.top / "bootstrap", "check"], env={"PATH": str(self.bin)}, stdin=subprocess.DEVNULL,
+                                stdout=stdout, stderr=subprocess.DEVNULL, text=True)
+
+    def test_check_ends_with_failures_skips_commands_and_the_count(self):
+        logs = {"check_a": "tests/unit/check_a.c:7:F:limits:test_is_small:0: wrong\n0%: Checks: 1, Failures: 1, Errors: 0\n",
+                "tests/check_b": "wrong\nFAIL tests/check_b.sh (exit status: 1)\n",
+                "tests/check_quick": "not ok 1 - f.C.test_c\nok 2 - f.C.test_d # SKIP no go\n# repeat: tests/run f.C.test_c\n# 0 passed, 1 failed, 1 skipped\n"}
+        for name, text in logs.items():
+            (self.top / f"{name}.log").write_text(text)
+        self.prepare_check(f"for t in {' '.join(logs)}; do echo ':global-test-result: FAIL' >$t.trs; done; exit 2")
+        self.bootstrap()
+
+        with self.check(subprocess.PIPE) as process:
+            lines = [line.strip() for line in process.stdout]
+        self.assertEqual(process.returncode, 1)
+        self.assertEqual(self.configurations(), 2, "configure must see the packages of the tests")
+        self.assertIn("1 no go", lines)
+        self.assertEqual(lines[-4:], ["UNIT_TEST=is_small ./check_a", "make check TESTS=tests/check_b.sh", "tests/run f.C.test_c",
+                                      "0 passed, 3 failed, 1 skipped"])
+
+    def test_check_shows_its_progress_on_a_terminal(self):
+        self.prepare_check("printf '1..9\\nok 1 - a\\nnot ok 2 - b\\n' >tests/check_quick.log; echo 'PASS: check_a'; until [ -f seen ]; do sleep 0.05; done")
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        os.set_blocking(ours, False)
+        printed = bytearray()
+
+        def shows_the_counts():
+            with contextlib.suppress(BlockingIOError):
+                printed.extend(os.read(ours, 4096))
+            return re.search(rb"\r[^\r]* 2 of 9,\D* 1,\D* 1", printed)
+        with self.check(theirs):
+            os.close(theirs)
+            try:
+                wait_for("the progress", shows_the_counts)
+            finally:
+                (self.top / "seen").touch()
