@@ -14,6 +14,7 @@ from zkserver_case import alive
 
 
 class Members(Case):
+    @harness.slow
     def test_clients_keep_their_sessions_and_writes(self):
         folder = self.up(3)
         w = Writer(self, self.status(folder)["connect"])
@@ -64,6 +65,7 @@ class Members(Case):
         w.wait_progress()
         self.assert_has(folder, w)
 
+    @harness.slow
     def test_what_is_not_possible_now(self):
         folder = self.up(3)
         self.assertEqual(self.pc(folder, "remove", "1,2")[0], 2)
@@ -104,6 +106,7 @@ class Members(Case):
         alone = self.up(1, "alone")
         self.refused(alone, "add")
 
+    @harness.slow
     def test_confs_of_ones_own_are_left_alone(self):
         folder = self.up(3)
         self.ok(folder, "down")
@@ -145,6 +148,7 @@ class Members(Case):
         self.assertEqual([m[0] for m in self.members(folder)], [2, 3, 4])
         self.assert_all_lists_agree(folder)
 
+    @harness.slow
     def test_groups(self):
         folder = self.cluster()
         self.ok(folder, "up", "6", "--groups", "1:2,3:4,5:6", "--weights", "1=2,2=0")
@@ -161,6 +165,7 @@ class Members(Case):
         self.assertEqual({g["group"]: (g["voters"], g["weight"]) for g in self.status(folder)["quorum"]["groups"]}, groups)
 
 
+@harness.slow
 class Interrupted(Case):
     """Tests with slow disks, so that each step takes long enough to be interrupted."""
 

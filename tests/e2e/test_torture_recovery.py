@@ -47,6 +47,7 @@ class Case(launcher_case.Case):
 
 
 class Quick(Case):
+    @harness.slow
     def test_each_kind_is_brought_about(self):
         junit, page = os.path.join(self.folder, "junit.xml"), os.path.join(self.folder, "page.html")
         cells, summary = self.torture("--only", "history-stored power-loss", "--jobs", "2", "--junit", junit, "--report", page, *PATIENT)
@@ -70,11 +71,13 @@ class Quick(Case):
         self.assertEqual(len(xml.etree.ElementTree.parse(junit).findall(".//skipped")), 1)
         self.torture("--only", "DIFF follower voted kill then truncated kill", code=1)
 
+    @harness.slow
     def test_pairs_end_after_the_given_time(self):
         _, summary = self.torture("--faults", "2", "--seconds", "1", "--seed", "3", "--jobs", "1")
         self.assertEqual((summary["seed"], summary["failed"]), (3, 0))
         self.assertGreater(summary["untried"], 10000)
 
+    @harness.slow
     def test_a_finding_has_a_command_that_repeats_it(self):
         self.seed_bug("no-trunc")
         status, out, _ = self.pc(None, "torture", "--recovery", "--only", "TRUNC follower uptodate kill", "-n", "4",
@@ -86,6 +89,7 @@ class Quick(Case):
         cells, _ = self.torture(*again[3:], code=1)
         self.assertEqual([c["result"] for c in cells], ["failed"])
 
+    @harness.slow
     def test_ctrl_c_prints_what_was_tried_and_leaves_nothing(self):
         with subprocess.Popen([program("pseudo-cluster"), "--json", "torture", "--recovery", "--jobs", "2", *PATIENT], env=self.env,
                               text=True, stdout=subprocess.PIPE) as torture:
@@ -95,6 +99,7 @@ class Quick(Case):
         self.assertEqual((torture.returncode, summary["failed"], self.left()), (130, 0, []))
         self.assertGreater(summary["untried"], 0)
 
+    @harness.slow
     def test_the_data_are_in_memory_unless_a_folder_is_chosen_or_kept(self):
         if not os.access("/dev/shm", os.W_OK) or min(shutil.disk_usage("/dev/shm").free, *free_memory()) < 2 << 30:
             self.skipTest("/dev/shm or the memory has too little room")
