@@ -23,37 +23,23 @@
 enum { ENTRIES_MOST = 64, VERBS_MOST = 48 };
 const struct command *commands[ENTRIES_MOST + VERBS_MOST];
 const struct command_group *command_groups[ENTRIES_MOST + VERBS_MOST];
-static struct command of_verbs[VERBS_MOST], with_options[ENTRIES_MOST];
+static struct command of_verbs[VERBS_MOST];
 
-/* Adds the options to the help of a command. The text is never freed. */
-static void describe_options(struct command *c, const struct command *from)
-{
-    struct bytes help = {0};
-    bytes_printf(&help, "%s%s", from->help, *from->help ? "\n" : "");
-    options_put_help(&help, from->options);
-    bytes_printf(&help, "\n%s", from->notes);
-    *c = *from;
-    c->help = bytes_text(&help);
-}
-
-/* Creates a command from a verb. Its texts are never freed. */
+/* Creates a command from a verb. Its usage is never freed. */
 static void describe(struct command *c, const struct verb *v)
 {
-    struct bytes usage = {0}, notes = {0};
+    struct bytes usage = {0};
     verb_put_usage(&usage, v);
-    verb_put_notes(&notes, v);
-    const struct command bare = {.name = v->name,
-                                 .args = bytes_text(&usage),
-                                 .summary = v->summary,
-                                 .help = v->help,
-                                 .options = verb_rows(v),
-                                 .notes = bytes_text(&notes),
-                                 .left = v->left,
-                                 .undo = v->undo,
-                                 .operands = OPERANDS_MANY,
-                                 .operand_rows = verb_operand_rows(v),
-                                 .run = fault_run};
-    describe_options(c, &bare);
+    *c = (struct command){.name = v->name,
+                          .args = bytes_text(&usage),
+                          .summary = v->summary,
+                          .help = v->help,
+                          .options = verb_rows(v),
+                          .left = v->left,
+                          .undo = v->undo,
+                          .operands = OPERANDS_MANY,
+                          .operand_rows = verb_operand_rows(v),
+                          .run = fault_run};
 }
 
 void commands_begin(void)
@@ -63,8 +49,7 @@ void commands_begin(void)
     for (size_t i = 0; entries[i].group || entries[i].command || entries[i].verbs; i++) {
         assert(i < ENTRIES_MOST);
         if (entries[i].group) command_groups[n] = entries[i].group;
-        if (entries[i].command && entries[i].command->options) describe_options(&with_options[i], entries[i].command);
-        if (entries[i].command) commands[n++] = entries[i].command->options ? &with_options[i] : entries[i].command;
+        if (entries[i].command) commands[n++] = entries[i].command;
         for (size_t k = 0; entries[i].verbs && verb_table[k]; k++) {
             if ((verb_table[k]->group ? verb_table[k]->group : VERBS_FAULTS) != (enum verb_group)entries[i].verbs)
                 continue;
@@ -83,6 +68,21 @@ enum {
     OPTIONS_MOST = OPTION_ROWS_MOST + 4,
     SHORTS_MOST = 32
 };
+
+void command_put_details(struct bytes *b, const struct command *c)
+{
+    bytes_printf(b, "%s", c->help);
+    if (!c->options) return;
+
+    if (*c->help) bytes_u8(b, '\n');
+    options_put_help(b, c->options);
+    bytes_u8(b, '\n');
+    const struct verb *verb = verb_find(c->name);
+    if (verb)
+        verb_put_notes(b, verb);
+    else
+        bytes_printf(b, "%s", c->notes);
+}
 
 const struct command *command_find(const char *name)
 {

@@ -48,6 +48,8 @@ extern const struct command *commands[];
 extern const struct command_group *command_groups[];
 void commands_begin(void);
 const struct command *command_find(const char *name);
+/* Appends the help that follows the summary: details, options and notes. */
+void command_put_details(struct bytes *b, const struct command *c);
 
 /* The options that all commands have, for help and completion. */
 extern const struct option_row command_global_options[];

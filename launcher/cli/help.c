@@ -113,8 +113,10 @@ void command_help(const struct command *c)
 {
     struct bytes text = {0};
     if (c) {
-        bytes_printf(&text, "usage: pseudo-cluster %s%s%s\n\n%s\n\n%s\n", c->name, *c->args ? " " : "", c->args,
-                     c->summary, c->help);
+        bytes_printf(&text, "usage: pseudo-cluster %s%s%s\n\n%s\n\n", c->name, *c->args ? " " : "", c->args,
+                     c->summary);
+        command_put_details(&text, c);
+        bytes_u8(&text, '\n');
         options_put_help(&text, command_global_options);
     } else {
         put_all(&text);

@@ -11,7 +11,12 @@ static void print_object(const struct command *c, bool whole)
     const struct verb *v = verb_find(c->name);
     json_object_set_new(object, "operands", options_json(c->operand_rows));
     json_object_set_new(object, "options", options_json(c->options));
-    if (whole) json_object_set_new(object, "help", json_string(c->help));
+    if (whole) {
+        struct bytes help = {0};
+        command_put_details(&help, c);
+        json_object_set_new(object, "help", json_string(bytes_text(&help)));
+        bytes_free(&help);
+    }
     if (v) json_object_set_new(object, "verb", verb_json(v));
     talk_json(object);
     json_decref(object);
