@@ -56,9 +56,9 @@ void running_remove(void)
 {
     char *folder = list_folder(), *path = folder ? xasprintf("%s/%ld", folder, (long)getpid()) : NULL;
     if (path) unlink(path);
-    if (folder && rmdir(folder) == 0) {
+    if (folder && remove_folder_leaving(folder)) {
         *strrchr(folder, '/') = '\0';
-        rmdir(folder);
+        remove_folder_leaving(folder);
     }
     free(path);
     free(folder);

@@ -120,6 +120,7 @@ struct result_line {
     json_t *cluster; /* the status */
     int64_t unwritten; /* after `flush`: the number of events that the event log lacks */
     const char *write_error;
+    bool undisturbed;
 };
 
 #endif

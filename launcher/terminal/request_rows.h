@@ -44,6 +44,7 @@ REQUEST(heal_request, "heal",
 REQUEST(up_request, "up", KEY(NUMBER, n) KEY(FLAG, engine) KEY(FLAG, topology) KEY(JSON, options))
 REQUEST(attach_request, "attach", KEY(TEXT, to) KEY(FLAG, probe))
 REQUEST(down_request, "down", KEY(FLAG, keep))
+REQUEST(flush_request, "flush", KEY(FLAG, if_disturbed))
 REQUEST(wait_request, "wait", KEY(NUMBER, id) KEY(TEXT, role))
 REQUEST(watch_request, "watch", KEY(FLAG, sessions) KEY(FLAG, samples) KEY(NUMBER, every_ms))
 REQUEST(reset_request, "reset", KEY(TEXT, name) KEY(FLAG, unseen) KEY(NUMBER, epoch))

@@ -215,10 +215,15 @@ bool op_at_once(struct op *o)
     return true;
 }
 
-/* Writes the event log, so that it contains all events so far. The last line reports if that is not possible. */
+/* Writes the event log, so that it contains all events so far. The last line reports if that is not possible. With
+ * `if_disturbed`, the last line only has `undisturbed` if no command has acted on the ensemble. */
 static bool begin_flush(struct op *o, const json_t *request)
 {
-    (void)request;
+    if (FIELD(request, flush_request, if_disturbed) && !o->of->is_disturbed) {
+        o->fields = json_pack("{s:b}", "undisturbed", true);
+        return true;
+    }
+
     for (size_t i = 0; i < o->of->n; i++) unfinished_read(&o->of->servers[i]);
     char *why = NULL;
     uint64_t unwritten = o->of->events ? events_flush(o->of->events, &why) : 0;

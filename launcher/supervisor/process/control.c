@@ -192,6 +192,7 @@ void send_own(struct supervisor *s, enum trace_kind kind, int64_t at_us, int64_t
     json_object_update(all, more);
     json_decref(more);
     ops_sign(s, all);
+    s->is_disturbed |= s->acting && s->acting->serial > 1;
     const struct event_line event = {.kind = kind, .at_us = at_us, .sid = sid, .line = all};
     struct bytes line = {0};
     struct timespec now;

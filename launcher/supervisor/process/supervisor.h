@@ -99,6 +99,7 @@ struct supervisor {
     int64_t message_id;      /* id of the last control message */
     const struct op *acting; /* the operation being started, or NULL; its events contain its id */
     int64_t op_serial;
+    bool is_disturbed; /* a command has caused an event since the boot */
     struct events *events; /* the event log; NULL before and after the loop */
     const char *end_why;   /* the reason for the exit */
     char *hosts;           /* the content of HOSTNAMES_FILE, or NULL */

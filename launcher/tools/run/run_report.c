@@ -14,6 +14,7 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text_file.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/testing/workload/traffic_options.h"
@@ -56,8 +57,16 @@ static bool run_own(const char **argv, const char *file)
 static void take_events(struct reporting *r, struct cluster_handle *ensemble)
 {
     const struct test_result *test = r->outcome->test;
+
+    /* A test that has passed without a fault needs no event log. Creating one would take a quarter of a short run. */
+    bool only_for_faults = !test->script && !r->options->html && run_outcome_exit(r->outcome) == EXIT_DONE;
+    json_t *request = json_pack("{s:s, s:b}", "cmd", "flush", "if_disturbed", only_for_faults);
+    json_t *flushed = cluster_handle_request(ensemble, request, NULL);
+    if (FIELD(flushed, result_line, undisturbed)) {
+        json_decref(flushed);
+        return;
+    }
     char *why = NULL, *path = cluster_path(&ensemble->cluster, EVENTS_PATH);
-    json_t *flushed = cluster_handle_request(ensemble, json_pack("{s:s}", "cmd", "flush"), NULL);
 
     /* Only a verdict needs the events of sessions, of which a long test has many. */
     bool needs_sessions = r->options->html || (test->script && run_outcome_exit(r->outcome) != EXIT_DONE);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
 
@@ -106,11 +107,11 @@ bool remove_tree(const char *path)
     return nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
 }
 
-/* Opens a file before deleting it, so that its space is freed only when the process exits. If too many files are open,
- * it is just deleted. */
+/* Opens a file or folder before deleting it, so that its space is freed only when the process exits. If too many files
+ * are open, it is just deleted. */
 static int remove_held(const char *path, const struct stat *st, int type, struct FTW *at)
 {
-    int held = type == FTW_F && S_ISREG(st->st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int held = type == FTW_DP || (type == FTW_F && S_ISREG(st->st_mode)) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     (void)held;
     return remove_one(path, st, type, at);
 }
@@ -118,4 +119,11 @@ static int remove_held(const char *path, const struct stat *st, int type, struct
 bool remove_tree_leaving(const char *path)
 {
     return nftw(path, remove_held, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
+}
+
+bool remove_folder_leaving(const char *path)
+{
+    int held = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    (void)held;
+    return rmdir(path) == 0;
 }

@@ -28,5 +28,7 @@ bool remove_tree(const char *path);
 /* Does the same for a process that is about to exit. The names are deleted immediately, but the file system frees the
  * space when the process has exited. */
 bool remove_tree_leaving(const char *path);
+/* The same for a folder that is deleted only if it is empty. */
+bool remove_folder_leaving(const char *path);
 
 #endif
