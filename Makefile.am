@@ -51,6 +51,7 @@ include lib/local.mk
 include server/local.mk
 include client/local.mk
 include launcher/local.mk
+include launcher/tools/explore/local.mk
 include tests/rings.mk
 include tests/local.mk
 include packaging/local.mk

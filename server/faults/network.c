@@ -204,6 +204,8 @@ static bool send_late(struct conn *c)
     const struct net_fault *f = fault_of(c);
     struct bytes *output = recorded_output(c);
     if (output) requests_look(c, &c->fault->requests, output);
+    /* A test appends its marks to the record, so a request must be there before its client has the reply. */
+    if (output && bytes_waiting(output) > 0) requests_end_iteration(c->net);
     if (f->delay_us == 0 && f->pace.rate == 0 && f->pace.slice == 0 && f->limit == 0 && !holds(c))
         return send_recorded(c, output);
     struct delay *d = &state_of(c)->delay;

@@ -42,7 +42,7 @@ class Corpus(Case):
             for row in rows:
                 defect = f"defect {row['defect']}, rule {row.get('rule', 'none')}, {row['cause']['key']}" if row["finding"] else row.get("reason")
                 lines.append(f"    {row['name']}: {row['result']}" + (f" ({defect})" if defect else ""))
-            reasons = {row.get("reason") for row in rows}
+            reasons = {row.get("reason") for row in rows} | {"unmarked"}
             lines += [f"    {gap['reason']}: {'; '.join(gap['names'])}" for gap in end["gaps"] if gap["reason"] not in reasons]
         if os.environ.get("UPDATE"):
             with open(EXPECTED, "w", encoding="utf-8") as f:
@@ -97,7 +97,7 @@ class Files(Case):
         lines, path = read(os.path.join(RECORDINGS, "stock-faulty.jsonl")).splitlines(True), os.path.join(self.folder, "runs.jsonl")
         self.assertEqual(self.pc(None, "explore", "--replay", path)[0], 2)
         whole = "".join(lines)
-        for text in ("", "{}\n", lines[0], whole[:-20], whole.replace('"format":1', '"format":2'), whole.replace('"restart":0', '"restart":999'),
+        for text in ("", "{}\n", lines[0], whole[:-20], whole.replace('"format":1', '"format":3'), whole.replace('"restart":0', '"restart":999'),
                      whole.replace('"record":"AAAA', '"record":"////'), "".join(line for line in lines if '"is":"run"' not in line)):
             with open(path, "w", encoding="utf-8") as f:
                 f.write(text)

@@ -3,6 +3,7 @@
 tests/explore/README.md describes the notation. A small model of the server computes the replies and the data at the end of each run."""
 import base64
 import collections
+import copy
 import dataclasses
 import glob
 import json
@@ -75,6 +76,7 @@ class Run:
         self.record, self.now_us, self.restart = b"", 1000000, 0
         self.sessions, self.expired, self.connections, self.n_connections = [], set(), {}, 0
         self.tree, self.sequence, self.names = {}, collections.Counter(), collections.Counter()
+        self.tests = []  # the tree at the end of each test
         self.end = {"exit": 0, "hung": False, "killed": False, "of_service": False, "output": ""}
 
         steps = [re.fullmatch(r"(?:([A-Z]) )?(.*?)( !)?", step).groups() for step in steps]
@@ -203,6 +205,10 @@ class Run:
         elif word == "commit":
             self.put(COMMITTED)
             self.apply_all(*self.delayed)
+        elif word in ("setup", "test", "teardown"):
+            self.record += word.encode() + b"\n"
+            if word == "teardown":
+                self.tests.append(copy.deepcopy(self.tree))
         elif word == "restart":
             self.restart = self.names.total()
         else:
@@ -226,8 +232,9 @@ class Run:
         return {"record": base64.b64encode(self.record).decode(), "sessions": clients, "nth_most": 4, "restart": self.restart, "ended_us": self.now_us}
 
     def znodes(self):
-        persistent = {path: znode for path, znode in self.tree.items() if not znode.owner and self.end["exit"] == 0}
-        return [[path, base64.b64encode(znode.data.encode()).decode(), 0, False, len(znode.data) == TIME_DIGITS] for path, znode in persistent.items()]
+        trees = [self.tree, *self.tests] if self.end["exit"] == 0 or self.tests else []
+        return [[path, base64.b64encode(znode.data.encode()).decode(), 0, False, len(znode.data) == TIME_DIGITS, test]
+                for test, tree in enumerate(trees) for path, znode in tree.items() if not znode.owner]
 
     def evidence(self, kind, has_service):
         return {"is": kind, "fault": self.point or "", **self.end, "has_service": has_service, "znodes": self.znodes(), "log": self.log(has_service)}
@@ -266,7 +273,7 @@ class Trace:
     def write(self, path):
         usual = [Run(self.usual[i % len(self.usual)]) for i in range(3)]
         options, has_service = self.settings["options"].split(), usual[0].has_service
-        lines = [{"is": "recording", "format": 1, "command": ["true"], "options": "", "races": "races" in options, "strict": "strict" in options,
+        lines = [{"is": "recording", "format": 2, "command": ["true"], "options": "", "races": "races" in options, "strict": "strict" in options,
                   "test": "test" in options, "ignored": "".join(word + "\n" for word in options if word.startswith("/")), "aliases": "",
                   "pause_most_us": 0 if "races" in options else 5000000, "requests": 1}]
         lines += [{"is": "usual", "log": run.log(has_service)} for run in usual] + [{"is": "znodes", "znodes": run.znodes()} for run in usual]
@@ -292,7 +299,7 @@ class Trace:
                 if not (bool(quoted[1]) != (quoted[2] in words) if quoted else fact in facts):
                     wrong.append(f"{place}: expected {fact}, but got {', '.join(filter(None, facts))}")
 
-        reasons = {row.get("reason") for row in rows}
+        reasons = {row.get("reason") for row in rows} | {"unmarked"}
         gaps = "; ".join(f"{gap['reason']} {' '.join(gap['names'])}" for gap in end["gaps"] if gap["reason"] not in reasons)
         if gaps != self.settings["uncompared"]:
             wrong.append(f"{self.place}: expected uncompared: {self.settings['uncompared']}, but got {gaps}")

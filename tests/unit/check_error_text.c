@@ -254,11 +254,15 @@ static struct error_text error_of_report(size_t row, const char *first, const ch
     return error_text_find(bytes_slice(&b));
 }
 
-TEST_LOOP(one_test_does_not_excuse_another, 0, sizeof reports / sizeof *reports)
+TEST_LOOP(the_first_failed_test_decides, 0, sizeof reports / sizeof *reports)
 {
     const char *check = reports[_i].check, *loss = reports[_i].loss;
     ck_assert_ptr_nonnull(error_of_report((size_t)_i, "", loss).reported);
-    ck_assert_ptr_null(error_of_report((size_t)_i, loss, check).reported);
+
+    /* TestNG, the summary of pytest, and threads do not list their errors by time. */
+    bool is_unordered = strstr(check, "FAILED: ") || strstr(check, "FAILED a.py") || strstr(check, "in thread");
+    ck_assert_int_eq(error_of_report((size_t)_i, loss, check).reported == NULL, is_unordered);
+
     struct error_text e = error_of_report((size_t)_i, check, loss);
     ck_assert_ptr_null(e.reported);
     ck_slice_eq(e.headline, reports[_i].headline);

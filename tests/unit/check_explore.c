@@ -785,13 +785,14 @@ TEST(data_without_containers)
 {
     struct tree *t = tree_new(1);
     struct txn_maker m = {.time = 1000};
-    struct contents c;
+    struct contents c = {0};
     must_apply(t, make_create(&m, "/a", SLICE_OF("1"), ACL_WORLD_ALL, false, 1));
     make_header(&m, OP_CREATE_CONTAINER);
     create_container_txn_put(&m.bytes, &(struct create_container_txn){SLICE_OF("/c"), SLICE_OF(""), ACL_WORLD_ALL, 2});
     must_apply(t, bytes_slice(&m.bytes));
     must_apply(t, make_create(&m, "/c/b", SLICE_OF("2"), ACL_WORLD_ALL, false, 1));
-    contents_read(&c, t, SLICE_NULL);
+    contents_add(&c, t, 0);
+    contents_rename(&c, SLICE_NULL);
     ck_assert_uint_eq(c.n, 2);
     ck_assert_str_eq(c.list[0].pattern, "/a");
     ck_assert_str_eq(c.list[1].pattern, "/c/b");

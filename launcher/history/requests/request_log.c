@@ -115,6 +115,55 @@ static void note_creates(struct request_log *l, struct logged *r)
     r->has_ephemerals = l->n_owned > 0;
 }
 
+/* --- the marks of a test --- */
+
+static bool is_of_service(const struct request_log *l, const struct logged *r)
+{
+    return r->session > 0 && l->sessions[r->session - 1].client == CLIENT_SERVICE;
+}
+
+void request_log_name_client(struct request_log *l, struct logged_session *s, enum logged_client client)
+{
+    s->client = client;
+    for (size_t i = 0; i < l->n; i++) l->list[i].is_of_test &= !is_of_service(l, &l->list[i]);
+}
+
+void request_log_ignore_marks(struct request_log *l)
+{
+    l->phase = PHASE_IGNORED;
+    l->tests_ended = 0;
+    for (size_t i = 0; i < l->n; i++) {
+        l->list[i].is_of_test = false;
+        l->list[i].tests_ended = 0;
+    }
+}
+
+/* Returns false if the word is no mark. */
+static bool add_mark(struct request_log *l, struct slice word)
+{
+    bool is_test = slice_equal(word, SLICE_OF("test")), is_teardown = slice_equal(word, SLICE_OF("teardown"));
+    if (!is_test && !is_teardown && !slice_equal(word, SLICE_OF("setup"))) return word.len == 0;
+    if (is_test && l->phase == PHASE_TEST) request_log_ignore_marks(l);
+    if (l->phase == PHASE_IGNORED) return true;
+
+    if (l->phase == PHASE_UNMARKED && is_teardown) l->phase = PHASE_TEST;
+    for (size_t i = 0; i < l->n && l->phase == PHASE_UNMARKED; i++)
+        l->list[i].is_of_test = !is_of_service(l, &l->list[i]);
+    if (l->phase == PHASE_TEST) {
+        l->tests_ended++;
+        l->test_ended_in_cut = l->is_cut;
+    }
+    l->phase = is_test ? PHASE_TEST : PHASE_FIXTURE;
+    return true;
+}
+
+const struct logged *request_log_write_after(const struct request_log *l, size_t test)
+{
+    for (const struct logged *r = l->list; r && r < l->list + l->n; r++)
+        if (r->writes && logged_succeeded(r) && r->tests_ended >= test + is_of_service(l, r)) return r;
+    return NULL;
+}
+
 /* --- requests and events --- */
 
 uint64_t request_name_key(const char *name)
@@ -210,6 +259,8 @@ static struct logged *append(struct request_log *l, const struct traced_frame *f
         s->last = l->n;
     }
     r->writes = !r->is_event && request_writes(f->frame);
+    r->is_of_test = l->phase == PHASE_FIXTURE && !is_of_service(l, r);
+    r->tests_ended = l->tests_ended;
     bytes_put(&r->frame, f->frame.p, (size_t)f->frame.len);
     name_request(l, r);
     note_activity(l, r);
@@ -313,6 +364,13 @@ const struct logged *request_log_hit(const struct request_log *l, const char *na
 size_t request_log_count(const struct request_log *l, const char *name)
 {
     return (uintptr_t)map_get(&l->counts, request_name_key(name));
+}
+
+bool request_log_is_silent(const struct request_log *l, size_t from)
+{
+    while (from < l->n && l->list[from].session > 0 && l->sessions[l->list[from].session - 1].client == CLIENT_TEST)
+        from++;
+    return from == l->n;
 }
 
 size_t request_log_requests(const struct request_log *l)
@@ -466,6 +524,16 @@ bool request_log_add(struct request_log *l, struct slice more)
     if (more.len > 0) bytes_put(&l->rest, more.p, (size_t)more.len);
     for (;;) {
         struct slice left = bytes_slice(&l->rest);
+        if (left.len > 0 && *left.p != 0) { /* the size of a frame begins with a zero byte */
+            enum { MARK_MOST = 16 };
+            int32_t len = 0;
+            while (len < left.len && left.p[len] >= ' ' && left.p[len] <= 'z') len++;
+            if (len == left.len) return len < MARK_MOST;
+            if (left.p[len] >= ' ' || !add_mark(l, slice_of(left.p, (size_t)len))) return false;
+            bytes_consume(&l->rest, (size_t)len + (left.p[len] != 0));
+            continue;
+        }
+
         if (left.len < 4) return true;
         uint32_t size = be32_get(left.p);
         if (size > TRACED_MOST + 64) return false;

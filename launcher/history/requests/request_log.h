@@ -1,5 +1,8 @@
 /* The requests, replies and events of one run, in the order of the server. Pure: it is made from the record that
- * the server writes (control/request_trace.h), also while that grows. */
+ * the server writes (control/request_trace.h), also while that grows.
+ *
+ * A test appends marks to the same file: the lines "setup", "test" and "teardown". Each begins a phase, which lasts
+ * until the next one. If the first mark is "teardown", the test began with the run; otherwise its setup did. */
 #ifndef LAUNCHER_REQUEST_LOG_H
 #define LAUNCHER_REQUEST_LOG_H
 
@@ -29,6 +32,8 @@ struct logged {
     struct logged_place *places; /* one for each operation */
     size_t n_places;
     bool is_event, writes;
+    bool is_of_test;     /* the marks show that a setup or a teardown has sent it */
+    size_t tests_ended;  /* number of tests that had ended before it */
     bool lost;           /* the fault hit it */
     int64_t back_us;     /* the time of the first reconnect after its fault; 0: there was none */
     int repeats;         /* how often its session has sent it before, without any change in between */
@@ -53,8 +58,8 @@ struct logged_session {
     bool closed;                /* the client has closed it, or it has expired */
     bool expired;
     bool is_new; /* it was opened after the fault */
-    /* With a service beside the test; set by the reader of the record. */
-    enum { CLIENT_UNNAMED, CLIENT_UNKNOWN, CLIENT_TEST, CLIENT_SERVICE } client;
+    /* With a service beside the test; see request_log_name_client(). */
+    enum logged_client { CLIENT_UNNAMED, CLIENT_UNKNOWN, CLIENT_TEST, CLIENT_SERVICE } client;
 };
 
 /* An ephemeral znode that a session has created. */
@@ -83,6 +88,10 @@ struct request_log {
     int64_t healed_us;  /* the end of the outage; 0: it has not ended */
     bool has_seen;      /* a new session has seen an ephemeral znode of a session that its client had left */
     bool lingers;       /* no session has expired since then */
+    /* The marks. They apply from PHASE_TEST on. PHASE_IGNORED: see request_log_ignore_marks(). */
+    enum { PHASE_UNMARKED, PHASE_IGNORED, PHASE_TEST, PHASE_FIXTURE } phase;
+    size_t tests_ended;
+    bool test_ended_in_cut; /* the last test has ended while clients could not connect */
     /* Set by the reader of the record. */
     struct slice aliases; /* for the names; borrowed */
     int64_t nth_most;     /* 0: no limit */
@@ -110,6 +119,13 @@ enum { POLL_REPEATS = 2 };
 bool request_log_add(struct request_log *l, struct slice more);
 /* Names all requests again, with these aliases, which are borrowed. */
 void request_log_rename(struct request_log *l, struct slice aliases);
+/* Removes the effect of all earlier and later marks. Tests that run in parallel cause this as well. */
+void request_log_ignore_marks(struct request_log *l);
+/* Sets the owner of a session. The marks of a test do not apply to the requests of its service. */
+void request_log_name_client(struct request_log *l, struct logged_session *s, enum logged_client client);
+/* Returns the first applied write after the end of a test, or NULL. test: from 1. A service may still complete the work
+ * of that test, so its writes apply only when the next test has ended. */
+const struct logged *request_log_write_after(const struct request_log *l, size_t test);
 void request_log_free(struct request_log *l);
 
 /* Returns the nth request or event with this name, or NULL. */
@@ -126,6 +142,8 @@ const struct logged *request_log_lost(const struct request_log *l);
  * returns the one that was disconnected first. */
 struct logged_session *request_log_orphan(struct request_log *l);
 
+/* Returns true if no client has sent a request from this index on, apart from the test of a service. */
+bool request_log_is_silent(const struct request_log *l, size_t from);
 /* Returns the number of requests, without the repetitions of a client that polls. */
 size_t request_log_requests(const struct request_log *l);
 /* Marks a session as expired. */

@@ -99,8 +99,7 @@ const char *error_of_aiozk(const struct error_text *e);
 
 /* --- several errors (error_runners.c) --- */
 
-/* Finds the first failed test whose error the client has not reported, or else the last one. The members of a group of
- * exceptions count as tests. Returns false if the output has no such report. */
+/* Finds the error of the first failed test, or of a group of exceptions. Returns false if there is no such report. */
 bool runners_find_error(const struct text_lines *l, struct error_text *e);
 
 #endif

@@ -1,7 +1,8 @@
-/* Reads the reports of test runners. Each failed test counts, so that the client's error in one test cannot excuse a
- * failed assertion in another one. */
+/* Reads the reports of test runners. The first failed test decides, because later tests may fail on the znodes that it
+ * has left. The client's error in a later test therefore excuses nothing, and a later failure proves nothing. */
 #include "base/map.h"
 #include "launcher/testing/output/error_private.h"
+#include "launcher/testing/output/test_output.h"
 
 /* --- the roles of lines --- */
 
@@ -164,26 +165,27 @@ struct output_format {
     bool follows_mark; /* the errors come after that line */
     role_fn *role_of;
     void (*take)(struct reading *r, struct slice line, bool is_headline);
+    bool is_unordered; /* the errors are not listed by their time, so each of them needs its own excuse */
 };
 
 static const struct output_format formats[] = {
-    {"+-+------", false, role_in_group, reading_take_python_line},
-    {"● ", false, role_in_jest, reading_take_line},
-    {"TAP version", false, role_in_tap, reading_take_line},
-    {" panicked at ", false, role_in_rust, reading_take_line},
-    {"test result: FAILED", false, role_in_rust, reading_take_line},
-    {"Stack backtrace:", false, role_in_rust, reading_take_line},
-    {" <<< ", false, role_in_surefire, reading_take_line},
-    {" 1 failure:", true, role_in_junit4, reading_take_line},
-    {" failures:", true, role_in_junit4, reading_take_line},
-    {"Failures (", true, role_in_junit5, reading_take_line},
-    {"Total tests run: ", false, role_in_testng, reading_take_line},
-    {"BUILD FAILED", false, role_in_gradle, reading_take_line},
-    {" failing", true, role_in_mocha, reading_take_line},
-    {"✖ failing tests:", true, role_in_node, reading_take_line},
-    {"⎯ Failed Tests ", true, role_in_vitest, reading_take_line},
-    {"Failed examples:", false, role_in_rspec, reading_take_line},
-    {" runs/s, ", true, role_in_minitest, reading_take_line},
+    {"+-+------", false, role_in_group, reading_take_python_line, true},
+    {"● ", false, role_in_jest, reading_take_line, false},
+    {"TAP version", false, role_in_tap, reading_take_line, false},
+    {" panicked at ", false, role_in_rust, reading_take_line, true},
+    {"test result: FAILED", false, role_in_rust, reading_take_line, true},
+    {"Stack backtrace:", false, role_in_rust, reading_take_line, true},
+    {" <<< ", false, role_in_surefire, reading_take_line, false},
+    {" 1 failure:", true, role_in_junit4, reading_take_line, false},
+    {" failures:", true, role_in_junit4, reading_take_line, false},
+    {"Failures (", true, role_in_junit5, reading_take_line, false},
+    {"Total tests run: ", false, role_in_testng, reading_take_line, true},
+    {"BUILD FAILED", false, role_in_gradle, reading_take_line, false},
+    {" failing", true, role_in_mocha, reading_take_line, false},
+    {"✖ failing tests:", true, role_in_node, reading_take_line, false},
+    {"⎯ Failed Tests ", true, role_in_vitest, reading_take_line, false},
+    {"Failed examples:", false, role_in_rspec, reading_take_line, false},
+    {" runs/s, ", true, role_in_minitest, reading_take_line, false},
 };
 
 /* Returns true if a stack trace ends before this line. Later causes then belong to an exception in a log. */
@@ -215,7 +217,7 @@ static bool find_each(const struct text_lines *l, const struct output_format *fo
         if (ends && one.e.headline.len > 0) {
             *e = one.e;
             e->trace = span(l, begin, i);
-            if (!e->reported) return true;
+            if (!e->reported || !format->is_unordered) return true;
         }
         if (ends) {
             one = (struct reading){.awaits_type = true};
@@ -252,6 +254,8 @@ static size_t read_python_test(const struct text_lines *l, size_t at, struct rea
     return at;
 }
 
+/* These runners list all errors before all failures, so `explore` stops them after the first failed test. The error of
+ * a fixture applies only if there is no other one. */
 static bool find_python_tests(const struct text_lines *l, struct error_text *e)
 {
     for (size_t at = 0; at < l->n; at++) {
@@ -259,10 +263,11 @@ static bool find_python_tests(const struct text_lines *l, struct error_text *e)
         struct reading r = {0};
         size_t end = read_python_test(l, at, &r);
         if (r.e.headline.len <= 0) continue;
-        *e = r.e;
-        e->trace = span(l, at, end);
-        if (!e->reported) e->reported = error_of_aiozk(e);
-        if (!e->reported) return true;
+        r.e.trace = span(l, at, end);
+        if (!r.e.reported) r.e.reported = error_of_aiozk(&r.e);
+        bool is_of_fixture = test_output_origin(r.e.trace) == ORIGIN_FIXTURE;
+        if (!is_of_fixture || e->headline.len <= 0) *e = r.e;
+        if (!is_of_fixture && !e->reported) return true;
         at = end - 1;
     }
     return e->headline.len > 0;
@@ -327,17 +332,15 @@ static bool find_go_tests(const struct text_lines *l, struct error_text *e)
         if (starts(trimmed(*line), "--- FAIL: ")) map_put(&failed, test, line);
         if (begins_go_message(*line)) map_put(&last, test, line);
     }
-    for (size_t at = 0; at < l->n && (e->headline.len <= 0 || e->reported); at++) {
+    for (size_t at = 0; at < l->n && e->headline.len <= 0; at++) {
         test = go_test_after(l->line[at], test);
         if (!begins_go_message(l->line[at]) || !map_get(&failed, test)) continue;
         struct error_text one = read_go_message(l, at);
         bool is_failure = map_get(&last, test) == &l->line[at] || has(one.trace, "Error Trace:");
-        if (one.headline.len > 0 && is_failure) {
+        if (one.headline.len > 0 && is_failure)
             *e = one;
-            map_del(&failed, test);
-        } else if (!one.reported) {
+        else if (!one.reported)
             doubtful = go_message_place(l->line[at]);
-        }
     }
     e->doubtful = doubtful;
     map_free(&failed);
@@ -351,7 +354,7 @@ static bool find_go_tests(const struct text_lines *l, struct error_text *e)
 bool runners_find_error(const struct text_lines *l, struct error_text *e)
 {
     static const struct output_format summary = {" short test summary info ", true, role_in_pytest_summary,
-                                                 take_python_exception};
+                                                 take_python_exception, true};
     struct error_text found = {.headline = SLICE_NULL};
     if ((find_python_tests(l, e) || find_each(l, &summary, e)) && !e->reported) return true;
     if (find_go_tests(l, &found)) *e = found;

@@ -23,8 +23,8 @@ struct error_text {
 
 /* Reads the last exception in a plain output (capture_plain()) with its causes, or the last lines if there is none. Log
  * lines do not count, because clients log each reconnect. Knows the exceptions of Python, Java, JavaScript, C#, Ruby,
- * Go and Rust. If the output has several failed tests (error_runners.c) or a group of exceptions, each of them must
- * have an error that the client has reported. */
+ * Go and Rust. Of several failed tests, the first one applies (error_runners.c). In a group of exceptions, each one
+ * must be an error that the client has reported. */
 struct error_text error_text_find(struct slice output);
 
 #endif

@@ -50,13 +50,19 @@ enum error_origin test_output_origin(struct slice trace)
                                            "_teardown_yield_fixture",
                                            "in setUp",
                                            "in tearDown",
+                                           "def setUp(",
+                                           "def tearDown(",
                                            ".setUp(",
                                            ".tearDown(",
                                            "interceptLifecycleMethod",
                                            "RunBefores.invokeMethod",
                                            "RunAfters.invokeMethod",
+                                           "hookFailed",
+                                           " each\" hook",
+                                           " all\" hook",
                                            NULL};
     struct source_line line, caller;
+    if (has_any(trace, fixtures)) return ORIGIN_FIXTURE;
     if (!source_line_find_call(&line, &caller, trace)) return ORIGIN_UNKNOWN;
 
     /* If the user's code has only one frame, the runner has called it. A thread of the application has only one frame
@@ -65,5 +71,8 @@ enum error_origin test_output_origin(struct slice trace)
     for (int32_t i = 0; i < line.file.len; i++)
         if (line.file.p[i] == '/') name = behind(line.file, (size_t)i + 1);
     if (caller.number > 0 || !has_any(name, test_files) || has_any(trace, recipes)) return ORIGIN_APPLICATION;
-    return has_any(trace, fixtures) ? ORIGIN_FIXTURE : ORIGIN_TEST;
+
+    /* Go, Rust and JavaScript print the line that has checked an error, which the application may have returned. */
+    static const char *const with_call_stacks[] = {".py", ".java", ".kt", ".scala", ".groovy", NULL};
+    return has_any(name, with_call_stacks) ? ORIGIN_TEST : ORIGIN_UNKNOWN;
 }

@@ -13,7 +13,7 @@ enum error_origin {
     ORIGIN_UNKNOWN,     /* the error has no stack trace, or none with a frame of the user's code */
     ORIGIN_APPLICATION, /* code that the test has called, which may be a recipe of the client library */
     ORIGIN_TEST,        /* the test function itself */
-    ORIGIN_FIXTURE,     /* its setup or teardown */
+    ORIGIN_FIXTURE,     /* its setup or teardown, with all code that they call */
 };
 
 /* Returns whose code has raised the error of a failed test. trace: see struct error_text. */

@@ -73,7 +73,11 @@ static void plan_kills(struct exploration *w)
 static void refuse_empty_plan(struct exploration *w)
 {
     const char *pattern = w->o->filter.requests;
-    if (pattern)
+    if (w->summary->gaps.of[GAP_FIXTURE].n > 0)
+        pool_fail(&w->pool, EXIT_REFUSED,
+                  xstrdup("nothing was tried: the selected faults apply to no request outside the test's setup and "
+                          "teardown"));
+    else if (pattern)
         pool_fail(
             &w->pool, EXIT_REFUSED,
             xasprintf(
@@ -89,14 +93,16 @@ static void make_plan(struct exploration *w)
 {
     const struct baseline *usual = &w->usual.baseline;
     struct schedule_rules rules = w->o->rules;
+    struct plan_filter filter = w->o->filter;
+    filter.is_test = usual->is_test;
     w->plan.requests = w->o->only ? 1 : request_log_requests(&usual->logs[0]);
     if (w->o->only) /* the name decides, even if it was not in these runs */
         plan_add(&w->plan, w->o->only, NULL, NULL);
     else
-        w->search->plan(&w->plan, usual->logs, usual->n_logs, &w->o->filter, &w->summary->gaps);
+        w->search->plan(&w->plan, usual->logs, usual->n_logs, &filter, &w->summary->gaps);
     if (w->plan.n == 0) refuse_empty_plan(w);
     plan_kills(w);
-    plan_arrange(&w->plan, &w->o->filter, &w->summary->gaps);
+    plan_arrange(&w->plan, &filter, &w->summary->gaps);
     rules.misses = w->usual.overlap ? w->search->misses : 0;
     if (w->pool.jobs == 1) rules.waiting = 0;
     w->patience.is_costly = w->pool.jobs == 1;
@@ -272,6 +278,14 @@ static void note_missed(struct exploration *w, const struct run *r)
     }
 }
 
+/* Gives the faults at the test's own requests their result without a run. */
+static void drop_points_of_test(struct exploration *w)
+{
+    for (size_t at = 0; at < w->plan.n; at++)
+        if (baseline_excludes(&w->usual.baseline, &w->plan.list[at].point) && schedule_drop(&w->schedule, at))
+            w->outcomes[at] = (struct outcome){.judgement = {.result = RESULT_NOT_JUDGED, .gap = GAP_TEST_CODE}};
+}
+
 static void take_run(void *arg, struct pool_slot *s)
 {
     struct exploration *w = arg;
@@ -286,7 +300,7 @@ static void take_run(void *arg, struct pool_slot *s)
     } else {
         struct evidence e = run_take_evidence(r);
         recorder_add_run(&w->recorder, &e);
-        baseline_learn(&w->usual.baseline, &e);
+        if (baseline_learn(&w->usual.baseline, &e)) drop_points_of_test(w);
         if (s->task.n > 1)
             combined_take(w, &s->task, e);
         else

@@ -20,6 +20,7 @@
 #include "launcher/tools/explore/plan/schedule.h"
 #include "launcher/tools/explore/report/finding_text.h"
 #include "launcher/tools/explore/run/lender.h"
+#include "launcher/tools/explore/run/phases.h"
 #include "launcher/tools/explore/run/run_process.h"
 #include "launcher/tools/explore/run/surroundings.h"
 
@@ -61,6 +62,8 @@ bool own_ensemble_record(const struct own_ensemble *e, const struct point *p, co
 bool own_ensemble_end_record(const struct own_ensemble *e, char **why);
 /* Returns the process at the other end of a connection to the server; 0 if the system does not report it. */
 pid_t own_ensemble_client(const struct own_ensemble *e, uint16_t port, uint16_t server_port);
+/* Reports the owner of a session; see session_fault_name(). */
+void own_ensemble_name_session(const struct own_ensemble *e, const struct logged_session *s);
 /* Expires a session. */
 void own_ensemble_expire(const struct own_ensemble *e, int64_t session);
 /* Begins to delete the ensemble, and frees the structure's content. */
@@ -102,6 +105,7 @@ struct run_limits {
     int64_t silent_us, total_us;
     int64_t patience_us; /* it may be silent for this much longer, so that a time limit of its own can end it */
     int64_t nth_most;    /* see struct request_log */
+    bool ignores_marks;  /* see request_log_ignore_marks() */
     const struct baseline *usual; /* a service gets more time while its data differ from these; borrowed, or NULL */
 };
 

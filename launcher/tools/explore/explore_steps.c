@@ -48,6 +48,7 @@ static void steps_begin(void *arg, struct run *r)
     r->number = (long)s->runs;
     r->setup->environment(r->ensemble.dir, r->connect, set_variable, env);
     json_object_set_new(env, FAULT_VARIABLE, word_json(r->point ? name : ""));
+    json_object_set_new(env, MARKS_VARIABLE, word_json(r->ensemble.record));
     json_object_set_new(line, "name", name ? word_json(name) : json_null());
     json_object_set_new(line, "connect", word_json(r->connect));
     json_object_set_new(line, "dir", word_json(r->ensemble.dir));

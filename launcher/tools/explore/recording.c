@@ -9,8 +9,8 @@
 #include "launcher/terminal/event_line.h"
 
 /* A replay cannot derive these gaps from the evidence. They come from the plan and from the course of the runs. */
-static const enum gap stored_gaps[] = {GAP_OTHER_SERVER, GAP_ONLY_COMBINED, GAP_RARE,       GAP_NOT_CHOSEN,
-                                       GAP_NO_PLACE,     GAP_SAME_KIND,     GAP_OTHER_SHARD};
+static const enum gap stored_gaps[] = {GAP_OTHER_SERVER, GAP_ONLY_COMBINED, GAP_RARE,        GAP_NOT_CHOSEN,
+                                       GAP_NO_PLACE,     GAP_SAME_KIND,     GAP_OTHER_SHARD, GAP_FIXTURE};
 
 enum { STORED_GAPS = sizeof stored_gaps / sizeof *stored_gaps };
 
@@ -39,17 +39,18 @@ static json_t *log_json(const struct request_log *l, const struct bytes *record)
     json_t *sessions = json_array();
     for (size_t i = 0; i < l->n_sessions; i++)
         json_array_append_new(sessions, json_pack("[i, b]", (int)l->sessions[i].client, l->sessions[i].expired));
-    return json_pack("{s:o, s:o, s:I, s:I, s:I}", "record", base64_json(bytes_slice(record)), "sessions", sessions,
+    return json_pack("{s:o, s:o, s:I, s:I, s:I, s:b}", "record", base64_json(bytes_slice(record)), "sessions", sessions,
                      "nth_most", (json_int_t)l->nth_most, "restart", (json_int_t)l->restart, "ended_us",
-                     (json_int_t)l->ended_us);
+                     (json_int_t)l->ended_us, "ignores_marks", l->phase == PHASE_IGNORED);
 }
 
 static json_t *contents_json(const struct contents *c)
 {
     json_t *list = json_array();
     for (const struct content *x = c->list; x && x < c->list + c->n; x++)
-        json_array_append_new(list, json_pack("[o, o, I, b, b]", word_json(x->path), base64_json(bytes_slice(&x->data)),
-                                              (json_int_t)x->acl, x->is_null, x->is_time));
+        json_array_append_new(list,
+                              json_pack("[o, o, I, b, b, I]", word_json(x->path), base64_json(bytes_slice(&x->data)),
+                                        (json_int_t)x->acl, x->is_null, x->is_time, (json_int_t)x->test));
     return list;
 }
 
@@ -147,6 +148,7 @@ static bool read_log(struct request_log *l, json_t *json, const char *aliases, b
 
     struct bytes record = {0};
     *l = (struct request_log){.aliases = slice_str(renames ? "" : aliases), .nth_most = nth_most, .ended_us = ended_us};
+    if (json_is_true(json_object_get(json, "ignores_marks"))) request_log_ignore_marks(l);
     bool is_whole = read_base64(&record, text) && request_log_add(l, bytes_slice(&record));
     bytes_free(&record);
     if (!is_whole || restart < 0 || (size_t)restart > l->n || json_array_size(sessions) != l->n_sessions) return false;
@@ -157,7 +159,7 @@ static bool read_log(struct request_log *l, json_t *json, const char *aliases, b
         int client, expired;
         if (json_unpack(json_array_get(sessions, i), "[i, b]", &client, &expired) != 0) return false;
         if (client < CLIENT_UNNAMED || client > CLIENT_SERVICE) return false;
-        l->sessions[i].client = client;
+        request_log_name_client(l, &l->sessions[i], client);
         if (expired) request_log_expire(l, &l->sessions[i]);
     }
     return true;
@@ -174,6 +176,7 @@ static bool read_contents(struct contents *c, json_t *list, const char *aliases)
             return false;
         struct content *x = &c->list[c->n++];
         *x = (struct content){.path = xstrdup(path), .acl = (uint64_t)acl, .is_null = is_null, .is_time = is_time};
+        x->test = (size_t)json_integer_value(json_array_get(json_array_get(list, c->n - 1), 5));
         if (!read_base64(&x->data, data)) return false;
     }
     contents_rename(c, slice_str(aliases));
@@ -322,7 +325,7 @@ int recording_read(struct recording *r, const char *path, char **why)
         int64_t format = json_integer_value(json_object_get(line, "format"));
         if (++number == 1 && format == 0)
             *why = xasprintf("%s is not a recording; to create a recording, use `explore --record FILE`", path);
-        else if (number == 1 && format != RECORDING_FORMAT)
+        else if (number == 1 && (format < 1 || format > RECORDING_FORMAT))
             *why = xasprintf("%s has a format that this version cannot read; record it again", path);
         else if (!(number == 1 ? read_head : read_line)(r, line))
             *why = xasprintf("%s, line %zu: the recording is damaged; record it again", path, number);

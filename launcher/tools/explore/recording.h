@@ -10,7 +10,9 @@
  *   fault       a fault of the plan, with the number of the run that decides its result
  *   end         the parts of the summary that do not depend on the judge
  *
- * Requests are the server's record (request_trace.h) in Base64. The file contains no judgement. */
+ * Requests are the server's record (request_trace.h) in Base64. The file contains no judgement.
+ *
+ * Format 1 has no marks in its records, and only the znodes at the end of each run. */
 #ifndef LAUNCHER_RECORDING_H
 #define LAUNCHER_RECORDING_H
 
@@ -18,7 +20,7 @@
 
 #include "launcher/tools/explore/run/observe.h"
 
-enum { RECORDING_FORMAT = 1 };
+enum { RECORDING_FORMAT = 2 };
 
 /* A fault of the plan, and what its runs have shown besides their evidence. */
 struct recorded_fault {

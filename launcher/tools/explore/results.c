@@ -104,6 +104,8 @@ int explore_replay(const struct explore_options *o, struct recording *r, struct 
         const struct recorded_fault *fault = &r->faults[i];
         struct evidence *e = fault->run ? &r->runs[fault->run - 1].evidence : NULL;
         struct judgement j = {.result = RESULT_NOT_TRIED, .gap = GAP_NO_TIME};
+        if (baseline_excludes(&r->baseline, &r->plan.list[i].point))
+            j = (struct judgement){.result = RESULT_NOT_JUDGED, .gap = GAP_TEST_CODE};
 
         /* A run with several faults is judged as that of its last one. */
         if (e) e->point = fault->is_shared ? &r->runs[fault->run - 1].point : &r->plan.list[i].point;

@@ -41,6 +41,7 @@ static bool is_time(struct slice data, int64_t written_ms)
 struct tree_reading {
     struct contents *contents;
     const struct tree *tree;
+    size_t test;
 };
 
 static void take_znode(void *arg, const struct znode *n)
@@ -53,7 +54,7 @@ static void take_znode(void *arg, const struct znode *n)
         struct slice data = znode_data(n);
         c->list = xrealloc(c->list, (c->n + 1) * sizeof *c->list);
         struct content *made = &c->list[c->n++];
-        *made = (struct content){.path = xstrdup(bytes_text(&path)), .is_null = slice_is_null(data)};
+        *made = (struct content){reading->test, xstrdup(bytes_text(&path)), .is_null = slice_is_null(data)};
         struct zk_stat stat;
         znode_stat(n, &stat);
         struct slice acl = znode_acl(reading->tree, n).raw;
@@ -77,10 +78,15 @@ static int compare_znodes(const struct content *x, const struct content *y)
     return order ? order : (x->acl > y->acl) - (x->acl < y->acl);
 }
 
+static int compare_place(const struct content *x, size_t test, const char *pattern)
+{
+    return x->test != test ? (x->test > test) - (x->test < test) : strcmp(x->pattern, pattern);
+}
+
 static int by_pattern(const void *a, const void *b)
 {
     const struct content *x = a, *y = b;
-    int order = strcmp(x->pattern, y->pattern);
+    int order = compare_place(x, y->test, y->pattern);
     return order ? order : compare_znodes(x, y);
 }
 
@@ -95,11 +101,17 @@ void contents_rename(struct contents *c, struct slice aliases)
     if (c->n > 0) qsort(c->list, c->n, sizeof *c->list, by_pattern);
 }
 
-void contents_read(struct contents *c, const struct tree *t, struct slice aliases)
+void contents_add(struct contents *c, const struct tree *t, size_t test)
 {
-    *c = (struct contents){0};
-    tree_each(t, take_znode, &(struct tree_reading){c, t});
-    contents_rename(c, aliases);
+    tree_each(t, take_znode, &(struct tree_reading){c, t, test});
+}
+
+struct contents contents_of_test(const struct contents *c, size_t test)
+{
+    struct contents part = {0};
+    for (size_t i = 0; i < c->n; i++)
+        if (c->list[i].test == test && part.n++ == 0) part.list = &c->list[i];
+    return part;
 }
 
 void contents_free(struct contents *c)
@@ -121,19 +133,19 @@ struct group {
     size_t n;
 };
 
-static struct group group_of(const struct contents *c, const char *pattern)
+static struct group group_of(const struct contents *c, size_t test, const char *pattern)
 {
     size_t low = 0, high = c->n;
     if (high == 0) return (struct group){0};
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (strcmp(c->list[middle].pattern, pattern) < 0)
+        if (compare_place(&c->list[middle], test, pattern) < 0)
             low = middle + 1;
         else
             high = middle;
     }
     struct group g = {.first = &c->list[low]};
-    while (low + g.n < c->n && strcmp(c->list[low + g.n].pattern, pattern) == 0) g.n++;
+    while (low + g.n < c->n && compare_place(&c->list[low + g.n], test, pattern) == 0) g.n++;
     return g.n > 0 ? g : (struct group){0};
 }
 
@@ -157,19 +169,19 @@ static struct difference difference_of(const char *pattern, struct group run, st
 
 bool contents_differ(const struct contents *a, const struct contents *b, const char *pattern)
 {
-    return !is_same(group_of(a, pattern), group_of(b, pattern));
+    return !is_same(group_of(a, 0, pattern), group_of(b, 0, pattern));
 }
 
-bool contents_have_empty(const struct contents *c, const char *pattern)
+bool contents_have_empty(const struct contents *c, size_t test, const char *pattern)
 {
-    struct group g = group_of(c, pattern);
+    struct group g = group_of(c, test, pattern);
     return g.n == 1 && g.first->data.len == 0;
 }
 
 bool contents_are_steady(const struct comparison *c, const char *pattern)
 {
     for (size_t u = 1; u < c->n_usual; u++)
-        if (contents_differ(&c->usual[0], &c->usual[u], pattern)) return false;
+        if (!is_same(group_of(&c->usual[0], c->test, pattern), group_of(&c->usual[u], c->test, pattern))) return false;
     return true;
 }
 
@@ -179,8 +191,8 @@ static void compare_patterns(struct differences *found, const struct contents *o
 {
     for (size_t i = 0; i < of->n; i++) {
         const char *pattern = of->list[i].pattern;
-        if (i > 0 && strcmp(pattern, of->list[i - 1].pattern) == 0) continue;
-        struct group now = group_of(c->run, pattern), before = group_of(&c->usual[0], pattern);
+        if (group_of(of, c->test, pattern).first != &of->list[i]) continue;
+        struct group now = group_of(c->run, c->test, pattern), before = group_of(&c->usual[0], c->test, pattern);
         if (is_same(now, before) || !contents_are_steady(c, pattern) || (of != c->run && now.n > 0)) continue;
         if (c->skips && c->skips(c->arg, pattern)) continue;
         struct difference d = difference_of(pattern, now, before);
@@ -204,7 +216,7 @@ bool contents_mix(const struct comparison *c, const struct contents *twice)
     bool as_once = false, as_twice = false;
     for (size_t i = 0; i < twice->n; i++) {
         const char *pattern = twice->list[i].pattern;
-        if (i > 0 && strcmp(pattern, twice->list[i - 1].pattern) == 0) continue;
+        if (group_of(twice, 0, pattern).first != &twice->list[i]) continue;
         if (!contents_are_steady(c, pattern) || !contents_differ(&c->usual[0], twice, pattern)) continue;
         bool is_once = !contents_differ(c->run, &c->usual[0], pattern),
              is_twice = !contents_differ(c->run, twice, pattern);

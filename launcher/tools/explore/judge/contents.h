@@ -1,5 +1,5 @@
-/* The persistent znodes at the end of a run, in a form in which runs can be compared: paths are patterns (see
- * path_pattern_put()), because ids and sequence numbers differ. Pure. */
+/* The persistent znodes at the end of a run and of each marked test, in a form in which runs can be compared: paths are
+ * patterns (see path_pattern_put()), because ids and sequence numbers differ. Pure. */
 #ifndef LAUNCHER_CONTENTS_H
 #define LAUNCHER_CONTENTS_H
 
@@ -8,6 +8,7 @@
 
 /* A znode. */
 struct content {
+    size_t test; /* it existed at the end of this test, from 1; 0: at the end of the run */
     char *path, *pattern;
     struct bytes data;
     uint64_t acl; /* a hash of its ACL */
@@ -16,12 +17,15 @@ struct content {
 };
 
 struct contents {
-    struct content *list; /* sorted by pattern, then by data and ACL */
+    struct content *list; /* sorted by test, pattern, data and ACL */
     size_t n;
 };
 
-void contents_read(struct contents *c, const struct tree *t, struct slice aliases);
-/* Makes the patterns again, with these aliases. */
+/* Adds the znodes of a tree. Call contents_rename() after the last tree. */
+void contents_add(struct contents *c, const struct tree *t, size_t test);
+/* Returns the znodes of one test, which are borrowed. */
+struct contents contents_of_test(const struct contents *c, size_t test);
+/* Makes the patterns with these aliases, and sorts the znodes. */
 void contents_rename(struct contents *c, struct slice aliases);
 void contents_free(struct contents *c);
 
@@ -32,6 +36,7 @@ struct comparison {
     /* Returns true if the znodes with this pattern may differ. NULL: none may. */
     bool (*skips)(void *arg, const char *pattern);
     void *arg;
+    size_t test; /* the part that is compared */
 };
 
 /* The znodes with one pattern differ. The pointers are borrowed from the contents. */
@@ -54,10 +59,10 @@ struct differences {
 
 /* Compares the data. Znodes that differ between the runs without a fault are left out. */
 struct differences contents_compare(const struct comparison *c);
-/* Returns true if the znodes with this pattern differ. */
+/* Returns true if the znodes with this pattern differ at the end of two runs. */
 bool contents_differ(const struct contents *a, const struct contents *b, const char *pattern);
 /* Returns true if there is exactly one znode with this pattern, and it has no data. */
-bool contents_have_empty(const struct contents *c, const char *pattern);
+bool contents_have_empty(const struct contents *c, size_t test, const char *pattern);
 /* Returns true if the znodes with this pattern are the same in all runs without a fault. */
 bool contents_are_steady(const struct comparison *c, const char *pattern);
 /* Looks at the znodes that a second start of the command changes. Returns true if some are as after one start, and all

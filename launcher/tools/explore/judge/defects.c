@@ -26,7 +26,8 @@ static uint64_t key_of_mistake(const struct judgement *j)
     uint64_t key = hash_u64(m->kind);
     switch (mistakes[m->kind].scope) {
     case SCOPE_ALL: return key;
-    case SCOPE_OPERATION: return hash_u64(key + (uint32_t)m->request->op);
+    case SCOPE_OPERATION:
+        return hash_u64(key + 2 * (uint32_t)m->request->op + (m->cause == CAUSE_FAILED_READ && m->damaging));
     case SCOPE_SYMPTOM: break;
     }
     return hash_u64(key + (j->symptom ? j->symptom : m->cause));

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "launcher/testing/output/source_line.h"
+#include "launcher/testing/output/test_output.h"
 #include "launcher/tools/explore/judge/renumbering.h"
 #include "launcher/tools/explore/plan/races.h"
 #include "wire/proto.h"
@@ -100,15 +101,30 @@ bool baseline_has_epoch(const struct baseline *usual, const char *pattern)
     return is_set;
 }
 
+/* Returns true if a marked teardown changes the data, so that those at the end of the run prove nothing. */
+static bool cleans_up(const struct request_log *l)
+{
+    for (const struct logged *r = request_log_write_after(l, 1); r && r < l->list + l->n; r++)
+        if (r->is_of_test && r->writes) return true;
+    return false;
+}
+
 void baseline_add_gaps(const struct baseline *usual, struct gaps *gaps)
 {
     static char seen;
-    const struct comparison c = {.usual = usual->contents, .n_usual = usual->n_contents};
+    const struct request_log *l = &usual->logs[0];
+    if (usual->is_test && l->phase < PHASE_TEST)
+        gaps_add(gaps, GAP_UNMARKED,
+                 l->phase == PHASE_IGNORED ? "its tests overlap, or send no request between setup and teardown"
+                                           : "it has no marks");
+
+    struct comparison c = {.usual = usual->contents, .n_usual = usual->n_contents};
     struct map patterns = {0};
     for (size_t u = 0; u < usual->n_contents; u++)
         for (size_t i = 0; i < usual->contents[u].n; i++) {
             const char *pattern = usual->contents[u].list[i].pattern;
-            if (map_put(&patterns, hash_bytes(1, pattern, strlen(pattern)), &seen)) continue;
+            c.test = usual->contents[u].list[i].test;
+            if (map_put(&patterns, hash_bytes(c.test, pattern, strlen(pattern)), &seen)) continue;
             if (baseline_ignores(usual, pattern)) continue;
             if (!contents_are_steady(&c, pattern))
                 gaps_add(gaps, GAP_UNSTEADY, pattern);
@@ -127,7 +143,7 @@ struct tolerance {
     } rule;
     bool has_leftovers; /* temporary znodes with a random name may differ, whatever the rule is */
     const struct request_log *log;
-    const struct contents *contents;
+    const struct comparison *comparison;
     const struct baseline *usual;
     struct renumbering renumbering;
     const char *renumbered, *parent; /* see struct differences */
@@ -166,8 +182,8 @@ static bool has_created_child(const struct request_log *l, const char *pattern)
 static bool is_new_parent(const struct tolerance *t, const char *pattern)
 {
     const struct request_log *usual = &t->usual->logs[0];
-    return contents_have_empty(t->contents, pattern) && has_created_child(t->log, pattern) &&
-           !has_written(usual->list, usual->list + usual->n, pattern);
+    return contents_have_empty(t->comparison->run, t->comparison->test, pattern) &&
+           has_created_child(t->log, pattern) && !has_written(usual->list, usual->list + usual->n, pattern);
 }
 
 static bool follows_rule(const struct tolerance *t, const char *pattern)
@@ -201,11 +217,23 @@ static bool has_unknown_restart(const struct evidence *e, const struct baseline 
     return !usual->twice && (e->killed || e->log.restart);
 }
 
-/* After a kill, the data of two starts are right as well. */
-static struct differences compare_data(const struct evidence *e, const struct baseline *usual, bool has_leftovers)
+/* Returns the number of the test at whose end the data are compared: the one that the fault has hit. Returns 0 for the
+ * end of the run. A test that was killed repeats its work without a teardown, so only its final data are comparable. */
+static size_t compared_test(const struct evidence *e, const struct baseline *usual, const struct logged *hit)
 {
-    struct tolerance t = {.has_leftovers = has_leftovers, .log = &e->log, .contents = &e->contents, .usual = usual};
-    struct comparison c = {&e->contents, usual->contents, usual->n_contents, tolerates, &t};
+    size_t test = hit->tests_ended + (!hit->is_of_test || hit->tests_ended == 0);
+    bool has_ended = test <= e->log.tests_ended && test <= usual->logs[0].tests_ended;
+    bool is_killed = e->killed && !e->has_service;
+    return has_ended && !is_killed && (cleans_up(&e->log) || cleans_up(&usual->logs[0])) ? test : 0;
+}
+
+/* After a kill, the data of two starts are right as well. */
+static struct differences compare_test(const struct evidence *e, const struct baseline *usual, size_t test,
+                                       bool has_leftovers)
+{
+    struct comparison c = {&e->contents, usual->contents, usual->n_contents, tolerates, .test = test};
+    struct tolerance t = {.has_leftovers = has_leftovers, .log = &e->log, .comparison = &c, .usual = usual};
+    c.arg = &t;
     /* A command may process children in any order, so its data may differ. */
     if (fault_effect(e->point->fault) == REORDERS_CHILDREN) return (struct differences){0};
     if (has_unknown_restart(e, usual))
@@ -213,7 +241,8 @@ static struct differences compare_data(const struct evidence *e, const struct ba
     else if (e->killed && (!e->log.restart || !contents_mix(&c, &usual->twice->contents)))
         t.rule = TOLERATES_SECOND_START;
     renumbering_find_numbers(&t.renumbering, &e->log, &usual->logs[0]);
-    renumbering_compare(&t.renumbering, &e->contents, &usual->contents[0]);
+    struct contents run = contents_of_test(&e->contents, test), once = contents_of_test(&usual->contents[0], test);
+    renumbering_compare(&t.renumbering, &run, &once);
     struct differences found = contents_compare(&c);
     found.renumbered = t.renumbered;
     found.parent = t.parent;
@@ -221,10 +250,22 @@ static struct differences compare_data(const struct evidence *e, const struct ba
     return found;
 }
 
+/* One run can have faults in several tests. */
+static struct differences compare_data(const struct evidence *e, const struct baseline *usual, bool has_leftovers)
+{
+    const struct logged *last = evidence_hit(e);
+    for (const struct logged *hit = e->log.list; hit < last; hit++) {
+        size_t test = hit->lost && hit->tests_ended < last->tests_ended ? compared_test(e, usual, hit) : 0;
+        struct differences found = test ? compare_test(e, usual, test, has_leftovers) : (struct differences){0};
+        if (found.n > 0) return found;
+    }
+    return compare_test(e, usual, compared_test(e, usual, last), has_leftovers);
+}
+
 bool evidence_has_other_data(const struct evidence *e, const struct baseline *usual)
 {
     struct registration ephemeral = registration_check(e, usual);
-    return ephemeral.pattern || ephemeral.gap != GAP_NONE || compare_data(e, usual, false).n > 0;
+    return e->log.lingers || ephemeral.pattern || ephemeral.gap != GAP_NONE || compare_data(e, usual, false).n > 0;
 }
 
 /* Returns true if a run lacks the last write that a run without a fault makes to these znodes. */
@@ -292,7 +333,7 @@ static bool fails_before_recovery(const struct evidence *e)
     const struct request_log *l = &e->log;
     size_t clients = 0;
     if (!fault_has(e->point->fault, POINT_OUTLASTS_RETRIES)) return false;
-    if (l->is_cut) return true;
+    if (l->is_cut || l->test_ended_in_cut) return true;
     for (const struct logged_session *s = l->sessions; s && s < l->sessions + l->n_sessions; s++)
         clients += !s->is_new && (s->closed_us == 0 || s->closed_us > evidence_hit(e)->at_us);
     return clients > 1 && l->ended_us - l->healed_us < RECONNECT_US;
@@ -301,7 +342,8 @@ static bool fails_before_recovery(const struct evidence *e)
 static void judge_success(struct judgement *j, const struct evidence *e, const struct baseline *usual)
 {
     const struct request_log *l = &e->log;
-    if (has_unknown_restart(e, usual) && l->n == (l->restart ? l->restart : l->hit)) j->gap = GAP_NOT_BACK;
+    if (has_unknown_restart(e, usual) && request_log_is_silent(l, l->restart ? l->restart : l->hit))
+        j->gap = GAP_NOT_BACK;
     if (e->has_service && ends_in_long_outage(e)) j->gap = GAP_ENDED_IN_OUTAGE;
     if (j->gap != GAP_NONE) {
         j->result = RESULT_NOT_JUDGED;
@@ -322,6 +364,14 @@ static void judge_success(struct judgement *j, const struct evidence *e, const s
     if (j->gap != GAP_NONE) j->result = RESULT_NOT_JUDGED;
 }
 
+/* Returns true if only a fixture has failed, and the data were already wrong at the end of the test. */
+static bool teardown_hides_data(struct judgement *j, const struct evidence *e, const struct baseline *usual)
+{
+    bool is_of_fixture = !e->of_service && test_output_origin(j->error.trace) == ORIGIN_FIXTURE;
+    if (is_of_fixture && compared_test(e, usual, evidence_hit(e))) j->differences = compare_data(e, usual, false);
+    return j->differences.n > 0;
+}
+
 static void judge_failure(struct judgement *j, const struct evidence *e, const struct baseline *usual)
 {
     j->error = error_text_find(bytes_slice(&e->output));
@@ -331,6 +381,8 @@ static void judge_failure(struct judgement *j, const struct evidence *e, const s
     if (e->hung && !j->error.ends_main) {
         if (!j->error.is_exception) j->error = (struct error_text){0};
         j->result = RESULT_HUNG;
+    } else if (teardown_hides_data(j, e, usual)) {
+        j->result = RESULT_WRONG_DATA;
     } else if (error_is_excused(&j->error, e->point->fault, usual->is_strict)) {
         j->result = RESULT_REPORTED;
         j->reported = j->error.reported;
@@ -413,8 +465,9 @@ struct judgement judge(const struct evidence *e, const struct baseline *usual)
     /* A teardown or an early exit can hide the damage, but the requests show it. */
     if (j.result == RESULT_HANDLED || j.result == RESULT_REPORTED) {
         j.mistake = mistake_find_hidden(e, usual, &j);
-        if (j.mistake.damage == DAMAGE_NONE) return j;
-        j = (struct judgement){.result = RESULT_WRONG_DATA, .error = j.error, .mistake = j.mistake};
+        if (j.mistake.damage != DAMAGE_NONE)
+            j = (struct judgement){.result = RESULT_WRONG_DATA, .error = j.error, .mistake = j.mistake};
+        if (j.result == RESULT_HANDLED) return j;
     } else if (result_is_finding(j.result)) {
         if (j.result != RESULT_WRONG_DATA) note_behaviour(&j, e, usual);
         j.mistake = mistake_find(e, usual, &j);
@@ -424,7 +477,7 @@ struct judgement judge(const struct evidence *e, const struct baseline *usual)
 
     enum gap gap = test_code_gap(e, usual, &j);
     if (gap != GAP_NONE) return (struct judgement){.result = RESULT_NOT_JUDGED, .gap = gap, .error = j.error};
-    j.symptom = symptom_of(e, &j);
+    if (j.result != RESULT_REPORTED) j.symptom = symptom_of(e, &j);
     return j;
 }
 

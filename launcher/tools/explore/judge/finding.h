@@ -38,7 +38,7 @@ struct evidence {
     bool has_service;
     bool of_service; /* exit and output are those of the service */
     struct bytes output;
-    struct contents contents; /* empty unless the exit code is 0 */
+    struct contents contents; /* empty unless the exit code is 0, or a marked test has ended */
     int64_t took_us;
     struct bytes record; /* for --record: the bytes from which the log was made, until they are written */
     size_t number;       /* its number in that file, from 1 */
@@ -59,11 +59,12 @@ struct baseline {
     bool is_strict;           /* no error is excused */
     int64_t pause_most_us;    /* a client that pauses longer is stalled; 0: no limit */
     bool is_test;             /* a test runner or a fixture runs the command, so it has code of its own */
-    struct map test_requests; /* the requests that this code sends itself; see baseline_learn() */
+    struct map test_requests; /* those that stack traces attribute to this code; see baseline_learn() */
 };
 
 void baseline_free(struct baseline *usual);
-/* Adds the znodes that are not compared, because their data differ without a fault or are an epoch. */
+/* Adds the znodes that are not compared, because their data differ without a fault or are an epoch, and a test that
+ * has no marks. */
 void baseline_add_gaps(const struct baseline *usual, struct gaps *gaps);
 /* Returns true if all runs without a fault make this write of one of them with the same data. */
 bool baseline_is_steady(const struct baseline *usual, const struct logged *write);
@@ -138,11 +139,13 @@ bool finding_has_new_session(const struct request_log *l);
  * judgement has its mistake. */
 enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, const struct judgement *j);
 /* Takes any run with a fault. If the client's error was raised directly in the test, the request of the fault is the
- * test's own. That explains failures after other faults, whose stack traces do not show it. */
-void baseline_learn(struct baseline *usual, const struct evidence *e);
+ * test's own, and the function returns true. */
+bool baseline_learn(struct baseline *usual, const struct evidence *e);
+/* Returns true if baseline_learn() has shown that this fault would hit only the test. */
+bool baseline_excludes(const struct baseline *usual, const struct point *p);
 /* Returns true if the requests from `first` to `last` only list and delete znodes, as a teardown does. */
 bool teardown_spans(const struct logged *first, const struct logged *last);
-/* Returns the same for the rest of a log, from this request on. */
+/* Returns true if a request is one of a marked teardown. Without marks, returns the above for the rest of the log. */
 bool teardown_contains(const struct request_log *l, const struct logged *r);
 
 /* --- runs without progress (finding_wait.c) --- */
@@ -159,7 +162,8 @@ const struct logged *finding_rejected_write(const struct request_log *l, const s
 struct stall finding_stall(const struct evidence *e, const struct baseline *usual);
 /* Returns true for a request of the client library that no command waits for: Curator watches the members. */
 bool finding_is_of_library(const struct logged *r);
-/* Returns true for a request that does the work of a program: no event, no `close`, and no request of the library. */
+/* Returns true for a request that does the work of a program: no event, no `close`, and no request of the library or
+ * of a marked setup or teardown. */
 bool finding_is_of_program(const struct logged *r);
 
 #endif

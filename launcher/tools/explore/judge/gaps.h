@@ -12,7 +12,7 @@ enum gap_group {
     GAPS_OF_RUN,    /* faults of the plan that were not checked. The words follow their number */
     GAPS_OF_NOTE,   /* the words are a sentence */
     GAPS_OF_PLACE,  /* the same; the names are those of faults */
-    GAPS_OF_OPTION, /* faults that an option has left out */
+    GAPS_OF_OPTION, /* faults or requests that the plan has left out */
     GAPS_OF_ZNODE,  /* znodes that were not compared. The words follow a path */
 };
 
@@ -28,6 +28,8 @@ enum gap_group {
       "Start the client from the tested command, or with --service.")                                                  \
     G(TEST_CODE, "test-code", GAPS_OF_RUN, "broke only the test's own setup, assertions or teardown",                  \
       "Nothing needs to change in the application.")                                                                   \
+    G(MAYBE_TEARDOWN, "maybe-teardown", GAPS_OF_RUN, "hit the last deletes of the test, which may be its teardown",    \
+      "Mark the teardown.")                                                                                            \
     G(TEST_KILLED, "test-killed", GAPS_OF_RUN,                                                                         \
       "killed the test itself. The restarted test then failed because of znodes that its first attempt had left",      \
       "Start the application with --service.")                                                                         \
@@ -40,7 +42,7 @@ enum gap_group {
     G(ENDED_IN_OUTAGE, "ended-in-outage", GAPS_OF_RUN,                                                                 \
       "could not be checked, because the run ended during the injected outage or directly after it",                   \
       "Increase the test's timeouts.")                                                                                 \
-    G(LEFTOVER, "leftover", GAPS_OF_RUN, "stopped the test before its cleanup, so znodes with random names remained",  \
+    G(LEFTOVER, "leftover", GAPS_OF_RUN, "stopped the test before its cleanup, so its znodes remained",                \
       "Start the application with --service.")                                                                         \
     G(NOT_REGISTERED, "not-registered", GAPS_OF_RUN,                                                                   \
       "could not be checked, because the run ended before the client could create its ephemeral znode again",          \
@@ -50,6 +52,10 @@ enum gap_group {
       "If the znode is a lock, check that it is released: acquire the lock again at the end of the test.")             \
     G(NO_TIME, "no-time", GAPS_OF_RUN, "did not run, because the time limit expired",                                  \
       "Increase --for, or divide the faults with --shard.")                                                            \
+    G(UNMARKED, "unmarked", GAPS_OF_NOTE,                                                                              \
+      "A finding may come from the test's own code, because `explore` could not identify its setup and teardown",      \
+      "To mark them, let the test append the line `test` after its setup, and `teardown` before its teardown, to the " \
+      "file $PSEUDO_CLUSTER_MARKS.")                                                                                   \
     G(GO_MESSAGE, "go-message", GAPS_OF_NOTE,                                                                          \
       "A Go test printed a message before it stopped with a ZooKeeper error. `explore` cannot determine whether that " \
       "message is a log line or a failed check",                                                                       \
@@ -65,6 +71,7 @@ enum gap_group {
       "Make the test deterministic.")                                                                                  \
     G(NO_PLACE, "no-place", GAPS_OF_PLACE,                                                                             \
       "These faults were not tried, because the command sends no request at which they can be injected", "")           \
+    G(FIXTURE, "setup-or-teardown", GAPS_OF_OPTION, "as requests of the test's setup or teardown", "")                 \
     G(NOT_CHOSEN, "not-chosen", GAPS_OF_OPTION, "by --faults", "")                                                     \
     G(SAME_KIND, "same-kind", GAPS_OF_OPTION, "by --quick", "")                                                        \
     G(OTHER_SHARD, "other-shard", GAPS_OF_OPTION, "by --shard", "")                                                    \

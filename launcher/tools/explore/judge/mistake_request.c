@@ -80,8 +80,11 @@ static const struct logged *second_write(const struct aftermath *a)
 bool rule_double_write(const struct aftermath *a, struct mistake *m)
 {
     const struct logged *again = second_write(a);
-    if (again) m->cause = cause_of_applied_write(a, again);
-    return again != NULL;
+    if (!again) return false;
+
+    /* A client that reads its own update and applies it again has not looked for it, so `sync` would not help. */
+    m->cause = again->op == OP_CREATE ? cause_of_applied_write(a, again) : client_cause_of_repetition(a->failed, again);
+    return true;
 }
 
 /* Returns true if the client sends no request like `usual` after `from`. Returns false if `usual` is NULL. */
@@ -217,13 +220,19 @@ bool rule_double_work(const struct aftermath *a, struct mistake *m)
 
 /* --- a failed read --- */
 
+/* Names hide ids and sequence numbers, so the read of the next item in a loop has the name of the failed read. */
+static bool repeats_read(const struct aftermath *a, const struct logged *r)
+{
+    return requests_are_alike(r, a->failed) && (!a->is_received || have_same_path(r, a->failed));
+}
+
 /* Returns true if the failed request is a read that the client does not repeat before its next write. *write is then
  * that write, or NULL. A client that begins its whole operation again may repeat a rejected write before the read. */
 static bool drops_read(const struct aftermath *a, const struct logged **write)
 {
     if (!a->failed || a->failed->writes || a->failed->op == OP_CLOSE_SESSION) return false;
     const struct logged *r = aftermath_next(a, a->hit);
-    while (r && !r->writes && !requests_are_alike(r, a->failed)) r = aftermath_next(a, r);
+    while (r && !r->writes && !repeats_read(a, r)) r = aftermath_next(a, r);
     *write = r;
     return !r || (r->writes && (logged_error(r) == 0 || !aftermath_repetition(a)));
 }
@@ -244,7 +253,12 @@ bool rule_ignored_read(const struct aftermath *a, struct mistake *m)
     const struct logged *write;
     if (!drops_read(a, &write)) return false;
     m->cause = CAUSE_FAILED_READ;
-    if (write && !first_operation(write).is_ephemeral && is_unusual_write(a, write)) return true;
+    if (write && !first_operation(write).is_ephemeral && is_unusual_write(a, write)) {
+        bool deletes_znode = write->op == OP_DELETE && logged_succeeded(write) && have_same_path(write, a->failed);
+        m->damage = deletes_znode ? DAMAGE_LOSS : DAMAGE_NONE;
+        m->damaging = deletes_znode ? write : NULL;
+        return true;
+    }
 
     /* Without such a write, the client must have sent the read, and must have returned a result to its caller. */
     const struct error_text *error = &a->judgement->error;

@@ -316,11 +316,14 @@ bool rule_left_behind(const struct aftermath *a, struct mistake *m)
     return false;
 }
 
-/* The process was killed between two writes. The new one skips the second, or makes both again and changes the data. */
+/* The process was killed between two writes. The new one skips the second, or makes both again and changes the data.
+ * An ephemeral znode ends with its session, so its creation is no half of a change. */
 bool rule_half_written(const struct aftermath *a, struct mistake *m)
 {
     const struct logged *next = write_after_kill(a);
     m->cause = CAUSE_HALF_WRITTEN;
     if (!next) return false;
+    for (size_t i = 0; i < a->log->n_ephemerals; i++)
+        if (a->hit->op == OP_CREATE && a->log->ephemerals[i].at == index_of(a->log, a->hit)) return false;
     return !is_made_after_kill(a, next) || (is_made_after_kill(a, a->hit) && a->judgement->differences.n > 0);
 }

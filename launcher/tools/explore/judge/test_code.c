@@ -1,10 +1,12 @@
 /* Separates the test's own code from the application. Its setup, assertions and teardown use ZooKeeper as well, and
- * need not survive a fault. A stack trace shows whose code has failed. Without one, the requests do. Pure. */
+ * need not survive a fault. The requests of a marked setup or teardown are not in the plan. The first runs lose one
+ * request each, and their stack traces show the other requests of the test. A fault at a request of the application can
+ * still fail a later call of the test, which this file detects. Pure. */
 #include "launcher/testing/output/test_output.h"
-#include "launcher/tools/explore/judge/finding.h"
+#include "launcher/tools/explore/judge/aftermath.h"
 #include "wire/proto.h"
 
-/* --- the teardown, by the requests --- */
+/* --- the end of a test --- */
 
 static bool can_be_teardown(const struct logged *r)
 {
@@ -23,21 +25,8 @@ bool teardown_spans(const struct logged *first, const struct logged *last)
 
 bool teardown_contains(const struct request_log *l, const struct logged *r)
 {
-    return teardown_spans(r, l->list + l->n - 1);
-}
-
-/* Returns true if the fault has hit the last part of the run, which deletes several znodes and does nothing else. A
- * single delete is more likely the end of the application's work. */
-static bool hits_teardown(const struct evidence *e, const struct baseline *usual)
-{
-    const struct request_log *l = &usual->logs[0];
-    const struct logged *hit = request_log_find(l, e->point->name, e->point->nth);
-    if (!hit || !teardown_contains(l, hit)) return false;
-
-    size_t deletes = 0;
-    for (const struct logged *r = l->list + l->n; r-- > l->list && can_be_teardown(r);)
-        deletes += r->writes ? r->n_places : 0;
-    return deletes > 1;
+    bool is_marked = l->phase >= PHASE_TEST && r < l->list + l->n;
+    return is_marked ? r->is_of_test : teardown_spans(r, l->list + l->n - 1);
 }
 
 /* Returns true if the fault has kept a session from closing. It had sent its last request, or that request was `close`.
@@ -65,26 +54,35 @@ static bool finds_unclosed_znode(const struct request_log *l, const struct basel
 
 /* --- the requests of the test, by stack traces --- */
 
-static uint64_t request_key(const struct logged *r)
+static uint64_t request_key(const char *name, int64_t nth)
 {
-    return hash_u64(request_name_key(r->name) + (uint64_t)r->nth);
+    return hash_u64(request_name_key(name) + (uint64_t)nth);
 }
 
-void baseline_learn(struct baseline *usual, const struct evidence *e)
+bool baseline_learn(struct baseline *usual, const struct evidence *e)
 {
     static char yes;
     const struct logged *hit = evidence_hit(e);
-    if (!hit || e->exit == 0 || e->of_service) return;
-    if (!fault_has(e->point->fault, POINT_COMBINES)) return; /* other faults fail a later request */
+    if (!usual->is_test || !hit || e->exit == 0 || e->of_service) return false;
+    if (!fault_has(e->point->fault, POINT_COMBINES)) return false; /* other faults fail a later request */
 
     struct error_text error = error_text_find(bytes_slice(&e->output));
-    if (error.reported && test_output_origin(error.trace) >= ORIGIN_TEST)
-        map_put(&usual->test_requests, request_key(hit), &yes);
+    enum error_origin origin = error.reported ? test_output_origin(error.trace) : ORIGIN_UNKNOWN;
+
+    /* The application may have swallowed the error, after which the teardown has failed on the same connection. */
+    bool is_of_test = origin == ORIGIN_TEST || (origin == ORIGIN_FIXTURE && usual->logs[0].phase < PHASE_TEST);
+    if (is_of_test) map_put(&usual->test_requests, request_key(hit->name, hit->nth), &yes);
+    return is_of_test;
+}
+
+bool baseline_excludes(const struct baseline *usual, const struct point *p)
+{
+    return !fault_has(p->fault, POINT_HITS_ALL) && map_get(&usual->test_requests, request_key(p->name, p->nth));
 }
 
 static bool is_request_of_test(const struct baseline *usual, const struct logged *r)
 {
-    return map_get(&usual->test_requests, request_key(r)) != NULL;
+    return r->is_of_test || map_get(&usual->test_requests, request_key(r->name, r->nth));
 }
 
 /* --- the decision --- */
@@ -103,6 +101,8 @@ enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, c
     const struct logged *hit = evidence_hit(e);
     enum mistake_kind kind = j->mistake.kind;
     enum error_origin origin = j->error.is_crash ? test_output_origin(j->error.trace) : ORIGIN_UNKNOWN;
+    if (j->result == RESULT_REPORTED)
+        return test_output_origin(j->error.trace) >= ORIGIN_TEST ? GAP_TEST_CODE : GAP_NONE;
 
     /* A test that starts again repeats its setup on the old data, so its assertions prove nothing. */
     if (e->log.restart && !e->has_service) {
@@ -110,7 +110,8 @@ enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, c
         bool is_of_application = origin == ORIGIN_APPLICATION || kind == MISTAKE_OLD_SESSION;
         if (e->exit != 0 && (!is_of_application || origin >= ORIGIN_TEST)) return GAP_TEST_KILLED;
     }
-    if (origin == ORIGIN_APPLICATION) return GAP_NONE;
+    bool has_wrong_data = j->differences.n > 0 && e->exit != 0; /* before the teardown that has failed */
+    if (origin == ORIGIN_APPLICATION || has_wrong_data) return GAP_NONE;
 
     /* The call that has raised the error is in the test. Any other exception there may be a failed check. */
     bool is_at_call = kind == MISTAKE_OWN_WRITE || kind == MISTAKE_UNHANDLED_ERROR;
@@ -125,6 +126,9 @@ enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, c
     if (is_reordered && is_request_of_test(usual, hit)) return GAP_TEST_CODE;
     if (is_reordered && j->result == RESULT_FAILED && teardown_contains(&e->log, hit + 1)) return GAP_TEST_CODE;
 
+    /* Without marks, the requests cannot show whether the last deletes are a teardown or the application's work. */
+    struct aftermath a = aftermath_of(e, usual, j, hit);
+    bool is_at_end = usual->logs[0].phase < PHASE_TEST && a.twin && teardown_contains(a.twin_log, a.twin);
     bool is_left_over = j->differences.n > 0 && j->differences.first[0].n_run > j->differences.first[0].n_usual;
-    return (is_left_over || j->error.is_crash) && hits_teardown(e, usual) ? GAP_TEST_CODE : GAP_NONE;
+    return is_at_end && (is_left_over || j->error.is_crash) ? GAP_MAYBE_TEARDOWN : GAP_NONE;
 }

@@ -16,6 +16,7 @@ struct plan_filter {
     bool quick;           /* only the first point of each kind */
     long shard, shards;   /* only the part `shard` of `shards`, from 1; both 0: all */
     bool combines;        /* a run may have several points */
+    bool is_test;         /* `request lost` comes first, because its stack traces show the test's own requests */
 };
 
 struct planned {
@@ -46,7 +47,7 @@ void plan_add(struct plan *p, const struct point *point, const struct request_lo
 bool plan_wants(const struct plan_filter *filter, const struct logged *r);
 
 /* Adds the points of all chosen faults, from the logs of runs without a fault. If there are several logs, a request
- * that only one of them contains is a gap. */
+ * that only one of them contains is a gap. The requests of a marked setup or teardown get no points. */
 void plan_faults(struct plan *p, const struct request_log *logs, size_t n, const struct plan_filter *filter,
                  struct gaps *gaps);
 /* Removes the points of these faults. Call it before plan_arrange(). */

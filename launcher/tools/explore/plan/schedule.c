@@ -137,6 +137,27 @@ static void conclude(struct schedule *s, size_t point, bool is_certain)
         push_first(&s->urgent, &(struct task){.points = {point}, .n = 1});
 }
 
+static bool remove_point(struct task_queue *q, size_t point)
+{
+    for (struct task *t = q->list ? q->list + q->first : NULL; t && t < q->list + q->n; t++)
+        for (size_t i = 0; i < t->n && !t->is_control && !t->repeats; i++) {
+            if (t->points[i] != point) continue;
+            memmove(t->points + i, t->points + i + 1, (--t->n - i) * sizeof *t->points);
+            if (t->n == 0) memmove(t, t + 1, (size_t)(q->list + --q->n - t) * sizeof *t);
+            return true;
+        }
+    return false;
+}
+
+bool schedule_drop(struct schedule *s, size_t point)
+{
+    const struct trial *t = &s->trials[point];
+    if (t->state != TRIAL_OPEN || t->runs > 0) return false;
+    if (!remove_point(&s->urgent, point) && !remove_point(&s->usual, point)) return false;
+    conclude(s, point, true);
+    return true;
+}
+
 static bool is_certain(const struct schedule *s, const struct trial *t, enum sample last)
 {
     if (!s->rules.repeats || t->failures == 0 || t->runs >= RUNS_MOST) return true;

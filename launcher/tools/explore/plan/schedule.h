@@ -64,6 +64,8 @@ size_t schedule_due(const struct schedule *s);
 /* Returns the next run. One must be due. The search for a failure comes before new points. */
 struct task schedule_next(struct schedule *s);
 
+/* Removes a point that has had no run, and counts it as done. Returns false if it has had a run, or has one now. */
+bool schedule_drop(struct schedule *s, size_t point);
 /* Takes the sample of a point. Returns true if the run replaces the earlier ones as the evidence of the result. */
 bool schedule_sample(struct schedule *s, size_t point, enum sample sample);
 /* Queues a run that comes before new points. It ignores a task without a point. */

@@ -112,11 +112,22 @@ size_t explore_report_finding(struct explore_report *r, const struct explored *x
 void explore_report_result(struct explore_report *r, const struct explored *x, size_t finding)
 {
     const struct judgement *j = x->finding.judgement;
-    char *result = xasprintf("%s%s%s", result_name(j->result), j->reported ? ": " : "", j->reported ? j->reported : "");
+
+    /* The table has the three words of the summary. */
+    struct bytes result = {0};
+    if (j->result == RESULT_HANDLED)
+        bytes_printf(&result, "survived");
+    else if (result_is_finding(j->result))
+        bytes_printf(&result, "broken: the command %s", result_title(j->result));
+    else if (j->reported)
+        bytes_printf(&result, "not checked: the command stopped with %s", j->reported);
+    else
+        bytes_printf(&result, "not checked: the fault %s", gap_rows[j->gap].words);
+
     report_begin(r);
     json_array_append_new(r->results, json_pack("{s:o, s:o, s:I}", "name", word_json(x->name), "result",
-                                                word_json(result), "finding", (json_int_t)finding));
-    free(result);
+                                                word_json(bytes_text(&result)), "finding", (json_int_t)finding));
+    bytes_free(&result);
 }
 
 /* Returns the verdict with which the page begins; NULL if it begins with the first finding. */

@@ -75,7 +75,8 @@ void finding_put_story(struct bytes *b, const struct finding *f)
 static bool is_sequel(const struct evidence *e, const struct logged *hit, const struct logged *r)
 {
     const struct request_log *l = &e->log;
-    if (r->is_event || r->session == 0 || r->repeats >= POLL_REPEATS || finding_is_of_library(r)) return false;
+    if (r->is_event || r->is_of_test || r->session == 0 || r->repeats >= POLL_REPEATS || finding_is_of_library(r))
+        return false;
     if (e->killed && !l->restart) return true;
     bool is_new = fault_has(e->point->fault, POINT_ENDS_SESSION) && logged_by_successor(l, hit, r);
     return is_new || logged_same_client(l, hit, r);

@@ -157,11 +157,20 @@ static void conclude(struct observation *x, struct pool *p, const struct run *fa
         r->log = (struct request_log){0};
         observe_control(x, r);
     }
+
+    /* If the application sends no request between the marks, it works inside the setup or the teardown. */
+    for (const struct request_log *l = usual->logs; l < usual->logs + USUAL_RUNS; l++) {
+        size_t own = 0;
+        for (size_t i = 0; i < l->n; i++) own += l->list[i].is_of_test;
+        x->limits.ignores_marks |= l->phase == PHASE_IGNORED || own == l->n;
+    }
+    for (size_t i = 0; i < USUAL_RUNS && x->limits.ignores_marks; i++) request_log_ignore_marks(&usual->logs[i]);
+
     x->order.aliases = x->aliases = aliases_learn(usual->logs, usual->n_logs);
     for (size_t i = 0; i < usual->n_contents; i++) contents_rename(&usual->contents[i], slice_str(x->aliases));
     usual->ignored = p->o->ignored;
     usual->is_strict = p->o->setup.is_strict;
-    usual->is_test = p->o->runner || test_output_has_summary(output);
+    usual->is_test = p->o->runner || usual->logs[0].phase != PHASE_UNMARKED || test_output_has_summary(output);
     x->cpu_us = children_cpu_us() / USUAL_RUNS;
     derive_limits(x, p->o);
 }

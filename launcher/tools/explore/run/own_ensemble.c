@@ -242,6 +242,16 @@ bool own_ensemble_end_record(const struct own_ensemble *e, char **why)
     return false;
 }
 
+void own_ensemble_name_session(const struct own_ensemble *e, const struct logged_session *s)
+{
+    char *why = NULL;
+    request(e,
+            json_pack("{s:s, s:s, s:I, s:i}", "cmd", "client", "target", "all", "session", (json_int_t)s->id, "of_test",
+                      s->client == CLIENT_TEST),
+            &why);
+    free(why); /* the end of the run detects a lost server */
+}
+
 void own_ensemble_expire(const struct own_ensemble *e, int64_t session)
 {
     char id[24], *why = NULL;

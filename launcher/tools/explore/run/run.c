@@ -33,6 +33,10 @@ enum {
     CATCH_UP_MOST_US = 20 * 1000000,
 };
 
+#define RECORD_DAMAGED                                                                                                 \
+    "the server's record of requests is damaged. A test may only append the lines `setup`, `test` and `teardown` to "  \
+    "the file $" MARKS_VARIABLE ", and must not overwrite it"
+
 bool run_boot(struct run *r, const struct run_setup *setup)
 {
     *r = (struct run){.setup = setup};
@@ -42,6 +46,7 @@ bool run_boot(struct run *r, const struct run_setup *setup)
 static void fail(struct run *r, char *why)
 {
     r->state = RUN_BROKEN;
+    free(r->error);
     r->error = why;
 }
 
@@ -72,6 +77,7 @@ static void prepare(struct run *r)
     r->record_fd = open(r->ensemble.record, O_RDONLY | O_CLOEXEC);
     r->log.aliases = slice_str(r->order.aliases);
     r->log.nth_most = r->limits.nth_most;
+    if (r->limits.ignores_marks) request_log_ignore_marks(&r->log);
     r->command.path = xasprintf("%s/run/output", r->ensemble.dir);
     r->service.path = xasprintf("%s/run/service", r->ensemble.dir);
     r->waiter.path = xstrdup(r->command.path);
@@ -99,14 +105,22 @@ static void set_environment(const void *arg)
     setenv(FAULT_VARIABLE, run_fault_names(r), 1);
 }
 
+static void set_environment_of_command(const void *arg)
+{
+    const struct run *r = arg;
+    set_environment(r);
+    phases_set_environment(r->ensemble.dir, r->ensemble.record);
+}
+
 static void start_process(struct run *r, struct run_process *p)
 {
     char *shell[] = {"sh", "-c", (char *)r->setup->service, NULL};
     r->patience_from_us = clock_us();
     char *why = NULL;
-    if (r->state == RUN_GOING &&
-        !run_process_start(p, p == &r->service ? shell : r->setup->command, set_environment, r, &why))
-        fail(r, why);
+    if (r->state != RUN_GOING) return;
+    bool has_started = p == &r->service ? run_process_start(p, shell, set_environment, r, &why)
+                                        : run_process_start(p, r->setup->command, set_environment_of_command, r, &why);
+    if (!has_started) fail(r, why);
 }
 
 /* Starts to wait for the condition at which the command is stopped. */
@@ -141,9 +155,13 @@ static void read_record(struct run *r)
     ssize_t n;
     while (r->record_fd > 0 && (n = read(r->record_fd, buffer, sizeof buffer)) > 0) {
         if (r->setup->records) bytes_put(&r->record, buffer, (size_t)n);
-        if (!request_log_add(&r->log, slice_of(buffer, (size_t)n)))
-            fail(r, xstrdup("cannot read the requests that the server has recorded: the record is damaged"));
+        if (!request_log_add(&r->log, slice_of(buffer, (size_t)n))) fail(r, xstrdup(RECORD_DAMAGED));
     }
+
+    struct stat file;
+    bool is_truncated =
+        r->record_fd > 0 && fstat(r->record_fd, &file) == 0 && file.st_size < lseek(r->record_fd, 0, SEEK_CUR);
+    if (is_truncated) fail(r, xstrdup(RECORD_DAMAGED));
 }
 
 static int64_t last_activity(const struct run *r)
@@ -178,7 +196,9 @@ static void name_clients(struct run *r)
     for (struct logged_session *s = r->log.sessions; s && s < r->log.sessions + r->log.n_sessions; s++) {
         if (s->client != CLIENT_UNNAMED) continue;
         pid_t pid = own_ensemble_client(&r->ensemble, s->port, s->server_port);
-        s->client = pid == 0 ? CLIENT_UNKNOWN : run_process_owns(&r->service, pid) ? CLIENT_SERVICE : CLIENT_TEST;
+        enum logged_client owner = run_process_owns(&r->service, pid) ? CLIENT_SERVICE : CLIENT_TEST;
+        request_log_name_client(&r->log, s, pid == 0 ? CLIENT_UNKNOWN : owner);
+        if (r->point && r->point->fault == POINT_QUICK_RESTART) own_ensemble_name_session(&r->ensemble, s);
     }
 }
 
@@ -191,11 +211,13 @@ static void name_victim(struct run *r)
     const struct request_log *usual = &r->limits.usual->logs[0];
     const struct logged *same = request_log_find(usual, hit->name, hit->nth);
     struct logged_session *s = &r->log.sessions[hit->session - 1];
-    if (s->client < CLIENT_TEST && same && same->session > 0) s->client = usual->sessions[same->session - 1].client;
+    if (s->client < CLIENT_TEST && same && same->session > 0)
+        request_log_name_client(&r->log, s, usual->sessions[same->session - 1].client);
 }
 
 /* --- the end of a run --- */
 
+/* Reads the znodes at the end of the run, and before the teardown of each test up to that of the fault. */
 static void read_contents(struct run *r)
 {
     struct sources all;
@@ -206,13 +228,19 @@ static void read_contents(struct run *r)
         return;
     }
     const struct source *from = sources_furthest(&all, true, &why);
-    if (!from || state_read(&state, from, STATE_NEWEST, &why) != 0) {
-        fail(r, why);
-    } else {
-        contents_free(&r->contents);
-        contents_read(&r->contents, state.tree, r->log.aliases);
+    const struct logged *hit = request_log_lost(&r->log);
+    size_t tests = hit && hit->tests_ended < r->log.tests_ended ? hit->tests_ended + 1 : r->log.tests_ended;
+    contents_free(&r->contents);
+    for (size_t test = 0; test <= tests && !why; test++) {
+        const struct logged *write = test > 0 ? request_log_write_after(&r->log, test) : NULL;
+        struct reply_header reply = {.zxid = STATE_NEWEST + 1};
+        if (write) logged_answer(write, &reply, &(struct cursor){0});
+        if (state_read(&state, from, reply.zxid - 1, &why) != 0) break;
+        contents_add(&r->contents, state.tree, test);
         state_free(&state);
     }
+    contents_rename(&r->contents, r->log.aliases);
+    if (why) fail(r, why);
     sources_free(&all);
 }
 
@@ -236,7 +264,7 @@ static void end_run(struct run *r, int exit)
     int64_t active = last_activity(r);
     r->quiet_us = r->log.gap_us > r->ended_us - active ? r->log.gap_us : r->ended_us - active;
     r->start_us = r->log.n > 0 ? r->log.list[0].at_us - r->began_us : 0;
-    if (r->exit == 0) read_contents(r);
+    if (r->exit == 0 || r->log.tests_ended > 0) read_contents(r);
     own_ensemble_end(&r->ensemble);
 }
 
@@ -246,7 +274,7 @@ static bool service_is_settled(const struct run *r)
     int64_t now = clock_us(), since = r->finished_us > r->patience_from_us ? r->finished_us : r->patience_from_us;
     const struct logged_session *last = r->log.n_sessions > 0 ? &r->log.sessions[r->log.n_sessions - 1] : NULL;
     if (r->service.pid <= 0) return true;
-    if (r->log.restart > 0 && r->log.n == r->log.restart) return now - since > SERVICE_START_US;
+    if (r->log.restart > 0 && request_log_is_silent(&r->log, r->log.restart)) return now - since > SERVICE_START_US;
     if (last && last->opened_us > since) since = last->opened_us;
     bool is_pending = r->log.is_cut || r->log.lingers;
     return (!is_pending && now - last_activity(r) > SERVICE_SILENT_US) || now - since > SERVICE_MOST_US;
@@ -262,7 +290,8 @@ static bool service_may_catch_up(struct run *r)
     if (r->compared_at > 0 && (r->compared_at == r->log.n || now - active_us < SERVICE_SILENT_US)) return true;
     read_contents(r);
     r->compared_at = r->log.n;
-    struct evidence e = {.point = r->point, .log = r->log, .killed = r->killed, .contents = r->contents};
+    struct evidence e = {
+        .point = r->point, .log = r->log, .killed = r->killed, .has_service = true, .contents = r->contents};
     e.log.ended_us = now;
     return r->state != RUN_GOING || evidence_has_other_data(&e, r->limits.usual);
 }

@@ -1,0 +1,39 @@
+// Marks the phases of `node --test` and Mocha for `pseudo-cluster explore`. Each Node.js process of the command loads this file at its start.
+const { AsyncResource } = require("async_hooks");
+const { appendFileSync } = require("fs");
+const Module = require("module");
+
+let inTest = false;
+
+/** Marks the start of a test or of a hook. A test lasts until the next of them starts.
+ * @param {boolean} isTest */
+function begin(isTest) {
+  try {
+    appendFileSync(process.env.PSEUDO_CLUSTER_MARKS ?? "", (inTest ? "teardown\n" : "") + (isTest ? "test\n" : "setup\n"));
+  } catch {
+    // The summary reports a test without marks.
+  }
+  inTest = isTest;
+}
+
+process.on("exit", () => inTest && begin(false));
+
+// node:test runs the function of each test and each hook in the scope of an AsyncResource.
+const { runInAsyncScope } = AsyncResource.prototype;
+AsyncResource.prototype.runInAsyncScope = /** @this {any} */ function (fn, ...rest) {
+  const kind = this.fn === fn && this.constructor.name;
+  if ((kind === "Test" && this.parent) || kind === "TestHook") begin(kind === "Test");
+  return runInAsyncScope.call(this, fn, ...rest);
+};
+
+// Mocha runs them with Runnable.run().
+const extensions = /** @type {any} */ (Module)._extensions, load = extensions[".js"];
+extensions[".js"] = (/** @type {any} */ module, /** @type {string} */ file) => {
+  load(module, file);
+  if (!file.endsWith("/mocha/lib/runnable.js")) return;
+  const { run } = module.exports.prototype;
+  module.exports.prototype.run = function (/** @type {any[]} */ ...args) {
+    begin(this.type === "test");
+    return run.apply(this, args);
+  };
+};
