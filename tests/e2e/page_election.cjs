@@ -34,6 +34,7 @@ module.exports = {
     });
     await buttonOf(page, "Kill the leader").press("Enter");
     await page.locator(".replaying #election .current").waitFor();
+    await page.locator(".replaying #writes.bad").waitFor(); // the header shows the outage of the replay, although writes are available again
     seen.cut = await page.evaluate(cutParts);
     await page.locator("#replay").waitFor({ state: "hidden" });
     const steps = await electionOf(page).locator("li b").allTextContents();

@@ -208,8 +208,8 @@ function showHead() {
   at("heal").classList.toggle("primary", connected && !isHealthy(model));
   showConnectString(cluster.connect ?? "");
 
-  // The header follows a replay only if the user has asked for it.
-  const replay = stage.isAutomatic ? null : stage.replay;
+  // The header describes the same moment as the diagram below it.
+  const { replay } = stage;
   const seen = replay ? replay.model : model;
   const stopped = seen.stopped ? (replay ? seen.now : present) - seen.stopped : null;
   if (!connected) setText(at("writes"), "Disconnected: the cluster is not running", "bad");
@@ -219,7 +219,7 @@ function showHead() {
   else setText(at("writes"), `Writes unavailable for ${duration(Math.max(stopped, 0))}${seen.cause && `: ${seen.cause}`}`, "bad");
   const leader = model.servers.get(model.leader);
   const now = [describeQuorum(cluster.quorum, leader), leader && !model.stopped && `zxid ${leader.zxid}`].filter(Boolean).join(" · ");
-  setText(at("figures"), replay ? "in the replay" : now);
+  setText(at("figures"), replay ? `in the replay · at present, writes are ${model.stopped ? "unavailable" : "available"}` : now);
 }
 
 // --- selection ---
