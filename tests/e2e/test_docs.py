@@ -35,11 +35,7 @@ KEPT = re.compile(("" if RENEW else TIME + "|") + r"(?<!\.)\b\d{4,}\b")
 LEADER = re.compile(r"\b(leader|from|of) zoo\d+")  # it can change between runs, and so can the server whose files are read
 # On a busy machine, a client pauses more often. Each pause gets faults, which `explore` either tries or lists as left out.
 RUNS = re.compile(r"\d+ faults in \d+(?= runs, about)|(?<=Left out by --faults \()\d+\): killed; session expired; [^;]+(?=; and more)")
-# Stands for `./bootstrap up 3`. It repeats the boot until zoo3 leads, because repeating the whole page would also repeat `explore`.
-BOOTSTRAP = """#!/bin/sh
-while printed=$(./pseudo-cluster "$@") && [ "${printed#*leader zoo3}" = "$printed" ]; do ./pseudo-cluster down --clean >/dev/null; done
-echo "$printed"
-"""
+BOOTSTRAP = '#!/bin/sh\nexec ./pseudo-cluster "$@"\n'  # stands for `./bootstrap up 3`
 
 
 def line_mask(line):
