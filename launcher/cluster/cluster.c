@@ -17,6 +17,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/plan.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
@@ -50,39 +51,63 @@ static bool is_taken_over(const struct cluster *c, const char *inside)
     return taken;
 }
 
-/* Deletes a path in the cluster's folder, and appends it if it has existed. The saves are listed by name. */
-static bool delete_path(const struct cluster *c, const char *inside, json_t *deleted, char **why)
+/* Appends a path in the cluster's folder if it exists. The saves are listed by name. */
+static void add_if_present(const struct cluster *c, const char *inside, json_t *present)
 {
     char *path = cluster_path(c, inside);
     struct stat st;
-    bool existed = lstat(path, &st) == 0;
     struct folder_list saves = strcmp(inside, "saves") == 0 ? folder_list(path) : (struct folder_list){0};
-    bool ok = remove_tree(path);
-    if (!ok) *why = xasprintf("cannot remove %s: %s", path, strerror(errno));
-
-    size_t len = strlen(path);
-    if (len > 4 && strcmp(path + len - 4, ".cfg") == 0) conf_drop_lists(path);
-    if (ok && existed && saves.n == 0) json_array_append_new(deleted, json_string(inside));
-    for (size_t i = 0; ok && i < saves.n; i++) json_array_append_new(deleted, json_sprintf("saves/%s", saves.names[i]));
+    if (lstat(path, &st) == 0 && saves.n == 0) json_array_append_new(present, json_string(inside));
+    for (size_t i = 0; i < saves.n; i++) json_array_append_new(present, json_sprintf("saves/%s", saves.names[i]));
     folder_list_free(&saves);
     free(path);
-    return ok;
+}
+
+/* The absolute paths that are to be deleted. */
+struct deletion {
+    char **paths;
+    size_t n;
+    json_t *names; /* the existing ones, for the user */
+};
+
+static void add_path(struct deletion *d, const struct cluster *c, const char *inside)
+{
+    char *path = cluster_path(c, inside);
+    bool is_covered = false;
+    for (size_t i = 0; i < d->n; i++) {
+        size_t len = strlen(d->paths[i]);
+        is_covered |= strncmp(d->paths[i], path, len) == 0 && (path[len] == '\0' || path[len] == '/');
+    }
+    if (!is_covered) add_if_present(c, inside, d->names);
+
+    d->paths = xrealloc(d->paths, (d->n + 1) * sizeof *d->paths);
+    d->paths[d->n++] = path;
 }
 
 static bool delete_made(const struct cluster *c, json_t *deleted, char **why)
 {
-    char *list = cluster_path(c, MADE_LIST);
+    struct deletion d = {.names = json_array()};
+    char *list = cluster_path(c, MADE_LIST), line[PATH_MAX];
     FILE *f = fopen(list, "r");
-    bool ok = true;
-    char line[PATH_MAX];
-    while (f && ok && fgets(line, sizeof line, f)) {
+    while (f && fgets(line, sizeof line, f)) {
         line[strcspn(line, "\n")] = '\0';
         bool goes_last = strncmp(line, "run/", strlen("run/")) == 0;
-        if (inside_folder(line) && !goes_last && !is_taken_over(c, line)) ok = delete_path(c, line, deleted, why);
+        if (inside_folder(line) && !goes_last && !is_taken_over(c, line)) add_path(&d, c, line);
     }
     if (f) fclose(f);
     free(list);
-    return ok && delete_path(c, "run", deleted, why);
+    add_path(&d, c, "run");
+
+    bool ok = data_folders_delete((const char *const *)d.paths, d.n, why) == 0;
+    if (ok) json_array_extend(deleted, d.names);
+    for (size_t i = 0; i < d.n; i++) {
+        size_t len = strlen(d.paths[i]);
+        if (ok && len > 4 && strcmp(d.paths[i] + len - 4, ".cfg") == 0) conf_drop_lists(d.paths[i]);
+        free(d.paths[i]);
+    }
+    free(d.paths);
+    json_decref(d.names);
+    return ok;
 }
 
 static void add_if_kept(const struct cluster *c, const char *inside, json_t *kept)

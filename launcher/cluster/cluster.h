@@ -96,7 +96,7 @@ int cluster_read_members(struct cluster *c, char **why);
 
 /* Deletes all files in the folder that the launcher has created, and nothing else. Appends the deleted paths, and those
  * of the configurations and data that remain, to the arrays, which may be NULL. Returns false with *why on failure,
- * also if a supervisor has started in the meantime. */
+ * also if a supervisor has started in the meantime, or if a server uses the data. */
 bool cluster_clean(const struct cluster *c, json_t *deleted, json_t *kept, char **why);
 
 /* Adds a line to c->notice. Takes ownership of the text. */

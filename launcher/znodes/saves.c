@@ -25,6 +25,8 @@
 
 #define SAVES "saves"
 #define NOTE  "save.json"
+/* A save has this prefix while a new one takes its name. */
+#define REPLACED ".old-"
 /* This file exists during a reset. It contains the name of the save and the epoch of the new logs. */
 #define RESET_NOTE "run/reset"
 #define RESET_LOG  "run/reset.db" /* temporary file, needed only with old versions of SQLite */
@@ -62,9 +64,25 @@ static int write_note(const struct state *s, const char *dir, const char *from, 
     return rc;
 }
 
+/* Returns the path that a save has while it is being replaced. */
+static char *replaced_path(const struct cluster *c, const char *name)
+{
+    return xasprintf("%s/" SAVES "/" REPLACED "%s", c->dir, name);
+}
+
+/* Gives a save its name back if the command that was replacing it has been killed. */
+static void restore_replaced(const struct cluster *c, const char *name)
+{
+    char *dir = save_path(c, name), *replaced = replaced_path(c, name);
+    if (access(dir, F_OK) != 0) (void)rename(replaced, dir);
+    free(dir);
+    free(replaced);
+}
+
 static json_t *read_note(const struct cluster *c, const char *name)
 {
     char *dir = save_path(c, name), *path = xasprintf("%s/" NOTE, dir);
+    restore_replaced(c, name);
     json_t *note = json_load_file(path, 0, NULL);
     free(dir);
     free(path);
@@ -402,25 +420,38 @@ bool save_exists(const struct cluster *c, const char *name)
     return note != NULL;
 }
 
+/* Gives the draft the name of the save. An existing save is deleted only when the new one is durable. */
+static int place_save(const struct cluster *c, const char *name, const char *draft, char **why)
+{
+    char *all = cluster_path(c, SAVES), *final = save_path(c, name), *replaced = replaced_path(c, name);
+    restore_replaced(c, name);
+    bool is_free = remove_tree(replaced) && (rename(final, replaced) == 0 || errno == ENOENT);
+    int result = is_free && rename(draft, final) == 0
+                     ? dir_sync(all, why)
+                     : fail_with(why, "cannot rename %s to %s: %s", draft, final, strerror(errno));
+
+    if (result == 0) remove_tree(replaced);
+    if (result != 0) restore_replaced(c, name);
+    free(all);
+    free(final);
+    free(replaced);
+    return result;
+}
+
 int save_write(const struct cluster *c, const char *name, const struct state *s, const char *from, char **why)
 {
-    char *all = cluster_path(c, SAVES), *final = save_path(c, name), *draft = xasprintf("%s/.new-%s", all, name);
+    char *all = cluster_path(c, SAVES), *draft = xasprintf("%s/.new-%s", all, name);
     int result = -1;
     struct tree_snapshot *snap = tree_snapshot_begin(s->tree);
     if (mkdir(all, 0777) == 0) cluster_note_made(c, SAVES);
     if (!remove_tree(draft) || mkdir(draft, 0777) != 0) {
         *why = xasprintf("cannot create the folder %s: %s", draft, strerror(errno));
     } else if (image_write(draft, s->zxid, more_of_tree, snap, why) == 0 && write_note(s, draft, from, why) == 0) {
-        result = remove_tree(final) && rename(draft, final) == 0 ? 0 : -1;
-        if (result)
-            *why = xasprintf("cannot rename %s to %s: %s", draft, final, strerror(errno));
-        else
-            result = dir_sync(all, why);
+        result = place_save(c, name, draft, why);
     }
     if (result) remove_tree(draft);
     tree_snapshot_end(snap);
     free(all);
-    free(final);
     free(draft);
     return result;
 }
@@ -430,6 +461,12 @@ json_t *saves_list(const struct cluster *c)
     json_t *list = json_array();
     char *all = cluster_path(c, SAVES);
     struct folder_list saves = folder_list(all);
+    for (size_t i = 0; i < saves.n; i++)
+        if (strncmp(saves.names[i], REPLACED, strlen(REPLACED)) == 0)
+            restore_replaced(c, saves.names[i] + strlen(REPLACED));
+    folder_list_free(&saves);
+
+    saves = folder_list(all);
     for (size_t i = 0; i < saves.n; i++) {
         json_t *note = save_name_is_valid(saves.names[i]) ? read_note(c, saves.names[i]) : NULL;
         if (!note) continue;
@@ -472,8 +509,9 @@ char *save_mismatch(const struct cluster *c)
 
 bool save_delete(const struct cluster *c, const char *name)
 {
-    char *path = save_path(c, name);
-    bool gone = save_exists(c, name) && remove_tree(path);
+    char *path = save_path(c, name), *replaced = replaced_path(c, name);
+    bool gone = save_exists(c, name) && remove_tree(replaced) && remove_tree(path);
+    free(replaced);
     free(path);
     return gone;
 }

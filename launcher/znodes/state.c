@@ -67,7 +67,7 @@ int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
                                         .log_dir = cluster_path(cluster, m->log_dir),
                                         .observer = m->observer};
         struct source *made = &s->list[s->n];
-        made->apache = is_folder(made->data_dir, "version-2") && !is_folder(made->log_dir, "log.db");
+        made->apache = store_has_apache(made->data_dir, made->log_dir) && !is_folder(made->log_dir, "log.db");
     }
     return 0;
 }

@@ -37,7 +37,13 @@ static int import(const struct conf *c, bool no_logs)
                 c->data_dir, c->path);
         return EXIT_DATA_DIR;
     }
-    if (store_take_over(&t, &why) != 0) {
+
+    const struct store_config config = {.data_dir = c->data_dir, .data_log_dir = c->data_log_dir};
+    char *notice;
+    bool ok = store_follow_version_2(&config, &notice, &why) == 0;
+    if (notice) remark(notice);
+    free(notice);
+    if (!ok || store_take_over(&t, &why) != 0) {
         fprintf(stderr, "%s\n", why);
         free(why);
         if (t.unlogged && !no_logs)

@@ -176,11 +176,18 @@ static int open_disk(struct zkserver *s)
     char *why = NULL;
     const struct store_config config = {
         .data_dir = s->conf->data_dir, .data_log_dir = s->conf->data_log_dir, .relaxed = !s->conf->force_sync};
-    if (refuse_apache(s)) return -1;
-    s->store = store_open(&config, &why);
+    char *notice;
+    bool ok = store_follow_version_2(&config, &notice, &why) == 0;
+    if (notice) log_line(LOG_WARN_LINE, "%s", notice);
+    free(notice);
+    if (ok && refuse_apache(s)) return -1;
+
+    s->store = ok ? store_open(&config, &why) : NULL;
     if (!s->store) server_fail(s, EXIT_DATA_DIR, "%s", why);
     free(why);
     if (!s->store) return -1;
+    store_watch_version_2(&config);
+
     s->pid_path = pidfile_path(s->conf->data_dir);
     s->pid_fd = pidfile_take(s->pid_path);
     if (s->pid_fd < 0)

@@ -11,11 +11,11 @@
 #include "store/dir.h"
 #include "store/store_private.h"
 
-/* Creates "damaged-1", or the folder with the next free number. */
-static int make_folder(const char *in, char **folder, char **why)
+/* Creates "damaged-1" or "removed-1", or the folder with the next free number. */
+static int make_folder(const char *in, enum quarantine_reason reason, char **folder, char **why)
 {
     for (int n = 1;; n++) {
-        *folder = xasprintf("%s/damaged-%d", in, n);
+        *folder = xasprintf("%s/%s-%d", in, reason == QUARANTINE_DAMAGED ? "damaged" : "removed", n);
         if (mkdir(*folder, 0755) == 0) return 0;
         if (errno != EEXIST) return dir_failed(why, errno, "%s cannot be created", *folder);
         free(*folder);
@@ -48,7 +48,8 @@ static int move_snapshots(const char *from, const char *to, size_t *moved, char 
 
 /* log.db is moved before its write-ahead log. If the move is interrupted, a server without log.db does not start, but a
  * server without the write-ahead log would start with missing transactions. */
-int store_quarantine(const struct store_config *config, char **folder, size_t *moved, char **why)
+int quarantine_move(const struct store_config *config, enum quarantine_reason reason, char **folder, size_t *moved,
+                    char **why)
 {
     static const char *const log[] = {"log.db", "log.db-wal", "log.db-shm", "log.db-synced"};
     int data_lock = dir_lock("dataDir", config->data_dir, why), log_lock = -1;
@@ -57,13 +58,13 @@ int store_quarantine(const struct store_config *config, char **folder, size_t *m
     *folder = NULL;
     *moved = 0;
     if (data_lock >= 0 && !one) log_lock = dir_lock("dataLogDir", config->data_log_dir, why);
-    int rc = data_lock < 0 || (!one && log_lock < 0) ? -1 : make_folder(config->data_dir, folder, why);
-    if (rc == 0 && !one) rc = make_folder(config->data_log_dir, &log_folder, why);
+    int rc = data_lock < 0 || (!one && log_lock < 0) ? -1 : make_folder(config->data_dir, reason, folder, why);
+    if (rc == 0 && !one) rc = make_folder(config->data_log_dir, reason, &log_folder, why);
     if (rc == 0) rc = move_snapshots(config->data_dir, *folder, moved, why);
     for (size_t i = 0; i < sizeof log / sizeof *log && rc == 0; i++)
         rc = move_one(config->data_log_dir, one ? *folder : log_folder, log[i], moved, why);
     /* Without this move, the next start would require an import of Apache's files. */
-    bool apache = rc == 0 && store_has_apache(config->data_dir, config->data_log_dir);
+    bool apache = rc == 0 && reason == QUARANTINE_DAMAGED && store_has_apache(config->data_dir, config->data_log_dir);
     if (apache) rc = move_one(config->data_dir, *folder, "version-2", moved, why);
     if (apache && rc == 0 && !one) rc = move_one(config->data_log_dir, log_folder, "version-2", moved, why);
     /* The new names become durable first, so that each file has a name after a power failure. */
@@ -78,6 +79,11 @@ int store_quarantine(const struct store_config *config, char **folder, size_t *m
     if (data_lock >= 0) close(data_lock);
     if (log_lock >= 0) close(log_lock);
     return rc;
+}
+
+int store_quarantine(const struct store_config *config, char **folder, size_t *moved, char **why)
+{
+    return quarantine_move(config, QUARANTINE_DAMAGED, folder, moved, why);
 }
 
 static int copy_snapshots(const char *from, const char *to, char **why)
@@ -112,8 +118,8 @@ static int copy_log(struct log *l, const char *to, char **why)
 int quarantine_copy(struct store *s, char **folder, char **why)
 {
     char *log_folder = NULL;
-    int rc = make_folder(s->data_dir, folder, why);
-    if (rc == 0 && s->log_lock >= 0) rc = make_folder(s->log_dir, &log_folder, why);
+    int rc = make_folder(s->data_dir, QUARANTINE_DAMAGED, folder, why);
+    if (rc == 0 && s->log_lock >= 0) rc = make_folder(s->log_dir, QUARANTINE_DAMAGED, &log_folder, why);
     const char *to = log_folder ? log_folder : *folder;
     if (rc == 0) rc = copy_snapshots(s->data_dir, *folder, why);
     if (rc == 0) rc = copy_log(&s->log, to, why);

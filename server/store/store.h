@@ -134,6 +134,13 @@ size_t store_make_room(const struct store_config *config, int keep);
  * in dataDir, which the caller frees; *moved is the number of files. Returns 0, or -1 with a line in *why. */
 int store_quarantine(const struct store_config *config, char **folder, size_t *moved, char **why);
 
+/* Creates dataDir/version-2, so that the next function detects its deletion. A failure only prevents the detection. */
+void store_watch_version_2(const struct store_config *config);
+/* Moves the log and the snapshots to the folder removed-N if version-2 has been deleted or emptied. *notice is then a
+ * line for the user, which the caller frees; otherwise NULL. No store may have the folders open. Returns 0, or -1 with
+ * a line in *why. */
+int store_follow_version_2(const struct store_config *config, char **notice, char **why);
+
 /* Waits until all submitted ops are on disk, stops the threads and frees the store. s may be NULL. */
 void store_close(struct store *s);
 /* Like store_close(), for a caller that does not poll. Returns 0 if all submitted ops are on disk, or -1 with a line in

@@ -250,6 +250,13 @@ void relay_put(struct piece_relay *r);
  * dataDir, which the caller frees. Returns 0, or -1 with a line in *why. */
 struct store;
 int quarantine_copy(struct store *s, char **folder, char **why);
+/* Does the work of store_quarantine(). QUARANTINE_REMOVED leaves the files of Apache ZooKeeper where they are. */
+enum quarantine_reason { QUARANTINE_DAMAGED, QUARANTINE_REMOVED };
+int quarantine_move(const struct store_config *config, enum quarantine_reason reason, char **folder, size_t *moved,
+                    char **why);
+
+/* Ignores an earlier deletion of version-2. For code that puts new data into the dataDir. */
+void version_2_unwatch(const char *data_dir);
 
 /* --- a VFS that writes the write-ahead log in a few large pieces (vfs_gather.c) --- */
 

@@ -10,6 +10,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/data_folder.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
 #include "os/files/text.h"
@@ -98,9 +99,8 @@ static bool move_aside(const char *dir, char **why)
     size_t len = strlen(dir);
     while (len > 1 && dir[len - 1] == '/') len--;
     char *aside = xasprintf("%.*s.previous", (int)len, dir);
-    bool ok = remove_tree(aside) && (rename(dir, aside) == 0 || errno == ENOENT);
+    bool ok = data_folder_move(dir, aside, why) == 0;
     if (ok) note_made(aside);
-    if (!ok) *why = xasprintf("cannot move %s to %s: %s", dir, aside, strerror(errno));
     free(aside);
     return ok;
 }

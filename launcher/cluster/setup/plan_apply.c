@@ -19,6 +19,7 @@
 #include "launcher/cluster/network/relay.h"
 #include "launcher/cluster/setup/apache_conf.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/handover.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/security.h"
@@ -27,6 +28,7 @@
 #include "os/files/text.h"
 #include "os/names/names.h"
 #include "store/reader.h"
+#include "store/store.h"
 #include "wire/membership.h"
 #include "wire/proto.h"
 
@@ -337,13 +339,16 @@ bool member_has_data_inside(const struct member *m)
 
 bool member_drop_data(const struct cluster *c, const struct member *m, char **why)
 {
-    const char *dirs[] = {m->data_dir, m->log_dir};
-    for (size_t i = 0; i < 2; i++) {
-        if (!is_inside(dirs[i]) || remove_tree(dirs[i])) continue;
-        *why = xasprintf("cannot delete %s/%s: %s; delete it manually", c->dir, dirs[i], strerror(errno));
-        return false;
-    }
-    return true;
+    char *data = cluster_path(c, m->data_dir), *log = cluster_path(c, m->log_dir);
+    const char *paths[2];
+    size_t n = 0;
+    if (is_inside(m->data_dir)) paths[n++] = data;
+    if (is_inside(m->log_dir)) paths[n++] = log;
+
+    bool ok = data_folders_delete(paths, n, why) == 0;
+    free(data);
+    free(log);
+    return ok;
 }
 
 bool member_drop_files(const struct cluster *c, const struct member *m, bool keep_data, char **why)
@@ -379,6 +384,18 @@ static bool check_members(struct cluster *c, const struct plan *p, struct ports 
     return true;
 }
 
+/* Does what the servers would do at their start, because the launcher reads their data before that. */
+static bool follow_deletions(struct cluster *c, char **why)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        const struct store_config config = {.data_dir = c->members[i].data_dir, .data_log_dir = c->members[i].log_dir};
+        char *notice;
+        if (store_follow_version_2(&config, &notice, why) != 0) return false;
+        if (notice) cluster_add_notice(c, notice);
+    }
+    return true;
+}
+
 static bool write_members(struct cluster *c, const struct plan *p, struct ports *ports, char **why)
 {
     if (c->topology.tls && !c->list_port && !(c->list_port = security_reserve_list(ports, why))) return false;
@@ -411,9 +428,10 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
     }
     if (p->leaving.id && !member_drop_files(c, &p->leaving, p->leaving_keeps_data, why)) return false;
 
+    if (!check_members(c, p, ports, why, exit) || !follow_deletions(c, why)) return false;
+
     /* The data are handed over while the files still describe the previous members, so a crash only repeats it. */
-    if (!check_members(c, p, ports, why, exit) || !handover_data(c, why) || !write_members(c, p, ports, why))
-        return false;
+    if (!handover_data(c, why) || !write_members(c, p, ports, why)) return false;
     if (!note_headless(c, why)) return false;
 
     /* A user who has edited a configuration would not expect that an old option overrides it. */

@@ -20,6 +20,7 @@
 #include "launcher/znodes/saves.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
+#include "store/apache/apache_files.h"
 
 /* Temporary save for importing a whole state. Users cannot choose this name. */
 #define IMPORTED ".import"
@@ -234,13 +235,25 @@ static int import_file(struct file_import *job)
  * data. */
 static char *holds_something(const struct sources *sources)
 {
+    /* A server that cannot be read may be the only one with the znodes. */
     char *why = NULL;
-    struct state s;
-    const struct source *from = sources_furthest(sources, true, &why);
-    if (!from || state_read(&s, from, STATE_NEWEST, &why) != 0) {
-        free(why);
-        return NULL;
+    bool has_files = false;
+    for (size_t i = 0; i < sources->n && !why; i++) {
+        struct store_extent extent;
+        if (!store_has_own(sources->list[i].data_dir, sources->list[i].log_dir)) continue;
+        has_files = true;
+        source_extent(&sources->list[i], &extent, &why);
     }
+    if (!has_files) return NULL;
+
+    struct state s;
+    const struct source *from = why ? NULL : sources_furthest(sources, true, &why);
+    if (!from || state_read(&s, from, STATE_NEWEST, &why) != 0) {
+        char *refusal = xasprintf("the ensemble has data that cannot be read (%s); --replace deletes them", why);
+        free(why);
+        return refusal;
+    }
+
     struct state fresh = {.tree = tree_new(1)};
     size_t n = state_znodes(&s), none = state_znodes(&fresh);
     state_free(&fresh);
