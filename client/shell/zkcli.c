@@ -30,7 +30,7 @@ enum { DEFAULT_TIMEOUT = 30000 };
 /* Returns true if the program was called as zkCli.sh. The variables of the deployment then apply. */
 static bool script_begin(const char *argv0)
 {
-    char *top = deployment_of(argv0, "zkCli.sh");
+    char *top = deployment_of(argv0, "zkCli");
     if (!top) return false;
     deployment_enter(top);
     deployment_variables(getenv(DEPLOYMENT_FOLDER), true);

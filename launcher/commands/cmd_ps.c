@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/table.h"
 #include "launcher/cluster/control_client.h"
@@ -11,23 +12,43 @@
 #include "launcher/cluster/view.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/talk.h"
+#include "os/clock.h"
 
-enum { COLUMNS = 6 };
+enum { COLUMNS = 6, ANSWER_WITHIN_MS = 5000 };
 
-/* Returns the status of a cluster, a new reference; NULL if it has been stopped in the meantime. */
-static json_t *ask(const char *dir)
+/* Requests the status of a cluster. Returns false if it has been stopped in the meantime. */
+static bool ask(struct control *control, const char *dir)
 {
     struct cluster c = {.dir = (char *)dir, .name = (char *)dir, .call = (char *)"pseudo-cluster"};
-    struct control control;
     char *why = NULL;
-    if (control_open(&control, &c, &why) != 0) {
+    if (control_open(control, &c, &why) != 0) {
         free(why);
-        return NULL;
+        return false;
     }
-    json_t *end = control_run(&control, json_pack("{s:s}", "cmd", "status"), NULL);
-    json_t *cluster = json_incref(json_object_get(end, "cluster"));
-    json_decref(end);
-    control_close(&control);
+    control_request(control, json_pack("{s:s}", "cmd", "status"));
+    return true;
+}
+
+/* Returns the status, a new reference, and closes the connection. Returns NULL if the supervisor has exited, or if it
+ * has not answered at the deadline. */
+static json_t *await_status(struct control *control, const char *dir, int64_t deadline_us)
+{
+    json_t *cluster = NULL;
+    bool timed_out = false;
+    while (!cluster) {
+        int64_t left_ms = (deadline_us - clock_us()) / 1000;
+        json_t *line = control_next(control, left_ms > 0 ? (int)left_ms : 0, &timed_out);
+        if (!line) break;
+        cluster = json_incref(json_object_get(line, "cluster"));
+        json_decref(line);
+    }
+    control_close(control);
+
+    if (timed_out)
+        terminal_line(stderr,
+                      "pseudo-cluster ps: the cluster in %s does not answer; its supervisor may be suspended. "
+                      "Its process id is in " LOCK_PATH,
+                      dir);
     return cluster;
 }
 
@@ -67,9 +88,17 @@ static int run_ps(const struct command *self, struct globals *g, int argc, char 
     char **made = xcalloc((n + 1) * COLUMNS, sizeof *made);
     static const char *const headings[COLUMNS] = {"NAME", "SERVERS", "LEADER", "PID", "CONNECT", "FOLDER"};
     memcpy(cells, headings, sizeof headings);
-    size_t rows = 1;
+
+    /* All clusters are asked first, so that those that do not answer share one deadline. */
+    struct control *controls = xcalloc(n + 1, sizeof *controls);
+    size_t rows = 1, running = 0;
     for (size_t i = 0; i < n; i++) {
-        if (!(all[i] = ask(dirs[i]))) continue;
+        controls[i].fd = -1;
+        running += ask(&controls[i], dirs[i]);
+    }
+    int64_t deadline_us = clock_us() + ANSWER_WITHIN_MS * 1000;
+    for (size_t i = 0; i < n; i++) {
+        if (controls[i].fd < 0 || !(all[i] = await_status(&controls[i], dirs[i], deadline_us))) continue;
         if (g->json) talk_json(all[i]);
         put_row(cells + rows * COLUMNS, made + rows * COLUMNS, all[i]);
         rows++;
@@ -77,11 +106,12 @@ static int run_ps(const struct command *self, struct globals *g, int argc, char 
     struct bytes b = {0};
     if (!g->json && rows > 1) table_put(&b, cells, COLUMNS, rows);
     char *program = program_call("pseudo-cluster");
-    if (!g->json && rows == 1) bytes_printf(&b, "no cluster is running; to start a cluster: %s up 3\n", program);
+    if (!g->json && running == 0) bytes_printf(&b, "no cluster is running; to start a cluster: %s up 3\n", program);
     free(program);
     talk_print(&b);
     for (size_t i = 0; i < rows * COLUMNS; i++) free(made[i]);
     for (size_t i = 0; i < n; i++) json_decref(all[i]);
+    free(controls);
     free(made);
     free(cells);
     free(all);

@@ -43,14 +43,35 @@ static int64_t processors_of(const char *folder)
     return known && quota > 0 && period > 0 ? (quota - 1) / period + 1 : NO_GROUP_LIMIT;
 }
 
+/* Returns the size of the group's page cache, which the kernel frees on demand. It does not include the files of a
+ * tmpfs. prefix: of the keys that include the groups below this one. */
+static int64_t cache_of(const char *folder, const char *prefix)
+{
+    char *path = xasprintf("%s/memory.stat", folder), key[64];
+    FILE *f = fopen(path, "re");
+    int64_t cache = 0;
+    for (int64_t size; f && fscanf(f, "%63s %" SCNd64, key, &size) == 2;) {
+        const char *name = strncmp(key, prefix, strlen(prefix)) == 0 ? key + strlen(prefix) : "";
+        if (strcmp(name, "inactive_file") == 0 || strcmp(name, "active_file") == 0) cache += size;
+    }
+    if (f) fclose(f);
+    free(path);
+    return cache;
+}
+
 /* A group without a limit has the word "max" in version 2, and a huge number in version 1. */
 static int64_t free_memory_of(const char *folder)
 {
     int64_t most = 0, used = 0;
-    bool known =
-        (read_number(folder, "memory.max", &most) && read_number(folder, "memory.current", &used)) ||
-        (read_number(folder, "memory.limit_in_bytes", &most) && read_number(folder, "memory.usage_in_bytes", &used));
-    return !known ? NO_GROUP_LIMIT : most > used ? most - used : 0;
+    if (read_number(folder, "memory.max", &most) && read_number(folder, "memory.current", &used))
+        used -= cache_of(folder, "");
+    else if (read_number(folder, "memory.limit_in_bytes", &most) && read_number(folder, "memory.usage_in_bytes", &used))
+        used -= cache_of(folder, "total_");
+    else
+        return NO_GROUP_LIMIT;
+
+    if (used < 0) used = 0; /* the files are read at different times */
+    return most > used ? most - used : 0;
 }
 
 /* --- all groups of a process --- */

@@ -84,6 +84,14 @@ size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, si
     return 0;
 }
 
+pid_t platform_listener(uint16_t port, char *name, size_t size)
+{
+    (void)port;
+    (void)name;
+    (void)size;
+    return 0;
+}
+
 int platform_folder_watch(const char *dir)
 {
     (void)dir;

@@ -52,6 +52,9 @@ void platform_name_clients_of(pid_t member, struct tcp_client *all, size_t n);
  * number; 0 if the system does not provide them. */
 size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, size_t most);
 
+/* Returns a process that listens on this TCP port, and stores its name. Returns 0 if the system shows none. */
+pid_t platform_listener(uint16_t port, char *name, size_t size);
+
 /* Wait until a file in a folder changes, at most timeout_ms. platform_folder_watch() returns the handle for
  * platform_folder_wait(). The handle is -1 if the system cannot report changes; platform_folder_wait() then waits 100
  * ms. */

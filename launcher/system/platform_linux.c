@@ -337,6 +337,28 @@ size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, si
     return found;
 }
 
+pid_t platform_listener(uint16_t port, char *name, size_t size)
+{
+    struct tcp_sockets s = read_listeners();
+    struct tcp_client found = {0};
+    struct folder_list proc = folder_list("/proc");
+    for (size_t i = 0; i < proc.n; i++) {
+        pid_t pid = (pid_t)strtol(proc.names[i], NULL, 10);
+        if (pid <= 0) continue;
+        unsigned long *inodes;
+        for (size_t k = platform_socket_inodes(pid, &inodes); k-- > 0;) {
+            const struct tcp_socket *one = socket_with(&s, inodes[k]);
+            if (one && one->port == port) name_client(&found, pid);
+        }
+        free(inodes);
+    }
+    folder_list_free(&proc);
+    free(s.list);
+
+    snprintf(name, size, "%s", found.name);
+    return found.pid;
+}
+
 /* --- folders --- */
 
 int platform_folder_watch(const char *dir)

@@ -13,6 +13,8 @@ static const struct program {
                 {"zkcli", zkcli_main},
                 {"zkServer.sh", zkserver_main},
                 {"zkCli.sh", zkcli_main},
+                {"zkServer", zkserver_main},
+                {"zkCli", zkcli_main},
                 {"zookeeper-server-start.sh", zkserver_main},
                 {"zookeeper-server-stop.sh", zkserver_main},
                 {"zookeeper-shell.sh", zkcli_main}};

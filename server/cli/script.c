@@ -32,7 +32,7 @@ void script_set_log(void)
 void script_begin(const char *argv0)
 {
     free(top);
-    top = deployment_of(argv0, "zkServer.sh");
+    top = deployment_of(argv0, "zkServer");
     if (!top) return;
 
     deployment_enter(top);

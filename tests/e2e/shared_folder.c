@@ -1,5 +1,5 @@
 /* A library for LD_PRELOAD that gives the folder $SHARED_FOLDER the limits of a folder that a virtual machine shares
- * with its host: no sockets, no shared memory maps, and no change of modes. */
+ * with its host: no sockets, no shared memory maps, no change of modes, and no sync of a folder. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -57,6 +57,15 @@ int fchmod(int fd, mode_t mode)
     NEXT(int(int, mode_t), "fchmod");
     errno = EPERM;
     return is_shared_file(fd) ? -1 : next(fd, mode);
+}
+
+int fsync(int fd)
+{
+    NEXT(int(int), "fsync");
+    struct stat st;
+    bool fails = fstat(fd, &st) == 0 && S_ISDIR(st.st_mode) && is_shared_file(fd);
+    errno = EINVAL;
+    return fails ? -1 : next(fd);
 }
 
 static void *map(const char *name, void *at, size_t len, int access, int flags, int fd, off_t from)

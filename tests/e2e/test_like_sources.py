@@ -57,6 +57,21 @@ class Defaults(Case):
         settings, _ = self.planned(self.write("zk.yaml", json.dumps(cluster)))
         self.assertEqual([settings[key] for key in PACE + ("skipACL",)], ["2000", "7", "2", "yes"])
 
+    def test_of_an_operator_with_role_groups(self):
+        servers = {"config": {"tickTime": 1000}, "configOverrides": {"zoo.cfg": {"snapCount": "900"}},
+                   "roleGroups": {"east": {"replicas": 3}, "west": {"replicas": 2}}}
+        path = self.write("zk.yaml", json.dumps({"kind": "ZookeeperCluster", "metadata": {"name": "zk"}, "spec": {"servers": servers}}))
+        plan, = self.objects(self.cluster(), "up", "--dry-run", "--like", path)
+        self.assertEqual(len(plan["servers"]), 5)
+        self.assertLessEqual({"tickTime=1000", "snapCount=900"}, {s["line"] for s in plan["settings"]})
+        self.assertGreater(plan["like"]["unknown"], 0)
+
+    def test_of_files_that_end_with_a_number(self):
+        for name in ("zoo.cfg.2191", "zoo.cfg.2192", "zoo.cfg.2193"):
+            self.write(name, ALONE + THREE + "tickTime=700\ninitLimit=4\nsyncLimit=2\n")
+        self.write("zoo.cfg.bak", ALONE)
+        self.assertEqual(self.planned(self.folder)[0]["tickTime"], "700")
+
 
 class DroppedLines(Case):
     def test_a_key_twice(self):

@@ -112,7 +112,7 @@ def generated(page, helps):
     """Returns the page with new text between each pair of comments."""
     shared = shared_options(helps)
     (target,) = {p for paragraphs in helps for p in paragraphs if p.startswith(TARGET)}
-    codes = printed("--help").split("\n\n")[-1].splitlines()[1:]
+    codes = re.sub(r"\n +(?=[^ \d])", " ", printed("--help").split("\n\n")[-1]).splitlines()[1:]  # joins wrapped lines
     parts = {
         "target": escaped(target),
         "shared options": tagged(shared.items()),

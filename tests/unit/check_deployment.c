@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "os/files/assignments.h"
 #include "os/files/deployment.h"
+#include "os/process/home.h"
 #include "tests/unit/unit.h"
 
 static int skipped_lines[16], skipped;
@@ -80,7 +81,7 @@ TEST(lines_for_a_shell)
 
 static void top_is(const char *argv0, const char *expected)
 {
-    char *top = deployment_of(argv0, "zkServer.sh");
+    char *top = deployment_of(argv0, "zkServer");
     ck_assert_msg(top && strcmp(top, expected) == 0, "%s: %s", argv0, top ? top : "none");
     free(top);
 }
@@ -105,9 +106,21 @@ TEST(the_folder_above_bin)
     setenv("PATH", above, 1);
     ck_assert_int_eq(chdir("/"), 0);
     top_is("zkServer.sh", "/tmp");
-    ck_assert_ptr_null(deployment_of("/opt/zk/bin/zkserver", "zkServer.sh"));
+    top_is("/opt/zk/bin/zkServer", "/opt/zk");
+    ck_assert_ptr_null(deployment_of("/opt/zk/bin/zkserver", "zkServer"));
     ck_assert_int_eq(unlink(path), 0);
     ck_assert_int_eq(rmdir(dir), 0);
+}
+
+TEST(a_private_home_may_inherit_the_group)
+{
+    char tmp[] = "/tmp/home-XXXXXX";
+    ck_assert(mkdtemp(tmp) && chmod(tmp, 02700) == 0);
+    char *home = home_private_in(tmp);
+    ck_assert_ptr_nonnull(home);
+    ck_assert(chmod(home, 0750) == 0 && !home_private_in(tmp));
+    ck_assert(rmdir(home) == 0 && rmdir(tmp) == 0);
+    free(home);
 }
 
 UNIT("deployment")

@@ -1,7 +1,7 @@
 /* Determines the files and variables with which the start script of a container starts the server. No program is
  * started, and no file is written.
  *
- * The reader evaluates the constructs that docs/twins.md lists, like bash. Everything else is unknown, in one of three
+ * The reader evaluates the constructs that README.md lists, like bash. Everything else is unknown, in one of three
  * ways:
  *
  *   a text        that only the container has, such as the output of `hostname`, is a mark in variables and files.

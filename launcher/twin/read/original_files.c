@@ -58,6 +58,16 @@ static bool is_usual(const char *name)
     return strcmp(name, "zoo.cfg") == 0;
 }
 
+/* Returns true for zoo.cfg.2191 and zoo.cfg-2, but not for zoo.cfg.bak or zoo.cfg.dynamic.100000000. */
+static bool is_numbered_conf(const char *name)
+{
+    const char *suffix = strstr(name, ".cfg");
+    if (!suffix || strncmp(name, "zoo", 3) != 0) return false;
+    suffix += strlen(".cfg");
+    suffix += strspn(suffix, "._-");
+    return *suffix && suffix[strspn(suffix, "0123456789")] == '\0';
+}
+
 /* Returns true for zoo1.cfg, zookeeper.properties, ..., but not for the sample of a release. */
 static bool is_conf(const char *name)
 {
@@ -256,6 +266,7 @@ static bool read_folder(struct original *o, const char *path, const char *name, 
     char **names = files.names;
     bool ok = read_files(o, path, name, names, is_usual, why);
     if (ok && o->n == before) ok = read_files(o, path, name, names, is_conf, why);
+    if (ok && o->n == before) ok = read_files(o, path, name, names, is_numbered_conf, why);
     bool project = ok && o->n == before && read_project(o, path, name);
     if (ok && o->n == before) ok = read_yaml_files(o, path, name, names, project ? is_other_yaml : is_yaml, why);
     bool deeper = o->n == before && depth < DEPTH_MOST;
@@ -333,7 +344,8 @@ bool original_read(struct original *o, const struct twin_source *source, char **
                          "the file is too complex to read completely; use a file with only the ZooKeeper containers",
                          false);
     if (!ok || o->n) return ok && original_choose(o, source->service, why);
-    *why = xasprintf("%s contains no configuration of ZooKeeper: neither a zoo.cfg, nor a container that runs "
+    *why = xasprintf("%s contains no configuration of ZooKeeper: neither a zoo.cfg (zoo*.cfg, zk*.cfg, "
+                     "zoo*.properties, zoo.cfg.N), nor a container that runs "
                      "ZooKeeper, nor a ConfigMap with zoo.cfg%s%s%s",
                      path, o->doubt ? " (" : "", o->doubt ? o->doubt : "", o->doubt ? ")" : "");
     return false;

@@ -263,9 +263,39 @@ static void put_settings(struct original_conf *c, const json_t *settings, const 
     }
 }
 
+/* Adds the servers of Stackable's operator, which are divided into role groups. */
+static void put_role_groups(struct original *o, const json_t *servers, const char *file)
+{
+    struct original_conf *c = original_add(o);
+    c->evidence = EVIDENCE_VARIABLES;
+    c->remedy = xstrdup("give the zoo.cfg of the ConfigMap that the operator has created to --like");
+
+    const char *name;
+    json_t *group;
+    json_object_foreach(json_object_get(servers, "roleGroups"), name, group)
+    {
+        const char *replicas = yaml_text(group, "replicas");
+        c->pods += *replicas ? strtoul(replicas, NULL, 10) : 1;
+    }
+
+    static const char *const keys[] = {"tickTime", "initLimit", "syncLimit"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const char *value = yaml_text(json_object_get(servers, "config"), keys[i]);
+        if (*value) original_put(c, keys[i], value, xasprintf("%s, config: %s", file, keys[i]));
+    }
+    put_settings(c, json_object_get(json_object_get(servers, "configOverrides"), "zoo.cfg"), file);
+    original_put_defaults(c, "clientPort=2181", "default of the operator");
+    original_add_gap(o, file, "the defaults of the operator, and the settings of each role group", c->remedy, false);
+}
+
 static void put_custom(struct original *o, const json_t *object, const char *file)
 {
     const json_t *spec = json_object_get(object, "spec");
+    if (json_object_get(spec, "servers")) {
+        put_role_groups(o, json_object_get(spec, "servers"), file);
+        return;
+    }
+
     size_t replicas = strtoul(yaml_text(spec, "replicas"), NULL, 10);
     const json_t *config = json_object_get(spec, "config");
     struct original_conf *c = original_add(o);
@@ -278,6 +308,10 @@ static void put_custom(struct original *o, const json_t *object, const char *fil
     free(pod);
     put_settings(c, config, file);
     put_settings(c, json_object_get(config, "additionalConfig"), file);
+
+    const char *api = yaml_text(object, "apiVersion");
+    if (*api && !strstr(api, "pravega.io/"))
+        original_add_gap(o, file, "the defaults of this operator; those of Pravega's are used", c->remedy, false);
 
     /* Source: makeZkConfigString() and withDefaults() of pravega/zookeeper-operator. */
     original_put_defaults(c,

@@ -76,8 +76,7 @@ bool deployment_is_called(const char *argv0, const char *name)
 
 char *deployment_of(const char *argv0, const char *script)
 {
-    const char *slash = strrchr(argv0, '/');
-    if (strcmp(slash ? slash + 1 : argv0, script) != 0) return NULL;
+    if (!deployment_is_called(argv0, script)) return NULL;
     char *path = program_path(argv0), *here = *path != '/' ? current_folder() : NULL;
     char *whole = here ? xasprintf("%s/%s", here, path) : xstrdup(path);
     free(path);

@@ -13,7 +13,7 @@
  * Call it before other functions get argv[0]. */
 void deployment_take_script(char **argv);
 
-/* Returns the folder of the deployment if this program was called as `script`, for example as bin/zkServer.sh: the one
+/* Returns the folder of the deployment if this program was called as `script`, with or without .sh: the one
  * that contains bin/, or the current folder if only that has a conf/. Symbolic links are not followed, so that a link
  * in bin/ belongs to the deployment around it. Returns NULL if the program was called by another name. The caller frees
  * the result. */

@@ -34,7 +34,7 @@ char *home_private_in(const char *tmp)
     char *path = xasprintf("%s/pseudo-cluster-home-%ld", tmp, (long)geteuid());
     struct stat st;
     bool there = mkdir(path, 0700) == 0 || errno == EEXIST;
-    if (there && lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == geteuid() && (st.st_mode & 07777) == 0700)
+    if (there && lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == geteuid() && (st.st_mode & 0777) == 0700)
         return path;
     free(path);
     return NULL;

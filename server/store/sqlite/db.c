@@ -34,7 +34,12 @@ sqlite3 *db_open_by(const char *vfs, const char *path, int flags, char **why)
 {
     enum { BUSY_MS = 10 * 1000 }; /* wait for the write lock of another process */
     sqlite3 *db = NULL;
-    int rc = sqlite3_open_v2(path, &db, flags | SQLITE_OPEN_NOMUTEX, vfs);
+
+    /* Depending on its build, SQLite takes a relative path that begins with "file:" for a URI. */
+    bool is_mistaken = !(flags & SQLITE_OPEN_URI) && strncmp(path, "file:", strlen("file:")) == 0;
+    char *plain = xasprintf("%s%s", is_mistaken ? "./" : "", path);
+    int rc = sqlite3_open_v2(plain, &db, flags | SQLITE_OPEN_NOMUTEX, vfs);
+    free(plain);
     if (rc != SQLITE_OK) {
         db_error(db, rc, path, "open", why);
         sqlite3_close(db);
