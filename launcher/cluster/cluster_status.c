@@ -6,6 +6,23 @@ static bool field_true(const json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
+const char *obstacle_name(enum obstacle obstacle)
+{
+    static const char *const names[OBSTACLES] = {[OBSTACLE_NONE] = "",
+                                                 [OBSTACLE_SETTINGS] = "settings",
+                                                 [OBSTACLE_LOCKED] = "locked",
+                                                 [OBSTACLE_FOLDER] = "folder",
+                                                 [OBSTACLE_DAMAGED] = "damaged"};
+    return names[obstacle];
+}
+
+static enum obstacle obstacle_named(const char *name)
+{
+    for (enum obstacle o = OBSTACLE_NONE; o < OBSTACLES; o++)
+        if (strcmp(obstacle_name(o), name) == 0) return o;
+    return OBSTACLE_NONE;
+}
+
 static struct server_status server_status_of(const json_t *row)
 {
     struct server_status s = {
@@ -41,6 +58,7 @@ static struct server_status server_status_of(const json_t *row)
         .exit = (int)field_number(row, "exit", -1),
         .signal = field_string(row, "signal"),
         .last_words = field_string(row, "last"),
+        .obstacle = obstacle_named(field_string(row, "obstacle")),
 
         .faults = json_object_get(row, "faults"),
         .weak = json_object_get(row, "weak"),

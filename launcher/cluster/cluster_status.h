@@ -13,6 +13,17 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/system/limits.h"
 
+/* The causes of a failed start that another start does not remove. */
+enum obstacle {
+    OBSTACLE_NONE,
+    OBSTACLE_SETTINGS,
+    OBSTACLE_LOCKED, /* another server uses its dataDir */
+    OBSTACLE_FOLDER, /* its dataDir is not writable, or belongs to another server or engine */
+    OBSTACLE_DAMAGED,
+    OBSTACLES
+};
+const char *obstacle_name(enum obstacle obstacle);
+
 struct server_status {
     int64_t id;
     const char *name, *engine, *version, *cfg;
@@ -38,6 +49,7 @@ struct server_status {
     /* The end of its last process, if none is running. */
     int exit; /* -1: it has no exit code */
     const char *signal, *last_words;
+    enum obstacle obstacle;
 
     const json_t *faults; /* an object, for faults/fault.h */
     const json_t *weak;   /* the names of its weak guarantees */

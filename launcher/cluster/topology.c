@@ -18,7 +18,6 @@
 #include "os/files/text.h"
 #include "os/names/names.h"
 
-#define NOTE           "run/topology.json"
 #define PORT_AND_PORTS "--port and --ports both choose the client ports; give one of them"
 
 enum { OBSERVERS_MOST = 60, PORT_BASE_MOST = 65000, TICK_MOST_MS = 60000 };
@@ -391,7 +390,7 @@ static json_t *members_json(const struct topology *t)
 
 void topology_load(struct topology *t, const char *dir)
 {
-    char *path = xasprintf("%s/" NOTE, dir);
+    char *path = xasprintf("%s/" TOPOLOGY_NOTE, dir);
     json_t *note = json_load_file(path, 0, NULL);
     const json_t *sets = json_object_get(note, "set");
     *t = (struct topology){.observers = (long)json_integer_value(json_object_get(note, "observers")),
@@ -454,7 +453,7 @@ json_t *topology_options_json(const struct topology *t)
 
 bool topology_store(const struct topology *t, const char *dir, char **why)
 {
-    char *path = xasprintf("%s/" NOTE, dir);
+    char *path = xasprintf("%s/" TOPOLOGY_NOTE, dir);
     json_t *note = topology_options_json(t);
     if (t->apaches) json_object_set_new(note, "apaches", json_integer(t->apaches));
     if (t->release) json_object_set_new(note, "apache_release", json_string(t->release));

@@ -10,6 +10,8 @@
 #include "launcher/cluster/member.h"
 #include "launcher/terminal/options.h"
 
+#define TOPOLOGY_NOTE "run/topology.json"
+
 enum { PORTS_USUAL = 0, PORTS_AUTO = -1 };
 
 /* TLS_MODE_OPTIONAL: the client ports accept clients with and without TLS. TLS_MODE_REQUIRED: they accept only TLS with

@@ -155,7 +155,7 @@ int image_place(const struct image *image, const char *data_dir, const char *log
     if (rc == 0 && !one && (log_lock = dir_lock("dataLogDir", log_dir, why)) < 0) rc = -1;
     if (rc == 0) rc = remove_data(data_dir, why);
     if (rc == 0 && !one) rc = remove_data(log_dir, why);
-    if (rc == 0) version_2_unwatch(data_dir);
+    if (rc == 0) version_2_ignore_deletion(data_dir);
     if (rc == 0 && image->dir) rc = snapshot_give(image->dir, image->zxid, data_dir, why);
     if (rc == 0) rc = place_log(log_dir, why);
     if (data_lock >= 0) close(data_lock);

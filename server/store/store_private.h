@@ -256,7 +256,7 @@ int quarantine_move(const struct store_config *config, enum quarantine_reason re
                     char **why);
 
 /* Ignores an earlier deletion of version-2. For code that puts new data into the dataDir. */
-void version_2_unwatch(const char *data_dir);
+void version_2_ignore_deletion(const char *data_dir);
 
 /* --- a VFS that writes the write-ahead log in a few large pieces (vfs_gather.c) --- */
 

@@ -32,18 +32,23 @@ static int look_up(const char *dir, const char *name)
     return error;
 }
 
-void version_2_unwatch(const char *data_dir)
+static void unwatch(const char *data_dir)
 {
     char *watch = xasprintf("%s/" WATCH, data_dir);
     rmdir(watch);
     free(watch);
 }
 
+void version_2_ignore_deletion(const char *data_dir)
+{
+    if (look_up(data_dir, NOTE) == ENOENT) unwatch(data_dir);
+}
+
 void store_watch_version_2(const struct store_config *config)
 {
     /* A user who has imported the data of Apache ZooKeeper may delete them later, and expects no effect. */
     if (store_has_apache(config->data_dir, config->data_log_dir)) {
-        version_2_unwatch(config->data_dir);
+        unwatch(config->data_dir);
         return;
     }
     if (look_up(config->data_dir, WATCH) == 0) return;
@@ -74,7 +79,7 @@ int store_follow_version_2(const struct store_config *config, char **notice, cha
     int rc = store_has_own(config->data_dir, config->data_log_dir)
                  ? quarantine_move(config, QUARANTINE_REMOVED, &folder, &moved, why)
                  : 0;
-    if (rc == 0) version_2_unwatch(config->data_dir);
+    if (rc == 0) unwatch(config->data_dir);
     if (rc == 0 && moved)
         *notice = xasprintf("%s/" FOLDER " was deleted, so the server starts without its data; they were moved to %s",
                             config->data_dir, folder);

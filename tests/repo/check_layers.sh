@@ -19,6 +19,7 @@ main() {
     expect_quiet "every file begins with its purpose" check_purpose "$src"
     expect_quiet "the supervisor does not ask which engine a member runs" check_kinds "$src"
     expect_quiet "only lib/os lists folders, reads whole files and waits for processes" check_raw_calls $archives $(objects_of server/runtime server/cli)
+    expect_quiet "one function writes the files that users name, and one deletes data" check_user_files "$src"
     pure_objects "$src" >"$tmp/objects" 2>"$tmp/not-built" || :
     expect_quiet "every file of the pure layers is built" cat "$tmp/not-built"
     expect_quiet "the pure layers call nothing that has effects" check_calls "$tmp/objects"
@@ -131,6 +132,19 @@ check_raw_calls() {
     "${NM:-nm}" -A -P --undefined-only "$@" | awk '
         $1 ~ /^libos\.a/ || $1 ~ /^libstore\.a.dir\.o/ { next }
         $2 ~ /^_*(opendir|fdopendir|scandir|nftw|fread|waitpid|wait4|wait)(64|_chk|\$.*)?$/ { print $1 " calls " $2 }'
+}
+
+# A file that the user names is written with launcher/system/output_file.h, and the data of a server are deleted with
+# launcher/cluster/setup/data_folder.h. The other files in these lists write or delete only what the launcher has named itself.
+check_user_files() {
+    banned_except "$1" 'fopen\(.*, "[wa]|freopen\(|[^_a-z]creat\(|O_TRUNC|json_dump_file\(|[^_a-z]rename(at)?\(|file_replace\(' \
+        'output_file|data_folder|wallclock_steps|attached|cluster|running|topology|handover|member_files|release|security|ops_name|sandbox_linux|test_report|apache|saves'
+    banned_except "$1" 'remove_tree(_leaving)?\(' 'data_folder|running|release|cluster_handle|supervisor|original_data|saves'
+}
+
+# banned_except FOLDER CALLS NAMES: prints the calls in the launcher's files, except in those with these names
+banned_except() {
+    (cd "$1" && grep -rnE --include='*.c' "$2" launcher | grep -vE "^([^:]*/($3)|launcher/page/pages)\.c:") || :
 }
 
 # Prints the objects of these folders.
@@ -303,6 +317,11 @@ plant_includes() {
     expect_found 'store/clock.c:.*<event2/event.h>'
     look check_kinds "$tmp"
     expect_found 'ops.c:.*ENGINE_APACHE'
+    plant launcher/tools/data/cmd_export.c 'FILE *f = fopen(file, "w");'
+    plant launcher/commands/cmd_down.c 'remove_tree(m->data_dir);'
+    look check_user_files "$tmp"
+    expect_found 'cmd_export.c:.*fopen'
+    expect_found 'cmd_down.c:.*remove_tree'
 }
 
 plant_purpose() {

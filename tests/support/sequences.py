@@ -6,7 +6,8 @@ The model contains the state of each server, the isolated servers, and the ackno
 - `status`, `why` and `timeline` agree with the model and with the real processes, and no other process was replaced;
 - each acknowledged write is there, unless `reset` or `down --clean` has removed it;
 - the commands that `why` prints make the ensemble healthy;
-- the user's files in confs/ never change.
+- the launcher never changes the user's files in confs/, and the user's edits take effect or are reported;
+- no command deletes the data of a server that was started by hand.
 
 The seed determines the commands. Timing decides only which of two simultaneous commands is first."""
 import contextlib
@@ -113,6 +114,7 @@ class Run:
     """One sequence in its own folder."""
 
     own_ports: list[int] = []  # sequences of one process run in succession, so they share the ports of confs/
+    ports_by_hand: list[int] = []
 
     def __init__(self, seed: int) -> None:
         self.random = random.Random(seed)
@@ -123,11 +125,12 @@ class Run:
         self.story: list[str] = []
         self.status: Json = {}
         self.seen_pids: set[int] = set()
+        self.by_hand: str | None = None  # the configuration of a server that was started by hand
         self.written = 0
         self.own_confs = self.write_own_confs() if seed % 2 else {}
 
     def write_own_confs(self) -> dict[str, str]:
-        Run.own_ports = taken = Run.own_ports or [ports.take() for _ in range(9)]
+        Run.own_ports = taken = Run.own_ports or [ports.take() for _ in range(12)]  # the last three are for edits
         servers = "".join(f"server.{i}=127.0.0.1:{taken[i + 2]}:{taken[i + 5]}\n" for i in (1, 2, 3))
         os.mkdir(os.path.join(self.folder, "confs"))
         for i in (1, 2, 3):
@@ -364,8 +367,7 @@ class Run:
     def step_lose_data(self) -> None:
         m = self.model
         i = self.some(1)[0]
-        others = sum(m.weights.values()) - m.weights[i]
-        if m.is_healthy() and others > m.weights[i]:
+        if self.can_do_without(i):
             self.do("lose-data", i)
             m.set([i], UP, new_process=True)
 
@@ -417,6 +419,94 @@ class Run:
         self.model.set(self.model.states, UP)
         self.adopt()
         require(not keeps_members or set(self.model.states) == members, f"the remedies have changed the members to {list(self.model.states)}")
+
+    # -- steps of the user, without the launcher --
+
+    def step_edit_conf(self) -> None:
+        """Gives a server another setting or another client port in confs/, and restarts it if it runs."""
+        m = self.model
+        i = self.random.randint(1, 3)
+        path = os.path.join(self.folder, "confs", f"zoo{i}.cfg")
+        if not self.own_confs:
+            return
+        key, value = self.random.choice([("maxSessionTimeout", self.random.randint(5000, 9000)),
+                                         ("clientPort", Run.own_ports[self.random.choice([i - 1, i + 8])])])
+        before = self.own_confs[path]
+        if f"{key}={value}\n" in before:
+            return
+        self.own_confs[path] = "".join(line for line in before.splitlines(True) if not line.startswith(key + "=")) + f"{key}={value}\n"
+        with open(path, "w") as f:
+            f.write(self.own_confs[path])
+        self.story.append(f"# {key}={value} in confs/zoo{i}.cfg")
+        if not m.is_healthy() or i not in m.states:
+            return
+
+        self.do("restart", i)
+        is_reported = key in self.story[-1]
+        m.set([i], UP, new_process=True)
+        self.eventually(self.status_problem)
+        server = next(s for s in self.status["servers"] if s["id"] == i)
+        is_generated = any(text.startswith("# Written by") for text in self.read_files(server["cfg"]).values())
+        in_effect = f"{key}={value}\n" in self.word(server, "conf")
+        require(is_generated or in_effect or (key == "clientPort" and is_reported), "the edit is ignored silently")
+
+    def can_do_without(self, i: int) -> bool:
+        m = self.model
+        return m.is_healthy() and sum(m.weights.values()) > 2 * m.weights[i]
+
+    def step_delete_folder(self) -> None:
+        """Deletes the dataDir or the version-2 of one server, which then gets the data from the others."""
+        i = self.some(1)[0]
+        if not self.can_do_without(i):
+            return
+        self.do("kill", i)
+        self.model.set([i], DOWN)
+        self.check()
+        path = self.random.choice([f"data/zoo{i}", f"data/zoo{i}/version-2"])
+        shutil.rmtree(os.path.join(self.folder, path))
+        self.story.append("# rm -r " + path)
+        self.do(*self.random.choice([["restart", i], ["heal"], ["up"]]))
+        self.model.set([i], UP)
+
+    def step_delete_all_version_2(self) -> None:
+        paths = glob.glob(os.path.join(self.folder, "data", "*", "version-2"))
+        for path in paths:
+            shutil.rmtree(path)
+        if paths:
+            self.story.append("# rm -r data/*/version-2")
+            self.model.writes = set()
+
+    def zkserver(self, verb: str, cfg: str) -> int:
+        done = subprocess.run([program("zkserver"), verb, cfg], cwd=self.folder, env=self.env, stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, check=False)
+        self.story.append(f"# zkserver {verb} {cfg}: {done.returncode}")
+        return done.returncode
+
+    def step_start_by_hand(self) -> None:
+        """Starts a server on the dataDir of a member. It has ports of its own, so it finds no other server and changes no data."""
+        m = self.model
+        i = self.some(1)[0]
+        if not m.is_healthy():
+            return
+        Run.ports_by_hand = taken = Run.ports_by_hand or [ports.take() for _ in range(6)]
+        cfg = "by_hand.cfg"
+        with open(os.path.join(self.folder, cfg), "w") as f:
+            f.write(OWN_CONF.format(id=i, port=0))
+            f.writelines(f"server.{sid}=127.0.0.1:{taken[k]}:{taken[k + 3]}\n" for k, sid in enumerate((i, 98, 99)))
+
+        goes_down = self.random.random() < 0.5
+        self.do(*(["down"] if goes_down else ["stop", i]))
+        m.set([i], DOWN)
+        self.by_hand = cfg
+        require(self.zkserver("start", cfg) == DONE, "the server does not start")
+        if goes_down:
+            m.stop()
+            self.do("down", "--clean", expect={FAILED})
+            require(self.zkserver("stop", cfg) == DONE, "`zkserver stop` does not find the server")
+        else:
+            self.do("restart", i, expect={FAILED})
+            self.step_repair()
+        self.by_hand = None
 
     # -- checks --
 
@@ -513,13 +603,15 @@ class Run:
     # -- the sequence --
 
     def choose_step(self) -> Callable[[], None]:
-        steps = {self.step_up: 12, self.step_wrong_up: 2, self.step_without_cluster: 1, self.step_reset: 1, self.step_clean: 0.5}
+        steps = {self.step_up: 12, self.step_wrong_up: 2, self.step_without_cluster: 1, self.step_reset: 1, self.step_clean: 0.5,
+                 self.step_edit_conf: 1, self.step_delete_all_version_2: 1}
         if self.model.has_run:
             steps[self.step_repair] = 2
         if self.model.running:
             steps = {self.step_signal: 10, self.step_down: 7, self.step_two_at_once: 3, self.step_change_members: 3, self.step_repair: 2,
                      self.step_timed_fault: 2, self.step_heal: 2, self.step_up_again: 2, self.step_change_setting: 2, self.step_isolate: 1, self.step_other_fault: 2,
-                     self.step_save: 1, self.step_reset: 1, self.step_lose_data: 1, self.step_kill_supervisor: 1, self.step_clean: 0.3}
+                     self.step_save: 1, self.step_reset: 1, self.step_lose_data: 1, self.step_kill_supervisor: 1, self.step_clean: 0.3,
+                     self.step_edit_conf: 5, self.step_delete_folder: 3, self.step_start_by_hand: 2}
         return self.random.choices(list(steps), list(steps.values()))[0]
 
     def play(self) -> None:
@@ -545,6 +637,8 @@ def run(seed: int, keep: bool = False) -> str | None:
     finally:
         with contextlib.suppress(Violation):
             sequence.ask("down")
+        if sequence.by_hand:
+            sequence.zkserver("stop", sequence.by_hand)
         if not (keep and report):
             shutil.rmtree(sequence.folder, ignore_errors=True)
     return report

@@ -132,11 +132,16 @@ int apache_confs(struct cluster *c, struct ports *ports, char **why)
     return 0;
 }
 
+bool apache_conf_again(const struct member *m, char **why)
+{
+    return copy(m, m->run_cfg, m->inner_port, why);
+}
+
 bool apache_confs_again(const struct cluster *c, char **why)
 {
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];
-        if (m->run_cfg && m->membership == MEMBER_IN && !copy(m, m->run_cfg, m->inner_port, why)) return false;
+        if (m->run_cfg && m->membership == MEMBER_IN && !apache_conf_again(m, why)) return false;
     }
     return true;
 }

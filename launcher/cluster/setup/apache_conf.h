@@ -12,6 +12,8 @@ int apache_confs(struct cluster *c, struct ports *ports, char **why);
 
 /* Writes these files again after the list of servers has changed. Returns false with *why on failure. */
 bool apache_confs_again(const struct cluster *c, char **why);
+/* Does the same for one member that has a run_cfg. */
+bool apache_conf_again(const struct member *m, char **why);
 
 /* Writes the file of a member again if the server has replaced its list by one that does not contain it, because Apache
  * ZooKeeper does not start with such a list. This happens if it exits while it joins. Does nothing for a server that

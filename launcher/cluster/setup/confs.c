@@ -418,35 +418,81 @@ void conf_change(struct bytes *text, const char *sets)
     *text = changed;
 }
 
+/* Returns the value of the last line with the key of `set`; its p is NULL if there is none. */
+static struct slice value_in(struct slice text, struct slice set)
+{
+    struct slice value = {0};
+    for (struct slice line; text_line(&text, &line);) {
+        if (!same_key(set, line)) continue;
+        struct slice key = key_of(line);
+        const uint8_t *p = key.p + key.len, *end = line.p + line.len;
+        while (p < end && strchr("=: \t", *p)) p++;
+        while (p < end && strchr(" \t", end[-1])) end--;
+        value = slice_of(p, (size_t)(end - p));
+    }
+    return value;
+}
+
 char *conf_undo(struct slice text, const char *sets)
 {
     struct bytes undo = {0};
     for (struct slice rest = slice_str(sets), set; text_line(&rest, &set);) {
-        struct slice value = slice_str("");
-        for (struct slice lines = text, line; text_line(&lines, &line);) {
-            if (!same_key(set, line)) continue;
-            struct slice key = key_of(line);
-            const uint8_t *p = key.p + key.len, *end = line.p + line.len;
-            while (p < end && strchr("=: \t", *p)) p++;
-            value = slice_of(p, (size_t)(end - p));
-        }
+        struct slice value = value_in(text, set);
+        if (!value.p) value = slice_str("");
         bytes_printf(&undo, "%.*s=%.*s\n", SLICE_ARG(key_of(set)), SLICE_ARG(value));
     }
     return bytes_text(&undo);
+}
+
+void conf_put_differing(struct bytes *b, struct slice text, struct slice other)
+{
+    for (struct slice rest = text, line; text_line(&rest, &line);) {
+        struct slice key = key_of(line);
+        if (key.len == 0 || strchr("#!", *key.p)) continue;
+        struct slice theirs = value_in(other, line);
+        if (!theirs.p || !slice_equal(value_in(text, line), theirs)) bytes_printf(b, "%.*s\n", SLICE_ARG(line));
+    }
+}
+
+void conf_put_keys(struct bytes *b, struct slice text)
+{
+    for (struct slice rest = text, line; text_line(&rest, &line);) {
+        struct slice earlier = slice_of(text.p, (size_t)(line.p - text.p));
+        if (!value_in(earlier, line).p) bytes_printf(b, "%s%.*s", earlier.len ? ", " : "", SLICE_ARG(key_of(line)));
+    }
+}
+
+static bool is_of_list(struct slice line)
+{
+    static const char *const servers[] = {"server.", "group.", "weight.", "dynamicConfigFile"};
+    for (size_t i = 0; i < sizeof servers / sizeof *servers; i++)
+        if (begins(key_of(line), servers[i])) return true;
+    return false;
+}
+
+void conf_put_part(struct bytes *b, struct slice text, enum conf_part part)
+{
+    for (struct slice line; text_line(&text, &line);)
+        if (is_of_list(line) == (part == PART_SERVERS)) bytes_printf(b, "%.*s\n", SLICE_ARG(line));
+}
+
+char *conf_text(const char *path)
+{
+    struct bytes text;
+    bool is_read = text_read(&text, path, "zoo.cfg", NULL) == 0;
+    char *copy = xstrdup(is_read ? (const char *)text.data + text.head : "");
+    text_free(&text);
+    return copy;
 }
 
 /* Returns true for a line of the user's configuration that has no place in a copy: it defines servers or client ports,
  * or it describes a key store that --tls replaces. */
 static bool is_left_out(struct slice line, const struct topology *t)
 {
-    static const char *const servers[] = {"server.", "group.", "weight.", "dynamicConfigFile"};
     struct slice key = key_of(line);
-    for (size_t i = 0; i < sizeof servers / sizeof *servers; i++)
-        if (begins(key, servers[i])) return true;
-
     bool is_port = slice_equal(key, slice_str("clientPort")) || slice_equal(key, slice_str("clientPortAddress"));
     bool is_store = begins(key, "ssl.keyStore.") || begins(key, "ssl.trustStore.");
-    return is_port || (is_store && t->tls);
+    return is_of_list(line) || is_port || (is_store && t->tls);
 }
 
 /* Appends the lines of the user's configuration that these settings do not replace. */

@@ -33,8 +33,9 @@ typedef void conf_setting(void *arg, struct slice line, const char *reason);
  * the user's configuration, these are only the lines that replace the user's. */
 void conf_settings(const struct cluster *c, size_t at, conf_setting *take, void *arg);
 
-/* Puts the configuration of c->members[at] into an empty buffer. Peers behind a relay have the relay's address. Returns
- * false with *why if it is a copy, and the original cannot be read. */
+/* Computes the configuration of c->members[at] into an empty buffer. Later sources override earlier ones: the user's
+ * file or the launcher's defaults, the options of `up`, and the changes of `restart`. Peers behind a relay have the
+ * relay's address. Returns false with *why if it is a copy, and the original cannot be read. */
 struct bytes;
 bool conf_put(struct bytes *b, const struct cluster *c, size_t at, char **why);
 /* Appends the lines with the stores for TLS between servers, if the member needs those of --tls. */
@@ -52,6 +53,16 @@ void conf_put_without(struct bytes *b, struct slice text, const char *sets);
 void conf_change(struct bytes *text, const char *sets);
 /* Returns the lines that revert this change of a configuration. The caller frees them. */
 char *conf_undo(struct slice text, const char *sets);
+
+/* Appends the lines that list the servers, or all others. */
+enum conf_part { PART_SERVERS, PART_SETTINGS };
+void conf_put_part(struct bytes *b, struct slice text, enum conf_part part);
+/* Appends the lines of `text` whose key has another value in `other`, or none. */
+void conf_put_differing(struct bytes *b, struct slice text, struct slice other);
+/* Appends each key of these lines once: "tickTime, clientPort". */
+void conf_put_keys(struct bytes *b, struct slice text);
+/* Returns the text of a configuration, which the caller frees; "" if it cannot be read. */
+char *conf_text(const char *path);
 
 /* --- member_files.c --- */
 

@@ -18,6 +18,7 @@
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
 #include "store/reader.h"
+#include "store/store.h"
 #include "wire/proto.h"
 
 /* The end of a server's history, as an election compares it. */
@@ -254,12 +255,25 @@ static bool follow_change(struct cluster *c, const struct cluster *before, char 
     return !receivers || hand_over(c, receivers, source, end.zxid, why);
 }
 
+/* Empties the members of `of` whose version-2 was deleted. They would do that at their start, which is too late. */
+static bool follow_deletions(struct cluster *c, const struct cluster *of, char **why)
+{
+    for (const struct member *m = of->members; m < of->members + of->n; m++) {
+        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir};
+        char *notice;
+        if (store_follow_version_2(&config, &notice, why) != 0) return false;
+        if (notice) cluster_add_notice(c, notice);
+    }
+    return true;
+}
+
 bool handover_data(struct cluster *c, char **why)
 {
     struct cluster before = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)};
     char *unknown = NULL; /* this is the first start, or the user has deleted the configurations */
     bool changed = cluster_read_members(&before, &unknown) == 0 && !is_unchanged(c, &before);
-    bool ok = !changed || follow_change(c, &before, why);
+    bool ok = follow_deletions(c, c, why);
+    if (ok && changed) ok = follow_deletions(c, &before, why) && follow_change(c, &before, why);
     cluster_free(&before);
     free(unknown);
     return ok;

@@ -41,7 +41,8 @@ static bool read_engine(struct member_change *change, const char *engine, const 
     if (!ok) *why = xasprintf("--engine takes zkserver, apache, or a release such as apache@3.9.6, not '%s'", engine);
     if (ok && release && !*home)
         *why = xstrdup("a release of Apache ZooKeeper can be downloaded only from the command line; run "
-                       "`pseudo-cluster restart --engine` in a terminal");
+                       "the command in a terminal");
+    change->has_release = release != NULL;
     free(release);
     if (*why) return false;
     change->has_engine = true;

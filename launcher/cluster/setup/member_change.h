@@ -14,7 +14,7 @@
 /* Zero-initialised: nothing changes. */
 struct member_change {
     char *sets; /* lines "key=value"; "key=" restores the default. NULL if there are none */
-    bool has_engine;
+    bool has_engine, has_release; /* has_release: the engine is a release, such as apache@3.10.0 */
     enum engine engine;
     char *home; /* with has_engine: the folder of Apache ZooKeeper; NULL: that of the cluster */
     bool moves; /* to the next loopback address */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "conf/change.h"
 #include "conf/conf.h"
@@ -17,18 +18,21 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/cluster/running.h"
 #include "launcher/cluster/setup/apache_conf.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/handover.h"
+#include "launcher/cluster/setup/member_start.h"
 #include "launcher/cluster/setup/membership.h"
+#include "launcher/cluster/setup/plan_notice.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "os/names/names.h"
 #include "store/reader.h"
-#include "store/store.h"
 #include "wire/membership.h"
 #include "wire/proto.h"
 
@@ -130,31 +134,68 @@ static bool former_list_keep(const struct cluster *c, const struct membership *f
 
 /* --- ports --- */
 
-/* Reserves a port. On failure returns -1 with *exit, and with *why, which contains the port, the server and the fix. */
-static int reserve_one(struct ports *ports, const struct member *m, const char *what, const char *host, uint16_t port,
-                       char **why, int *exit)
+/* Returns true if a member of the cluster in this folder has the port. */
+static bool cluster_has_port(const char *dir, uint16_t port)
 {
-    if (port == 0 || ports_reserve(ports, host, port)) return 0;
-    if (errno == EADDRINUSE) {
-        char *program = program_call("pseudo-cluster");
-        *exit = EXIT_PORT_BUSY;
-        *why = xasprintf("%s port %u of %s is used by another program; stop that program, change the port, or start a "
-                         "cluster on free ports: %s --name other up",
-                         what, port, m->own && m->ports == PLAN_PORTS_CONF ? m->own : m->cfg, program);
-        free(program);
-    } else {
+    struct cluster c = {.dir = xstrdup(dir), .call = xstrdup("")};
+    char *why = NULL;
+    bool has = false;
+    if (!attached_is(&c)) cluster_read_members(&c, &why);
+    for (const struct member *m = c.members; m && m < c.members + c.n; m++)
+        has |= m->client_port == port || m->quorum_port == port || m->election_port == port;
+    cluster_free(&c);
+    free(why);
+    return has;
+}
+
+/* Returns who uses a port of the member, and how to free it. The caller frees the text. */
+static char *port_holder_text(const struct member *m, uint16_t port, const char *program)
+{
+    struct bytes b = {0};
+    char **dirs = running_list();
+    for (char **dir = dirs; *dir && !b.len; dir++) {
+        if (!cluster_has_port(*dir, port)) continue;
+        bytes_printf(&b, "the cluster in %s; stop that cluster (%s -C ", *dir, program);
+        put_word(&b, *dir);
+        bytes_printf(&b, " down)");
+    }
+    running_free(dirs);
+    if (b.len) return bytes_text(&b);
+
+    char name[64];
+    long server = member_folder_user(m), other = platform_listener(port, name, sizeof name);
+    if (server > 0 && (!other || other == server))
+        return xasprintf("a server that was started by hand; stop that server (kill %ld)", server);
+    return other ? xasprintf("another program, %s (pid %ld); stop that program", name, other)
+                 : xstrdup("another program; stop that program");
+}
+
+bool member_reserve_port(struct ports *ports, const struct member *m, const char *what, const char *host, uint16_t port,
+                         char **why, int *exit)
+{
+    if (port == 0 || ports_reserve(ports, host, port)) return true;
+    if (errno != EADDRINUSE) {
         *why = xasprintf("%s: cannot use %s:%u as %s port: %s", m->cfg, host, port, what,
                          errno == ENOENT ? "unknown host name; see /etc/hosts" : strerror(errno));
+        return false;
     }
-    return -1;
+
+    char *program = program_call("pseudo-cluster"), *holder = port_holder_text(m, port, program);
+    *exit = EXIT_PORT_BUSY;
+    *why = xasprintf("%s port %u of %s is used by %s, change the port, or start a cluster on free ports: %s --name "
+                     "other up",
+                     what, port, m->own && m->ports == PLAN_PORTS_CONF ? m->own : m->cfg, holder, program);
+    free(program);
+    free(holder);
+    return false;
 }
 
 static bool reserve(struct ports *ports, const struct member *m, char **why, int *exit)
 {
-    if (reserve_one(ports, m, "client", m->client_host, m->client_port, why, exit) != 0) return false;
+    if (!member_reserve_port(ports, m, "client", m->client_host, m->client_port, why, exit)) return false;
     if (m->standalone) return true;
-    return reserve_one(ports, m, "quorum", m->quorum_host, m->quorum_port, why, exit) == 0 &&
-           reserve_one(ports, m, "election", m->quorum_host, m->election_port, why, exit) == 0;
+    return member_reserve_port(ports, m, "quorum", m->quorum_host, m->quorum_port, why, exit) &&
+           member_reserve_port(ports, m, "election", m->quorum_host, m->election_port, why, exit);
 }
 
 /* Chooses a free port for each port of the member that is 0. */
@@ -178,7 +219,8 @@ static bool reserve_common(struct cluster *c, const struct plan *p, struct ports
     for (size_t i = p->first; i < c->n; i++) {
         const struct member *m = &c->members[i];
         bool is_own = m->client_port == c->common_port;
-        if (!is_own && reserve_one(ports, m, "client", m->client_host, c->common_port, why, exit) != 0) return false;
+        if (!is_own && !member_reserve_port(ports, m, "client", m->client_host, c->common_port, why, exit))
+            return false;
     }
     return true;
 }
@@ -384,18 +426,6 @@ static bool check_members(struct cluster *c, const struct plan *p, struct ports 
     return true;
 }
 
-/* Does what the servers would do at their start, because the launcher reads their data before that. */
-static bool follow_deletions(struct cluster *c, char **why)
-{
-    for (size_t i = 0; i < c->n; i++) {
-        const struct store_config config = {.data_dir = c->members[i].data_dir, .data_log_dir = c->members[i].log_dir};
-        char *notice;
-        if (store_follow_version_2(&config, &notice, why) != 0) return false;
-        if (notice) cluster_add_notice(c, notice);
-    }
-    return true;
-}
-
 static bool write_members(struct cluster *c, const struct plan *p, struct ports *ports, char **why)
 {
     if (c->topology.tls && !c->list_port && !(c->list_port = security_reserve_list(ports, why))) return false;
@@ -428,18 +458,12 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
     }
     if (p->leaving.id && !member_drop_files(c, &p->leaving, p->leaving_keeps_data, why)) return false;
 
-    if (!check_members(c, p, ports, why, exit) || !follow_deletions(c, why)) return false;
+    if (!check_members(c, p, ports, why, exit)) return false;
+    plan_add_notice(c, p);
 
     /* The data are handed over while the files still describe the previous members, so a crash only repeats it. */
     if (!handover_data(c, why) || !write_members(c, p, ports, why)) return false;
     if (!note_headless(c, why)) return false;
-
-    /* A user who has edited a configuration would not expect that an old option overrides it. */
-    bool overrides = c->members[0].own && !c->topology.said && topology_exceeds_port(&c->topology);
-    if (overrides)
-        cluster_add_notice(c, xasprintf("the options of the previous `up` still override the settings in " OWN_CONFS
-                                        "/; to start without these options: %1$s down && %1$s up --defaults",
-                                        c->call));
 
     for (int id = 1; id <= MEMBERS_MOST; id++)
         if (plan_drops_conf(p, c, id)) drop_conf(p->dir, id);
@@ -481,7 +505,14 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine)
     bool repeats = voters == 0 && !engine && !c->topology.said && former.n_members == 0;
     if (repeats) c->apaches = former.apaches;
 
+    bool had_changes = former.n_members > 0;
+    char *again = cluster_restart_words(c);
     size_t n = plan_choose(&c->topology, &former, voters, engine, configured);
+    if (voters == 0 && !had_changes && !c->topology.n_members && again && strcmp(again, "up") != 0)
+        cluster_add_notice(c, xasprintf("without a number, `up` starts the servers of " OWN_CONFS
+                                        "/; the previous start was `%s`",
+                                        again));
+    free(again);
     c->topology.apaches = c->apaches;
     return n;
 }

@@ -9,6 +9,11 @@
  * environment, or "" for loopback. */
 char *plan_client_host(const struct cluster *c);
 
+/* Reserves a port of the member, unless it is 0. what: "client", "quorum" or "election". Returns false with *why on
+ * failure, and with *exit if the port is in use. */
+bool member_reserve_port(struct ports *ports, const struct member *m, const char *what, const char *host, uint16_t port,
+                         char **why, int *exit);
+
 /* Reserves the ports of the new members, writes their configurations and creates their dataDirs. Returns false with
  * *why and *exit on failure. */
 bool plan_apply_members(struct cluster *c, const struct plan *p, struct ports *ports, char **why, int *exit);

@@ -30,6 +30,12 @@ bool has_epoch_behind_log(const struct server_status *server)
     return server->state == SERVER_CRASHED && strstr(server->last_words, "is older than the last zxid");
 }
 
+bool has_obstacle(const struct server_status *server)
+{
+    bool has_other_remedy = is_ended_by_fault(server) || server->undo || has_epoch_behind_log(server);
+    return server->obstacle == OBSTACLE_LOCKED || (server->obstacle != OBSTACLE_NONE && !has_other_remedy);
+}
+
 void return_put_undo(struct bytes *b, const struct server_status *server)
 {
     const json_t *lines = server->undo;
@@ -54,7 +60,7 @@ static bool needs_return(const struct server_status *server)
 
 static bool is_voter_gone(const struct server_status *server)
 {
-    return !server->observer && server_is_gone(server) && !has_epoch_behind_log(server);
+    return !server->observer && server_is_gone(server) && !has_epoch_behind_log(server) && !has_obstacle(server);
 }
 
 /* Returns "resume 1,2" for paused servers, or "restart 3" for the others. Omits servers that `heal` restarts, and
@@ -65,7 +71,7 @@ static char *verb_for(const struct cluster_status *cluster, const bool *chosen, 
     servers_each(server, cluster) {
         int64_t id = server->id;
         if (!chosen[id] || (server->state == SERVER_PAUSED) != paused || is_ended_by_fault(server)) continue;
-        if (has_epoch_behind_log(server)) continue;
+        if (has_epoch_behind_log(server) || has_obstacle(server)) continue;
         bytes_printf(&who, "%s%" PRId64, who.len ? "," : paused ? "resume " : "restart ", id);
         return_put_undo(&undo, server);
     }

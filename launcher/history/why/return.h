@@ -12,6 +12,8 @@
 bool is_ended_by_fault(const struct server_status *server);
 /* Returns true if the server cannot start, because its log is of a later epoch than its file currentEpoch. */
 bool has_epoch_behind_log(const struct server_status *server);
+/* Returns true if the user must remove an obstacle before the server can start. */
+bool has_obstacle(const struct server_status *server);
 /* Returns true if the server looks for a leader while it has another list of members than the leader.
  * `up` completes the change of the members. */
 bool elects_with_other_members(const struct cluster_status *cluster, const struct server_status *server);

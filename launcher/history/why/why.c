@@ -134,6 +134,7 @@ static void help(struct why *w, const struct why_scene *s, struct return_verbs b
     if (back.resume) why_remedy(w, s, back.resume);
     if (json_array_size(s->cluster->broken)) why_remedy(w, s, xstrdup("heal"));
     if (back.restart) why_remedy(w, s, back.restart);
+    servers_each(row, s->cluster) why_remove_obstacle(w, s, row);
 }
 
 /* --- the ensemble --- */

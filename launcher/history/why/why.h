@@ -149,9 +149,14 @@ void why_add_mismatch(struct why *w, const struct why_scene *s, const struct ser
 bool why_gone_at_step(struct why *w, const struct why_scene *s, const struct server_status *row);
 
 /* Implemented in why_data.c: return true if the server's data prevent it from joining the others; add this as a cause;
- * suggest the command that replaces its data by those of the others. */
+ * suggest to stop the server, to run zkserver with this verb for it, and to restart it. */
 bool why_has_other_data(const struct why_scene *s, const struct server_status *row);
 void why_add_other_data(struct why *w, const struct why_scene *s, const struct server_status *row);
-void why_rebuild(struct why *w, const struct why_scene *s, const struct server_status *row);
+void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb);
+
+/* Implemented in why_obstacle.c: add the cause for OBSTACLE_LOCKED; suggest how to remove the server's obstacle, and
+ * return false if it has none. */
+void why_add_locked(struct why *w, const struct server_status *row);
+bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct server_status *row);
 
 #endif

@@ -32,7 +32,7 @@ void why_add_other_data(struct why *w, const struct why_scene *s, const struct s
 }
 
 /* The command must run in the cluster's folder, because paths in a configuration can be relative to it. */
-void why_rebuild(struct why *w, const struct why_scene *s, const struct server_status *row)
+void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb)
 {
     int64_t id = row->id;
     struct bytes command = {0};
@@ -41,7 +41,7 @@ void why_rebuild(struct why *w, const struct why_scene *s, const struct server_s
     put_word(&command, s->cluster->dir);
     bytes_printf(&command, " && ");
     put_word(&command, s->zkserver);
-    bytes_printf(&command, " rebuild ");
+    bytes_printf(&command, " %s ", verb);
     put_word(&command, row->cfg);
     bytes_printf(&command, ") && %s restart zoo%" PRId64, s->call, id);
     why_command(w, bytes_text(&command));

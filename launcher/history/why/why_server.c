@@ -77,12 +77,13 @@ static void help(struct why *w, const struct why_scene *s, const struct server_s
 {
     int64_t id = row->id, leader = s->cluster->leader;
     if (why_has_other_data(s, row)) {
-        why_rebuild(w, s, row);
+        why_zkserver_remedy(w, s, row, "rebuild");
         return;
     }
     bool paused = row->state == SERVER_PAUSED, broken = json_object_size(row->faults) > 0;
     if (paused) why_remedy(w, s, xasprintf("resume zoo%" PRId64, id));
     if (broken) why_remedy(w, s, xasprintf("heal zoo%" PRId64, id));
+    if (why_remove_obstacle(w, s, row)) return;
     if (row->undo) {
         struct bytes command = {0};
         bytes_printf(&command, "restart zoo%" PRId64, id);
@@ -305,6 +306,8 @@ bool why_gone(struct why *w, const struct why_scene *s, const struct server_stat
     else if (row->state == SERVER_STOPPING)
         why_add(w, "stopping", id, why_time(s, why_last(s->log, TRACE_STOPPED, id, SIZE_MAX)),
                 xstrdup("the server received SIGTERM and has not exited yet"));
+    else if (row->obstacle == OBSTACLE_LOCKED)
+        why_add_locked(w, row);
     else if (has_epoch_behind_log(row))
         why_add_epoch_behind(w, s, row);
     else if (row->state == SERVER_CRASHED)

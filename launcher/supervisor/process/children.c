@@ -14,6 +14,7 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/cluster/setup/member_start.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
@@ -25,6 +26,7 @@
 #include "launcher/system/text.h"
 #include "os/clock.h"
 #include "os/process/child.h"
+#include "store/apache/apache_files.h"
 
 /* A server that does not stop within this time is killed. */
 enum { STOP_WITHIN_S = 5 };
@@ -69,6 +71,28 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
+/* Applies the edits and deletions since the server's last start. Returns NULL, or why it cannot start. */
+static char *follow_files(struct server *v)
+{
+    struct supervisor *s = v->of;
+    if (s->cluster->attached) return NULL;
+
+    free(v->tried_source);
+    v->tried_source = member_source(v->member);
+    if (!v->source) { /* the plan has just been carried out */
+        v->source = xstrdup(v->tried_source);
+        return NULL;
+    }
+
+    char *why = NULL;
+    v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), v->source, &s->ports, &why);
+    if (v->has_bad_source) return why;
+    free(v->source);
+    v->source = xstrdup(v->tried_source);
+    member_restore_folders(v->member, &why);
+    return why;
+}
+
 /* Starts the process of a server, or the monitoring of an attached one. */
 static void start(struct server *v)
 {
@@ -76,8 +100,8 @@ static void start(struct server *v)
     struct supervisor *s = v->of;
     const struct member_kind *kind = member_kind(v->member->engine);
     int pair[2] = {-1, -1};
-    char *why = NULL;
     unfinished_read(v);
+    char *why = follow_files(v);
     endings_server_starts(v);
     hostnames_publish(s);
     v->begun_us = clock_us();
@@ -87,7 +111,7 @@ static void start(struct server *v)
     v->last_words = NULL;
     if (!v->late) v->late = evtimer_new(s->base, on_late, v);
     /* Injects the current faults before the process starts, so that it is never without them. */
-    if (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0 || !faults_preload(v, pair[0]))
+    if (!why && (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0 || !faults_preload(v, pair[0])))
         why = xasprintf("cannot create a control channel to the server: %s", strerror(errno));
     if (pair[1] >= 0) fcntl(pair[1], F_SETFD, FD_CLOEXEC);
     bool asked = !why && !kind->speak && forkserver_request(v, pair[1]);
@@ -96,6 +120,7 @@ static void start(struct server *v)
         if (pair[0] >= 0) close(pair[0]);
         if (pair[1] >= 0) close(pair[1]);
         v->last_words = why;
+        v->ended = false; /* the exit of the previous process is not the cause */
         v->state = SERVER_CRASHED;
         return;
     }
@@ -293,6 +318,26 @@ bool server_rejected_settings(const struct server *v)
 {
     if (v->state != SERVER_CRASHED || !v->ended || !WIFEXITED(v->wait_status)) return false;
     return WEXITSTATUS(v->wait_status) == EXIT_CONF || WEXITSTATUS(v->wait_status) == EXIT_SECURITY;
+}
+
+enum obstacle server_obstacle(const struct server *v)
+{
+    const struct member *m = v->member;
+    if (supervise_alive(v->state) || !v->tried_source) return OBSTACLE_NONE;
+    if (member_folder_user(m)) return OBSTACLE_LOCKED;
+    if (v->state != SUPERVISE_CRASHED) return OBSTACLE_NONE;
+
+    /* The user may have removed the cause since the failure, so the files decide. */
+    char *source = member_source(m);
+    bool is_unchanged = strcmp(source, v->tried_source) == 0;
+    free(source);
+    if (!is_unchanged) return OBSTACLE_NONE;
+    if (!v->has_bad_source && !member_has_usable_folders(m)) return OBSTACLE_FOLDER;
+    if (v->has_bad_source || server_rejected_settings(v)) return OBSTACLE_SETTINGS;
+
+    int exit = v->ended && WIFEXITED(v->wait_status) ? WEXITSTATUS(v->wait_status) : EXIT_FINISHED;
+    if (exit == EXIT_SNAPSHOT_LOAD && store_has_own(m->data_dir, m->log_dir)) return OBSTACLE_DAMAGED;
+    return exit == EXIT_DATA_DIR && member_has_unreadable_log(m) ? OBSTACLE_DAMAGED : OBSTACLE_NONE;
 }
 
 void children_reap(struct supervisor *s)

@@ -4,6 +4,7 @@
 
 #include <event2/bufferevent.h>
 
+#include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/security.h"
 #include "launcher/cluster/view.h"
@@ -38,6 +39,9 @@ struct server {
     char *undo;              /* lines that revert a `restart --set`, until the server serves with it; or NULL */
     bool stale;              /* its process was started with a previous list of members */
     int64_t members_version; /* version of its list of members, as last reported; from its files until then */
+    /* The text of its configuration in confs/ that is in effect, and the text at the last attempt to start it */
+    char *source, *tried_source;
+    bool has_bad_source; /* member_reload() has failed for tried_source */
 };
 
 /* --- children.c --- */
@@ -53,6 +57,9 @@ bool server_disk_failed(const struct server *v);
 
 /* Whether its process exited because of its configuration, or a file that the configuration names. */
 bool server_rejected_settings(const struct server *v);
+
+/* Returns why a start of this server would fail, if it is not running and the cause is known. */
+enum obstacle server_obstacle(const struct server *v);
 
 /* Stores the pid of its new process and records the event. */
 void server_started(struct server *v, pid_t pid);

@@ -361,6 +361,8 @@ json_t *server_json(const struct server *v, bool silent)
     if (v->state == SERVER_CRASHED) json_object_set_new(row, "crashed", json_true());
     set_end(row, v);
     set_undo(row, v);
+    enum obstacle obstacle = server_obstacle(v);
+    if (obstacle) json_object_set_new(row, "obstacle", json_string(obstacle_name(obstacle)));
     bool spoke = v->state == SERVER_CRASHED || v->state == SERVER_UNREACHABLE;
     if (spoke && v->last_words) json_object_set_new(row, "last", word_json(v->last_words));
     member_ids(v->of, ids);

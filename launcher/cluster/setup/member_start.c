@@ -1,0 +1,238 @@
+/* Updates the configuration and the folders of a member before it starts again. */
+#include "launcher/cluster/setup/member_start.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "conf/conf.h"
+#include "launcher/cluster/setup/apache_conf.h"
+#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/data_folder.h"
+#include "launcher/cluster/setup/plan_apply.h"
+#include "os/files/text.h"
+#include "store/apache/apache_files.h"
+#include "store/reader.h"
+
+#define PORT_KEYS "clientPort=\nclientPortAddress=\n"
+
+static const char *source_path(const struct member *m)
+{
+    return m->own ? m->own : m->cfg;
+}
+
+char *member_source(const struct member *m)
+{
+    return conf_text(source_path(m));
+}
+
+/* --- the member in memory --- */
+
+static void replace_text(char **text, const char *with)
+{
+    char *copy = xstrdup(with);
+    free(*text);
+    *text = copy;
+}
+
+/* Gives the member another address for clients, and moves the reservation of its port. */
+static bool move_client_port(const struct cluster *c, struct member *m, const char *host, uint16_t port,
+                             struct ports *ports, char **why)
+{
+    if (port == m->client_port && strcmp(host, m->client_host) == 0) return true;
+
+    /* The old reservation would block the same port at another address. All servers share the common port. */
+    bool releases = m->client_port != c->common_port;
+    if (releases) ports_give_up(ports, m->client_port);
+    int exit;
+    bool ok = member_reserve_port(ports, m, "client", host, port, why, &exit);
+    if (!ok && releases) ports_reserve(ports, m->client_host, m->client_port);
+    ports_confirmed(ports);
+    if (!ok) return false;
+
+    m->client_port = port;
+    replace_text(&m->client_host, host);
+    return true;
+}
+
+/* Reads the file with which the server will start, so that `status` and `env` show its values. */
+static bool read_back(const struct cluster *c, struct member *m, struct ports *ports, char **why)
+{
+    /* The server reports an invalid file itself, in its log and with its exit code. */
+    struct conf conf;
+    struct member now = {0};
+    bool is_valid = conf_read(&conf, m->cfg, NULL) == 0 && conf_take_id(&conf, m->id, NULL) == 0;
+    bool ok = !is_valid || member_take(&now, &conf, m->id, why) == 0;
+    conf_free(&conf);
+    if (!is_valid || !ok) return ok;
+
+    /* A relay keeps its port, and the supervisor follows the changes of a dynamic list through the servers' events. */
+    if (!m->run_cfg && !c->reconfigures) {
+        m->quorum_port = now.quorum_port;
+        m->election_port = now.election_port;
+    }
+    if (!m->run_cfg) ok = move_client_port(c, m, now.client_host, now.client_port, ports, why);
+    replace_text(&m->data_dir, now.data_dir);
+    replace_text(&m->log_dir, now.log_dir);
+    member_take_pace(m, &now);
+    member_free(&now);
+    return ok;
+}
+
+/* --- its configuration --- */
+
+/* Returns true if the client port of a copy comes from the user's file, and can change while the cluster runs. */
+static bool follows_users_port(const struct cluster *c, const struct member *m)
+{
+    return m->ports == PLAN_PORTS_CONF && !m->run_cfg && !c->reconfigures && !c->topology.hostnames;
+}
+
+/* Checks the user's file, and takes the client port for the copy from it. */
+static bool take_users_port(const struct cluster *c, struct member *m, struct ports *ports, char **why)
+{
+    struct member own;
+    bool ok = member_read(&own, OWN_CONFS, m->id, why) == 0;
+    if (ok && follows_users_port(c, m))
+        ok = move_client_port(c, m, c->topology.listen ? m->client_host : own.client_host, own.client_port, ports, why);
+    member_free(&own);
+    return ok;
+}
+
+static bool write_again(const struct cluster *c, size_t at, char **why)
+{
+    const struct member *m = &c->members[at];
+    struct bytes planned = {0}, text = {0};
+    char *present = conf_text(m->cfg), *folder = xasprintf("%.*s", (int)(strrchr(m->cfg, '/') - m->cfg), m->cfg);
+    bool ok = conf_put(&planned, c, at, why);
+
+    /* A server that changes its members without restarts maintains its own list. */
+    conf_put_part(&text, bytes_slice(&planned), PART_SETTINGS);
+    conf_put_part(&text, c->reconfigures && *present ? slice_str(present) : bytes_slice(&planned), PART_SERVERS);
+    ok = ok && folder_make(folder, why) && file_write(m->cfg, &text, why);
+
+    text_free(&planned);
+    text_free(&text);
+    free(present);
+    free(folder);
+    return ok;
+}
+
+/* Appends the edited settings that the server does not get. */
+static void put_ignored(struct bytes *ignored, const struct cluster *c, const struct member *m, struct slice edited)
+{
+    struct bytes others = {0};
+    conf_put_without(&others, edited, PORT_KEYS);
+
+    /* Apache ZooKeeper writes its list of members into the file that would have to be replaced. */
+    char *effective = m->run_cfg && c->reconfigures ? xstrdup("") : conf_text(m->cfg);
+    conf_put_differing(ignored, bytes_slice(&others), slice_str(effective));
+    if (m->run_cfg || (m->own && !follows_users_port(c, m))) conf_put_differing(ignored, edited, bytes_slice(&others));
+    text_free(&others);
+    free(effective);
+}
+
+static bool have_same_list(struct slice a, struct slice b)
+{
+    struct bytes lists[2] = {0}, differing = {0};
+    conf_put_part(&lists[0], a, PART_SERVERS);
+    conf_put_part(&lists[1], b, PART_SERVERS);
+    for (int i = 0; i < 2; i++) conf_put_differing(&differing, bytes_slice(&lists[i]), bytes_slice(&lists[1 - i]));
+    bool same = differing.len == 0;
+    bytes_free(&lists[0]);
+    bytes_free(&lists[1]);
+    bytes_free(&differing);
+    return same;
+}
+
+static void report_ignored(struct cluster *c, const struct member *m, struct slice before, struct slice now)
+{
+    struct bytes settings = {0}, edited = {0}, ignored = {0}, keys = {0};
+    conf_put_part(&settings, now, PART_SETTINGS);
+    conf_put_differing(&edited, bytes_slice(&settings), before);
+    put_ignored(&ignored, c, m, bytes_slice(&edited));
+    conf_put_keys(&keys, bytes_slice(&ignored));
+
+    /* The launcher and the servers edit the other files themselves. */
+    bool is_users = m->conf != PLAN_CONF_WRITE && (m->own || !c->reconfigures);
+    if (is_users && keys.len)
+        cluster_add_notice(
+            c, xasprintf("zoo%d does not take %s from %s, because an option overrides the value, or "
+                         "because it cannot change while the cluster runs; to apply it: %s down && %s up --defaults",
+                         m->id, bytes_text(&keys), source_path(m), c->call, c->call));
+    if (is_users && !have_same_list(before, now))
+        cluster_add_notice(c, xasprintf("the list of servers in %s has changed, but %s the previous list until: %s "
+                                        "down && %s up",
+                                        source_path(m), m->own ? "the server keeps" : "`status` and `why` use", c->call,
+                                        c->call));
+    text_free(&settings);
+    text_free(&edited);
+    text_free(&ignored);
+    bytes_free(&keys);
+}
+
+bool member_reload(struct cluster *c, size_t at, const char *before, struct ports *ports, char **why)
+{
+    struct member *m = &c->members[at];
+    if (m->membership != MEMBER_IN) return true;
+
+    char *now = member_source(m);
+    bool is_edited = strcmp(before, now) != 0;
+    bool is_deleted = m->conf != PLAN_CONF_KEEP && access(m->cfg, F_OK) != 0;
+    bool ok = true;
+    if (m->own && is_edited) ok = take_users_port(c, m, ports, why);
+    if (ok && ((m->own && is_edited) || is_deleted)) ok = write_again(c, at, why);
+    ok = ok && read_back(c, m, ports, why);
+
+    if (ok && is_edited && m->run_cfg && !c->reconfigures) ok = apache_conf_again(m, why);
+    if (ok && is_edited && *now) report_ignored(c, m, slice_str(before), slice_str(now));
+    free(now);
+    return ok;
+}
+
+/* --- its folders --- */
+
+long member_folder_user(const struct member *m)
+{
+    long pid = data_folder_user(m->data_dir);
+    return pid ? pid : data_folder_user(m->log_dir);
+}
+
+bool member_restore_folders(const struct member *m, char **why)
+{
+    long pid = member_folder_user(m);
+    if (pid) {
+        *why = xasprintf("%s is in use by another server (pid %ld); stop that server", m->data_dir, pid < 0 ? 0 : pid);
+        return false;
+    }
+
+    char *myid = xasprintf("%s/myid", m->data_dir);
+    bool is_deleted = access(myid, F_OK) != 0 && errno == ENOENT;
+    free(myid);
+    return folder_make("logs", why) && (!is_deleted || member_make(m, why) == 0);
+}
+
+static bool is_writable_or_missing(const char *path)
+{
+    return access(path, R_OK | W_OK) == 0 || errno == ENOENT;
+}
+
+bool member_has_usable_folders(const struct member *m)
+{
+    char *why = NULL, *log = xasprintf("%s/log.db", m->log_dir);
+    bool usable = is_writable_or_missing(m->data_dir) && is_writable_or_missing(m->log_dir) &&
+                  is_writable_or_missing(log) && member_check_data(m, &why);
+    free(log);
+    free(why);
+    return usable;
+}
+
+bool member_has_unreadable_log(const struct member *m)
+{
+    if (!store_has_own(m->data_dir, m->log_dir)) return false;
+    struct store_reader *reader = reader_open(m->data_dir, m->log_dir, NULL);
+    if (!reader) return true;
+    reader_close(reader);
+    return false;
+}

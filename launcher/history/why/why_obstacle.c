@@ -1,0 +1,42 @@
+/* Explains servers that `restart` cannot bring back, and suggests what can. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/text/quote.h"
+#include "base/xalloc.h"
+#include "launcher/history/why/return.h"
+#include "launcher/history/why/why.h"
+
+void why_add_locked(struct why *w, const struct server_status *row)
+{
+    why_add(w, "locked", row->id, 0,
+            xstrdup("a server that pseudo-cluster has not started uses its dataDir, so it cannot start"));
+}
+
+static void advise(struct why *w, const struct why_scene *s, const struct server_status *row, const char *action)
+{
+    char *text = xasprintf("zoo%" PRId64 " cannot start until you %s. Then run: %s restart zoo%" PRId64, row->id,
+                           action, s->call, row->id);
+    why_add_once(&w->advice, text);
+    free(text);
+}
+
+bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct server_status *row)
+{
+    if (!has_obstacle(row)) return false;
+
+    /* A rebuilt server is empty. Without a leader, it could help to elect one that lacks acknowledged writes. */
+    bool can_copy = s->cluster->leader != 0 && s->cluster->stopped_cause == OUTAGE_NONE;
+    switch (row->obstacle) {
+    case OBSTACLE_LOCKED: why_zkserver_remedy(w, s, row, "stop"); break;
+    case OBSTACLE_SETTINGS: advise(w, s, row, "correct the setting that its message names"); break;
+    case OBSTACLE_FOLDER: advise(w, s, row, "correct the folder or file that its message names"); break;
+    case OBSTACLE_DAMAGED:
+        if (can_copy) why_zkserver_remedy(w, s, row, "rebuild");
+        if (!can_copy) advise(w, s, row, "restore its files from a backup, or move them away with `zkserver rebuild`");
+        break;
+    case OBSTACLE_NONE:
+    case OBSTACLES: break;
+    }
+    return true;
+}

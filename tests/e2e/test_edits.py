@@ -1,0 +1,193 @@
+"""Tests clusters whose files the user edits, deletes or damages between two starts of a server."""
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+
+import harness
+import launcher_case
+from ensemble import DEADLINE, ports
+from zkserver_case import zkserver
+
+
+class Case(launcher_case.Case):
+    def own(self, *options):
+        """Starts three servers from configurations of the user."""
+        self.dir = self.cluster()
+        os.mkdir(self.dir + "/confs")
+        servers = "".join(f"server.{i}=127.0.0.1:{ports.take()}:{ports.take()}\n" for i in (1, 2, 3))
+        for i in (1, 2, 3):
+            with open(f"{self.dir}/confs/zoo{i}.cfg", "w") as f:
+                f.write(f"tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=data/zoo{i}\nclientPort={ports.take()}\nforceSync=no\n"
+                        f"4lw.commands.whitelist=*\nadmin.serverPort=0\n{servers}")
+        return self.notice("up", *options)
+
+    def edit(self, key, value, sid=2):
+        path = f"{self.dir}/confs/zoo{sid}.cfg"
+        with open(path) as f:
+            text = re.sub(rf"(?m)^{key}=.*\n", "", f.read())
+        with open(path, "w") as f:
+            f.write(f"{text}{key}={value}\n")
+
+    def notice(self, *words):
+        status, _, err = self.pc(self.dir, *words)
+        self.assertEqual(status, 0, err)
+        return err
+
+    def conf(self, name="zoo2"):
+        """Returns the settings that the server reports at the address in `status`."""
+        host, port = self.servers(self.dir)[name]["client"].rsplit(":", 1)
+        with socket.create_connection((host, int(port)), timeout=DEADLINE) as s, s.makefile() as answer:
+            s.sendall(b"conf")
+            return dict(line.strip().split("=", 1) for line in answer if "=" in line)
+
+
+class Edits(Case):
+    def edits_apply(self, *options):
+        self.own(*options)
+        port = ports.take()
+        self.edit("clientPort", port)
+        self.edit("maxClientCnxns", 7)
+        self.edit("dataDir", "data/other")
+        self.assertEqual(self.notice("restart", "2"), "")
+        conf = self.conf()
+        self.assertEqual((conf["clientPort"], conf["maxClientCnxns"]), (str(port), "7"))
+        self.assertIn("data/other", conf["dataDir"])
+        self.assertIn(f":{port}", self.ok(self.dir, "env"))
+
+    def test_without_options(self):
+        self.edits_apply()
+
+    def test_after_an_option(self):
+        self.edits_apply("--tick", "200ms")
+        self.assertEqual(self.conf()["tickTime"], "200")
+
+    def test_after_a_change_by_restart(self):
+        self.own()
+        self.ok(self.dir, "restart", "2", "--set", "maxSessionTimeout=9000")
+        self.edit("maxClientCnxns", 7)
+        self.ok(self.dir, "restart", "2")
+        self.assertEqual([self.conf()[key] for key in ("maxSessionTimeout", "maxClientCnxns")], ["9000", "7"])
+
+    def test_a_dynamic_list_stays(self):
+        self.own("--reconfig")
+        self.ok(self.dir, "remove", "3")
+        self.edit("maxClientCnxns", 7)
+        self.ok(self.dir, "restart", "2")
+        self.assertEqual((self.conf()["maxClientCnxns"], "server.3" in self.conf()), ("7", False))
+
+    def test_an_edit_without_effect_is_reported(self):
+        self.assertRegex(self.own("--tick", "200ms", "--ports", "auto"), r"confs/: tickTime, clientPort\n")
+        self.edit("tickTime", 500)
+        self.edit("clientPort", ports.take())
+        self.edit("server.3", f"127.0.0.1:{ports.take()}:{ports.take()}")
+        self.assertRegex(self.notice("restart", "2"), r"tickTime, clientPort from confs/zoo2.cfg.*\n.*list of servers")
+        self.assertEqual(self.notice("restart", "2"), "")
+
+    @harness.peers
+    def test_of_apache(self):
+        self.need_apache()
+        self.own("--engine", "apache:1")
+        self.edit("maxClientCnxns", 7, sid=3)
+        self.edit("clientPort", ports.take(), sid=3)
+        self.assertIn("clientPort", self.notice("restart", "3"))
+        self.assertEqual(self.conf("zoo3")["maxClientCnxns"], "7")
+
+
+class Options(Case):
+    def again(self, *words):
+        self.ok(self.dir, "down")
+        return self.notice("up", *words)
+
+    def test_kept_and_dropped(self):
+        self.dir = self.cluster()
+        self.assertEqual(self.notice("up", "2", "--fast", "--observers", "1"), "")
+        self.assertRegex(self.again("3"), r"kept .*: --observers 1, --fast;")
+        self.assertRegex(self.again("3", "--fast", "--tick", "1s"), r"dropped .*: --observers 1\n")
+        self.assertEqual(self.again("3", "--fast", "--tick", "2s"), "")
+        self.edit("maxClientCnxns", 7)
+        self.assertRegex(self.again(), r"edits .*: maxClientCnxns;")
+
+    def test_another_number_than_in_confs(self):
+        self.assertIn("confs/ is not used", self.own("1", "--ports", "auto"))
+        self.assertIn("`up 1`", self.again())
+
+
+class Remedies(Case):
+    def why(self):
+        return self.objects(self.dir, "why")[0]
+
+    def fails(self, obstacle):
+        self.assertEqual(self.pc(self.dir, "restart", "2")[0], 1)
+        self.assertEqual(self.servers(self.dir)["zoo2"]["obstacle"], obstacle)
+
+    def repair(self):
+        remedies = self.why()["remedies"]
+        self.assertEqual(len(remedies), len(self.objects(self.dir, "why", "2")[0]["remedies"]))
+        for remedy in remedies:
+            subprocess.run(["sh", "-c", remedy], env=self.env, check=True, capture_output=True, timeout=self.limit)
+        self.assertTrue(self.why()["well"])
+
+    def test_a_deleted_folder_needs_none(self):
+        self.own()
+        self.ok(self.dir, "cli", "create", "/a", "x")
+        for words in (["restart", "2"], ["heal"], ["up"]):
+            self.ok(self.dir, "kill", "2")
+            shutil.rmtree(self.dir + "/data/zoo2")
+            self.ok(self.dir, *words)
+            self.assertIn('"/a"', self.ok(self.dir, "export", "-", "--server", "2"))
+
+    def bad_setting(self, *options):
+        self.own(*options)
+        self.edit("initLimit", "often")
+        self.fails("settings")
+        why = self.why()
+        self.assertEqual((why["remedies"], len(why["advice"])), ([], 1))
+        self.assertRegex(why["causes"][0]["text"], r" confs/zoo2.cfg:\d+")
+        self.edit("initLimit", 10)
+        self.repair()
+
+    def test_a_bad_setting(self):
+        self.bad_setting()
+
+    def test_a_bad_setting_after_an_option(self):
+        self.bad_setting("--tick", "200ms")
+
+    def test_a_damaged_log(self):
+        self.own()
+        self.ok(self.dir, "stop", "2")
+        with open(self.dir + "/data/zoo2/log.db", "w") as f:
+            f.write("damaged" * 1000)
+        self.fails("damaged")
+
+        # Without a leader, an empty zoo2 could help to lose writes.
+        self.ok(self.dir, "stop", "3")
+        self.assertRegex("".join(self.why()["remedies"]), r"^\S+ -C \S+ restart 3$")
+        self.ok(self.dir, "restart", "3")
+        self.repair()
+
+    def test_a_locked_folder(self):
+        self.own()
+        self.ok(self.dir, "stop", "2")
+        with open(self.dir + "/other.cfg", "w") as f:
+            f.write(f"initLimit=10\nsyncLimit=5\ndataDir=data/zoo2\nclientPort={ports.take()}\nadmin.enableServer=false\n")
+            f.writelines(f"server.{i}=127.0.0.1:{ports.take()}:{ports.take()}\n" for i in (1, 2, 3))
+        self.addCleanup(zkserver, "stop", "other.cfg", cwd=self.dir)
+        self.assertEqual(zkserver("start", "other.cfg", cwd=self.dir)[0], 0)
+        self.fails("locked")
+        self.assertEqual(self.pc(self.dir, "lose-data", "2")[0], 1)
+        self.assertTrue(os.path.exists(self.dir + "/data/zoo2/log.db"))
+        self.repair()
+
+
+class Suspended(launcher_case.Case):
+    @harness.slow
+    def test_ps_lists_the_other_clusters(self):
+        frozen, other = self.up(1, "a"), self.up(1, "b")
+        supervisor = self.status(frozen)["supervisor"]
+        os.kill(supervisor, signal.SIGSTOP)
+        self.addCleanup(os.kill, supervisor, signal.SIGCONT)
+        status, out, err = self.pc(None, "ps")
+        self.assertEqual((status, other in out, frozen in err), (0, True, True))

@@ -1,0 +1,199 @@
+"""Tests that commands do not damage the user's files: output files, saves, and the data of servers."""
+import glob
+import json
+import os
+import shutil
+import socket
+import stat
+import subprocess
+
+import launcher_case
+from ensemble import DEADLINE, program
+from zkserver_case import zkserver
+
+
+def read(path):
+    with open(path) as f:
+        return f.read()
+
+
+def write(path, text):
+    with open(path, "w") as f:
+        f.write(text)
+
+
+class Case(launcher_case.Case):
+    def filled(self, n=1):
+        folder = self.cluster()
+        self.ok(folder, "up", str(n), "--fast")
+        self.ok(folder, "cli", "create", "/old", "secret")
+        return folder
+
+    def has_old(self, folder):
+        return "old" in self.ok(folder, "cli", "ls", "/")
+
+
+class Output(Case):
+    def setUp(self):
+        super().setUp()
+        self.out = os.path.join(self.folder, "out")
+        os.mkdir(self.out)
+
+    def path(self, name):
+        return os.path.join(self.out, name)
+
+    def test_links_and_modes_stay(self):
+        folder = self.filled()
+        for command in (["export"], ["timeline", "--html"]):
+            shutil.rmtree(self.out)
+            os.mkdir(self.out)
+            for name in ("private", "private.new", "target", "first"):
+                write(self.path(name), "former")
+            os.chmod(self.path("private"), 0o600)
+            os.symlink("target", self.path("link"))
+            os.symlink("made", self.path("dangling"))
+            os.link(self.path("first"), self.path("second"))
+            names = set(os.listdir(self.out))
+
+            for name in ("private", "link", "dangling", "first"):
+                self.ok(folder, *command, self.path(name))
+            for name in ("private", "target", "made", "second"):
+                self.assertRegex(read(self.path(name)), "secret|</html>", name)
+            self.assertEqual(stat.S_IMODE(os.stat(self.path("private")).st_mode), 0o600)
+            self.assertTrue(os.path.islink(self.path("link")) and os.path.islink(self.path("dangling")))
+            self.assertEqual(read(self.path("private.new")), "former")
+            self.assertEqual(set(os.listdir(self.out)), names | {"made"})
+
+    def test_a_pipe_gets_the_whole_report(self):
+        os.mkfifo(self.path("pipe"))
+        write(self.path("faults"), "assert serving = 1\n")
+        with subprocess.Popen(["cat", self.path("pipe")], stdout=subprocess.PIPE, text=True) as reader:
+            self.addCleanup(reader.kill)
+            status, out, err = self.pc(None, "run", "-n", "1", "--faults", self.path("faults"), "--junit", self.path("pipe"), "--report", "-")
+            if status != 0:
+                reader.kill()
+            self.assertEqual(status, 0, err)
+            self.assertIn("</testsuite", reader.communicate(timeout=DEADLINE)[0])
+        self.assertIn("</html>", out)
+        self.assertTrue(stat.S_ISFIFO(os.stat(self.path("pipe")).st_mode))
+
+    def test_the_own_output_is_appended(self):
+        folder = self.filled()
+        write(self.path("log"), "former\n")
+        with open(self.path("log"), "a") as log:
+            subprocess.run([program("pseudo-cluster"), "-C", folder, "export", self.path("log")], stdout=log, env=self.env, check=True,
+                           timeout=self.limit)
+        self.assertRegex(read(self.path("log")), r"(?s)^former\n\{.*secret")
+
+    def test_the_early_check_changes_nothing(self):
+        status, _, err = self.pc(None, "explore", "--junit", self.path("new/folder/a.xml"), "--report", self.out, "--", "true")
+        self.assertEqual((status, os.listdir(self.out)), (2, []))
+        self.assertIn("cannot write " + self.out, err)
+
+
+class Data(Case):
+    def test_clean_refuses_under_a_running_server(self):
+        folder = self.filled()
+        self.ok(folder, "down")
+        self.addCleanup(zkserver, "stop", "confs/zoo1.cfg", cwd=folder)
+        self.assertEqual(zkserver("start", "confs/zoo1.cfg", cwd=folder)[0], 0)
+        before = glob.glob(folder + "/**", recursive=True)
+
+        status, _, err = self.pc(folder, "down", "--clean")
+        self.assertEqual(status, 1)
+        self.assertIn(read(folder + "/data/zoo1/zookeeper_server.pid"), err)
+        self.assertEqual([path for path in before if not os.path.exists(path)], [])
+        self.assertEqual(zkserver("stop", "confs/zoo1.cfg", cwd=folder)[0], 0)
+        self.ok(folder, "down", "--clean")
+        self.assertFalse(os.path.exists(folder + "/data"))
+
+    def test_a_save_survives_a_kill_during_its_replacement(self):
+        folder = self.filled()
+        self.ok(folder, "save", "a")
+        self.ok(folder, "save", "a")
+        self.assertEqual(os.listdir(folder + "/saves"), ["a"])
+        os.rename(folder + "/saves/a", folder + "/saves/.old-a")
+        self.ok(folder, "reset")
+        self.ok(folder, "reset", "a")
+        self.assertTrue(self.has_old(folder))
+
+    def test_import_does_not_replace_data_that_it_cannot_read(self):
+        folder = self.filled()
+        self.ok(folder, "export", "--apache", self.folder + "/apache")
+        self.ok(folder, "down")
+        write(folder + "/data/zoo1/log.db", "damaged" * 1000)
+        self.assertEqual(self.pc(folder, "import", "--apache", self.folder + "/apache")[0], 4)
+        self.assertEqual(read(folder + "/data/zoo1/log.db"), "damaged" * 1000)
+        self.ok(folder, "import", "--apache", self.folder + "/apache", "--replace")
+
+
+class Version2(Case):
+    def test_its_deletion_empties_the_server(self):
+        folder = self.filled()
+        data = folder + "/data/zoo1"
+        self.ok(folder, "restart", "1")
+        self.assertTrue(self.has_old(folder))
+        for n, delete in enumerate(("rm -r version-2", "rm version-2/*"), 1):
+            self.ok(folder, "stop", "1")
+            subprocess.run(delete, shell=True, cwd=data, check=True)
+            self.ok(folder, "restart", "1")
+            self.assertFalse(self.has_old(folder))
+            self.assertIn("secret", self.ok(None, "export", "-", "--server", f"{data}/removed-{n}"))
+            self.ok(folder, "cli", "create", "/old", "secret")
+
+    def test_no_former_member_brings_the_data_back(self):
+        folder = self.filled(3)
+        self.ok(folder, "down")
+        subprocess.run("rm -r data/*/version-2", shell=True, cwd=folder, check=True)
+        self.ok(folder, "up", "1")
+        self.assertFalse(self.has_old(folder))
+
+    def test_a_later_reset_or_backup_stays(self):
+        folder = self.filled()
+        data = folder + "/data/zoo1"
+        self.ok(folder, "save", "a")
+        self.ok(folder, "down")
+        shutil.rmtree(data + "/version-2")
+        self.ok(folder, "reset", "a")
+        self.ok(folder, "up")
+        self.assertTrue(self.has_old(folder))
+
+        self.ok(folder, "down")
+        subprocess.run("mkdir ../copy; cp * ../copy; rm -r *; cp ../copy/* .", shell=True, cwd=data, check=True, stderr=subprocess.DEVNULL)
+        self.ok(folder, "up")
+        self.assertTrue(self.has_old(folder))
+
+    def test_imported_files_can_be_deleted(self):
+        folder = self.filled()
+        data = folder + "/data/zoo1"
+        self.ok(folder, "export", "--apache", self.folder + "/apache")
+        self.ok(folder, "down")
+        shutil.rmtree(data + "/version-2")
+        shutil.copytree(self.folder + "/apache/version-2", data + "/version-2")
+        self.assertEqual(zkserver("import", "confs/zoo1.cfg", cwd=folder)[0], 0)
+        self.ok(folder, "up")
+        self.ok(folder, "down")
+        shutil.rmtree(data + "/version-2")
+        self.ok(folder, "up")
+        self.assertTrue(self.has_old(folder))
+
+
+class Folders(Case):
+    def test_a_data_folder_that_looks_like_a_uri(self):
+        write(self.folder + "/zoo.cfg", f"dataDir=file://{self.folder}/zk\nclientPort=0\nadmin.enableServer=false\n")
+        self.addCleanup(zkserver, "stop", "zoo.cfg", cwd=self.folder)
+        self.assertEqual(zkserver("start", "zoo.cfg", cwd=self.folder)[0], 0)
+        self.assertTrue(os.path.exists(f"{self.folder}/file:{self.folder}/zk/log.db"))
+
+    def test_the_holder_of_a_port_is_named(self):
+        folder = self.filled()
+        port = json.loads(self.ok(folder, "status", "--json"))["connect"].rsplit(":", 1)[1]
+        status, _, err = self.pc(self.cluster("second"), "up", "1", "--port", port)
+        self.assertEqual(status, 6)
+        self.assertIn(os.path.realpath(folder) + ";", err)
+
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            status, _, err = self.pc(self.cluster("second"), "up", "1", "--port", str(listener.getsockname()[1]))
+        self.assertEqual(status, 6)
+        if os.path.exists("/proc/self/fd"):
+            self.assertIn(f"pid {os.getpid()}", err)
