@@ -3,8 +3,9 @@
 #   make check-peers    tests that start a JVM, a browser or another project's suite
 #   make check-slow     2,000 seeds, seeded bugs, long kill tests, torture and packages
 #   make check-all      all three
-# Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are quick: they are the C_TESTS.
-# This is the list of all other test programs. Programs that take long come first.
+# Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are the C_TESTS. They are quick,
+# except for the SLOW_C_TESTS. This is the list of all other test programs. Programs that take long come first.
+SLOW_C_TESTS = $(filter check_powerloss check_store,$(C_TESTS))
 QUICK_TESTS = \
 	tests/check_quick.py \
 	tests/bugs/check_patches.sh \
@@ -20,7 +21,6 @@ QUICK_TESTS = \
 	tests/repo/check_mentions.py \
 	tests/repo/check_phrases.py \
 	tests/repo/check_rings.py \
-	tests/sim/check_search.sh \
 	tests/sim/check_seeds.sh \
 	tests/sim/check_sim.sh \
 	tests/sim/check_sweep.sh \
@@ -42,6 +42,8 @@ SLOW_TESTS = \
 	tests/sim/check_seeds_2.sh \
 	tests/bugs/check_bugs.sh \
 	tests/sim/check_search_late.sh \
+	tests/sim/check_search.sh \
+	$(SLOW_C_TESTS) \
 	tests/sim/check_sweep_pairs.sh \
 	tests/interop/check_diff_previous.py \
 	tests/packages/check_reproducible.py \
@@ -52,12 +54,17 @@ SLOW_TESTS = \
 	tests/packages/check_arm64.py \
 	tests/e2e/test_torture.sh
 
+# Automake writes the rule of a program only if it finds the program in TESTS. So make removes the slow ones when it reads the next rule.
+remove_slow_c_tests = $(eval TESTS := $(filter-out $(SLOW_C_TESTS),$(TESTS)))
+.quick-ring: $(remove_slow_c_tests)
+
 # A C test is built when its turn comes, so `make check TESTS=check_tree` links one program. A script may start any of the TEST_HELPERS.
 # No quick test starts one of the LATER_HELPERS. `make check TESTS=` builds all programs and runs none.
-needed_helpers = $(if $(filter %.py %.sh,$(TESTS)),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS),$(TESTS)),$(LATER_HELPERS))
+test_scripts = $(filter %.py %.sh,$(TESTS))
+needed_helpers = $(if $(test_scripts),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS),$(test_scripts)),$(LATER_HELPERS))
 check_SCRIPTS = $(if $(strip $(TESTS)),$(needed_helpers),$(TEST_HELPERS) $(LATER_HELPERS) $(C_TESTS))
 test-helpers: all-am $(TEST_HELPERS)
-quick-programs: test-helpers $(C_TESTS)
+quick-programs: test-helpers $(filter-out $(SLOW_C_TESTS),$(C_TESTS))
 
 # Only the C tests, which are worth running again under a sanitizer.
 check-unit:

@@ -1,4 +1,4 @@
 #!/bin/sh
-# Runs the simulator's first 300 seeds. Any change of the simulator changes what a seed does, so a bug that a seed has found gets a unit test
+# Runs the simulator's first 60 seeds. Any change of the simulator changes what a seed does, so a bug that a seed has found gets a unit test
 # or a scenario.
-exec /bin/sh "${srcdir:-.}/tests/sim/seeds.sh" 1 300
+exec /bin/sh "${srcdir:-.}/tests/sim/seeds.sh" 1 60

@@ -2,7 +2,7 @@
  *
  * `sim --seed S --trace` prints all events of one seed, which are the same each time. `tests/sim/run --seeds N [--first
  * S]` runs any range, with one process for each core. Each violation prints its seed, and the first one its last lines.
- * A failed assertion is a violation and ends only its own run. `make check` runs 300 seeds, `make check-slow` 1,700
+ * A failed assertion is a violation and ends only its own run. `make check` runs 60 seeds, `make check-slow` 1,940
  * others. `sim --sweep N FILE` injects each combination of N faults into a recovery (sim_sweep.c). `sim --search
  * CHANGE` tries all deliveries and survivors during a change of the members (sim_search.c). */
 #include <inttypes.h>
