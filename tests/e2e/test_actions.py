@@ -209,6 +209,7 @@ class TestRestoredEnsemble(ActionCase):
         self.addCleanup(ens.close)
         return ens.start()
 
+    @harness.slow
     def test_each_member(self):
         """Restores an older state on one member after the other, without writes. Later writes work, and restarts keep the state."""
         ens = self.start()

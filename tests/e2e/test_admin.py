@@ -544,6 +544,7 @@ class Metrics(harness.Case):
                 self.assertEqual(value[name], float(figures(m)[name]), name)
             self.assertGreater(value["updatelatency_count"], 0)
 
+    @harness.slow
     def test_the_metrics_page_with_tls(self):
         """Tests HTTPS alone, beside HTTP, and at the same port. A port for HTTPS must never answer without TLS."""
         security_case.need_openssl()

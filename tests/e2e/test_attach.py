@@ -41,6 +41,7 @@ class Looking(Case):
         self.assertIn(ens.hosts, self.ok(folder, "env"))
         self.assertIn(folder, self.ok(folder, "ps"))
 
+    @harness.slow
     def test_a_healthy_ensemble(self):
         status = self.status(self.up(3, "original"))
         follower = next(s["client"] for s in status["servers"] if s["role"] == "follower")
@@ -53,6 +54,7 @@ class Looking(Case):
             for condition in "leader", "serving":
                 self.ok(folder, "wait", condition, "--timeout", "20s")
 
+    @harness.slow
     def test_a_leader_that_is_killed(self):
         ens = self.foreign()
         folder = self.attach(ens.hosts)

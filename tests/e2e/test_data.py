@@ -454,6 +454,7 @@ class SaveAndReset(Case):
             missing = set(paths) - set(self.everything(folder))
             self.assertFalse(missing, "%s lacks %d of %d" % (name, len(missing), len(paths)))
 
+    @harness.slow
     def test_an_interrupted_reset_is_finished_by_up(self):
         folder = self.up(3)
         self.ok(folder, "save", "s")
@@ -600,6 +601,7 @@ class Json(Case):
         self.ok(folder, "reset")
         self.assertEqual(self.lines(folder, "import", file)[0]["created"], 0)
 
+    @harness.slow
     def test_merge_and_replace(self):
         folder = self.up(3)
         zk = self.zk(folder)
@@ -633,6 +635,7 @@ class Json(Case):
         self.assertEqual((told["created"], told["removed"]), (3, 5))
         self.assertEqual(set(self.everything(folder)), {"/", "/a", "/b", "/b/deep"})
 
+    @harness.slow
     def test_what_is_wrong_is_said_and_where(self):
         folder = self.up(1)
         file = os.path.join(self.folder, "w.json")

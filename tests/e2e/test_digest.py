@@ -108,6 +108,7 @@ class Digest(harness.Case):
     def test_an_ensemble(self):
         self.check(3)
 
+    @harness.slow
     def test_off_and_on_again(self):
         """Transactions that were written without digests are not compared, and later ones are."""
         ens = self.ensemble(1, options={"digest.enabled": "false"}).start()

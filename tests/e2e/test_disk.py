@@ -204,6 +204,7 @@ class DamagedFiles(DiskCase):
         self.assertTrue(os.path.exists(newest + ".damaged"))
         self.assertIn(root + "/n0", wire.read_tree(m.address, root, ()))
 
+    @harness.slow
     def test_a_damaged_record_is_named_and_the_member_rebuilt(self):
         """Rebuilds a member with the commands in docs/storage.md."""
         ens = self.ensemble(3).start()
@@ -241,6 +242,7 @@ class DamagedFiles(DiskCase):
 
 
 class Purge(DiskCase):
+    @harness.slow
     def test_purge(self):
         ens = self.ensemble(1, options={"snapCount": 10})
         m = ens[1]

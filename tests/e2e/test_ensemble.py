@@ -184,6 +184,7 @@ class Losses(EnsembleCase):
                 conns[m].sync()
                 self.assertEqual(conns[m].get(path)[0], b"%d" % n)
 
+    @harness.slow
     def test_the_leader_is_killed(self):
         leader = self.ens.leader()
         root = self.root(leader)

@@ -161,6 +161,7 @@ class OtherVoters(Case):
         self.ok(folder, "cli", "create", "/first")
         self.ok(folder, "down")
 
+    @harness.slow
     def test_fewer_servers_and_more_again(self):
         folder = self.cluster()
         self.ok(folder, "up", "3", "--fast", "--set", "snapCount=2")
@@ -200,6 +201,7 @@ class OtherVoters(Case):
         self.leave_zoo1_behind(folder)
         self.assertEqual(self.pc(folder, "up", "3")[::2], (0, ""))
 
+    @harness.slow
     def test_data_outside_the_folder_stay(self):
         outside = os.path.join(self.folder, "outside")
         folder = self.checkout(f"dataDir={outside}/$N\n")

@@ -288,6 +288,7 @@ class AtOneRequest(Case):
 
 
 class Steps(Case):
+    @harness.slow
     def test_another_program_runs_the_test(self):
         """A fixture gets the ensembles and faults, and reports errors. A finding is repeated at once."""
         command = [program("pseudo-cluster"), "explore", "--steps", "--requests", "set *", "--faults", "reply-lost,killed,request-lost"]

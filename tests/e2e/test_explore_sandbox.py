@@ -118,6 +118,7 @@ class Sandbox(Base):
             self.skipTest(err)
         self.assertEqual(status, 0, err)
 
+    @harness.slow
     def test_run_has_its_own_ports_pids_and_folders(self):
         hidden = tempfile.mkdtemp(dir="/tmp")
         self.addCleanup(shutil.rmtree, hidden)
@@ -254,6 +255,7 @@ client.stop()
 """, "--faults", "killed")
         self.assertEqual([row["result"] for row in results.values()], ["handled"])
 
+    @harness.slow
     def test_daemons_end_with_explore_even_if_it_is_killed(self):
         self.need_linux()
         pids = self.script("pids", "")

@@ -164,6 +164,7 @@ class Interruptions(Case):
         status, _, err = self.pc(folder, "follow", "--kill-at", "commit", "create", "/commit")
         self.assertEqual((status, "NodeExists" in err, self.status(folder)["running"]), (1, True, 3))
 
+    @harness.slow
     def test_the_leader_dies_in_the_followed_write_and_not_in_another(self):
         folder = self.serving()
         self.keep_busy(folder, rate=500)

@@ -120,12 +120,14 @@ class Hostnames(hostnames_case.Case):
             self.ok(folder, "up")
         self.assertNotEqual(self.status(folder)["headless"], env["ZOOKEEPER_HEADLESS"])
 
+    @harness.slow
     def test_the_certificates_contain_the_name_for_all(self):
         folder, env = self.named("3", "--tls=required")
         self.ok(folder, "kill", "1")
         env["ZOOKEEPER_CONNECT"] = env["ZOOKEEPER_HEADLESS"]
         self.assertIn("zookeeper", self.output(env, program("zkcli"), "ls", "/"))
 
+    @harness.slow
     def test_kazoo_keeps_its_session_with_the_name_for_all(self):
         """The restart is rolling, because kazoo stops reconnecting if the name has no address."""
         out = self.ok(None, "run", "-q", "-n", "3", "--hostnames", "--", "sh", "-c", 'ZOOKEEPER_CONNECT=$ZOOKEEPER_HEADLESS exec "$@"', "sh",

@@ -207,6 +207,7 @@ class Replace(Case):
 
 
 class Files(Case):
+    @harness.slow
     def test_as_people_save_them(self):
         folder = self.up(1)
         text = json.dumps(dict(GOOD, znodes=[{"path": "/\u00fc", "data": "\u20ac \U0001f600"}, {"path": "/b"}]), indent=1, ensure_ascii=False)

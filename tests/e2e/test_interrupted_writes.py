@@ -57,6 +57,7 @@ class Case(network_case.Case):
 
 
 class Isolated(Case):
+    @harness.slow
     def test_a_write_to_an_isolated_leader_is_discarded_by_heal(self):
         folder = self.up(3)
         old = self.leader(folder)
@@ -122,6 +123,7 @@ class Killed(Case):
     def test_after_one_commit_with_a_client_of_a_follower(self):
         self.check("commit", "follower", None)  # it got the reply if its server got the commit
 
+    @harness.slow
     def test_a_leader_that_starts_again_in_a_later_run(self):
         """Its followers had not received the write, so the log of the leader is truncated after `up`."""
         folder = self.up(3)

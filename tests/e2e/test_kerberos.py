@@ -126,6 +126,7 @@ class Kerberos(Case):
         self.ok(folder, "heal")
         self.ok(folder, "restart", "all")
 
+    @harness.slow
     def test_a_server_that_is_not_listed(self):
         """The host in the principal of a server must be in the list of servers."""
         folder = self.up("3", "--kerberos")
@@ -295,6 +296,7 @@ class CanonicalHosts(Settings):
         ens.wait_serving()
         self.conn(ens.leader().address).create("/a", b"x")
 
+    @harness.slow
     def test_servers(self):
         self.serves("ours", "ours", "ours")
 

@@ -192,6 +192,7 @@ class Boot(Case):
 
 
 class Faults(Case):
+    @harness.slow
     def test_kill_leader_tells_what_happened_and_a_new_leader_serves(self):
         folder = self.up(3)
         old = self.leader(folder)

@@ -58,6 +58,7 @@ class Scripts(Case):
         self.assertIn(COPY_FROM_COMPOSE, out)
         self.assertEqual([line for line in out.splitlines() if line.endswith(":") and len(line) > 80 and self.folder not in line], [])
 
+    @harness.slow
     def test_limits_are_named(self):
         for text in "if true; then " * 100 + ":" + "; fi" * 100, "".join("[ -d /%d ] && :\n" % i for i in range(12)):
             self.assertNotEqual(self.script("echo server.1=a:1:2 > /conf/zoo.cfg\n" + text + "\nzkServer.sh start")[2], [])

@@ -228,6 +228,7 @@ class AddAndRemove(Case):
             zk.reconfig(None, "4", None)
         self.assertEqual([(a.perms, a.id.scheme) for a in zk.get_acls("/zookeeper/config")[0]], [(1, "world")])
 
+    @harness.slow
     def test_whoever_interrupts_it(self):
         folder = self.start()
         for args, after in ((("add",), [1, 2, 3, 4]), (("remove", "1"), [2, 3, 4])):
@@ -346,6 +347,7 @@ class ByClients(Case):
         self.wait_server(folder, sid, client="127.0.0.1:%d" % client, quorum=quorum, role="observer")
         self.assert_all_lists_agree(folder)
 
+    @harness.slow
     def test_one_that_somebody_runs_himself(self):
         folder, own = self.start(3, "--set", "skipACL=yes"), os.path.join(self.folder, "own")
         client, quorum, election = (ports.take() for _ in range(3))
@@ -449,6 +451,7 @@ class Versions(Case):
         self.assertEqual(self.again(folder), added)
         self.assert_all_lists_agree(folder)
 
+    @harness.slow
     def test_a_list_that_changes_has_a_later_one(self):
         folder = self.start(3)
         self.ok(folder, "remove", "zoo3")

@@ -77,6 +77,7 @@ class Containers(Machines):
         for name, mode in modes.items():
             wait_for("%s to be %s" % (name, mode), lambda name=name, mode=mode: self.mode(machine, int(name[3:])) == mode)
 
+    @harness.slow
     def test_a_member_comes_back_with_another_address(self):
         hosts = "127.0.1.1 zoo1\n127.0.1.2 zoo2\n127.0.1.%d zoo3\n"
         m = self.machine(hosts % 3)

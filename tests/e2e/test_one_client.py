@@ -171,6 +171,7 @@ class OneClient(Rules, launcher_case.Case):
         self.ok(folder, "up", str(n), "--fast", "--tick", "200ms", "--set", "maxSessionTimeout=20000", "--set", "syncLimit=50")
         return folder
 
+    @harness.slow
     def test_the_holder_of_a_lock_is_cut_off(self):
         self.assertIn("`drop-clients --cut --owner /locks/a` blocked", " ".join(self.check_the_holder_of_a_lock_is_cut_off(self.up()).split()))
 
@@ -184,6 +185,7 @@ class OneClient(Rules, launcher_case.Case):
     def test_one_client_is_reset_and_refused(self):
         self.check_one_client_is_reset_and_refused(self.up(1))
 
+    @harness.slow
     def test_expire_finds_the_holder_of_a_lock(self):
         self.check_expire_finds_the_holder_of_a_lock(self.up())
 

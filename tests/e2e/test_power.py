@@ -245,6 +245,7 @@ class PowerLossWithoutSyncs(PowerLoss):
     """Tests that a relaxed server loses the same data as one that syncs."""
     more_conf = ["forceSync=no"]
 
+    @harness.slow
     def test_who_goes_without(self):
         folder = self.cluster("fast")
         for args, force in (((), False), (("--set", "forceSync=yes"), True)):
@@ -349,6 +350,7 @@ class Steps(Case):
         self.assert_faults(folder)
         self.write_and_read(folder)
 
+    @harness.slow
     def test_what_makes_no_sense(self):
         folder = self.up(3)
         follower = self.others(folder, self.leader(folder)["name"])[0]

@@ -58,6 +58,7 @@ class Case(remedies_case.Case):
 
 
 class Purge(Case):
+    @harness.slow
     def test_after_an_automatic_purge(self):
         m = self.filled()
         m.stop()

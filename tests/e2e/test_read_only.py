@@ -284,6 +284,7 @@ class Launcher(harness.Case):
         self.assertEqual(r.returncode, status, "%s: %s" % (words, r.stdout))
         return r.stdout
 
+    @harness.slow
     def test_a_member_is_read_only(self):
         self.folder = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-")
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)

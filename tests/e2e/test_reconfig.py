@@ -168,6 +168,7 @@ class Shown(ReconfigCase):
 
 
 class Roles(ReconfigCase):
+    @harness.slow
     def test_a_follower_observes_and_votes_again(self):
         ens = self.start(4)
         m = ens.followers()[0]
@@ -313,6 +314,7 @@ class Moving(ReconfigCase):
             ens.wait_serving()
         self.restart_all(ens.members)
 
+    @harness.slow
     def test_who_slept_through_it_finds_one_that_stayed(self):
         ens = self.start(3)
         asleep = ens.followers()[0]
@@ -358,6 +360,7 @@ class Joining(ReconfigCase):
         self.agree(ens.members, [1, 2, 3, 4])
         self.restart_all([m])
 
+    @harness.slow
     def test_one_whose_id_is_the_smallest(self):
         """The server with the higher sid connects, but the others do not have its address."""
         ens = self.start(4)

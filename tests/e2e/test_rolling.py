@@ -83,6 +83,7 @@ class Rolling(Case):
         with open(path) as f:
             self.assertEqual(f.read(), text)
 
+    @harness.slow
     def test_a_setting_after_a_change_of_the_members(self):
         folder = self.cluster()
         self.ok(folder, "up", "3", "--fast", "--reconfig")
@@ -91,6 +92,7 @@ class Rolling(Case):
         self.ok(folder, "remove", "4")
         self.assertEqual(self.values(folder, "maxClientCnxns"), ["7"] * 3)
 
+    @harness.slow
     def test_a_server_that_fails_stops_the_restart(self):
         folder = self.up()
         before = self.pids(folder)

@@ -544,6 +544,7 @@ class TestStores(harness.Case):
             shutil.copy(c["server-java.jks"], c["server.pem.p12"])
             self.serves("alice", **self.options("ssl.keyStore", c["server.pem.p12"], "PEM"), **self.options("ssl.trustStore", c["ca.pem"], "JKS"))
 
+    @harness.slow
     def test_a_certificate_that_is_itself_trusted(self):
         """Java trusts such a certificate although it has expired and was issued for a server."""
         need_openssl()

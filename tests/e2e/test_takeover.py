@@ -58,6 +58,7 @@ class Exported(Case):
         self.assertGreater(len(want), 5)
         return want
 
+    @harness.slow
     def test_start_refuses_and_import_mends_it(self):
         m = self.single(options={"extendedTypesEnabled": "true"})
         want = self.exported(m)
@@ -110,6 +111,7 @@ class Exported(Case):
         self.assertEqual(zkserver("import", m.cfg)[0], EXIT_DATA_DIR)
         self.started(m)
 
+    @harness.slow
     def test_a_member_can_get_everything_from_the_others(self):
         ens = self.ensemble(3)
         m = ens[3]

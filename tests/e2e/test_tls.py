@@ -361,6 +361,7 @@ class Sasl(Case):
         with self.assertRaises(AssertionError):
             self.quorum_login(folder)
 
+    @harness.slow
     def test_users_of_an_earlier_version(self):
         """A folder without the user for connections between servers gets it, and keeps the others."""
         folder = self.up("3", "--sasl")

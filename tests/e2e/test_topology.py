@@ -45,6 +45,7 @@ class Topology(launcher_case.Case):
         self.ok(folder, "up", "3", "--observers", "0")
         self.assertEqual(len(self.servers(folder)), 3)
 
+    @harness.slow
     def test_tick_and_any_line(self):
         folder = self.cluster()
         self.ok(folder, "up", "3", "--tick", "200ms", "--set", "syncLimit=3", "--set", "maxClientCnxns=7",
@@ -157,6 +158,7 @@ class Topology(launcher_case.Case):
         self.assertEqual(status, 2, out + err)
         self.ok(other, "up", "1")
 
+    @harness.slow
     def test_ports(self):
         folder = self.cluster()
         # A part of the range from which parallel tests take single ports. If one of them is in use, another part is tried.
@@ -330,6 +332,7 @@ class Finding(launcher_case.Case):
                 self.assertEqual(zsh.offers(line), offered, words)
         self.assertEqual(self.ok(None, "completion", "--values", "pseudo-cluster wait l"), "serving\nleader\nrole\nread-only\nznode\nchildren\n")
 
+    @harness.slow
     def test_completion_knows_every_verb_and_its_options(self):
         if not shutil.which("bash"):
             self.skipTest("there is no bash")

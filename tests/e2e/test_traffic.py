@@ -133,6 +133,7 @@ class Traffic(data_case.Case):
         for wrong in ("rate=x", "speed=1", "lock,reads=1"):
             self.assertEqual(run("--traffic", wrong, "--", "true").returncode, 2, wrong)
 
+    @harness.slow
     def test_a_failed_command_leaves_a_report(self):
         path = os.path.join(self.folder, "reports", "failed.html")
         env = {k: v for k, v in self.env.items() if k != "PSEUDO_CLUSTER_DIR"}

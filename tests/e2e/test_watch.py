@@ -189,6 +189,7 @@ class Screen(Case):
         t.see(r"FAULTS .*\bzoo1 \| zoo2\b.*\n +zoo1\b.*\b30 ms")
         t.see(r"LINKS +cut 2,[^\n]* \+30 ms +cut 1")
 
+    @harness.slow
     def test_another_size(self):
         folder = self.up(3)
         t = self.watch(folder)
@@ -255,6 +256,7 @@ class Lines(Case):
         self.assertNotIn("\x1b", said)
         self.assertRegex(said, self.KILLED)
 
+    @harness.slow
     def test_on_a_terminal_that_cannot(self):
         for args, env in (((), {"TERM": "dumb"}), (("--lines",), {"TERM": "xterm"})):
             folder = self.up(3, "c" + str(len(args)))

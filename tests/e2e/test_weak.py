@@ -412,6 +412,7 @@ class Faults(Ensemble):
         wait_for("the session to end", lambda: writer.exists(self.root + "/own") is None)
         self.told("late-heartbeats")
 
+    @harness.slow
     def test_late_upgrade(self):
         self.begin(*self.LOCAL)
         _, one, other = self.roles()
