@@ -48,6 +48,14 @@ class Members(Case):
         self.ok(folder, "down")
         self.assertEqual(len(self.objects(folder, "up", "3", "--observers", "0")[0]["servers"]), 3)
 
+    def test_a_new_voter_starts_last_if_the_restarts_cause_elections(self):
+        folder = self.up(4)
+        self.ok(folder, "stop", "1")
+        *facts, end = self.objects(folder, "add")
+        self.assert_changed(end, "added", 5, voters=5, running=4, needed=3)
+        started = [f["sid"] for f in facts if f["fact"] == "started"]
+        self.assertEqual((sorted(started[:-1]), started[-1]), ([2, 3, 4], 5))
+
     def test_down_to_one_and_up_again(self):
         folder = self.up(3)
         w = Writer(self, self.status(folder)["connect"])

@@ -9,6 +9,7 @@ struct changing {
     int at; /* index of the server that joins or leaves; -1 when it has */
     bool leaves, keep_data;
     bool deposing;         /* the leaving leader is restarted so that another one is elected */
+    bool starts_last;      /* the new server has not started yet, and waits for the restarts of the others */
     struct server *moving; /* the server being stopped, started or restarted */
     size_t total;          /* how many servers need the new list */
     struct quorum before;  /* of the previous list */
