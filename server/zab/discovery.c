@@ -112,13 +112,13 @@ static void leader_choose_epoch(struct zab *z)
     struct leader *ld = &z->leader;
     ld->epoch = z->accepted_epoch = newest + 1;
     ld->ticket = history_store_epochs(&z->history, z->u, z->accepted_epoch, z->current_epoch);
-    leader_move(z, LEADER_EPOCH_STORING);
+    leader_begin_phase(z, LEADER_EPOCH_STORING);
     zab_event(z, TRACE_EPOCH_PROPOSED, ld->epoch, 0, 0, 0);
 }
 
 static void leader_announce_epoch(struct zab *z)
 {
-    leader_move(z, LEADER_EPOCH);
+    leader_begin_phase(z, LEADER_EPOCH);
     peers_each(l, z) {
         if (peer_of(l)->phase == PEER_INFORMED) leader_send_epoch(z, peer_of(l));
     }
@@ -137,7 +137,7 @@ static void leader_establish_epoch(struct zab *z)
     /* The leader's log is now the history of the new epoch. */
     z->current_epoch = ld->epoch;
     ld->ticket = history_store_epochs(&z->history, z->u, z->accepted_epoch, z->current_epoch);
-    leader_move(z, LEADER_SYNC);
+    leader_begin_phase(z, LEADER_SYNC);
     z->election.decided.peer_epoch = ld->epoch;
     zab_event(z, TRACE_EPOCH, ld->epoch, 0, 0, 0);
 

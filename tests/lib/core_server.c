@@ -5,25 +5,19 @@
 #include "wire/snap_stream.h"
 #include "wire/txn_records.h"
 
-void hear_notification(struct driver *d, int64_t from, const struct notification *n)
-{
-    struct bytes b = {0};
-    notification_put(&b, n);
-    bytes_consume(&b, 4);
-    driver_frame(d, LINK_ELECTION, from, bytes_slice(&b));
-    bytes_free(&b);
-}
-
 void hear_vote(struct driver *d, int64_t from, enum peer_state state, int64_t leader, int64_t zxid, int64_t peer_epoch,
                int64_t round)
 {
-    struct notification n = {.state = state,
-                             .leader = leader,
-                             .zxid = zxid,
-                             .election_epoch = round,
-                             .peer_epoch = peer_epoch,
-                             .config = SLICE_OF("version=0")};
-    hear_notification(d, from, &n);
+    struct bytes b = {0};
+    notification_put(&b, &(struct notification){.state = state,
+                                                .leader = leader,
+                                                .zxid = zxid,
+                                                .election_epoch = round,
+                                                .peer_epoch = peer_epoch,
+                                                .config = SLICE_OF("version=0")});
+    bytes_consume(&b, 4);
+    driver_frame(d, LINK_ELECTION, from, bytes_slice(&b));
+    bytes_free(&b);
 }
 
 void hear_data(struct driver *d, enum link_kind kind, int64_t id, int32_t type, int64_t zxid, struct slice data)

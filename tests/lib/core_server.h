@@ -11,7 +11,6 @@
 /* Sends a notification from a member whose election link is up. */
 void hear_vote(struct driver *d, int64_t from, enum peer_state state, int64_t leader, int64_t zxid, int64_t peer_epoch,
                int64_t round);
-void hear_notification(struct driver *d, int64_t from, const struct notification *n);
 
 /* Sends a packet from a learner (kind LINK_LEARNER) or from the leader (LINK_LEADER). */
 void hear(struct driver *d, enum link_kind kind, int64_t id, int32_t type, int64_t zxid);

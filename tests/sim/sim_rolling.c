@@ -1,12 +1,9 @@
 /* A change of the members by rolling restarts. */
 #include "tests/sim/sim_rolling.h"
 
-#include <inttypes.h>
-
 #include "tests/sim/sim_check.h"
 #include "tests/sim/sim_members.h"
 #include "tests/sim/sim_quorum.h"
-#include "tests/sim/sim_recovery.h"
 
 void rolling_choose(struct sim_plan *p, uint64_t seed, bool always)
 {
@@ -29,7 +26,7 @@ void rolling_choose(struct sim_plan *p, uint64_t seed, bool always)
     p->fault_to_us = p->fault_from_us + SECONDS(30);
 }
 
-/* --- the rule --- */
+/* --- the state of the ensemble --- */
 
 static bool works(const struct sim_server *s)
 {
@@ -53,26 +50,11 @@ static struct sim_server *working_leader(struct world *w)
     return NULL;
 }
 
-/* Returns the time limit for the election after the next step. If each running voter serves, the election has no reason
- * to wait for initLimit or syncLimit. A deposed leader may keep its followers for a tick. */
-static int64_t next_limit_us(const struct world *w)
+/* Waits for a leader, so that clients write between the steps. The votes may stay split until the next step. */
+static void await_leader(struct world *w)
 {
-    for (int i = 0; i < w->plan.voters; i++) {
-        const struct sim_server *s = &w->servers[i];
-        if (s->core && (server_is_paused(s) || !zab_serving(core_zab(s->core)))) return leader_bound_us(w);
-    }
-    return SECONDS(1) + MS(w->plan.tick_ms + 2 * w->plan.wait_ms);
-}
-
-static void expect_leader(struct world *w, int64_t limit_us)
-{
-    int64_t since = w->now;
-    while (!w->violation && w->now < w->plan.fault_to_us && has_common_quorum(w) && !working_leader(w)) {
-        if (w->now - since > limit_us)
-            violation(w, "servers with different lists of members elect a leader",
-                      "they have had none for %" PRId64 " ms", (w->now - since) / 1000);
-        world_run(w, w->now + MS(10));
-    }
+    int64_t until = w->now + SECONDS(2);
+    while (!w->violation && w->now < until && has_common_quorum(w) && !working_leader(w)) world_run(w, w->now + MS(10));
 }
 
 /* --- the operator --- */
@@ -86,8 +68,8 @@ static void restart(struct sim_server *s, bool lists_all)
     server_boot(s);
 }
 
-/* Restarts, kills or freezes a server. Returns true if it is frozen, which only a timeout detects. */
-static bool take_step(struct world *w)
+/* Restarts, kills or freezes a server. */
+static void take_step(struct world *w)
 {
     struct sim_server *s = working_leader(w);
     if (!s || world_once_in(w, 2)) s = &w->servers[world_below(w, w->n_servers)];
@@ -101,17 +83,15 @@ static bool take_step(struct world *w)
     } else {
         server_kill(s);
     }
-    return server_is_paused(s);
 }
 
 void rolling_run(struct world *w)
 {
     world_run(w, w->plan.fault_from_us);
     while (!w->violation && w->now < w->plan.fault_to_us) {
-        int64_t limit_us = next_limit_us(w);
-        if (take_step(w)) limit_us = leader_bound_us(w);
+        take_step(w);
         world_run(w, w->now + world_below(w, MS(300)));
-        expect_leader(w, limit_us);
+        await_leader(w);
     }
 
     for (int i = 0; i < w->n_servers; i++)

@@ -1,6 +1,7 @@
 /* A change of the members by rolling restarts, without reconfigEnabled. One voter is being added or removed, so only
  * some servers list it. Servers restart with either list, fail and return in any order, as after a change that was
- * interrupted or reverted. Whenever a quorum works without that voter, a leader must serve in time. */
+ * interrupted or reverted. The votes may stay split while the lists differ. No transaction may be lost, and a leader
+ * must serve in time after the lists agree. */
 #ifndef SIM_ROLLING_H
 #define SIM_ROLLING_H
 

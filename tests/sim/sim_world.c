@@ -184,6 +184,7 @@ void server_boot(struct sim_server *s)
     timer_clear(w, &s->restart);
     if (s->core) return;
     s->boots++;
+    s->candidacies = 0;
     s->config.seed = hash_u64(w->seed * 1000 + (uint64_t)s->sid * 100 + (uint64_t)s->boots);
     trace_server(s, "boots");
     if (disk_driver && !disk_driver->boot(s)) return;

@@ -269,6 +269,7 @@ struct sim_server {
     struct disk disk;
     int64_t down_us; /* time until the restart after such a crash */
     int boots;
+    int candidacies; /* how often it may have failed to lead since it booted or served (sim_recovery.c) */
     bool foreign; /* it has data that the majority has lost */
     bool refused; /* the server has reported that */
     bool gap_due; /* its next DIFF gets a gap if it is long enough */
@@ -300,6 +301,7 @@ struct leaderless {
     unsigned quorum; /* a bit for each server's index */
     int boots;       /* of all servers; a restart begins a new time */
     int64_t since, next_check;
+    int64_t waits_us;        /* how long a server of the quorum may stand later, as of `since` */
     int64_t preferred_until; /* the servers may disagree about a chosen successor until this time */
 };
 

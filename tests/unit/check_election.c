@@ -766,6 +766,13 @@ TEST(a_vote_for_an_unlisted_server_withdraws_the_previous_vote)
     ck_assert_int_eq(state(), PEER_LOOKING);
 }
 
+TEST(the_round_of_a_vote_for_an_unlisted_server_applies)
+{
+    look();
+    hear_vote(&d, 2, PEER_LOOKING, 5, 0, 0, 23);
+    ck_event(&d, TRACE_VOTE, "vote leader=1 epoch=0 zxid=0x0 round=23");
+}
+
 TEST(a_follower_leaves_a_leader_that_looks_again)
 {
     driver_new(&d, 1, 3, 0);
@@ -823,134 +830,128 @@ static const char *next_vote(void)
     return vote;
 }
 
-/* Server 2 behaves like an Apache member: it keeps its vote for the dead server 5, and never starts a round. */
-TEST(a_vote_for_a_dead_server_causes_a_new_round)
+/* --- a server that has failed to lead stands later --- */
+
+enum { STEP_US = 300 * 1000 + DRIVER_SYNC_LIMIT * DRIVER_TICK_US / 2 };
+
+static void start_with_five(int64_t self)
 {
-    driver_new(&d, 1, 5, 0);
-    driver_boot(&d, 0, 0);
-    driver_time(&d, d.config.init_limit * DRIVER_TICK_US);
-    for (int64_t sid = 2; sid <= 3; sid++) driver_up(&d, LINK_ELECTION, sid);
-    hear_vote(&d, 2, PEER_LOOKING, 5, 0, 0, 1);
-    hear_vote(&d, 3, PEER_LOOKING, 3, 0, 0, 1);
-    ck_assert_str_eq(next_vote(), "vote leader=1 epoch=0 zxid=0x0 round=2");
-}
-
-/* The servers 1 and 2 reach only server 3. They vote for it, but never see the quorum that they need to follow it. */
-TEST(a_server_that_has_failed_to_lead_gives_the_others_another_chance)
-{
-    driver_new(&d, 3, 5, 0);
-    driver_boot(&d, 0, 0);
-    for (int64_t sid = 1; sid <= 5; sid++)
-        if (sid != 3) driver_up(&d, LINK_ELECTION, sid);
-    for (int64_t sid = 1; sid <= 2; sid++) hear_vote(&d, sid, PEER_LOOKING, 4, 0, 0, 1);
-    ck_assert_str_eq(next_vote(), "vote leader=3 epoch=0 zxid=0x0 round=2"); /* Server 4 has failed. */
-
-    for (int64_t sid = 1; sid <= 2; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 0, 2);
-    ck_assert_str_eq(next_vote(), "vote leader=3 epoch=0 zxid=0x0 round=3");
-
-    hear_vote(&d, 4, PEER_LOOKING, 4, 0, 0, 3);
-    ck_event(&d, TRACE_VOTE, "vote leader=4 epoch=0 zxid=0x0 round=3");
-}
-
-TEST(a_server_that_has_failed_to_lead_does_not_vote_for_an_older_history)
-{
-    driver_new(&d, 3, 5, 0);
+    driver_new(&d, self, 5, 0);
     driver_boot(&d, 1, 1);
     for (int64_t sid = 1; sid <= 5; sid++)
-        if (sid != 3) driver_up(&d, LINK_ELECTION, sid);
-    for (int64_t sid = 1; sid <= 2; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 1, 1);
-    ck_assert_str_eq(next_vote(), "vote leader=3 epoch=1 zxid=0x0 round=2");
+        if (sid != self) driver_up(&d, LINK_ELECTION, sid);
+}
 
+/* Server 3 wins the round, but no follower connects within initLimit. */
+static void fail_to_lead(int64_t round)
+{
+    for (int64_t sid = 1; sid <= 2; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 1, round);
+    driver_time(&d, 200 * 1000);
+    ck_assert_int_eq(state(), PEER_LEADING);
+    driver_forget(&d);
+    driver_time(&d, DRIVER_INIT_LIMIT * DRIVER_TICK_US);
+    ck_assert_int_eq(state(), PEER_LOOKING);
+}
+
+/* Checks that server 3 votes for itself in this round after exactly this time. */
+static void expect_to_stand(int64_t after_us, int64_t round)
+{
+    char vote[64];
+    snprintf(vote, sizeof vote, "vote leader=3 epoch=1 zxid=0x0 round=%" PRId64, round);
+    if (after_us > 0) {
+        driver_time(&d, after_us - 1);
+        ck_event(&d, TRACE_VOTE, "");
+        driver_time(&d, 1);
+    }
+    ck_event(&d, TRACE_VOTE, vote);
+}
+
+TEST(each_failure_adds_a_step_to_the_wait)
+{
+    start_with_five(3);
+    for (int64_t round = 1; round <= 3; round++) {
+        fail_to_lead(round);
+        expect_to_stand(round * STEP_US, round + 1);
+    }
+}
+
+TEST(a_waiting_server_votes_for_an_equal_history_but_not_for_an_older_one)
+{
+    start_with_five(3);
+    fail_to_lead(1);
     hear_vote(&d, 4, PEER_LOOKING, 4, 0, 0, 2);
     ck_event(&d, TRACE_VOTE, "");
+
+    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 1, 2);
+    ck_event(&d, TRACE_VOTE, "vote leader=1 epoch=1 zxid=0x0 round=2");
+    expect_to_stand(STEP_US, 2);
 }
 
-/* Server 5 is elected and fails to lead. In round 2, the servers 2 and 3 keep their vote for it. */
-static void split_after_a_failure(void)
+TEST(a_server_keeps_a_better_vote_after_its_wait)
 {
-    driver_new(&d, 1, 5, 0);
-    d.config.sync_limit = 2;
-    driver_boot(&d, 1, 1);
-    for (int64_t sid = 2; sid <= 5; sid++) driver_up(&d, LINK_ELECTION, sid);
-    for (int64_t sid = 2; sid <= 5; sid++) hear_vote(&d, sid, PEER_LOOKING, 5, 0, 1, 1);
-    ck_assert_str_eq(next_vote(), "vote leader=1 epoch=1 zxid=0x0 round=2");
-
-    for (int64_t sid = 2; sid <= 3; sid++) hear_vote(&d, sid, PEER_LOOKING, 5, 0, 1, 2);
-    ck_assert_str_eq(next_vote(), "vote leader=1 epoch=1 zxid=0x0 round=3");
+    start_with_five(3);
+    fail_to_lead(1);
+    hear_vote(&d, 4, PEER_LOOKING, 4, 0, 1, 2);
+    ck_event(&d, TRACE_VOTE, "vote leader=4 epoch=1 zxid=0x0 round=2");
+    ck_assert_str_eq(next_vote(), "");
 }
 
-/* Returns the candidate of the last new vote, or 0 if there is none. */
-static int64_t last_choice(void)
+TEST(a_server_does_not_wait_if_the_others_are_no_quorum)
 {
-    int64_t chosen = 0;
-    for (const char *vote; *(vote = driver_event(&d, TRACE_VOTE));) sscanf(vote, "vote leader=%" SCNd64, &chosen);
-    return chosen;
+    start_with_five(3);
+    for (int64_t sid = 4; sid <= 5; sid++) driver_down(&d, LINK_ELECTION, sid, REASON_RESET);
+    for (int64_t sid = 4; sid <= 5; sid++) driver_down(&d, LINK_ELECTION, sid, REASON_REFUSED);
+    fail_to_lead(1);
+    expect_to_stand(0, 2);
+
+    /* That failure does not add to a later wait. */
+    for (int64_t sid = 4; sid <= 5; sid++) driver_up(&d, LINK_ELECTION, sid);
+    fail_to_lead(2);
+    expect_to_stand(STEP_US, 3);
 }
 
-/* Each row: a round, the candidate whose turn it is, its epoch, and the result if the servers 5 and 4 vote too. */
+/* Each row: the vote of server 1, the time until it starts the next round, and the wait of server 3 in that round. */
 static const struct {
-    int64_t round, candidate, epoch, chosen;
-} turns[] = {
-    {3, 2, 1, 2}, /* the turn outranks a higher sid */
-    {3, 2, 0, 4}, /* but not the history of the voter; then the failed member stays excluded */
-    {4, 1, 1, 1}, /* a server keeps the vote for itself in its own turn */
-    {5, 5, 1, 5}, /* the failed member gets its turn */
+    int64_t vote, lasts_us, wait_us;
+} attempts[] = {
+    {3, 300 * 1000, STEP_US}, /* server 3 may have won without receiving the other votes */
+    {3, 300 * 1000 - 1, 0},   /* the attempt was no longer than an election */
+    {1, 60 * 1000 * 1000, 0}, /* no server has voted for server 3 */
 };
 
-TEST_LOOP(candidates_take_turns_after_a_split, 0, sizeof turns / sizeof *turns)
+TEST_LOOP(a_failure_needs_a_supporter_and_some_time, 0, sizeof attempts / sizeof *attempts)
 {
-    split_after_a_failure();
-    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, turns[_i].round);
-    hear_vote(&d, 4, PEER_LOOKING, 4, 0, 1, turns[_i].round);
-    hear_vote(&d, 2, PEER_LOOKING, turns[_i].candidate, 0, turns[_i].epoch, turns[_i].round);
-    ck_assert_int_eq(last_choice(), turns[_i].chosen);
+    start_with_five(3);
+    hear_vote(&d, 1, PEER_LOOKING, attempts[_i].vote, 0, 1, 1);
+    driver_time(&d, attempts[_i].lasts_us);
+    driver_forget(&d);
+    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 2);
+    expect_to_stand(attempts[_i].wait_us, 2);
 }
 
-/* The servers 2 to 4 agree on a candidate that this server does not list, and wait for electionWait. */
-TEST(a_split_lasts_longer_than_the_wait_of_a_quorum)
+/* Server 3 has a supporter, and much later a better vote arrives. The quorum may have waited for server 3 meanwhile. */
+TEST(a_late_change_of_the_vote_is_a_failure)
 {
-    driver_new(&d, 1, 4, 0);
-    d.config.sync_limit = 2;
-    d.config.election_wait_ms = 2 * DRIVER_TICK_US / 1000;
-    driver_boot(&d, 1, 1);
-    for (int64_t sid = 2; sid <= 4; sid++) driver_up(&d, LINK_ELECTION, sid);
-    for (int64_t sid = 2; sid <= 4; sid++) hear_vote(&d, sid, PEER_LOOKING, 5, 0, 1, 1);
+    start_with_five(3);
+    hear_vote(&d, 1, PEER_LOOKING, 3, 0, 1, 1);
+    driver_time(&d, 300 * 1000);
+    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
     driver_forget(&d);
+    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 2);
+    expect_to_stand(STEP_US, 2);
+}
 
-    driver_time(&d, 2 * DRIVER_TICK_US);
-    ck_event(&d, TRACE_VOTE, "");
+/* The other servers use the same order of votes, whether or not a candidate has failed. */
+TEST(a_voter_elects_a_failed_leader_again)
+{
+    start_with_five(1);
+    for (int64_t sid = 2; sid <= 5; sid++) hear_vote(&d, sid, PEER_LOOKING, 5, 0, 1, 1);
     ck_assert_str_eq(next_vote(), "vote leader=1 epoch=1 zxid=0x0 round=2");
+    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 2);
+    ck_event(&d, TRACE_VOTE, "vote leader=5 epoch=1 zxid=0x0 round=2");
 }
 
-/* The voters can need the vote of this observer for a proposed configuration that it has not received. So it must not
- * avoid the failed server 3 forever. Round 3 is the turn of that server. */
-TEST(a_server_without_a_vote_joins_the_turns)
-{
-    driver_new(&d, 4, 3, 1);
-    d.config.sync_limit = 1;
-    driver_boot(&d, 1, 1);
-    for (int64_t sid = 1; sid <= 3; sid++) driver_up(&d, LINK_ELECTION, sid);
-    for (int64_t sid = 1; sid <= 3; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 1, 1);
-    driver_time(&d, d.config.init_limit * DRIVER_TICK_US);
-
-    for (int64_t round = 2; round <= 3; round++) {
-        ck_assert_int_eq(state(), PEER_LOOKING);
-        hear_vote(&d, 2, PEER_LOOKING, 2, 0, 1, round);
-        for (int64_t sid = 1; sid <= 3; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 1, round);
-        driver_time(&d, DRIVER_TICK_US / 2);
-    }
-    ck_assert_int_eq(state(), PEER_OBSERVING);
-}
-
-/* A voter that starts later knows nothing of the turns. */
-TEST(the_turns_end_if_no_quorum_answers)
-{
-    split_after_a_failure();
-    ck_assert_str_eq(next_vote(), "vote leader=1 epoch=1 zxid=0x0 round=4");
-    driver_forget(&d);
-    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 4);
-    ck_event(&d, TRACE_VOTE, "vote leader=5 epoch=1 zxid=0x0 round=4");
-}
+/* --- late events --- */
 
 /* The deadlines of the decision, of the next notification and of read-only mode have all passed. */
 TEST(a_late_timer_only_ends_the_election)
@@ -979,80 +980,3 @@ TEST(events_of_a_closed_link_to_a_stranger_are_ignored)
 }
 
 UNIT("election")
-
-/* --- rolling restarts that add server 5 --- */
-
-CASE("different lists", NULL, teardown)
-
-#define FOUR_VOTERS "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2\n"
-
-static void start_with_five(int64_t self)
-{
-    driver_new(&d, self, 5, 0);
-    driver_boot(&d, 1, 1);
-    for (int64_t sid = 1; sid <= 5; sid++)
-        if (sid != self) driver_up(&d, LINK_ELECTION, sid);
-}
-
-/* Sends the vote of a server for itself, with its list of members. */
-static void hear_list(int64_t from, const char *list, int64_t epoch, int64_t round)
-{
-    struct notification n = {.state = PEER_LOOKING, .leader = from, .election_epoch = round, .peer_epoch = epoch};
-    n.config = slice_str(list);
-    hear_notification(&d, from, &n);
-}
-
-TEST(the_round_of_a_vote_for_an_unlisted_server_applies)
-{
-    look();
-    hear_vote(&d, 2, PEER_LOOKING, 5, 0, 0, 23);
-    ck_event(&d, TRACE_VOTE, "vote leader=1 epoch=0 zxid=0x0 round=23");
-}
-
-/* Each row: the list of server 4, and the choice of server 1 between the servers 4 and 5. */
-static const struct {
-    const char *list;
-    int64_t chosen;
-} lists[] = {
-    {FOUR_VOTERS, 4},
-    {FOUR_VOTERS "server.5=e:1:2:observer\n", 4},
-    {FOUR_VOTERS "server.5=e:1:2\n", 5}, /* only the addresses differ */
-    {FOUR_VOTERS "nonsense\n", 5},
-    {"", 5},
-};
-
-TEST_LOOP(a_candidate_that_a_voter_does_not_list_ranks_last, 0, sizeof lists / sizeof *lists)
-{
-    start_with_five(1);
-    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
-    hear_list(4, lists[_i].list, 1, 1);
-    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
-    ck_assert_int_eq(last_choice(), lists[_i].chosen);
-}
-
-TEST(the_list_of_a_silent_voter_does_not_apply)
-{
-    start_with_five(1);
-    hear_list(4, FOUR_VOTERS, 1, 1);
-    driver_time(&d, 2100 * 1000);
-    hear_vote(&d, 5, PEER_LOOKING, 5, 0, 1, 1);
-    ck_assert_int_eq(last_choice(), 5);
-}
-
-TEST(an_unlisted_server_yields_only_to_a_complete_history)
-{
-    start_with_five(5);
-    hear_list(4, FOUR_VOTERS, 0, 1);
-    ck_assert_int_eq(last_choice(), 5);
-
-    hear_list(3, FOUR_VOTERS, 1, 1);
-    ck_assert_int_eq(last_choice(), 3);
-}
-
-/* Round 6 belongs to server 2 among four candidates, and to server 4 among five. */
-TEST(servers_with_different_lists_take_the_same_turns)
-{
-    split_after_a_failure();
-    for (int64_t sid = 4; sid >= 2; sid--) hear_list(sid, FOUR_VOTERS, 1, 6);
-    ck_assert_int_eq(last_choice(), 2);
-}

@@ -304,6 +304,24 @@ TEST(without_a_quorum_of_newleader_acks_it_gives_up)
     ck_assert(!serving());
 }
 
+TEST(each_phase_of_a_recovery_has_its_own_init_limit)
+{
+    const int64_t almost_us = DRIVER_INIT_LIMIT * DRIVER_TICK_US - 1;
+    lead(3, 0);
+    d.holds_disk = true;
+    lead_elected(&d, -1, -1);
+    driver_time(&d, almost_us);
+    learner_comes(&d, 2, 0, false);
+    driver_time(&d, DRIVER_SYNC_LIMIT * DRIVER_TICK_US);
+    driver_persist(&d);
+    driver_time(&d, almost_us);
+    learner_acks_epoch(&d, 2, 0, 0);
+    driver_time(&d, almost_us);
+    driver_persist(&d);
+    learner_acks(&d, 2, Z(1, 0));
+    ck_assert(serving());
+}
+
 /* --- phase 2: one history --- */
 
 CASE("history", NULL, teardown)
