@@ -232,14 +232,15 @@ struct history_limits probe_limits(const char *address, struct tls_context *tls,
     zk_abandon(zk);
     if (tick_us <= 0) return (struct history_limits){0};
 
-    /* Each faulty server can win one election in vain. */
+    /* docs/design.md derives both limits. Each faulty server can win one election in vain. */
     int tolerated = has_groups ? 0 : (voters - 1) / 2;
-    int64_t attempt_us = 2 * init * tick_us + CONNECT_US;
+    int64_t healthy_us = (2 * init + sync) * tick_us + CONNECT_US + LATE_US;
+    int64_t attempt_us = (3 * init + sync) * tick_us + CONNECT_US;
     return (struct history_limits){
         .report_us = tick_us,
         .detect_us = (sync + 2) * tick_us,
         .expire_us = 3 * tick_us + LATE_US,
-        .recover_us = sync * tick_us + (1 + tolerated) * attempt_us + LATE_US,
+        .recover_us = healthy_us + tolerated * attempt_us,
         .tolerated = tolerated,
     };
 }
