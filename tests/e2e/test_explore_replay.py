@@ -266,9 +266,8 @@ class Test(unittest.TestCase):
                 zk.delete(path)
         zk.stop()
 """
-        self.assertEqual(self.reasons(text, "--faults", "reply-lost,request-lost", "--separately"), {
-            "create /setup:reply lost": "test-code", "create /test:reply lost": "test-code", "create /application:reply lost": "own-write",
-            **{f"delete {path}:request lost": "test-code" for path in ("/setup", "/test", "/application")}})
+        self.assertEqual(self.reasons(text, "--faults", "reply-lost,request-lost", "--separately"),
+                         {"create /test:reply lost": "test-code", "create /application:reply lost": "own-write"})
 
     def test_the_ephemeral_znode_of_a_test(self):
         """The test stands in for a member. Only the run with the lost request shows that the znode is its own."""
@@ -283,7 +282,8 @@ class Test(unittest.TestCase):
         zk.stop()
 """
         options = "--requests", "/member", "--faults"
-        self.assertEqual(self.reasons(text, *options, "session-expired,request-lost"), {"create /member:session expired": "test-code"})
+        self.assertEqual(self.reasons(text, *options, "session-expired,request-lost"),
+                         {"create /member:request lost": "test-code", "create /member:session expired": "test-code"})
         self.assertEqual(self.reasons(text, *options, "session-expired"), {"create /member:session expired": "lost-ephemeral"})
 
     def test_a_killed_test(self):

@@ -94,7 +94,7 @@ static void make_plan(struct exploration *w)
     const struct baseline *usual = &w->usual.baseline;
     struct schedule_rules rules = w->o->rules;
     struct plan_filter filter = w->o->filter;
-    filter.is_test = usual->is_test;
+    filter.has_first_pass = usual->is_test && !w->o->runner; /* a fixture reports the phases itself */
     w->plan.requests = w->o->only ? 1 : request_log_requests(&usual->logs[0]);
     if (w->o->only) /* the name decides, even if it was not in these runs */
         plan_add(&w->plan, w->o->only, NULL, NULL);

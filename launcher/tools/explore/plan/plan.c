@@ -168,7 +168,7 @@ static void assign_runs(struct plan *p, const struct plan_filter *filter)
         struct planned *first = &p->list[at];
         if (at > 0 && !is_same_part(first - 1, first)) runs = 0;
         size_t round = runs / (fault_effect(first->point.fault) == LOSES_REPLY ? LOST_REPLIES_SHARE : 1);
-        round = filter->is_test && first->point.fault == POINT_REQUEST_LOST ? 0 : round + 1;
+        round = filter->has_first_pass && first->point.fault == POINT_REQUEST_LOST ? 0 : round + 1;
         for (size_t i = 0, n = run_size(first, p->list + p->n, filter); i < n; i++) {
             first[i].joins = i > 0;
             first[i].round = round;

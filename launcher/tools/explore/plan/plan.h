@@ -16,7 +16,7 @@ struct plan_filter {
     bool quick;           /* only the first point of each kind */
     long shard, shards;   /* only the part `shard` of `shards`, from 1; both 0: all */
     bool combines;        /* a run may have several points */
-    bool is_test;         /* `request lost` comes first, because its stack traces show the test's own requests */
+    bool has_first_pass;  /* `request lost` comes first, because its stack traces show the test's own requests */
 };
 
 struct planned {

@@ -19,11 +19,11 @@ function begin(isTest) {
 process.on("exit", () => inTest && begin(false));
 
 // node:test runs the function of each test and each hook in the scope of an AsyncResource.
-const { runInAsyncScope } = AsyncResource.prototype;
-AsyncResource.prototype.runInAsyncScope = /** @this {any} */ function (fn, ...rest) {
-  const kind = this.fn === fn && this.constructor.name;
+const resource = /** @type {any} */ (AsyncResource.prototype), { runInAsyncScope } = resource;
+resource.runInAsyncScope = function (/** @type {any[]} */ ...args) {
+  const kind = this.fn === args[0] && this.constructor.name;
   if ((kind === "Test" && this.parent) || kind === "TestHook") begin(kind === "Test");
-  return runInAsyncScope.call(this, fn, ...rest);
+  return runInAsyncScope.apply(this, args);
 };
 
 // Mocha runs them with Runnable.run().
