@@ -14,9 +14,10 @@ enum line_kind {
     LINE_EFFECT,  /* a warning that follows the loss of any server or connection */
     /* the process */
     LINE_START,
-    LINE_VERSION,    /* text */
-    LINE_TICK,       /* number: tickTime in ms */
-    LINE_SYNC_LIMIT, /* number */
+    LINE_BLOCKED_START, /* a start that has found its port in use; only the caller of the parser sets this kind */
+    LINE_VERSION,       /* text */
+    LINE_TICK,          /* number: tickTime in ms */
+    LINE_SYNC_LIMIT,    /* number */
     LINE_STANDALONE,
     LINE_FSYNC,   /* number: duration in ms */
     LINE_PAUSE,   /* number: duration in ms */
@@ -50,6 +51,7 @@ enum line_kind {
     LINE_SYNC_FAILED,    /* failure */
     LINE_OLD_EPOCH,      /* epoch: the leader's; number: its own */
     LINE_SERVING,        /* state; also of the leader */
+    LINE_STALE_PHASE,    /* it has the wording of LINE_SERVING, but precedes a role; only the caller sets this kind */
     /* rejected connections */
     LINE_TOO_MANY,     /* text: the address; number: maxClientCnxns */
     LINE_OVERSIZE,     /* number: bytes */

@@ -77,6 +77,18 @@ static bool is_of_class_name(uint8_t c)
     return isalnum(c) || c == '.' || c == '$' || c == '_';
 }
 
+struct slice logger_in(struct slice layout)
+{
+    for (int32_t from = 0, end; from < layout.len; from = end + 1) {
+        int32_t class = 0;
+        for (end = from; end < layout.len && is_of_class_name(layout.p[end]); end++)
+            if (layout.p[end] == '.') class = end + 1;
+        if (class && class < end && islower(layout.p[from]) && isupper(layout.p[class]))
+            return slice_head(slice_from(layout, from), end - from);
+    }
+    return SLICE_OF("");
+}
+
 /* A class has a package, or a colon after it. Otherwise it is a word of a sentence, or the name of an option. */
 struct slice exception_in(struct slice line)
 {

@@ -53,6 +53,9 @@ enum line_level line_level_in(struct slice line, struct slice *message);
 /* Returns "warning", "error", ... */
 const char *line_level_name(enum line_level level);
 
+/* Returns the first name of a class with its package, such as "o.e.j.s.Server", or an empty text. */
+struct slice logger_in(struct slice layout);
+
 /* Returns a line from the class of an exception on, or an empty text if the line names none. */
 struct slice exception_in(struct slice line);
 /* Returns true for a line such as "at org.apache.Class.method(Class.java:12)". */

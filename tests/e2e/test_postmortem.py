@@ -253,6 +253,34 @@ class Answers(Case):
         earlier = self.write("zk1.log", shifted(example(1).splitlines(True)[0], -3 * 86400) + example(1))
         self.assertEqual(["2026-12-25" in self.answer(first, *self.logs[1:])["outages"][0]["summary"] for first in (earlier, self.logs[0])], [True, False])
 
+    def test_a_server_keeps_the_id_of_its_log(self):
+        for first in (0, 999):
+            with self.subTest(first):
+                def renamed(text):
+                    text = re.sub(r"(myid=|y id = |for id |n.sid:|n.leader:|sid: |channel to )([123])\b", lambda m: m[1] + str(int(m[2]) - 1 + first), text)
+                    return re.sub(r"(?<=sids: ).*?;", lambda ids: re.sub(r"\d", lambda m: str(int(m[0]) - 1 + first), ids[0]), text)
+
+                logs = [self.write("zk%d.log" % i, renamed(example(i))) for i in (1, 2, 3)]
+                answer = self.answer(*logs)
+                outage, = answer["outages"]
+                self.assertEqual((causes(outage)[0], outage["leader"]), (("frozen", first + 2), first + 1))
+                self.assertEqual({log["server"]: log["files"] for log in answer["logs"]}, {first + i: logs[i] for i in range(3)})
+                self.assertRegex(outage["causes"][1]["text"], "^zoo%d was elected: .* highest id" % (first + 1))
+                self.assertEqual(set(re.findall(r"zoo(\d+)", self.ok(None, "postmortem", *logs))), {str(first + i) for i in range(3)})
+
+    def test_a_duration_is_not_finer_than_the_timestamps(self):
+        logs = [self.write("zk%d.log" % i, STAMP.sub(lambda m: m[1][:-4], example(i))) for i in (1, 2, 3)]
+        self.assertIn("for about 11 s,", self.answer(*logs)["outages"][0]["summary"])
+        client = self.write("app.log", "".join("2026-03-02 10:00:05 %s\n" % line for line in (Excerpts.REFUSED, Excerpts.CONNECTED % SESSION)))
+        self.assertIn("after less than 1 s", self.answer(client)["rest"]["causes"][0]["text"])
+
+    def test_a_line_without_an_id_has_no_author_if_several_servers_write_to_its_file(self):
+        line = "2026-03-02 10:00:%02d,000 %s\n"
+        log = "".join(line % (i, "[myid:%d] INFO Processing ruok command" % (i % 2 + 1)) for i in range(30))
+        log += line % (40, "WARN Too many connections from /192.0.2.7 - max is 60") + line % (41, "[myid:2] WARN Too busy to snap")
+        answer = self.answer(self.write("all.log", log))
+        self.assertEqual((answer["rest"]["causes"], [w["server"] for w in answer["unexplained"]]), ([], [None, 2]))
+
     def test_report_is_another_name_for_html(self):
         self.assertEqual(*[self.ok(None, "postmortem", option, "-", *self.logs) for option in ("--report", "--html")])
 
@@ -411,6 +439,24 @@ class Excerpts(Case):
     def test_the_error_of_a_broker_that_never_connects_is_not_that_of_the_server_in_its_file(self):
         answer = self.answer_to((0, *self.START), (40, "ERROR the broker has a wrong setting (kafka.Kafka)"))
         self.assertEqual([(w["server"], w["client"]) for w in answer["unexplained"]], [(None, 1)])
+
+    def test_a_warning_without_a_logger_has_no_author_in_the_file_of_a_server_and_a_client(self):
+        answer = self.answer_to((0, *self.START[1:], self.CONNECTED % SESSION), (40, "WARN odd"))
+        self.assertEqual([(w["server"], w["client"]) for w in answer["unexplained"]], [(None, None)])
+
+    def test_a_client_that_writes_to_a_rotated_file_is_no_second_server(self):
+        self.answer_to((0, *self.START), (100, self.REFUSED), (110, self.REFUSED))
+        os.rename(os.path.join(self.folder, "one.log"), os.path.join(self.folder, "one.log.1"))
+        self.answer_to((90, *self.START), (105, self.EXPIRING % SESSION), (120, "INFO Processing ruok command"))
+        answer = self.answer("one.log", "one.log.1")
+        self.assertEqual(([causes(o)[0] for o in answer["outages"]], [n["note"] for n in answer["notes"]]), ([("died", 1)], ["no-id"]))
+
+    def test_the_last_line_before_a_restart_is_no_part_of_that_outage(self):
+        for restart_s in (615, 9000):
+            answer = self.answer_to((0, *self.START), (600, *self.START), (607, self.EXPIRING % "0x11"), (restart_s, *self.START))
+            self.assertEqual([causes(o) for o in answer["outages"]], [[("died", 1), ("sessions", None)], [("died", 1)]])
+        answer = self.answer_to((0, *self.START), (60, "WARN fsync-ing the write ahead log in SyncThread:0 took 2000ms"), (9000, *self.START))
+        self.assertEqual((causes(answer["outages"][0]), causes(answer["rest"])), ([("died", 1)], [("disk", 1)]))
 
     def test_a_client_that_loads_the_classes_of_the_server_is_no_server(self):
         answer = self.answer_to((0, "INFO ZooKeeperServer Server environment:zookeeper.version=3.4.6", self.CONNECTED % SESSION))

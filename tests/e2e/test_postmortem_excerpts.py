@@ -59,7 +59,7 @@ class ExpectedAnswers(Case):
 
     def test_each_rule_has_an_input_and_a_line_in_the_manual(self):
         rules = re.findall(r'\{"([\w-]+)", CLAIM_', read(TOP, "launcher", "tools", "postmortem", "infer", "claims.c"))
-        answers, manual = read(TOP, "tests", "outages", "excerpts.txt") + read(TOP, "tests", "outages", "written.txt"), read(TOP, "docs", "postmortem.md")
+        answers, manual = read(TOP, "tests", "outages", "excerpts.txt") + read(TOP, "tests", "outages", "written.txt"), read(TOP, "launcher", "tools", "postmortem", "README.md")
         self.assertGreater(len(rules), 10)
         self.assertEqual([rule for rule in rules if ": %s [" % rule not in answers or "`%s`" % rule not in manual], [])
 

@@ -110,7 +110,7 @@ class Messages(Case):
                                  ("No snapshot found, but there are log entries. This should only be allowed during upgrading.", True),
                                  ("Failed to register with JMX\njava.lang.NullPointerException", False),
                                  ("caught end of stream exception\njava.lang.IllegalStateException: odd", False),
-                                 ("Error closing socket: java.lang.NullPointerException", False),
+                                 ("Error closing server socket: java.lang.NullPointerException", False),
                                  ("Unexpected exception", False), ("Too busy to snap, skipping", False)):
             with self.subTest(message):
                 self.assertEqual(self.answer_to(message)["rest"]["well"], is_well)
@@ -118,6 +118,21 @@ class Messages(Case):
     def test_the_words_of_a_server_have_no_meaning_in_the_log_of_an_application(self):
         log = "2026-03-02 10:00:00,000 INFO Opening socket connection to server a:2181\n2026-03-02 10:00:01,000 ERROR Error closing the till\n"
         self.assertEqual(codes_of(self.answer(self.write("app.log", log))["unexplained"]), [None])
+
+    def test_the_words_of_a_server_have_no_meaning_after_the_logger_of_another_program(self):
+        for layout, code in (("o.a.z.s.q.Leader %s", "interrupted"), ("quorum.Leader: %s", "interrupted"), ("%s (org.apache.zookeeper.Login)", "interrupted"),
+                             ("(main) o.a.s.c.SolrCore %s", None), ("%s (io.shop.Till)", None)):
+            with self.subTest(layout):
+                log = LINE % (0, "INFO", "tickTime set to 2000") + "2026-03-02 10:01:00,000 WARN %s\n" % (layout % "Interrupted while waiting")
+                self.assertEqual(codes_of(groups_of(self.answer(self.write("x.log", log)))), [code])
+
+    def test_a_general_phrase_has_only_a_meaning_that_is_true_for_each_source(self):
+        for message, code in (("Error closing file: ", "file-write"), ("Error closing logs", "not-closed"), ("No password found for user: null", "sasl-user"),
+                              ("No TGT found: will try again at noon", "kerberos-no-ticket"), ("has uncovered http methods for path: /", "jetty"),
+                              ("cannot remove a descriptor: No such file or directory", None), ("the bucket replied: Permission denied", None),
+                              ("odd\njava.io.FileNotFoundException: /data/myid (Permission denied)", "permission")):
+            with self.subTest(message):
+                self.assertEqual(codes_of(groups_of(self.answer_to(message))), [code])
 
     def test_an_exception_without_a_warning_prevents_the_all_clear(self):
         for before in ("Starting server", "tickTime set to 2000", "Established session 0x1001 with negotiated timeout 6000"):

@@ -56,7 +56,22 @@ class Outages(launcher_case.Case):
                     if pattern == "*.log*" and "seconds" in expected:
                         self.assertEqual(len(answer["outages"]), len(expected["seconds"]))
                         for outage, seconds in zip(answer["outages"], expected["seconds"]):
-                            self.assertAlmostEqual(outage["lasted_us"] / 1e6, seconds, delta=TOLERANCE_S)
+                            self.assertAlmostEqual(outage["lasted_us"] / 1e6, seconds, delta=expected.get("tolerance_s", TOLERANCE_S))
+
+    def test_no_recording_is_called_incomplete(self):
+        for folder in FOLDERS:
+            with self.subTest(os.path.basename(folder)):
+                answer = self.answer(*logs_in(folder, "*.log*"))
+                self.assertNotIn("missing-lines", [question["rule"] for question in answer["undecided"]])
+                self.assertNotRegex(" ".join(answer["limits"]), "lack lines")
+
+    def test_the_text_fits_on_two_screens_and_begins_with_what_the_logs_show(self):
+        for folder in FOLDERS:
+            with self.subTest(os.path.basename(folder)):
+                logs = logs_in(folder, "*.log*")
+                for text in (self.ok(None, "postmortem", *logs), self.ok(None, "postmortem", logs[-1])):
+                    self.assertLessEqual(len(text.splitlines()), 50)
+                    self.assertNotRegex(text, r"\Athese logs cannot")
 
     def test_hiding_changes_no_cause_and_leaves_no_address(self):
         for folder in FOLDERS:
@@ -75,9 +90,9 @@ class Outages(launcher_case.Case):
         self.assertEqual({expected_of(folder)["source"] for folder in FOLDERS}, {"recorded"})
         answers = [a for folder in FOLDERS for a in expected_of(folder)["answers"]]
         recorded = {cause.split()[0] for a in answers for causes in a["outages"] + [a["rest"], a["sessions"]] for cause in causes}
-        manual = read(TOP, "docs", "postmortem.md")
+        manual = read(TOP, "launcher", "tools", "postmortem", "README.md")
         self.assertEqual([code for code in codes if code not in recorded], [], "these causes need a folder in tests/outages")
-        self.assertEqual([code for code in codes if f"`{code}`" not in manual], [], "these causes need a row in docs/postmortem.md")
+        self.assertEqual([code for code in codes if f"`{code}`" not in manual], [], "these causes need a row in launcher/tools/postmortem/README.md")
 
 
 @harness.slow

@@ -195,6 +195,9 @@ def contradictions(answer, parts, truth, logs):
             yield "a guess: " + cause["text"]
         if cause["cause"] in QUOTING or re.search("found its connection closed|received nothing on its", cause["text"]):
             continue
+        # Without its error, a second process on the same port looks like a restart.
+        if cause["text"].startswith("was started again") and times_of(logs, "exiting abnormally\njava.net.BindException"):
+            continue
         codes = {true["cause"] for true in all_causes(truth) if not is_named or None in (true["server"], cause["server"]) or true["server"] == cause["server"]}
         # Each election closes the connections of the servers that keep running.
         is_effect = cause["cause"] in ("closed", "gone") and truth["outages"] and not codes & {"died", "crashed", "frozen", "cut"}

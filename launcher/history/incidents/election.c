@@ -62,6 +62,17 @@ static void put_criterion(struct bytes *b, const struct position_in_election *wi
                      n->same_epoch + 1, zxid);
 }
 
+int64_t logged_id(const struct events_log *log, int64_t sid)
+{
+    const json_t *pairs =
+        log->n_events && log->events[0].kind == TRACE_LOGS ? json_object_get(log->events[0].line, "ids") : NULL;
+    for (size_t i = 0; i < json_array_size(pairs); i++) {
+        const json_t *pair = json_array_get(pairs, i);
+        if (json_integer_value(json_array_get(pair, 0)) == sid) return json_integer_value(json_array_get(pair, 1));
+    }
+    return sid;
+}
+
 bool election_reason(struct bytes *b, const struct incident *i, const struct events_log *log)
 {
     struct position_in_election all[SIDS] = {{0}};
@@ -74,8 +85,8 @@ bool election_reason(struct bytes *b, const struct incident *i, const struct eve
     for (int id = 1; id < SIDS; id++) {
         if (id == winner || !all[id].stands) continue;
         int newer = compare(&all[id], &all[winner]);
-        if (newer > 0 || (newer == 0 && id > winner)) {
-            late[n_late++] = id;
+        if (newer > 0 || (newer == 0 && logged_id(log, id) > logged_id(log, winner))) {
+            late[n_late++] = (int)logged_id(log, id);
             continue;
         }
         if (all[id].late) continue;
@@ -85,7 +96,7 @@ bool election_reason(struct bytes *b, const struct incident *i, const struct eve
     }
     bool explained = all[winner].stands && n.all > 0;
     if (explained) {
-        bytes_printf(b, "zoo%" PRId64 " was elected", winner);
+        bytes_printf(b, "zoo%" PRId64 " was elected", logged_id(log, winner));
         if (n_late) {
             bytes_printf(b, " before the vote%s of ", plural(n_late));
             put_server_names(b, late, n_late);

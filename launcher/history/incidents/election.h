@@ -13,4 +13,7 @@
  * not contain enough votes. */
 bool election_reason(struct bytes *b, const struct incident *i, const struct events_log *log);
 
+/* Returns the id that a server has in the logs of `postmortem`. It differs from `sid` only if it is not in 1 to 255. */
+int64_t logged_id(const struct events_log *log, int64_t sid);
+
 #endif

@@ -75,12 +75,19 @@ struct why_outages {
 void why_outages_find(struct why_outages *o, const struct why_scene *s, int64_t since_us, int64_t until_us);
 void why_outages_free(struct why_outages *o);
 
+/* Appends a difference of two timestamps. It is in whole seconds if the timestamps have no fractions. */
+void why_put_elapsed(struct bytes *b, int64_t us, bool has_fractions);
+/* Likewise for the length of an outage, which may be only an upper or a lower bound. */
+void why_put_length(struct bytes *b, int64_t us, bool may_be_shorter, bool may_be_longer, bool has_fractions);
+
 /* Appends "lines: zk1.log:12, zk2.log:40" with an indentation, or nothing if there are none. */
 void why_put_lines(struct bytes *b, const json_t *lines, int indent);
 
 /* --- output (why_show.c) --- */
 
-/* Append the summary with the causes; the events of the session; and what is unknown, the advice and the remedies. */
+/* Append one cause; the summary with the causes; the events of the session; and what is unknown, the advice and the
+ * remedies. */
+void why_put_cause(struct bytes *b, const struct why_cause *c, const struct why_scene *s);
 void why_put_causes(struct bytes *b, const struct why *w, const struct why_scene *s);
 void why_put_history(struct bytes *b, const struct why_scene *s, int64_t session);
 void why_put_remedies(struct bytes *b, const struct why *w);

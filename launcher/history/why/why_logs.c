@@ -88,8 +88,34 @@ static void put_milliseconds(struct bytes *b, int64_t at_us, const struct events
     b->len -= 3;
 }
 
-static char *outage_summary(const struct event_line *event, const struct events_run *run)
+void why_put_elapsed(struct bytes *b, int64_t us, bool has_fractions)
 {
+    if (has_fractions) {
+        put_duration(b, us);
+        return;
+    }
+    int64_t seconds = (us + US_PER_S / 2) / US_PER_S;
+    bytes_printf(b, seconds ? "about " : "less than ");
+    put_duration(b, (seconds ? seconds : 1) * US_PER_S);
+}
+
+void why_put_length(struct bytes *b, int64_t us, bool may_be_shorter, bool may_be_longer, bool has_fractions)
+{
+    /* The difference of two timestamps in whole seconds is wrong by less than a second. */
+    int64_t seconds = (us + US_PER_S / 2) / US_PER_S + (may_be_shorter ? 1 : -1);
+    if (!may_be_shorter && !may_be_longer) {
+        why_put_elapsed(b, us, has_fractions);
+    } else if (!has_fractions && seconds <= 0) {
+        bytes_printf(b, "an unknown time");
+    } else {
+        bytes_printf(b, may_be_shorter ? "at most " : "at least ");
+        put_duration(b, has_fractions ? us : seconds * US_PER_S);
+    }
+}
+
+static char *outage_summary(const struct event_line *event, const struct events_log *log)
+{
+    const struct events_run *run = log->runs;
     int64_t until_us = event_line_number(event, "until", 0);
     bool is_shorter = has_flag(event, "may_be_shorter"), is_longer = has_flag(event, "may_be_longer");
     struct bytes b = {0};
@@ -100,8 +126,9 @@ static char *outage_summary(const struct event_line *event, const struct events_
     if (until_us && is_unbounded) {
         bytes_printf(&b, "for an unknown time, including some time ");
     } else if (until_us) {
-        bytes_printf(&b, is_shorter ? "for at most " : is_longer ? "for at least " : "for ");
-        put_duration(&b, until_us - event->at_us);
+        bytes_printf(&b, "for ");
+        why_put_length(&b, until_us - event->at_us, is_shorter, is_longer,
+                       !has_flag(why_logs_event(log), "whole_seconds"));
         bytes_printf(&b, ", ");
     }
     bytes_printf(&b, is_shorter && until_us ? "between " : is_shorter ? "from some time after " : "from ");
@@ -121,7 +148,7 @@ static char *outage_summary(const struct event_line *event, const struct events_
 static void begin_outage(struct why_outage *o, const struct why_scene *s, const struct event_line *event)
 {
     *o = (struct why_outage){.event = event};
-    why_print(&o->why, false, outage_summary(event, s->log->runs));
+    why_print(&o->why, false, outage_summary(event, s->log));
     o->why.lines = json_object_get(event->line, "lines");
     if (!has_flag(event, "certain"))
         why_add_once(&o->why.unknown, "whether the other servers had a leader. To find out, add their logs");
@@ -139,7 +166,8 @@ static void add_election(struct why_outage *o, const struct why_scene *s, const 
         why_add(&o->why, "elected", 0, 0, xasprintf("%.*s", SLICE_ARG(bytes_slice(&text))));
     else
         why_add(&o->why, "elected", 0, 0,
-                xasprintf("zoo%" PRId64 " was %sthe leader afterwards", leader, is_guess ? "probably " : ""));
+                xasprintf("zoo%" PRId64 " was %sthe leader afterwards", logged_id(s->log, leader),
+                          is_guess ? "probably " : ""));
     o->why.causes[o->why.n - 1].is_guess = is_guess;
     o->why.causes[o->why.n - 1].lines = json_object_get(o->event->line, "leader_lines");
     bytes_free(&text);

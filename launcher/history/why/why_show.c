@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "launcher/history/events/sentence.h"
+#include "launcher/history/incidents/election.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
@@ -42,24 +43,26 @@ static void put_cause_time(struct bytes *b, const struct why_scene *s, const str
     bytes_free(&at);
 }
 
+void why_put_cause(struct bytes *b, const struct why_cause *c, const struct why_scene *s)
+{
+    struct bytes line = {0};
+    bytes_printf(&line, "%s", c->text);
+    if (c->since_us) put_cause_time(&line, s, c);
+    if (c->server)
+        bytes_printf(b, "  zoo%-3" PRId64 " ", logged_id(s->log, c->server));
+    else
+        bytes_printf(b, "  ");
+    put_wrapped(b, bytes_text(&line), c->server ? 9 : 2, c->server ? 9 : 4);
+    why_put_lines(b, c->lines, c->server ? 9 : 4);
+    bytes_free(&line);
+}
+
 void why_put_causes(struct bytes *b, const struct why *w, const struct why_scene *s)
 {
     size_t shown = why_logs_event(s->log) && w->n > LOGGED_CAUSES_SHOWN + 1 ? LOGGED_CAUSES_SHOWN : w->n;
     put_wrapped(b, w->summary, 0, 2);
     why_put_lines(b, w->lines, 2);
-    for (size_t i = 0; i < shown; i++) {
-        const struct why_cause *c = &w->causes[i];
-        struct bytes line = {0};
-        bytes_printf(&line, "%s", c->text);
-        if (c->since_us) put_cause_time(&line, s, c);
-        if (c->server)
-            bytes_printf(b, "  zoo%-3" PRId64 " ", c->server);
-        else
-            bytes_printf(b, "  ");
-        put_wrapped(b, bytes_text(&line), c->server ? 9 : 2, c->server ? 9 : 4);
-        why_put_lines(b, c->lines, c->server ? 9 : 4);
-        bytes_free(&line);
-    }
+    for (size_t i = 0; i < shown; i++) why_put_cause(b, &w->causes[i], s);
     if (shown < w->n) bytes_printf(b, "  and %zu more, which --json lists\n", w->n - shown);
 }
 
@@ -78,7 +81,7 @@ void why_put_history(struct bytes *b, const struct why_scene *s, int64_t session
             bytes_printf(b, "  ");
             put_date(b, events_wall_us(events_run_of(s->log, f), f->at_us));
             if (f->sid)
-                bytes_printf(b, "  zoo%-3" PRId64 "  ", f->sid);
+                bytes_printf(b, "  zoo%-3" PRId64 "  ", logged_id(s->log, f->sid));
             else
                 bytes_printf(b, "%10s", "");
             put_wrapped(b, bytes_text(&said), 38, 38);
@@ -108,8 +111,8 @@ static json_t *cause_json(const struct why_cause *c, const struct why_scene *s)
     struct bytes at = {0};
     if (c->since_us) put_utc(&at, events_wall_us(run_of_cause(s, c), c->since_us));
     json_t *one = json_pack("{s:s, s:o, s:s, s:s?, s:o}", "cause", c->code, "server",
-                            c->server ? json_integer((json_int_t)c->server) : json_null(), "text", c->text, "since",
-                            c->since_us ? bytes_text(&at) : NULL, "ago_us",
+                            c->server ? json_integer(logged_id(s->log, c->server)) : json_null(), "text", c->text,
+                            "since", c->since_us ? bytes_text(&at) : NULL, "ago_us",
                             c->since_us && is_now(s, c) ? json_integer(s->now_us - c->since_us) : json_null());
     if (why_logs_event(s->log)) json_object_set_new(one, "guess", json_boolean(c->is_guess));
     if (c->lines) json_object_set(one, "lines", (json_t *)c->lines);

@@ -103,10 +103,10 @@ static bool parse_date_order(enum date_order *order)
 
 /* --- output --- */
 
-static int write_html(const struct events_log *log, const struct question *q)
+static int write_html(const struct story *s, const struct events_log *log, const struct question *q)
 {
     struct bytes page = {0};
-    answer_page(&page, log, q);
+    answer_page(&page, s, log, q);
     char *why = NULL;
     int result = output_file_write(given.html, OUTPUT_FOLDERS_EXIST, &page, &why);
     bytes_free(&page);
@@ -114,7 +114,7 @@ static int write_html(const struct events_log *log, const struct question *q)
     if (strcmp(given.html, "-") == 0) return EXIT_DONE;
 
     bytes_printf(&page, "%s\n", given.html);
-    answer_put_notes(&page, json_object_get(why_logs_event(log)->line, "notes"));
+    for (size_t i = 0; i < json_array_size(s->logs->notes); i++) answer_put_note(&page, s->logs, i);
     talk_print(&page);
     return EXIT_DONE;
 }
@@ -175,30 +175,29 @@ static void put_again(struct bytes *b, const struct story *s, const struct log_p
     outage_script_command(b, s);
 }
 
-static int print_answer(const struct globals *g, const struct story *s, const struct events_log *log, struct question q,
+static int print_answer(const struct globals *g, const struct story *s, const struct events_log *log,
                         const struct log_paths *paths)
 {
     struct bytes b = {0}, again = {0};
     int exit = EXIT_DONE;
+    put_again(&again, s, paths, given.html ? " && " : "\n  ");
+    struct question q = {given.sessions, again.len > 0 ? bytes_text(&again) : NULL};
     if (given.html) {
-        put_again(&again, s, paths, " && ");
-        q.again = bytes_text(&again);
-        exit = write_html(log, &q);
+        exit = write_html(s, log, &q);
     } else if (given.story.session) {
-        if (!answer_session(&b, log, given.story.session, g->json))
+        if (!answer_session(&b, s, log, given.story.session, g->json))
             exit = talk_fail(EXIT_REFUSED,
                              xstrdup("the logs do not mention this session; --sessions lists the expired sessions"));
     } else if (given.scenario) {
         if (!outage_script(&b, s))
             exit = talk_fail(EXIT_REFUSED, xstrdup("the logs show no problem that a fault script can reproduce"));
     } else if (g->json) {
-        json_t *answer = answer_json(log, &q);
+        json_t *answer = answer_json(s, log);
         talk_json(answer);
         json_decref(answer);
     } else {
-        answer_text(&b, log, &q);
-        put_again(&again, s, paths, "\n  ");
-        if (again.len > 0) bytes_printf(&b, "\nagain on this machine:\n  %s\n", bytes_text(&again));
+        answer_text(&b, s, log, &q);
+        if (given.sessions) answer_sessions(&b, s, log);
     }
     if (b.len > 0) talk_print(&b);
     bytes_free(&again);
@@ -207,11 +206,10 @@ static int print_answer(const struct globals *g, const struct story *s, const st
 
 static int answer_story(const struct globals *g, struct story *s, const struct log_paths *paths)
 {
-    struct question q = {.lists_sessions = given.sessions};
     struct events_log log;
-    parse_interval(s->begin_us, s->end_us, &q.interval);
-    if (q.interval.from_us > s->end_us || q.interval.until_us < s->begin_us ||
-        q.interval.from_us > q.interval.until_us) {
+    parse_interval(s->begin_us, s->end_us, &s->interval);
+    if (s->interval.from_us > s->end_us || s->interval.until_us < s->begin_us ||
+        s->interval.from_us > s->interval.until_us) {
         progress_end();
         return talk_fail(
             EXIT_REFUSED,
@@ -220,13 +218,12 @@ static int answer_story(const struct globals *g, struct story *s, const struct l
                 : xasprintf("no log lines lie between --since and --until: the logs begin at %s and end %s later",
                             CLOCK(s->begin_us), SPAN(s->end_us - s->begin_us)));
     }
-    s->interval = q.interval;
-    story_find_unexplained(s, q.interval);
+    story_find_unexplained(s, s->interval);
     story_finish(s, &given.story.session);
     story_events(s, &log, given.html != NULL);
     progress_end();
     int exit = given.into ? store_events(&log) : EXIT_DONE;
-    if (exit == EXIT_DONE) exit = print_answer(g, s, &log, q, paths);
+    if (exit == EXIT_DONE) exit = print_answer(g, s, &log, paths);
     events_log_free(&log);
     return exit;
 }

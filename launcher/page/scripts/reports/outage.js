@@ -12,7 +12,13 @@ const logTime = (us, zone) => new Date(us / 1000 + zone * 1000).toISOString().sl
 /** Returns true if a time of day is ambiguous in these logs. @param {{rest: {from: number, until: number}}} data @returns {boolean} */
 const logsCoverDays = ({ rest }) => rest.until - rest.from > LOG_UNDATED_US;
 
-const authorOfLog = ({ server, client }) => (server ? `zoo${server}` : client ? `client ${client}` : "ensemble");
+/**
+ * Names the author of a log, a mark or a message. @param {{server: ?number, client: ?number}} author @param {{ids:
+ * number[][]}} logs @returns {string}
+ */
+const authorOfLog = ({server, client}, {ids}) => (server ? `zoo${new Map(ids).get(server) ?? server}`
+                                                  : client ? `client ${client}`
+                                                           : "ensemble");
 
 /** Draws quoted lines, each below its place. */
 const drawLogLines = (lines) =>
@@ -30,10 +36,11 @@ function drawLogCauses({ causes, more, advice, unknown }, data) {
   const date = (since) => since && logsCoverDays(data) && html("span", { class: "badge" }, logTime(Date.parse(since) * 1000, data.zone).slice(0, 10));
   const list = (title, kind, texts) => (texts.length ? html("div", { class: `log-list ${kind}` }, html("b", {}, title), html("ul", {}, ...texts.map((text) => html("li", {}, ...prose(text))))) : null);
   return [
-    ...causes.map(({ server, text, since, lines }) => drawLogClaim(server ? `zoo${server} ${text}` : text, lines, date(since))),
-    more ? html("p", { class: "hint" }, `${more} further causes are not shown. --json lists them.`) : null,
-    list("What to change", "change", advice),
-    list("Not known", "", unknown),
+      ...causes.map(({server, text, since, lines}) =>
+                        drawLogClaim(server !== null ? `zoo${server} ${text}` : text, lines, date(since))),
+      more ? html("p", {class : "hint"}, `${more} further causes are not shown. --json lists them.`) : null,
+      list("What to change", "change", advice),
+      list("Not known", "", unknown),
   ];
 }
 
@@ -61,17 +68,39 @@ function drawLogTimelines(data, from, until, chosen) {
     html("button", { type: "button", class: `log-mark ${kind}`, title: mark.text || label, ...place(mark), onclick: ({ currentTarget }) => {
       for (const other of currentTarget.closest(".log-timelines").querySelectorAll(".chosen")) other.classList.remove("chosen");
       currentTarget.classList.add("chosen");
-      chosen.replaceChildren(html("p", {}, html("b", {}, authorOfLog(mark)), " ", ...prose(mark.text || label)), drawLogLines(mark.lines ?? []));
+      chosen.replaceChildren(html("p", {}, html("b", {}, authorOfLog(mark, logs)), " ", ...prose(mark.text || label)),
+                             drawLogLines(mark.lines ?? []));
     } }, html("span", {}, label));
   const drawTimeline = (log) => {
-    const own = marks.filter((mark) => authorOfLog(mark) === authorOfLog(log));
-    const findings = own.filter((mark) => mark.cause && mark.cause !== "away" && isShown(mark));
-    const stops = log.server || log.client ? [] : outages.filter(isShown).map((one) => ({ ...one, text: one.summary, cause: one.bound ? `outage (${one.bound})` : "outage", absent: true }));
-    const roles = logRolesOf(own, log.until ?? until).filter(isShown).map((mark) => drawMark(mark, `role-${mark.state}`, LOG_ROLES[mark.state]));
-    const rows = packLogMarks([...stops, ...findings], percent).map((row) => html("div", {}, ...row.map((mark) => drawMark(mark, mark.bound ? "absent bound" : mark.absent ? "absent" : "trouble", mark.cause === "client" ? "disconnected" : mark.cause))));
-    const covered = log.from ? html("i", { class: "log-covered", ...place(log) }) : null;
-    return [html("b", { title: log.files ?? "" }, authorOfLog(log), log.server && !log.files ? html("span", { class: "hint" }, " no log") : null),
-      html("div", { class: "log-timeline" }, covered, ...outages.filter(isShown).map((one) => html("i", { class: "log-stopped", ...place(one) })), roles.length ? html("div", {}, ...roles) : null, ...rows)];
+      const own = marks.filter((mark) => authorOfLog(mark, logs) === authorOfLog(log, logs));
+      const findings = own.filter((mark) => mark.cause && mark.cause !== "away" && isShown(mark));
+      const stops = log.server || log.client
+                        ? []
+                        : outages.filter(isShown).map((one) => ({
+                                                          ...one,
+                                                          text : one.summary,
+                                                          cause : one.bound ? `outage (${one.bound})` : "outage",
+                                                          absent : true
+                                                      }));
+      const roles = logRolesOf(own, log.until ?? until)
+                        .filter(isShown)
+                        .map((mark) => drawMark(mark, `role-${mark.state}`, LOG_ROLES[mark.state]));
+      const rows = packLogMarks([...stops, ...findings ], percent)
+                       .map((row) => html(
+                                "div", {},
+                                ...row.map((mark) => drawMark(mark,
+                                                              mark.bound    ? "absent bound"
+                                                              : mark.absent ? "absent"
+                                                                            : "trouble",
+                                                              mark.cause === "client" ? "disconnected" : mark.cause))));
+      const covered = log.from ? html("i", {class : "log-covered", ...place(log)}) : null;
+      return [
+          html("b", {title : log.files ?? ""}, authorOfLog(log, logs),
+               log.server && !log.files ? html("span", {class : "hint"}, " no log") : null),
+          html("div", {class : "log-timeline"}, covered,
+               ...outages.filter(isShown).map((one) => html("i", {class : "log-stopped", ...place(one)})),
+               roles.length ? html("div", {}, ...roles) : null, ...rows)
+      ];
   };
   const step = LOG_TICK_STEPS.find((us) => (until - from) / us <= 6) ?? until - from;
   const ticks = [];
@@ -102,23 +131,61 @@ function drawLogPicture(data, outage) {
     html("div", { class: "title" }, html("h2", {}, "Servers and clients over time"), outage ? html("button", { type: "button", "aria-pressed": "false", onclick: toggle }, "Whole time range") : null), place, chosen);
 }
 
-function drawLogWarnings({ unexplained }, zone) {
-  const time = (us) => logTime(us, zone);
-  const drawOne = ({ level, is_level_assumed: isAssumed, text, caused_by: reason, count, first, last, lines, ...author }) =>
-    drawLogClaim(`${authorOfLog(author)}: "${text}"${reason ? `, caused by "${reason}"` : ""}${count > 1 ? `, ${count} times` : ""}${!first ? "" : last > first ? ` from ${time(first)} to ${time(last)}` : ` at ${time(first)}`}`,
-      lines, html("span", { class: `badge ${level === "warning" ? "warn" : "bad"}` }, isAssumed ? "no level" : level));
-  return unexplained.length ? html("section", {}, html("h2", {}, "Warnings and errors that no cause explains"), ...unexplained.map(drawOne)) : null;
+/**
+ * Draws groups of messages. The first group with a meaning is followed by that meaning.
+ * @param {string} title @param {object[]} groups @param {{logs: object, zone: number}} data
+ */
+function drawLogMessages(title, groups, {logs, zone})
+{
+    const time = (us) => logTime(us, zone);
+    const codes = new Set();
+    const drawMeaning = ({code, text, check}) =>
+        (codes.has(code) ? null
+                         : codes.add(code) && html("p", {class : "hint"},
+                                                   ...prose(check ? `${text} What to check: ${check}.` : text)));
+    const drawOne = ({
+        level,
+        is_level_assumed : isAssumed,
+        text,
+        caused_by : reason,
+        count,
+        first,
+        last,
+        lines,
+        meaning,
+        server,
+        client
+    }) =>
+        [drawLogClaim(`${server || client ? authorOfLog({server, client}, logs) : "other"}: "${text}"${
+                          reason ? `, caused by "${reason}"` : ""}${count > 1 ? `, ${count} times` : ""}${
+                          !first         ? ""
+                          : last > first ? ` from ${time(first)} to ${time(last)}`
+                                         : ` at ${time(first)}`}`,
+                      lines,
+                      html("span", {class : `badge ${{info : "", none : "", warning : "warn"}[level] ?? "bad"}`},
+                           isAssumed || level === "none" ? "no level" : level)),
+         meaning && drawMeaning(meaning)];
+                          return groups.length ? html("section", {}, html("h2", {}, title),
+                                                      ...groups.flatMap(drawOne).filter(Boolean))
+                                               : null;
 }
 
-/** Draws the changes of role that each log states. @param {{timeline: object[], timeless: boolean}} logs @param {number} zone */
-function drawLogSteps({ timeline, timeless }, zone) {
-  const drawOne = ({ server, first, text, lines }) => drawLogClaim(`${timeless ? "" : `${logTime(first, zone)} `}zoo${server} ${text}`, lines);
-  return timeline.length ? html("section", { class: "log-steps" }, html("h2", {}, "Changes of role in each log"), ...timeline.map(drawOne)) : null;
+/** Draws the changes of role that each log states. @param {{logs: object, zone: number}} data */
+function drawLogSteps({logs, zone})
+{
+    const drawOne = (step) => drawLogClaim(
+        `${logs.timeless ? "" : `${logTime(step.first, zone)} `}${authorOfLog(step, logs)} ${step.text}`, step.lines);
+    return logs.timeline.length ? html("section", {class : "log-steps"}, html("h2", {}, "Changes of role in each log"),
+                                       ...logs.timeline.map(drawOne))
+                                : null;
 }
 
-const drawLogFiles = ({ logs, notes, version }) =>
-  html("section", {}, html("h2", {}, version ? `Logs of ZooKeeper ${version}` : "Logs"),
-    html("dl", {}, ...logs.flatMap((log) => [html("dt", {}, authorOfLog(log)), html("dd", {}, log.files ?? "is missing")])), ...notes.map(({ text }) => html("p", { class: "hint" }, text)));
+const drawLogFiles = ({logs, notes, version, ids}) =>
+    html("section", {}, html("h2", {}, version ? `Logs of ZooKeeper ${version}` : "Logs"),
+         html("dl", {},
+              ...logs.flatMap(
+                  (log) => [html("dt", {}, authorOfLog(log, {ids})), html("dd", {}, log.files ?? "is missing")])),
+         ...notes.map(({text}) => html("p", {class : "hint"}, text)));
 
 /** Draws a verdict whose field `outage` has the data of answer_page.c. The longest outage is shown first. */
 export function drawOutageReport({ good, headline, again, outage: data }) {
@@ -130,16 +197,20 @@ export function drawOutageReport({ good, headline, again, outage: data }) {
       top.querySelector("select").focus();
     } }, ...outages.map((one) => html("option", one === outage ? { selected: "" } : {}, one.summary)));
     const title = outage ? outage.summary : headline;
-    top.replaceChildren(...[
-      html("section", { id: "verdict", class: good ? "verdict passed" : "verdict" }, html("h2", {}, ...prose(title, true)),
-        count > 1 ? html("p", { class: "log-choice" }, `${count} outages, the longest first `, choice) : null,
-        ...logs.limits.map((text) => html("p", { class: "warn" }, `These logs cannot show ${text}.`)),
-        html("div", { class: "log-causes" }, ...drawLogCauses(outage ?? rest, data)),
-        again ? html("div", { class: "again" }, html("b", {}, "Repeat it"), command(again)) : null),
-      logs.timeless ? null : drawLogPicture(data, outage),
+    top.replaceChildren(
+        ...[html("section", {id : "verdict", class : good ? "verdict passed" : "verdict"},
+                 html("h2", {}, ...prose(title, true)),
+                 count > 1 ? html("p", {class : "log-choice"}, `${count} outages, the longest first `, choice) : null,
+                 html("div", {class : "log-causes"}, ...drawLogCauses(outage ?? rest, data)),
+                 ...logs.limits.map((text) => html("p", {class : "warn"}, `These logs cannot show ${text}.`)),
+                 again ? html("div", {class : "again"}, html("b", {}, "Repeat it"), command(again)) : null),
+            logs.timeless ? null : drawLogPicture(data, outage),
     ].filter(Boolean));
   };
   show(outages[0]);
   const outside = outages.length && rest.causes.length ? html("section", {}, html("h2", {}, "Outside of outages"), html("div", { class: "log-causes" }, ...drawLogCauses(rest, data))) : null;
-  return html("div", { class: "log-report" }, top, outside, drawLogSteps(logs, data.zone), drawLogWarnings(logs, data.zone), drawLogFiles(logs));
+  return html("div", {class : "log-report"}, top, outside, drawLogSteps(data),
+              drawLogMessages("Warnings and errors that no cause explains", logs.unexplained, data),
+              drawLogMessages("Messages that are routine or belong to the problems above", logs.explained, data),
+              drawLogFiles(logs));
 }

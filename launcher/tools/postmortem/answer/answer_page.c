@@ -11,18 +11,12 @@ enum { OUTAGES_ON_PAGE = 50, INCIDENTS_ON_PAGE = 100, CAUSES_ON_PAGE = 200, MARK
 /* The picture of an outage shows at least this time before and after it. */
 #define MARGIN_US (60 * SECOND_US)
 
-static struct log_span span_of_outage(const struct why_outage *o, const struct events_log *log)
-{
-    return (struct log_span){o->event->at_us, event_line_number(o->event, "until", log->runs->ended_us)};
-}
-
 /* Returns how the drawn length of an outage relates to its real one. */
-static const char *bound_of(const struct event_line *outage)
+static const char *bound_of(const struct outage *o)
 {
-    if (!event_line_number(outage, "until", 0)) return "end unknown";
-    if (json_is_true(json_object_get(outage->line, "may_be_shorter")))
-        return json_is_true(json_object_get(outage->line, "may_begin_earlier")) ? "duration unknown" : "at most";
-    return json_is_true(json_object_get(outage->line, "may_be_longer")) ? "at least" : "";
+    if (o->until_us == FOREVER) return "end unknown";
+    if (o->may_be_shorter) return o->may_begin_earlier ? "duration unknown" : "at most";
+    return o->may_be_longer ? "at least" : "";
 }
 
 static json_t *part_json(const struct why *w, const struct why_scene *s, struct log_span span)
@@ -66,7 +60,7 @@ static json_t *marks_json(const struct events_log *log, const struct log_activit
 }
 
 /* Returns the incidents for the replay, and sets the number of the one that contains a time. */
-static json_t *incidents_json(const struct events_log *log, const struct question *q, int64_t at_us, json_t **number)
+static json_t *incidents_json(const struct story *s, const struct events_log *log, int64_t at_us, json_t **number)
 {
     struct incidents in;
     json_t *shown = json_array();
@@ -74,7 +68,7 @@ static json_t *incidents_json(const struct events_log *log, const struct questio
     for (size_t k = 0; k < in.n; k++) {
         int64_t end_us = k + 1 < in.n ? in.all[k + 1].at_us : FOREVER;
         bool is_opened = in.all[k].at_us <= at_us && at_us < end_us;
-        bool is_wanted = in.all[k].at_us <= q->interval.until_us && end_us >= q->interval.from_us &&
+        bool is_wanted = in.all[k].at_us <= s->interval.until_us && end_us >= s->interval.from_us &&
                          (in.all[k].stopped || in.n <= INCIDENTS_ON_PAGE) && json_array_size(shown) < INCIDENTS_ON_PAGE;
         if (!is_opened && !is_wanted) continue;
         json_t *one = incident_json(&in.all[k], log, "pseudo-cluster");
@@ -92,27 +86,28 @@ static int64_t zone_seconds(int64_t at_us)
     return seconds - log_time_local(seconds);
 }
 
-void answer_page(struct bytes *b, const struct events_log *log, const struct question *q)
+void answer_page(struct bytes *b, const struct story *s, const struct events_log *log, const struct question *q)
 {
     const struct why_scene scene = answer_scene(log);
     const json_t *logs = why_logs_event(log)->line;
     struct why_outages all;
     struct log_activity near = {0};
-    why_outages_find(&all, &scene, q->interval.from_us, q->interval.until_us);
-    size_t longest[OUTAGES_ON_PAGE], n = answer_longest(&all, log, longest, OUTAGES_ON_PAGE);
+    why_outages_find(&all, &scene, s->interval.from_us, s->interval.until_us);
+    size_t longest[OUTAGES_ON_PAGE], n = answer_longest(s, all.n, longest, OUTAGES_ON_PAGE);
     json_t *outages = json_array(), *opened = NULL;
     for (size_t i = 0; i < n; i++) {
-        struct log_span span = span_of_outage(&all.all[longest[i]], log);
+        const struct outage *o = answer_first_outage(s) + longest[i];
+        struct log_span span = {o->since_us, o->until_us < FOREVER ? o->until_us : s->end_us};
         activity_add(&near, span.from_us - MARGIN_US, span.until_us + MARGIN_US);
         json_t *part = part_json(&all.all[longest[i]].why, &scene, span);
-        json_object_set_new(part, "bound", json_string(bound_of(all.all[longest[i]].event)));
+        json_object_set_new(part, "bound", json_string(bound_of(o)));
         json_array_append_new(outages, part);
     }
     activity_sort(&near);
-    struct log_span whole = {later_us(log->events[0].at_us, q->interval.from_us),
-                             earlier_us(log->runs->ended_us, q->interval.until_us)};
+    struct log_span whole = {later_us(log->events[0].at_us, s->interval.from_us),
+                             earlier_us(log->runs->ended_us, s->interval.until_us)};
     /* Without an outage, a replay has nothing to show. */
-    json_t *incidents = n ? incidents_json(log, q, all.all[longest[0]].event->at_us, &opened) : json_array();
+    json_t *incidents = n ? incidents_json(s, log, all.all[longest[0]].event->at_us, &opened) : json_array();
     json_t *verdict = report_verdict_json(&(struct report_verdict){
         .is_good = !n && all.rest.well,
         .again = q->again,

@@ -92,25 +92,25 @@ static void add_holes(json_t *limits, const struct story *s)
 {
     enum { OLDEST_RELEASE = 30400 };
     for (int id = 1; id < APACHE_SIDS; id++) {
-        const struct log_record *sign = s->holes[id].sign;
+        const struct log_record *sign = s->first_gap[id];
         if (s->logs->authors[id].is_wrapped)
             json_array_append_new(limits,
                                   json_sprintf("everything that happened on zoo%d, because long lines in its log were "
                                                "wrapped, for example by a terminal. Pass the original log file",
-                                               id));
+                                               story_id(s, id)));
         else if (story_has_log(s, id) && author_lacks_info(&s->logs->authors[id]))
             json_array_append_new(
-                limits,
-                json_sprintf("when zoo%d started or took part in elections, because its log has no INFO lines", id));
+                limits, json_sprintf("when zoo%d started or took part in elections, because its log has no INFO lines",
+                                     story_id(s, id)));
         else if (sign && s->release && s->release < OLDEST_RELEASE)
             json_array_append_new(limits, json_sprintf("everything that happened on zoo%d, because the log messages of "
                                                        "releases before 3.4 are not supported",
-                                                       id));
+                                                       story_id(s, id)));
         else if (sign)
             json_array_append_new(
                 limits,
                 json_sprintf("everything that happened on zoo%d, because its log seems to lack lines near %s:%" PRIu32,
-                             id, s->logs->files[sign->file], sign->number));
+                             story_id(s, id), s->logs->files[sign->file], sign->number));
     }
 }
 
@@ -137,7 +137,7 @@ static void add_unfinished_elections(json_t *limits, const struct story *s)
     size_t n = 0;
     for (int id = 1; id < APACHE_SIDS && !s->was_stopped; id++) {
         const struct log_record *r = unfinished_election(s, id);
-        if (r && !times_overlap(&s->unavailable, r->at_us, r->at_us)) ids[n++] = id;
+        if (r && !times_overlap(&s->unavailable, r->at_us, r->at_us)) ids[n++] = story_id(s, id);
     }
     if (n == 0) return;
 
@@ -150,6 +150,28 @@ static void add_unfinished_elections(json_t *limits, const struct story *s)
             "of the servers is running, and that they can reach each other on the election and quorum ports",
             bytes_text(&names)));
     bytes_free(&names);
+}
+
+bool shows_expiry(const struct story *s)
+{
+    static const enum line_kind kinds[] = {LINE_EXPIRED, LINE_INVALID, LINE_CLIENT_EXPIRED, LINE_CLIENT_GAVE_UP};
+    for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++)
+        if (story_first(s, kinds[k], ANY_AUTHOR, 0, FOREVER) || story_first(s, kinds[k], ANY_CLIENT, 0, FOREVER))
+            return true;
+    return false;
+}
+
+bool is_listed_author(const struct story *s, int author)
+{
+    const struct log_author *a = &s->logs->authors[author];
+    bool has_note = a->is_foreign || (a->is_timeless && !s->logs->is_timeless);
+    return !has_note && (a->files || (author < FIRST_CLIENT && s->is_member[author]));
+}
+
+struct slice release_text(const struct story *s)
+{
+    const struct log_record *r = story_last(s, LINE_VERSION, ANY_AUTHOR, 0, FOREVER);
+    return r ? slice_of(r->line.text.p, strspn(record_text(r), "0123456789.")) : SLICE_OF("");
 }
 
 bool leaves_question_open(const struct story *s)
@@ -179,7 +201,7 @@ json_t *limits_json(const struct story *s)
     int missing[APACHE_SIDS];
     size_t n = 0;
     for (int id = 1; id < APACHE_SIDS; id++)
-        if (s->is_member[id] && !story_has_log(s, id)) missing[n++] = id;
+        if (s->is_member[id] && !story_has_log(s, id)) missing[n++] = story_id(s, id);
     if (!s->has_servers) {
         json_array_append_new(
             all, json_string("the state of the ensemble, because none of the files is recognised as a server log"));

@@ -5,18 +5,36 @@
 
 #include "launcher/tools/postmortem/infer/story.h"
 
+/* The changes of role in the log of each server, by server and then by time. */
+struct log_timeline {
+    struct timeline_step {
+        const struct log_record *first, *last;
+        char *text;
+    } * steps;
+    size_t n;
+};
+
+/* Returns the timeline, which is empty unless the logs leave open whether there was an outage. */
+struct log_timeline log_timeline_find(const struct story *s);
+void log_timeline_free(struct log_timeline *t);
+
 /* Returns an array of objects with `file` and `line`, oldest first. quotes: each has the line itself as `text`. */
 json_t *evidence_json(const struct story *s, const struct evidence *e, bool quotes);
-/* Returns the open questions in the interval of the story, as an array. docs/postmortem.md lists their fields. */
+/* Return the open questions in the interval of the story, and its timeline, as arrays. docs/json.md lists their fields.
+ */
 json_t *undecided_json(const struct story *s, bool quotes);
-/* Returns the changes of role in the log of each server from a time on, as an array. docs/postmortem.md lists their
- * fields. */
-json_t *timeline_json(const struct story *s, int64_t since_us, bool quotes);
+json_t *timeline_json(const struct story *s, bool quotes);
 /* Returns sentences about what the given logs cannot show, as an array. */
 json_t *limits_json(const struct story *s);
 /* Returns true if a rule has rejected a claim, or if a log ends in an election. The answer has no all-clear then. */
 bool leaves_question_open(const struct story *s);
 /* Returns true if the log of a known leader covers the begin of each finding, and no question is open. */
 bool shows_leader_throughout(const struct story *s);
+/* Returns true if any line is about an expired session. */
+bool shows_expiry(const struct story *s);
+/* Returns true for a member and for a known client. The other files are named in notes. */
+bool is_listed_author(const struct story *s, int author);
+/* Returns the last release in the logs, such as "3.8.0", or an empty text. */
+struct slice release_text(const struct story *s);
 
 #endif

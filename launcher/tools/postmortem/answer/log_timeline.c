@@ -61,36 +61,41 @@ static struct step *repeated_step(struct step *steps, size_t n, const struct ste
     return NULL;
 }
 
-static void put_senders(struct bytes *b, const struct step *step)
-{
-    int ids[APACHE_SIDS];
-    size_t n = 0;
-    for (int id = 1; id < APACHE_SIDS; id++)
-        if (step->is_sender[id]) ids[n++] = id;
-
-    bytes_printf(b, " from ");
-    put_server_names(b, ids, n);
-}
-
-static json_t *step_json(const struct story *s, const struct step *step, bool quotes)
+static char *step_text(const struct story *s, const struct step *step)
 {
     const struct log_record *r = step->first;
     const struct apache_line *last = &step->last->line;
+    int senders[APACHE_SIDS];
+    size_t n = 0;
+    for (int id = 1; id < APACHE_SIDS; id++)
+        if (step->is_sender[id]) senders[n++] = story_id(s, id);
+
     struct bytes b = {0};
     bytes_printf(&b, "%s", step->row->text);
     if (r->line.failure) bytes_printf(&b, ": %s", record_failure_text(r));
     if (last->kind == LINE_ELECTION && last->zxid == 0) bytes_printf(&b, " without any data (zxid 0x0)");
-    if (last->kind == LINE_VOTE || last->kind == LINE_LEARNER) put_senders(&b, step);
-    if (last->kind == LINE_VOTE && last->leader) bytes_printf(&b, ", most recently for zoo%d", last->leader);
-
-    json_t *text = json_string(bytes_text(&b));
-    bytes_free(&b);
-    return json_pack("{s:i, s:I, s:I, s:o, s:o}", "server", r->author, "first", (json_int_t)r->at_us, "last",
-                     (json_int_t)step->last->at_us, "text", text, "lines",
-                     evidence_json(s, &(struct evidence){{r}, 1}, quotes));
+    if (last->kind == LINE_VOTE || last->kind == LINE_LEARNER) {
+        bytes_printf(&b, " from ");
+        put_server_names(&b, senders, n);
+    }
+    if (last->kind == LINE_VOTE && last->leader)
+        bytes_printf(&b, ", most recently for zoo%d", story_id(s, last->leader));
+    return bytes_text(&b);
 }
 
-json_t *timeline_json(const struct story *s, int64_t since_us, bool quotes)
+/* Returns the time at which the timeline begins, or FOREVER if the answer needs none. */
+static int64_t timeline_begin_us(const struct story *s)
+{
+    int64_t unproven_us = activity_next(&s->unproven, s->interval.from_us);
+    if (unproven_us < s->interval.until_us) return later_us(s->interval.from_us, unproven_us - ELECTION_US);
+
+    json_t *limits = limits_json(s);
+    bool is_partial = !s->n_outages && json_array_size(limits) > 0;
+    json_decref(limits);
+    return is_partial ? s->interval.from_us : FOREVER;
+}
+
+struct log_timeline log_timeline_find(const struct story *s)
 {
     /* A health check of the quorum port has the same line as a lost follower. */
     bool *is_loss = xcalloc(s->logs->n_records + 1, sizeof *is_loss);
@@ -100,7 +105,8 @@ json_t *timeline_json(const struct story *s, int64_t since_us, bool quotes)
         if (l->other_end) is_loss[l->other_end - s->logs->records] = true;
     }
 
-    json_t *all = json_array();
+    struct log_timeline all = {0};
+    int64_t since_us = timeline_begin_us(s);
     for (int id = 1; id < APACHE_SIDS; id++) {
         struct record_list lines = story_lines(s, ANY_KIND, id, since_us, s->interval.until_us);
         struct step steps[STEPS_MOST];
@@ -118,8 +124,30 @@ json_t *timeline_json(const struct story *s, int64_t since_us, bool quotes)
             same->is_sender[r->line.peer] = true;
         }
 
-        for (size_t i = 0; i < n; i++) json_array_append_new(all, step_json(s, &steps[i], quotes));
+        for (const struct step *step = steps; step < steps + n; step++) {
+            all.steps = array_room(all.steps, all.n, sizeof *all.steps);
+            all.steps[all.n++] = (struct timeline_step){step->first, step->last, step_text(s, step)};
+        }
     }
     free(is_loss);
+    return all;
+}
+
+void log_timeline_free(struct log_timeline *t)
+{
+    for (size_t i = 0; i < t->n; i++) free(t->steps[i].text);
+    free(t->steps);
+}
+
+json_t *timeline_json(const struct story *s, bool quotes)
+{
+    struct log_timeline t = log_timeline_find(s);
+    json_t *all = json_array();
+    for (const struct timeline_step *step = t.steps; step && step < t.steps + t.n; step++)
+        json_array_append_new(all, json_pack("{s:i, s:I, s:I, s:s, s:o}", "server", step->first->author, "first",
+                                             (json_int_t)step->first->at_us, "last", (json_int_t)step->last->at_us,
+                                             "text", step->text, "lines",
+                                             evidence_json(s, &(struct evidence){{step->first}, 1}, quotes)));
+    log_timeline_free(&t);
     return all;
 }

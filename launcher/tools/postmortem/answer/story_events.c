@@ -1,5 +1,5 @@
 /* Turns a story into events. An event that is a conclusion, or lacks fields of its kind, has its sentence in the field
- * `inferred`. docs/postmortem.md lists the other fields. */
+ * `inferred`. docs/events.md lists the other fields. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -76,39 +76,14 @@ static void add_advice(struct event_maker *m, json_t *fields, enum cause cause, 
 
 /* --- the logs --- */
 
-static bool shows_expiry(const struct story *s)
-{
-    static const enum line_kind kinds[] = {LINE_EXPIRED, LINE_INVALID, LINE_CLIENT_EXPIRED, LINE_CLIENT_GAVE_UP};
-    for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++)
-        if (story_first(s, kinds[k], ANY_AUTHOR, 0, FOREVER) || story_first(s, kinds[k], ANY_CLIENT, 0, FOREVER))
-            return true;
-    return false;
-}
-
-/* Adds the open questions, and the timelines if the logs leave open whether there was an outage. */
-static void add_open_questions(const struct event_maker *m, json_t *fields)
-{
-    const struct story *s = m->story;
-    int64_t unproven_us = activity_next(&s->unproven, s->interval.from_us);
-    bool is_partial = !s->n_outages && json_array_size(json_object_get(fields, "limits")) > 0;
-    json_t *timeline;
-    if (unproven_us < s->interval.until_us)
-        timeline = timeline_json(s, later_us(s->interval.from_us, unproven_us - ELECTION_US), m->quotes);
-    else
-        timeline = is_partial ? timeline_json(s, s->interval.from_us, m->quotes) : json_array();
-    add_fields(fields, json_pack("{s:o, s:o}", "undecided", undecided_json(s, m->quotes), "timeline", timeline));
-}
-
 static void emit_logs(struct event_maker *m, int64_t at_us)
 {
     const struct story *s = m->story;
-    const struct log_record *version = story_last(s, LINE_VERSION, ANY_AUTHOR, 0, FOREVER);
-    json_t *files = json_array();
+    json_t *files = json_array(), *ids = json_array();
     int observers = 0;
     for (int id = 1; id < s->logs->n_authors; id++) {
         const struct log_author *a = &s->logs->authors[id];
-        if (!a->files && (id >= FIRST_CLIENT || !s->is_member[id])) continue;
-        if (a->is_foreign || (a->is_timeless && !s->logs->is_timeless)) continue; /* a note names it */
+        if (!is_listed_author(s, id)) continue;
         observers += id < FIRST_CLIENT && s->is_observer[id];
         json_array_append_new(files, json_pack("{s:o, s:o*, s:s?}", "server",
                                                id < FIRST_CLIENT ? json_integer(id) : json_null(), "client",
@@ -119,19 +94,22 @@ static void emit_logs(struct event_maker *m, int64_t at_us)
                        json_pack("{s:I, s:I}", "from", (json_int_t)activity_next(&a->activity, 0), "until",
                                  (json_int_t)activity_last(&a->activity, FOREVER)));
     }
-    const char *text = version ? record_text(version) : "";
+    for (int id = 0; id < APACHE_SIDS; id++)
+        if (story_id(s, id) != id) json_array_append_new(ids, json_pack("[i, i]", id, story_id(s, id)));
+    struct slice release = release_text(s);
     json_t *fields =
         json_pack("{s:s, s:s, s:s%, s:i, s:i, s:I, s:I, s:I, s:o, s:O}", "inferred", "the logs begin", "brief",
-                  "the logs begin", "version", text, strspn(text, "0123456789."), "voters", s->voters, "observers",
-                  observers, "tick_ms", (json_int_t)s->tick_ms, "sync_limit", (json_int_t)s->sync_limit, "begin",
-                  (json_int_t)s->begin_us, "logs", files, "notes", s->logs->notes);
+                  "the logs begin", "version", (const char *)release.p, (size_t)release.len, "voters", s->voters,
+                  "observers", observers, "tick_ms", (json_int_t)s->tick_ms, "sync_limit", (json_int_t)s->sync_limit,
+                  "begin", (json_int_t)s->begin_us, "logs", files, "notes", s->logs->notes);
     add_fields(fields, json_pack("{s:b, s:o, s:b, s:b}", "standalone", s->quorum == 1, "limits", limits_json(s),
                                  "timeless", s->logs->is_timeless, "has_expiry", shows_expiry(s)));
     json_object_set_new(fields, "was_stopped", json_boolean(s->was_stopped));
     json_object_set_new(fields, "has_open_question", json_boolean(leaves_question_open(s)));
     json_object_set_new(fields, "shows_leader", json_boolean(shows_leader_throughout(s)));
     message_list_add(fields, s, m->quotes);
-    add_open_questions(m, fields);
+    add_fields(fields, json_pack("{s:o, s:o, s:o, s:b}", "undecided", undecided_json(s, m->quotes), "timeline",
+                                 timeline_json(s, m->quotes), "ids", ids, "whole_seconds", !s->has_fractions));
     emit(m, TRACE_LOGS, at_us, 0, fields);
 }
 
@@ -145,7 +123,8 @@ static void emit_serving(struct event_maker *m, const struct term *t, int server
         json_pack("{s:s, s:i, s:o}", "state", state, "epoch", t->epoch, "inferred", json_sprintf("serves: %s", state));
     if (t->leader && server != t->leader && t->is_first_known)
         emit(m, TRACE_ELECTED, at_us, server,
-             json_pack("{s:i, s:o}", "leader", t->leader, "inferred", json_sprintf("follows zoo%d", t->leader)));
+             json_pack("{s:i, s:o}", "leader", t->leader, "inferred",
+                       json_sprintf("follows zoo%d", story_id(m->story, t->leader))));
     emit(m, TRACE_SERVING, at_us, server, with_line(m, fields, line));
 }
 
@@ -251,7 +230,7 @@ static json_t *finding_fields(struct event_maker *m, const struct finding *f)
     const char *role = row->absence == IS_CUT_OFF ? "" : f->was_leader ? "leader " : "follower ";
     const char *mark = f->was_leader && m->story->quorum > 1 ? " (leader)" : "";
     json_object_set_new(fields, "brief",
-                        f->server ? json_sprintf("zoo%d%s %s", f->server, mark, row->brief)
+                        f->server ? json_sprintf("zoo%d%s %s", story_id(m->story, f->server), mark, row->brief)
                                   : json_sprintf("%s%s", role, row->brief));
     if (row->absence == IS_CUT_OFF)
         add_fields(fields, json_pack("{s:s, s:o}", "verb", f->server ? "isolate" : "partition", "cut",
@@ -269,8 +248,9 @@ static void emit_finding(struct event_maker *m, const struct finding *f, int64_t
     emit(m, e->begins, later_us(at_us, first_us), f->server, finding_fields(m, f));
     if (!e->end || f->until_us == FOREVER) return;
     const char *end = f->server ? e->end : e->end_of_all;
-    json_t *fields = json_pack("{s:s, s:s*, s:o}", "inferred", end, "verb", e->ends == TRACE_FAULT ? "heal" : NULL,
-                               "brief", f->server ? json_sprintf("zoo%d %s", f->server, end) : json_string(end));
+    json_t *fields =
+        json_pack("{s:s, s:s*, s:o}", "inferred", end, "verb", e->ends == TRACE_FAULT ? "heal" : NULL, "brief",
+                  f->server ? json_sprintf("zoo%d %s", story_id(m->story, f->server), end) : json_string(end));
     emit(m, e->ends, later_us(f->until_us - 1, at_us + 1), f->server, fields);
 }
 

@@ -57,8 +57,13 @@ static bool has_ended(const struct suspect *x)
 
 static bool find_crash(const struct suspect *x, struct finding *f)
 {
+    /* The error of a second process has not ended the first one. */
+    int64_t from_us = x->loss.since_us - DECAY_US;
+    const struct log_record *second =
+        story_last(x->story, LINE_BLOCKED_START, x->id, from_us - START_US, x->loss.since_us);
+    if (second) from_us = later_us(from_us, story_start_error(x->story, second)->at_us + 1);
     struct record_list errors =
-        story_lines(x->story, LINE_FATAL, x->id, x->loss.since_us - DECAY_US,
+        story_lines(x->story, LINE_FATAL, x->id, from_us,
                     earlier_us(x->loss.seen_us + EXIT_US, x->start ? x->start->at_us : FOREVER));
     const struct log_record *error = errors.n && has_ended(x) ? errors.all[0] : NULL;
     for (size_t i = errors.n; i-- > 0;)
@@ -88,8 +93,8 @@ static bool find_death(const struct suspect *x, struct finding *f)
     f->unknown = xstrdup("why the process exited. To find out, run `journalctl -k | grep -i oom`, or read the events "
                          "of the server's Kubernetes pod");
     struct bytes text = {0};
-    bytes_printf(&text, "exited at %s: it was killed or stopped, or it crashed without logging a recognised error",
-                 CLOCK(f->since_us));
+    bytes_printf(&text, "exited %s: it was killed or stopped, or it crashed without logging a recognised error",
+                 MOMENT(f->since_us, x->loss.seen_us));
     if (x->start) bytes_printf(&text, ". It was started again at %s", CLOCK(start_us));
     return conclude(f, CAUSE_DIED, bytes_text(&text));
 }
@@ -232,9 +237,11 @@ static bool find_network_failure(const struct suspect *x, struct finding *f)
                                   peers, CLOCK(f->since_us)));
 
     f->unknown =
-        xasprintf("whether the connections of zoo%d were closed by the other server, or by a firewall or proxy", x->id);
-    return conclude(f, CAUSE_CLOSED,
-                    xasprintf("kept running, but its connections were closed at %s", CLOCK(f->since_us)));
+        xasprintf("whether the connections of zoo%d were closed by the other server, or by a firewall or proxy",
+                  story_id(s, x->id));
+    return conclude(
+        f, CAUSE_CLOSED,
+        xasprintf("kept running, but its connections were closed %s", MOMENT(f->since_us, x->loss.seen_us)));
 }
 
 /* States only the lost connection, with all causes that fit it. */
@@ -259,13 +266,15 @@ static void state_lost_connection(const struct suspect *x, struct finding *f)
     bool is_running = is_own || story_about(x->story, LINE_VOTE, x->id, x->loss.seen_us, x->loss.seen_us + ELECTION_US);
     f->may_be_paused = is_running && may_all_be_paused(x->story, &x->loss);
     conclude(f, is_silent ? CAUSE_SILENT : CAUSE_GONE,
-             xasprintf("%s %s. Possible causes: %s", texts[is_silent][is_own].event, CLOCK(f->since_us),
+             xasprintf("%s %s. Possible causes: %s", texts[is_silent][is_own].event,
+                       CLOCK(is_silent ? f->since_us : later_us(f->since_us, x->loss.seen_us)),
                        texts[is_silent][is_own].causes));
 
     if (x->id && !story_has_log(x->story, x->id))
         f->unknown = xasprintf(
             "why the connection to zoo%d was lost. To find out, add that server's log for the period %.5s to %.5s",
-            x->id, CLOCK(x->loss.since_us - ASKED_BEFORE_US), CLOCK(x->loss.seen_us + ASKED_AFTER_US));
+            story_id(x->story, x->id), CLOCK(x->loss.since_us - ASKED_BEFORE_US),
+            CLOCK(x->loss.seen_us + ASKED_AFTER_US));
     else
         f->unknown = xasprintf("why the connection was lost at %s. To find out, add %s", CLOCK(f->since_us),
                                f->rejected ? f->rejected->decides : "the complete logs of both ends");
@@ -280,7 +289,9 @@ static struct finding cause_of_loss(const struct story *s, int id, struct loss l
     cite(&plain.evidence, loss.line);
     cite(&plain.evidence, loss.other_end);
     struct suspect x = {s, id, loss, &s->logs->authors[id].activity, NULL};
-    x.start = story_first(s, LINE_START, id, earliest_reaction(&x, SCHEDULING_US), FOREVER);
+    int64_t from_us = earliest_reaction(&x, SCHEDULING_US);
+    x.start = record_earlier(story_first(s, LINE_START, id, from_us, FOREVER),
+                             story_first(s, LINE_BLOCKED_START, id, from_us, FOREVER));
 
     struct finding f = plain;
     bool is_found = false;
@@ -340,7 +351,7 @@ static void find_step_down(const struct story *s, const struct outage *o, struct
                           .until_us = o->until_us,
                           .failure = rollover ? FAILURE_ROLLOVER : FAILURE_NONE};
     cite(&f->evidence, r);
-    conclude(f, CAUSE_STEPDOWN, xasprintf("stepped down at %s: %s", CLOCK(o->since_us), reason));
+    conclude(f, CAUSE_STEPDOWN, xasprintf("stepped down %s: %s", MOMENT(o->since_us, o->sure_us), reason));
 }
 
 /* Returns when two servers other than the leader first exchanged votes, or 0 if the logs do not show that they tried.
@@ -449,7 +460,7 @@ static void explain_term_end(struct story *s, size_t number)
     struct outage_losses losses;
     collect_losses(s, o, &losses);
     struct finding f = cause_of_loss(s, s->terms[o->term].leader, losses.of_leader);
-    if (f.cause == CAUSE_CRASHED) o->since_us = earlier_us(o->since_us, f.since_us);
+    if (f.cause == CAUSE_CRASHED) o->sure_us = o->since_us = earlier_us(o->since_us, f.since_us);
     if (f.cause == CAUSE_CLOSED) find_step_down(s, o, &f);
 
     if (o->may_be_shorter && !losses.has_recent && f.cause != CAUSE_CRASHED && !f.amount_us) {

@@ -11,7 +11,7 @@
 
 static bool lacks_lines(const struct story *s, const struct claim *c)
 {
-    return times_overlap(&s->holes[ANY_AUTHOR].times, c->since_us - s->timeout_us, c->until_us);
+    return times_overlap(&s->gaps, c->since_us - s->timeout_us, c->until_us);
 }
 
 static bool log_begins_late(const struct story *s, const struct claim *c)
@@ -32,6 +32,18 @@ static bool follows_unproven_outage(const struct story *s, const struct claim *c
 static int64_t detected_us(const struct story *s, const struct claim *c)
 {
     return c->since_us + s->timeout_us + s->tick_ms * 1000 + REACTION_US;
+}
+
+/* A cause rests on the steps of its own server. The lines at both ends of an outage prove it, unless the state of a
+ * server between them is unknown for long enough to hide an election. */
+static bool has_unknown_order(const struct story *s, const struct claim *c)
+{
+    if (!c->outage) return times_overlap(&s->doubts[c->server], c->since_us - s->timeout_us, c->until_us);
+    for (int id = 1; id < APACHE_SIDS; id++)
+        for (const struct log_span *d = s->doubts[id].spans; d && d < s->doubts[id].spans + s->doubts[id].n; d++)
+            if (earlier_us(d->until_us, c->until_us) - later_us(d->from_us, detected_us(s, c)) > ELECTION_US)
+                return true;
+    return false;
 }
 
 /* A server sends votes with the state LOOKING only while it has no leader. */
@@ -270,6 +282,8 @@ static_assert(CAUSES <= 64, "each cause has a bit");
 static const struct claim_rule rules[] = {
     {"missing-lines", CLAIM_OUTAGE | CLAIM_CAUSE | CLAIM_BLAME, 0, lacks_lines,
      "some log lines from that time are missing", "unfiltered logs that include INFO lines and exceptions"},
+    {"unknown-order", CLAIM_OUTAGE | CLAIM_CAUSE | CLAIM_BLAME, ~(BIT(CAUSE_SILENT) | BIT(CAUSE_GONE)), has_unknown_order,
+     "a server changed its role in an order that `postmortem` does not recognise", "the system log of its machine"},
 
     {"too-few-witnesses", CLAIM_OUTAGE, 0, lacks_witnesses,
      "the other servers may have had a quorum", "the logs of the other servers"},

@@ -85,7 +85,8 @@ static void put_end(struct bytes *b, const struct story *s, const struct disconn
                      bytes_text(&session));
     } else {
         bytes_printf(b, ". It was connected%s", d->loss ? " again" : "");
-        if (!s->logs->is_timeless) bytes_printf(b, " after %s", SPAN(d->end->at_us - d->first->at_us));
+        struct short_text elapsed = elapsed_text(&s->logs->authors[d->end->author], d->end->at_us - d->first->at_us);
+        if (!s->logs->is_timeless) bytes_printf(b, " after %s", elapsed.text);
         if (d->session && d->end->line.session == d->session)
             bytes_printf(b, ", and its %s survived", bytes_text(&session));
     }

@@ -68,10 +68,10 @@ static enum episode_meaning judge_no_channel(const struct story *s, const struct
                        !times_overlap(&s->unavailable, f->since_us, f->until_us);
     if (is_starting || (!is_dns && story_is_reported(s, ANY_CAUSE, l->peer, f->since_us, f->until_us)))
         return EPISODE_EFFECT;
-    bytes_printf(text, "could not be reached by zoo%d at %s: %s", e->first->author, QUOTE(s, QUOTE_TEXT, e->first),
-                 QUOTE(s, QUOTE_FAILURE, e->first));
+    bytes_printf(text, "could not be reached by zoo%d at %s: %s", story_id(s, e->first->author),
+                 QUOTE(s, QUOTE_TEXT, e->first), QUOTE(s, QUOTE_FAILURE, e->first));
     if (!story_has_log(s, l->peer) && !is_dns)
-        f->unknown = xasprintf("whether zoo%d was running. To find out, add its log", l->peer);
+        f->unknown = xasprintf("whether zoo%d was running. To find out, add its log", story_id(s, l->peer));
     return EPISODE_FINDING;
 }
 

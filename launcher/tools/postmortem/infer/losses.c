@@ -111,6 +111,8 @@ static void merge_losses(struct story *s, size_t first)
         }
         /* The logs cannot show the return of an unknown follower. */
         l.back_us = l.server ? activity_next(&s->joins[l.server], l.since_us + BOTH_ENDS_US) : l.seen_us + SYNC_US;
+        const struct log_record *back = story_about(s, LINE_LEARNER, l.server, l.back_us, l.back_us + REACTION_US);
+        l.has_left = back && s->terms[l.term].leader && back->author != s->terms[l.term].leader;
         s->losses[n++] = l;
         last[l.server] = n;
     }

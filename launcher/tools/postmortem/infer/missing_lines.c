@@ -1,5 +1,10 @@
-/* Finds the times at which a log lacks lines. A server logs its steps from one role to the next in a fixed order, so a
- * step without the step before it is a sign of missing lines. */
+/* Finds the times at which a log is no evidence for the absence of a line. There are two degrees.
+ *
+ * A gap is proven: a line lacks the one that the same thread always logs before it. Somebody has filtered or cut that
+ * log, so no conclusion about that time is safe.
+ *
+ * Any other order of steps may be complete, because an exception can end each step. Such an order is
+ * unknown. It puts in doubt only the state of that server between the two steps. */
 #include "launcher/tools/postmortem/infer/story.h"
 
 /* The last step that a server has logged. The values are bits. */
@@ -24,32 +29,33 @@ enum phase {
 static const struct step {
     enum line_kind kind;
     enum logged_state state;
-    unsigned after; /* the phases in which a server can log it */
+    unsigned after; /* the phases in which a server is known to log it */
     enum phase next;
+    unsigned never; /* of the other phases, those from which Apache's code cannot reach it without a further step */
 } steps[] = {
-    {LINE_START, LOGGED_UNKNOWN, ANY_PHASE, STARTED},
-    {LINE_STATE, LOGGED_LOOKING, STARTED | VOTING | LEFT, LOOKING}, /* a new configuration restarts an election */
-    {LINE_ELECTION, LOGGED_UNKNOWN, LOOKING, VOTING},
-    {LINE_WAITING, LOGGED_UNKNOWN, VOTING, VOTING},
-    {LINE_STATE, LOGGED_LEADING, VOTING, WILL_LEAD},
-    {LINE_ELECTED, LOGGED_LEADING, WILL_LEAD, GATHERS},
-    {LINE_QUORUM, LOGGED_UNKNOWN, GATHERS, LEADS},
-    {LINE_SERVING, LOGGED_LEADING, LEADS, LEADS},
-    {LINE_LEADER_STOP, LOGGED_UNKNOWN, GATHERS | LEADS | LEFT, LEFT},
-    {LINE_INIT_LIMIT, LOGGED_UNKNOWN, GATHERS | LEFT, LEFT},
-    {LINE_STATE, LOGGED_FOLLOWING, VOTING, WILL_FOLLOW},
-    {LINE_STATE, LOGGED_OBSERVING, VOTING, JOINS},
-    {LINE_ELECTED, LOGGED_FOLLOWING, WILL_FOLLOW, JOINS},
-    {LINE_SYNCED, LOGGED_UNKNOWN, JOINS, FOLLOWS},
-    {LINE_SERVING, LOGGED_UNKNOWN, FOLLOWS, FOLLOWS},
-    {LINE_FIRST_PROPOSAL, LOGGED_UNKNOWN, FOLLOWS, FOLLOWS},
-    {LINE_LOST_LEADER, LOGGED_UNKNOWN, FOLLOWS, LEFT},
-    {LINE_NOT_JOINED, LOGGED_UNKNOWN, JOINS | LEFT, LEFT},
-    {LINE_SYNC_FAILED, LOGGED_UNKNOWN, JOINS | FOLLOWS, LEFT},
-    {LINE_OLD_EPOCH, LOGGED_UNKNOWN, JOINS | LEFT, LEFT},
-    {LINE_LEARNER, LOGGED_UNKNOWN, GATHERS | LEADS | LEFT, PHASE_SAME},
-    {LINE_EXPIRED, LOGGED_UNKNOWN, STARTED | LEADS | LEFT, PHASE_SAME},
-    {LINE_COMMITTED, LOGGED_UNKNOWN, ANY_PHASE & ~VOTING, PHASE_SAME},
+    {LINE_START, LOGGED_UNKNOWN, ANY_PHASE, STARTED, 0},
+    {LINE_STATE, LOGGED_LOOKING, STARTED | VOTING | LEFT, LOOKING, 0},
+    {LINE_ELECTION, LOGGED_UNKNOWN, LOOKING, VOTING, ANY_PHASE},
+    {LINE_WAITING, LOGGED_UNKNOWN, VOTING, VOTING, ANY_PHASE},
+    {LINE_STATE, LOGGED_LEADING, VOTING | LEFT, WILL_LEAD, STARTED | LOOKING},
+    {LINE_ELECTED, LOGGED_LEADING, WILL_LEAD, GATHERS, ANY_PHASE},
+    {LINE_QUORUM, LOGGED_UNKNOWN, GATHERS, LEADS, ANY_PHASE},
+    {LINE_SERVING, LOGGED_LEADING, LEADS, LEADS, ANY_PHASE},
+    {LINE_LEADER_STOP, LOGGED_UNKNOWN, GATHERS | LEADS | LEFT, LEFT, 0},
+    {LINE_INIT_LIMIT, LOGGED_UNKNOWN, GATHERS | LEFT, LEFT, 0},
+    {LINE_STATE, LOGGED_FOLLOWING, VOTING | LEFT, WILL_FOLLOW, STARTED | LOOKING},
+    {LINE_STATE, LOGGED_OBSERVING, VOTING | LEFT, JOINS, STARTED | LOOKING},
+    {LINE_ELECTED, LOGGED_FOLLOWING, WILL_FOLLOW, JOINS, ANY_PHASE},
+    {LINE_SYNCED, LOGGED_UNKNOWN, JOINS, FOLLOWS, ANY_PHASE},
+    {LINE_SERVING, LOGGED_UNKNOWN, FOLLOWS, FOLLOWS, ANY_PHASE},
+    {LINE_FIRST_PROPOSAL, LOGGED_UNKNOWN, FOLLOWS, FOLLOWS, ANY_PHASE & ~STARTED},
+    {LINE_LOST_LEADER, LOGGED_UNKNOWN, FOLLOWS, LEFT, 0},
+    {LINE_NOT_JOINED, LOGGED_UNKNOWN, JOINS | LEFT, LEFT, 0},
+    {LINE_SYNC_FAILED, LOGGED_UNKNOWN, JOINS | FOLLOWS, LEFT, 0},
+    {LINE_OLD_EPOCH, LOGGED_UNKNOWN, JOINS | LEFT, LEFT, 0},
+    {LINE_LEARNER, LOGGED_UNKNOWN, GATHERS | LEADS | LEFT, PHASE_SAME, 0},
+    {LINE_EXPIRED, LOGGED_UNKNOWN, STARTED | LEADS | LEFT, PHASE_SAME, 0},
+    {LINE_COMMITTED, LOGGED_UNKNOWN, ANY_PHASE & ~VOTING, PHASE_SAME, VOTING},
 };
 
 static const struct step *step_of(const struct apache_line *l)
@@ -67,85 +73,83 @@ static bool lacks_exception(const struct apache_line *l)
 
 /* The state between two lines of one server. */
 struct hole_search {
-    struct log_holes *holes;
-    enum phase phase;              /* PHASE_SAME before its first step */
-    const struct log_record *last; /* the line of that step */
-    int64_t last_us;               /* its time, or the begin of the log */
-    size_t n_steps, n_holes;
+    struct story *story;
+    int id;
+    enum phase phase; /* PHASE_SAME before its first step */
+    int64_t last_us;  /* the time of that step, or the begin of the log */
+    size_t n_steps, n_gaps;
 };
 
-static void add_hole(struct hole_search *x, const struct log_record *sign, int64_t from_us, int64_t until_us)
+static void add_hole(struct hole_search *x, bool is_gap, const struct log_record *r, int64_t from_us)
 {
-    if (x->n_holes++ == 0) x->holes->sign = sign;
-    activity_add(&x->holes->times, from_us, until_us);
+    if (is_gap && x->n_gaps++ == 0) x->story->first_gap[x->id] = r;
+    activity_add(is_gap ? &x->story->gaps : &x->story->doubts[x->id], from_us, r->at_us);
 }
 
 static void take_step(struct hole_search *x, const struct log_record *r, const struct step *step)
 {
     /* The first step of a log lacks the one before it only if that one usually precedes it directly. */
+    bool is_soon = r->at_us - x->last_us < ELECTION_US;
     bool follows_at_once = step->next == LOOKING || !(step->after & LASTING);
-    bool is_in_order = x->phase ? step->after & x->phase : !follows_at_once || r->at_us - x->last_us < ELECTION_US;
-    /* A new configuration arrives with the first votes, so it does not restart an old election. The lines about the
-     * end of one role follow each other directly. */
+    bool is_in_order = x->phase ? step->after & x->phase : !follows_at_once || is_soon;
+    /* A new configuration restarts an election when the first votes arrive. The lines about the end of one role follow
+     * each other directly. */
     bool is_repeated = (x->phase == VOTING && step->next == LOOKING) || (x->phase == LEFT && step->next == LEFT);
-    if (!is_in_order || (is_repeated && r->at_us - x->last_us >= ELECTION_US)) add_hole(x, r, x->last_us, r->at_us);
+    /* A thread of the last role may still log shortly after its end. */
+    bool is_late_thread = step->next == PHASE_SAME && is_soon;
+    bool is_gap = !is_in_order && !is_late_thread && step->never & (x->phase ? x->phase : STARTED);
+    if (!is_in_order || (is_repeated && !is_soon)) add_hole(x, is_gap, r, x->last_us);
     if (step->next == PHASE_SAME) return;
     x->phase = step->next;
-    x->last = r;
     x->last_us = r->at_us;
     x->n_steps++;
 }
 
 /* A server receives its own vote directly after it has begun an election, or has waited for votes in vain. As the first
  * step of a log, such a vote shows the phase. */
-static void take_first_vote(const struct story *s, struct hole_search *x, const struct log_record *r)
+static void take_first_vote(struct hole_search *x, const struct log_record *r)
 {
-    bool is_repeated = story_first(s, LINE_WAITING, r->author, r->at_us, r->at_us + REACTION_US) != NULL;
-    if (!is_repeated && r->at_us - x->last_us >= ELECTION_US) add_hole(x, r, x->last_us, r->at_us);
+    bool is_repeated = story_first(x->story, LINE_WAITING, r->author, r->at_us, r->at_us + REACTION_US) != NULL;
+    if (!is_repeated && r->at_us - x->last_us >= ELECTION_US) add_hole(x, true, r, x->last_us);
     x->phase = VOTING;
-    x->last = r;
     x->last_us = r->at_us;
 }
 
 /* A server sends no vote between its start and its first election. */
-static void check_start(const struct story *s, struct hole_search *x, const struct log_record *r)
+static void check_start(struct hole_search *x, const struct log_record *r)
 {
     if (x->phase != STARTED || r->line.kind != LINE_STATE) return;
-    if (story_about(s, LINE_VOTE, r->author, x->last_us + STALE_VOTE_US, r->at_us - STALE_VOTE_US))
-        add_hole(x, r, x->last_us, r->at_us);
+    if (story_about(x->story, LINE_VOTE, r->author, x->last_us + STALE_VOTE_US, r->at_us - STALE_VOTE_US))
+        add_hole(x, false, r, x->last_us);
 }
 
 static void find_holes(struct story *s, int id)
 {
-    /* With fewer steps for each hole, the log is a sample, and may lack lines anywhere. */
-    enum { STEPS_PER_HOLE = 50 };
+    /* With fewer steps for each gap, the log is a sample, and may lack lines anywhere. */
+    enum { STEPS_PER_GAP = 50 };
     const struct log_author *a = &s->logs->authors[id];
-    struct hole_search x = {.holes = &s->holes[id], .last_us = activity_next(&a->activity, 0)};
+    struct hole_search x = {s, id, .last_us = activity_next(&a->activity, 0)};
     struct record_list lines = story_lines(s, ANY_KIND, id, 0, FOREVER);
     for (size_t i = 0; i < lines.n; i++) {
         const struct log_record *r = lines.all[i];
         const struct step *step = step_of(&r->line);
-        check_start(s, &x, r);
+        check_start(&x, r);
         if (step) take_step(&x, r, step);
-        if (!x.phase && r->line.kind == LINE_VOTE && r->line.peer == id) take_first_vote(s, &x, r);
-        if (lacks_exception(&r->line)) add_hole(&x, r, r->at_us - s->timeout_us, r->at_us);
+        if (!x.phase && r->line.kind == LINE_VOTE && r->line.peer == id) take_first_vote(&x, r);
+        if (lacks_exception(&r->line)) add_hole(&x, true, r, r->at_us - s->timeout_us);
     }
     int64_t end_us = activity_last(&a->activity, FOREVER);
-    if (x.phase && !(x.phase & LASTING) && end_us - x.last_us > ELECTION_US) add_hole(&x, x.last, x.last_us, end_us);
+    if (x.phase && !(x.phase & LASTING) && end_us - x.last_us > ELECTION_US)
+        activity_add(&s->doubts[id], x.last_us, end_us);
 
-    bool is_sample = x.n_holes * STEPS_PER_HOLE > x.n_steps;
-    if (is_sample || author_lacks_info(a) || a->is_wrapped) activity_add(&x.holes->times, 0, FOREVER - 1);
-    activity_sort(&x.holes->times);
+    bool is_sample = x.n_gaps * STEPS_PER_GAP > x.n_steps;
+    if (is_sample || author_lacks_info(a) || a->is_wrapped) activity_add(&s->gaps, 0, FOREVER - 1);
+    activity_sort(&s->doubts[id]);
 }
 
 void story_find_holes(struct story *s)
 {
-    struct log_activity *all = &s->holes[ANY_AUTHOR].times;
-    if (s->logs->has_conflict) activity_add(all, 0, FOREVER - 1);
-    for (int id = 1; id < APACHE_SIDS; id++) {
-        find_holes(s, id);
-        const struct log_activity *own = &s->holes[id].times;
-        for (size_t i = 0; i < own->n; i++) activity_add(all, own->spans[i].from_us, own->spans[i].until_us);
-    }
-    activity_sort(all);
+    if (s->logs->has_conflict) activity_add(&s->gaps, 0, FOREVER - 1);
+    for (int id = 1; id < APACHE_SIDS; id++) find_holes(s, id);
+    activity_sort(&s->gaps);
 }

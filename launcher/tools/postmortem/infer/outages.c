@@ -64,6 +64,7 @@ static void add_outage(struct story *s, struct outage o)
 {
     if (s->n_outages) o.since_us = later_us(o.since_us, s->outages[s->n_outages - 1].until_us);
     if (o.since_us >= o.until_us) return;
+    o.sure_us = later_us(o.sure_us, o.since_us);
 
     struct claim claim = {.type = CLAIM_OUTAGE,
                           .server = o.term == NO_TERM ? 0 : s->terms[o.term].leader,
@@ -91,7 +92,7 @@ static int64_t watch_quorum(struct story *s, size_t term, struct quorum_watch *w
     for (size_t i = w->first; i < s->n_losses; i++) {
         const struct loss *l = &s->losses[i];
         if (s->is_observer[l->server]) continue;
-        w->since_us[l->server] = l->back_us;
+        w->since_us[l->server] = l->has_left ? FOREVER : l->back_us;
         w->lost_us[l->server] = l->since_us;
         assume_unseen_joins(s, t, w, l->since_us);
         int64_t again_us = quorum_from(w, l->since_us);
@@ -119,7 +120,8 @@ static const struct loss *last_open_loss(const struct story *s, const struct out
 {
     for (size_t i = s->n_losses; i-- > o->first_loss;) {
         const struct loss *l = &s->losses[i];
-        if (l->back_us >= o->until_us - ELECTION_US && !s->is_observer[l->server]) return l;
+        bool is_open = l->has_left || l->back_us >= o->until_us - ELECTION_US;
+        if (is_open && !s->is_observer[l->server]) return l;
     }
     return NULL;
 }
@@ -154,6 +156,7 @@ static void find_begin(const struct story *s, struct outage *o)
         if (has_ended || !has_kept_role) o->since_us = lost->since_us;
     } else if (has_ended) {
         o->since_us = sign_us;
+        o->sure_us = stop ? stop->at_us : o->until_us;
         o->may_be_shorter = true;
         /* The lines of a server prove that it was the leader only if its log shows its election. */
         bool has_restarted = stop && stop->line.kind == LINE_START;

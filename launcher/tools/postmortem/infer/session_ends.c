@@ -103,7 +103,7 @@ static bool blames_own_log(const struct story *s, struct session_verdict *f, con
             xasprintf(
                 "zoo%d had lost its quorum but still acted as the leader, and reported the session as expired. "
                 "The client then discarded the session, although the session was still valid on the other servers",
-                told->author));
+                story_id(s, told->author)));
     return blames_frozen_client(s, f);
 }
 
@@ -135,12 +135,13 @@ static bool blames_ensemble(const struct story *s, struct session_verdict *f, co
         return give_verdict(f, CAUSE_SERVER_LOST, BLAME_ENSEMBLE,
                             xasprintf("the client's last known server was zoo%d. That server had lost its connection "
                                       "to the leader, and the leader received nothing from the client in time",
-                                      e->server));
+                                      story_id(s, e->server)));
     int slow = had_long_delay(s, e->server, e) ? e->server : had_long_delay(s, f->end->author, e) ? f->end->author : 0;
     if (slow)
         return give_verdict(
             f, CAUSE_SERVER_SLOW, BLAME_ENSEMBLE,
-            xasprintf("zoo%d logged a pause or a slow fsync that lasted for most of the session timeout", slow));
+            xasprintf("zoo%d logged a pause or a slow fsync that lasted for most of the session timeout",
+                      story_id(s, slow)));
     if (e->connected_us > until_us)
         return give_verdict(
             f, CAUSE_SLOW, BLAME_UNKNOWN,
@@ -166,7 +167,7 @@ static bool suspects_pause(const struct story *s, struct session_verdict *f, con
                         xasprintf("zoo%d expired several sessions at once. "
                                   "Possible causes: the server was paused, or the clients "
                                   "of these sessions were paused or disconnected at the same time",
-                                  server));
+                                  story_id(s, server)));
 }
 
 /* A server without jvm.pause.monitor logs no pause. It has run if it has lines during the silence, or if its followers
@@ -224,7 +225,8 @@ static void explain_expiry(struct story *s, struct session_verdict *f)
     }
 
     cite(&f->evidence, f->end);
-    f->outage = story_outage_in(s, e.silence.from_us - s->tick_ms * 1000 - REACTION_US, e.silence.until_us);
+    /* The expiry may be the last line before the next outage, and then is the bound of its begin. */
+    f->outage = story_outage_in(s, e.silence.from_us - s->tick_ms * 1000 - REACTION_US, e.silence.until_us - 1);
     judge_expiry(s, f, &e);
     check_verdict(s, f, e.server, e.silence.from_us);
 }

@@ -129,11 +129,10 @@ int story_voters(const struct story *s)
 
 int64_t story_last_line_us(const struct story *s, int server, int64_t until_us)
 {
-    if (!s->logs->authors[server].is_shared) return activity_last(&s->logs->authors[server].activity, until_us);
-    struct record_list lines = story_lines(s, ANY_KIND, server, 0, until_us);
-    for (size_t i = lines.n; i-- > 0;)
-        if (lines.all[i]->line.writer == BY_SERVER || lines.all[i]->names_server) return lines.all[i]->at_us;
-    return 0;
+    int64_t last_us = activity_last(&s->logs->authors[server].activity, until_us);
+    for (const struct log_record *r; (r = story_last(s, LINE_BLOCKED_START, server, last_us - START_US, last_us));)
+        last_us = activity_last(&s->logs->authors[server].activity, r->at_us - JVM_START_US);
+    return last_us;
 }
 
 int64_t story_next_term_us(const struct story *s, size_t term)
@@ -159,7 +158,7 @@ size_t story_outage_in(const struct story *s, int64_t since_us, int64_t until_us
     size_t low = 0, high = s->n_outages;
     while (low < high) {
         size_t middle = (low + high) / 2;
-        if (s->outages[middle].since_us <= until_us)
+        if (later_us(s->outages[middle].since_us, s->outages[middle].sure_us - AFTERMATH_US) <= until_us)
             low = middle + 1;
         else
             high = middle;
@@ -170,6 +169,17 @@ size_t story_outage_in(const struct story *s, int64_t since_us, int64_t until_us
 bool term_has_starved(const struct term *t)
 {
     return t->stop && t->stop->line.kind == LINE_LEADER_STOP && t->stop->line.number == STOP_NO_QUORUM;
+}
+
+const struct log_record *story_start_error(const struct story *s, const struct log_record *first)
+{
+    struct record_list errors = story_lines(s, LINE_FATAL, first->author, first->at_us, first->at_us + START_US);
+    for (size_t i = 0; i < record_list_head(errors); i++) {
+        const struct log_record *r = errors.all[i];
+        if (r->line.writer != BY_SERVER) continue;
+        return story_lines(s, LINE_STANDALONE, r->author, first->at_us, r->at_us).n <= 1 ? r : NULL;
+    }
+    return NULL;
 }
 
 bool story_is_same_start(const struct story *s, const struct log_record *first, const struct log_record *second)
@@ -272,9 +282,14 @@ static void find_members(struct story *s)
         while (l->kind == LINE_QUORUM && *rest) s->is_member[strtol(rest, &rest, 10)] = true;
     }
     s->is_member[0] = false;
+    s->has_fractions = true;
     for (int id = 1; id < APACHE_SIDS; id++) {
-        s->is_member[id] |= story_has_log(s, id);
+        /* A process that has only rejected its own id has never been a member. */
+        const struct log_record *error = story_last(s, LINE_FATAL, id, 0, FOREVER);
+        bool is_unlisted = error && error->line.failure == FAILURE_MYID && !story_first(s, LINE_STATE, id, 0, FOREVER);
+        s->is_member[id] |= story_has_log(s, id) && !is_unlisted;
         s->has_servers |= story_has_log(s, id);
+        s->has_fractions &= !story_has_log(s, id) || s->logs->authors[id].has_fractions;
         s->voters += s->is_member[id] && !s->is_observer[id];
     }
     /* An excerpt may mention fewer servers than the ensemble has. */
@@ -315,6 +330,41 @@ static void note_assumed_settings(struct story *s)
                         SPAN(s->timeout_us)));
 }
 
+/* A process that finds its port in use proves neither the end of the process before it nor a new one. */
+static bool is_blocked_start(const struct story *s, const struct log_record *r)
+{
+    const struct log_record *error = story_start_error(s, r);
+    return error && error->line.failure == FAILURE_PORT_IN_USE &&
+           !story_first(s, LINE_STATE, r->author, r->at_us, error->at_us);
+}
+
+/* After a `reconfig`, a server logs its next role with the phase of its last one, directly before it takes that role.
+ */
+static bool has_stale_phase(const struct story *s, const struct log_record *r)
+{
+    const struct log_record *role = story_first(s, LINE_STATE, r->author, r->at_us, r->at_us + REACTION_US);
+    return role && role > r && role->line.state == r->line.state;
+}
+
+/* Changes the kind of lines whose wording misleads, so that no step has to exclude them. */
+static void change_kind(struct story *s, enum line_kind from, enum line_kind to,
+                        bool (*applies)(const struct story *, const struct log_record *))
+{
+    for (int author = ANY_AUTHOR; author < APACHE_SIDS; author++) {
+        struct record_list *list = map_get(&s->index, index_key(from, author));
+        size_t n = 0;
+        for (size_t i = 0; list && i < list->n; i++) {
+            struct log_record *r = &s->logs->records[list->all[i] - s->logs->records];
+            if (applies(s, r)) r->line.kind = to;
+            if (r->line.kind == to)
+                index_record(s, r, to, author);
+            else
+                list->all[n++] = r;
+        }
+        if (list) list->n = n;
+    }
+}
+
 void story_find(struct story *s, struct logs *logs, const struct story_options *o)
 {
     *s = (struct story){.logs = logs, .begin_us = FOREVER, .is_explained = xcalloc(logs->n_records + 1, sizeof(bool))};
@@ -332,6 +382,8 @@ void story_find(struct story *s, struct logs *logs, const struct story_options *
         s->end_us = later_us(s->end_us, activity_last(&logs->authors[i].activity, FOREVER));
     }
     s->interval = (struct log_span){0, FOREVER};
+    change_kind(s, LINE_START, LINE_BLOCKED_START, is_blocked_start);
+    change_kind(s, LINE_SERVING, LINE_STALE_PHASE, has_stale_phase);
     find_members(s);
     find_settings(s, o);
     story_find_holes(s);
@@ -368,7 +420,7 @@ void story_free(struct story *s)
     }
     for (size_t i = 0; i < s->n_findings; i++) finding_free(&s->findings[i]);
     for (int id = 0; id < APACHE_SIDS; id++) {
-        free(s->holes[id].times.spans);
+        free(s->doubts[id].spans);
         free(s->joins[id].spans);
         free(s->serves[id].spans);
         free(s->away[id].spans);
@@ -387,6 +439,7 @@ void story_free(struct story *s)
     map_free(&s->sessions);
     free(s->unavailable.spans);
     free(s->unproven.spans);
+    free(s->gaps.spans);
     free(s->disturbed.spans);
     free(s->undecided);
     free(s->terms);

@@ -1,6 +1,6 @@
 /* The facts about an ensemble that its logs prove. Each step builds on the ones before it:
  *
- *   holes      the periods in which the logs lack lines                    missing_lines.c
+ *   holes      the periods with missing lines or an unknown order          missing_lines.c
  *   terms      who was the leader, and when                                terms.c
  *   losses     when a leader and a follower lost their connection          losses.c
  *   outages    when a leader had no quorum, until the next one had one     outages.c
@@ -42,12 +42,6 @@ struct undecided {
     const struct claim_rule *rule; /* the rule that has rejected the claim */
 };
 
-/* The times at which the log of a server lacks lines. */
-struct log_holes {
-    struct log_activity times;
-    const struct log_record *sign; /* the first line that shows it, or NULL */
-};
-
 /* The time of one leader. */
 struct term {
     int leader;    /* 0: unknown */
@@ -65,6 +59,7 @@ struct loss {
     size_t term;
     int server;                         /* the follower; 0: unknown */
     int64_t since_us, seen_us, back_us; /* the last packet, the first line about it, the next connection or FOREVER */
+    bool has_left;                      /* that next connection is to another leader */
     bool is_silent;                     /* it was detected by a timeout */
     bool is_explained;                  /* by a finding about an outage */
     const struct log_record *line, *other_end; /* the lines about it; either may be NULL */
@@ -74,6 +69,7 @@ struct outage {
     int64_t since_us, until_us; /* until_us: FOREVER if the logs end before */
     size_t term;                /* NO_TERM before the first one */
     size_t first_loss;          /* the index of the first loss of its term */
+    int64_t sure_us;            /* it has begun by this time; later than since_us only if that is a bound */
     bool may_be_shorter, may_be_longer;
     bool may_begin_earlier; /* since_us is only its first sign in these logs */
     bool is_unbounded;      /* the lines give neither an upper nor a lower bound of its length */
@@ -144,11 +140,14 @@ struct story {
     int voters, quorum;
     int release;      /* such as 30508 for 3.5.8; 0: unknown */
     bool has_servers; /* there is a log of a server */
+    bool has_fractions; /* the timestamps of all servers are finer than seconds */
     bool was_stopped; /* all logs end with the loss of the leader, which is not reported as an outage */
     int64_t tick_ms, sync_limit;
     bool has_sync_limit;                 /* the logs or the options contain it; otherwise it is the default */
     int64_t timeout_us;                  /* after which a leader or a follower gives up a silent connection */
-    struct log_holes holes[APACHE_SIDS]; /* by server; ANY_AUTHOR has the times of all */
+    struct log_activity gaps;            /* the times at which any log lacks lines */
+    const struct log_record *first_gap[APACHE_SIDS]; /* by server: the first line that shows a gap, or NULL */
+    struct log_activity doubts[APACHE_SIDS];         /* by server: the times at which its steps have an unknown order */
     struct term *terms;
     struct loss *losses;
     struct outage *outages;
@@ -236,8 +235,13 @@ enum placeholder_kind {
 struct short_text placeholder(const struct story *s, enum placeholder_kind kind, const struct log_record *r);
 #define QUOTE(s, kind, r) (placeholder(s, kind, r).text)
 
+/* Returns the id that a server has in the logs. */
+static inline int story_id(const struct story *s, int server)
+{
+    return s->logs->ids[server];
+}
 bool story_has_log(const struct story *s, int server);
-/* Returns the time of the last line up to a time that is known to be of a server, or 0. */
+/* Returns the time of the last line up to a time that is known to be of the running server, or 0. */
 int64_t story_last_line_us(const struct story *s, int server, int64_t until_us);
 /* Returns true if the server has a log whose first line is not later than this time. */
 bool story_log_begins_by(const struct story *s, int server, int64_t at_us);
@@ -254,12 +258,15 @@ int story_voters(const struct story *s);
 int64_t story_next_term_us(const struct story *s, size_t term);
 /* Returns the leader at a time, or 0. */
 int story_leader_at(const struct story *s, int64_t at_us);
-/* Returns the number of the last outage that overlaps an interval, from 1; 0 if there is none. */
+/* Returns the number of the last outage that overlaps an interval, from 1; 0 if there is none. If the begin of an
+ * outage is only bounded, the time long before its latest begin does not count. */
 size_t story_outage_in(const struct story *s, int64_t since_us, int64_t until_us);
 /* Returns true if the leader has logged that it has too few followers. */
 bool term_has_starved(const struct term *t);
 /* Returns true if a line about a synchronisation is the only sign that its server has joined a leader. */
 bool story_sync_is_join(const struct story *s, const struct log_record *sync);
+/* Returns the error with which a process has exited before it served, or NULL. first: one of its first lines. */
+const struct log_record *story_start_error(const struct story *s, const struct log_record *first);
 /* Returns true if two consecutive lines of the kind LINE_START are of the same process. */
 bool story_is_same_start(const struct story *s, const struct log_record *first, const struct log_record *second);
 /* Adds a finding if its claim passes the rules, and else an open question. Takes ownership of its texts. */

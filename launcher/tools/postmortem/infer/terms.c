@@ -125,18 +125,6 @@ static const bool shows_leader[LINE_KINDS] = {
     [LINE_LOST_LEADER] = true, [LINE_LOST_LEARNER] = true, [LINE_HANDLER_ERROR] = true, [LINE_LEADER_STOP] = true,
     [LINE_COMMITTED] = true,   [LINE_ESTABLISHED] = true,  [LINE_CLOSED] = true,        [LINE_EXPIRED] = true};
 
-/* Returns the error with which a process has exited before it served, or NULL. first: one of its first lines. */
-static const struct log_record *start_error(const struct story *s, const struct log_record *first)
-{
-    struct record_list errors = story_lines(s, LINE_FATAL, first->author, first->at_us, first->at_us + START_US);
-    for (size_t i = 0; i < errors.n; i++) {
-        const struct log_record *r = errors.all[i];
-        if (r->line.writer != BY_SERVER) continue;
-        return story_lines(s, LINE_STANDALONE, r->author, first->at_us, r->at_us).n <= 1 ? r : NULL;
-    }
-    return NULL;
-}
-
 static void take_term_line(struct term_search *x, const struct log_record *r)
 {
     struct story *s = x->story;
@@ -163,7 +151,7 @@ static void take_term_line(struct term_search *x, const struct log_record *r)
         break;
     case LINE_STANDALONE:
         activity_add(&s->serves[r->author], r->at_us, r->at_us);
-        if (s->quorum == 1 && !start_error(s, r))
+        if (s->quorum == 1 && !story_start_error(s, r))
             add_term(s, (struct term){.leader = r->author, .since_us = r->at_us, .begun = r});
         break;
     case LINE_SYNCED:
@@ -221,17 +209,6 @@ static int leader_by_exclusion(const struct story *s, const struct log_record *l
     return others == story_voters(s) - 1 ? leader : 0;
 }
 
-/* Returns the first start that proves the end of the process before it. A second process finds its ports in use. */
-static const struct log_record *next_start(const struct story *s, int server, int64_t since_us)
-{
-    struct record_list starts = story_lines(s, LINE_START, server, since_us, FOREVER);
-    for (size_t i = 0; i < starts.n; i++) {
-        const struct log_record *error = start_error(s, starts.all[i]);
-        if (!error || error->line.failure != FAILURE_PORT_IN_USE) return starts.all[i];
-    }
-    return NULL;
-}
-
 static void complete_term(struct story *s, size_t term)
 {
     struct term *t = &s->terms[term];
@@ -240,9 +217,10 @@ static void complete_term(struct story *s, size_t term)
     if (!t->leader) t->leader = leader_by_own_lines(s, term);
     if (!t->leader && lost) t->leader = leader_by_exclusion(s, lost);
     if (!t->leader) return;
-    t->stop = record_earlier(story_first(s, LINE_LEADER_STOP, t->leader, t->since_us + 1, FOREVER),
-                             record_earlier(next_start(s, t->leader, t->since_us + CLOCK_ERROR_US),
-                                            story_first(s, LINE_ELECTION, t->leader, t->since_us + 1, FOREVER)));
+    t->stop =
+        record_earlier(story_first(s, LINE_LEADER_STOP, t->leader, t->since_us + 1, FOREVER),
+                       record_earlier(story_first(s, LINE_START, t->leader, t->since_us + CLOCK_ERROR_US, FOREVER),
+                                      story_first(s, LINE_ELECTION, t->leader, t->since_us + 1, FOREVER)));
 }
 
 void story_find_terms(struct story *s)

@@ -26,7 +26,7 @@ static void add_restarts(struct story *s, int id, const struct line_run *e)
     if (e->n > 1) bytes_printf(&text, " (%zu times until %s)", e->n, CLOCK(e->last->at_us));
     if (f.since_us)
         bytes_printf(&text, ". The previous process logged its last line %s before the restart",
-                     SPAN(f.until_us - f.since_us));
+                     elapsed_text(&s->logs->authors[id], f.until_us - f.since_us).text);
     if (!f.since_us) f.since_us = f.until_us;
     f.text = bytes_text(&text);
     cite(&f.evidence, e->first);
@@ -45,20 +45,10 @@ static bool has_served(const struct story *s, int id, int64_t since_us, int64_t 
     return story_outage_in(s, since_us, since_us) != story_outage_in(s, until_us, until_us);
 }
 
-/* Returns the time of the first line that is known to be of a server. */
-static int64_t first_own_line_us(const struct story *s, int id)
-{
-    if (!s->logs->authors[id].is_shared) return activity_next(&s->logs->authors[id].activity, 0);
-    struct record_list lines = story_lines(s, ANY_KIND, id, 0, FOREVER);
-    for (size_t i = 0; i < lines.n; i++)
-        if (lines.all[i]->line.writer == BY_SERVER) return lines.all[i]->at_us;
-    return FOREVER;
-}
-
 static void find_restarts(struct story *s, int id)
 {
     struct record_list starts = story_lines(s, LINE_START, id, 0, FOREVER);
-    int64_t first_line_us = first_own_line_us(s, id);
+    int64_t first_line_us = activity_next(&s->logs->authors[id].activity, 0);
     struct line_run e = {0};
     for (size_t i = 0; i < starts.n; i++) {
         const struct log_record *r = starts.all[i], *before = i ? starts.all[i - 1] : NULL;

@@ -77,7 +77,7 @@ static bool is_unexplained(const struct story *s, const struct log_record *r, co
 static uint64_t group_key(const struct log_record *r, bool is_explained)
 {
     const struct record_message *m = &r->message;
-    const uint64_t parts[] = {(uint64_t)r->author,
+    const uint64_t parts[] = {r->has_no_author ? 0 : (uint64_t)r->author,
                               (uint64_t)r->line.peer,
                               r->level,
                               is_explained,

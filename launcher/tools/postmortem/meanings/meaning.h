@@ -20,7 +20,8 @@ struct meaning {
     const char *code;
     enum meaning_severity severity;
     /* The messages with this meaning, separated by '|'. A pattern begins at the beginning of a word. '*' skips text,
-     * and a final '$' requires the end of a word. If two patterns begin at one place, the longer beginning wins. */
+     * and a final '$' requires the end of a word. If two patterns begin at one place, the longer beginning wins.
+     * A harmless pattern has at least four words or a name that is specific to its source. */
     const char *patterns;
     /* The text must be true wherever a program logs one of the patterns, so it names all causes or none. A frequent
      * cause belongs in `check`. Neither field refers to a part of the message, which a line may lack. */
@@ -28,7 +29,8 @@ struct meaning {
     const char *check; /* what an operator should check, or NULL */
 };
 
-/* Each table ends with a row of zeros. The rows of the first one apply only to the log of a server. */
+/* Each table ends with a row of zeros. The rows of the first one apply only to the log of a server, and not to a line
+ * that names a logger of another program. */
 extern const struct meaning server_meanings[], client_meanings[], common_meanings[];
 
 /* Returns the weightiest meaning in a text, or NULL. If there is one and `begin` is not NULL, *begin is the position of

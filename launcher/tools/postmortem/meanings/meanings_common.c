@@ -95,11 +95,16 @@ const struct meaning common_meanings[] = {
      "check `ulimit -f` and the file system. On a server, check preAllocSize, whose unit is kilobytes"},
     {"device", MEANING_PROBLEM, "Input/output error|Read-only file system",
      "A disk has failed, or is mounted read-only.", "read `dmesg`, and check the mount"},
-    {"permission", MEANING_PROBLEM, "Permission denied|file.AccessDeniedException",
+    /* Programs use these two phrases for other things, so a pattern includes the exception or the command. */
+    {"permission", MEANING_PROBLEM,
+     "FileNotFoundException*Permission denied|IOException*Permission denied|SocketException*Permission denied|"
+     "BindException*Permission denied|sh: *Permission denied|mkdir: *Permission denied|file.AccessDeniedException",
      "The process has no permission to use a file or a port.",
      "check the owner and the permissions of the file. If the process was once started as root, some files may still "
      "belong to root"},
-    {"no-file", MEANING_PROBLEM, "No such file or directory|NoSuchFileException|IllegalArgumentException: * file is missing",
+    {"no-file", MEANING_PROBLEM,
+     "FileNotFoundException*No such file|IOException*No such file|sh: *No such file|grep: *No such file|"
+     "mkdir: *No such file|NoSuchFileException|IllegalArgumentException: * file is missing",
      "A file or a folder does not exist.",
      "check the path and the mounts"},
     {"class-path", MEANING_PROBLEM,
@@ -111,6 +116,8 @@ const struct meaning common_meanings[] = {
     {"no-logging", MEANING_PROBLEM, "No appenders could be found for logger|Please initialize the log4j system properly",
      "log4j has found no configuration, so it discards all further messages of this process.",
      "put log4j.properties into the `conf` folder or on the class path, and restart the process"},
+    {"jetty", MEANING_HARMLESS, "contextPath ends with|Empty contextPath|has uncovered http methods",
+     "Jetty, an embedded web server, logs this message when it starts.", NULL},
     {"property", MEANING_PROBLEM,
      "can not be parsed to long|Error parsing config property|Error while configuration from|is not a valid number|"
      "NumberFormatException|Exception occurred when reading secret from file",
@@ -154,7 +161,7 @@ const struct meaning common_meanings[] = {
      "A key store or a trust store could not be loaded.", "check the path, the type and the password of the store"},
     {"tls-no-store", MEANING_HARMLESS,
      "keyStore.location not specified|trustStore.location not specified|"
-     "not specified for X509|keystore not specified|Truststore not specified",
+     "not specified for X509|keystore not specified for client|Truststore not specified for client",
      "The key store or the trust store is not configured. This is a problem only if your TLS setup needs that store.", NULL},
     {"tls-reload", MEANING_PROBLEM,
      "Error from callback|Error in runLoop()|Watch key no longer valid|certificate reload filewatcher",
@@ -192,9 +199,13 @@ const struct meaning common_meanings[] = {
      "check the address of the KDC in krb5.conf, and try `kinit` on this machine"},
     {"kerberos-renewal", MEANING_PROBLEM,
      "Could not refresh TGT|Could not renew TGT|Failed to refresh TGT|Interrupted during login retry|"
-     "Interrupted while renewing TGT|No TGT found|The TGT cannot be renewed|Error reading the error stream",
-     "The Kerberos ticket was not renewed. After the ticket expires, new connections fail.",
+     "Interrupted while renewing TGT|The TGT cannot be renewed",
+     "The Kerberos ticket was not renewed. After the ticket expires, new connections that need it fail.",
      "check the keytab, the KDC, and the renewable lifetime of the principal"},
+    {"kerberos-no-ticket", MEANING_PROBLEM, "No TGT found: will try again",
+     "The Kerberos login of this process has no ticket, so the process repeats the login later. A server that only "
+     "accepts connections needs no ticket.",
+     "if authentication fails, check the keytab or the ticket cache with `klist`"},
     {"kerberos-interval", MEANING_HARMLESS, "Not attempting to re-login since|TGT refresh thread time adjusted",
      "The process postpones its next Kerberos login, because too little time has passed since the previous login.",
      NULL},

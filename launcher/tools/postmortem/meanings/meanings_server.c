@@ -75,7 +75,7 @@ const struct meaning server_meanings[] = {
      "The configuration lists fewer than two servers, so this server runs alone.",
      "if the server should belong to an ensemble, check that it reads the right zoo.cfg"},
     {"ensemble-size", MEANING_HARMLESS,
-     "No server failure will be tolerated|Non-optimal configuration|Non-optimial configuration",
+     "No server failure will be tolerated|configuration, consider an odd number of servers",
      "The number of voters is even, or less than three. Two voters cannot tolerate any failure, and four voters "
      "tolerate only one.",
      "use 3 or 5 voters"},
@@ -86,8 +86,8 @@ const struct meaning server_meanings[] = {
      "use absolute paths"},
     {"ignored-value", MEANING_HARMLESS,
      "Invalid global session weight|Invalid local session weight|Invalid renew session weight|"
-     "is less than the local session weight|Throttle config values|is not a valid value for preAllocSize|"
-     "Invalid autopurge.snapRetainCount|maxCnxns should be greater than|use default value|using default value|"
+     "is less than the local session weight|Throttle config values * are insane|is not a valid value for preAllocSize|"
+     "Invalid autopurge.snapRetainCount|maxCnxns should be greater than|Error parsing zookeeper.* default value|"
      "The configured commitLogCount|is invalid, going to use the default|Invalid large request threshold|"
      "Invalid max bytes for all large requests|Will not change the setting|SnapCount should be 2 or more|"
      "Peer type from servers list",
@@ -97,13 +97,13 @@ const struct meaning server_meanings[] = {
      "zookeeper.intBufferStartingSizeBytes is too small, so the server does not start.", "set the property to 32 or more"},
     {"jmx", MEANING_HARMLESS,
      "Failed to register with JMX|Failed to unregister with JMX|Failed to register MBean|Failed to unregister MBean|"
-     "Error during unregister|Unexpected exception during unregister|Invalid name \"*\" for class|"
+     "Error during unregister of|Unexpected exception during unregister|Invalid name \"*\" for class|"
      "Problems while registering log4j|Unable to register log4j JMX control|Could not register connection|"
      "InstanceAlreadyExistsException|InstanceNotFoundException",
      "A JMX bean could not be added or removed. Only monitoring through JMX is affected.", NULL},
     {"statistics", MEANING_HARMLESS,
      "Not able to get the * file descriptors|Not able to load class or method for com.sun|Error while stopping metrics|"
-     "Failed to insert the new request path stats|We should not handle|Unable to get size of most recent snapshot",
+     "Failed to insert the new request path stats|Unable to get size of most recent snapshot",
      "The server could not collect one of its metrics. Requests are not affected.", NULL},
     {"metrics-provider", MEANING_PROBLEM, "Cannot boot MetricsProvider",
      "The metrics provider could not start, so the server does not start.",
@@ -121,10 +121,8 @@ const struct meaning server_meanings[] = {
      "admin.enableServer=false"},
     {"no-jetty", MEANING_HARMLESS, "Unable to load jetty",
      "Jetty is not on the class path, so the server runs without the AdminServer.", NULL},
-    {"admin-setup", MEANING_HARMLESS,
-     "contextPath ends with|Empty contextPath|has uncovered http methods|Re-registering command|"
-     "Problem stopping AdminServer",
-     "The AdminServer's embedded web server (Jetty) logs this message during startup or shutdown.", NULL},
+    {"admin-setup", MEANING_HARMLESS, "Re-registering command * (primary name|Problem stopping AdminServer",
+     "The AdminServer logs this message during startup or shutdown.", NULL},
     {"admin-rejected", MEANING_PROBLEM,
      "Auth Id list is empty|Auth info is missing for command|Auth provider not found for schema|Invalid auth info length|"
      "Error occurred during auth for command|InputStream from restore request|Restore command is disabled|"
@@ -184,7 +182,7 @@ const struct meaning server_meanings[] = {
      "no upgrade, check whether snapshots are missing from dataDir"},
     {"older-format", MEANING_HARMLESS,
      "Got EOF exception while reading the digest|Got EOFException while reading the last processed zxid|"
-     "configuration znode missing|"
+     "configuration znode missing (should only|"
      "No snapshot found, but there are log entries. This should only be allowed",
      "The data are in the format of an older release, as is normal at the first start after an upgrade.", NULL},
     {"no-epoch-file", MEANING_HARMLESS, "not found! Creating with a reasonable default",
@@ -199,8 +197,8 @@ const struct meaning server_meanings[] = {
      COPY_DATA},
     {"file-write", MEANING_PROBLEM,
      "Failed to write new file|Error writing next dynamic config file|Unable to abort file|Unable to delete tmp file|"
-     "deleting * failed",
-     "The server could not replace or delete a small file, such as an epoch file or the dynamic configuration file.",
+     "deleting * failed|Error closing file:",
+     "The server could not write, replace or delete a small file, such as an epoch file or the dynamic configuration file.",
      "check the free space and the owner of two folders: dataDir, and the folder that contains zoo.cfg"},
     {"truncation-failed", MEANING_PROBLEM,
      "Not able to truncate the log|Unable to truncate|No log files found to truncate",
@@ -227,8 +225,10 @@ const struct meaning server_meanings[] = {
      "received before ACK for|Unexpected proposal packet on commit ack|Committed request not found on toBeApplied",
      "A transaction, its acknowledgement or its commit was out of order or missing. The data of the servers may differ.",
      "compare the znodes of all servers, and search the ZooKeeper issue tracker for this message and your release"},
-    {"first-commit", MEANING_HARMLESS, "Commiting zxid 0x*00000000 from|First is 0$|First is 0x0$",
+    {"first-commit", MEANING_HARMLESS, "Commiting zxid 0x*00000000 from",
      "Old releases log this harmless message when a new leader begins its epoch.", NULL},
+    {"first-zxid", MEANING_EFFECT, "First is 0$|First is 0x0$",
+     "Old releases log this message when a new leader begins its epoch.", NULL},
     {"tree", MEANING_PROBLEM,
      "ACL not available for long|Failed to set parent cversion|Unexpected extra paths under session|"
      "inconsistent watch table",
@@ -331,7 +331,7 @@ const struct meaning server_meanings[] = {
      "configured twice.", "check oraclePath"},
 
     /* --- changes of the membership --- */
-    {"new-config", MEANING_HARMLESS,
+    {"new-config", MEANING_EFFECT,
      "Restarting Leader Election|Clobbering already-set QuorumCnxManager|Suggested leader|"
      "setLastSeenQuorumVerifier called with stale config|not the designated leader|NextQuorumVerifier is initiated",
      "The server has received an ensemble configuration with a different version than its own. The server may "
@@ -404,8 +404,7 @@ const struct meaning server_meanings[] = {
      "check whether the leader has lost its own data. If so, stop all servers, and back up their data folders. "
      "Otherwise the truncation is normal"},
     {"snapshot-sync", MEANING_HARMLESS,
-     "Unable to find proposals from txnlog|Cannot send TRUNC to peer|Unhandled scenario for peer|"
-     "Unhandled proposal scenario",
+     "Unable to find proposals from txnlog|Cannot send TRUNC to peer|Unhandled scenario for peer",
      "The leader cannot synchronise a follower with a DIFF, so it sends a snapshot.", NULL},
     {"sync-throttled", MEANING_EFFECT, "too many concurrent s",
      "Too many followers or observers are synchronising at the same time, so a further synchronisation was rejected. "
@@ -513,10 +512,16 @@ const struct meaning server_meanings[] = {
     {"ip-acl", MEANING_PROBLEM, "Fail to parse * as IPv6|does not resemble an IPv4 or IPv6",
      "An ACL with the scheme `ip` contains an invalid IP address.", "correct that ACL"},
     {"sasl-client", MEANING_PROBLEM,
-     "failed to SASL authenticate|Closing client connection due to|Maintaining client connection despite|"
-     "No password found for user|not found in list of DIGEST-MD5|Failed to set name based on Kerberos",
-     "SASL authentication of a client has failed.",
+     "failed to SASL authenticate|Closing client connection due to*SASL|Maintaining client connection despite",
+     "SASL authentication of a client has failed, or the client has not used SASL although the server requires it.",
      "compare the user, the password or the principal in the JAAS files of both ends"},
+    {"sasl-user", MEANING_PROBLEM, "No password found for user|not found in list of DIGEST-MD5",
+     "The server's JAAS section has no password for a user. That user is a client, another server, or this server "
+     "during its own Kerberos login.",
+     "if the server does not start, check its keytab and its principal. Otherwise check the entries user_NAME in the "
+     "sections Server and QuorumServer"},
+    {"kerberos-name", MEANING_PROBLEM, "Failed to set name based on Kerberos",
+     "No rule converts the principal of a client to a short name.", "check zookeeper.security.auth_to_local"},
     {"sasl-quorum", MEANING_PROBLEM,
      "Failed to authenticate using SASL|Server failed to authenticate quorum learner|is not authorized to connect|"
      "Maintaining learner connection despite|Exception while sending failed status|Unknown status:",
@@ -536,13 +541,19 @@ const struct meaning server_meanings[] = {
 
     /* --- the rest --- */
     {"cleanup", MEANING_HARMLESS,
-     "Error closing|Error while closing|Exception while closing|Exception in closing|Ignoring error closing|"
-     "Ignoring exception closing|Ignoring exception during close|Ignoring unexpected exception during|"
-     "Ignoring unexpected exception in syncprocessor|Ignoring interrupted exception during shutdown|"
-     "ignored exception during selector close|exception during session close|Exception during shutdown|"
-     "exception during shutdown|Exception while shutting down acceptor|Exception when shutting down listener|"
-     "dispose() failed|Unable to set socket linger|terminated properly|when removing cnxn|Null listener when initializing",
+     "Error closing file iterator|Error closing listen socket|Error closing server socket|Error closing watch service|"
+     "Error closing socket for handler|Error while closing server socket|Exception while closing socket|"
+     "Ignoring error closing connection to|Ignoring exception closing cnxn|Ignoring unexpected exception during close|"
+     "Ignoring unexpected exception during socket close|Ignoring interrupted exception during shutdown|"
+     "ignored exception during selector close|Exception while shutting down acceptor|SaslClient dispose() failed|"
+     "SaslServer dispose() failed|Exception when shutting down listener|Unable to set socket linger|"
+     "not all the * terminated properly|remote address * when removing cnxn|Null listener when initializing",
      "The server could not close an unused socket or file, or could not stop an unused thread.", NULL},
+    {"not-closed", MEANING_VAGUE,
+     "Error closing|Error while closing|Exception while closing|Exception in closing|Ignoring exception during close|"
+     "exception during session close|Exception during shutdown|exception during shutdown",
+     "Something could not be closed or stopped. If it was a file, its last writes may be lost.",
+     "read the exception and the first lines of its stack trace"},
     {"interrupted", MEANING_EFFECT,
      "Unexpected interruption|Interrupted while|Interrupted exception while|Interrupted Exception while|"
      "Got interrupted before joining",
@@ -551,7 +562,8 @@ const struct meaning server_meanings[] = {
     {"impossible", MEANING_PROBLEM,
      "This really should be impossible|expired right after being renewed|Null QuorumPeer|Committed a null|"
      "Going to commit null|Going to commmit null|Throttled request |called incorrectly; current|Unexpected ops in|"
-     "Attempting to start sending thread after|error getting zxid|Faulty serialization|Got class *Txn",
+     "Attempting to start sending thread after|error getting zxid|Faulty serialization|Got class *Txn|"
+     "Unhandled proposal scenario",
      "The server has reached a state that its code does not expect.",
      REPORT_DEFECT},
     {0}};

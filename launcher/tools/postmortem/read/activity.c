@@ -4,6 +4,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/incidents/incident_show.h"
+#include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
 #include "launcher/tools/postmortem/read/logs.h"
 
@@ -88,6 +89,26 @@ struct short_text date_text(int64_t at_us)
         put_date(&b, at_us);
 
     b.len -= sizeof ".000000" - 1;
+    snprintf(t.text, sizeof t.text, "%s", bytes_text(&b));
+    bytes_free(&b);
+    return t;
+}
+
+struct short_text moment_text(int64_t earliest_us, int64_t latest_us)
+{
+    struct short_text t;
+    if (latest_us - earliest_us <= REACTION_US)
+        snprintf(t.text, sizeof t.text, "at %.12s", CLOCK(earliest_us));
+    else
+        snprintf(t.text, sizeof t.text, "between %.12s and %.12s", CLOCK(earliest_us), CLOCK(latest_us));
+    return t;
+}
+
+struct short_text elapsed_text(const struct log_author *a, int64_t us)
+{
+    struct short_text t;
+    struct bytes b = {0};
+    why_put_elapsed(&b, us, a->has_fractions);
     snprintf(t.text, sizeof t.text, "%s", bytes_text(&b));
     bytes_free(&b);
     return t;

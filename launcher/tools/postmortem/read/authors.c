@@ -23,7 +23,8 @@ struct identification {
     size_t *file_of_part;      /* 1 + index; 0: the part is not of a server */
     int32_t ids[SERVERS_MOST]; /* of all servers that the logs mention */
     int n_ids;
-    bool is_renumbered, has_too_many;
+    int32_t numbers[SERVERS_MOST]; /* of these ids */
+    bool has_too_many;
 };
 
 /* --- ids of parts --- */
@@ -91,6 +92,17 @@ static struct server_file *file_of(const struct identification *x, const struct 
     return x->file_of_part[r->author] ? &x->files[x->file_of_part[r->author] - 1] : NULL;
 }
 
+/* Returns the writer of a line: BY_SERVER, BY_CLIENT, or BY_ANY if that is not certain. Kafka and its ZooKeeper, or a
+ * test and its embedded server, write to one file. */
+static enum line_writer writer_of(const struct identification *x, const struct log_record *r)
+{
+    const struct log_part *part = &x->logs->parts[r->author];
+    if (!file_of(x, r) || r->line.writer == BY_CLIENT || r->line.writer == BY_SOME_CLIENT) return BY_CLIENT;
+    if (r->has_no_author) return BY_ANY;
+    if (!part->is_client || !is_of_any_program(&r->line) || r->names_server || r->names_id) return BY_SERVER;
+    return part->names_server ? BY_CLIENT : BY_ANY;
+}
+
 /* How two files compare in the time that both cover. */
 enum overlap { OVERLAP_NONE, OVERLAP_SAME, OVERLAP_DIFFERENT };
 
@@ -105,6 +117,7 @@ static enum overlap compare_lines(const struct identification *x, const struct s
         for (size_t i = 0; i < x->logs->n_records; i++) {
             const struct log_record *r = &x->logs->records[i];
             if (file_of(x, r) != (pass ? b : a) || r->at_us < both.from_us || r->at_us > both.until_us) continue;
+            if (writer_of(x, r) != BY_SERVER) continue;
             if (pass == 0) map_put(&seen, (uint64_t)r->at_us, &seen);
             n_other += pass == 1;
             n_common += pass == 1 && map_get(&seen, (uint64_t)r->at_us);
@@ -217,7 +230,7 @@ static void mention_id(struct identification *x, int32_t id)
     x->ids[at] = id;
 }
 
-/* Events have servers from 1 to 255. If there are other ids, the servers are numbered in the order of their ids. */
+/* Events have servers from 1 to 255. A server with another id gets the highest number that is free. */
 static void number_servers(struct identification *x)
 {
     for (size_t i = 0; i < x->n_files; i++) mention_id(x, x->files[i].id);
@@ -235,20 +248,30 @@ static void number_servers(struct identification *x)
             xasprintf(
                 "the logs mention more than %d servers. The servers beyond that limit are left out of this report",
                 SERVERS_MOST));
-    x->is_renumbered = x->n_ids > 0 && (x->ids[0] == 0 || x->ids[x->n_ids - 1] > SERVERS_MOST);
-    for (int i = 0; i < SERVERS_MOST; i++) x->logs->ids[i + 1] = x->is_renumbered && i < x->n_ids ? x->ids[i] : i + 1;
-    if (!x->is_renumbered || (x->n_ids == 1 && x->ids[0] == 0)) return;
-    struct bytes text = {0};
-    for (int i = 0; i < x->n_ids; i++) bytes_printf(&text, "%szoo%d is server.%d", i ? ", " : "", i + 1, x->ids[i]);
-    logs_note(x->logs, "renumbered", bytes_text(&text));
+
+    /* The threads of a standalone server have the number 0, which is no id. */
+    for (int i = 0; i < APACHE_SIDS; i++) x->logs->ids[i] = i;
+    if (x->n_ids == 1 && x->ids[0] == 0 && x->n_files && x->files[0].first->weak_id == 0) {
+        x->numbers[0] = 1;
+        return;
+    }
+
+    bool is_taken[APACHE_SIDS] = {false};
+    for (int i = 0; i < x->n_ids; i++)
+        if (x->ids[i] > 0 && x->ids[i] <= SERVERS_MOST) is_taken[x->numbers[i] = x->ids[i]] = true;
+    for (int i = x->n_ids, spare = SERVERS_MOST; i-- > 0;) {
+        while (!x->numbers[i] && is_taken[spare]) spare--;
+        if (!x->numbers[i]) x->numbers[i] = spare--;
+        x->logs->ids[x->numbers[i]] = x->ids[i];
+    }
 }
 
 /* Returns the number of a server, or 0 if there is none. */
 static int32_t number_of(const struct identification *x, int64_t id)
 {
-    if (!x->is_renumbered) return id > 0 && id <= SERVERS_MOST ? (int32_t)id : 0;
+    if (id > 0 && id <= SERVERS_MOST && x->logs->ids[id] == id) return (int32_t)id;
     for (int i = 0; i < x->n_ids; i++)
-        if (x->ids[i] == id) return i + 1;
+        if (x->ids[i] == id) return x->numbers[i];
     return 0;
 }
 
@@ -268,16 +291,17 @@ static void number_supporters(struct identification *x, struct apache_line *line
 
 /* --- authors --- */
 
-static void add_part(struct log_author *author, const struct log_part *part, bool is_new_file)
+/* has_all_lines: the author has written each line of the part, as far as the analysis needs to know. */
+static void add_part(struct log_author *author, const struct log_part *part, bool is_new_file, bool has_all_lines)
 {
-    for (size_t i = 0; i < part->activity.n; i++)
+    for (size_t i = 0; has_all_lines && i < part->activity.n; i++)
         activity_add(&author->activity, part->activity.spans[i].from_us, part->activity.spans[i].until_us);
     author->levels |= part->levels;
     author->is_wrapped |= part->is_wrapped;
     author->is_timeless |= part->is_timeless;
     author->is_foreign |= part->is_foreign;
     author->has_dates |= part->has_dates;
-    author->is_shared |= part->is_server && part->is_client;
+    author->has_fractions |= part->has_fractions;
     if (!is_new_file) return;
     char *files = author->files ? xasprintf("%s, %s", author->files, part->name) : xstrdup(part->name);
     free(author->files);
@@ -295,12 +319,12 @@ static int32_t *add_authors(struct identification *x)
         const struct log_part *part = &logs->parts[i];
         const struct server_file *f = x->file_of_part[i] ? &x->files[x->file_of_part[i] - 1] : NULL;
         if (f && number_of(x, f->id))
-            add_part(&logs->authors[number_of(x, f->id)], part, f->first == part && f->wrong_id == NO_ID);
+            add_part(&logs->authors[number_of(x, f->id)], part, f->first == part && f->wrong_id == NO_ID,
+                     !part->is_client || !part->has_server_wording);
         if (!part->is_client || part->activity.n == 0) continue;
         client_of_part[i] = logs->n_authors++;
-        add_part(&logs->authors[client_of_part[i]], part, true);
+        add_part(&logs->authors[client_of_part[i]], part, true, true);
     }
-    for (int i = 0; i < logs->n_authors; i++) activity_sort(&logs->authors[i].activity);
     return client_of_part;
 }
 
@@ -343,13 +367,6 @@ static void sort_out_timeless(struct logs *logs)
     logs->n_records = n;
 }
 
-/* Kafka and its ZooKeeper, or a test and its embedded server, write to one file. */
-static bool is_by_client(const struct log_part *part, const struct log_record *r)
-{
-    return r->line.writer == BY_CLIENT || r->line.writer == BY_SOME_CLIENT ||
-           (is_of_any_program(&r->line) && part->is_client && part->names_server && !r->names_server);
-}
-
 void logs_identify(struct logs *logs)
 {
     sort_out_timeless(logs);
@@ -364,16 +381,22 @@ void logs_identify(struct logs *logs)
     int32_t *client_of_part = add_authors(&x);
     for (struct log_record *r = logs->records; r && r < logs->records + logs->n_records; r++) {
         const struct server_file *f = file_of(&x, r);
-        bool has_client = !f || is_by_client(&logs->parts[r->author], r);
+        enum line_writer writer = writer_of(&x, r);
+        bool is_shared = logs->parts[r->author].is_client, has_client = writer == BY_CLIENT;
         bool is_kept = f && (f->wrong_id == NO_ID || take_wrong_id(&x, f, r));
-        /* The warnings of a process with a wrong id lead to no conclusion, but the answer lists them. */
-        if (!is_kept && !has_client) is_kept = record_keep_as_warning(r);
+        /* The warnings without an author, and those of a process with a wrong id, lead to no conclusion, but the answer
+         * lists them. */
+        r->has_no_author = writer == BY_ANY;
+        if (r->has_no_author || (!is_kept && !has_client)) is_kept = record_keep_as_warning(r);
         r->author = has_client ? client_of_part[r->author] : is_kept ? number_of(&x, f->id) : 0;
+        /* In a shared file, only its own lines show that the server was running. */
+        if (is_shared && writer == BY_SERVER) activity_add(&logs->authors[r->author].activity, r->at_us, r->at_us);
         r->line.peer = number_of(&x, r->line.peer);
         r->line.leader = number_of(&x, r->line.leader);
         if (r->line.kind == LINE_QUORUM) number_supporters(&x, &r->line);
         if (r->line.has_session) r->line.peer = number_of(&x, (int64_t)((uint64_t)r->line.session >> 56));
     }
+    for (int i = 0; i < logs->n_authors; i++) activity_sort(&logs->authors[i].activity);
     free(client_of_part);
     free(x.file_of_part);
     free(x.files);

@@ -202,7 +202,7 @@ static void place_alone(struct logs *logs, struct author_clock *clocks, int refe
         logs_note(logs, "clock-unknown",
                   xasprintf("the clock of zoo%d is assumed to be correct. This clock cannot be compared with the "
                             "others, because the server's log shares no vote or session with another log",
-                            b));
+                            logs->ids[b]));
 }
 
 static void note_shift(struct logs *logs, int reference, int b, int64_t shift_us, int64_t within_us, size_t n)
@@ -212,19 +212,20 @@ static void note_shift(struct logs *logs, int reference, int b, int64_t shift_us
     if (llabs(shift_us) < LOGGED_LATE_US / 2) return;
     struct bytes text = {0};
     if (b < FIRST_CLIENT)
-        bytes_printf(&text, "the clock of zoo%d", b);
+        bytes_printf(&text, "the clock of zoo%d", logs->ids[b]);
     else
         bytes_printf(&text, "the clock of %s", author->files);
     bytes_printf(&text, " was about %s %s that of zoo%d (", SPAN(shift_us), shift_us < 0 ? "ahead of" : "behind",
-                 reference);
+                 logs->ids[reference]);
     if (within_us) bytes_printf(&text, "within %s, ", SPAN(within_us));
     bytes_printf(&text,
                  "based on %zu event%s that two logs have in common). This report shifts the timestamps to remove that "
                  "difference",
                  n, plural(n));
-    json_array_append_new(logs->notes, json_pack("{s:s, s:s%, s:o, s:I}", "note", "clock", "text", (char *)text.data,
-                                                 text.len, "server", b < FIRST_CLIENT ? json_integer(b) : json_null(),
-                                                 "ahead_us", (json_int_t)-shift_us));
+    json_array_append_new(logs->notes,
+                          json_pack("{s:s, s:s%, s:o, s:I}", "note", "clock", "text", (char *)text.data, text.len,
+                                    "server", b < FIRST_CLIENT ? json_integer(logs->ids[b]) : json_null(), "ahead_us",
+                                    (json_int_t)-shift_us));
     bytes_free(&text);
 }
 

@@ -193,6 +193,23 @@ static void set_routine_message(struct logs *logs, struct log_record *r, struct 
     r->message.likeness = r->line.wording;
 }
 
+/* Returns true if a line names its logger before the message or after it, and that is no class of ZooKeeper. */
+static bool is_of_other_logger(struct slice text, int32_t message_at)
+{
+    /* A layout may abbreviate the packages, or keep only the last ones. */
+    static const char *const packages[] = {"server.", "quorum.", "persistence.", "auth.", "admin.",
+                                           "util.",   "common.", "watch.",       "jmx."};
+    int32_t last = text.len;
+    while (last > 0 && text.p[last - 1] != ' ') last--;
+    struct slice logger = slice_begins(slice_from(text, last), "(") ? logger_in(slice_from(text, last)) : SLICE_OF("");
+    if (logger.len == 0) logger = logger_in(slice_head(text, message_at));
+
+    for (size_t i = 0; i < sizeof packages / sizeof *packages; i++)
+        if (slice_begins(logger, packages[i])) return false;
+    bool is_own = slice_find(logger, "keeper") || slice_find(logger, "a.z.") || names_server_class(text);
+    return logger.len > 0 && !is_own && !slice_find(logger, "Exception");
+}
+
 /* Keeps the message of an entry, and finds its meaning. text: the line after its level. */
 static void set_message(struct logs *logs, struct log_record *r, struct slice text)
 {
@@ -207,7 +224,9 @@ static void set_message(struct logs *logs, struct log_record *r, struct slice te
     }
 
     int32_t begin = text.len;
-    r->message.meaning = meaning_find(text, &begin);
+    const struct meaning *m = meaning_find(text, &begin);
+    bool is_borrowed = m && meaning_is_of_server(m) && r->line.writer != BY_SERVER && is_of_other_logger(text, begin);
+    r->message.meaning = is_borrowed ? NULL : m;
 
     /* A message may contain the separator of a layout, as "from /10.0.0.1 - max is 60" does. */
     struct slice shown = message_in(text);
@@ -263,7 +282,11 @@ static void take_exception(struct logs *logs, struct log_stream *s, struct slice
     /* An exception with a wording of its own gets a record, unless it is only the reason of its entry. */
     if (!is_found || line.kind == entry->line.kind) return;
     bool is_only_reason = entry->line.writer == BY_CLIENT ? is_of_any_program(&line) : entry->line.kind == LINE_FATAL;
-    if (!is_only_reason) set_reason(logs, add_record(logs, s, &line, text), exception);
+    if (is_only_reason) return;
+    bool names_id = entry->names_id;
+    struct log_record *own = add_record(logs, s, &line, text);
+    own->names_id = names_id;
+    set_reason(logs, own, exception);
 }
 
 /* Parses a line. If it begins no entry and is of no interest, a terminal or a mail may have wrapped the line before.
@@ -414,7 +437,8 @@ void entry_take_line(struct logs *logs, struct log_stream *s, struct slice text,
         set_message(logs, r, is_exception ? exception : message);
     bool may_state_reason = line.kind == LINE_FATAL || line.kind == LINE_CONNECTION_ERROR || line.kind == LINE_TLS;
     if (may_state_reason) set_reason(logs, r, exception_in(message));
-    r->names_server = is_of_any_program(&line) && names_server_class(text);
+    r->names_server = line.writer == BY_ANY && names_server_class(text);
+    r->names_id = author.id != NO_ID;
     logs->parts[r->author].has_broker_warning |= is_of_any_program(&line) && slice_find(text, " (kafka.");
     s->entry = logs->n_records;
 }

@@ -114,6 +114,7 @@ struct log_part *stream_advance(struct logs *logs, struct log_stream *s, const s
     if (!at_us) return part;
     s->at_us = at_us;
     part->has_dates |= s->has_dates;
+    part->has_fractions |= s->has_fractions;
     activity_add(&part->activity, at_us, at_us);
     return part;
 }
@@ -341,6 +342,16 @@ static bool keep_foreign_warnings(struct logs *logs)
     return n > logs->reader->first_record;
 }
 
+/* In a file that several servers write to in turns, only an id shows the author of a line. */
+static void disown_unnamed_lines(struct logs *logs)
+{
+    for (size_t i = logs->reader->first_record; i < logs->n_records; i++)
+        logs->records[i].has_no_author = !logs->records[i].names_id;
+    logs_note(logs, "interleaved",
+              xasprintf("%s mixes the logs of several servers. A line without a server id leads to no conclusion",
+                        logs->reader->file));
+}
+
 void logs_file_end(struct logs *logs, enum log_file_end end)
 {
     struct logs_reader *r = logs->reader;
@@ -371,12 +382,7 @@ void logs_file_end(struct logs *logs, enum log_file_end end)
                   xasprintf("the dates in %s are ambiguous; use --dates ymd, dmy or mdy to set the order of year, "
                             "month and day",
                             r->file));
-    if (end_streams(r))
-        logs_note(
-            logs, "interleaved",
-            xasprintf("%s mixes the logs of several servers, and its lines have no prefix that identifies the server. "
-                      "A line without a server id is assumed to come from the same server as the line before it",
-                      r->file));
+    if (end_streams(r)) disown_unnamed_lines(logs);
     if (end == LOG_FILE_DAMAGED)
         logs_note(logs, "damaged",
                   xasprintf("%s is truncated or damaged; this report uses only the lines before the damage", r->file));

@@ -53,7 +53,9 @@ struct log_record {
     uint8_t level;           /* an enum line_level */
     bool has_assumed_level;  /* it is an exception or states a problem, but has no level or follows an INFO line */
     uint8_t time_source;     /* an enum time_source */
-    bool names_server;       /* if is_of_any_program(): it contains the name of a class of the server */
+    bool names_server;       /* for a wording of any program: it contains the name of a class of the server */
+    bool names_id;           /* it contains the id of its server */
+    bool has_no_author;      /* one of several processes has written it; it is kept only for the list of messages */
     struct apache_line line; /* its text is printable, ends with a zero, and belongs to the logs */
     const char *reason;      /* the innermost exception of its stack trace, or NULL; belongs to the logs */
     const char *quote;       /* the whole line, or NULL if it is not kept; belongs to the logs */
@@ -75,7 +77,7 @@ struct log_part {
     const char *name;    /* the file and the prefix, for the answer */
     const char *path;    /* the real name of the file, also if it is hidden; NULL if the lines have a prefix */
     int32_t id, weak_id; /* of its server, or NO_ID; see struct line_author */
-    bool is_server, is_client, has_dates;
+    bool is_server, is_client, has_dates, has_fractions;
     bool names_client, names_zookeeper; /* a line contains the name of a client library; of ZooKeeper or its port */
     bool names_server;                  /* a line contains the name of a class of the server */
     bool has_broker_warning;            /* a class of Kafka has logged a warning or an error */
@@ -93,8 +95,7 @@ struct log_author {
     char *files; /* their names; NULL if there is no log */
     struct log_activity activity;
     unsigned levels; /* as in a part */
-    bool has_dates, is_wrapped, is_timeless, is_foreign;
-    bool is_shared; /* a server and a client write to its file, so `activity` contains the times of both */
+    bool has_dates, has_fractions, is_wrapped, is_timeless, is_foreign;
 };
 
 struct logs_options {
@@ -123,7 +124,7 @@ struct logs {
     json_t *notes;     /* what a reader must know about the input: objects with `note` (a code) and `text` */
     struct log_part *parts;
     size_t n_parts;
-    int32_t ids[APACHE_SIDS]; /* by number of a server: its id in the logs */
+    int32_t ids[APACHE_SIDS]; /* by number of a server: its id in the logs, which all output shows */
     struct map texts;         /* by hash */
     struct logs_reader *reader;
 };
@@ -202,11 +203,16 @@ void *array_room(void *array, size_t n, size_t element_size);
 /* Texts for the arguments of one printf(): "12:42:00.507", "2026-01-31 12:42:00", and "10.5 s". date_text() omits the
  * date if the logs have none. */
 struct short_text {
-    char text[40];
+    char text[48];
 };
 struct short_text clock_text(int64_t at_us);
 struct short_text date_text(int64_t at_us);
 struct short_text span_text(int64_t us);
+/* Returns "at 12:42:00.507", or "between 12:42:00.507 and 12:45:10.113" if the time is only bounded. */
+struct short_text moment_text(int64_t earliest_us, int64_t latest_us);
+/* Returns a difference of two timestamps of an author, no finer than these timestamps. */
+struct short_text elapsed_text(const struct log_author *a, int64_t us);
+#define MOMENT(earliest_us, latest_us) (moment_text(earliest_us, latest_us).text)
 #define CLOCK(at_us) (clock_text(at_us).text)
 #define DATE(at_us)  (date_text(at_us).text)
 #define SPAN(us)     (span_text(us).text)
