@@ -21,7 +21,6 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/twin/setup.h"
 #include "os/clock.h"
-#include "os/files/text.h"
 #include "os/process/child.h"
 
 static struct {
@@ -168,8 +167,7 @@ static int start(const struct globals *g, const struct boot *boot, const struct 
     }
     int exit = boot_cluster(boot, &control, &end);
     if (exit) return exit;
-    for (struct slice rest = slice_str(field_string(end, "notice")), line; text_line(&rest, &line);)
-        terminal_line(stderr, "pseudo-cluster up: %.*s", SLICE_ARG(line));
+    talk_notice(end);
     if (json_object_get(end, "cluster")) print_up(g, end, boot->cluster->call, setup);
     exit = talk_end(end);
     control_close(&control);

@@ -7,6 +7,7 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/terminal/fields.h"
+#include "os/files/text.h"
 
 int talk_fail(int code, char *why)
 {
@@ -16,10 +17,18 @@ int talk_fail(int code, char *why)
     return code;
 }
 
+void talk_notice(json_t *end)
+{
+    for (struct slice rest = slice_str(FIELD(end, result_line, notice)), line; text_line(&rest, &line);)
+        terminal_line(stderr, "pseudo-cluster %s: %.*s", FIELD(end, result_line, end), SLICE_ARG(line));
+    json_object_del(end, FIELD_KEY(result_line, notice));
+}
+
 int talk_end(json_t *end)
 {
     if (!end)
         return talk_fail(EXIT_FAILED, xstrdup("the supervisor exited before it answered; see logs/supervisor.log"));
+    talk_notice(end);
     int code = (int)FIELD_OR(end, result_line, exit, EXIT_FAILED);
     if (code) talk_fail(code, xstrdup(*FIELD(end, result_line, error) ? FIELD(end, result_line, error) : "failed"));
     json_decref(end);

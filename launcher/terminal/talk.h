@@ -10,8 +10,10 @@
 /* Prints an error message to standard error, "pseudo-cluster: ...". Frees why and returns code. */
 int talk_fail(int code, char *why);
 
-/* Returns the exit code of the last line of a response. Prints its error message, if any, and frees the line. NULL
- * means that the supervisor has exited. */
+/* Prints the notice about the start of servers in the last line of a response, and removes it from the line. */
+void talk_notice(json_t *end);
+/* Returns the exit code of the last line of a response. Prints its notice and its error message, if any, and frees the
+ * line. NULL means that the supervisor has exited. */
 int talk_end(json_t *end);
 
 /* Prints a JSON value on one line. On a terminal, control characters in it are escaped, as also in talk_print()

@@ -146,7 +146,8 @@ static bool have_same_list(struct slice a, struct slice b)
     return same;
 }
 
-static void report_ignored(struct cluster *c, const struct member *m, struct slice before, struct slice now)
+static void put_notice(struct bytes *b, const struct cluster *c, const struct member *m, struct slice before,
+                       struct slice now)
 {
     struct bytes settings = {0}, edited = {0}, ignored = {0}, keys = {0};
     conf_put_part(&settings, now, PART_SETTINGS);
@@ -157,22 +158,23 @@ static void report_ignored(struct cluster *c, const struct member *m, struct sli
     /* The launcher and the servers edit the other files themselves. */
     bool is_users = m->conf != PLAN_CONF_WRITE && (m->own || !c->reconfigures);
     if (is_users && keys.len)
-        cluster_add_notice(
-            c, xasprintf("zoo%d does not take %s from %s, because an option overrides the value, or "
-                         "because it cannot change while the cluster runs; to apply it: %s down && %s up --defaults",
-                         m->id, bytes_text(&keys), source_path(m), c->call, c->call));
+        bytes_printf(b,
+                     "zoo%d does not take %s from %s, because an option overrides the value or it cannot change while "
+                     "the cluster runs; to apply it: %s down && %s up --defaults\n",
+                     m->id, bytes_text(&keys), source_path(m), c->call, c->call);
     if (is_users && !have_same_list(before, now))
-        cluster_add_notice(c, xasprintf("the list of servers in %s has changed, but %s the previous list until: %s "
-                                        "down && %s up",
-                                        source_path(m), m->own ? "the server keeps" : "`status` and `why` use", c->call,
-                                        c->call));
+        bytes_printf(b,
+                     "the list of servers in %s has changed, but %s the previous list; to apply it: %s down && %s up\n",
+                     source_path(m), m->own ? "the server keeps" : "`status` and `why` use", c->call, c->call);
+
     text_free(&settings);
     text_free(&edited);
     text_free(&ignored);
     bytes_free(&keys);
 }
 
-bool member_reload(struct cluster *c, size_t at, const char *before, struct ports *ports, char **why)
+bool member_reload(struct cluster *c, size_t at, const char *before, struct ports *ports, struct bytes *notice,
+                   char **why)
 {
     struct member *m = &c->members[at];
     if (m->membership != MEMBER_IN) return true;
@@ -186,7 +188,7 @@ bool member_reload(struct cluster *c, size_t at, const char *before, struct port
     ok = ok && read_back(c, m, ports, why);
 
     if (ok && is_edited && m->run_cfg && !c->reconfigures) ok = apache_conf_again(m, why);
-    if (ok && is_edited && *now) report_ignored(c, m, slice_str(before), slice_str(now));
+    if (ok && is_edited && *now) put_notice(notice, c, m, slice_str(before), slice_str(now));
     free(now);
     return ok;
 }

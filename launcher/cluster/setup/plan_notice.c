@@ -140,7 +140,8 @@ static void put_confs(struct bytes *b, const struct cluster *c, const struct pla
         bytes_printf(b, "%zu server%s", p->site->listed, plural(p->site->listed));
     }
     put_keys(b, "the options override these settings in " OWN_CONFS "/: ", &overridden);
-    put_keys(b, "your edits of the generated files are lost, because you kept their first line: ", &overwritten);
+    put_keys(b, "your edits of generated files are overwritten (remove the first line of a file to keep them): ",
+             &overwritten);
 }
 
 void plan_add_notice(struct cluster *c, const struct plan *p)

@@ -24,6 +24,7 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "os/process/child.h"
 #include "store/apache/apache_files.h"
@@ -71,6 +72,22 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
+/* Adds lines to the result of each command that starts the server, and to the log of the supervisor. */
+static void send_notice(const struct server *v, const char *notice)
+{
+    struct supervisor *s = v->of;
+    fputs(notice, stderr);
+    list_each(l, &s->ops) {
+        struct op *o = list_entry(l, struct op, link);
+        if (o != s->acting && !o->target[v - s->servers]) continue;
+        if (!o->fields) o->fields = json_object();
+
+        char *all = xasprintf("%s%s", FIELD(o->fields, result_line, notice), notice);
+        json_object_set_new(o->fields, FIELD_KEY(result_line, notice), word_json(all));
+        free(all);
+    }
+}
+
 /* Applies the edits and deletions since the server's last start. Returns NULL, or why it cannot start. */
 static char *follow_files(struct server *v)
 {
@@ -85,7 +102,10 @@ static char *follow_files(struct server *v)
     }
 
     char *why = NULL;
-    v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), v->source, &s->ports, &why);
+    struct bytes notice = {0};
+    v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), v->source, &s->ports, &notice, &why);
+    if (notice.len) send_notice(v, bytes_text(&notice));
+    bytes_free(&notice);
     if (v->has_bad_source) return why;
     free(v->source);
     v->source = xstrdup(v->tried_source);
