@@ -75,6 +75,12 @@ class ExpectedAnswers(Case):
         text = self.ok(None, "postmortem", *write_logs(self.folder, written_logs(script)))
         self.assertEqual(re.findall(r"(?m)zoo3 \(leader\) .*?(\w+)$", text), ["contact"] * 2)
 
+    def test_an_outage_within_one_timestamp_is_reported(self):
+        logs = written_logs(["boot", "1,2 60 loses EOF; looks", "2 60.3 wins; admits 1; leads 1,2 2", "1 60.3 follows; serves",
+                             "3 90 starts; looks; follows; serves", "2 90 admits 3"])
+        outage, = self.answer_to([[re.sub(r",\d{3} ", " ", entry, count=1) for entry in log] for log in logs])["outages"]
+        self.assertEqual((outage["causes"][0]["cause"], "for less than 1 s" in outage["summary"]), ("died", True))
+
     def test_a_long_log_keeps_the_sessions_with_a_problem_and_the_one_that_is_asked_for(self):
         script = ["1 0 alone"] + ["1 60 Established session 0x%x with negotiated timeout 6000" % (0x1000 + i) for i in range(20001)]
         script += ["1 90 expires 0x1001 6000; Invalid session 0x1002 for client", "c 90 Unable to reconnect to ZooKeeper service, session 0x1003 has expired"]

@@ -468,7 +468,8 @@ static void explain_term_end(struct story *s, size_t number)
         finding_free(&f);
         if (s->quorum == 1) return;
         story_add(s, (struct finding){CAUSE_UNKNOWN, 0, o->since_us, o->until_us, number, .evidence = o->evidence,
-                                      .text = xstrdup("the logs do not show how the leader was lost")});
+                                      .text = xasprintf("the logs do not show how the leader was lost %s",
+                                                        MOMENT(o->since_us, o->sure_us))});
         return;
     }
 

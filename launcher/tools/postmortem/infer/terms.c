@@ -30,6 +30,8 @@ static struct term *last_term(const struct story *s)
 
 static void add_term(struct story *s, struct term t)
 {
+    /* With whole seconds, the loss of the previous leader may have the same timestamp. */
+    if (!s->has_fractions) t.since_us++;
     if (s->n_terms) t.since_us = later_us(t.since_us, last_term(s)->since_us + 1);
     s->terms = array_room(s->terms, s->n_terms, sizeof *s->terms);
     s->terms[s->n_terms++] = t;
