@@ -56,11 +56,12 @@ static struct {
 
 static struct loop *loop;
 
-/* Like a client that always has one expensive request waiting. */
+/* Like a client that always has one expensive request waiting. It also uses up a share of postponed work. */
 static void use_up_the_iteration(void *arg)
 {
     (void)arg;
-    while (!loop_late_at(loop, clock_us())) continue;
+    int64_t until_us = clock_us() + 1000;
+    while (!loop_late_at(loop, clock_us()) || clock_us() < until_us) continue;
 }
 
 int64_t core_cost(const struct core *c, int64_t client, struct slice frame)
@@ -1183,7 +1184,9 @@ static int keep_the_first_queue_busy(void)
     int learner = connect_to(own_port(PORT_QUORUM));
     expect(EV_LINK_UP, LINK_LEARNER, 0, 0);
     fake.cost = COST_EXPENSIVE;
-    for (int i = 0; i < PACKETS; i++) put(learner, ping, sizeof ping);
+    uint8_t packets[PACKETS][sizeof ping];
+    for (int i = 0; i < PACKETS; i++) memcpy(packets[i], ping, sizeof ping);
+    put(learner, packets, sizeof packets);
     for (int i = 0; i < 3; i++) expect(EV_LINK_FRAME, LINK_LEARNER, 0, 0);
     return learner;
 }
@@ -1256,6 +1259,12 @@ static int signs_of_life(void)
     return fake.alive - before;
 }
 
+/* The system may delay small writes, so this waits for some seconds. */
+static void expect_sign_of_life(void)
+{
+    for (int i = 0; signs_of_life() == 0; i++) ck_assert_int_lt(i, 200);
+}
+
 /* Returns the socket of a client that is paused, because it has this much output or because the core accepts no input.
  */
 static int paused_client(size_t output)
@@ -1289,7 +1298,8 @@ TEST_LOOP(a_paused_client_is_alive_only_while_it_sends, 0, 2)
     ck_assert_int_eq(signs_of_life(), 0);
     for (int i = 0; i < 3; i++) {
         put(fd, frame, FRAME);
-        ck_assert_int_eq(signs_of_life(), 1);
+        expect_sign_of_life();
+        ck_assert_int_eq(signs_of_life(), 0);
     }
     ck_assert_uint_eq(fake.seen, fake.n_notes);
     close(fd);
@@ -1300,11 +1310,12 @@ TEST(a_client_whose_pings_cannot_arrive_is_alive_while_it_receives)
     static const char requests[32 << 10];
     int fd = paused_client(MUCH_OUTPUT);
     put(fd, requests, sizeof requests);
+    expect_sign_of_life();
     while (signs_of_life() > 0) continue; /* until the buffers of the sockets are full */
 
     receive_some(fd);
     receive_some(fd);
-    ck_assert_int_gt(signs_of_life(), 0);
+    expect_sign_of_life();
     close(fd);
 }
 
@@ -1313,7 +1324,7 @@ TEST(a_client_whose_pings_cannot_arrive_is_alive_while_it_waits_for_the_server)
     static const char requests[32 << 10];
     int fd = paused_client(0);
     put(fd, requests, sizeof requests);
-    for (int i = 0; i < 2; i++) ck_assert_int_gt(signs_of_life(), 0);
+    for (int i = 0; i < 3; i++) expect_sign_of_life();
     close(fd);
 }
 
