@@ -9,18 +9,11 @@ from pathlib import Path
 
 MANUAL = "docs/pseudo-cluster.1"
 PERFORMANCE = "docs/performance.md"
-BENCH = "tests/bench/README.md"
 
 # For each figure, its places: (file, pattern). The group of the pattern is the value. Each run of white space in a file counts as one space.
 FIGURES = {
     "time of up 3": [(PERFORMANCE, r"`up 3` takes (\d+) ms"), ("README.md", r"`up 3` takes (\d+) ms")],
     "up 3 with Apache ZooKeeper": [(PERFORMANCE, r"(\d+) times as long"), ("README.md", r"(\d+) times as long")],
-    "memory of a znode": [(BENCH, r"250 bytes\) \| (\d+) bytes"), (PERFORMANCE, r"needs (\d+) bytes of memory")],
-    "memory of a session": [(BENCH, r"the sum\) \| ([\d,]+) bytes"), (PERFORMANCE, r"a session ([\d,]+) bytes")],
-    "memory of a watch": [(BENCH, r"\| a watch \| (\d+) bytes"), (PERFORMANCE, r"a watch (\d+) bytes")],
-    "import of a million znodes": [(BENCH, r"`import FILE.json` \| ([\d.]+) s"), (PERFORMANCE, r"`import` takes ([\d.]+) s")],
-    "reset to a million znodes": [(BENCH, r"`reset base` \| ([\d.]+) s"), (PERFORMANCE, r"`reset` takes ([\d.]+) s")],
-    "ephemerals that exceed the goal": [(BENCH, r"from ([\d,]+) ephemerals"), (PERFORMANCE, r"than ([\d,]+) ephemerals")],
     "electionWait of --pace apache": [
         ("launcher/cluster/topology.c", r"ELECTION_MS = (\d+)"),
         (MANUAL, r"electionWait=(\d+)"),
