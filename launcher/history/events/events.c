@@ -230,8 +230,11 @@ static bool open_file(struct events *e)
         SQLITE_OK)
         return fail(e, "open");
     sqlite3_busy_timeout(e->db, BUSY_MS);
+
+    /* journal_sql() closes a descriptor of the file, which would release the locks that a statement has taken. */
+    const char *journal = journal_sql(e->path);
     /* A change of the journal mode writes to the file, so the syncs are switched off first. */
-    if (!run_sql(e, "pragma synchronous = off") || !run_sql(e, journal_sql(e->path))) return fail(e, "prepare");
+    if (!run_sql(e, "pragma synchronous = off") || !run_sql(e, journal)) return fail(e, "prepare");
     int64_t version = number(e, "pragma user_version");
     if (version > EVENTS_VERSION) {
         set_error(e, xasprintf("%s has format %d, but this version of pseudo-cluster supports formats up to %d: events "
