@@ -14,8 +14,8 @@ const struct verb verb_add = {
     .examples = "add                           # one more voter\n"
                 "add --observer\n",
     .params = PARAMS({"observer", "observer", PARAM_FLAG, .help = "add an observer instead of a voter"},
-                     {"engine", "engine", PARAM_CHOICE, .value = "ENGINE", .choices = "zkserver apache:zkserver",
-                      .help = "run zkserver or Apache ZooKeeper"},
+                     {"engine", "engine", PARAM_TEXT, .value = "ENGINE", .preset = PARAM_ABSENT,
+                      .help = "server implementation: zkserver (default), apache, or a release such as apache@3.10.0"},
                      {"group", "group", PARAM_NUMBER, .value = "G", .least = 1, .most = 64,
                       .help = "quorum group of the new server"},
                      {"weight", "weight", PARAM_NUMBER, .value = "W", .most = 1000000, .preset = PARAM_ABSENT,
