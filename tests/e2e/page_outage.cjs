@@ -13,6 +13,7 @@ module.exports = {
       claimed: await claim.locator("pre").allInnerTexts(),
       marked: await page.locator(".log-chosen pre").allInnerTexts(),
       timelines: await page.locator(".log-timelines > b").allInnerTexts(),
+      meanings: await page.locator("section", { hasText: "Messages that are routine" }).last().locator("p.hint").allInnerTexts(),
     };
   },
 

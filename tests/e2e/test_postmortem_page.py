@@ -20,6 +20,7 @@ class OutageReport(browser.Browser):
         self.assertTrue(seen["hiddenAtFirst"])
         self.assertTrue([line for line in seen["claimed"] if "SocketTimeoutException" in line], seen)
         self.assertEqual(seen["marked"], seen["claimed"])
+        self.assertEqual(sum("lost its connection to the leader" in meaning for meaning in seen["meanings"]), 1)
 
     def test_an_upper_bound_is_not_drawn_as_a_measured_outage_and_several_days_have_dates(self):
         start = "2026-03-0%d 10:00:00,000 INFO Reading configuration from: zoo.cfg\n2026-03-0%d 10:00:00,500 WARN running in standalone mode\n"

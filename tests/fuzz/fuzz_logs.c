@@ -38,27 +38,28 @@ static void read_input(struct logs *logs, const uint8_t *data, size_t size)
 
 static void explain(struct logs *logs)
 {
-    const struct question q = {{0, FOREVER}, .lists_sessions = true};
+    const struct question q = {.lists_sessions = true};
     struct story story;
     struct events_log log;
     struct bytes out = {0};
     story_find(&story, logs, &(struct story_options){0});
     bool is_for_page = logs->options.hides || logs->options.quotes;
-    story_find_unexplained(&story, q.interval);
+    story_find_unexplained(&story, story.interval);
     story_finish(&story, &(int64_t){0});
     story_events(&story, &log, is_for_page);
     for (size_t i = 0; i < story.n_outages; i++) assert(story.outages[i].since_us < story.outages[i].until_us);
-    answer_text(&out, &log, &q);
-    answer_session(&out, &log, 0x100000000000001, false);
+    answer_text(&out, &story, &log, &q);
+    answer_sessions(&out, &story, &log);
+    answer_session(&out, &story, &log, 0x100000000000001, false);
     outage_script(&out, &story);
     for (size_t at = 0, n; at < out.len; at += n) {
         n = out.data[at] == '\n' || out.data[at] == '\t' ? 1 : utf8_printable(out.data + at, out.len - at);
         assert(n > 0);
     }
-    json_t *answer = answer_json(&log, &q);
+    json_t *answer = answer_json(&story, &log);
     assert(answer);
     json_decref(answer);
-    if (is_for_page) answer_page(&out, &log, &q); /* it is slow */
+    if (is_for_page) answer_page(&out, &story, &log, &q); /* it is slow */
     bytes_free(&out);
     events_log_free(&log);
     story_free(&story);

@@ -1,5 +1,6 @@
 /* Tests of the meanings of messages. */
 #include <check.h>
+#include <ctype.h>
 
 #include "base/bytes.h"
 #include "launcher/tools/postmortem/meanings/meaning.h"
@@ -59,6 +60,30 @@ TEST(a_pattern_begins_and_ends_with_a_word)
                                           {"Too busy to sna", "none"},
                                           {"\xc3\xa4\xff Too busy to snap", "slow-snapshot"}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) ck_assert_str_eq(code_of(rows[i][0]), rows[i][1]);
+}
+
+/* Returns true if a pattern has fewer than four words, and no name such as "maxCnxns" or "JMX". */
+static bool is_general_phrase(const char *pattern, size_t length)
+{
+    size_t words = 1;
+    for (size_t i = 1; i < length; i++) {
+        if (isalpha(pattern[i - 1]) && isupper(pattern[i])) return false;
+        words += pattern[i - 1] == ' ' && pattern[i] != '*';
+    }
+    return words < 4;
+}
+
+TEST(no_general_phrase_is_harmless)
+{
+    for (const struct meaning *const *table = tables; *table; table++) {
+        for (const struct meaning *m = *table; m->code; m++) {
+            for (const char *p = m->patterns; m->severity == MEANING_HARMLESS && *p; p += *p == '|') {
+                size_t length = strcspn(p, "|");
+                ck_assert_msg(!is_general_phrase(p, length), "%s: \"%.*s\"", m->code, (int)length, p);
+                p += length;
+            }
+        }
+    }
 }
 
 UNIT("meanings")

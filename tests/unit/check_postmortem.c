@@ -1,6 +1,5 @@
 /* Tests of the wordings of Apache ZooKeeper's releases, and of the conclusions from small logs. */
 #include <check.h>
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -317,31 +316,6 @@ TEST(no_meaning_guesses_a_cause_or_refers_to_a_part_of_its_message)
 
             bool refers = strstr(m->text, "in the message") || (m->check && strstr(m->check, "in the message"));
             ck_assert_msg(!refers, "%s refers to a part of its message", m->code);
-        }
-    }
-}
-
-/* Returns true if a pattern has fewer than four words, and no name such as "maxCnxns" or "JMX". */
-static bool is_general_phrase(const char *pattern, size_t length)
-{
-    size_t words = 1;
-    for (size_t i = 1; i < length; i++) {
-        if (isalpha(pattern[i - 1]) && isupper(pattern[i])) return false;
-        words += pattern[i - 1] == ' ' && pattern[i] != '*';
-    }
-    return words < 4;
-}
-
-TEST(no_general_phrase_is_harmless)
-{
-    const struct meaning *const tables[] = {server_meanings, client_meanings, common_meanings};
-    for (size_t t = 0; t < sizeof tables / sizeof *tables; t++) {
-        for (const struct meaning *m = tables[t]; m->code; m++) {
-            for (const char *p = m->patterns; m->severity == MEANING_HARMLESS && *p; p += *p == '|') {
-                size_t length = strcspn(p, "|");
-                ck_assert_msg(!is_general_phrase(p, length), "%s: \"%.*s\"", m->code, (int)length, p);
-                p += length;
-            }
         }
     }
 }
