@@ -10,7 +10,6 @@
 #include "base/text/typed.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "control/znode_owner.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/members/sessions.h"
@@ -21,6 +20,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
@@ -34,95 +34,50 @@ struct show {
 
 /* --- targets that refer to a client --- */
 
-static const char *const kinds[] = {"session:", "owner:", "client:"};
-enum { BY_SESSION, BY_OWNER, BY_CLIENT, KINDS };
-
-static int kind_of(const char *word)
-{
-    int k = 0;
-    while (k < KINDS && strncmp(word, kinds[k], strlen(kinds[k])) != 0) k++;
-    return k;
-}
-
-static bool is_meant(const json_t *session, int kind, const char *value)
-{
-    char *pid = xasprintf("%" PRId64, field_number(session, "pid", -1));
-    bool meant = kind == BY_CLIENT && (strcmp(pid, value) == 0 || strcmp(field_string(session, "process"), value) == 0);
-    free(pid);
-    int64_t own, asked;
-    if (kind == BY_SESSION)
-        meant = parse_session(value, &asked) && parse_session(field_string(session, "session"), &own) && own == asked;
-    return meant;
-}
-
-/* Returns the session that owns a path (control/znode_owner.h), or NULL. */
-static const json_t *owner_of(const json_t *sessions, const char *path)
-{
-    struct owner_search search = {.path = slice_str(path)};
-    for (size_t i = 0; i < json_array_size(sessions); i++) {
-        const json_t *owns = json_object_get(json_array_get(sessions, i), "owns");
-        for (size_t k = 0; k < json_array_size(owns); k++) /* the position, from 1, stands for the session */
-            owner_search_add(&search, slice_str(json_string_value(json_array_get(owns, k))), (int64_t)i + 1);
-    }
-    owner_search_free(&search);
-    return search.session ? json_array_get(sessions, (size_t)search.session - 1) : NULL;
-}
-
 /* Appends the ids of the servers to which matching clients are connected. Returns false if there are none. */
-static bool put_servers(struct bytes *b, const json_t *sessions, const char *word)
+static bool put_servers(struct bytes *b, const struct sessions *sessions, struct client_word word)
 {
-    int kind = kind_of(word);
-    const char *value = word + strlen(kinds[kind]);
-    const json_t *owner = kind == BY_OWNER ? owner_of(sessions, value) : NULL;
-    bool put[MEMBERS_MOST + 1] = {false}, any = false;
-    size_t i;
-    json_t *session;
-    json_array_foreach(sessions, i, session)
-    {
-        int64_t server = field_number(session, "server", 0);
-        if (server < 1 || server > MEMBERS_MOST || put[server] || (session != owner && !is_meant(session, kind, value)))
-            continue;
-        bytes_printf(b, "%s%" PRId64, b->len ? "," : "", server);
-        put[server] = any = true;
+    int64_t session = client_word_session(word, sessions);
+    const struct server_listing *last = NULL;
+    connections_each(c, sessions) {
+        bool is_selected = c->session == session || client_word_names(word, c->pid, c->process);
+        if (!is_selected || c->at == last) continue;
+        bytes_printf(b, "%s%" PRId64, b->len ? "," : "", c->at->server->id);
+        last = c->at;
     }
-    return any;
+    return last != NULL;
 }
 
 static bool names_some(const char *target)
 {
     bool some = false;
-    for (const char *p = target; p; p = strchr(p, ',') ? strchr(p, ',') + 1 : NULL) some |= kind_of(p) != KINDS;
+    for (const char *p = target; p; p = strchr(p, ',') ? strchr(p, ',') + 1 : NULL)
+        some |= client_word_of(p).by != CLIENT_NONE;
     return some;
 }
 
 char *whose_server(const struct cluster *c, const char *target, char **why)
 {
     if (!names_some(target)) return xstrdup(target);
-    struct bytes b = {0}, mute = {0};
+    json_t *status = control_status(c);
+    const struct cluster_status cluster = cluster_status_of(status);
+    struct sessions sessions;
+    sessions_read(&sessions, c, &cluster);
+
+    struct bytes b = {0};
     char *copy = xstrdup(target), *rest = copy;
-    json_t *sessions = NULL;
-    bool ok = true;
-    for (char *word; ok && (word = strsep(&rest, ","));) {
-        if (kind_of(word) == KINDS) {
+    for (char *word; !*why && (word = strsep(&rest, ","));) {
+        const struct client_word client = client_word_of(word);
+        if (client.by == CLIENT_NONE)
             bytes_printf(&b, "%s%s", b.len ? "," : "", word);
-            continue;
-        }
-        if (!sessions) {
-            json_t *status = control_status(c);
-            const struct cluster_status cluster = cluster_status_of(status);
-            sessions = sessions_list(&cluster, &mute);
-            json_decref(status);
-        }
-        ok = put_servers(&b, sessions, word);
-        if (!ok && mute.len)
-            *why = xasprintf(MUTE_TEXT, SLICE_ARG(bytes_slice(&mute)));
-        else if (!ok)
+        else if (!put_servers(&b, &sessions, client) && !(*why = sessions_problem(&sessions)))
             *why = xasprintf("no connected client matches %s; list the clients: %s sessions", word, c->call);
     }
-    json_decref(sessions);
-    bytes_free(&mute);
     free(copy);
-    if (ok) return bytes_text(&b);
+    sessions_free(&sessions);
+    json_decref(status);
+
+    if (!*why) return bytes_text(&b);
     bytes_free(&b);
     return NULL;
 }
@@ -167,10 +122,14 @@ static void put_remedy(struct bytes *b, const json_t *end, const struct cluster 
     }
     json_t *status = control_status(c);
     const struct cluster_status cluster = cluster_status_of(status);
-    struct return_verbs back = return_of_quorum(&cluster);
+    if (json_array_size(cluster.broken) > 0 && heal_returns_all(&cluster)) {
+        put_help(b, c, xstrdup("heal --all"));
+    } else {
+        struct return_verbs back = return_of_quorum(&cluster);
+        put_help(b, c, back.resume);
+        put_help(b, c, back.restart);
+    }
     json_decref(status);
-    put_help(b, c, back.resume);
-    put_help(b, c, back.restart);
 }
 
 static void put_no_quorum(struct bytes *b, const json_t *end, const struct cluster *c)
@@ -383,11 +342,14 @@ static void print_fault(const struct event_line *event)
 static void hear(void *arg, const json_t *line)
 {
     struct show *show = arg;
+    const struct event_line event = event_line_of(line);
+    if (event.kind == TRACE_MISSED && strcmp(FIELD(&event, TRACE_MISSED, verb), show->verb) == 0)
+        fprintf(stderr, "pseudo-cluster: warning: `%s` had no effect, because %s\n", show->verb,
+                FIELD(&event, TRACE_MISSED, reason));
     if (show->g->json) {
         talk_json(line);
         return;
     }
-    const struct event_line event = event_line_of(line);
     /* These lines are printed at once, so the earlier events must come first. */
     if (is_signal(&event) || event.kind == TRACE_FAULT) quiet_time(show);
     if (is_signal(&event)) print_signal(&event);

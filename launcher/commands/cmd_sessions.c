@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "control/request_trace.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/table.h"
 #include "launcher/cluster/members/sessions.h"
@@ -11,76 +12,205 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/znodes/znode_text.h"
 
-static char *number_cell(const json_t *session, const char *key)
+static const char *mark;
+
+/* --- the figures of a connection --- */
+
+enum { UNKNOWN = -1 };
+
+/* The items borrow from the lists of all sessions. */
+struct figures {
+    int64_t n_watches, n_ephemerals, n_requests; /* or UNKNOWN */
+    struct usage_list watches, ephemerals, requests;
+};
+
+/* Returns the items of a connection's session that its server has listed. */
+static struct usage_list listed_for(const struct usage_list *all, const struct connection *c)
 {
-    int64_t n = field_number(session, key, -1);
-    return n < 0 ? xstrdup("-") : xasprintf("%" PRId64, n);
+    struct usage_list of_session = usage_list_of(all, c->session), own = {0};
+    for (size_t i = 0; i < of_session.n; i++)
+        if (of_session.items[i].server == c->at->server->id && own.n++ == 0) own.items = &of_session.items[i];
+    return own;
 }
 
-static void put_table(struct bytes *b, const json_t *all)
+static struct figures figures_of(const struct connection *c, const struct sessions *s,
+                                 const struct request_counts *counts)
 {
-    enum { COLUMNS = 8 };
-    static const char *const headings[COLUMNS] = {"SESSION", "SERVER",  "FROM",       "PID",
-                                                  "PROCESS", "TIMEOUT", "EPHEMERALS", "WATCHES"};
-    size_t n = json_array_size(all);
-    char **cells = xcalloc((n + 1) * COLUMNS, sizeof *cells);
-    for (size_t c = 0; c < COLUMNS; c++) cells[c] = xstrdup(headings[c]);
-    for (size_t i = 0; i < n; i++) {
-        const json_t *s = json_array_get(all, i);
-        char **row = cells + (i + 1) * COLUMNS;
-        const char *process = field_string(s, "process");
-        struct bytes timeout = {0};
-        put_duration(&timeout, field_number(s, "timeout_ms", 0) * US_PER_MS);
-        row[0] = xstrdup(field_string(s, "session"));
-        row[1] = xasprintf("zoo%" PRId64, field_number(s, "server", 0));
-        row[2] = xstrdup(field_string(s, "from"));
-        row[3] = number_cell(s, "pid");
-        row[4] = xstrdup(*process ? process : "-");
-        row[5] = bytes_text(&timeout);
-        row[6] = number_cell(s, "ephemerals");
-        row[7] = number_cell(s, "watches");
+    struct figures f = {.watches = listed_for(&s->watches, c),
+                        .ephemerals = listed_for(&s->ephemerals, c),
+                        .requests = usage_list_of(&counts->requests, c->session)};
+    f.n_watches = c->at->state == LISTING_COMPLETE ? (int64_t)f.watches.n : UNKNOWN;
+    f.n_ephemerals = c->at->has_ephemerals ? (int64_t)f.ephemerals.n : UNKNOWN;
+    usage_each(item, &f.requests) f.n_requests += item->number;
+    if (!connection_is_counted(c, counts)) f.n_requests = UNKNOWN;
+    return f;
+}
+
+/* --- JSON --- */
+
+static json_t *number_json(int64_t n)
+{
+    return n == UNKNOWN ? json_null() : json_integer(n);
+}
+
+static json_t *paths_json(const struct usage_list *l, int type)
+{
+    json_t *paths = json_array();
+    usage_each(item, l)
+        if (item->type == type) json_array_append_new(paths, word_json((const char *)item->text.p));
+    return paths;
+}
+
+static json_t *watched_json(const struct connection *c, const struct figures *f)
+{
+    json_t *watched = json_object();
+    for (enum watch_kind kind = 0; kind < WATCH_KINDS; kind++) {
+        bool is_known = kind == WATCH_KIND_DATA ? c->at->has_data_watches : f->n_watches != UNKNOWN;
+        json_object_set_new(watched, watch_kind_name(kind),
+                            is_known ? paths_json(&f->watches, (int)kind) : json_null());
     }
-    table_put(b, (const char *const *)cells, COLUMNS, n + 1);
-    for (size_t i = 0; i < (n + 1) * COLUMNS; i++) free(cells[i]);
+    return watched;
+}
+
+static json_t *by_type_json(const struct figures *f)
+{
+    if (f->n_requests == UNKNOWN) return json_null();
+    json_t *types = json_object();
+    usage_each(item, &f->requests) {
+        const char *type = request_op_word(item->type);
+        json_object_set_new(types, type, json_integer(json_integer_value(json_object_get(types, type)) + item->number));
+    }
+    return types;
+}
+
+static void print_json(const struct connection *c, const struct figures *f)
+{
+    json_t *line = json_pack(
+        "{s:o, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "session", hex_json(c->session), "server",
+        (json_int_t)c->at->server->id, "from", word_json(c->from), "pid", number_json(c->pid ? c->pid : UNKNOWN),
+        "process", c->pid ? word_json(c->process) : json_null(), "timeout_ms", (json_int_t)c->timeout_ms, "watches",
+        number_json(f->n_watches), "ephemerals", number_json(f->n_ephemerals), "owns", paths_json(&f->ephemerals, 0),
+        "watched", watched_json(c, f), "requests", number_json(f->n_requests), "requests_by_type", by_type_json(f));
+    talk_json(line);
+    json_decref(line);
+}
+
+/* --- the table --- */
+
+static char *number_cell(int64_t n)
+{
+    return n == UNKNOWN ? xstrdup("-") : xasprintf("%" PRId64, n);
+}
+
+static void put_table(struct bytes *b, const struct sessions *s, const struct request_counts *counts)
+{
+    enum { COLUMNS = 9 };
+    static const char *const headings[COLUMNS] = {"SESSION", "SERVER",     "FROM",    "PID",     "PROCESS",
+                                                  "TIMEOUT", "EPHEMERALS", "WATCHES", "REQUESTS"};
+    char **cells = xcalloc((s->n + 1) * COLUMNS, sizeof *cells), **cell = cells;
+    for (size_t i = 0; i < COLUMNS; i++) *cell++ = xstrdup(headings[i]);
+
+    connections_each(c, s) {
+        const struct figures f = figures_of(c, s, counts);
+        struct bytes timeout = {0};
+        put_duration(&timeout, c->timeout_ms * US_PER_MS);
+        *cell++ = xasprintf("0x%" PRIx64, (uint64_t)c->session);
+        *cell++ = xasprintf("zoo%" PRId64, c->at->server->id);
+        *cell++ = xstrdup(c->from);
+        *cell++ = number_cell(c->pid ? c->pid : UNKNOWN);
+        *cell++ = xstrdup(*c->process ? c->process : "-");
+        *cell++ = bytes_text(&timeout);
+        *cell++ = number_cell(f.n_ephemerals);
+        *cell++ = number_cell(f.n_watches);
+        *cell++ = number_cell(f.n_requests);
+    }
+
+    table_put(b, (const char *const *)cells, COLUMNS, s->n + 1);
+    while (cell > cells) free(*--cell);
     free(cells);
+}
+
+/* --- the command --- */
+
+static int list_sessions(const struct globals *g, struct cluster_handle *ensemble)
+{
+    json_t *end = cluster_handle_status(ensemble);
+    const struct cluster_status status = cluster_status_in(end);
+    struct sessions sessions;
+    struct request_counts counts;
+    sessions_read(&sessions, &ensemble->cluster, &status);
+    request_counts_read(&counts, ensemble->cluster.dir);
+
+    struct bytes b = {0};
+    char *problem = sessions_problem(&sessions);
+    if (g->json) {
+        connections_each(c, &sessions) {
+            const struct figures f = figures_of(c, &sessions, &counts);
+            print_json(c, &f);
+        }
+    } else if (sessions.n > 0) {
+        put_table(&b, &sessions, &counts);
+    } else if (!problem) {
+        bytes_printf(&b, "no client is connected\n");
+    }
+    talk_print(&b);
+
+    request_counts_free(&counts);
+    sessions_free(&sessions);
+    json_decref(end);
+    return problem ? talk_fail(EXIT_FAILED, problem) : EXIT_DONE;
+}
+
+static int set_mark(const char *dir)
+{
+    struct request_counts counts;
+    char *why = NULL;
+    request_counts_read(&counts, dir);
+    int result = request_counts_mark(&counts, dir, mark, &why);
+    request_counts_free(&counts);
+    return result == 0 ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
 
 static int run_sessions(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    char *why = mark ? request_mark_check(mark) : NULL;
+    if (why) {
+        exit = command_usage(self, "%s", why);
+        free(why);
+        return exit;
+    }
+
     struct cluster_handle ensemble;
     exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
-    struct bytes b = {0}, mute = {0};
-    json_t *status = cluster_handle_status(&ensemble);
-    const struct cluster_status cluster = cluster_status_in(status);
-    json_t *all = sessions_list(&cluster, &mute), *one;
-    size_t i;
-    if (g->json)
-        json_array_foreach(all, i, one) talk_json(one);
-    else if (json_array_size(all))
-        put_table(&b, all);
-    else if (!mute.len)
-        bytes_printf(&b, "no client is connected\n");
-    talk_print(&b);
-    if (mute.len) exit = talk_fail(EXIT_FAILED, xasprintf(MUTE_TEXT, SLICE_ARG(bytes_slice(&mute))));
-    bytes_free(&mute);
-    json_decref(all);
-    json_decref(status);
+    exit = mark ? set_mark(ensemble.cluster.dir) : list_sessions(g, &ensemble);
     cluster_handle_close(&ensemble);
     return exit;
 }
 
+static const struct option_row option_rows[] = {
+    OPT_TEXT("mark", "NAME", &mark,
+             "print nothing, and store the current counts of requests. `assert requests since:NAME` then counts only "
+             "later requests"),
+    {0}};
+
 const struct command cmd_sessions = {
     .name = "sessions",
-    .args = "",
-    .summary = "List client sessions with their processes, watches and ephemerals.",
+    .args = "[--mark NAME]",
+    .summary = "List client sessions with their processes, watches, ephemerals and requests.",
     .help =
         "Lists connected clients. The process of a client is shown only if it runs on this machine as your user. "
-        "Watches and ephemerals are shown as `-` if 4lw.commands.whitelist lacks wchc or dump.\n"
+        "--json adds the paths of the watches and ephemerals, and the requests by type. `help assert` explains which "
+        "requests are counted.\n"
         "\n"
+        "An unknown number is shown as `-`. Apache ZooKeeper does not count requests and lists no child watches. It "
+        "needs cons, wchc and dump in 4lw.commands.whitelist.\n",
+    .options = option_rows,
+    .notes =
         "Examples\n"
         "  pseudo-cluster sessions\n"
         "  pseudo-cluster kill client:4711   # kill the server that process 4711 uses\n"

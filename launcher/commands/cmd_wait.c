@@ -179,16 +179,16 @@ const struct command cmd_wait = {
             "  read-only ID     the server answers only reads (readonlymode.enabled)\n"
             "  CONDITION        a condition of `assert` is true\n",
     .options = option_rows,
-    .notes =
-        "Examples\n"
-        "  pseudo-cluster wait serving\n"
-        "  pseudo-cluster wait role 2 follower --timeout 5s\n"
-        "  pseudo-cluster wait znode /workers/w1\n"
-        "  pseudo-cluster wait children /workers '>=' 3\n"
-        "\n"
-        "Active faults are listed on standard error.\n"
-        "\n"
-        "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server, 5 timeout.\n",
+    .notes = "Examples\n"
+             "  pseudo-cluster wait serving\n"
+             "  pseudo-cluster wait role 2 follower --timeout 5s\n"
+             "  pseudo-cluster wait znode /workers/w1\n"
+             "  pseudo-cluster wait children /workers '>=' 3\n"
+             "\n"
+             "Active faults are listed on standard error.\n"
+             "\n"
+             "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server or mark, "
+             "5 timeout.\n",
     .operands = OPERANDS_MANY,
     .left = "nothing was changed",
     .operand_rows = OPERAND_ROWS(OPERAND("condition", PARAM_TEXT, .repeats = true)),

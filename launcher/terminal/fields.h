@@ -121,6 +121,7 @@ struct result_line {
     int64_t unwritten; /* after `flush`: the number of events that the event log lacks */
     const char *write_error;
     bool undisturbed;
+    json_t *reported; /* after `usage`: the ids of the servers that have written their reports */
 };
 
 #endif

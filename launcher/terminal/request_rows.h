@@ -29,7 +29,7 @@ REQUEST(drop_clients_request, "drop-clients", KEY(TEXT, target) KEY(FLAG, refuse
 REQUEST(clients_request, "slow-clients drop-clients",
         KEY(NUMBER, share) KEY(HEX, session) KEY(TEXT, owner) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(JSON, chosen))
 REQUEST(armed_request, "drop-request drop-reply drop-event delay-write",
-        KEY(TEXT, target) KEY(TEXT, path) KEY(HEX, session))
+        KEY(TEXT, target) KEY(TEXT, path) KEY(HEX, session) KEY(FLAG, no_wait) KEY(NUMBER, op))
 REQUEST(disk_request, "disk", KEY(TEXT, target) KEY(TEXT, mode) KEY(NUMBER, slow_us))
 REQUEST(clock_request, "clock", KEY(TEXT, target) KEY(NUMBER, shift_ms) KEY(FLAG, reset))
 REQUEST(certificate_request, "certificate", KEY(TEXT, target) KEY(TEXT, mode) KEY(FLAG, reconnect) KEY(FLAG, quorum))
@@ -37,7 +37,7 @@ REQUEST(kerberos_request, "kerberos", KEY(TEXT, mode) KEY(NUMBER, shift_ms) KEY(
 REQUEST(expire_request, "expire", KEY(HEX, session) KEY(TEXT, owner) KEY(FLAG, all))
 REQUEST(stepdown_request, "stepdown", KEY(TEXT, to))
 REQUEST(heal_request, "heal",
-        KEY(TEXT, target) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes))
+        KEY(TEXT, target) KEY(FLAG, all) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes))
 
 /* --- other commands --- */
 

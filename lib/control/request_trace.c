@@ -6,6 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "wire/client_records.h"
+#include "wire/passwd.h"
 #include "wire/proto.h"
 
 RECORD_CODEC(traced_frame)
@@ -115,10 +116,22 @@ const char *request_op_word(int32_t op)
     return o->word;
 }
 
+int32_t request_op_at(size_t index)
+{
+    for (const struct operation *o = operations; o < operations + OPERATIONS; o++)
+        if (operation_find(o->op) == o && index-- == 0) return o->op;
+    return OP_ERROR;
+}
+
+bool request_op_writes(int32_t op)
+{
+    const struct operation *o = operation_find(op);
+    return o && o->writes;
+}
+
 bool request_writes(struct slice frame)
 {
-    const struct operation *o = operation_find(request_parts(frame).type);
-    return o && o->writes;
+    return request_op_writes(request_parts(frame).type);
 }
 
 bool request_waits(struct slice frame)
@@ -143,12 +156,34 @@ struct slice request_path(struct slice frame)
     return naming_part(frame, &part) ? part.path : SLICE_NULL;
 }
 
-bool request_has_path(struct slice frame, struct slice path)
+bool path_is_within(struct slice path, struct slice top)
+{
+    if (top.len <= 0 || path.len < top.len || memcmp(path.p, top.p, (size_t)top.len) != 0) return false;
+    return path.len == top.len || top.len == 1 || path.p[top.len] == '/';
+}
+
+bool path_is_selected(struct slice path, struct slice selection)
+{
+    int32_t prefix = selection.len - 1;
+    bool has_wildcard = prefix > 0 && selection.p[prefix - 1] == '/' && selection.p[prefix] == '*';
+    if (!has_wildcard) return slice_equal(path, selection);
+    return path.len > prefix && memcmp(path.p, selection.p, (size_t)prefix) == 0;
+}
+
+bool request_has_path(struct slice frame, struct slice selection)
 {
     struct request_part part;
     for (struct request_parts parts = request_parts(frame); request_part_next(&parts, &part);)
-        if (slice_equal(part.path, path)) return true;
+        if (path_is_selected(part.path, selection)) return true;
     return false;
+}
+
+bool connect_is_of_launcher(struct slice frame)
+{
+    static const uint8_t passwd[PASSWD_LEN] = PASSWD_OF_LAUNCHER;
+    struct connect_request connect;
+    struct cursor c = cursor_slice(frame);
+    return connect_request_get(&c, &connect) && slice_equal(connect.passwd, slice_of(passwd, sizeof passwd));
 }
 
 static bool event_read(struct slice frame, struct watcher_event *e)

@@ -56,6 +56,11 @@ int32_t request_op(struct slice frame);
 /* Returns the name that reports use for a result of request_op(): "create", "list". */
 const char *request_op_word(int32_t op);
 
+/* Returns the result of request_op() with this index, from 0; OP_ERROR after the last one. */
+int32_t request_op_at(size_t index);
+/* Returns true if requests with this result of request_op() change data. */
+bool request_op_writes(int32_t op);
+
 /* Returns true if the request changes data. */
 bool request_writes(struct slice frame);
 /* Returns true if the reply needs a commit: writes, `sync`, and the end of a session. */
@@ -64,8 +69,15 @@ bool request_waits(struct slice frame);
 /* Returns the path that names a request; null if it has none. For a multi, this is the path of its first operation that
  * is no check, because all writes of a leader may begin with the same check of its epoch. */
 struct slice request_path(struct slice frame);
-/* Returns true if one operation of a request has this path. */
-bool request_has_path(struct slice frame, struct slice path);
+/* Returns true if the path is `top` or one of its descendants. */
+bool path_is_within(struct slice path, struct slice top);
+/* Returns true if a path is the selected one. A selection that ends with a slash and '*' stands for all descendants of
+ * the znode before the slash. */
+bool path_is_selected(struct slice path, struct slice selection);
+/* Returns true if one operation of a request has a path that is selected. */
+bool request_has_path(struct slice frame, struct slice selection);
+/* Returns true if the first frame of a connection requests a session for the launcher itself (wire/passwd.h). */
+bool connect_is_of_launcher(struct slice frame);
 /* Returns the path of a watch event in a frame that is sent; null if it is no event. */
 struct slice event_path(struct slice frame);
 

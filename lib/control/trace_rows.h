@@ -140,7 +140,7 @@ EVENT(TRACE_DROPPED, "dropped", 'd', SERVER, KEY(NUMBER, lines),
       "events were lost, because the supervisor or its disk was too slow. `lines` is the number of lost events")
 EVENT(TRACE_ANSWER, "answer", 'd', INTERNAL,
       KEY(NUMBER, id) KEY(NUMBER, code) KEY(TEXT, error) KEY(HEX, session) KEY(JSON, sessions) KEY(TEXT, znode)
-      KEY(NUMBER, dropped) KEY(NUMBER, expired) KEY(TEXT, lost),
+      KEY(NUMBER, dropped) KEY(NUMBER, expired) KEY(TEXT, lost) KEY(TEXT, fault),
       "the server answers the control message `id`")
 EVENT(TRACE_STATUS, "status", 'd', INTERNAL,
       KEY(NUMBER, id) KEY(TEXT, state) KEY(FLAG, serving) KEY(FLAG, read_only) KEY(NUMBER, epoch) KEY(HEX, zxid)
@@ -168,15 +168,17 @@ EVENT(TRACE_EXITED, "exited", 'd', SUPERVISOR,
       "zxids. The server had sent its clients the replies for all transactions up to `applied`. It may or may not "
       "have sent the replies for the transactions after `applied`, up to `answering`")
 EVENT(TRACE_FAULT, "fault", 'd', SUPERVISOR,
-      KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as),
+      KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as) KEY(FLAG, fatal),
       "a fault was injected or removed. Starting a server or sending it a signal is reported by other events, such as "
       "`started` and `killed`. If the field `at` is present, the fault is scheduled for a step of a write or of a "
       "recovery, and `at` names that step. For a step of a recovery, `as` is the role in which the server must reach "
       "the step. `cut` lists the links that are cut, each as [from, to]. If the fault applies to only one client, "
-      "`sessions` lists the sessions of that client")
+      "`sessions` lists the sessions of that client. `fatal` is true if the targets exit at their next write")
 EVENT(TRACE_HIT, "hit", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, fault) KEY(TEXT, request),
       "a command such as `drop-reply` has affected a request or a watch event. `request` describes that request or "
       "event, for example `set /visits`")
+EVENT(TRACE_MISSED, "missed", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, reason),
+      "`expire` or `drop-clients` found no client")
 EVENT(TRACE_UNAVAILABLE, "unavailable", 'd', SUPERVISOR, KEY(TEXT, cause) KEY(TEXT, text) KEY(NUMBER, since),
       "an [outage](#availability) began. If the cause of the outage changes, the event is sent again, and `since` is "
       "the time at which the outage began")

@@ -41,6 +41,7 @@ void messages_free(struct messages *o)
 {
     bytes_free(&o->early);
     expiries_free(o);
+    usage_free(o);
     recorder_end(o);
 }
 

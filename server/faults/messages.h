@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/list.h"
 #include "control/crash_point.h"
+#include "control/point_fault.h"
 #include "faults/control.h"
 #include "faults/network.h"
 #include "net/net.h"
@@ -41,7 +42,11 @@ struct messages {
         uint64_t submitted, persisted;
     } tickets;                 /* of the last disk operations */
     struct recorder *recorder; /* NULL unless `follow` records a request */
-    int64_t losing;            /* id of the last message "lose" */
+    struct usage *usage;       /* NULL unless the server counts requests */
+    struct {
+        int64_t id, op;
+        enum point_fault fault;
+    } losing;                  /* the fields of the last message "lose" */
     struct bytes early;        /* messages received before messages_begin() */
 };
 
@@ -91,6 +96,12 @@ void expiries_free(struct messages *o);
 
 /* Ends the recording for `follow`, if there is one. (follow.c) */
 void recorder_end(struct messages *o);
+
+/* --- what clients cost (usage/usage.c) --- */
+
+/* Counts the event if it is a request of a client. Called after each step of the core, before the reply is sent. */
+void usage_take_event(struct messages *o, const struct event *e);
+void usage_free(struct messages *o);
 
 /* --- crash points: the server ends at a step of the next write (crash.c) --- */
 

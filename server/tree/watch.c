@@ -380,6 +380,13 @@ size_t watch_trigger(struct watches *w, enum watch_event event, struct slice pat
     return fired;
 }
 
+void watch_each_of_client(const struct watches *w, int64_t client, watch_modes_fn *fn, void *arg)
+{
+    const struct watcher *watcher = map_get(&w->watchers, (uint64_t)client);
+    for (const struct watch *watch = watcher ? watcher->watches : NULL; watch; watch = watch->watcher_next)
+        fn(arg, slice_of(watch->path->text, watch->path->len), watch->modes[WATCH_DATA], watch->modes[WATCH_CHILD]);
+}
+
 size_t watch_count(const struct watches *w)
 {
     return w->counts[WATCH_DATA] + w->counts[WATCH_CHILD];

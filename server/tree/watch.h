@@ -48,6 +48,10 @@ size_t watch_path_count(const struct watches *w, enum watch_table table);
 /* Returns the number of connections with a watch in this table. */
 size_t watch_client_count(const struct watches *w, enum watch_table table);
 
+/* Calls fn for each path that a client watches, with its modes (enum watch_mode) in the two tables. */
+typedef void watch_modes_fn(void *arg, struct slice path, unsigned data_modes, unsigned child_modes);
+void watch_each_of_client(const struct watches *w, int64_t client, watch_modes_fn *fn, void *arg);
+
 /* Calls fn for each path of a table and each of its clients, in steps. Start with *at = 0 and repeat until it returns
  * false. A step ends after a whole path once fn was called max times. A watch that exists during the whole scan is
  * reported exactly once, even if other watches change between the steps. */

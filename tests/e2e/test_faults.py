@@ -212,8 +212,8 @@ class Connected(Case):
 
     def test_where_my_service_is(self):
         plain = self.up(1, "plain")  # its configuration allows only srvr
-        self.assertIn("zoo1", self.refused(plain, "sessions", code=1))
-        self.assertIn("whitelist", self.refused(plain, "kill", "client:1"))
+        self.at(plain, "zoo1")
+        self.assertEqual([s["watches"] for s in self.objects(plain, "sessions")], [0])
         folder = self.cluster()
         self.ok(folder, "up", "3", "--tick", "200ms")
         wait_for("the end of the probe that up made", lambda: not self.objects(folder, "sessions"))
@@ -226,7 +226,7 @@ class Connected(Case):
         row = rows[int(mine[3:])]
         session = hex(zk.client_id[0])
         self.assertEqual((row["session"], row["pid"], row["watches"], row["ephemerals"], row["owns"]), (session, os.getpid(), 1, 1, ["/here"]))
-        self.assertRegex(self.ok(folder, "sessions"), r"(?m)^  %s +%s +127.0.0.1:\d+ +%d +\S+ +4 s +1 +1$" % (session, mine, os.getpid()))
+        self.assertRegex(self.ok(folder, "sessions"), r"(?m)^  %s +%s +127.0.0.1:\d+ +%d +\S+ +4 s +1 +1 +2$" % (session, mine, os.getpid()))
         for word in ("session:" + session, "owner:/here"):
             self.assertEqual(self.done(folder, "slow", word, "--delay", "1ms")["targets"], [int(mine[3:])])
         self.assertEqual(self.done(folder, "isolate", "client:%d" % os.getpid(), "--for", "100ms")["targets"], sorted(rows))

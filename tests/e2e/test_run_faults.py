@@ -49,6 +49,18 @@ class Faults(Case):
     def test_no_request_matches(self):
         self.assertEqual(self.outcome("drop-reply --timeout 1 || :\n", "-n", "1"), (1, ["failed: drop-reply --timeout 1"]))
 
+    def test_an_armed_fault_must_strike(self):
+        fault = "drop-reply --no-wait --path /a"
+        self.assertEqual(self.outcome(fault + "\n" + WRITE, "-n", "1"), (0, []))
+        self.assertEqual(self.outcome(fault + "\ncli create /b\n", "-n", "1"), (1, ["failed: " + fault]))
+        self.assertEqual(self.outcome(f"{fault}\n{WRITE}{fault}\nheal\n", "-n", "1"), (1, ["failed: " + fault]))
+
+    def test_faults_without_an_effect_are_warnings(self):
+        faults = ["disk all full", "expire --all", "drop-clients all"]
+        script = "drop-clients all --cut\nheal\n" + "\n".join(faults[1:] + faults[:1]) + "\n"
+        self.assertEqual(self.outcome(script, "-n", "1"), (0, ["skipped: " + fault for fault in faults]))
+        self.assertEqual(self.outcome("disk follower full\n" + WRITE + "wait running 2\n"), (0, []))
+
     def test_faults_that_strike(self):
         self.assertEqual(self.outcome("drop-reply --path /a | { read -r armed; cli create /a || :; cat; }\n"
                                       "kill --at quorum-acked leader\ncli create /b || :\nwait leader-changes 1\nrestart down\nwait serving 3\n"

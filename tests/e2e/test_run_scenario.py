@@ -186,6 +186,24 @@ class Assert(Case):
         self.assertEqual((status, out), (1, '{"assert":"serving = 3","holds":false,"is":"2"}\n'))
         self.assertRegex(err, r"serving = 3.*\b2\n$")
 
+    def test_values_are_compared_instead_of_their_text(self):
+        folder = self.up(1)
+        self.ok(folder, "cli", "create", "/a", "absent")
+        self.assertEqual([self.holds(folder, "znode", "/a", relation, "absent") for relation in ("=", "!=")], [1, 0])
+        self.assertEqual([self.holds(folder, "leader", relation, "zoo7") for relation in ("=", "!=")], [1, 4])
+        os.kill(self.servers(folder)["zoo1"]["pid"], 9)
+        self.ok(folder, "wait", "state", "1", "crashed")
+        values = "crashed", "crashed (SIGKILL)", "crashed (SIGSEGV)", "crashed (exit 9)", "down"
+        self.assertEqual([self.holds(folder, "state", "1", "!=", value) for value in values], [1, 1, 0, 0, 0])
+
+    def test_a_word_that_no_value_has(self):
+        for *words, value in (("state", "1", "dead"), ("state", "1", "up"), ("state", "1", "serving (exit 1)"), ("state", "1", "crashed (kill)"),
+                              ("writes", "unavailble"), ("role", "1", "Looking"), ("leader", "null"), ("leader", "zoo0"), ("leader", "")):
+            for command in "assert", "wait":
+                status, _, err = self.pc(self.folder, command, *words, "!=", value)
+                self.assertEqual((status, f"'{value}'" in err), (2, True), err)
+        self.assertEqual(self.holds(self.folder, "znode", "/a/", "absent"), 2)
+
     def test_usage(self):
         folder = self.cluster()
         for words, said in (([], ""), (["outtage", "1"], "outage"), (["outage", "<"], "outage <"), (["outage", "5x"], "5x"), (["serving", "x"], "'x'"),

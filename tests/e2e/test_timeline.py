@@ -335,7 +335,7 @@ class WhyNoLeader(Case):
         self.ok(folder, "pause", str(leader))
         text, told = self.why(folder)
         self.assertLessEqual({("paused", leader)}, self.causes(told))
-        self.assertEqual(len(told["remedies"]), 2, "resume and heal")
+        self.assertEqual([remedy.split()[-2:] for remedy in told["remedies"]], [["heal", "--all"]])
         self.assert_helps(folder, told)
 
     def test_a_leader_that_nobody_hears(self):

@@ -12,5 +12,5 @@ const struct fault fault_delay_write = {
              .examples = "delay-write leader --path /lock\n"},
     .at_request = "late write",
     .hits = "write",
-    .not_in_apache = AT_REQUEST_NOT_IN_APACHE,
+    AT_REQUEST_FAULT,
 };

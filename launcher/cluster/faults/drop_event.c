@@ -9,5 +9,5 @@ const struct fault fault_drop_event = {
              .examples = "drop-event --path /config\n"},
     .at_request = "event lost",
     .hits = "watch event",
-    .not_in_apache = AT_REQUEST_NOT_IN_APACHE,
+    AT_REQUEST_FAULT,
 };

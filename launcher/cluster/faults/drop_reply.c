@@ -7,8 +7,9 @@ const struct fault fault_drop_reply = {
              .summary = "Execute the next write of a client, and reset its connection instead of replying.",
              .help = "The client cannot know whether the write was applied. The client still receives the replies to "
                      "its earlier requests. " AT_REQUEST_HELP,
-             .examples = "drop-reply --path /visits\n"},
+             .examples = "drop-reply --path /visits\n"
+                         "drop-reply --no-wait --path '/orders/*'\n"},
     .at_request = "reply lost",
     .hits = "write",
-    .not_in_apache = AT_REQUEST_NOT_IN_APACHE,
+    AT_REQUEST_FAULT,
 };

@@ -9,5 +9,5 @@ const struct fault fault_drop_request = {
              .examples = "drop-request --path /config\n"},
     .at_request = "request lost",
     .hits = "request",
-    .not_in_apache = AT_REQUEST_NOT_IN_APACHE,
+    AT_REQUEST_FAULT,
 };

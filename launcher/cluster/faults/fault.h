@@ -1,8 +1,10 @@
 /* The faults. Each of them has one file in this folder, which describes it completely: the command, what is stored
  * about it, its texts, the control message for the servers, and how `torture` uses it. Pure.
  *
- * The rest of the launcher (heal, status, why, watch, the page, torture, --for, restarts) goes through fault_list and
- * names no fault. To add a fault that lasts until `heal`, write
+ * heal, status, why, watch, the page, torture, --for and restarts find the faults in fault_list, so a new fault needs
+ * no change in them. Other files name a fault only for a reason of their own: the supervisor has operations for faults
+ * that do more than to store a setting, incidents and `why` explain signals and expiries, and tools such as
+ * `postmortem` send particular faults. To add a fault that lasts until `heal`, write
  *
  *   launcher/cluster/faults/NAME.c     `const struct fault fault_NAME`, such as slow.c or drop_request.c
  *   launcher/local.mk          its name in FAULTS, in the order of the help

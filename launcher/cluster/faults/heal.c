@@ -20,8 +20,12 @@ const struct fault fault_heal = {
              "disk fault, and cancels a pending `kill --at`. If no fault is active, `heal` instead resumes paused "
              "servers and starts servers that are down. The command returns when a write has been acknowledged and "
              "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0.\n",
-         .examples = "heal                          # everything\n"
-                     "heal 2                        # only the faults of zoo2\n",
+         .examples = "heal         # all faults\n"
+                     "heal --all   # all faults, and all stopped servers\n"
+                     "heal 2       # only the faults of zoo2\n",
+         .params =
+             PARAMS({"all", "all", PARAM_FLAG,
+                     .help = "remove the faults, and then resume paused servers and start servers that are down"}),
          .check = check,
          .timeout_s = 60,
          .buttons = PAGE_BUTTONS({"Repair", "Heal", "$", WHEN_FAULTS},

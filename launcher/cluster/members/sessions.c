@@ -1,156 +1,286 @@
-/* Combines the responses of all servers to `cons`, `wchc` and `dump` into a list of sessions. */
+/* Combines the reports of all servers into a list of sessions, and finds the processes of their clients. */
 #include "launcher/cluster/members/sessions.h"
 
 #include <event2/event.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "control/request_trace.h"
+#include "control/znode_owner.h"
+#include "launcher/cluster/control_client.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/security.h"
-#include "launcher/cluster/view.h"
-#include "launcher/system/limits.h"
 #include "launcher/system/platform.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 enum { WITHIN_MS = 3000 };
-enum session_word { WORD_CONS, WORD_WCHC, WORD_DUMP, WORDS };
 
-/* The responses of one server. */
-struct word_replies {
-    int64_t id;
-    char *host;
-    uint16_t port;
-    char *text[WORDS]; /* NULL if there was no response */
-};
-
-struct word_request {
-    struct word_replies *of;
-    enum session_word word;
-};
-
-static void on_answer(void *arg, const struct fourletter_answer *answer)
+static uint16_t port_of(const char *address)
 {
-    struct word_request *q = arg;
-    if (answer->text && !answer->not_allowed) q->of->text[q->word] = xstrdup(answer->text);
+    const char *colon = strrchr(address, ':');
+    return (uint16_t)(colon ? strtol(colon + 1, NULL, 10) : 0);
 }
 
-/* Counts the session's paths. Both words print the session on a line of its own, followed by its paths, each after a
- * tab. */
-static void count(json_t *session, const struct word_replies *a, enum session_word word)
+static void add_connection(struct sessions *s, struct connection c)
 {
-    const char *text = a->text[word], *key = word == WORD_WCHC ? "watches" : "ephemerals";
-    if (text && word == WORD_DUMP) text = strstr(text, "ephemeral nodes dump:");
-    json_t *paths = json_array();
-    char *id = xasprintf("\n%s%s\n\t", field_string(session, "session"), word == WORD_DUMP ? ":" : "");
-    size_t skip = strlen(id) - 1;
-    const char *at = text ? strstr(text, id) : NULL;
-    /* The response to `wchc` begins with a session, without a preceding newline. */
-    if (text && !at && strncmp(text, id + 1, skip) == 0) at = text - 1;
-    for (const char *p = at ? at + skip : NULL; p && *p == '\t'; p = strchr(p, '\n') ? strchr(p, '\n') + 1 : NULL)
-        json_array_append_new(paths, json_stringn(p + 1, strcspn(p + 1, "\n")));
-    json_object_set_new(session, key, text ? json_integer((json_int_t)json_array_size(paths)) : json_null());
-    if (word == WORD_DUMP) json_object_set(session, "owns", paths);
-    json_decref(paths);
-    free(id);
+    s->connections = xrealloc(s->connections, (s->n + 1) * sizeof *s->connections);
+    s->connections[s->n++] = c;
 }
 
-/* Reads a line of `cons`: "
- * /127.0.0.1:58402[1](queued=0,recved=3,sent=3,sid=0x100006de0800000,lop=GETD,est=1797563716710,to=30000,..." */
-static void put_connections(json_t *all, const struct word_replies *a)
+/* --- the reports of zkserver --- */
+
+/* Makes the servers write their reports. Returns the last line of the answer, a new reference; NULL on failure. */
+static json_t *request_reports(const struct cluster *cluster)
 {
-    for (const char *p = a->text[WORD_CONS]; p && *p; p = strchr(p, '\n') ? strchr(p, '\n') + 1 : NULL) {
-        size_t len = strcspn(p, "\n");
-        char *line = xasprintf("%.*s", (int)len, p);
-        char *from = strchr(line, '/'), *end = from ? strrchr(from, '[') : NULL, *sid = strstr(line, ",sid=0x");
-        if (end && sid) {
-            const char *timeout = strstr(sid, ",to=");
-            *end = '\0';
-            json_t *session =
-                json_pack("{s:s#, s:I, s:s, s:n, s:n, s:I}", "session", sid + 5, (int)strcspn(sid + 5, ",)"), "server",
-                          (json_int_t)a->id, "from", from + 1, "pid", "process", "timeout_ms",
-                          (json_int_t)(timeout ? strtoll(timeout + 4, NULL, 10) : 0));
-            count(session, a, WORD_WCHC);
-            count(session, a, WORD_DUMP);
-            json_array_append_new(all, session);
-        }
+    struct control control;
+    char *why = NULL;
+    if (control_open(&control, cluster, &why) != 0) {
+        free(why);
+        return NULL;
+    }
+    json_t *end = control_run(&control, json_pack("{s:s, s:i}", "cmd", "usage", "timeout_ms", WITHIN_MS), NULL);
+    control_close(&control);
+    return end;
+}
+
+static void read_report(struct sessions *s, struct server_listing *l, const char *dir)
+{
+    struct usage_list connections = {0};
+    struct usage_list *const lists[USAGE_KINDS] = {
+        [USAGE_CONNECTION] = &connections, [USAGE_WATCH] = &s->watches, [USAGE_EPHEMERAL] = &s->ephemerals};
+    char *name = xasprintf("%" PRId64 USAGE_REPORT, l->server->id);
+    if (usage_file_read(dir, name, l->server->id, lists) == 0)
+        *l = (struct server_listing){l->server, LISTING_COMPLETE, .has_data_watches = true, .has_ephemerals = true};
+    free(name);
+
+    usage_each(item, &connections)
+        add_connection(s, (struct connection){.session = item->session,
+                                              .timeout_ms = item->number,
+                                              .at = l,
+                                              .from = xstrdup((const char *)item->text.p),
+                                              .is_first = item->flags & USAGE_FIRST_CONNECTION});
+    usage_list_free(&connections);
+}
+
+/* --- four-letter words --- */
+
+/* Reads the response to `wchc`, or a part of that to `dump`. Both print a session on a line of its own, followed by its
+ * paths, each after a tab. */
+static void read_paths(struct usage_list *to, const struct server_listing *l, const char *text)
+{
+    int64_t session = 0;
+    for (struct slice rest = slice_str(text); rest.len > 0;) {
+        struct slice line = slice_take_line(&rest);
+        const char *begin = (const char *)line.p;
+        if (*begin != '\t')
+            session = strncmp(begin, "0x", 2) == 0 ? (int64_t)strtoull(begin, NULL, 16) : 0;
+        else if (session)
+            usage_list_add(to, (struct usage_item){l->server->id, session, .number = 1,
+                                                   .text = slice_of(begin + 1, (size_t)line.len - 1)});
+    }
+}
+
+/* Reads the response to `cons`, whose lines are like this:
+ * /127.0.0.1:58402[1](queued=0,recved=3,sent=3,sid=0x100006de0800000,lop=GETD,est=1797563716710,to=30000,... */
+static void read_connections(struct sessions *s, const struct server_listing *l, const char *text)
+{
+    for (struct slice rest = slice_str(text); rest.len > 0;) {
+        struct slice one = slice_take_line(&rest);
+        char *line = xasprintf("%.*s", SLICE_ARG(one));
+        const char *from = strchr(line, '/'), *end = from ? strrchr(from, '[') : NULL;
+        const char *sid = strstr(line, ",sid="), *timeout = strstr(line, ",to=");
+        if (end && sid)
+            add_connection(s,
+                           (struct connection){.session = (int64_t)strtoull(sid + strlen(",sid="), NULL, 16),
+                                               .timeout_ms = timeout ? strtoll(timeout + strlen(",to="), NULL, 10) : 0,
+                                               .at = l,
+                                               .from = xasprintf("%.*s", (int)(end - from - 1), from + 1)});
         free(line);
     }
 }
 
-static uint16_t port_of(const json_t *session)
+enum session_word { WORD_CONS, WORD_WCHC, WORD_DUMP, WORDS };
+
+/* The responses of one server. */
+struct word_replies {
+    char *host;
+    char *text[WORDS]; /* NULL if there was no response */
+};
+
+static void on_answer(void *text, const struct fourletter_answer *answer)
 {
-    const char *colon = strrchr(field_string(session, "from"), ':');
-    return (uint16_t)(colon ? strtol(colon + 1, NULL, 10) : 0);
+    if (answer->text && !answer->not_allowed) *(char **)text = xstrdup(answer->text);
 }
 
-static void name_processes(json_t *all, const struct word_replies *asked, size_t n)
+static void send_words(struct event_base *base, struct tls_context *tls, const char *address, struct word_replies *r)
 {
-    size_t many = json_array_size(all);
-    struct tcp_client *clients = xcalloc(many + 1, sizeof *clients);
-    for (size_t i = 0; i < many; i++) {
-        const json_t *session = json_array_get(all, i);
-        clients[i].port = port_of(session);
-        for (size_t k = 0; k < n; k++)
-            if (asked[k].id == field_number(session, "server", 0)) clients[i].server_port = asked[k].port;
+    static const char *const words[WORDS] = {"cons", "wchc", "dump"};
+    const char *colon = strrchr(address, ':');
+    if (!colon) return;
+
+    bool is_bracketed = *address == '[';
+    char *host = xasprintf("%.*s", (int)(colon - address) - 2 * is_bracketed, address + is_bracketed);
+    r->host = xstrdup(reachable_host(host));
+    free(host);
+    for (enum session_word w = WORD_CONS; w < WORDS; w++)
+        fourletter_send(base, tls, r->host, port_of(address), words[w], WITHIN_MS, on_answer, &r->text[w]);
+}
+
+static void read_replies(struct sessions *s, struct server_listing *l, const struct word_replies *r)
+{
+    const char *ephemerals = r->text[WORD_DUMP] ? strstr(r->text[WORD_DUMP], "ephemeral nodes dump:") : NULL;
+    *l = (struct server_listing){l->server, r->text[WORD_CONS] ? LISTING_WORDS : LISTING_FAILED,
+                                 .has_data_watches = r->text[WORD_WCHC] != NULL, .has_ephemerals = ephemerals != NULL};
+    if (r->text[WORD_CONS]) read_connections(s, l, r->text[WORD_CONS]);
+    if (r->text[WORD_WCHC]) read_paths(&s->watches, l, r->text[WORD_WCHC]);
+    if (ephemerals) read_paths(&s->ephemerals, l, ephemerals);
+}
+
+/* --- processes --- */
+
+static int by_ports(const void *a, const void *b)
+{
+    const struct tcp_client *x = a, *y = b;
+    return x->port != y->port ? x->port - y->port : x->server_port - y->server_port;
+}
+
+static struct tcp_client ports_of(const struct connection *c)
+{
+    return (struct tcp_client){.port = port_of(c->from), .server_port = port_of(c->at->server->client)};
+}
+
+/* Names the process of each connection, and removes the session with which the supervisor probes the ensemble. */
+static void name_processes(struct sessions *s, int64_t supervisor)
+{
+    size_t kept = 0;
+    if (s->n == 0) return;
+    struct tcp_client *clients = xcalloc(s->n, sizeof *clients);
+    for (size_t i = 0; i < s->n; i++) clients[i] = ports_of(&s->connections[i]);
+    platform_name_clients(clients, s->n);
+    qsort(clients, s->n, sizeof *clients, by_ports);
+
+    for (struct connection *c = s->connections; c < s->connections + s->n; c++) {
+        const struct tcp_client ports = ports_of(c), *named = bsearch(&ports, clients, s->n, sizeof ports, by_ports);
+        c->pid = named->pid;
+        if (c->pid) snprintf(c->process, sizeof c->process, "%s", named->name);
+        if (c->pid && c->pid == supervisor)
+            free(c->from);
+        else
+            s->connections[kept++] = *c;
     }
-    platform_name_clients(clients, many); /* this changes the order of clients */
-    for (size_t i = 0; i < many; i++) {
-        json_t *session = json_array_get(all, i);
-        for (size_t k = 0; k < many; k++) {
-            if (clients[k].port != port_of(session) || !clients[k].pid) continue;
-            json_object_set_new(session, "pid", json_integer(clients[k].pid));
-            json_object_set_new(session, "process", word_json(clients[k].name));
-            break;
-        }
-    }
+    s->n = kept;
     free(clients);
 }
 
-/* Removes the supervisor's own session, with which it probes the ensemble after an outage. */
-static void drop_probe(json_t *all, int64_t supervisor)
-{
-    for (size_t i = json_array_size(all); i-- > 0;)
-        if (field_number(json_array_get(all, i), "pid", 0) == supervisor) json_array_remove(all, i);
-}
+/* --- the list --- */
 
-json_t *sessions_list(const struct cluster_status *cluster, struct bytes *mute)
+void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
 {
-    static const char *const words[WORDS] = {"cons", "wchc", "dump"};
+    *s = (struct sessions){.n_listings = status->n, .leader = status->leader};
+    json_t *end = status->attached ? NULL : request_reports(cluster);
+
+    /* The servers without a report are asked in parallel. */
     struct event_base *base = event_base_new();
-    struct tls_context *tls = security_monitor(cluster->dir);
-    struct word_replies asked[MEMBERS_MOST] = {0};
-    struct word_request questions[MEMBERS_MOST][WORDS];
-    size_t n = 0, i;
-    json_t *all = json_array();
-    servers_each(server, cluster) {
-        const char *client = server->client, *colon = strrchr(client, ':');
-        if (!server_has_role(server) || !colon) continue;
-        struct word_replies *a = &asked[n];
-        bool bracketed = *client == '[';
-        char *host = xasprintf("%.*s", (int)(colon - client) - 2 * bracketed, client + bracketed);
-        *a = (struct word_replies){
-            .id = server->id, .host = xstrdup(reachable_host(host)), .port = (uint16_t)strtol(colon + 1, NULL, 10)};
-        free(host);
-        for (enum session_word w = WORD_CONS; w < WORDS; w++) {
-            questions[n][w] = (struct word_request){a, w};
-            fourletter_send(base, tls, a->host, a->port, words[w], WITHIN_MS, on_answer, &questions[n][w]);
-        }
-        n++;
+    struct word_replies replies[MEMBERS_MOST] = {0};
+    for (size_t i = 0; i < status->n; i++) {
+        const struct server_status *server = &status->servers[i];
+        if (server_has_role(server) && !numbers_contain(FIELD(end, result_line, reported), server->id))
+            send_words(base, security_monitor(status->dir), server->client, &replies[i]);
     }
     event_base_dispatch(base);
-    for (i = 0; i < n; i++) {
-        put_connections(all, &asked[i]);
-        if (!asked[i].text[WORD_CONS]) bytes_printf(mute, "%szoo%" PRId64, mute->len ? ", " : "", asked[i].id);
-    }
-    name_processes(all, asked, n);
-    drop_probe(all, cluster->supervisor);
-    for (i = 0; i < n; i++) {
-        for (enum session_word w = WORD_CONS; w < WORDS; w++) free(asked[i].text[w]);
-        free(asked[i].host);
-    }
     event_base_free(base);
-    return all;
+
+    for (size_t i = 0; i < status->n; i++) {
+        const struct server_status *server = &status->servers[i];
+        struct server_listing *l = &s->listings[i];
+        bool is_reported = numbers_contain(FIELD(end, result_line, reported), server->id);
+        bool may_have_clients = server->state == SERVER_PAUSED || server->state == SERVER_SILENT;
+        *l = (struct server_listing){server, .state = may_have_clients ? LISTING_PAUSED : LISTING_EMPTY};
+        if (is_reported) {
+            l->state = LISTING_FAILED;
+            read_report(s, l, status->dir);
+        } else if (replies[i].host) {
+            read_replies(s, l, &replies[i]);
+        }
+        for (enum session_word w = WORD_CONS; w < WORDS; w++) free(replies[i].text[w]);
+        free(replies[i].host);
+    }
+    json_decref(end);
+
+    usage_list_merge(&s->watches);
+    usage_list_merge(&s->ephemerals);
+    name_processes(s, status->supervisor);
+}
+
+void sessions_free(struct sessions *s)
+{
+    for (size_t i = 0; i < s->n; i++) free(s->connections[i].from);
+    free(s->connections);
+    usage_list_free(&s->watches);
+    usage_list_free(&s->ephemerals);
+}
+
+char *sessions_problem(const struct sessions *s)
+{
+    struct bytes b = {0};
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++)
+        if (l->state == LISTING_FAILED) bytes_printf(&b, "%szoo%" PRId64, b.len ? ", " : "", l->server->id);
+    if (b.len == 0) return NULL;
+    bytes_printf(&b,
+                 " did not list client connections. If you have injected a client fault, run `heal`. Otherwise, set "
+                 "4lw.commands.whitelist=* in the configuration and restart the servers");
+    return bytes_text(&b);
+}
+
+const struct server_listing *sessions_of_leader(const struct sessions *s)
+{
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++)
+        if (l->server->id == s->leader && l->has_ephemerals) return l;
+    return NULL;
+}
+
+bool connection_is_counted(const struct connection *c, const struct request_counts *counts)
+{
+    usage_each(gap, &counts->uncounted)
+        if (!c->is_first || gap->server == 0 || gap->server == c->at->server->id) return false;
+    return true;
+}
+
+/* --- words that select clients --- */
+
+struct client_word client_word_of(const char *word)
+{
+    static const char *const prefixes[] = {
+        [CLIENT_BY_SESSION] = "session:", [CLIENT_BY_OWNER] = "owner:", [CLIENT_BY_PROCESS] = "client:"};
+    for (struct client_word w = {.by = CLIENT_BY_SESSION}; w.by <= CLIENT_BY_PROCESS; w.by++)
+        if (strncmp(word, prefixes[w.by], strlen(prefixes[w.by])) == 0)
+            return (struct client_word){w.by, word + strlen(prefixes[w.by])};
+    return (struct client_word){.by = CLIENT_NONE};
+}
+
+int64_t client_word_session(struct client_word w, const struct sessions *s)
+{
+    int64_t session;
+    if (w.by == CLIENT_BY_SESSION) return parse_session(w.value, &session) ? session : 0;
+    if (w.by != CLIENT_BY_OWNER) return 0;
+
+    /* A follower may not have applied the last change of the owner yet. */
+    const struct server_listing *source = sessions_of_leader(s);
+    struct owner_search search = {.path = slice_str(w.value)};
+    usage_each(item, &s->ephemerals)
+        if (!source || item->server == source->server->id) owner_search_add(&search, item->text, item->session);
+    owner_search_free(&search);
+    return search.session;
+}
+
+bool client_word_names(struct client_word w, int64_t pid, const char *process)
+{
+    char number[24];
+    snprintf(number, sizeof number, "%" PRId64, pid);
+    return w.by == CLIENT_BY_PROCESS && pid && (strcmp(number, w.value) == 0 || strcmp(process, w.value) == 0);
 }

@@ -1,23 +1,75 @@
-/* Client sessions: the servers' responses to the four-letter words `cons`, `wchc` and `dump`, and the processes of the
- * clients. */
+/* The clients of a running cluster, with their watches and ephemeral znodes. A zkserver of the cluster reports them
+ * through its supervisor. Other servers are sent the four-letter words `cons`, `wchc` and `dump`. */
 #ifndef LAUNCHER_SESSIONS_H
 #define LAUNCHER_SESSIONS_H
 
-#include <jansson.h>
+#include <sys/types.h>
 
-#include "base/bytes.h"
+#include "launcher/cluster/cluster.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/members/usage.h"
 
-/* The message for servers that do not list their connections. */
-#define MUTE_TEXT                                                                                                      \
-    "%.*s did not list client connections. If you have injected a client fault, run `heal`. Otherwise, set "           \
-    "4lw.commands.whitelist=* in the configuration and restart the servers"
+/* What a server has reported. */
+struct server_listing {
+    const struct server_status *server;
+    enum {
+        LISTING_EMPTY,  /* it has no clients, because it is down or has no role */
+        LISTING_PAUSED, /* it was not asked, but may have clients */
+        LISTING_FAILED, /* it has not listed its connections */
+        LISTING_WORDS,  /* it has answered `cons` */
+        LISTING_COMPLETE
+    } state;
+    bool has_data_watches; /* `wchc` lists them together with the persistent ones, and omits child watches */
+    bool has_ephemerals;
+};
 
-/* Returns an array with an object for each connection that has a session; a new reference. cluster is a status reply.
- * All running servers are queried in parallel, with a timeout of a few seconds. Fields: session ("0x..."), server (id),
- * from, pid and process (null if the system does not provide them), timeout_ms, watches and ephemerals (numbers, null
- * if that word is not allowed), owns (the paths of its ephemeral znodes). Appends the names of servers that did not
- * list their connections to mute: "zoo1, zoo2". */
-json_t *sessions_list(const struct cluster_status *cluster, struct bytes *mute);
+/* A connection that has a session. */
+struct connection {
+    int64_t session, timeout_ms;
+    const struct server_listing *at;
+    char *from;    /* HOST:PORT of the client */
+    bool is_first; /* the session is known to have had no other connection */
+    pid_t pid;     /* 0: unknown */
+    char process[32];
+};
+
+struct sessions {
+    struct connection *connections; /* in the order of the servers */
+    size_t n;
+    /* Both lists are merged. Each server lists the ephemeral znodes of all sessions, as far as it has applied them. */
+    struct usage_list watches, ephemerals;
+    struct server_listing listings[MEMBERS_MOST];
+    size_t n_listings;
+    int64_t leader; /* its id, or 0 */
+};
+
+#define connections_each(c, s)                                                                                         \
+    for (const struct connection *c = (s)->connections; c && c < (s)->connections + (s)->n; c++)
+
+/* Asks all running servers, with a timeout of a few seconds. *s borrows the status and must not be moved. The caller
+ * calls sessions_free(). */
+void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status);
+void sessions_free(struct sessions *s);
+
+/* Returns the error message for the servers with LISTING_FAILED, which the caller frees; NULL if there are none. */
+char *sessions_problem(const struct sessions *s);
+/* Returns the listing of the leader if it contains the ephemeral znodes; otherwise NULL. */
+const struct server_listing *sessions_of_leader(const struct sessions *s);
+/* Returns true if the counts contain all requests of the session of this connection. */
+bool connection_is_counted(const struct connection *c, const struct request_counts *counts);
+
+/* --- words that select clients: session:ID, owner:PATH, client:PID, client:NAME --- */
+
+struct client_word {
+    enum { CLIENT_NONE, CLIENT_BY_SESSION, CLIENT_BY_OWNER, CLIENT_BY_PROCESS } by;
+    const char *value; /* borrowed */
+};
+
+/* Returns CLIENT_NONE in `by` for any other word. */
+struct client_word client_word_of(const char *word);
+/* Returns the session that session:ID or owner:PATH (control/znode_owner.h) selects; 0 if there is none. */
+int64_t client_word_session(struct client_word w, const struct sessions *s);
+/* Returns true if the word is client:PID or client:NAME for this process. */
+bool client_word_names(struct client_word w, int64_t pid, const char *process);
 
 #endif

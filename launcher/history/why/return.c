@@ -53,6 +53,13 @@ void return_put_undo(struct bytes *b, const struct server_status *server)
     }
 }
 
+bool heal_returns_all(const struct cluster_status *cluster)
+{
+    servers_each(server, cluster)
+        if (server->undo || has_epoch_behind_log(server)) return false;
+    return true;
+}
+
 static bool needs_return(const struct server_status *server)
 {
     return server_is_gone(server) || server->undo;

@@ -22,6 +22,9 @@ bool elects_with_other_members(const struct cluster_status *cluster, const struc
  * contains: " --set sslQuorum=". */
 void return_put_undo(struct bytes *b, const struct server_status *server);
 
+/* Returns true if `heal --all` brings back all servers, because none of them needs another setting or other data. */
+bool heal_returns_all(const struct cluster_status *cluster);
+
 /* Commands such as "resume 1,2" and "restart 3", which the caller frees; NULL if there is nothing to do. */
 struct return_verbs {
     char *resume, *restart;

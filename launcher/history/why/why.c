@@ -131,8 +131,16 @@ void why_free(struct why *w)
  * after the faults have been removed. */
 static void help(struct why *w, const struct why_scene *s, struct return_verbs back)
 {
+    bool has_faults = json_array_size(s->cluster->broken) > 0;
+    if (has_faults && (back.resume || back.restart) && heal_returns_all(s->cluster)) {
+        why_remedy(w, s, xstrdup("heal --all"));
+        free(back.resume);
+        free(back.restart);
+        return;
+    }
+
     if (back.resume) why_remedy(w, s, back.resume);
-    if (json_array_size(s->cluster->broken)) why_remedy(w, s, xstrdup("heal"));
+    if (has_faults) why_remedy(w, s, xstrdup("heal"));
     if (back.restart) why_remedy(w, s, back.restart);
     servers_each(row, s->cluster) why_remove_obstacle(w, s, row);
 }

@@ -6,7 +6,7 @@
  *
  *   up (n), attach (to, probe), status, down, flush, ui, watch (every_ms, sessions, samples), wait (for; id, role)
  *   reset (name, epoch, unseen), traffic (start, stop)
- *   requests, record (ops_requests.c), follow (ops_follow.c)
+ *   requests, record (ops_requests.c), follow (ops_follow.c), usage (ops_usage.c)
  *
  * Each request can also contain timeout_ms, and call, the command line prefix for suggested commands. During the
  * operation the command receives events, and once a second {"waiting":"zoo1 is electing"}. The last line is
@@ -28,6 +28,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 enum {
@@ -223,6 +224,13 @@ void op_nothing(struct op *o, char *note)
     op_end(o);
 }
 
+void op_missed(struct op *o, const char *reason)
+{
+    o->of->acting = o;
+    send_own(o->of, TRACE_MISSED, clock_us(), 0, json_pack("{s:s}", "reason", reason));
+    o->of->acting = NULL;
+}
+
 static void op_request_status(struct op *o)
 {
     struct supervisor *s = o->of;
@@ -291,7 +299,7 @@ static void make_current(const struct command_client *c)
 
 void op_begin(struct command_client *c, const json_t *request)
 {
-    const char *name = field_string(request, "cmd");
+    const char *name = FIELD(request, any_request, cmd);
     if (!verb_named(name, request)) {
         client_send(c,
                     json_pack("{s:s, s:i, s:s}", "end", name, "exit", EXIT_USAGE, "error", "there is no such command"));
@@ -333,6 +341,7 @@ void op_begin_boot(struct command_client *c, long timeout_ms)
     c->listening = true;
     if (c->of->cluster->notice) o->fields = json_pack("{s:o}", "notice", word_json(c->of->cluster->notice));
     o->of->acting = o;
+    usage_clear();
     if (o->of->cluster->attached) {
         outage_begin(o->of, 0); /* it is unknown whether writes were available before */
         send_own(o->of, TRACE_ATTACHED, o->since_us, 0, json_pack("{s:s}", "to", o->of->cluster->attached));
@@ -386,6 +395,7 @@ void ops_on_event(struct supervisor *s, const struct event_line *event)
 
 void ops_on_answer(struct supervisor *s, const json_t *answer)
 {
+    at_request_take_answer(s, answer);
     list_each(l, &s->ops) {
         struct op *o = list_entry(l, struct op, link);
         (o->verb->on_answer ? o->verb->on_answer : op_on_answer)(o, answer);

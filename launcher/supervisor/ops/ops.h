@@ -29,7 +29,6 @@ struct op {
         bool answered;
         int64_t hit;          /* number of dropped connections or expired sessions */
         const char *hit_what; /* "dropped" or "expired"; NULL until an answer has a number */
-        bool lost;            /* a request was affected */
         int64_t code;         /* code of the last refusal (wire/proto.h), or 0 */
     } messages;
     /* The result. */
@@ -133,6 +132,8 @@ bool op_past(struct op *o, int64_t at_us);
 json_t *cut_links(const struct supervisor *s);
 /* Records and sends a line that describes the fault. */
 void op_headline(struct op *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Records that the fault has had no effect, and makes the command print a warning. reason: why it has had none. */
+void op_missed(struct op *o, const char *reason);
 /* Marks the targets. Returns 0, or an exit code with *why. running: `all` and `random` include running servers only. */
 int op_choose_members(struct op *o, const char *text, bool running, char **why);
 /* Marks the targets of a request, running or not, and the sides of a partition. False if it was refused. */
@@ -175,6 +176,13 @@ bool op_at_once(struct op *o); /* returns true */
 /* --- ops_requests.c: faults at one request of a client (struct fault.at_request) --- */
 
 extern const struct op_type op_at_request;
+/* Records that such a fault was triggered, if the answer of a server reports this. Its operation may have ended. */
+void at_request_take_answer(struct supervisor *s, const json_t *answer);
+
+/* --- ops_usage.c --- */
+
+/* Deletes the counts of requests, and their marks. No server may be running. */
+void usage_clear(void);
 
 /* --- ops_name.c --- */
 

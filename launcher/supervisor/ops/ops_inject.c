@@ -14,6 +14,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 struct injecting *injecting(const struct op *o)
@@ -53,15 +54,20 @@ void op_injected(struct op *o, const char *who, const json_t *request)
     o->messages.last = s->message_id;
 }
 
-/* Returns true if the request only removes a fault. Sets *present if a target has it. */
-static bool removes(const struct op *o, const json_t *request, bool *present)
+static bool stores_fault(const struct fault *f, const json_t *request)
 {
     json_t *faults = json_object();
-    fault_store(o->fault, faults, request);
-    bool any = fault_is_in(o->fault, faults) || o->fault->act;
+    fault_store(f, faults, request);
+    bool stores = fault_is_in(f, faults);
     json_decref(faults);
+    return stores;
+}
+
+/* Returns true if the request only removes a fault. Sets *present if a target has it. */
+static bool removes(const struct op *o, bool *present)
+{
     for (size_t i = 0; i < o->of->n; i++) *present |= o->target[i] && fault_is_in(o->fault, o->of->faults.faults[i]);
-    return !any;
+    return !injecting(o)->lasts && !o->fault->act;
 }
 
 /* Marks the targets that must be restarted if they exit because of their present faults. */
@@ -81,7 +87,8 @@ bool op_begin_fault(struct op *o, const json_t *request)
         op_refuse(o, EXIT_REFUSED, xstrdup("the cluster has only one server, so there are no links to other servers"));
         return false;
     }
-    if (!f->cuts && removes(o, request, &present)) {
+    injecting(o)->lasts = stores_fault(f, request);
+    if (!f->cuts && removes(o, &present)) {
         if (f->none && !present) {
             char *example = xasprintf("%.*s", (int)strcspn(f->verb.examples, "#\n"), f->verb.examples);
             for (size_t n = strlen(example); n && example[n - 1] == ' ';) example[--n] = '\0';
@@ -150,6 +157,8 @@ bool op_fault_done(struct op *o)
     for (size_t i = 0; i < s->n && o->error; i++)
         if (o->target[i]) injected_heal(&s->faults, i, o->name); /* no target keeps a fault that one has refused */
     if (o->error) faults_apply(s);
+    bool has_hit_nobody = o->messages.hit_what && o->messages.hit == 0 && !injecting(o)->lasts;
+    if (has_hit_nobody && !o->error) op_missed(o, "no client connection was closed");
     if (injecting(o)->ways && !o->error) return op_cut_done(o, injecting(o)->ways);
     o->outcome = "done";
     return true;
@@ -215,8 +224,8 @@ static bool is_away(const struct server *v)
     return v->member->membership == MEMBER_IN && (v->state == SERVER_PAUSED || !supervise_alive(v->state));
 }
 
-/* Resumes or starts the targets that are paused or down. Returns false if there are none. */
-static bool return_servers(struct op *o, bool all)
+/* Makes the servers that `heal` must resume or start the only targets. Returns false if there are none. */
+static bool choose_returning(struct op *o, bool all)
 {
     struct supervisor *s = o->of;
     bool away[MEMBERS_MOST] = {false};
@@ -226,16 +235,21 @@ static bool return_servers(struct op *o, bool all)
 
     injecting(o)->returns = true;
     memcpy(o->target, away, sizeof o->target);
+    return true;
+}
+
+/* Resumes or starts the targets. */
+static void return_servers(struct op *o)
+{
     char *who = op_targets_text(o);
     op_headline(o, "healed: %s", who);
     free(who);
 
-    for (size_t i = 0; i < s->n; i++) {
-        struct server *v = &s->servers[i];
+    for (size_t i = 0; i < o->of->n; i++) {
+        struct server *v = &o->of->servers[i];
         const char *refused;
-        if (away[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_START, &refused);
+        if (o->target[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_START, &refused);
     }
-    return true;
 }
 
 static bool begin_heal(struct op *o, const json_t *request)
@@ -254,24 +268,23 @@ static bool begin_heal(struct op *o, const json_t *request)
         if (o->target[i]) heal_server(o, i, request);
     if (all) any |= heal_others(o, only, &text);
 
-    /* A script may remove a network fault while a server is down on purpose. So processes come back only if the command
-     * would otherwise do nothing. */
-    bool may_return = !any && json_is_true(json_object_get(request, "processes"));
-    if (may_return && return_servers(o, all)) {
-        bytes_free(&text);
-        return true;
-    }
-
     char *who = bytes_text(&text);
     if (any) {
         faults_apply(s);
         put_headline(o, request, who); /* after the change, because it lists the links that are still cut */
         revive(o);
-    } else {
-        refuse_whole(o, who);
     }
+
+    /* A script may remove a network fault while a server is down on purpose. So without --all, processes come back only
+     * if the command would otherwise do nothing. */
+    bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
+    bool returns = may_return && choose_returning(o, all);
+    if (returns)
+        return_servers(o);
+    else if (!any)
+        refuse_whole(o, who);
     free(who);
-    return any;
+    return any || returns;
 }
 
 bool op_settled(struct op *o)
@@ -281,20 +294,29 @@ bool op_settled(struct op *o)
     return all;
 }
 
+const char *heal_remedy(const struct supervisor *s)
+{
+    bool has_faults = injected_any(&s->faults, WHOLE_CLUSTER), has_away = false;
+    for (size_t i = 0; i < s->n; i++) {
+        const struct server *v = &s->servers[i];
+        bool is_revived = server_disk_failed(v) && !server_disk_works(v);
+        has_faults |= injected_any(&s->faults, i);
+        has_away |= is_away(v) && !is_revived;
+    }
+    return has_faults && has_away ? "heal --all" : "heal";
+}
+
 /* Appends a line with the command that brings back the servers which are still paused or down. */
 static void put_away(struct bytes *b, const struct supervisor *s)
 {
     int ids[MEMBERS_MOST];
     size_t n = 0;
-    bool has_faults = injected_any(&s->faults, WHOLE_CLUSTER);
-    for (size_t i = 0; i < s->n; i++) {
+    for (size_t i = 0; i < s->n; i++)
         if (is_away(&s->servers[i])) ids[n++] = s->servers[i].member->id;
-        has_faults |= injected_any(&s->faults, i);
-    }
-    if (n == 0 || has_faults) return;
+    if (n == 0) return;
     bytes_u8(b, '\n');
     put_server_names(b, ids, n);
-    bytes_printf(b, " %s still down or paused\nto fix: %s heal", n == 1 ? "is" : "are", s->cluster->call);
+    bytes_printf(b, " %s still down or paused\nto fix: %s %s", n == 1 ? "is" : "are", s->cluster->call, heal_remedy(s));
 }
 
 static bool heal_done(struct op *o)

@@ -6,6 +6,7 @@
 
 struct injecting {
     int ways;                   /* it cuts links, see fault.cuts; 0: it does not */
+    bool lasts;                 /* the request leaves a fault behind */
     bool begun;                 /* all servers have cut their links */
     bool repairs;               /* the request removes a fault that ends servers */
     bool revives[MEMBERS_MOST]; /* restart it if it exited because of its disk */
@@ -28,6 +29,9 @@ bool op_inject(struct op *o, const json_t *request);
 void op_injected(struct op *o, const char *who, const json_t *request);
 /* Whether the processes of all faults are ready. If not, `done` is called again soon. */
 bool op_settled(struct op *o);
+/* Returns the command that repairs the whole cluster: "heal --all" if it has faults and servers that are down or
+ * paused, else "heal". */
+const char *heal_remedy(const struct supervisor *s);
 /* Whether an operation that has removed a disk fault is about to restart a server that exited because of it. */
 bool ops_will_revive(const struct supervisor *s);
 

@@ -226,14 +226,6 @@ void op_on_answer(struct op *o, const json_t *answer)
         o->error = xasprintf("zoo%" PRId64 ": %s", field_number(answer, "sid", 0), error);
         o->exit_code = EXIT_REFUSED;
     }
-    const char *lost = field_string(answer, "lost");
-    if (*lost && !o->messages.lost) {
-        o->messages.lost = true;
-        free(o->note);
-        o->note = xasprintf("the fault affected %s on zoo%" PRId64, lost, field_number(answer, "sid", 0));
-        send_own(o->of, TRACE_HIT, field_number(answer, "t", 0), field_number(answer, "sid", 0),
-                 json_pack("{s:s, s:s, s:s}", "verb", o->name, "fault", o->fault->at_request, "request", lost));
-    }
     bool drops = json_object_get(answer, "dropped");
     const char *what = drops ? "client connection" : "session";
     const char *done = drops ? "closed" : "expired";
@@ -246,6 +238,7 @@ void op_on_answer(struct op *o, const json_t *answer)
     if (o->messages.hit == 0 && !drops) {
         o->outcome = "nothing";
         o->note = xstrdup("nothing to expire: there is no session");
+        op_missed(o, "there was no session");
         return;
     }
     o->note = xasprintf("%" PRId64 " %s%s %s", o->messages.hit, what, plural(o->messages.hit), done);

@@ -36,11 +36,15 @@ void op_headline(struct op *o, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     json_t *targets = json_array();
-    for (size_t i = 0; i < o->of->n; i++)
-        if (o->target[i]) json_array_append_new(targets, json_integer(o->of->servers[i].member->id));
+    bool is_fatal = false;
+    for (size_t i = 0; i < o->of->n; i++) {
+        if (!o->target[i]) continue;
+        json_array_append_new(targets, json_integer(o->of->servers[i].member->id));
+        is_fatal |= o->fault && o->fault->fatal && o->fault->fatal(o->of->faults.faults[i]);
+    }
     send_own(o->of, TRACE_FAULT, o->since_us, 0,
-             json_pack("{s:s, s:s, s:o, s:o*, s:O*}", "verb", o->name, "text", text, "targets", targets, "cut",
-                       cut_links(o->of), "sessions", o->sessions));
+             json_pack("{s:s, s:s, s:o, s:o*, s:O*, s:o*}", "verb", o->name, "text", text, "targets", targets, "cut",
+                       cut_links(o->of), "sessions", o->sessions, "fatal", is_fatal ? json_true() : NULL));
 }
 
 /* --- cut links --- */
@@ -69,8 +73,8 @@ static bool cut_begins(struct op *o, int ways)
         struct bytes note = {0};
         bytes_printf(&note, "writes are unavailable: no server can reach ");
         put_votes(&note, s, voters_needed(s));
-        bytes_printf(&note, "%s%s\nto fix: %s heal", leader ? ". The leader steps down " : "", leader ? limit : "",
-                     s->cluster->call);
+        bytes_printf(&note, "%s%s\nto fix: %s %s", leader ? ". The leader steps down " : "", leader ? limit : "",
+                     s->cluster->call, heal_remedy(s));
         o->note = bytes_text(&note);
         outage_begin(s, o->since_us);
     } else if (leader && server_reach(leader) >= voters_needed(s)) {

@@ -13,51 +13,46 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/scenario/assertion_usage.h"
+#include "launcher/testing/scenario/assertion_value.h"
 #include "os/clock.h"
 
 typedef int check_fn(struct globals *g, struct condition *w, struct assertion *a, char **why);
 
-enum value { VALUE_NUMBER, VALUE_DURATION, VALUE_WORD, VALUE_TEXT_OR_NONE };
-
 struct condition_kind {
     const char *name;
     bool of; /* the next argument is the path or the server */
-    enum value value;
+    enum value_type type;
     check_fn *check;
+    enum usage_kind counts; /* what it counts, if filters follow its name; otherwise USAGE_END */
 };
 
 struct condition {
     const struct condition_kind *kind;
     const char *what, *of; /* borrowed; of: a path or a server, if the kind needs one; else NULL */
     enum relation relation;
-    const char *value; /* borrowed; NULL if it was not given */
-    int64_t number;    /* value as a number; for a duration, in microseconds */
-    int64_t until_us;  /* deadline of condition_check() */
+    const char *text; /* of the value; borrowed; NULL if it was not given */
+    struct value value;
+    int64_t until_us; /* deadline of condition_check() */
     struct znode_reader znode;
+    struct usage_filter filter;
+    char **filters; /* borrowed: the words of the filter */
+    int n_filters;
 };
 
 /* --- comparison --- */
 
 static void judge_number(const struct condition *w, struct assertion *a, int64_t is)
 {
-    a->holds = relation_holds(w->relation, is, w->number);
+    a->holds = relation_holds(w->relation, is, w->value.number);
     if (!a->is) a->is = xasprintf("%" PRId64, is);
 }
 
-/* Compares the leader with a name or an id. */
-static void judge_leader(const struct condition *w, struct assertion *a, int64_t id)
+/* Compares the value of an enum, or an id. name: its text. */
+static void judge_word(const struct condition *w, struct assertion *a, int64_t is, const char *name)
 {
-    char *number = xasprintf("%" PRId64, id), *name = id ? xasprintf("zoo%" PRId64, id) : xstrdup("none");
-    bool same = strcmp(w->value, name) == 0 || (id && strcmp(w->value, number) == 0);
-    a->holds = same == (w->relation == RELATION_EQUAL);
-    a->is = name;
-    free(number);
-}
-
-static void judge_word(const struct condition *w, struct assertion *a, const char *is)
-{
-    a->holds = (strcmp(is, w->value) == 0) == (w->relation == RELATION_EQUAL);
-    a->is = xstrdup(is);
+    a->is = xstrdup(name);
+    judge_number(w, a, is);
 }
 
 /* --- assertions about the event log --- */
@@ -196,6 +191,41 @@ static json_t *ask_status(struct globals *g, int *code)
     return end;
 }
 
+/* Returns true if the server is a member, or has been one since the event log began. */
+static bool is_known_server(struct globals *g, const struct cluster_status *cluster, int64_t id)
+{
+    struct cluster_handle ensemble;
+    struct events_log log;
+    bool has_other_members = cluster->attached || cluster->voters > (int64_t)cluster->n;
+    if (has_other_members || id == cluster->leader || cluster_status_server(cluster, id)) return true;
+    if (recorded_open(g, &ensemble, &log, 0) != EXIT_DONE) return false;
+
+    bool is_known = false;
+    for (size_t i = 0; i < log.n_events; i++) is_known |= log.events[i].sid == id;
+    events_log_free(&log);
+    cluster_handle_close(&ensemble);
+    return is_known;
+}
+
+static int check_leader(struct globals *g, struct condition *w, struct assertion *a, char **why)
+{
+    int code;
+    json_t *end = ask_status(g, &code);
+    if (!end) return code;
+
+    /* `wait leader = zoo4` may precede `add`, but the opposite could never fail. */
+    const struct cluster_status cluster = cluster_status_in(end);
+    if (w->relation == RELATION_OTHER && w->value.number && !is_known_server(g, &cluster, w->value.number)) {
+        *why = xasprintf("there is no server %s", w->text);
+        code = EXIT_REFUSED;
+    } else {
+        a->is = cluster.leader ? xasprintf("zoo%" PRId64, cluster.leader) : xstrdup("none");
+        judge_number(w, a, cluster.leader);
+    }
+    json_decref(end);
+    return code;
+}
+
 static int check_status(struct globals *g, struct condition *w, struct assertion *a, char **why)
 {
     int code;
@@ -212,9 +242,7 @@ static int check_status(struct globals *g, struct condition *w, struct assertion
     }
 
     if (strcmp(w->what, "writes") == 0)
-        judge_word(w, a, cluster.stopped_us ? "unavailable" : "available");
-    else if (strcmp(w->what, "leader") == 0)
-        judge_leader(w, a, cluster.leader);
+        judge_word(w, a, cluster.stopped_us == 0, writes_name(cluster.stopped_us == 0));
     else if (strcmp(w->what, "epoch") == 0)
         judge_number(w, a, cluster.epoch);
     else
@@ -241,18 +269,22 @@ static int check_state(struct globals *g, struct condition *w, struct assertion 
     if (!server) {
         *why = xasprintf("there is no server %s", w->of);
         code = EXIT_REFUSED;
-    } else if (strcmp(w->what, "sessions") == 0) {
-        judge_number(w, a, server->sessions < 0 ? 0 : server->sessions);
+    } else if (w->kind->type == VALUE_ROLE) {
+        judge_word(w, a, server->role, role_name(server->role));
+    } else if (w->kind->type == VALUE_STATE) {
+        a->is = xstrdup(server->state_text);
+        a->holds = value_is_state_of(&w->value, server) == (w->relation == RELATION_EQUAL);
+    } else if (server->sessions < 0 && server_has_role(server)) {
+        *why = xasprintf("the condition cannot be checked, because %s has not reported its sessions", server->name);
+        code = EXIT_FAILED;
     } else {
-        judge_word(w, a, strcmp(w->what, "role") == 0 ? role_name(server->role) : server->state_text);
+        judge_number(w, a, server->sessions < 0 ? 0 : server->sessions);
     }
     json_decref(end);
     return code;
 }
 
 /* --- assertions about a znode --- */
-
-static const char absent[] = "absent";
 
 /* Returns the data in quotes, which the caller frees. If it contains zero bytes, control characters are escaped. */
 static char *data_text(struct slice data)
@@ -271,15 +303,15 @@ static void judge_data(const struct condition *w, struct assertion *a, struct sl
 {
     if (slice_is_null(data)) data = slice_str(""); /* clients that create a znode without data send null */
     a->is = data_text(data);
-    bool same = w->value && slice_equal(data, slice_str(w->value));
-    a->holds = !w->value || same == (w->relation == RELATION_EQUAL);
+    bool same = w->text && !w->value.is_absent && slice_equal(data, slice_str(w->text));
+    a->holds = !w->text || same == (w->relation == RELATION_EQUAL);
 }
 
 static void judge_absent(const struct condition *w, struct assertion *a)
 {
-    bool text = w->kind->value == VALUE_TEXT_OR_NONE; /* no number is true for an absent znode */
-    a->is = xstrdup(absent);
-    a->holds = text && w->value && (strcmp(w->value, absent) == 0) == (w->relation == RELATION_EQUAL);
+    bool has_data = w->kind->type == VALUE_DATA && w->text; /* no number is true for an absent znode */
+    a->is = xstrdup(VALUE_ABSENT);
+    a->holds = has_data && w->value.is_absent == (w->relation == RELATION_EQUAL);
 }
 
 static int check_znode(struct globals *g, struct condition *w, struct assertion *a, char **why)
@@ -298,6 +330,57 @@ static int check_znode(struct globals *g, struct condition *w, struct assertion 
         judge_number(w, a, r->stat.num_children);
     else
         judge_data(w, a, r->data);
+    json_decref(end);
+    return code;
+}
+
+/* --- assertions about what clients cost --- */
+
+/* Returns true if the condition has the same result for each number that is possible. */
+static bool is_decided(const struct condition *w, const struct usage_count *count)
+{
+    bool is_equality = w->relation == RELATION_EQUAL || w->relation == RELATION_OTHER;
+    if (is_equality)
+        return count->least == count->most || w->value.number < count->least || w->value.number > count->most;
+    return relation_holds(w->relation, count->least, w->value.number) ==
+           relation_holds(w->relation, count->most, w->value.number);
+}
+
+static void judge_count(const struct condition *w, struct assertion *a, const struct usage_count *count)
+{
+    struct bytes is = {0};
+    bool is_exact = count->least == count->most;
+    a->holds = relation_holds(w->relation, count->least, w->value.number);
+    a->has_count = true;
+    a->count = is_exact ? count->least : -1;
+
+    bytes_printf(&is, "%s%" PRId64, is_exact ? "" : "at least ", count->least);
+    if (!a->holds && count->examples) bytes_printf(&is, " (%s)", count->examples);
+    a->is = bytes_text(&is);
+}
+
+static int check_usage(struct globals *g, struct condition *w, struct assertion *a, char **why)
+{
+    struct cluster_handle ensemble;
+    int code;
+    json_t *end = ask_status(g, &code);
+    if (!end || (code = cluster_handle_locate(&ensemble, g)) != EXIT_DONE) {
+        json_decref(end);
+        return code;
+    }
+
+    const struct cluster_status cluster = cluster_status_in(end);
+    struct usage_count count;
+    code = usage_count(&count, &w->filter, &ensemble.cluster, &cluster, why);
+    if (code == EXIT_DONE && !is_decided(w, &count)) {
+        *why =
+            xasprintf("the condition cannot be checked, because the number of %s is unknown: %s", w->what, count.doubt);
+        code = EXIT_FAILED;
+    }
+    if (code == EXIT_DONE) judge_count(w, a, &count);
+
+    usage_count_free(&count);
+    cluster_handle_close(&ensemble);
     json_decref(end);
     return code;
 }
@@ -336,19 +419,22 @@ bool relation_holds(enum relation r, int64_t is, int64_t wanted)
 }
 
 static const struct condition_kind kinds[] = {
-    {"leader-changes", false, VALUE_NUMBER, check_leader_changes},
-    {"outage", false, VALUE_DURATION, check_outage},
-    {"last-outage", false, VALUE_DURATION, check_outage},
-    {"writes", false, VALUE_WORD, check_status},
-    {"serving", false, VALUE_NUMBER, check_status},
-    {"running", false, VALUE_NUMBER, check_status},
-    {"epoch", false, VALUE_NUMBER, check_status},
-    {"leader", false, VALUE_WORD, check_status},
-    {"state", true, VALUE_WORD, check_state},
-    {"role", true, VALUE_WORD, check_state},
-    {"sessions", true, VALUE_NUMBER, check_state},
-    {"znode", true, VALUE_TEXT_OR_NONE, check_znode},
-    {"children", true, VALUE_NUMBER, check_znode},
+    {"leader-changes", false, VALUE_NUMBER, .check = check_leader_changes},
+    {"outage", false, VALUE_DURATION, .check = check_outage},
+    {"last-outage", false, VALUE_DURATION, .check = check_outage},
+    {"writes", false, VALUE_WRITES, .check = check_status},
+    {"serving", false, VALUE_NUMBER, .check = check_status},
+    {"running", false, VALUE_NUMBER, .check = check_status},
+    {"epoch", false, VALUE_NUMBER, .check = check_status},
+    {"leader", false, VALUE_LEADER, .check = check_leader},
+    {"state", true, VALUE_STATE, .check = check_state},
+    {"role", true, VALUE_ROLE, .check = check_state},
+    {"sessions", true, VALUE_NUMBER, .check = check_state},
+    {"znode", true, VALUE_DATA, .check = check_znode},
+    {"children", true, VALUE_NUMBER, .check = check_znode},
+    {"watches", false, VALUE_NUMBER, check_usage, USAGE_WATCH},
+    {"ephemerals", false, VALUE_NUMBER, check_usage, USAGE_EPHEMERAL},
+    {"requests", false, VALUE_NUMBER, check_usage, USAGE_REQUESTS},
 };
 
 static const struct condition_kind *kind_named(const char *name)
@@ -359,32 +445,18 @@ static const struct condition_kind *kind_named(const char *name)
     return NULL;
 }
 
-static bool read_value(struct condition *w, enum value value, char **why)
+static bool read_value(struct condition *w, char **why)
 {
-    long number;
-    bool word = value == VALUE_WORD || value == VALUE_TEXT_OR_NONE;
-    if (word && w->value && w->relation != RELATION_EQUAL && w->relation != RELATION_OTHER) {
+    enum value_type type = w->kind->type;
+    bool is_ordered = type == VALUE_NUMBER || type == VALUE_DURATION;
+    if (!is_ordered && w->relation != RELATION_EQUAL && w->relation != RELATION_OTHER)
         *why = xasprintf("%s can be compared only with = or !=, not with %s", w->what, relation_text(w->relation));
-        return false;
-    }
-    if (word && (w->value || value == VALUE_TEXT_OR_NONE)) return true;
-    if (!w->value) {
-        *why = xasprintf("%s needs a value, for example: assert %s%s = %s", w->what, w->what, w->of ? " zoo1" : "",
-                         word                    ? "zoo1"
-                         : value == VALUE_NUMBER ? "1"
-                                                 : "200ms");
-        return false;
-    }
-    if (value == VALUE_DURATION && !parse_duration(w->value, US_PER_MS, &w->number)) {
-        *why = xasprintf("'%s' is not a time such as 200ms or 1.5s", w->value);
-        return false;
-    }
-    if (value == VALUE_NUMBER && !parse_number(w->value, 0, INT32_MAX, &number)) {
-        *why = xasprintf("'%s' is not a whole number", w->value);
-        return false;
-    }
-    if (value == VALUE_NUMBER) w->number = number;
-    return true;
+    else if (w->text)
+        *why = value_parse(&w->value, type, w->text);
+    else if (type != VALUE_DATA)
+        *why = xasprintf("%s needs a value, for example: assert %s%s%s = %s", w->what, w->what, w->of ? " " : "",
+                         w->of ? w->of : "", value_example(type));
+    return !*why;
 }
 
 static bool parse_condition(struct condition *w, int argc, char **argv, char **why)
@@ -406,26 +478,27 @@ static bool parse_condition(struct condition *w, int argc, char **argv, char **w
         return false;
     }
     if (kind->of) w->of = argv[at++];
-    if (kind->check == check_znode && *w->of != '/') {
-        *why = xasprintf("the path '%s' must begin with '/'", w->of);
-        return false;
-    }
+    if (kind->check == check_znode && (*why = value_check_path(w->of))) return false;
+    w->filter.counts = kind->counts;
+    w->filters = argv + at;
+    for (; kind->counts && at < argc && is_usage_filter(argv[at]); w->n_filters++)
+        if ((*why = usage_filter_take(&w->filter, argv[at++]))) return false;
     if (at < argc && relation_parse(argv[at], &w->relation)) {
         at++;
-        w->value = at < argc ? argv[at] : NULL;
-        if (!w->value) {
+        w->text = at < argc ? argv[at] : NULL;
+        if (!w->text) {
             *why = xasprintf("%s %s needs a value", w->what, relation_text(w->relation));
             return false;
         }
         at++;
     } else if (at < argc) {
-        w->value = argv[at++];
+        w->text = argv[at++];
     }
     if (at < argc) {
         *why = xasprintf("unexpected argument '%s'; put a value that contains blanks in quotes", argv[at]);
         return false;
     }
-    return read_value(w, kind->value, why);
+    return read_value(w, why);
 }
 
 /* --- conditions --- */
@@ -439,7 +512,10 @@ void assertion_free(struct assertion *a)
 
 json_t *assertion_json(const struct assertion *a)
 {
-    return json_pack("{s:o, s:b, s:o}", "assert", word_json(a->text), "holds", a->holds, "is", word_json(a->is));
+    json_t *line =
+        json_pack("{s:o, s:b, s:o}", "assert", word_json(a->text), "holds", a->holds, "is", word_json(a->is));
+    if (a->has_count) json_object_set_new(line, "count", a->count < 0 ? json_null() : json_integer(a->count));
+    return line;
 }
 
 struct condition *condition_parse(int argc, char **argv, char **why)
@@ -458,8 +534,12 @@ void condition_free(struct condition *w)
 
 char *condition_text(const struct condition *w)
 {
-    return xasprintf("%s%s%s%s%s%s%s", w->what, w->of ? " " : "", w->of ? w->of : "", w->value ? " " : "",
-                     w->value ? relation_text(w->relation) : "", w->value ? " " : "", w->value ? w->value : "");
+    struct bytes b = {0};
+    bytes_printf(&b, "%s", w->what);
+    if (w->of) bytes_printf(&b, " %s", w->of);
+    for (int i = 0; i < w->n_filters; i++) bytes_printf(&b, " %s", w->filters[i]);
+    if (w->text) bytes_printf(&b, " %s %s", relation_text(w->relation), w->text);
+    return bytes_text(&b);
 }
 
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why)

@@ -30,6 +30,8 @@ struct assertion {
     char *text; /* condition_text() */
     char *is;   /* the actual value as text: "2", "412 ms", "absent" */
     bool holds;
+    bool has_count; /* the condition counts watches, ephemerals or requests */
+    int64_t count;  /* their number; -1 if only its range is known */
 };
 void assertion_free(struct assertion *a);
 /* Returns the object that --json prints, a new reference. */

@@ -6,6 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/system/exits.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/run/waiting_faults.h"
 
 void run_outcome_add(struct run_outcome *o, enum check_kind kind, enum check_result result, const char *name,
@@ -78,13 +79,16 @@ static char *missed_reason(const struct waiting_fault *f, bool is_covered)
         [WAITS_FOR_RECOVERY] =
             "Change the test so that an election or a synchronisation reaches this step (docs/recovery.md)",
         [WAITS_FOR_WRITE] = "Send a write from a client after the fault is set up",
-        [WAITS_FOR_REQUEST] =
-            "Set up the fault earlier, or check that its options match the intended request or event"};
+        [WAITS_FOR_REQUEST] = "Set up the fault earlier, or check that its options match the intended request or event",
+        [WAITS_FOR_DISK] = "Send a write from a client after the fault is set up"};
     struct bytes b = {0};
     bytes_printf(&b, "the fault %s, because ", is_covered ? "was not triggered each time" : "was never triggered");
 
     if (f->waits_for == WAITS_FOR_REQUEST) {
-        bytes_printf(&b, "no matching request or event occurred");
+        bytes_printf(&b, "no matching request or event occurred%s",
+                     f->state == FAULT_CANCELLED ? " before it was cancelled" : "");
+    } else if (f->waits_for == WAITS_FOR_DISK) {
+        bytes_printf(&b, "no server wrote to the faulty disk");
     } else {
         bytes_printf(&b, "%s before ", f->state == FAULT_CANCELLED ? "it was cancelled" : "the test ended");
         if (f->server) bytes_printf(&b, "zoo%" PRId64, f->server);
@@ -113,8 +117,20 @@ void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log
         const char *command = event_line_text(f->request, "command");
         const char *name = *command ? command : event_line_text(f->request, "text");
         bool is_covered = waiting_fault_is_covered(&faults, f);
-        run_outcome_add(o, CHECK_FAULT, is_covered || allows_missed ? CHECK_SKIPPED : CHECK_FAILED, name,
+
+        /* A broken disk is a state, which a test may want without a write. So its command gets at most one warning. */
+        bool is_disk = f->waits_for == WAITS_FOR_DISK;
+        if (is_disk && (is_covered || (f > faults.all && f[-1].request == f->request))) continue;
+        run_outcome_add(o, CHECK_FAULT, is_covered || is_disk || allows_missed ? CHECK_SKIPPED : CHECK_FAILED, name,
                         missed_reason(f, is_covered));
+    }
+
+    for (const struct event_line *event = log->events; event && event < log->events + log->n_events; event++) {
+        if (event->kind != TRACE_MISSED) continue;
+        const char *command = FIELD(event, any_event, command);
+        run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, *command ? command : FIELD(event, any_event, verb),
+                        xasprintf("the fault had no effect, because %s. Wait until a client has connected",
+                                  FIELD(event, TRACE_MISSED, reason)));
     }
 
     if (are_faults_late(o->test, faults.first_strike_us))

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "control/exit_code.h"
 #include "launcher/cluster/faults/common/at_step.h"
+#include "launcher/terminal/fields.h"
 
 static bool same_text(const struct event_line *a, const struct event_line *b, const char *key)
 {
@@ -39,21 +41,25 @@ static void add(struct waiting_faults *w, struct waiting_fault next)
     w->all[w->n++] = next;
 }
 
+static void add_for_each_target(struct waiting_faults *w, struct waiting_fault f)
+{
+    const json_t *targets = FIELD(f.request, TRACE_FAULT, targets);
+    for (size_t i = 0; i < json_array_size(targets); i++) {
+        f.server = json_integer_value(json_array_get(targets, i));
+        add(w, f);
+    }
+}
+
 static void add_at_step(struct waiting_faults *w, const struct event_line *request)
 {
     bool of_recovery = recovery_step_named(slice_str(event_line_text(request, "at"))) != STEP_NONE;
     struct waiting_fault f = {.waits_for = of_recovery ? WAITS_FOR_RECOVERY : WAITS_FOR_WRITE, .request = request};
 
     /* The targets next-leader and next-follower are one fault. Named servers have one each. */
-    if (recovery_side_named(slice_str(event_line_text(request, "as"))) != SIDE_ANY) {
+    if (recovery_side_named(slice_str(FIELD(request, TRACE_FAULT, as))) != SIDE_ANY)
         add(w, f);
-        return;
-    }
-    const json_t *targets = json_object_get(request->line, "targets");
-    for (size_t i = 0; i < json_array_size(targets); i++) {
-        f.server = json_integer_value(json_array_get(targets, i));
-        add(w, f);
-    }
+    else
+        add_for_each_target(w, f);
 }
 
 /* --- strikes and cancellations --- */
@@ -64,7 +70,7 @@ static bool strike(struct waiting_faults *w, const struct event_line *event)
 {
     for (size_t i = w->n; i-- > 0;) {
         struct waiting_fault *f = &w->all[i];
-        if (f->state == FAULT_STRUCK) continue;
+        if (f->state == FAULT_STRUCK || f->waits_for == WAITS_FOR_DISK) continue;
 
         bool is_target = f->server ? f->server == event->sid : field_lists(f->request->line, "targets", event->sid);
         bool fits = f->waits_for == WAITS_FOR_REQUEST ? same_text(f->request, event, "verb")
@@ -82,10 +88,18 @@ static void cancel(struct waiting_faults *w, int64_t server, enum waiting_for wa
         if (w->all[i].waits_for == waits_for && waits_in(&w->all[i], server)) w->all[i].state = FAULT_CANCELLED;
 }
 
+static void take_exit(struct waiting_faults *w, const struct event_line *event)
+{
+    cancel(w, event->sid, WAITS_FOR_WRITE);
+    if (!server_exit_is_disk((int)FIELD(event, TRACE_EXITED, exit))) return;
+    for (size_t i = 0; i < w->n; i++)
+        if (w->all[i].waits_for == WAITS_FOR_DISK && waits_in(&w->all[i], event->sid)) w->all[i].state = FAULT_STRUCK;
+}
+
 /* Takes an event `fault`. Returns true if the fault has acted at once. */
 static bool take_fault(struct waiting_faults *w, const struct event_line *event)
 {
-    const char *verb = event_line_text(event, "verb");
+    const char *verb = FIELD(event, any_event, verb);
     const struct fault *fault = fault_find(verb);
 
     if (strcmp(verb, "heal") == 0 || strcmp(verb, "reset") == 0) {
@@ -93,6 +107,7 @@ static bool take_fault(struct waiting_faults *w, const struct event_line *event)
         for (size_t i = 0; i < json_array_size(targets); i++) {
             cancel(w, json_integer_value(json_array_get(targets, i)), WAITS_FOR_RECOVERY);
             cancel(w, json_integer_value(json_array_get(targets, i)), WAITS_FOR_WRITE);
+            cancel(w, json_integer_value(json_array_get(targets, i)), WAITS_FOR_REQUEST);
         }
         return false;
     }
@@ -104,6 +119,8 @@ static bool take_fault(struct waiting_faults *w, const struct event_line *event)
         add(w, (struct waiting_fault){.waits_for = WAITS_FOR_REQUEST, .request = event});
         return false;
     }
+    if (FIELD(event, TRACE_FAULT, fatal))
+        add_for_each_target(w, (struct waiting_fault){.waits_for = WAITS_FOR_DISK, .request = event});
     return fault != NULL;
 }
 
@@ -115,10 +132,10 @@ static bool take_event(struct waiting_faults *w, const struct event_line *event)
     case TRACE_STEP:
     case TRACE_DYING:
     case TRACE_HIT: return strike(w, event);
-    case TRACE_EXITED: cancel(w, event->sid, WAITS_FOR_WRITE); return false;
+    case TRACE_EXITED: take_exit(w, event); return false;
     case TRACE_KILLED:
     case TRACE_STOPPED:
-    case TRACE_PAUSED: return fault_find(event_line_text(event, "verb")) != NULL;
+    case TRACE_PAUSED: return fault_find(FIELD(event, any_event, verb)) != NULL;
     default: return false;
     }
 }

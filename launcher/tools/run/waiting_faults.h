@@ -1,11 +1,12 @@
-/* The faults that do not act when they are requested, but wait for a step of a write or recovery (--at), or for a
- * request of a client (drop-reply and the like). The events show whether they have struck. Pure. */
+/* The faults that do not act when they are requested, but wait for a step of a write or recovery (--at), for a
+ * request of a client (drop-reply and the like), or for a write to a broken disk. The events show whether they have
+ * struck. Pure. */
 #ifndef LAUNCHER_WAITING_FAULTS_H
 #define LAUNCHER_WAITING_FAULTS_H
 
 #include "launcher/history/events/events.h"
 
-enum waiting_for { WAITS_FOR_RECOVERY, WAITS_FOR_WRITE, WAITS_FOR_REQUEST };
+enum waiting_for { WAITS_FOR_RECOVERY, WAITS_FOR_WRITE, WAITS_FOR_REQUEST, WAITS_FOR_DISK };
 
 enum waiting_state {
     FAULT_WAITS,    /* until the end of the log */

@@ -20,9 +20,9 @@ static bool find_fault(struct slice line, enum point_fault *fault)
 
 /* {"cmd":"requests","file":"72756e2f72","fault":"reply lost","name":"736574202f61","nth":1,"id":17}
  * Records what clients send and receive, in this file from now on; "" ends the record, and "most" limits its bytes.
- * Injects the fault once, at the nth request or event with this name. Several names are separated by line feeds, and
- * need a fault with POINT_COMBINES. file, name and "aliases" (control/request_trace.h) are hexadecimal. For "settle_us"
- * and "outage_us", see struct session_fault.
+ * Injects the fault once, at the nth request or event with this name; without "fault", the present one stays. Several
+ * names are separated by line feeds, and need a fault with POINT_COMBINES. file, name and "aliases"
+ * (control/request_trace.h) are hexadecimal. For "settle_us" and "outage_us", see struct session_fault.
  *
  * With "turns_us", the sessions send one after the other: the next one continues when the present one has been silent
  * for this time. The fault "late" lets the request wait until all others are silent, or, with "until" and "until_nth",
@@ -36,7 +36,7 @@ static void record_requests(struct messages *o, struct slice line)
                           .second_first = message_number(line, "second_first", 0) != 0,
                           .until_nth = message_number(line, "until_nth", 1)};
     struct bytes file = {0}, name = {0}, until = {0}, aliases = {0};
-    bool known = find_fault(line, &t.fault);
+    bool aims = control_field(line, "fault").len > 0, known = !aims || find_fault(line, &t.fault);
     message_hex(line, "file", &file);
     message_hex(line, "name", &name);
     message_hex(line, "until", &until);
@@ -49,8 +49,8 @@ static void record_requests(struct messages *o, struct slice line)
         order.held_nth = t.nth;
         order.until = bytes_slice(&until);
     }
-    if (known) requests_aim(o->net, &t);
-    if (known) requests_order(o->net, &order);
+    if (aims && known) requests_aim(o->net, &t);
+    if (aims && known) requests_order(o->net, &order);
     if (!known)
         message_refuse(o, line, FAULT_WRONG);
     else if (!requests_record(o->net, bytes_text(&file), message_number(line, "most", INT64_MAX)))
@@ -63,20 +63,24 @@ static void record_requests(struct messages *o, struct slice line)
     bytes_free(&aliases);
 }
 
-/* Sends the second answer to "lose". */
+/* Sends the second answer to "lose". It is sent at once, so that the supervisor has it before the client reacts. */
 static void report_hit(void *arg, struct slice name)
 {
     struct messages *o = arg;
     char id[24];
-    snprintf(id, sizeof id, "%" PRId64, o->losing);
+    snprintf(id, sizeof id, "%" PRId64, o->losing.id);
     struct json_writer *w = message_answer(o, slice_str(id));
     json_put_slice(w, "lost", name);
+    json_put_text(w, "fault", fault_name(o->losing.fault));
+    json_put_int(w, "op", o->losing.op);
     control_end(w);
+    control_flush(o->control);
 }
 
-/* {"cmd":"lose","fault":"reply lost","path":"2f61","session":"0x1000..","id":18}
+/* {"cmd":"lose","fault":"reply lost","path":"2f61","session":"0x1000..","op":4,"id":18}
  * Injects the fault once, at the next request or event with this path and session, both of which are optional. Answers
- * at once, and again with {"lost":"set /a"} when it has happened. fault "" cancels it. path is hexadecimal. */
+ * at once, and again with {"lost":"set /a"}, "fault" and "op" when it has happened. fault "" cancels it. path is
+ * hexadecimal. */
 static void lose(struct messages *o, struct slice line)
 {
     struct request_target t = {.nth = 1, .hit = report_hit, .arg = o};
@@ -94,7 +98,9 @@ static void lose(struct messages *o, struct slice line)
     message_hex(line, "session", &session);
     t.path = bytes_slice(&path);
     t.session = (int64_t)strtoull(bytes_text(&session), NULL, 16);
-    o->losing = message_number(line, "id", 0);
+    o->losing.id = message_number(line, "id", 0);
+    o->losing.op = message_number(line, "op", 0);
+    o->losing.fault = t.fault;
     requests_aim(o->net, &t);
     message_done(o, line);
     bytes_free(&path);

@@ -13,7 +13,6 @@
 #include "net/conn.h"
 #include "os/clock.h"
 #include "wire/client_records.h"
-#include "wire/passwd.h"
 #include "wire/proto.h"
 
 /* A write that is committed late. */
@@ -109,7 +108,8 @@ static bool is_target(struct requests *q, const struct conn_requests *r, bool is
     if (!can_hit(t, is_event, frame) || (t->session != 0 && t->session != r->session)) return false;
     bytes_clear(&q->naming);
     if (!(is_event ? event_name_put : request_name_put)(&q->naming, frame, t->aliases)) return false;
-    if (t->path.len > 0 && !(is_event ? slice_equal(event_path(frame), t->path) : request_has_path(frame, t->path)))
+    if (t->path.len > 0 &&
+        !(is_event ? path_is_selected(event_path(frame), t->path) : request_has_path(frame, t->path)))
         return false;
     int64_t *met = counter_of(q, bytes_slice(&q->naming));
     if (!met || (++*met != t->nth && !session_fault_recurs(&q->sessions, r->session))) return false;
@@ -225,14 +225,6 @@ static void stop_reading(struct conn *c, struct conn_requests *r)
     if (c->readable) waiter_off(c->readable);
 }
 
-static bool is_of_launcher(struct slice frame)
-{
-    static const uint8_t passwd[PASSWD_LEN] = PASSWD_OF_LAUNCHER;
-    struct connect_request connect;
-    struct cursor c = cursor_slice(frame);
-    return connect_request_get(&c, &connect) && slice_equal(connect.passwd, slice_of(passwd, sizeof passwd));
-}
-
 bool requests_defer(struct conn *c, struct conn_requests *r, struct slice frame)
 {
     if (!r->met) return false;
@@ -262,7 +254,7 @@ static bool inject(struct conn *c, struct conn_requests *r, enum point_fault fau
 bool requests_take(struct conn *c, struct conn_requests *r, struct slice frame)
 {
     struct requests *q = c->net->requests;
-    if (!r->met && is_of_launcher(frame)) r->ignored = true;
+    if (!r->met && connect_is_of_launcher(frame)) r->ignored = true;
     if (r->ignored) return true;
     if (r->awaits_kill) return false;
     learn_session(c, r);

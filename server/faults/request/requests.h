@@ -66,7 +66,7 @@ struct request_target {
     enum point_fault fault;
     struct slice names;           /* lines as request_name_put() or event_name_put() writes them; empty: any */
     struct slice aliases;         /* for these names */
-    struct slice path;            /* the path of an event, or of any operation of a request; empty: any */
+    struct slice path;            /* of an event or any operation, as in path_is_selected(); empty: any */
     int64_t session;              /* 0: any */
     int64_t nth;                  /* the first one for which the others hold is 1 */
     int64_t settle_us, outage_us; /* see struct session_fault */

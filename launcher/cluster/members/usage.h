@@ -1,0 +1,62 @@
+/* What clients cost: lists of their requests, watches or ephemeral znodes, and the counts of requests in the files of
+ * the servers (control/usage_record.h). */
+#ifndef LAUNCHER_USAGE_H
+#define LAUNCHER_USAGE_H
+
+#include "control/usage_record.h"
+
+/* A record in memory. usage_record.h gives the meaning of the members for each kind. */
+struct usage_item {
+    int64_t server, session;
+    int64_t number; /* 1 for a watch and for an ephemeral znode */
+    int type, flags;
+    struct slice text; /* owned by the list; a zero byte follows it */
+};
+
+/* Zero-initialised is valid and empty. */
+struct usage_list {
+    struct usage_item *items;
+    size_t n, cap;
+};
+
+#define usage_each(item, list)                                                                                         \
+    for (const struct usage_item *item = (list)->items; item && item < (list)->items + (list)->n; item++)
+
+/* Appends an item, and copies its text. */
+void usage_list_add(struct usage_list *l, struct usage_item item);
+/* Sorts by session, server, type and text. Items that are equal in these become one with the sum of their numbers, and
+ * are removed if that sum is 0. */
+void usage_list_merge(struct usage_list *l);
+/* Returns the items of a session in a merged list. The result borrows them, so it must not be changed or freed. */
+struct usage_list usage_list_of(const struct usage_list *l, int64_t session);
+void usage_list_free(struct usage_list *l);
+
+/* Returns "data", "child", "persistent" or "recursive". */
+const char *watch_kind_name(enum watch_kind kind);
+
+/* Reads a file of records in USAGE_FOLDER, and adds each record to the list for its kind. lists: by enum usage_kind;
+ * records whose list is NULL are skipped. Returns 0, or the errno of the failure. */
+enum { USAGE_KINDS = USAGE_EPHEMERAL + 1 };
+int usage_file_read(const char *dir, const char *name, int64_t server, struct usage_list *const lists[USAGE_KINDS]);
+
+/* --- requests --- */
+
+/* The requests that all servers have received since `up` or `reset`, without those of the launcher. */
+struct request_counts {
+    struct usage_list requests;  /* merged; the server of all items is 0 */
+    struct usage_list processes; /* the known processes of the sessions */
+    struct usage_list uncounted; /* an item for each server that may have received further requests */
+};
+
+/* Reads the counts of the cluster in this folder. The caller calls request_counts_free(). */
+void request_counts_read(struct request_counts *c, const char *dir);
+void request_counts_free(struct request_counts *c);
+
+/* Returns NULL if a word can be the name of a mark. Otherwise returns an error message, which the caller frees. */
+char *request_mark_check(const char *name);
+/* Stores the counts under this name. Returns 0, or -1 with *why. */
+int request_counts_mark(const struct request_counts *c, const char *dir, const char *name, char **why);
+/* Subtracts the counts that were stored under this name. Returns 0, or -1 with *why. */
+int request_counts_subtract(struct request_counts *c, const char *dir, const char *name, char **why);
+
+#endif

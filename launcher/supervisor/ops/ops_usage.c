@@ -1,0 +1,69 @@
+/* Makes the servers record what their clients cost (control/usage_record.h). The commands read the files themselves. */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "control/usage_record.h"
+#include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/process/apply.h"
+#include "launcher/terminal/fields.h"
+#include "os/files/folder.h"
+
+static bool can_count(const struct server *v)
+{
+    return !member_kind(v->member->engine)->speak;
+}
+
+void usage_clear(void)
+{
+    remove_tree(USAGE_FOLDER);
+}
+
+/* Makes a new process count its requests, or records that it cannot. */
+static void put_count_message(struct bytes *b, struct server *v, bool starts)
+{
+    if (!starts) return;
+    char *prefix = xasprintf("%s/" USAGE_FOLDER "/%d", v->of->cluster->dir, v->member->id);
+    if (can_count(v)) {
+        server_put_message(b, v, json_pack("{s:s, s:o}", "cmd", "count", "prefix", text_hex_json(prefix)));
+    } else {
+        char *path = xasprintf("%s" USAGE_UNCOUNTED, prefix);
+        folder_create(USAGE_FOLDER);
+        int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        if (fd >= 0) close(fd);
+        free(path);
+    }
+    free(prefix);
+}
+
+/* --- `usage`: the last line lists the servers that have renewed their reports, as "reported" --- */
+
+static bool begin_usage(struct op *o, const json_t *request)
+{
+    struct supervisor *s = o->of;
+    (void)request;
+    o->fields = json_pack("{s:[]}", "reported");
+    o->messages.first = s->message_id + 1;
+    for (size_t i = 0; i < s->n; i++)
+        if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))
+            server_message(&s->servers[i], json_pack("{s:s}", "cmd", "usage"));
+    o->messages.last = s->message_id;
+    return true;
+}
+
+static void take_answer(struct op *o, const json_t *answer)
+{
+    int64_t id = FIELD_OR(answer, TRACE_ANSWER, id, -1);
+    if (id < o->messages.first || id > o->messages.last || *FIELD(answer, TRACE_ANSWER, error)) return;
+    json_array_append(FIELD(o->fields, result_line, reported), FIELD_JSON(answer, any_event, sid));
+}
+
+static bool usage_done(struct op *o)
+{
+    return messages_answered(o->of);
+}
+
+const struct op_type usage_ops[] = {{"usage", begin_usage, usage_done, .flags = VERB_QUIET, .on_answer = take_answer,
+                                     .put_messages = put_count_message},
+                                    {0}};

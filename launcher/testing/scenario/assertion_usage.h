@@ -1,0 +1,34 @@
+/* The conditions `watches`, `ephemerals` and `requests`, for assertion.c: their filters, and what they count. */
+#ifndef LAUNCHER_ASSERTION_USAGE_H
+#define LAUNCHER_ASSERTION_USAGE_H
+
+#include "launcher/cluster/members/sessions.h"
+
+/* Set `counts`, and initialise the other members with zeros, which selects everything. The texts are borrowed. */
+struct usage_filter {
+    enum usage_kind counts; /* USAGE_WATCH, USAGE_EPHEMERAL or USAGE_REQUESTS */
+    const char *path;       /* this znode and its descendants */
+    struct client_word client;
+    uint32_t types;   /* a bit for each enum watch_kind, or for each index of request_op_at() */
+    const char *mark; /* only the requests after this mark */
+};
+
+/* Returns true if the word has the form of a filter: a path, or NAME:VALUE. */
+bool is_usage_filter(const char *word);
+/* Adds such a word to the filter. Returns NULL, or an error message that the caller frees. */
+char *usage_filter_take(struct usage_filter *f, const char *word);
+
+/* The result of counting. The true number is from `least` to `most`. */
+struct usage_count {
+    int64_t least, most; /* most is INT64_MAX if it has no known limit */
+    char *doubt;         /* why the two differ, or NULL */
+    char *examples;      /* the most frequent of the counted items: "get /a: 10, list /b: 2"; or NULL */
+};
+
+/* Counts what the filter selects. Returns an exit code. If it is not EXIT_DONE, *why is the reason. In each case, the
+ * caller calls usage_count_free(). */
+int usage_count(struct usage_count *count, const struct usage_filter *f, const struct cluster *cluster,
+                const struct cluster_status *status, char **why);
+void usage_count_free(struct usage_count *count);
+
+#endif

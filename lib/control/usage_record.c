@@ -1,0 +1,31 @@
+/* Encodes and decodes the records of what clients cost. */
+#include "control/usage_record.h"
+
+enum { ALIGNMENT = 8 };
+
+size_t usage_record_size(size_t len)
+{
+    return sizeof(struct usage_record) + (len + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+}
+
+void usage_record_put(struct bytes *b, struct usage_record r, struct slice text)
+{
+    static const uint8_t padding[ALIGNMENT];
+    r.len = text.len > 0 ? (uint32_t)text.len : 0;
+    bytes_put(b, &r, sizeof r);
+    bytes_put(b, text.p, r.len);
+    bytes_put(b, padding, usage_record_size(r.len) - sizeof r - r.len);
+}
+
+bool usage_record_next(struct slice *rest, struct usage_record *r, struct slice *text)
+{
+    if (rest->len < (int32_t)sizeof *r) return false;
+    memcpy(r, rest->p, sizeof *r);
+    if (r->kind == USAGE_END || r->len > (uint32_t)rest->len) return false;
+
+    size_t size = usage_record_size(r->len);
+    if (size > (size_t)rest->len) return false;
+    *text = slice_of(rest->p + sizeof *r, r->len);
+    *rest = slice_of(rest->p + size, (size_t)rest->len - size);
+    return true;
+}

@@ -1,0 +1,153 @@
+/* Counts requests in a mapped file, with a record for each combination of session, type and paths. */
+#include "faults/usage/count_file.h"
+
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "control/request_trace.h"
+
+/* Clients can use any number of paths, but the file is limited. So the paths become shorter as it grows: first they are
+ * exact, which is enough for about 80,000 records, then they are the parents, and then the root. */
+enum { EXACT_UNTIL = 4 << 20, PARENTS_UNTIL = 6 << 20, FILE_MOST = 8 << 20, GROWTH = 16 << 10 };
+
+/* --- the file --- */
+
+int usage_file_open(const char *prefix, const char *suffix, int flags)
+{
+    char *path = xasprintf("%s%s", prefix, suffix), *slash = strrchr(path, '/');
+    if (slash) {
+        *slash = '\0';
+        mkdir(path, 0777); /* without its parents, because the cluster's folder may have been deleted */
+        *slash = '/';
+    }
+    int fd = open(path, flags | O_CREAT | O_CLOEXEC, 0600);
+    free(path);
+    return fd;
+}
+
+/* Maps the file, and finds the end of the records of earlier processes. */
+static bool open_file(struct count_file *f)
+{
+    struct stat st;
+    f->fd = usage_file_open(f->prefix, USAGE_COUNTS, O_RDWR);
+    if (f->fd < 0) return false;
+    bool fits = fstat(f->fd, &st) == 0 && st.st_size <= FILE_MOST;
+    void *mapped = fits ? mmap(NULL, FILE_MOST, PROT_READ | PROT_WRITE, MAP_SHARED, f->fd, 0) : MAP_FAILED;
+    if (mapped == MAP_FAILED) {
+        close(f->fd);
+        return false;
+    }
+    f->mapped = mapped;
+    f->size = (size_t)st.st_size;
+
+    struct usage_record record;
+    struct slice rest = slice_of(f->mapped, f->size), text;
+    while (usage_record_next(&rest, &record, &text)) continue;
+    f->used = f->size - (size_t)rest.len;
+    if (rest.len > 0) memset(f->mapped + f->used, 0, (size_t)rest.len); /* a killed process can leave half a record */
+    return true;
+}
+
+/* Writes zeros, because a store into a hole would raise SIGBUS if the disk is full. */
+static bool grow(struct count_file *f, size_t size)
+{
+    static uint8_t zeros[GROWTH];
+    for (; f->size < size; f->size += GROWTH)
+        if (f->size + GROWTH > FILE_MOST || pwrite(f->fd, zeros, GROWTH, (off_t)f->size) != GROWTH) return false;
+    return true;
+}
+
+bool count_file_report_failure(const struct count_file *f)
+{
+    if (!f->has_failed) return true;
+    int fd = usage_file_open(f->prefix, USAGE_UNCOUNTED, O_WRONLY);
+    return fd >= 0 && close(fd) == 0;
+}
+
+/* Returns the new record in the file, or NULL if counting has failed. */
+static struct usage_record *append(struct count_file *f, struct usage_record record, struct slice text)
+{
+    size_t size = usage_record_size((size_t)text.len);
+    if (f->has_failed) return NULL;
+    if ((!f->mapped && !open_file(f)) || !grow(f, f->used + size)) {
+        f->has_failed = true;
+        count_file_report_failure(f);
+        return NULL;
+    }
+
+    struct usage_record *r = (struct usage_record *)(void *)(f->mapped + f->used);
+    *r = (struct usage_record){USAGE_END, record.flags, record.type, (uint32_t)text.len, record.session, record.number};
+    if (text.len > 0) memcpy(r + 1, text.p, (size_t)text.len);
+    atomic_thread_fence(memory_order_release);
+    r->kind = record.kind;
+    f->used += size;
+    return r;
+}
+
+void count_file_append(struct count_file *f, struct usage_record record, struct slice text)
+{
+    append(f, record, text);
+}
+
+void count_file_close(struct count_file *f)
+{
+    if (f->mapped) {
+        munmap(f->mapped, FILE_MOST);
+        close(f->fd);
+    }
+    map_free(&f->index);
+    bytes_free(&f->paths);
+}
+
+/* --- requests --- */
+
+/* Returns the part of a path for which the file has room. */
+static struct slice shorten(const struct count_file *f, struct slice path)
+{
+    if (f->used < EXACT_UNTIL) return path;
+    do path.len--;
+    while (path.len > 0 && path.p[path.len] != '/');
+    return f->used < PARENTS_UNTIL && path.len > 0 ? path : SLICE_OF("/");
+}
+
+/* Returns the text of the record for a request. It is valid until the next call. */
+static struct slice paths_of(struct count_file *f, struct slice frame)
+{
+    struct slice previous = SLICE_NULL;
+    struct request_part part;
+    bytes_clear(&f->paths);
+    for (struct request_parts parts = request_parts(frame); request_part_next(&parts, &part);) {
+        struct slice path = shorten(f, part.path);
+        if (parts.ended && slice_is_null(previous)) return path; /* the usual case needs no copy */
+        if (slice_equal(path, previous)) continue;
+        if (f->paths.len > 0) bytes_u8(&f->paths, 0);
+        bytes_put(&f->paths, path.p, (size_t)path.len);
+        previous = path;
+    }
+    return f->paths.len > 0 ? bytes_slice(&f->paths) : SLICE_OF("");
+}
+
+void count_file_add_request(struct count_file *f, int64_t session, int32_t op, struct slice frame)
+{
+    if (f->has_failed) return;
+    struct slice paths = paths_of(f, frame);
+    uint8_t flags = f->used < EXACT_UNTIL ? 0 : USAGE_SHORTENED;
+    uint64_t hash =
+        hash_bytes(hash_u64((uint64_t)session) + hash_u64((uint64_t)op << 8 | flags), paths.p, (size_t)paths.len);
+
+    struct usage_record *r = map_get(&f->index, hash);
+    bool is_same_kind = r && r->session == session && r->type == op && r->flags == flags;
+    if (is_same_kind && slice_equal(slice_of(r + 1, r->len), paths)) {
+        r->number++;
+        return;
+    }
+
+    /* After a collision of hashes, a request can have several records. The reader adds them up. */
+    r = append(f, (struct usage_record){USAGE_REQUESTS, flags, (int16_t)op, .session = session, .number = 1}, paths);
+    if (r) map_put(&f->index, hash, r);
+}

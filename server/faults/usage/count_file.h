@@ -1,0 +1,31 @@
+/* The file in which a server counts the requests of its clients (control/usage_record.h). It is created with the first
+ * record. Counting a request that has a record takes one lookup in a hash table, and no system call. */
+#ifndef FAULTS_COUNT_FILE_H
+#define FAULTS_COUNT_FILE_H
+
+#include "base/map.h"
+#include "control/usage_record.h"
+
+/* Set `prefix`, and initialise the other members with zeros. */
+struct count_file {
+    const char *prefix; /* the path of the server's files without the suffix; borrowed */
+    int fd;
+    uint8_t *mapped;    /* NULL until the file is open */
+    size_t used, size;  /* the bytes of the records, and of the file */
+    bool has_failed;    /* the file is full or cannot be written, so nothing more is counted */
+    struct map index;   /* hash of session, type and paths -> the struct usage_record that this process has added */
+    struct bytes paths; /* reused */
+};
+
+/* Counts a request. op: see request_op(). */
+void count_file_add_request(struct count_file *f, int64_t session, int32_t op, struct slice frame);
+/* Appends a record of another kind. */
+void count_file_append(struct count_file *f, struct usage_record record, struct slice text);
+/* Creates the file USAGE_UNCOUNTED if counting has failed. Returns false with errno if it cannot be created. */
+bool count_file_report_failure(const struct count_file *f);
+void count_file_close(struct count_file *f);
+
+/* Opens the file with this prefix and suffix like open(2), and creates it and USAGE_FOLDER if they are missing. */
+int usage_file_open(const char *prefix, const char *suffix, int flags);
+
+#endif

@@ -1,0 +1,269 @@
+/* The control messages about what clients cost: the server counts their requests, and reports their watches and
+ * ephemeral znodes. Both go to files (control/usage_record.h), because they can be too large for the channel. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "control/request_trace.h"
+#include "faults/messages.h"
+#include "faults/usage/count_file.h"
+#include "net/conn.h"
+#include "os/clock.h"
+#include "os/process/socket_owner.h"
+#include "tree/tree.h"
+#include "tree/watch.h"
+#include "wire/client_records.h"
+
+/* The searches for the processes of clients take at most one part in SEARCH_SHARE of the server's time, after a first
+ * SEARCH_BURST_US. If clients connect and leave faster, their processes stay unknown. */
+enum { SEARCH_SHARE = 100, SEARCH_BURST_US = 30 * 1000, SEARCH_PAUSE_US = 2 * 1000 };
+
+/* A client connection. */
+struct usage_link {
+    enum {
+        LINK_IS_NEW,       /* its next frame is the connect request */
+        LINK_IS_CONNECTED, /* it has sent no request that counts */
+        LINK_IS_COUNTED
+    } state;
+    bool is_own;   /* of the launcher */
+    bool is_first; /* it has created its session */
+    int64_t session;
+    struct socket_search search; /* for its process; in LINK_IS_COUNTED */
+};
+
+struct usage {
+    char *prefix;
+    struct count_file counts;
+    struct usage_link *links; /* by id */
+    size_t n_links;
+    struct waiter *search_timer; /* NULL until the first search; on while a search has not ended */
+    int64_t searches_paid_us;    /* when the past searches have used only their share of the time */
+    struct socket_owner owner;   /* the result of the last search */
+};
+
+static struct usage_link *link_at(struct usage *u, int64_t id)
+{
+    if ((size_t)id >= u->n_links) {
+        size_t n = 2 * (size_t)id + 16;
+        u->links = xrealloc(u->links, n * sizeof *u->links);
+        memset(u->links + u->n_links, 0, (n - u->n_links) * sizeof *u->links);
+        u->n_links = n;
+    }
+    return &u->links[id];
+}
+
+/* --- the processes of clients, by which requests are attributed after their connection has closed --- */
+
+static void record_process(struct usage *u, int64_t session)
+{
+    struct usage_record record = {USAGE_PROCESS, .session = session, .number = u->owner.pid};
+    count_file_append(&u->counts, record, slice_str(u->owner.name));
+    record.number = u->owner.inner_pid;
+    if (u->owner.inner_pid != u->owner.pid) count_file_append(&u->counts, record, slice_str(u->owner.name));
+}
+
+/* Returns the time until the next step of a search is within its share; at most 0 if it is now. */
+static int64_t search_delay_us(const struct usage *u)
+{
+    return u->searches_paid_us - SEARCH_BURST_US * SEARCH_SHARE - clock_us();
+}
+
+/* Makes one step of a search. The newest connection comes first, because its client may exit soon. */
+static void search_process(void *messages)
+{
+    struct messages *o = messages;
+    struct usage *u = o->usage;
+    const struct conn *newest = NULL;
+    if (!o->net) return;
+
+    list_each(l, &o->net->conns[CONN_UP]) {
+        const struct conn *c = list_entry(l, struct conn, of_state);
+        const struct usage_link *link = c->kind == LINK_CLIENT && c->id >= 0 ? link_at(u, c->id) : NULL;
+        if (link && link->state == LINK_IS_COUNTED && !link->is_own && !link->search.has_ended) newest = c;
+    }
+    if (!newest) return;
+
+    struct usage_link *link = link_at(u, newest->id);
+    if (socket_search_step(&link->search, newest->fd, &u->owner)) record_process(u, link->session);
+    if (u->searches_paid_us < clock_us()) u->searches_paid_us = clock_us();
+    u->searches_paid_us += link->search.took_us * SEARCH_SHARE;
+    waiter_after(u->search_timer, search_delay_us(u) > SEARCH_PAUSE_US ? search_delay_us(u) : SEARCH_PAUSE_US);
+}
+
+/* Makes the search begin after the reply to the present request. */
+static void search_soon(struct messages *o)
+{
+    struct usage *u = o->usage;
+    if (!u->search_timer) u->search_timer = waiter_timer(o->net->config.loop, search_process, o);
+    waiter_after(u->search_timer, search_delay_us(u) > 0 ? search_delay_us(u) : 0);
+}
+
+/* --- counting --- */
+
+static void take_connect(struct usage_link *link, struct slice frame)
+{
+    struct connect_request connect = {0};
+    struct cursor c = cursor_slice(frame);
+    connect_request_get(&c, &connect);
+    *link = (struct usage_link){.state = LINK_IS_CONNECTED,
+                                .is_own = connect_is_of_launcher(frame),
+                                .is_first = connect.session_id == 0,
+                                .session = connect.session_id};
+}
+
+/* Handles the first request of a connection that counts. */
+static void begin_counting(struct messages *o, struct usage_link *link, int64_t id)
+{
+    struct core_client_status client;
+    if (core_client_status(o->core, id, &client)) link->session = client.session;
+    link->state = LINK_IS_COUNTED;
+
+    /* The session needs a record, because it cannot be recognised when it reconnects. */
+    const struct usage_record own = {USAGE_OWN_SESSION, .session = link->session};
+    if (link->is_own)
+        count_file_append(&o->usage->counts, own, SLICE_OF(""));
+    else
+        search_soon(o);
+}
+
+void usage_take_event(struct messages *o, const struct event *e)
+{
+    bool is_relevant = (e->type == EV_LINK_FRAME || e->type == EV_LINK_UP) && e->kind == LINK_CLIENT;
+    if (!is_relevant || !o->usage) return;
+
+    struct usage_link *link = link_at(o->usage, e->id);
+    if (e->type == EV_LINK_UP) {
+        *link = (struct usage_link){.state = LINK_IS_NEW};
+        return;
+    }
+    if (link->state == LINK_IS_NEW) {
+        take_connect(link, e->frame);
+        return;
+    }
+
+    int32_t op = request_op(e->frame);
+    if (op == OP_ERROR || op == OP_CLOSE_SESSION) return;
+    if (link->state == LINK_IS_CONNECTED) begin_counting(o, link, e->id);
+    if (!link->is_own) count_file_add_request(&o->usage->counts, link->session, op, e->frame);
+}
+
+void usage_free(struct messages *o)
+{
+    if (!o->usage) return;
+    count_file_close(&o->usage->counts);
+    waiter_free(o->usage->search_timer);
+    free(o->usage->links);
+    free(o->usage->prefix);
+    free(o->usage);
+    o->usage = NULL;
+}
+
+/* {"cmd":"count","prefix":"72756e2f31","id":1}
+ * Starts to count requests. prefix is the path of the files without their suffix, in hexadecimal. The supervisor sends
+ * the message before the process starts. */
+static void count_requests(struct messages *o, struct slice line)
+{
+    struct bytes prefix = {0};
+    message_hex(line, "prefix", &prefix);
+    usage_free(o);
+    o->usage = xcalloc(1, sizeof *o->usage);
+    o->usage->counts.prefix = o->usage->prefix = bytes_text(&prefix);
+    message_done(o, line);
+}
+
+/* --- the report --- */
+
+struct report {
+    struct bytes records;
+    struct bytes path; /* reused */
+    int64_t session;   /* whose watches are being added */
+};
+
+static void put_watch(void *report, struct slice path, unsigned data_modes, unsigned child_modes)
+{
+    struct report *r = report;
+    const bool has[WATCH_KINDS] = {[WATCH_KIND_DATA] = data_modes & WATCH_ONCE,
+                                   [WATCH_KIND_CHILD] = child_modes & WATCH_ONCE,
+                                   [WATCH_KIND_PERSISTENT] = (data_modes | child_modes) & WATCH_PERSISTENT,
+                                   [WATCH_KIND_RECURSIVE] = data_modes & WATCH_PERSISTENT_RECURSIVE};
+    for (int16_t kind = 0; kind < WATCH_KINDS; kind++)
+        if (has[kind])
+            usage_record_put(&r->records, (struct usage_record){USAGE_WATCH, .type = kind, .session = r->session},
+                             path);
+}
+
+static void put_connections(struct report *r, struct messages *o)
+{
+    list_each(l, &o->net->conns[CONN_UP]) {
+        const struct conn *c = list_entry(l, struct conn, of_state);
+        struct core_client_status client;
+        if (c->kind != LINK_CLIENT || !core_client_status(o->core, c->id, &client) || !client.session) continue;
+
+        char from[ADDRESS_TEXT_MAX];
+        const struct usage_record record = {USAGE_CONNECTION,
+                                            link_at(o->usage, c->id)->is_first ? USAGE_FIRST_CONNECTION : 0,
+                                            .session = client.session, .number = client.timeout_ms};
+        usage_record_put(&r->records, record, slice_str(address_text(&c->from, from)));
+        r->session = client.session;
+        watch_each_of_client(core_watches(o->core), c->id, put_watch, r);
+    }
+}
+
+static void put_ephemeral(void *report, const struct znode *n)
+{
+    struct report *r = report;
+    bytes_clear(&r->path);
+    znode_path(n, &r->path);
+    usage_record_put(&r->records, (struct usage_record){USAGE_EPHEMERAL, .session = znode_owner(n)},
+                     bytes_slice(&r->path));
+}
+
+static void put_ephemerals(struct report *r, const struct tree *t)
+{
+    int64_t session;
+    int32_t timeout_ms;
+    for (size_t at = 0; tree_session_next(t, &at, &session, &timeout_ms);)
+        tree_each_ephemeral(t, session, put_ephemeral, r);
+    for (size_t at = 0; tree_dead_session_next(t, &at, &session);) tree_each_ephemeral(t, session, put_ephemeral, r);
+}
+
+/* Replaces the file in one step, because another command may be reading it. Returns false with errno on failure. */
+static bool write_report(const char *prefix, const struct bytes *records)
+{
+    int fd = usage_file_open(prefix, USAGE_REPORT ".part", O_WRONLY | O_TRUNC);
+    if (fd < 0) return false;
+    errno = ENOSPC; /* the cause of a short write */
+    bool is_written = records->len == 0 || write(fd, records->data, records->len) == (ssize_t)records->len;
+    close(fd);
+
+    char *part = xasprintf("%s" USAGE_REPORT ".part", prefix), *path = xasprintf("%s" USAGE_REPORT, prefix);
+    is_written = is_written && rename(part, path) == 0;
+    free(part);
+    free(path);
+    return is_written;
+}
+
+/* {"cmd":"usage","id":7}
+ * Writes the file USAGE_REPORT, and then answers. */
+static void report_usage(struct messages *o, struct slice line)
+{
+    if (!o->usage) {
+        message_refuse(o, line, "the control message \"count\" must come first");
+        return;
+    }
+    struct report r = {0};
+    put_connections(&r, o);
+    put_ephemerals(&r, zab_tree(core_zab(o->core)));
+
+    if (count_file_report_failure(&o->usage->counts) && write_report(o->usage->prefix, &r.records))
+        message_done(o, line);
+    else
+        message_refuse(o, line, strerror(errno));
+    bytes_free(&r.records);
+    bytes_free(&r.path);
+}
+
+const struct message usage_messages[] = {{"count", count_requests, true}, {"usage", report_usage, false}, {0}};
