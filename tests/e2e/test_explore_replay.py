@@ -50,6 +50,7 @@ class Corpus(Case):
         self.maxDiff = None
         self.assertEqual("\n".join(lines) + "\n", read(EXPECTED))
 
+    @harness.slow
     def test_each_written_trace_has_its_results(self):
         path, wrong = os.path.join(self.folder, "trace.jsonl"), []
         for trace in written_traces.read_all():
@@ -59,6 +60,7 @@ class Corpus(Case):
             wrong += trace.mismatches(out)
         self.assertFalse(wrong, "\n".join(wrong))
 
+    @harness.slow
     def test_a_failure_for_another_reason_gets_no_mistake(self):
         """Each run that a correct program has survived gets a failed assertion."""
         path, named = os.path.join(self.folder, "failed.jsonl"), []
@@ -80,6 +82,7 @@ class Corpus(Case):
 
 
 class Files(Case):
+    @harness.slow
     def test_a_replay_has_the_results_of_its_exploration(self):
         path, page = os.path.join(self.folder, "new", "runs.jsonl"), os.path.join(self.folder, "page.html")
         script = '"$0" create -s /job || "$0" create -s /job; "$0" create "/b, 2nd"'

@@ -75,6 +75,7 @@ class Forms(Case):
     def test_the_example(self):
         self.assertEqual(self.assert_frozen_leader(*self.logs), [])
 
+    @harness.slow
     def test_each_form_gives_the_same_answer(self):
         forms = {
             "gzip": lambda i, t: gzip.compress(t.encode()),
@@ -101,6 +102,7 @@ class Forms(Case):
             with self.subTest(name):
                 self.assert_frozen_leader(*[self.write("%s%d" % (name, i), form(i, example(i))) for i in (1, 2, 3)])
 
+    @harness.slow
     def test_exports_give_the_same_answer_in_both_orders(self):
         def as_csv(rows):
             text = io.StringIO()

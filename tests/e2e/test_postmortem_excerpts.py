@@ -40,6 +40,7 @@ class ExpectedAnswers(Case):
         for case, answer in zip(cases, found):
             self.assertEqual(answer, case)
 
+    @harness.slow
     def test_excerpts_of_the_recordings(self):
         truths = {}
 
@@ -54,6 +55,7 @@ class ExpectedAnswers(Case):
 
         self.assert_answers("excerpts.txt", answer_for)
 
+    @harness.slow
     def test_written_logs(self):
         self.assert_answers("written.txt", lambda lines: self.answer_to(written_logs(lines[1:]), written_options(lines[1:])))
 
@@ -81,6 +83,7 @@ class ExpectedAnswers(Case):
         outage, = self.answer_to([[re.sub(r",\d{3} ", " ", entry, count=1) for entry in log] for log in logs])["outages"]
         self.assertEqual((outage["causes"][0]["cause"], "for less than 1 s" in outage["summary"]), ("died", True))
 
+    @harness.slow
     def test_a_long_log_keeps_the_sessions_with_a_problem_and_the_one_that_is_asked_for(self):
         script = ["1 0 alone"] + ["1 60 Established session 0x%x with negotiated timeout 6000" % (0x1000 + i) for i in range(20001)]
         script += ["1 90 expires 0x1001 6000; Invalid session 0x1002 for client", "c 90 Unable to reconnect to ZooKeeper service, session 0x1003 has expired"]

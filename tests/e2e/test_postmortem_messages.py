@@ -46,6 +46,7 @@ class Messages(Case):
     def answer_to(self, *messages):
         return self.answer(self.write("x.log", "".join(LINE % (i, "WARN", m) for i, m in enumerate(messages))))
 
+    @harness.slow
     def test_the_recordings_have_no_warning_that_the_answer_lacks(self):
         for folder in FOLDERS:
             with self.subTest(os.path.basename(folder)):
@@ -356,9 +357,11 @@ class Archives(Case):
         member.size = 1 << 42
         self.assertRegex(self.refusal("logs.tar", member.tobuf(tarfile.GNU_FORMAT) + bytes(1024)), r"logs.tar/core[^\x1b]* limit of 4 GB")
 
+    @harness.slow
     def test_a_bomb_is_refused_long_before_the_limit_of_data(self):
         self.assertIn("500 times", self.refusal("zeros.gz", gzip.compress(bytes(1 << 24)) * 257))
 
+    @harness.slow
     def test_a_small_file_may_have_any_ratio(self):
         self.assertTrue(self.answer(self.write("zk1.log.gz", gzip.compress(bytes(1 << 24) + EXAMPLES["zk1.log"].encode())))["logs"])
 
@@ -367,6 +370,7 @@ class Archives(Case):
         member = gzip.compress(bytes(1 << 24)) + gzip.compress(bytes(1 << 15), compresslevel=0)
         self.assertIn("limit of 4 GB", self.refusal("zeros.gz", member * 257, timeout=300))
 
+    @harness.slow
     def test_too_many_members_are_refused(self):
         folder = tarfile.TarInfo("a")
         folder.type = tarfile.DIRTYPE
@@ -401,6 +405,7 @@ class LargeExports(Case):
                 "keyed by id": {"id-%d" % i: {"message": line} for i in range(n)},
                 "long record": [{"message": line, "padding": "x" * 100000}] + [{"message": line}] * (n - 1)}
 
+    @harness.slow
     def test_each_record_of_a_document_is_read(self):
         for n in (3, 3000):
             for name, document in self.exports(n).items():

@@ -73,6 +73,7 @@ class Outages(launcher_case.Case):
                     self.assertLessEqual(len(text.splitlines()), 50)
                     self.assertNotRegex(text, r"\Athese logs cannot")
 
+    @harness.slow
     def test_hiding_changes_no_cause_and_leaves_no_address(self):
         for folder in FOLDERS:
             with self.subTest(os.path.basename(folder)):
