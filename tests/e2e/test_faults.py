@@ -16,6 +16,7 @@ SILENCE = TICK_MS * SYNC_LIMIT / 1000
 
 
 class Partitions(Case):
+    @harness.slow
     def test_an_isolated_leader_commits_nothing_and_the_others_go_on(self):
         folder = self.up(3)
         old = self.leader(folder)["name"]
@@ -58,6 +59,7 @@ class Partitions(Case):
         stale.sync("/b")
         self.assertEqual(stale.get("/b")[0], b"kept")
 
+    @harness.slow
     def test_a_partition_leaves_the_larger_part_at_work(self):
         folder = self.up(5)
         leader = self.leader(folder)["name"]
@@ -88,6 +90,7 @@ class Partitions(Case):
         self.assertIn("write", self.done(folder, "heal")["facts"])
         self.write_and_read(folder)
 
+    @harness.slow
     def test_a_follower_that_hears_nothing(self):
         folder = self.up(3)
         leader = self.leader(folder)
@@ -109,6 +112,7 @@ class Partitions(Case):
         self.assertEqual(zk.get("/h")[0], other.get("/h")[0])
         self.assertEqual(self.leader(folder)["epoch"], leader["epoch"])
 
+    @harness.slow
     def test_a_leader_that_hears_nothing_gives_up(self):
         folder = self.up(3)
         old = self.leader(folder)
@@ -130,6 +134,7 @@ class Partitions(Case):
         zk.sync("/b")
         self.assertEqual(zk.get("/b")[0], value)
 
+    @harness.slow
     def test_a_follower_that_nobody_hears(self):
         folder = self.up(3)
         leader = self.leader(folder)
@@ -151,6 +156,7 @@ class Partitions(Case):
         zk.sync("/h")
         self.assertEqual(zk.get("/h")[0], b"2")
 
+    @harness.slow
     def test_heal_one_of_two(self):
         folder = self.up(5)
         leader = self.leader(folder)["name"]
@@ -168,6 +174,7 @@ class Partitions(Case):
         zk = self.at(folder, name)
         self.assertEqual(zk.get(zk.create("/t-", b"x", sequence=True))[0], b"x")
 
+    @harness.slow
     def test_a_network_does_not_heal_because_a_process_restarts(self):
         folder = self.up(3)
         victim = self.others(folder, self.leader(folder)["name"])[0]
@@ -210,6 +217,7 @@ class Partitions(Case):
 class Connected(Case):
     """Tests the commands that show client connections and the server of a service."""
 
+    @harness.slow
     def test_where_my_service_is(self):
         plain = self.up(1, "plain")  # its configuration allows only srvr
         self.at(plain, "zoo1")
@@ -237,6 +245,7 @@ class Connected(Case):
 class Ends(Case):
     """Tests faults with a limited duration."""
 
+    @harness.slow
     def test_after_its_time(self):
         folder = self.up(3)
         for verb, more in (("slow", ("--delay", "5ms")), ("slow-clients", ("--delay", "5ms")), ("isolate", ()), ("drop-clients", ("--refuse",)),
@@ -319,6 +328,7 @@ class Slow(Case):
         self.assert_faults(folder, "slow-clients zoo1")
         self.assertEqual({k: v for k, v in self.servers(folder)["zoo1"]["faults"]["clients"].items() if v}, how)
 
+    @harness.slow
     def test_clients_feel_it(self):
         """Tests latency, bandwidth limits, disconnects and missing responses, and healing them."""
         folder = self.cluster()
@@ -434,6 +444,7 @@ class Links(Case):
 
 
 class LostData(Case):
+    @harness.slow
     def test_a_server_copies_the_data_that_it_lost(self):
         folder = self.up(3)
         leader = self.leader(folder)
@@ -473,6 +484,7 @@ class Clients(Case):
         self.assert_faults(folder)
         self.assertEqual(self.leader(folder)["name"], name)
 
+    @harness.slow
     def test_refused_clients_find_nobody_until_heal(self):
         folder = self.up(3)
         epoch = self.leader(folder)["epoch"]
@@ -554,6 +566,7 @@ class Clients(Case):
             s.shutdown(socket.SHUT_WR)
             self.assertIn(b"Zookeeper version", s.recv(1000))
 
+    @harness.slow
     def test_client_links_cut_while_peers_stay_joined(self):
         folder = self.up(3)
         before = self.leader(folder)
@@ -684,6 +697,7 @@ class Leaders(Case):
         self.assertNotEqual(self.objects(folder, "wait", "leader")[0]["leader"], int(old[3:]))
         self.assertNotEqual(self.leader(folder)["name"], old)
 
+    @harness.slow
     def test_the_clock_of_transactions(self):
         folder = self.up(3)
         name = self.leader(folder)["name"]
@@ -708,6 +722,7 @@ class Leaders(Case):
         self.ok(folder, "restart", follower)
         self.assert_faults(folder)
 
+    @harness.slow
     def test_all_of_it_together(self):
         folder = self.up(5)
         leader = self.leader(folder)["name"]

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import xml.etree.ElementTree as xml
 
+import harness
 import launcher_case
 from ensemble import program
 
@@ -61,6 +62,7 @@ class Faults(Case):
         self.assertEqual(self.outcome(script, "-n", "1"), (0, ["skipped: " + fault for fault in faults]))
         self.assertEqual(self.outcome("disk follower full\n" + WRITE + "wait running 2\n"), (0, []))
 
+    @harness.slow
     def test_faults_that_strike(self):
         self.assertEqual(self.outcome("drop-reply --path /a | { read -r armed; cli create /a || :; cat; }\n"
                                       "kill --at quorum-acked leader\ncli create /b || :\nwait leader-changes 1\nrestart down\nwait serving 3\n"
@@ -73,6 +75,7 @@ class Faults(Case):
     def test_missed_faults_can_be_allowed(self):
         self.assertEqual(self.outcome("kill --at truncated 1\n", "--allow-missed-faults"), (0, ["skipped: kill --at truncated 1"]))
 
+    @harness.slow
     def test_all_faults_come_after_the_command(self):
         late = "while running; do sleep 0.01; done\nstatus\nkill 1\n"
         status, others = self.outcome(late, "-n", "1", "--", "true")
@@ -88,6 +91,7 @@ class Faults(Case):
 
 
 class Script(Case):
+    @harness.slow
     def test_a_fault_fails_where_the_shell_ignores_it(self):
         for script in ("kill 9 &\nwait\n", "kill 9 | cat\n", "(wait znode /a --timeout 1; kill 1) &\nwait\n"):
             self.assertEqual(self.outcome(script, "-n", "1"), (1, ["failed: script"]), script)
@@ -128,6 +132,7 @@ class Modes(Case):
         status, tap, _ = self.pc(None, "run", "-n", "1", "--faults", path, "--tap", "--junit", "report.xml")
         self.assertEqual((status, re.findall(r"(?m)^not ok \d+ - (.*)", tap)), (1, ["--junit"]))
 
+    @harness.slow
     def test_the_launcher_raises_its_limit_of_files_but_not_that_of_the_command(self):
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         done = subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "15", "--", "sh", "-c", "ulimit -Sn"], capture_output=True, text=True,

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import xml.etree.ElementTree as xml
 
+import harness
 import launcher_case
 import wire
 from ensemble import program
@@ -50,6 +51,7 @@ class Scenario(Case):
         self.assertEqual(suite[0].find("failure").text, "serving = 3\n" + message)
         self.assertEqual(suite[1].find("failure").get("message"), "exit code 1")
 
+    @harness.slow
     def test_any_data(self):
         """Names with line ends, invalid UTF-8, zeros and characters that XML does not allow must give one test each."""
         junit = os.path.join(self.folder, "report.xml")
@@ -115,24 +117,29 @@ class Shell(Case):
                     status, _, err = self.run_script(first + text, "-n", "1")
                     self.assertEqual(status, expected, err)
 
+    @harness.slow
     def test_the_language_of_bash(self):
         shells = [first for first in self.SHELLS if "dash" not in first]
         self.each_shell("n=0; for i in {1..3}; do n=$((n + 1)); done\nif [[ $n == 3 ]]; then assert serving = 9; fi\n", 1, shells)
 
+    @harness.slow
     def test_jobs(self):
         self.each_shell("sleep 600 &\nkill $!\nwait $! || :\nsleep 600 &\nkill -KILL $!\nwait\nwait serving\nslow-clients 1 --delay 1ms\n"
                         "kill 1\nassert running 0\n", 0)
 
+    @harness.slow
     def test_kill_ends_a_command_in_the_background(self):
         """cat ends when the last process has closed the pipe."""
         self.each_shell('mkfifo "$PSEUDO_CLUSTER_DIR/pipe"\nevery 100ms status >"$PSEUDO_CLUSTER_DIR/pipe" &\n'
                         '{ read -r line; kill $!; cat >/dev/null; } <"$PSEUDO_CLUSTER_DIR/pipe"\n', 0)
 
+    @harness.slow
     def test_an_assertion_that_the_shell_ignores(self):
         self.each_shell("assert serving 9 &\nwait\n", 1)
         self.each_shell("assert serving 9 | cat\n", 1)
         self.each_shell("if assert serving 9; then false; fi\n! assert serving 8\nassert serving 7 || :\n", 0)
 
+    @harness.slow
     def test_the_script_has_its_own_name(self):
         self.script("assert serving 1\n", "library.sh")
         self.each_shell('[ $# = 0 ]\n. "$(dirname "$0")/library.sh"\ndiff "$0" "$0"\n', 0, self.SHELLS[:4])
@@ -162,6 +169,7 @@ class Assert(Case):
     def holds(self, folder, *words):
         return self.pc(folder, "assert", *words)[0]
 
+    @harness.slow
     def test_of_a_cluster(self):
         folder = self.up(3)
         zk = self.kazoo(self.status(folder)["connect"])
@@ -225,6 +233,7 @@ def working_folder(process):
 
 
 class Crowd(Case):
+    @harness.slow
     def test_twenty_at_once(self):
         """Starts 20 runs in parallel. All must succeed, and leave no process or file."""
         before = set(os.listdir(self.folder))

@@ -10,12 +10,14 @@ import struct
 import subprocess
 import time
 
+import harness
 import wire
 from ensemble import program, wait_for
 from timeline_case import Case
 
 
 class Records(Case):
+    @harness.slow
     def test_facts_are_kept_whether_anybody_watches_or_not(self):
         folder = self.up(3)
         self.ok(folder, "kill", "leader")
@@ -50,6 +52,7 @@ class Records(Case):
         events = [f for i in self.incidents(folder) for f in i["facts"] if f["fact"] == "fault"]
         self.assertEqual([len(f.get("cut", ())) for f in events], [4, 6, 2, 0])
 
+    @harness.slow
     def test_a_jump_of_the_wall_clock(self):
         """The records have the right wall time afterwards, and nothing else happens."""
         shift = os.path.join(self.folder, "shift")
@@ -69,6 +72,7 @@ class Records(Case):
         self.assertEqual([i["outages"] for i in others], [[]] * len(others))
         self.assertEqual([round(f["by_us"] / 10**9) for i in [boot, *others] for f in i["facts"] if f["fact"] == "clock-set"], [18, -25])
 
+    @harness.slow
     def test_they_do_not_grow_without_end(self):
         folder = self.up(1)
         path = os.path.join(folder, "run", "events.db")
@@ -175,6 +179,7 @@ class Timeline(Case):
         self.assertTrue(told["over"])
         self.assertGreater(told["outage_us"], 0)
 
+    @harness.slow
     def test_one_command_is_one_incident_and_two_are_two(self):
         folder = self.up(5)
         for command in (("kill", "follower"), ("restart", "all"), ("stepdown",), ("partition", "1", "/", "2,3,4,5"),
@@ -192,6 +197,7 @@ class Timeline(Case):
         self.assertRegex(told[0]["what"], "^%s .*SIGKILL$" % leader["name"])
         self.assertGreater(told[0]["outage_us"], 0)
 
+    @harness.slow
     def test_which_ones(self):
         folder = self.up(3)
         for _ in range(3):
@@ -209,6 +215,7 @@ class Timeline(Case):
         table = self.ok(folder, "timeline")
         self.assertEqual(len(re.findall(r"(?m)^ +\d+  \d\d:\d\d:\d\d  ", table)), 4)
 
+    @harness.slow
     def test_a_page_of_its_own(self):
         folder = self.up(3)
         self.ok(folder, "kill", "leader")
@@ -248,6 +255,7 @@ class WhyNoLeader(Case):
         self.assertTrue(told["well"])
         self.assertEqual([told["causes"], told["remedies"]], [[], []])
 
+    @harness.slow
     def test_killed_and_stopped(self):
         folder = self.up(3)
         self.ok(folder, "kill", "1")
@@ -259,6 +267,7 @@ class WhyNoLeader(Case):
         self.assertLess(abs(time.time() - since.timestamp()), 60)
         self.assert_helps(folder, told)
 
+    @harness.slow
     def test_all_killed(self):
         """All servers are restarted, not only as many as a quorum needs."""
         folder = self.up(3)
@@ -269,6 +278,7 @@ class WhyNoLeader(Case):
         self.assert_helps(folder, told)
         self.assertEqual({s["state"] for s in self.servers(folder).values()}, {"serving"})
 
+    @harness.slow
     def test_whatever_is_broken(self):
         """Each fault is reported as a cause, for the ensemble and for its server, while all servers serve."""
         folder = self.up(3)
@@ -303,6 +313,7 @@ class WhyNoLeader(Case):
         self.remedy(folder, told)
         self.ok(folder, "wait", "serving")
 
+    @harness.slow
     def test_paused(self):
         folder = self.up(3)
         old = self.leader(folder)["id"]
@@ -316,6 +327,7 @@ class WhyNoLeader(Case):
         self.assertEqual(self.causes(told), {("paused", old), ("paused", other)})
         self.assert_helps(folder, told)
 
+    @harness.slow
     def test_a_network_without_a_quorum(self):
         folder = self.up(3)
         self.ok(folder, "partition", "1", "/", "2", "/", "3")
@@ -327,6 +339,7 @@ class WhyNoLeader(Case):
         self.assertEqual(len(told["remedies"]), 1)
         self.assert_helps(folder, told)
 
+    @harness.slow
     def test_a_paused_leader_of_a_divided_network(self):
         folder = self.up(3)
         leader = self.leader(folder)["id"]
@@ -338,6 +351,7 @@ class WhyNoLeader(Case):
         self.assertEqual([remedy.split()[-2:] for remedy in told["remedies"]], [["heal", "--all"]])
         self.assert_helps(folder, told)
 
+    @harness.slow
     def test_a_leader_that_nobody_hears(self):
         folder = self.up(3)
         leader = self.leader(folder)
@@ -356,6 +370,7 @@ class WhyNoLeader(Case):
         self.remedy(folder, told)
         self.ok(folder, "wait", "serving")
 
+    @harness.slow
     def test_the_whole_cluster(self):
         folder = self.up(3)
         self.ok(folder, "down")
@@ -384,6 +399,7 @@ class WhyServer(Case):
         self.assertEqual(self.pc(folder, "why", "zoo9")[0], 4)
         self.assertEqual(self.pc(folder, "why", "nobody")[0], 2)
 
+    @harness.slow
     def test_writes_are_unavailable_because_of_other_servers(self):
         """A server whose leader is paused, and a leader whose followers are paused, still answer reads."""
         self.more_conf = ["syncLimit=500"]  # the paused leader is not replaced during the test
@@ -404,6 +420,7 @@ class WhyServer(Case):
         self.ok(folder, "resume")
         self.assertTrue(self.why(folder)[1]["well"])
 
+    @harness.slow
     def test_it_ended_by_itself(self):
         folder = self.up(3)
         follower = self.servers(folder)[self.others(folder, self.leader(folder)["name"])[0]]
@@ -431,6 +448,7 @@ class WhyServer(Case):
         self.remedy(folder, told)
         self.assertEqual(self.servers(folder)[follower["name"]]["state"], "serving")
 
+    @harness.slow
     def test_its_disk_is_full(self):
         folder = self.up(3)
         name = self.others(folder, self.leader(folder)["name"])[0]
@@ -516,6 +534,7 @@ class WhySession(Case):
         told = self.why(folder, self.hexed(c))[1]
         self.assertIn(("client-silent", 3), self.causes(told))
 
+    @harness.slow
     def test_its_server_died(self):
         folder = self.up(3)
         name = self.others(folder, self.leader(folder)["name"])[0]
@@ -534,6 +553,7 @@ class WhySession(Case):
         self.wait_facts(folder, "session-refused", self.hexed(c))
         self.assertIn("too-late", {k for k, _ in self.causes(self.why(folder, self.hexed(c))[1])})
 
+    @harness.slow
     def test_its_server_was_cut_off(self):
         folder = self.up(3)
         name = self.others(folder, self.leader(folder)["name"])[0]
