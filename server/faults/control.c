@@ -24,6 +24,7 @@ struct control_channel {
     struct waiter *readable, *writable;
     struct bytes in, out;
     int64_t dropped;
+    bool is_held;
     struct json_writer line; /* the line that is being written */
 };
 
@@ -149,6 +150,24 @@ void control_poll(struct control_channel *c)
     if (!c) return;
     p.fd = c->fd;
     while (poll(&p, 1, 0) > 0 && (p.revents & POLLIN) != 0) readable(c);
+}
+
+void control_hold(struct control_channel *c, bool on)
+{
+    c->is_held = on;
+}
+
+void control_await_release(struct control_channel *c)
+{
+    /* The supervisor waits for votes, which never come if the other servers cannot authenticate, for example. */
+    enum { PATIENCE_MS = 3000 };
+    const int64_t until_ms = clock_us() / 1000 + PATIENCE_MS;
+    control_poll(c);
+    for (int64_t left_ms; c && c->is_held && (left_ms = until_ms - clock_us() / 1000) > 0;) {
+        control_flush(c);
+        if (poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, (int)left_ms) > 0) readable(c);
+    }
+    if (c) c->is_held = false;
 }
 
 /* --- JSON --- */

@@ -39,6 +39,10 @@ void control_free(struct control_channel *c);
 void control_event(struct control_channel *c, const struct trace_event *f, struct slice writes);
 /* Handles all messages that have arrived, without waiting. */
 void control_poll(struct control_channel *c);
+/* Sets whether the supervisor holds the server back. */
+void control_hold(struct control_channel *c, bool on);
+/* Like control_poll(), but then handles further messages while the server is held back, for at most 3 s. */
+void control_await_release(struct control_channel *c);
 
 /* Begins an event that is not in the table of trace_event.h. The caller adds its fields with json_put_*() and then
  * calls control_end(). Returns NULL, which both accept, if the line is dropped. */

@@ -31,7 +31,7 @@ static void begin(struct supervision *s, struct net *net, struct security *secur
     m->conf = conf;
     messages_begin(m, net);
     faults_of(s)->applied = applied_open(conf->data_log_dir);
-    control_poll(faults_of(s)->control);
+    control_await_release(faults_of(s)->control);
 }
 
 static void suspend(struct supervision *s)

@@ -1,4 +1,4 @@
-/* The control messages for the leader: it steps down, and who follows it. */
+/* The control messages that influence which server is the leader. */
 #include "faults/messages.h"
 
 /* {"cmd":"stepdown","id":10}
@@ -27,4 +27,13 @@ static void prefer(struct messages *o, struct slice line)
     message_done(o, line);
 }
 
-const struct message stepdown_messages[] = {{"stepdown", step_down, false}, {"prefer", prefer, false}, {0}};
+/* {"cmd":"hold","on":true,"id":1}
+ * Makes a starting server wait before its first vote, until the same message arrives with "on":false. */
+static void hold(struct messages *o, struct slice line)
+{
+    control_hold(o->control, message_says(line, "on", SLICE_OF("true")));
+    message_done(o, line);
+}
+
+const struct message stepdown_messages[] = {
+    {"stepdown", step_down, false}, {"prefer", prefer, false}, {"hold", hold, true}, {0}};

@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/text.h"
 #include "launcher/znodes/saves.h"
@@ -98,6 +99,7 @@ static bool reset_done(struct op *o)
     }
     resetting(o)->starting = true;
     o->outcome = "reset";
+    first_leader_begin(s);
     usage_clear();
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].member->membership == MEMBER_IN) server_event(&s->servers[i], SUPERVISE_START, &why);

@@ -21,6 +21,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/text.h"
@@ -101,6 +102,7 @@ static void on_iteration_end(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct supervisor *s = arg;
+    first_leader_end_iteration(s);
     depositions_end_iteration(s);
     outage_observe(s, clock_us());
     outage_look(s);
@@ -265,6 +267,7 @@ __attribute__((noreturn)) static void supervise(const struct supervisor_options 
         fail(OWNER_FD, EXIT_FAILED, why);
     }
     make_servers(&s);
+    if (ensemble_is_fresh(&s)) first_leader_begin(&s);
     crl_serve(&s);
     kdc_apply(&s);
     kdc_await(&s);

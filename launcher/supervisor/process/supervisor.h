@@ -41,6 +41,13 @@ struct forks {
     } asked[MEMBERS_MOST];
 };
 
+/* The start of servers with equal data (first_leader.h). Zero-initialised: no server is held back. */
+struct first_leader {
+    int id;             /* of the intended leader */
+    member_set awaited; /* the voters that begin at once, by index */
+    member_set held;
+};
+
 /* The Kerberos KDC. Zero-initialised: the cluster has none. */
 struct kdc {
     uint16_t port;    /* 0 if the cluster has none */
@@ -76,6 +83,7 @@ struct supervisor {
     bool ending;    /* the servers are being stopped; the supervisor exits after them */
     int lock_fd, listen_fd;
     struct forks forks;
+    struct first_leader first_leader;
     struct event *iteration_end, *listener, *sigchld, *sigterm, *sigint, *folder_due;
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
      * (availability.h), and an acknowledged write shows when they are available again. */
@@ -99,7 +107,7 @@ struct supervisor {
     int64_t message_id;      /* id of the last control message */
     const struct op *acting; /* the operation being started, or NULL; its events contain its id */
     int64_t op_serial;
-    bool is_disturbed; /* a command has caused an event since the boot */
+    bool is_disturbed;     /* a command has caused an event since the boot */
     struct events *events; /* the event log; NULL before and after the loop */
     const char *end_why;   /* the reason for the exit */
     char *hosts;           /* the content of HOSTNAMES_FILE, or NULL */
