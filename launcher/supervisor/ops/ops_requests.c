@@ -12,14 +12,15 @@
 
 static bool begin_requests(struct op *o, const json_t *request)
 {
-    static const char *const fields[] = {"file",     "fault",        "name",      "nth",       "until",  "until_nth",
-                                         "turns_us", "second_first", "settle_us", "outage_us", "aliases"};
+    static const char *const fields[] = {"file",      "fault",    "name",         "nth",       "until",
+                                         "until_nth", "turns_us", "second_first", "settle_us", "outage_us",
+                                         "aliases",   "session",  "of_test"};
     struct supervisor *s = o->of;
     if (!op_begin_running(o, request)) return false;
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++) {
         if (!o->target[i]) continue;
-        json_t *message = json_pack("{s:s}", "cmd", "requests");
+        json_t *message = json_pack("{s:s}", "cmd", o->name);
         for (size_t f = 0; f < sizeof fields / sizeof *fields; f++)
             json_object_set(message, fields[f], json_object_get(request, fields[f]));
         server_message(&s->servers[i], message);
@@ -210,5 +211,6 @@ const struct op_type op_at_request = {.begin = begin_at_request,
                                       .drop = end_at_request};
 const struct op_type requests_ops[] = {
     {"requests", begin_requests, op_message_done, .flags = VERB_QUIET},
+    {"client", begin_requests, op_message_done, .flags = VERB_QUIET},
     {"record", begin_record, record_done, .flags = VERB_QUIET, .put_messages = put_record_message},
     {0}};

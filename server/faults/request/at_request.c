@@ -107,4 +107,13 @@ static void lose(struct messages *o, struct slice line)
     bytes_free(&session);
 }
 
-const struct message at_request_messages[] = {{"requests", record_requests, false}, {"lose", lose, false}, {0}};
+/* {"cmd":"client","session":72057594037927936,"of_test":1,"id":19}
+ * Names the owner of a session; see session_fault_name(). */
+static void name_session(struct messages *o, struct slice line)
+{
+    requests_name_session(o->net, message_number(line, "session", 0), message_number(line, "of_test", 0) != 0);
+    message_done(o, line);
+}
+
+const struct message at_request_messages[] = {
+    {"requests", record_requests, false}, {"client", name_session, false}, {"lose", lose, false}, {0}};

@@ -490,6 +490,11 @@ void requests_order(struct net *n, const struct turns *order)
     turns_begin(n, &q->turns);
 }
 
+void requests_name_session(struct net *n, int64_t session, bool is_of_test)
+{
+    if (n->requests) session_fault_name(&n->requests->sessions, session, is_of_test);
+}
+
 void requests_cancel(struct net *n)
 {
     if (n->requests) n->requests->target.fault = POINT_NONE;

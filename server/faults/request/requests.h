@@ -82,6 +82,8 @@ bool requests_record(struct net *n, const char *file, int64_t most);
 void requests_aim(struct net *n, const struct request_target *t);
 /* Removes the fault if it has not been injected. A late write in progress continues. */
 void requests_cancel(struct net *n);
+/* See session_fault_name(). */
+void requests_name_session(struct net *n, int64_t session, bool is_of_test);
 /* Replaces the order of the requests. The slices are copied. */
 void requests_order(struct net *n, const struct turns *order);
 /* Writes what was recorded in a loop iteration. */

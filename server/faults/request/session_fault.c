@@ -196,6 +196,12 @@ void session_fault_hit(struct session_fault *s, int64_t victim)
     if (s->phase == SESSION_FAULT_DUE) waiter_after(s->step, fault_has(s->fault, POINT_AT_WAIT) ? WAIT_BEGINS_US : 0);
 }
 
+void session_fault_name(struct session_fault *s, int64_t session, bool is_of_test)
+{
+    if (is_of_test) earlier_add(s, session);
+    if (session > s->named) s->named = session;
+}
+
 bool session_fault_recurs(const struct session_fault *s, int64_t session)
 {
     return fault_has(s->fault, POINT_RECURS) && s->hits == 1 && !earlier_find(s, session);
@@ -274,10 +280,12 @@ bool session_fault_defers(struct session_fault *s, const struct conn *c, const s
 {
     enum { LOOK_US = 5000 };
     struct core_client_status status;
-    if (s->others_wait_us == 0 || r->session == s->victim || !earlier_find(s, r->session)) return false;
+    bool is_earlier = earlier_find(s, r->session) != NULL;
+    bool awaits_name = s->named && s->hits > 0 && !is_earlier && r->session > s->named;
+    bool awaits_victim = s->others_wait_us && is_earlier && r->session != s->victim && clock_us() < s->others_wait_us;
+    if (!awaits_name && !awaits_victim) return false;
     if (request_op(frame) == OP_ERROR || !core_client_status(c->net->config.core, c->id, &status)) return false;
-    int64_t now = clock_us(), most_us = (int64_t)status.timeout_ms * 1000 / SHARE_OF_TIMEOUT;
-    if (now >= s->others_wait_us || now - status.heard_us > most_us) return false;
+    if (clock_us() - status.heard_us > (int64_t)status.timeout_ms * 1000 / SHARE_OF_TIMEOUT) return false;
     waiter_after(s->wake, LOOK_US);
     return true;
 }
@@ -340,6 +348,7 @@ void session_fault_aim(struct session_fault *s, enum point_fault fault, int64_t 
     s->phase = SESSION_FAULT_AIMED;
     s->hits = 0;
     s->n_sessions = 0;
+    s->named = 0;
     s->others_wait_us = 0;
 }
 

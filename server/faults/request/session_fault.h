@@ -51,6 +51,7 @@ struct session_fault {
     int hits; /* how often the fault has begun */
     struct earlier_session *sessions;
     size_t n_sessions;
+    int64_t named;                    /* the highest session of session_fault_name(); 0: there is none */
     int64_t began_us, others_wait_us; /* the other sessions wait until the second time */
     struct waiter *step, *expiry, *patience, *grace, *wake;
 };
@@ -63,13 +64,17 @@ void session_fault_aim(struct session_fault *s, enum point_fault fault, int64_t 
 /* The chosen request of this session was answered, or its process is about to be killed. */
 void session_fault_hit(struct session_fault *s, int64_t victim);
 
+/* Notes whether a session belongs to the test of a killed service. Such a session never counts as new, so its requests
+ * do not end a lingering session. After the first call, the requests of each new session wait for their own call. */
+void session_fault_name(struct session_fault *s, int64_t session, bool is_of_test);
+
 /* Returns true if the fault is due once more at a request of this session; see POINT_RECURS. */
 bool session_fault_recurs(const struct session_fault *s, int64_t session);
 
 /* Handles the first frame of a connection, and a request. They return false if the core must not get the frame. */
 bool session_fault_connect(struct session_fault *s, struct conn *c, struct slice frame);
 bool session_fault_request(struct session_fault *s, struct conn *c, struct conn_requests *r, struct slice frame);
-/* Returns whether a request must wait for the victim. */
+/* Returns whether a request must wait for the victim, or for session_fault_name(). */
 bool session_fault_defers(struct session_fault *s, const struct conn *c, const struct conn_requests *r,
                           struct slice frame);
 /* Handles the reply to the first frame, which it may change, and a later reply. */
