@@ -1,6 +1,7 @@
 import threading
 
 import pytest
+from pytest_pseudo_cluster import Ensemble
 from worker import work
 
 FAULTS = {
@@ -10,7 +11,7 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_all_jobs_are_done(zookeeper, fault):
+def test_all_jobs_are_done(zookeeper: Ensemble, fault: str) -> None:
     worker = threading.Thread(target=work, args=[zookeeper.hosts], daemon=True)
     worker.start()
     zookeeper.wait("znode", "/worker")

@@ -130,7 +130,7 @@ const struct command cmd_status = {
         "\n"
         "Examples\n"
         "  pseudo-cluster status --json | jq .leader\n"
-        "  pseudo-cluster status follower      # only the server that `kill follower` would kill\n"
+        "  pseudo-cluster status follower    # only the first follower\n"
         "\n"
         "With --json, each server has the statistics " STATUS_NUMBERS(
             HELP) "and the other fields of docs/json.md.\n"
