@@ -286,7 +286,12 @@ static bool service_may_catch_up(struct run *r)
 {
     int64_t now = clock_us(), active_us = last_activity(r) > r->finished_us ? last_activity(r) : r->finished_us;
     if (!r->limits.usual || !r->log.hit || r->service.pid <= 0) return false;
-    if (now - active_us > CATCH_UP_SILENT_US || now - r->finished_us > CATCH_UP_MOST_US) return false;
+
+    /* The server ends an old session twice this time after the service has seen its znode (session_fault.c). */
+    int64_t linger_us = r->log.has_seen ? 2 * r->order.settle_us : 0;
+    if (now - active_us > CATCH_UP_SILENT_US + (r->log.lingers ? linger_us : 0)) return false;
+    if (now - r->finished_us > CATCH_UP_MOST_US + linger_us) return false;
+
     if (r->compared_at > 0 && (r->compared_at == r->log.n || now - active_us < SERVICE_SILENT_US)) return true;
     read_contents(r);
     r->compared_at = r->log.n;
