@@ -175,7 +175,7 @@ def times_of(logs, words):
 
 def contradictions(answer, parts, truth, logs):
     """Yields each claim about the parts that the truth about the whole logs contradicts."""
-    boot = min(times_of(logs, "Have quorum of") + times_of(logs, "Getting a "), default=None)  # the truth omits the time before the first leader
+    boot = min(times_of(logs, "Have quorum of") or times_of(logs, "Getting a "), default=None)  # the truth omits the time before the first leader
     # The log of a server with a wrong myid names another server.
     is_named = "no-id" not in [note["note"] for note in answer["notes"]] and "same-myid" not in [cause["cause"] for cause in all_causes(truth)]
     timeout_s = truth["tick_ms"] * truth["sync_limit"] / 1000

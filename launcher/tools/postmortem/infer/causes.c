@@ -415,7 +415,7 @@ static void collect_losses(struct story *s, const struct outage *o, struct outag
         struct loss *x = &s->losses[i];
         if (x->back_us < o->since_us || l->n == APACHE_SIDS) continue;
         l->all[l->n++] = x;
-        if (x->seen_us < o->since_us - REACTION_US) continue;
+        if (x->seen_us < o->since_us - REACTION_US || o->sure_us > o->since_us) continue;
         if (!l->of_leader.line)
             l->of_leader.line = x->line;
         else if (!l->of_leader.other_end)

@@ -148,7 +148,10 @@ static void find_begin(const struct story *s, struct outage *o)
     if (stop) before_us = stop->at_us - JVM_START_US;
     int64_t sign_us = later_us(later_us(t->since_us, s->begin_us), story_last_line_us(s, t->leader, before_us));
     bool has_ended = stop || o->until_us < FOREVER;
-    if (lost && lost->seen_us >= sign_us - REACTION_US) {
+    /* A closed connection that only the leader has logged does not show when that leader has ended. */
+    bool is_last_act = lost && !lost->is_silent && !lost->other_end && lost->line->author == t->leader && stop &&
+                       stop->line.kind == LINE_START;
+    if (lost && !is_last_act && lost->seen_us >= sign_us - REACTION_US) {
         /* If the log of the leader continues with its role, only the follower was lost. */
         bool has_kept_role =
             story_log_covers(s, t->leader, lost->since_us + s->timeout_us / 2) ||

@@ -43,7 +43,7 @@ static uint64_t key_of(const struct apache_line *l)
 
 static void collect_events(const struct logs *logs, struct author_clock *clocks)
 {
-    bool leads[APACHE_SIDS] = {false}, has_voted[APACHE_SIDS] = {false};
+    bool leads[APACHE_SIDS] = {false}, has_voted[APACHE_SIDS] = {false}, has_joined[APACHE_SIDS] = {false};
     uint64_t every = logs->n_records / (10 * SESSIONS_COMPARED) + 1;
     for (size_t i = 0; i < logs->n_records; i++) {
         const struct log_record *r = &logs->records[i];
@@ -53,6 +53,10 @@ static void collect_events(const struct logs *logs, struct author_clock *clocks)
         if (l->kind == LINE_ELECTION && r->author < FIRST_CLIENT) has_voted[r->author] = true;
         /* A server repeats its vote, so the first one is missing if its log begins during the election. */
         if (is_vote && l->peer == r->author && !has_voted[r->author]) continue;
+        /* A server that has lost its data repeats the votes of the first election. */
+        if ((l->kind == LINE_SYNCED || l->kind == LINE_QUORUM) && r->author < FIRST_CLIENT)
+            has_joined[r->author] = true;
+        if (is_vote && l->zxid == 0 && r->author < FIRST_CLIENT && has_joined[r->author]) continue;
         if (!r->author || (!is_vote && !l->has_session) ||
             (!is_vote && !is_commit && l->kind != LINE_ESTABLISHED && l->kind != LINE_CLIENT_CONNECTED))
             continue;
