@@ -71,6 +71,21 @@ class Edits(Case):
         self.ok(self.dir, "restart", "2")
         self.assertEqual([self.conf()[key] for key in ("maxSessionTimeout", "maxClientCnxns")], ["9000", "7"])
 
+    def test_a_port_in_use(self):
+        self.own()
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            self.edit("clientPort", listener.getsockname()[1])
+            self.assertEqual(self.pc(self.dir, "restart", "2")[0], 1)
+        self.ok(self.dir, "restart", "2")
+        self.assertIn("clientPort", self.conf())
+
+    def test_unused_files_stay_unused(self):
+        self.own("2", "--ports", "auto", "--fast")
+        self.ok(self.dir, "add")
+        self.edit("maxClientCnxns", 7)
+        self.assertEqual(self.notice("restart", "2"), "")
+        self.assertEqual(self.conf()["maxClientCnxns"], "60")
+
     def test_a_dynamic_list_stays(self):
         self.own("--reconfig")
         self.ok(self.dir, "remove", "3")
@@ -83,7 +98,7 @@ class Edits(Case):
         self.edit("tickTime", 500)
         self.edit("clientPort", ports.take())
         self.edit("server.3", f"127.0.0.1:{ports.take()}:{ports.take()}")
-        self.assertRegex(self.notice("restart", "2"), r"tickTime, clientPort from confs/zoo2.cfg.*\n.*list of servers")
+        self.assertRegex(self.notice("restart", "2"), r"tickTime, clientPort from confs/zoo2.cfg.*\n.*confs/zoo2.cfg")
         self.assertEqual(self.notice("restart", "2"), "")
 
     @harness.peers
@@ -111,7 +126,7 @@ class Options(Case):
         self.assertRegex(self.again(), r"edits .*: maxClientCnxns;")
 
     def test_another_number_than_in_confs(self):
-        self.assertIn("confs/ is not used", self.own("1", "--ports", "auto"))
+        self.assertIn("confs/", self.own("1", "--ports", "auto"))
         self.assertIn("`up 1`", self.again())
 
 

@@ -152,3 +152,7 @@ class Upgrade(Case):
         self.ok(folder, "up", *patient)
         self.assertEqual(releases(), [REFERENCE, "zkserver", PREVIOUS])
         assert_data()
+        self.assertEqual(self.pc(folder, "add", "--engine", "apache:2")[0], 2)
+        self.ok(folder, "remove", "3", *patient)
+        self.ok(folder, "add", "--engine", "apache@" + PREVIOUS, *patient)
+        self.assertEqual(releases(), [REFERENCE, "zkserver", PREVIOUS])

@@ -18,6 +18,12 @@
 
 #define PORT_KEYS "clientPort=\nclientPortAddress=\n"
 
+/* After `add` or `remove`, a generated file in run/confs/ can be its own original. */
+static bool is_copy(const struct member *m)
+{
+    return m->own && strcmp(m->own, m->cfg) != 0;
+}
+
 static const char *source_path(const struct member *m)
 {
     return m->own ? m->own : m->cfg;
@@ -41,16 +47,13 @@ static void replace_text(char **text, const char *with)
 static bool move_client_port(const struct cluster *c, struct member *m, const char *host, uint16_t port,
                              struct ports *ports, char **why)
 {
-    if (port == m->client_port && strcmp(host, m->client_host) == 0) return true;
-
-    /* The old reservation would block the same port at another address. All servers share the common port. */
-    bool releases = m->client_port != c->common_port;
-    if (releases) ports_give_up(ports, m->client_port);
-    int exit;
-    bool ok = member_reserve_port(ports, m, "client", host, port, why, &exit);
-    if (!ok && releases) ports_reserve(ports, m->client_host, m->client_port);
-    ports_confirmed(ports);
-    if (!ok) return false;
+    /* The same port keeps its reservation, which would block a second one at another address. */
+    if (port != m->client_port) {
+        int exit;
+        if (!member_reserve_port(ports, m, "client", host, port, why, &exit)) return false;
+        if (m->client_port != c->common_port) ports_give_up(ports, m->client_port);
+        ports_confirmed(ports);
+    }
 
     m->client_port = port;
     replace_text(&m->client_host, host);
@@ -73,7 +76,8 @@ static bool read_back(const struct cluster *c, struct member *m, struct ports *p
         m->quorum_port = now.quorum_port;
         m->election_port = now.election_port;
     }
-    if (!m->run_cfg) ok = move_client_port(c, m, now.client_host, now.client_port, ports, why);
+    bool may_move = !m->run_cfg && (!c->reconfigures || now.client_port != m->client_port);
+    if (may_move) ok = move_client_port(c, m, now.client_host, now.client_port, ports, why);
     replace_text(&m->data_dir, now.data_dir);
     replace_text(&m->log_dir, now.log_dir);
     member_take_pace(m, &now);
@@ -156,7 +160,7 @@ static void put_notice(struct bytes *b, const struct cluster *c, const struct me
     conf_put_keys(&keys, bytes_slice(&ignored));
 
     /* The launcher and the servers edit the other files themselves. */
-    bool is_users = m->conf != PLAN_CONF_WRITE && (m->own || !c->reconfigures);
+    bool is_users = is_copy(m) || (m->conf == PLAN_CONF_KEEP && !c->reconfigures);
     if (is_users && keys.len)
         bytes_printf(b,
                      "zoo%d does not take %s from %s, because an option overrides the value or it cannot change while "
@@ -183,8 +187,8 @@ bool member_reload(struct cluster *c, size_t at, const char *before, struct port
     bool is_edited = strcmp(before, now) != 0;
     bool is_deleted = m->conf != PLAN_CONF_KEEP && access(m->cfg, F_OK) != 0;
     bool ok = true;
-    if (m->own && is_edited) ok = take_users_port(c, m, ports, why);
-    if (ok && ((m->own && is_edited) || is_deleted)) ok = write_again(c, at, why);
+    if (is_copy(m) && is_edited) ok = take_users_port(c, m, ports, why);
+    if (ok && ((is_copy(m) && is_edited) || is_deleted)) ok = write_again(c, at, why);
     ok = ok && read_back(c, m, ports, why);
 
     if (ok && is_edited && m->run_cfg && !c->reconfigures) ok = apache_conf_again(m, why);

@@ -32,6 +32,7 @@
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "os/names/names.h"
+#include "store/dir.h"
 #include "store/reader.h"
 #include "wire/membership.h"
 #include "wire/proto.h"
@@ -154,7 +155,7 @@ static char *port_holder_text(const struct member *m, uint16_t port, const char 
     struct bytes b = {0};
     char **dirs = running_list();
     for (char **dir = dirs; *dir && !b.len; dir++) {
-        if (!cluster_has_port(*dir, port)) continue;
+        if (dir_same(*dir, ".") || !cluster_has_port(*dir, port)) continue;
         bytes_printf(&b, "the cluster in %s; stop that cluster (%s -C ", *dir, program);
         put_word(&b, *dir);
         bytes_printf(&b, " down)");

@@ -139,6 +139,7 @@ static void start(struct server *v)
     if (why) {
         if (pair[0] >= 0) close(pair[0]);
         if (pair[1] >= 0) close(pair[1]);
+        fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
         v->last_words = why;
         v->ended = false; /* the exit of the previous process is not the cause */
         v->state = SERVER_CRASHED;
