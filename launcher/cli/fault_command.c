@@ -13,6 +13,7 @@
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/members/sessions.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/timeline.h"
@@ -87,13 +88,13 @@ char *whose_server(const struct cluster *c, const char *target, char **why)
 /* Appends the state of the targets: "zoo1 is follower, zoo2 is leader". */
 static void put_targets(struct bytes *b, const json_t *end, const char *fixed)
 {
-    const json_t *servers = json_object_get(end, "servers");
+    const json_t *servers = FIELD(end, result_line, servers);
     const char *comma = "";
     for (size_t i = 0; i < json_array_size(servers); i++) {
         const json_t *v = json_array_get(servers, i);
-        if (!field_lists(end, "targets", field_number(v, "id", 0))) continue;
-        bytes_printf(b, "%szoo%" PRId64 " is %s", comma, field_number(v, "id", 0),
-                     fixed ? fixed : field_string(v, "role"));
+        if (!numbers_contain(FIELD(end, result_line, targets), FIELD(v, status_server, id))) continue;
+        bytes_printf(b, "%szoo%" PRId64 " is %s", comma, FIELD(v, status_server, id),
+                     fixed ? fixed : FIELD(v, status_server, role));
         comma = ", ";
     }
 }
@@ -134,7 +135,7 @@ static void put_remedy(struct bytes *b, const json_t *end, const struct cluster 
 
 static void put_no_quorum(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    if (field_number(end, "voters", 0) == 1) {
+    if (FIELD(end, result_line, voters) == 1) {
         bytes_printf(b, "the only server is not running\n");
     } else {
         put_too_few(b, end);
@@ -145,7 +146,7 @@ static void put_no_quorum(struct bytes *b, const json_t *end, const struct clust
 
 static void put_went_on(struct bytes *b, const json_t *end, const char *tense)
 {
-    int64_t leader = field_number(end, "leader", -1);
+    int64_t leader = FIELD_OR(end, result_line, leader, -1);
     if (leader < 0) return;
     bytes_printf(b, "writes %s: leader zoo%" PRId64 " has a quorum (", tense, leader);
     const struct votes votes = votes_of(end);
@@ -155,7 +156,7 @@ static void put_went_on(struct bytes *b, const json_t *end, const char *tense)
 
 static void put_unavailable(struct bytes *b, const json_t *end)
 {
-    int64_t us = field_number(end, "unavailable_us", -1);
+    int64_t us = FIELD_OR(end, result_line, unavailable_us, -1);
     if (us < 0) return;
     put_unavailable_for(b, us);
     bytes_printf(b, "\n");
@@ -164,12 +165,12 @@ static void put_unavailable(struct bytes *b, const json_t *end)
 /* The other servers may not have detected the fault yet. */
 static void put_paused(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    const char *outcome = field_string(end, "outcome");
-    int64_t leader = field_number(end, "leader", -1);
+    const char *outcome = FIELD(end, result_line, outcome);
+    int64_t leader = FIELD_OR(end, result_line, leader, -1);
     if (strcmp(outcome, "untouched") == 0) put_went_on(b, end, "continue");
     if (strcmp(outcome, "pending") == 0) {
         bytes_printf(b, "the other servers detect the loss of the leader within syncLimit (");
-        put_duration(b, field_number(end, "notice_ms", 0) * 1000);
+        put_duration(b, FIELD(end, result_line, notice_ms) * 1000);
         bytes_printf(b, ") and then start an election\nto wait for the new leader: %s wait leader\n", c->call);
     }
     if (strcmp(outcome, "no-quorum") != 0) return;
@@ -179,24 +180,24 @@ static void put_paused(struct bytes *b, const json_t *end, const struct cluster 
     }
     put_too_few(b, end);
     bytes_printf(b, ". Leader zoo%" PRId64 " steps down within syncLimit (", leader);
-    put_duration(b, field_number(end, "notice_ms", 0) * 1000);
+    put_duration(b, FIELD(end, result_line, notice_ms) * 1000);
     bytes_printf(b, ")\n");
     put_remedy(b, end, c);
 }
 
 static void put_writes(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    const char *outcome = field_string(end, "outcome");
+    const char *outcome = FIELD(end, result_line, outcome);
     if (strcmp(outcome, "no-quorum") == 0) put_no_quorum(b, end, c);
     if (strcmp(outcome, "untouched") == 0) put_went_on(b, end, "were not interrupted");
 }
 
 static void put_again(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    bool no_quorum = strcmp(field_string(end, "outcome"), "no-quorum") == 0;
+    bool no_quorum = strcmp(FIELD(end, result_line, outcome), "no-quorum") == 0;
     put_targets(b, end, no_quorum ? "up" : NULL);
     bytes_printf(b, "%s after ", no_quorum ? "" : " again");
-    put_duration(b, field_number(end, "took_us", 0));
+    put_duration(b, FIELD(end, result_line, took_us));
     bytes_printf(b, "\n");
     if (no_quorum) put_no_quorum(b, end, c);
 }
@@ -234,8 +235,8 @@ static void print_outcome(const struct show *show, const json_t *end, const stru
 {
     struct bytes b = {0};
     if (show->timeline) timeline_print(show->timeline, INT64_MAX, &b);
-    if (field_number(end, "exit", EXIT_FAILED) == EXIT_DONE) {
-        const char *note = field_string(end, "note");
+    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE) {
+        const char *note = FIELD(end, result_line, note);
         const struct fault *f = fault_find(show->verb);
         struct bytes result = {0};
         if (*note)
@@ -285,15 +286,16 @@ int fault_run(const struct command *self, struct globals *g, int argc, char **ar
         return exit;
     }
     json_object_set_new(request, "line", line_json(v->name, argc, argv, negative));
-    g->for_ms = field_number(request, "for_ms", 0);
-    if (field_number(request, "pid", 0)) json_object_set_new(request, "pid_space", json_integer(sandbox_pid_space()));
+    g->for_ms = FIELD(request, any_request, for_ms);
+    if (FIELD(request, clients_request, pid))
+        json_object_set_new(request, "pid_space", json_integer(sandbox_pid_space()));
     return fault_request(self, g, request);
 }
 
 /* Replaces targets that refer to clients by the ids of their servers, because the supervisor accepts only servers. */
 static bool name_servers(const struct cluster *c, json_t *request, char **why)
 {
-    json_t *target = json_object_get(request, "target"), *groups = json_object_get(request, "groups");
+    json_t *target = FIELD_JSON(request, target_request, target), *groups = FIELD(request, partition_request, groups);
     char *named = json_is_string(target) ? whose_server(c, json_string_value(target), why) : NULL;
     if (named) json_string_set(target, named);
     free(named);
@@ -307,7 +309,7 @@ static bool name_servers(const struct cluster *c, json_t *request, char **why)
 
 static bool is_signal(const struct event_line *event)
 {
-    return *event_line_text(event, "signal") && *event_line_text(event, "role");
+    return *FIELD(event, TRACE_KILLED, signal) && *FIELD(event, TRACE_KILLED, role);
 }
 
 static void quiet_time(void *arg)
@@ -321,17 +323,17 @@ static void quiet_time(void *arg)
 /* Prints a line such as "zoo3 (leader, pid 12003) killed with SIGKILL". */
 static void print_signal(const struct event_line *event)
 {
-    const char *role = event_line_text(event, "role");
+    const char *role = FIELD(event, TRACE_KILLED, role);
     bool known = strcmp(role, "-") != 0;
     printf("zoo%" PRId64 " (%s%spid %" PRId64 ") %s with %s\n", event->sid, known ? role : "", known ? ", " : "",
-           event_line_number(event, "pid", 0), trace_name(event->kind), event_line_text(event, "signal"));
+           FIELD(event, TRACE_KILLED, pid), trace_name(event->kind), FIELD(event, TRACE_KILLED, signal));
     fflush(stdout);
 }
 
 /* Prints the announcement of a fault. It can contain a path of a client, so its line feeds are escaped. */
 static void print_fault(const struct event_line *event)
 {
-    const char *text = event_line_text(event, "text");
+    const char *text = FIELD(event, TRACE_FAULT, text);
     struct bytes line = {0}, wrapped = {0};
     line_put(&line, text, strlen(text));
     put_wrapped(&wrapped, bytes_text(&line), 0, 2);

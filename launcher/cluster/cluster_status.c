@@ -1,10 +1,7 @@
 /* Decodes the status of a cluster. launcher/supervisor/process/status.c encodes it. */
 #include "launcher/cluster/cluster_status.h"
 
-static bool field_true(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
+#include "launcher/cluster/status_fields.h"
 
 const char *obstacle_name(enum obstacle obstacle)
 {
@@ -26,43 +23,43 @@ static enum obstacle obstacle_named(const char *name)
 static struct server_status server_status_of(const json_t *row)
 {
     struct server_status s = {
-        .id = field_number(row, "id", 0),
-        .name = field_string(row, "name"),
-        .engine = field_string(row, "engine"),
-        .version = field_string(row, "version"),
-        .cfg = field_string(row, "cfg"),
-        .observer = field_true(row, "observer"),
-        .is_member = !json_is_false(json_object_get(row, "member")),
-        .is_stale = field_true(row, "stale"),
-        .other_ensemble = field_true(row, "other_ensemble"),
-        .skips_fsync = json_is_false(json_object_get(row, "force_sync")),
-        .group = field_number(row, "group", 0),
-        .weight = field_number(row, "weight", 0),
+        .id = FIELD(row, status_server, id),
+        .name = FIELD(row, status_server, name),
+        .engine = FIELD(row, status_server, engine),
+        .version = FIELD(row, status_server, version),
+        .cfg = FIELD(row, status_server, cfg),
+        .observer = FIELD(row, status_server, observer),
+        .is_member = !json_is_false(FIELD_JSON(row, status_server, member)),
+        .is_stale = FIELD(row, status_server, stale),
+        .other_ensemble = FIELD(row, status_server, other_ensemble),
+        .skips_fsync = json_is_false(FIELD_JSON(row, status_server, force_sync)),
+        .group = FIELD(row, status_server, group),
+        .weight = FIELD(row, status_server, weight),
 
-        .client = field_string(row, "client"),
-        .quorum_port = field_number(row, "quorum", 0),
-        .election_port = field_number(row, "election", 0),
-        .admin = field_string(row, "admin"),
-        .metrics = field_string(row, "metrics"),
+        .client = FIELD(row, status_server, client),
+        .quorum_port = FIELD(row, status_server, quorum),
+        .election_port = FIELD(row, status_server, election),
+        .admin = FIELD(row, status_server, admin),
+        .metrics = FIELD(row, status_server, metrics),
 
-        .state = server_state_parse(field_string(row, "state")),
-        .state_text = field_string(row, "state"),
-        .role = role_parse(field_string(row, "role")),
-        .serving = field_true(row, "serving"),
-        .pid = field_number(row, "pid", 0),
-        .leader = field_number(row, "leader", 0),
-        .epoch = field_number(row, "epoch", 0),
-        .zxid = field_number(row, "zxid", 0),
-        .reach = field_number(row, "reach", 0),
+        .state = server_state_parse(FIELD(row, status_server, state)),
+        .state_text = FIELD(row, status_server, state),
+        .role = role_parse(FIELD(row, status_server, role)),
+        .serving = FIELD(row, status_server, serving),
+        .pid = FIELD(row, status_server, pid),
+        .leader = FIELD(row, status_server, leader),
+        .epoch = FIELD(row, status_server, epoch),
+        .zxid = FIELD(row, status_server, zxid),
+        .reach = FIELD(row, status_server, reach),
 
-        .exit = (int)field_number(row, "exit", -1),
-        .signal = field_string(row, "signal"),
-        .last_words = field_string(row, "last"),
-        .obstacle = obstacle_named(field_string(row, "obstacle")),
+        .exit = (int)FIELD_OR(row, status_server, exit, -1),
+        .signal = FIELD(row, status_server, signal),
+        .last_words = FIELD(row, status_server, last),
+        .obstacle = obstacle_named(FIELD(row, status_server, obstacle)),
 
-        .faults = json_object_get(row, "faults"),
-        .weak = json_object_get(row, "weak"),
-        .undo = json_object_get(row, "undo"),
+        .faults = FIELD(row, status_server, faults),
+        .weak = FIELD(row, status_server, weak),
+        .undo = FIELD(row, status_server, undo),
     };
 #define READ(name, member, help) s.name = field_number(row, #name, -1);
     STATUS_NUMBERS(READ)
@@ -72,31 +69,31 @@ static struct server_status server_status_of(const json_t *row)
 struct cluster_status cluster_status_of(const json_t *object)
 {
     struct cluster_status s = {
-        .name = field_string(object, "name"),
-        .dir = field_string(object, "dir"),
-        .connect = field_string(object, "connect"),
-        .headless = field_string(object, "headless"),
-        .tls = field_string(object, "tls"),
-        .authenticates = field_true(object, "sasl") || field_true(object, "kerberos"),
-        .attached = json_object_get(object, "attached") != NULL,
-        .probes = field_true(object, "probe"),
-        .supervisor = field_number(object, "supervisor", 0),
-        .sync_limit_ms = field_number(object, "sync_limit_ms", 0),
+        .name = FIELD(object, status_cluster, name),
+        .dir = FIELD(object, status_cluster, dir),
+        .connect = FIELD(object, status_cluster, connect),
+        .headless = FIELD(object, status_cluster, headless),
+        .tls = FIELD(object, status_cluster, tls),
+        .authenticates = FIELD(object, status_cluster, sasl) || FIELD(object, status_cluster, kerberos),
+        .attached = FIELD_HAS(object, status_cluster, attached),
+        .probes = FIELD(object, status_cluster, probe),
+        .supervisor = FIELD(object, status_cluster, supervisor),
+        .sync_limit_ms = FIELD(object, status_cluster, sync_limit_ms),
 
-        .leader = field_number(object, "leader", 0),
-        .epoch = field_number(object, "epoch", 0),
-        .leader_outside = field_true(object, "leader_outside"),
-        .voters = field_number(object, "voters", 0),
-        .running = field_number(object, "running", 0),
+        .leader = FIELD(object, status_cluster, leader),
+        .epoch = FIELD(object, status_cluster, epoch),
+        .leader_outside = FIELD(object, status_cluster, leader_outside),
+        .voters = FIELD(object, status_cluster, voters),
+        .running = FIELD(object, status_cluster, running),
         .votes = votes_of(object),
-        .stopped_us = field_number(object, "stopped_us", 0),
-        .stopped_cause = outage_cause_named(field_string(object, "stopped_cause")),
+        .stopped_us = FIELD(object, status_cluster, stopped_us),
+        .stopped_cause = outage_cause_named(FIELD(object, status_cluster, stopped_cause)),
 
-        .faults = json_object_get(object, "faults"),
-        .broken = json_object_get(object, "broken"),
+        .faults = FIELD(object, status_cluster, faults),
+        .broken = FIELD(object, status_cluster, broken),
     };
 
-    const json_t *rows = json_object_get(object, "servers");
+    const json_t *rows = FIELD(object, status_cluster, servers);
     for (; s.n < json_array_size(rows) && s.n < MEMBERS_MOST; s.n++)
         s.servers[s.n] = server_status_of(json_array_get(rows, s.n));
     return s;
@@ -104,7 +101,7 @@ struct cluster_status cluster_status_of(const json_t *object)
 
 struct cluster_status cluster_status_in(const json_t *end)
 {
-    return cluster_status_of(json_object_get(end, "cluster"));
+    return cluster_status_of(FIELD(end, result_line, cluster));
 }
 
 const struct server_status *cluster_status_server(const struct cluster_status *s, int64_t id)

@@ -13,7 +13,7 @@ struct status_cluster {
 
 /* An element of `servers`. */
 struct status_server {
-    const char *name, *engine, *version, *cfg, *client, *admin, *metrics, *state, *role, *signal, *last;
+    const char *name, *engine, *version, *cfg, *client, *admin, *metrics, *state, *role, *signal, *last, *obstacle;
     bool observer, member, stale, other_ensemble, force_sync, serving;
     int64_t id, group, weight, quorum, election, pid, leader, epoch, zxid, reach, exit;
     json_t *faults, *weak, *undo;

@@ -15,7 +15,7 @@
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/remote.h"
@@ -130,7 +130,7 @@ static int start(struct attaching *a, json_t **end)
 
 static int show(struct attaching *a, json_t *end)
 {
-    json_t *cluster = json_object_get(end, "cluster");
+    json_t *cluster = FIELD(end, result_line, cluster);
     const struct cluster_status status = cluster_status_of(cluster);
     size_t silent = 0;
     servers_each(server, &status) silent += server->state == SERVER_UNREACHABLE;

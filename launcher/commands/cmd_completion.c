@@ -12,6 +12,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
@@ -291,8 +292,8 @@ static bool put_znodes(struct bytes *out, const struct typed *t)
     const char *slash = strrchr(t->value, '/'), *literal;
     json_t *status = slash && *t->value == '/' ? status_of(&t->g) : NULL;
     if (!status) return false;
-    struct zk_config config = {.hosts = field_string(status, "connect"),
-                               .tls = security_client(field_string(status, "dir")),
+    struct zk_config config = {.hosts = FIELD(status, status_cluster, connect),
+                               .tls = security_client(FIELD(status, status_cluster, dir)),
                                .timeout = ZNODES_WITHIN_MS};
     struct zk *zk = zk_open(&config, &literal);
     char *folder = slash == t->value ? xstrdup("/") : xasprintf("%.*s", (int)(slash - t->value), t->value);

@@ -11,6 +11,7 @@
 #include "launcher/cluster/running.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/program.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "os/clock.h"
 
@@ -39,7 +40,7 @@ static json_t *await_status(struct control *control, const char *dir, int64_t de
         int64_t left_ms = (deadline_us - clock_us()) / 1000;
         json_t *line = control_next(control, left_ms > 0 ? (int)left_ms : 0, &timed_out);
         if (!line) break;
-        cluster = json_incref(json_object_get(line, "cluster"));
+        cluster = json_incref(FIELD(line, result_line, cluster));
         json_decref(line);
     }
     control_close(control);

@@ -17,6 +17,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/boot.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/globals.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/twin/setup.h"
@@ -133,7 +134,7 @@ static int foreground_stay(struct globals *g)
 
 static void print_up(const struct globals *g, const json_t *end, const char *call, const struct twin_setup *setup)
 {
-    json_t *cluster = json_object_get(end, "cluster");
+    json_t *cluster = FIELD(end, result_line, cluster);
     if (g->json) {
         if (setup->source.n) json_object_set_new(cluster, "like", twin_setup_json(setup));
         talk_json(cluster);
@@ -141,8 +142,8 @@ static void print_up(const struct globals *g, const json_t *end, const char *cal
     }
     struct bytes b = {0};
     const struct cluster_status status = cluster_status_of(cluster);
-    bool already = strcmp(field_string(end, "outcome"), "already-up") == 0;
-    if (field_number(end, "exit", EXIT_FAILED) == EXIT_DONE) {
+    bool already = strcmp(FIELD(end, result_line, outcome), "already-up") == 0;
+    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE) {
         server_count_put(&b, &status);
         bytes_printf(&b, " %s", already ? "already up" : "up in ");
         if (!already) put_duration(&b, clock_us() - g->started_us);
@@ -168,7 +169,7 @@ static int start(const struct globals *g, const struct boot *boot, const struct 
     int exit = boot_cluster(boot, &control, &end);
     if (exit) return exit;
     talk_notice(end);
-    if (json_object_get(end, "cluster")) print_up(g, end, boot->cluster->call, setup);
+    if (FIELD(end, result_line, cluster)) print_up(g, end, boot->cluster->call, setup);
     exit = talk_end(end);
     control_close(&control);
     return exit;

@@ -12,6 +12,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion.h"
@@ -101,7 +102,7 @@ static void print_broken(const struct cluster_status *cluster)
 
 static void print_end(const struct globals *g, const json_t *end)
 {
-    const json_t *cluster = json_object_get(end, "cluster");
+    const json_t *cluster = FIELD(end, result_line, cluster);
     if (g->json) {
         if (cluster) talk_json(cluster);
         return;
@@ -109,7 +110,7 @@ static void print_end(const struct globals *g, const json_t *end)
 
     const struct cluster_status status = cluster_status_of(cluster);
     print_broken(&status);
-    if (field_number(end, "exit", EXIT_FAILED) != EXIT_DONE || !status.leader) return;
+    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) != EXIT_DONE || !status.leader) return;
     printf("leader zoo%" PRId64 ", epoch %" PRId64 "\n", status.leader, status.epoch);
 }
 

@@ -14,16 +14,6 @@ struct event_line event_line_of(const json_t *line)
                                .line = (json_t *)line};
 }
 
-int64_t event_line_number(const struct event_line *event, const char *key, int64_t missing)
-{
-    return field_number(event->line, key, missing);
-}
-
-const char *event_line_text(const struct event_line *event, const char *key)
-{
-    return field_string(event->line, key);
-}
-
 int64_t field_number(const json_t *object, const char *key, int64_t missing)
 {
     const json_t *v = json_object_get(object, key);
@@ -51,11 +41,6 @@ const char *field_string(const json_t *object, const char *key)
 bool field_flag(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
-}
-
-bool field_lists(const json_t *object, const char *key, int64_t number)
-{
-    return numbers_contain(json_object_get(object, key), number);
 }
 
 bool numbers_contain(const json_t *array, int64_t number)

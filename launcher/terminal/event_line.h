@@ -26,9 +26,6 @@ int64_t field_number_or_zero(const json_t *object, const char *key);
 const char *field_string(const json_t *object, const char *key);
 const char *field_string_or(const json_t *object, const char *key, const char *missing);
 bool field_flag(const json_t *object, const char *key);
-int64_t event_line_number(const struct event_line *event, const char *key, int64_t missing);
-const char *event_line_text(const struct event_line *event, const char *key);
-bool field_lists(const json_t *object, const char *key, int64_t number);
 
 /* Returns true if the array contains the number. */
 bool numbers_contain(const json_t *array, int64_t number);

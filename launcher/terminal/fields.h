@@ -93,6 +93,17 @@ struct any_event {
 /* The further fields of an event that `postmortem` has derived from logs. */
 struct inferred_event {
     const char *inferred, *brief; /* the conclusion as a sentence, and in a few words */
+    const char *finding, *unknown, *doubt;
+    json_t *lines, *advice;
+    int64_t client; /* the number of the client that it is about */
+
+    /* An outage, or a finding that lasts. */
+    int64_t outage, until, leader, assumed_timeout_us;
+    bool certain, guess, lacks_lines, may_be_shorter, may_be_longer, may_begin_earlier;
+    json_t *leader_lines;
+
+    /* The end of a session. */
+    const char *blame, *cause, *text;
 };
 
 /* An element of the field `writes` of an event. */

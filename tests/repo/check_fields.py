@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""The tables of events in docs/events.md and of requests in docs/json.md match the rows of trace_rows.h and request_rows.h, and the launcher reads
-events only through FIELD().
+"""The tables of docs/events.md match the rows of trace_rows.h, request_rows.h declares each field that a verb sends, and FIELD() rejects a wrong key.
 
 UPDATE=1 writes the tables anew, between the lines "NAME: generated" and "NAME: end".
 """
@@ -14,7 +13,7 @@ import sys
 from pathlib import Path
 
 TOP = Path(os.environ.get("srcdir", "."))
-PROGRAM = Path(os.environ.get("top_builddir", ".")) / "pseudo-cluster"
+PROGRAM = Path(os.environ.get("top_builddir", ".")).resolve() / "pseudo-cluster"
 CC = shlex.split(os.environ.get("CC", "cc"))
 
 # The preprocessor turns the rows into Python.
@@ -56,7 +55,7 @@ def event_tables() -> dict[str, str]:
 
 
 def request_fields() -> dict[str, list[str]]:
-    """Returns the fields of each request. The key "" has those of all requests."""
+    """Returns the fields of each request."""
     fields_of: dict[str, list[str]] = {}
     for names, fields in rows("launcher/terminal/request_rows.h"):
         for name in names.split(" "):
@@ -64,15 +63,12 @@ def request_fields() -> dict[str, list[str]]:
     return fields_of
 
 
-def verb_fields() -> dict[str, list[str]]:
-    """Returns the fields that the operands and options of each verb set."""
-
-    def help_of(*words: str) -> list[dict]:
-        done = subprocess.run([PROGRAM, "--json", "help", *words], check=True, capture_output=True, text=True)
-        return [json.loads(line) for line in done.stdout.splitlines()]
-
-    commands = [help_of(command["name"])[0] for command in help_of()]
-    return {c["name"]: c["verb"]["takes"].split() + [option["key"] for option in c["verb"]["options"]] for c in commands if "verb" in c}
+def check_requests() -> list[str]:
+    done = subprocess.run([PROGRAM, "--json", "help"], check=True, capture_output=True, text=True)
+    verbs = [command["verb"] for command in map(json.loads, done.stdout.splitlines()) if "verb" in command]
+    declared = request_fields()
+    missing = [(verb["name"], key) for verb in verbs for key in verb["request"] if key not in declared.get(verb["name"], [])]
+    return [f"request_rows.h lacks the field `{key}` of `{name}`" for name, key in missing] if verbs else ["the help lists no verb"]
 
 
 def check_page(name: str, tables: dict[str, str]) -> list[str]:
@@ -102,7 +98,7 @@ def check_compiler() -> list[str]:
 
 
 def main() -> int:
-    checks = [check_page("docs/events.md", event_tables()), check_compiler()]
+    checks = [check_page("docs/events.md", event_tables()), check_requests(), check_compiler()]
     for problems in checks:
         for problem in problems:
             print(problem)

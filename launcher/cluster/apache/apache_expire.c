@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "control/znode_owner.h"
+#include "launcher/cluster/members/adapter.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/zk_run.h"
 #include "launcher/cluster/view.h"
@@ -233,9 +234,9 @@ struct apache_expiry *apache_expire(struct event_base *base, const char *host, u
     struct apache_expiry *x = xcalloc(1, sizeof *x);
     *x = (struct apache_expiry){.base = base, .host = host, .port = port, .gone = gone, .done = done, .arg = arg};
     x->again = evtimer_new(base, on_again, x);
-    x->wanted = (int64_t)strtoull(field_string(message, "session"), NULL, 16);
-    x->path = path_of(field_string(message, "owner"));
-    x->spares = strcmp(field_string(message, "cmd"), "owner") == 0;
+    x->wanted = (int64_t)strtoull(FIELD_TEXT(message, control_message, session), NULL, 16);
+    x->path = path_of(FIELD(message, control_message, owner));
+    x->spares = strcmp(FIELD(message, control_message, cmd), "owner") == 0;
     again(x);
     return x;
 }

@@ -324,7 +324,7 @@ static void answer(struct apache *a, int64_t id, const char *key, json_t *value)
 
 static int64_t id_of(const json_t *message)
 {
-    return field_number(message, "id", 0);
+    return FIELD(message, control_message, id);
 }
 
 /* Only acknowledges the message: the relays carry it out, or the peer does at its own end. */
@@ -335,7 +335,7 @@ static void message_relayed(struct apache *a, const json_t *message)
 
 static void message_clients(struct apache *a, const json_t *message)
 {
-    bool drop = json_is_true(json_object_get(message, "drop")), cut = json_is_true(json_object_get(message, "cut"));
+    bool drop = FIELD(message, control_message, drop), cut = FIELD(message, control_message, cut);
     int64_t share = field_number(message, drop ? "drop_share" : "cut_share", SHARE_ALL);
     size_t n = a->host.clients(a->host.arg, share, drop);
     answer(a, id_of(message), "dropped", json_integer(drop || cut ? (json_int_t)n : 0));
@@ -350,7 +350,7 @@ static void message_stepdown(struct apache *a, const json_t *message)
 
 static void message_clock(struct apache *a, const json_t *message)
 {
-    bool ok = apache_clock_shift(a->member->id, field_number(message, "shift_ms", 0));
+    bool ok = apache_clock_shift(a->member->id, FIELD(message, control_message, shift_ms));
     answer(a, id_of(message), ok ? NULL : "error",
            ok ? NULL
               : json_string("the server's clock cannot be shifted, because the library wallclock.so was missing when "
@@ -409,9 +409,9 @@ static void message_links(struct apache *a, const json_t *message)
 static void message_certificate(struct apache *a, const json_t *message)
 {
     enum { FIRST = 30805 }; /* the first release that does this for clients */
-    bool quorum = json_is_true(json_object_get(message, "quorum"));
+    bool quorum = FIELD(message, control_message, quorum);
     enum certificate_use use = quorum ? CERTIFICATE_FOR_SERVERS : CERTIFICATE_FOR_CLIENTS;
-    const char *file = field_string(message, "file");
+    const char *file = FIELD(message, control_message, file);
     char *why = NULL;
     if (!quorum && a->release && a->release < FIRST) {
         answer(a, id_of(message), "error",
@@ -454,8 +454,8 @@ static void take_message(void *arg, const json_t *message)
                     {"clock", message_clock},  {"expire", message_expire},           {"reconfig", message_reconfig},
                     {"links", message_links},  {"certificate", message_certificate}, {"step", message_step}};
     struct apache *a = arg;
-    const char *cmd = field_string(message, "cmd");
-    int64_t id = field_number(message, "id", 0);
+    const char *cmd = FIELD(message, control_message, cmd);
+    int64_t id = FIELD(message, control_message, id);
     if (strcmp(cmd, "status") == 0) {
         a->status_id = id;
         if (clock_us() - a->answered_us < FRESH_US)

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/members/adapter.h"
 #include "launcher/cluster/network/zk_run.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
@@ -59,12 +60,12 @@ struct apache_reconfig *apache_reconfig(struct event_base *base, const char *hos
                                         void (*done)(void *arg, int32_t error), void *arg)
 {
     const char *why, *user = super_user();
-    struct slice members = slice_str(field_string(message, "members"));
+    struct slice members = slice_str(FIELD(message, control_message, members));
     struct zk *zk = zk_open(&(struct zk_config){.host = host, .port = port, .timeout = TIMEOUT_MS, .own = true}, &why);
     struct apache_reconfig *x = xcalloc(1, sizeof *x);
     *x = (struct apache_reconfig){zk_run_start(base, zk, on_end, x), ZK_CONNECTION_LOSS, done, arg};
     zk_auth(zk, "digest", slice_str(user ? user : ""), NULL, NULL);
-    zk_reconfig(zk, SLICE_NULL, SLICE_NULL, members, field_number(message, "version", -1), on_reply, x);
+    zk_reconfig(zk, SLICE_NULL, SLICE_NULL, members, FIELD_OR(message, control_message, version, -1), on_reply, x);
     return x;
 }
 

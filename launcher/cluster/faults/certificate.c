@@ -10,13 +10,13 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/terminal/operands.h"
 
 static const char *check(json_t *request)
 {
-    bool renewed = strcmp(json_string_value(json_object_get(request, "mode")), "renewed") == 0;
-    return renewed && field_number(request, "for_ms", 0)
+    bool renewed = strcmp(FIELD_OR(request, certificate_request, mode, NULL), "renewed") == 0;
+    return renewed && FIELD(request, any_request, for_ms)
                ? "--for cannot be combined with `renewed`, because a renewed certificate is not a fault"
                : NULL;
 }
@@ -39,8 +39,8 @@ static char *take(json_t *request, size_t n, char *const *words)
 
 static void store(json_t *faults, const json_t *request)
 {
-    const char *mode = field_string(request, "mode");
-    const char *field = json_is_true(json_object_get(request, "quorum")) ? "quorum_certificate" : "certificate";
+    const char *mode = FIELD(request, certificate_request, mode);
+    const char *field = FIELD(request, certificate_request, quorum) ? "quorum_certificate" : "certificate";
     json_object_del(faults, field);
     if (strcmp(mode, "renewed") != 0) json_object_set_new(faults, field, json_string(mode));
 }
@@ -57,7 +57,8 @@ static void describe(json_t *lines, const json_t *faults)
                   "certificate of an unknown CA: other servers reject new connections"},
                  {"revoked", "revoked certificate: clients that check revocation cannot reconnect",
                   "revoked certificate: other servers that check revocation reject new connections"}};
-    const char *clients = field_string(faults, "certificate"), *servers = field_string(faults, "quorum_certificate");
+    const char *clients = FIELD(faults, status_faults, certificate),
+               *servers = FIELD(faults, status_faults, quorum_certificate);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (strcmp(clients, texts[i].mode) != 0) continue;
         fault_line(lines, "certificate", texts[i].for_clients);
@@ -72,8 +73,9 @@ static void describe(json_t *lines, const json_t *faults)
 
 static void headline(struct bytes *b, const char *who, const json_t *request)
 {
-    bool quorum = json_is_true(json_object_get(request, "quorum"));
-    bytes_printf(b, "certificate%s: %s; %s", quorum ? " for other servers" : "", who, field_string(request, "mode"));
+    bool quorum = FIELD(request, certificate_request, quorum);
+    bytes_printf(b, "certificate%s: %s; %s", quorum ? " for other servers" : "", who,
+                 FIELD(request, certificate_request, mode));
 }
 
 const struct fault fault_certificate = {

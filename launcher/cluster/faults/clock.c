@@ -3,8 +3,8 @@
  * The wall clock is used only in transactions. A restart resets it. */
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
@@ -15,34 +15,34 @@ static char *take(json_t *request, size_t n, char *const *words)
     if (n > 2) return xasprintf("unexpected argument '%s'", words[2]);
     char *why = take_offset(request, words[1]);
     if (why) return why;
-    json_object_set_new(request, "reset", json_boolean(field_number(request, "shift_ms", 0) == 0));
+    json_object_set_new(request, "reset", json_boolean(FIELD(request, clock_request, shift_ms) == 0));
     return take_target(request, 1, words);
 }
 
 static void store(json_t *faults, const json_t *request)
 {
-    fault_put_number(faults, "clock_ms", field_number(request, "shift_ms", 0));
+    fault_put_number(faults, "clock_ms", FIELD(request, clock_request, shift_ms));
 }
 
 static void describe(json_t *lines, const json_t *faults)
 {
     struct bytes b = {0};
     bytes_printf(&b, "transaction clock ");
-    put_shift(&b, field_number(faults, "clock_ms", 0));
+    put_shift(&b, FIELD(faults, status_faults, clock_ms));
     fault_line_take(lines, "clock", &b);
-    fault_brief(lines, "clock %+g s", (double)field_number(faults, "clock_ms", 0) / 1000);
+    fault_brief(lines, "clock %+g s", (double)FIELD(faults, status_faults, clock_ms) / 1000);
 }
 
 static void headline(struct bytes *b, const char *who, const json_t *request)
 {
-    int64_t ms = field_number(request, "shift_ms", 0);
+    int64_t ms = FIELD(request, clock_request, shift_ms);
     bytes_printf(b, "transaction clock: %s, %s", who, ms ? "" : "reset");
     if (ms) put_shift(b, ms);
 }
 
 static void put(json_t *message, const json_t *faults)
 {
-    json_object_set_new(message, "shift_ms", json_integer((json_int_t)field_number(faults, "clock_ms", 0)));
+    json_object_set_new(message, "shift_ms", json_integer((json_int_t)FIELD(faults, status_faults, clock_ms)));
 }
 
 /* --- torture --- */

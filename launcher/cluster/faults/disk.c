@@ -6,8 +6,8 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
@@ -31,15 +31,15 @@ static char *take(json_t *request, size_t n, char *const *words)
 
 static void store(json_t *faults, const json_t *request)
 {
-    const char *mode = field_string(request, "mode");
+    const char *mode = FIELD(request, disk_request, mode);
     json_object_del(faults, "disk");
     if (strcmp(mode, "ok") != 0) json_object_set_new(faults, "disk", json_string(mode));
-    fault_put_number(faults, "disk_slow_us", strcmp(mode, "slow") == 0 ? field_number(request, "slow_us", 0) : 0);
+    fault_put_number(faults, "disk_slow_us", strcmp(mode, "slow") == 0 ? FIELD(request, disk_request, slow_us) : 0);
 }
 
 static void describe(json_t *lines, const json_t *faults)
 {
-    const char *mode = field_string(faults, "disk");
+    const char *mode = FIELD(faults, status_faults, disk);
     struct bytes b = {0};
     if (strcmp(mode, "slow") != 0) {
         bool full = strcmp(mode, "full") == 0;
@@ -50,34 +50,34 @@ static void describe(json_t *lines, const json_t *faults)
         return;
     }
     bytes_printf(&b, "slow disk: +");
-    put_duration(&b, field_number(faults, "disk_slow_us", 0));
+    put_duration(&b, FIELD(faults, status_faults, disk_slow_us));
     bytes_printf(&b, " per fsync");
     fault_line_take(lines, "disk-slow", &b);
-    fault_brief(lines, "disk slow by %g ms", (double)field_number(faults, "disk_slow_us", 0) / US_PER_MS);
+    fault_brief(lines, "disk slow by %g ms", (double)FIELD(faults, status_faults, disk_slow_us) / US_PER_MS);
 }
 
 static void headline(struct bytes *b, const char *who, const json_t *request)
 {
-    const char *mode = field_string(request, "mode");
+    const char *mode = FIELD(request, disk_request, mode);
     bool slow = strcmp(mode, "slow") == 0;
     bytes_printf(b, "disk: %s; %s", who,
                  slow                        ? "slow, each fsync takes an additional "
                  : strcmp(mode, "full") == 0 ? "full, the server exits at its next write"
                  : strcmp(mode, "eio") == 0  ? "I/O errors, the server exits at its next write"
                                              : "repaired");
-    if (slow) put_duration(b, field_number(request, "slow_us", 0));
+    if (slow) put_duration(b, FIELD(request, disk_request, slow_us));
 }
 
 static const char *fatal(const json_t *faults)
 {
-    const char *mode = field_string(faults, "disk");
+    const char *mode = FIELD(faults, status_faults, disk);
     return strcmp(mode, "full") == 0 ? "its disk is full" : strcmp(mode, "eio") == 0 ? "its disk fails with EIO" : NULL;
 }
 
 static void put(json_t *message, const json_t *faults)
 {
-    const char *mode = field_string(faults, "disk");
-    int64_t us = field_number(faults, "disk_slow_us", 0);
+    const char *mode = FIELD(faults, status_faults, disk);
+    int64_t us = FIELD(faults, status_faults, disk_slow_us);
     json_object_set_new(message, "mode", json_string(*mode ? mode : "ok"));
     json_object_set_new(message, "ms", json_integer((json_int_t)(us + US_PER_MS - 1) / US_PER_MS));
 }

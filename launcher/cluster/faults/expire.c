@@ -4,11 +4,12 @@
  * committed. */
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
 {
-    bool owner = json_object_get(request, "owner"), all = json_is_true(json_object_get(request, "all"));
+    bool owner = FIELD_JSON(request, expire_request, owner), all = FIELD(request, expire_request, all);
     if (n + owner + all != 1) return xstrdup("specify exactly one of these: SESSION, --owner PATH or --all");
     if (n == 0) return NULL;
     return take_session_id(request, "session", words[0]);

@@ -3,8 +3,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
@@ -26,18 +26,19 @@ static char *take(json_t *request, size_t n, char *const *words)
 /* "kdc_problem" is set by the supervisor if the process has exited by itself. */
 static void store(json_t *faults, const json_t *request)
 {
-    const char *mode = field_string(request, "mode");
+    const char *mode = FIELD(request, kerberos_request, mode);
     if (strcmp(mode, "down") == 0) json_object_set_new(faults, "kdc_down", json_true());
     if (strcmp(mode, "up") == 0) json_object_del(faults, "kdc_down");
     if (strcmp(mode, "up") == 0) json_object_del(faults, "kdc_problem");
-    if (strcmp(mode, "clock") == 0) fault_put_number(faults, "kdc_clock_ms", field_number(request, "shift_ms", 0));
+    if (strcmp(mode, "clock") == 0)
+        fault_put_number(faults, "kdc_clock_ms", FIELD(request, kerberos_request, shift_ms));
 }
 
 static void describe(json_t *lines, const json_t *faults)
 {
-    const char *problem = field_string(faults, "kdc_problem");
+    const char *problem = FIELD(faults, status_faults, kdc_problem);
     struct bytes b = {0};
-    if (json_object_get(faults, "kdc_down")) {
+    if (FIELD_HAS(faults, status_faults, kdc_down)) {
         fault_line(lines, "kerberos", "the Kerberos KDC is down: clients without a ticket cannot authenticate");
     } else if (*problem) {
         bytes_printf(&b, "the Kerberos KDC has exited: %s", problem);
@@ -45,7 +46,7 @@ static void describe(json_t *lines, const json_t *faults)
         json_object_set_new(json_array_get(lines, 0), "verb", json_string("")); /* no command has caused it */
     } else {
         bytes_printf(&b, "clock of the Kerberos KDC ");
-        put_shift(&b, field_number(faults, "kdc_clock_ms", 0));
+        put_shift(&b, FIELD(faults, status_faults, kdc_clock_ms));
         bytes_printf(&b, ": servers reject tickets if the clock is shifted by more than 5 minutes");
         fault_line_take(lines, "kerberos", &b);
     }
@@ -53,8 +54,8 @@ static void describe(json_t *lines, const json_t *faults)
 
 static void headline(struct bytes *b, const char *who, const json_t *request)
 {
-    const char *mode = field_string(request, "mode");
-    int64_t ms = field_number(request, "shift_ms", 0);
+    const char *mode = FIELD(request, kerberos_request, mode);
+    int64_t ms = FIELD(request, kerberos_request, shift_ms);
     (void)who;
     bytes_printf(b, "kerberos: %s",
                  strcmp(mode, "down") == 0 ? "the KDC is down"

@@ -3,8 +3,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 
 /* Joins words without the blanks around commas and slashes. Returns false if only a blank separates two targets,
  * because "1 2" could also mean zoo12. */
@@ -36,17 +36,18 @@ static char *take(json_t *request, size_t n, char *const *words)
 /* The supervisor selects the sides, and sets "parted": it has a bit for the index of each server on another side. */
 static void store(json_t *faults, const json_t *request)
 {
-    fault_put_number(faults, "parted", field_number(faults, "parted", 0) | field_number(request, "parted", 0));
+    fault_put_number(faults, "parted",
+                     FIELD(faults, status_faults, parted) | FIELD(request, partition_request, parted));
 }
 
 static void forget(json_t *faults, size_t healed)
 {
-    fault_put_number(faults, "parted", field_number(faults, "parted", 0) & ~(int64_t)(UINT64_C(1) << healed));
+    fault_put_number(faults, "parted", FIELD(faults, status_faults, parted) & ~(int64_t)(UINT64_C(1) << healed));
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)
 {
-    uint64_t parted = (uint64_t)field_number(faults, "parted", 0);
+    uint64_t parted = (uint64_t)FIELD(faults, status_faults, parted);
     for (size_t i = 0; i < l->n; i++) l->parted[server][i] = parted >> i & 1;
 }
 

@@ -189,8 +189,8 @@ static void on_answer(void *arg, const struct fourletter_answer *a)
 static void take_order(void *arg, const json_t *order)
 {
     struct foreign *f = arg;
-    int64_t id = field_number(order, "id", 0);
-    if (strcmp(field_string(order, "cmd"), "status") != 0) {
+    int64_t id = FIELD(order, control_message, id);
+    if (strcmp(FIELD(order, control_message, cmd), "status") != 0) {
         adapter_event(f->channel, json_pack("{s:s, s:I, s:s}", "fact", "answer", "id", (json_int_t)id, "error",
                                             "it is attached read-only"));
         return;

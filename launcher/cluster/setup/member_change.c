@@ -14,7 +14,7 @@
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/cluster/setup/security.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 
 /* --- the request --- */
@@ -53,16 +53,16 @@ static bool read_engine(struct member_change *change, const char *engine, const 
 
 bool member_change_read(struct member_change *change, const json_t *request, char **why)
 {
-    const json_t *lines = json_object_get(request, "set");
-    const char *engine = field_string(request, "engine");
+    const json_t *lines = FIELD(request, restart_request, set);
+    const char *engine = FIELD(request, restart_request, engine);
     struct bytes sets = {0};
-    *change = (struct member_change){.moves = json_is_true(json_object_get(request, "new_address"))};
+    *change = (struct member_change){.moves = FIELD(request, restart_request, new_address)};
     for (size_t i = 0; i < json_array_size(lines) && !*why; i++) {
         const char *line = json_string_value(json_array_get(lines, i));
         if (!(*why = line_problem(line ? line : ""))) bytes_printf(&sets, "%s\n", line);
     }
     if (sets.len) change->sets = bytes_text(&sets);
-    return !*why && (!*engine || read_engine(change, engine, field_string(request, "home"), why));
+    return !*why && (!*engine || read_engine(change, engine, FIELD(request, restart_request, home), why));
 }
 
 void member_change_free(struct member_change *change)

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 enum { SIDS = 256 };
 
@@ -37,10 +38,10 @@ static void find_positions(struct position_in_election all[SIDS], const struct i
         struct position_in_election *own = &all[event->sid];
         bool in_time = event->at_us <= i->marks[MARK_ELECTED];
         if (event->kind == TRACE_EXITED && in_time) own->stands = false;
-        if (event->kind != TRACE_VOTE || event_line_number(event, "leader", -1) != event->sid) continue;
-        int64_t epoch = event_line_number(event, "epoch", 0);
+        if (event->kind != TRACE_VOTE || FIELD_OR(event, TRACE_VOTE, leader, -1) != event->sid) continue;
+        int64_t epoch = FIELD(event, TRACE_VOTE, epoch);
         if (in_time || (!own->stands && epoch < i->epoch))
-            *own = (struct position_in_election){true, !in_time, epoch, event_line_number(event, "zxid", 0)};
+            *own = (struct position_in_election){true, !in_time, epoch, FIELD(event, TRACE_VOTE, zxid)};
     }
 }
 
@@ -65,7 +66,7 @@ static void put_criterion(struct bytes *b, const struct position_in_election *wi
 int64_t logged_id(const struct events_log *log, int64_t sid)
 {
     const json_t *pairs =
-        log->n_events && log->events[0].kind == TRACE_LOGS ? json_object_get(log->events[0].line, "ids") : NULL;
+        log->n_events && log->events[0].kind == TRACE_LOGS ? FIELD(log->events[0].line, TRACE_LOGS, ids) : NULL;
     for (size_t i = 0; i < json_array_size(pairs); i++) {
         const json_t *pair = json_array_get(pairs, i);
         if (json_integer_value(json_array_get(pair, 0)) == sid) return json_integer_value(json_array_get(pair, 1));

@@ -9,11 +9,6 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 
-static bool has_text(const struct event_line *event, const char *key, const char *text)
-{
-    return strcmp(event_line_text(event, key), text) == 0;
-}
-
 void step_put_title(struct bytes *b, const struct event_line *step)
 {
     const struct step_trap trap = at_step_of(step->line);
@@ -54,7 +49,8 @@ static void put_received(struct bytes *b, const struct sequel *s)
 {
     int64_t n = FIELD_OR(s->synced, TRACE_SYNCED, transactions, -1), leader = FIELD(s->synced, TRACE_SYNCED, leader);
     bytes_printf(b, "received a %s", FIELD(s->synced, TRACE_SYNCED, mode));
-    if (n >= 0 && has_text(s->synced, "mode", "DIFF")) bytes_printf(b, " with %" PRId64 " transaction%s", n, plural(n));
+    if (n >= 0 && strcmp(FIELD(s->synced, TRACE_SYNCED, mode), "DIFF") == 0)
+        bytes_printf(b, " with %" PRId64 " transaction%s", n, plural(n));
     if (leader > 0) bytes_printf(b, " from zoo%" PRId64, leader);
     if (s->truncated) bytes_printf(b, ", and truncated its log to remove transactions that the leader did not have");
 }
@@ -73,7 +69,7 @@ void step_put_sequel(struct bytes *b, const struct events_log *log, size_t at)
     else if (s.end->kind == TRACE_STEP)
         bytes_printf(b, "was %s at step %s", step_fault_done(at_step_of(s.end->line).fault),
                      FIELD(s.end, TRACE_STEP, at));
-    else if (has_text(s.end, "state", "leading"))
+    else if (strcmp(FIELD(s.end, TRACE_SERVING, state), "leading") == 0)
         bytes_printf(b, "became the leader of epoch %" PRId64, FIELD(s.end, TRACE_SERVING, epoch));
     else if (s.synced)
         put_received(b, &s);

@@ -9,7 +9,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/cluster/status_fields.h"
 
 bool is_ended_by_fault(const struct server_status *server)
 {
@@ -112,9 +112,9 @@ static int64_t choose(const struct cluster_status *cluster, bool (*holds)(const 
  * impossible. */
 static int choose_in_group(const struct cluster_status *cluster, const json_t *group, bool *ids)
 {
-    int64_t number = field_number(group, "group", 0), running = field_number(group, "running", 0);
+    int64_t number = FIELD(group, status_group, group), running = FIELD(group, status_group, running);
     int chosen = 0;
-    while (running <= field_number(group, "weight", 0) / 2) {
+    while (running <= FIELD(group, status_group, weight) / 2) {
         const struct server_status *best = NULL;
         servers_each(server, cluster) {
             if (server->id <= 0 || server->id > MEMBERS_MOST || ids[server->id]) continue;

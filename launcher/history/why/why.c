@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/availability.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/strays.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
@@ -55,7 +56,7 @@ static bool had_role_at_first(const struct why_scene *s, int64_t server, size_t 
     size_t first = why_last(s->log, TRACE_READY, server, serving);
     size_t state = why_last(s->log, TRACE_STATE, server, serving);
     size_t earlier = state != SIZE_MAX ? why_last(s->log, TRACE_STATE, server, state) : SIZE_MAX;
-    return first != SIZE_MAX && event_line_number(&s->log->events[first], "within_us", 1) == 0 &&
+    return first != SIZE_MAX && FIELD_OR(&s->log->events[first], any_event, within_us, 1) == 0 &&
            (earlier == SIZE_MAX || earlier < first);
 }
 
@@ -75,7 +76,8 @@ size_t why_last_fault(const struct events_log *log, const char *verb, int64_t se
 {
     for (size_t at = SIZE_MAX; (at = why_last(log, TRACE_FAULT, 0, at)) != SIZE_MAX;) {
         const struct event_line *f = &log->events[at];
-        if (strcmp(event_line_text(f, "verb"), verb) == 0 && (!server || field_lists(f->line, "targets", server)))
+        if (strcmp(FIELD(f, any_event, verb), verb) == 0 &&
+            (!server || numbers_contain(FIELD(f, TRACE_FAULT, targets), server)))
             return at;
         if (at == 0) break;
     }
@@ -180,7 +182,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
     const struct events_run *run = &s->log->runs[s->log->n_runs - 1];
     size_t attached = why_last(s->log, TRACE_ATTACHED, 0, SIZE_MAX);
     if (attached != SIZE_MAX) {
-        explain_unattached(w, s, run, event_line_text(&s->log->events[attached], "to"));
+        explain_unattached(w, s, run, FIELD(&s->log->events[attached], TRACE_ATTACHED, to));
         return;
     }
     if (!run->ended_us) {
@@ -197,11 +199,11 @@ static void explain_down(struct why *w, const struct why_scene *s)
         for (size_t at = 0; !asked && at < s->log->n_events; at++) {
             const struct event_line *f = &s->log->events[at];
             if (events_run_of(s->log, f) != run || f->kind != TRACE_EXITED) continue;
-            int code = (int)event_line_number(f, "exit", 0);
+            int code = (int)FIELD(f, TRACE_EXITED, exit);
             if (code)
-                why_add(
-                    w, "exit", f->sid, f->at_us,
-                    xasprintf("exited with code %d, %s: %s", code, server_exit_text(code), event_line_text(f, "last")));
+                why_add(w, "exit", f->sid, f->at_us,
+                        xasprintf("exited with code %d, %s: %s", code, server_exit_text(code),
+                                  FIELD(f, TRACE_EXITED, last)));
         }
     }
     why_remedy(w, s, xstrdup(s->up ? s->up : "up"));
@@ -361,7 +363,7 @@ static bool is_prevented(const struct why_scene *s)
     json_t *fault;
     json_array_foreach(s->cluster->broken, i, fault)
     {
-        if (strcmp(field_string(fault, "cause"), "outage") == 0) return true;
+        if (strcmp(FIELD(fault, status_broken, cause), "outage") == 0) return true;
     }
     return false;
 }
@@ -384,7 +386,7 @@ static void explain_election(struct why *w, const struct why_scene *s)
                                  " and are connected to each other, and an election is in progress", false));
     if (at != SIZE_MAX)
         why_add(w, "electing", s->log->events[at].sid, why_time(s, at),
-                xasprintf("lost the leader: %s", event_line_text(&s->log->events[at], "reason")));
+                xasprintf("lost the leader: %s", FIELD(&s->log->events[at], TRACE_LOST_LEADER, reason)));
     add_gone_voters(w, s);
     help(w, s, (struct return_verbs){NULL, NULL});
     why_remedy(w, s, xstrdup("wait leader"));

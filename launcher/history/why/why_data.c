@@ -9,6 +9,7 @@
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 bool why_has_other_data(const struct why_scene *s, const struct server_status *row)
 {
@@ -17,7 +18,7 @@ bool why_has_other_data(const struct why_scene *s, const struct server_status *r
     size_t lost = why_last(s->log, TRACE_LOST_LEADER, id, SIZE_MAX),
            started = why_last(s->log, TRACE_STARTED, id, SIZE_MAX);
     if (lost == SIZE_MAX || (started != SIZE_MAX && started > lost)) return false;
-    return strcmp(event_line_text(&s->log->events[lost], "reason"), reason_text(REASON_OTHER_HISTORY)) == 0;
+    return strcmp(FIELD(&s->log->events[lost], TRACE_LOST_LEADER, reason), reason_text(REASON_OTHER_HISTORY)) == 0;
 }
 
 void why_add_other_data(struct why *w, const struct why_scene *s, const struct server_status *row)

@@ -10,6 +10,7 @@
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 
 const struct event_line *why_logs_event(const struct events_log *log)
@@ -17,19 +18,14 @@ const struct event_line *why_logs_event(const struct events_log *log)
     return log->n_runs == 1 && log->n_events > 0 && log->events[0].kind == TRACE_LOGS ? &log->events[0] : NULL;
 }
 
-static bool has_flag(const struct event_line *event, const char *key)
-{
-    return json_is_true(json_object_get(event->line, key));
-}
-
 static bool is_finding(const struct event_line *event)
 {
-    return json_object_get(event->line, "finding") != NULL;
+    return FIELD_HAS(event, inferred_event, finding);
 }
 
 static bool has_verdict(const struct event_line *event)
 {
-    return json_object_get(event->line, "blame") != NULL;
+    return FIELD_HAS(event, inferred_event, blame);
 }
 
 void why_put_lines(struct bytes *b, const json_t *lines, int indent)
@@ -47,28 +43,28 @@ void why_put_lines(struct bytes *b, const json_t *lines, int indent)
 static struct why_cause *add_conclusion(struct why *w, const struct why_scene *s, const char *code, int64_t server,
                                         const struct event_line *event, char *text)
 {
-    const json_t *advice = json_object_get(event->line, "advice");
+    const json_t *advice = FIELD(event, inferred_event, advice);
     for (size_t i = 0; i < json_array_size(advice); i++)
         if (json_is_string(json_array_get(advice, i)))
             why_add_once(&w->advice, json_string_value(json_array_get(advice, i)));
     struct why_cause *c =
-        why_add(w, code, server, has_flag(why_logs_event(s->log), "timeless") ? 0 : event->at_us, text);
-    c->lines = json_object_get(event->line, "lines");
+        why_add(w, code, server, FIELD(why_logs_event(s->log), TRACE_LOGS, timeless) ? 0 : event->at_us, text);
+    c->lines = FIELD(event, inferred_event, lines);
     return c;
 }
 
 static void add_finding(struct why *w, const struct why_scene *s, const struct event_line *event)
 {
-    add_conclusion(w, s, event_line_text(event, "finding"), event->sid, event,
-                   xstrdup(event_line_text(event, "inferred")))
-        ->is_guess = has_flag(event, "guess");
-    if (*event_line_text(event, "unknown")) why_add_once(&w->unknown, event_line_text(event, "unknown"));
+    add_conclusion(w, s, FIELD(event, inferred_event, finding), event->sid, event,
+                   xstrdup(FIELD(event, inferred_event, inferred)))
+        ->is_guess = FIELD(event, inferred_event, guess);
+    if (*FIELD(event, inferred_event, unknown)) why_add_once(&w->unknown, FIELD(event, inferred_event, unknown));
 }
 
 /* Returns the number of groups of warnings that no finding explains: those of a server, or all (0). */
 static size_t count_unexplained(const struct why_scene *s, int64_t server)
 {
-    const json_t *all = json_object_get(why_logs_event(s->log)->line, "unexplained");
+    const json_t *all = FIELD(why_logs_event(s->log), TRACE_LOGS, unexplained);
     size_t n = 0;
     for (size_t i = 0; i < json_array_size(all); i++)
         n += !server || field_number(json_array_get(all, i), "server", 0) == server;
@@ -116,32 +112,34 @@ void why_put_length(struct bytes *b, int64_t us, bool may_be_shorter, bool may_b
 static char *outage_summary(const struct event_line *event, const struct events_log *log)
 {
     const struct events_run *run = log->runs;
-    int64_t until_us = event_line_number(event, "until", 0);
-    bool is_shorter = has_flag(event, "may_be_shorter"), is_longer = has_flag(event, "may_be_longer");
+    int64_t until_us = FIELD(event, inferred_event, until);
+    bool is_shorter = FIELD(event, inferred_event, may_be_shorter),
+         is_longer = FIELD(event, inferred_event, may_be_longer);
     struct bytes b = {0};
-    if (has_flag(event, "guess")) bytes_printf(&b, "possibly, ");
-    bytes_printf(&b, has_flag(event, "certain") ? "writes were unavailable "
-                                                : "the servers that wrote these logs had no leader ");
-    bool is_unbounded = is_shorter && has_flag(event, "may_begin_earlier");
+    if (FIELD(event, inferred_event, guess)) bytes_printf(&b, "possibly, ");
+    bytes_printf(&b, FIELD(event, inferred_event, certain) ? "writes were unavailable "
+                                                           : "the servers that wrote these logs had no leader ");
+    bool is_unbounded = is_shorter && FIELD(event, inferred_event, may_begin_earlier);
     if (until_us && is_unbounded) {
         bytes_printf(&b, "for an unknown time, including some time ");
     } else if (until_us) {
         bytes_printf(&b, "for ");
         why_put_length(&b, until_us - event->at_us, is_shorter, is_longer,
-                       !has_flag(why_logs_event(log), "whole_seconds"));
+                       !FIELD(why_logs_event(log), TRACE_LOGS, whole_seconds));
         bytes_printf(&b, ", ");
     }
     bytes_printf(&b, is_shorter && until_us ? "between " : is_shorter ? "from some time after " : "from ");
     put_milliseconds(&b, event->at_us, run);
-    if (!until_us && !is_shorter && has_flag(event, "may_begin_earlier")) bytes_printf(&b, " or earlier");
+    if (!until_us && !is_shorter && FIELD(event, inferred_event, may_begin_earlier)) bytes_printf(&b, " or earlier");
     bytes_printf(&b, !until_us ? ". The logs end at " : is_shorter ? " and " : " to ");
     put_milliseconds(&b, until_us ? until_us : run->ended_us, run);
     if (!until_us) bytes_printf(&b, ", and do not show a new leader");
-    if (event_line_number(event, "assumed_timeout_us", 0)) {
+    if (FIELD(event, inferred_event, assumed_timeout_us)) {
         bytes_printf(&b, ". The start of the outage is calculated on the assumption that syncLimit * tickTime is ");
-        put_duration(&b, event_line_number(event, "assumed_timeout_us", 0));
+        put_duration(&b, FIELD(event, inferred_event, assumed_timeout_us));
     }
-    if (has_flag(event, "guess")) bytes_printf(&b, ". This is a guess, because %s", event_line_text(event, "doubt"));
+    if (FIELD(event, inferred_event, guess))
+        bytes_printf(&b, ". This is a guess, because %s", FIELD(event, inferred_event, doubt));
     return bytes_text(&b);
 }
 
@@ -149,18 +147,18 @@ static void begin_outage(struct why_outage *o, const struct why_scene *s, const 
 {
     *o = (struct why_outage){.event = event};
     why_print(&o->why, false, outage_summary(event, s->log));
-    o->why.lines = json_object_get(event->line, "lines");
-    if (!has_flag(event, "certain"))
+    o->why.lines = FIELD(event, inferred_event, lines);
+    if (!FIELD(event, inferred_event, certain))
         why_add_once(&o->why.unknown, "whether the other servers had a leader. To find out, add their logs");
 }
 
 /* Adds why the leader has won, as `timeline` explains it. */
 static void add_election(struct why_outage *o, const struct why_scene *s, const struct incident *i)
 {
-    int64_t leader = event_line_number(o->event, "leader", 0), until_us = event_line_number(o->event, "until", 0);
+    int64_t leader = FIELD(o->event, inferred_event, leader), until_us = FIELD(o->event, inferred_event, until);
     struct bytes text = {0};
     if (!leader) return;
-    bool is_guess = has_flag(o->event, "lacks_lines");
+    bool is_guess = FIELD(o->event, inferred_event, lacks_lines);
     if (!is_guess && i && i->leader_after == leader && i->marks[MARK_SYNCHRONISED] == until_us &&
         election_reason(&text, i, s->log))
         why_add(&o->why, "elected", 0, 0, xasprintf("%.*s", SLICE_ARG(bytes_slice(&text))));
@@ -169,7 +167,7 @@ static void add_election(struct why_outage *o, const struct why_scene *s, const 
                 xasprintf("zoo%" PRId64 " was %sthe leader afterwards", logged_id(s->log, leader),
                           is_guess ? "probably " : ""));
     o->why.causes[o->why.n - 1].is_guess = is_guess;
-    o->why.causes[o->why.n - 1].lines = json_object_get(o->event->line, "leader_lines");
+    o->why.causes[o->why.n - 1].lines = FIELD(o->event, inferred_event, leader_lines);
     bytes_free(&text);
 }
 
@@ -188,11 +186,11 @@ static void add_elections(struct why_outages *all, const struct why_scene *s)
 static void count_session(json_t **groups, const struct event_line *event, size_t index)
 {
     if (!*groups) *groups = json_object();
-    json_t *group = json_object_get(*groups, event_line_text(event, "text"));
+    json_t *group = json_object_get(*groups, FIELD(event, inferred_event, text));
     if (group)
         json_integer_set(json_array_get(group, 1), json_integer_value(json_array_get(group, 1)) + 1);
     else
-        json_object_set_new(*groups, event_line_text(event, "text"), json_pack("[I, i]", (json_int_t)index, 1));
+        json_object_set_new(*groups, FIELD(event, inferred_event, text), json_pack("[I, i]", (json_int_t)index, 1));
 }
 
 static void add_sessions(struct why *w, const struct why_scene *s, json_t *groups)
@@ -202,7 +200,7 @@ static void add_sessions(struct why *w, const struct why_scene *s, json_t *group
     json_object_foreach(groups, text, group)
     {
         const struct event_line *first = &s->log->events[json_integer_value(json_array_get(group, 0))];
-        const char *id = event_line_text(first, "session"),
+        const char *id = FIELD_TEXT(first, any_event, session),
                    *verb = first->kind == TRACE_SESSION_EXPIRED ? "expired" : "ended";
         int64_t n = json_integer_value(json_array_get(group, 1));
         add_conclusion(w, s, "sessions", 0, first,
@@ -221,16 +219,16 @@ struct outage_search {
 
 static bool is_selected(const struct outage_search *x, const struct event_line *event)
 {
-    int64_t end_us = json_is_null(json_object_get(event->line, "until"))
+    int64_t end_us = json_is_null(FIELD_JSON(event, inferred_event, until))
                          ? INT64_MAX
-                         : event_line_number(event, "until", event->at_us);
+                         : FIELD_OR(event, inferred_event, until, event->at_us);
     return event->at_us <= x->until_us && end_us >= x->since_us;
 }
 
 /* Returns the index of the outage that an event belongs to, found->n for the rest, or SIZE_MAX for neither. */
 static size_t place_of(const struct outage_search *x, const struct event_line *event)
 {
-    int64_t number = event_line_number(event, "outage", 0);
+    int64_t number = FIELD(event, inferred_event, outage);
     if (number >= x->first && number - x->first < (int64_t)x->found->n) return (size_t)(number - x->first);
     return is_selected(x, event) ? x->found->n : SIZE_MAX;
 }
@@ -245,7 +243,7 @@ static void add_findings(struct outage_search *x, const struct why_scene *s, boo
 {
     for (const struct event_line *event = s->log->events; event < s->log->events + s->log->n_events; event++) {
         if (!is_finding(event) ||
-            (json_object_get(event->line, "client") || json_object_get(event->line, "session")) != of_clients)
+            (FIELD_HAS(event, inferred_event, client) || FIELD_HAS(event, any_event, session)) != of_clients)
             continue;
         size_t place = place_of(x, event);
         if (place == SIZE_MAX) continue;
@@ -274,7 +272,7 @@ static const char *heading_of_rest(const struct why_outages *o, const struct eve
 {
     if (o->n) return "other problems, at times when these logs show no outage";
 
-    bool may_deny = !is_partial && !has_flag(logs, "standalone") && has_flag(logs, "shows_leader");
+    bool may_deny = !is_partial && !FIELD(logs, TRACE_LOGS, standalone) && FIELD(logs, TRACE_LOGS, shows_leader);
     return may_deny ? "the logs show no loss of the leader or its quorum, but:" : "the logs show:";
 }
 
@@ -283,9 +281,9 @@ static const char *heading_of_rest(const struct why_outages *o, const struct eve
 static void summarise_rest(struct why_outages *o, const struct why_scene *s)
 {
     const struct event_line *logs = why_logs_event(s->log);
-    bool is_partial = json_array_size(json_object_get(logs->line, "limits")) > 0;
+    bool is_partial = json_array_size(FIELD(logs, TRACE_LOGS, limits)) > 0;
     bool has_warnings = count_unexplained(s, 0) > 0;
-    bool is_open = o->n == 0 && has_flag(logs, "has_open_question");
+    bool is_open = o->n == 0 && FIELD(logs, TRACE_LOGS, has_open_question);
     bool is_well = o->rest.n == 0 && !has_warnings && !is_open;
 
     const char *summary = "the logs show no outage and no other problem";
@@ -300,7 +298,7 @@ static void summarise_rest(struct why_outages *o, const struct why_scene *s)
     else if (is_partial)
         summary = "these logs have no warning or error, or only routine ones";
 
-    bool omits_end = has_flag(logs, "was_stopped") && o->n == 0 && (o->rest.n || !has_warnings);
+    bool omits_end = FIELD(logs, TRACE_LOGS, was_stopped) && o->n == 0 && (o->rest.n || !has_warnings);
     why_print(&o->rest, is_well,
               xasprintf("%s%s", omits_end ? "apart from the lost connections in the last log lines, " : "", summary));
     if (o->n == 0 && o->rest.well)
@@ -314,13 +312,13 @@ void why_outages_find(struct why_outages *o, const struct why_scene *s, int64_t 
     *o = (struct why_outages){.all = xcalloc(s->log->n_outages + 1, sizeof *o->all)};
     for (size_t i = 0; i < s->log->n_events && o->n < s->log->n_outages; i++) {
         const struct event_line *event = &s->log->events[i];
-        if (event->kind != TRACE_UNAVAILABLE || !event_line_number(event, "outage", 0) || !is_selected(&x, event))
+        if (event->kind != TRACE_UNAVAILABLE || !FIELD(event, inferred_event, outage) || !is_selected(&x, event))
             continue;
-        if (o->n == 0) x.first = event_line_number(event, "outage", 0);
+        if (o->n == 0) x.first = FIELD(event, inferred_event, outage);
         begin_outage(&o->all[o->n++], s, event);
     }
     add_findings(&x, s, false);
-    if (o->n && !has_flag(why_logs_event(s->log), "standalone")) add_elections(o, s);
+    if (o->n && !FIELD(why_logs_event(s->log), TRACE_LOGS, standalone)) add_elections(o, s);
     add_all_sessions(&x, s);
     add_findings(&x, s, true);
     summarise_rest(o, s);
@@ -347,7 +345,7 @@ void why_logged_ensemble(struct why *w, const struct why_scene *s)
 
 bool why_logged_server(struct why *w, const struct why_scene *s, int64_t id)
 {
-    const json_t *logs = json_object_get(why_logs_event(s->log)->line, "logs"), *own = NULL;
+    const json_t *logs = FIELD(why_logs_event(s->log), TRACE_LOGS, logs), *own = NULL;
     for (size_t i = 0; i < json_array_size(logs); i++)
         if (field_number(json_array_get(logs, i), "server", 0) == id) own = json_array_get(logs, i);
     if (!own) return false;
@@ -367,21 +365,21 @@ bool why_logged_server(struct why *w, const struct why_scene *s, int64_t id)
 
 static void explain_verdict(struct why *w, const struct why_scene *s, const struct event_line *end)
 {
-    const char *blame = event_line_text(end, "blame"), *cause = event_line_text(end, "cause");
-    int64_t outage = event_line_number(end, "outage", 0);
+    const char *blame = FIELD(end, inferred_event, blame), *cause = FIELD(end, inferred_event, cause);
+    int64_t outage = FIELD(end, inferred_event, outage);
     why_print(w, false,
-              xasprintf("session %s has %s%s", event_line_text(end, "session"),
+              xasprintf("session %s has %s%s", FIELD_TEXT(end, any_event, session),
                         end->kind == TRACE_SESSION_EXPIRED ? "expired" : "ended",
                         strcmp(blame, "client") == 0 ? ". The cause was on the client's side"
                         : strcmp(blame, "ensemble") == 0
                             ? ". The cause was in the ensemble"
                             : ". The logs do not show whether the client or the ensemble was the cause"));
-    add_conclusion(w, s, cause, 0, end, xstrdup(event_line_text(end, "text")));
+    add_conclusion(w, s, cause, 0, end, xstrdup(FIELD(end, inferred_event, text)));
 
     for (size_t i = 0; outage && strcmp(blame, "ensemble") == 0 && i < s->log->n_events; i++) {
         const struct event_line *event = &s->log->events[i];
-        if (is_finding(event) && event_line_number(event, "outage", 0) == outage &&
-            !json_object_get(event->line, "session"))
+        if (is_finding(event) && FIELD(event, inferred_event, outage) == outage &&
+            !FIELD_HAS(event, any_event, session))
             add_finding(w, s, event);
     }
 }
@@ -390,7 +388,7 @@ bool why_logged_session(struct why *w, const struct why_scene *s, int64_t sessio
 {
     const struct event_line *end = NULL, *last = NULL, *closed = NULL, *all = s->log->events;
     for (const struct event_line *event = all; event < all + s->log->n_events; event++) {
-        if (event_line_number(event, "session", 0) != session) continue;
+        if (FIELD(event, any_event, session) != session) continue;
         last = event;
         if (has_verdict(event)) end = event;
         if (event->kind == TRACE_SESSION_CLOSED) closed = event;
@@ -405,6 +403,6 @@ bool why_logged_session(struct why *w, const struct why_scene *s, int64_t sessio
                                    : "these logs do not show that session 0x%" PRIx64 " expired or was closed",
                             (uint64_t)session));
     for (const struct event_line *event = all; event < all + s->log->n_events; event++)
-        if (is_finding(event) && event_line_number(event, "session", 0) == session) add_finding(w, s, event);
+        if (is_finding(event) && FIELD(event, any_event, session) == session) add_finding(w, s, event);
     return true;
 }

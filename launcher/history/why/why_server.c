@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/strays.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/why/return.h"
@@ -151,8 +152,9 @@ static const char *verb_of(const struct why_scene *s, const char *cause, int64_t
     json_t *fault;
     json_array_foreach(s->cluster->broken, i, fault)
     {
-        if (strcmp(field_string(fault, "cause"), cause) == 0 && field_lists(fault, "servers", server))
-            return field_string(fault, "verb");
+        if (strcmp(FIELD(fault, status_broken, cause), cause) == 0 &&
+            numbers_contain(FIELD(fault, status_broken, servers), server))
+            return FIELD(fault, status_broken, verb);
     }
     return "";
 }
@@ -211,7 +213,7 @@ static void add_progress(struct why *w, const struct why_scene *s, const struct 
     else
         why_add(w, "electing", id, why_time(s, lost),
                 xasprintf("the server lost its leader (%s) and has not joined the new one, zoo%" PRId64,
-                          event_line_text(&s->log->events[lost], "reason"), leader));
+                          FIELD(&s->log->events[lost], any_event, reason), leader));
     add_latency(w, s, id, leader);
 }
 
@@ -286,7 +288,7 @@ static void add_end(struct why *w, const struct why_scene *s, const struct serve
                 xstrdup("the server did not exit in time after SIGTERM, and was killed"));
     else if (by_kill)
         why_add(w, "killed", id, why_time(s, killed),
-                xasprintf("killed with `kill` (%s)", event_line_text(&s->log->events[killed], "signal")));
+                xasprintf("killed with `kill` (%s)", FIELD(&s->log->events[killed], TRACE_KILLED, signal)));
     else if (by_stop)
         why_add(w, "stopped", id, why_time(s, stopped), xstrdup("stopped with `stop` (SIGTERM)"));
     else
@@ -326,11 +328,11 @@ bool why_unauthenticated(struct why *w, const struct why_scene *s, int64_t id)
     while ((at = why_last(s->log, TRACE_UNAUTHENTICATED, 0, at)) != SIZE_MAX) {
         const struct event_line *e = &s->log->events[at];
         if (served != SIZE_MAX && at < served) return false;
-        if (event_line_number(e, "server", 0) != id) continue;
+        if (FIELD(e, TRACE_UNAUTHENTICATED, server) != id) continue;
         why_add(w, "sasl", id, e->at_us,
                 xasprintf("the server cannot authenticate to zoo%" PRId64
                           ": %s; see the logs of both servers for the settings to check",
-                          event_line_number(e, "to", 0), event_line_text(e, "reason")));
+                          FIELD(e, TRACE_UNAUTHENTICATED, to), FIELD(e, TRACE_UNAUTHENTICATED, reason)));
         return true;
     }
     return false;
@@ -351,12 +353,13 @@ void why_broken(struct why *w, const struct why_scene *s, int64_t server)
     json_t *fault;
     json_array_foreach(s->cluster->broken, i, fault)
     {
-        const json_t *at = json_object_get(fault, "servers");
-        const char *cause = field_string(fault, "cause"), *verb = field_string(fault, "verb");
+        const json_t *at = FIELD(fault, status_broken, servers);
+        const char *cause = FIELD(fault, status_broken, cause), *verb = FIELD(fault, status_broken, verb);
         int64_t first = json_integer_value(json_array_get(at, 0)), one = json_array_size(at) == 1 ? first : 0;
-        if ((server && !field_lists(fault, "servers", server)) || is_reported(w, cause, one)) continue;
+        if ((server && !numbers_contain(FIELD(fault, status_broken, servers), server)) || is_reported(w, cause, one))
+            continue;
         why_add(w, cause, one, why_time(s, why_last_fault(s->log, verb, server ? server : first)),
-                *verb ? xasprintf("%s; injected with `%s`", field_string(fault, "what"), verb)
-                      : xstrdup(field_string(fault, "what")));
+                *verb ? xasprintf("%s; injected with `%s`", FIELD(fault, status_broken, what), verb)
+                      : xstrdup(FIELD(fault, status_broken, what)));
     }
 }

@@ -7,6 +7,7 @@
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 
 /* The logs of a day can have thousands of causes. */
@@ -68,7 +69,7 @@ void why_put_causes(struct bytes *b, const struct why *w, const struct why_scene
 
 static bool is_of_session(const struct event_line *event, int64_t session)
 {
-    return trace_is_traffic(event->kind) && event_line_number(event, "session", 0) == session;
+    return trace_is_traffic(event->kind) && FIELD(event, any_event, session) == session;
 }
 
 void why_put_history(struct bytes *b, const struct why_scene *s, int64_t session)

@@ -308,8 +308,8 @@ void op_begin(struct command_client *c, const json_t *request)
     }
     struct op *o = op_new(c, name, request);
     const struct op_type *verb = o->verb;
-    o->line = xstrdup(field_string(request, "line"));
-    const char *call = field_string(request, "call");
+    o->line = xstrdup(FIELD(request, any_request, line));
+    const char *call = FIELD(request, any_request, call);
     free(c->call);
     c->call = *call ? xstrdup(call) : NULL;
     make_current(c);
@@ -330,8 +330,8 @@ void op_begin(struct command_client *c, const json_t *request)
     bool waits = verb->begin(o, request);
     c->of->acting = NULL;
     if (!waits) return;
-    if (!(verb->flags & VERB_REVERTS)) ending_plan(o, field_number(request, "for_ms", 0), "");
-    op_arm(o, (long)field_number(request, "timeout_ms", TIMEOUT_MS));
+    if (!(verb->flags & VERB_REVERTS)) ending_plan(o, FIELD(request, any_request, for_ms), "");
+    op_arm(o, (long)FIELD_OR(request, any_request, timeout_ms, TIMEOUT_MS));
     supervisor_end_iteration_soon(o->of);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/one_client.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
@@ -185,10 +186,10 @@ static bool heal_others(struct op *o, const char *only, struct bytes *who)
 static void put_headline(struct op *o, const json_t *request, const char *who)
 {
     struct bytes b = {0};
-    const char *only = field_string(request, "only");
+    const char *only = FIELD(request, heal_request, only);
     bytes_printf(&b, "healed: %s", who);
     if (*only) bytes_printf(&b, "; `%s` was reverted after ", only);
-    if (*only) put_duration(&b, field_number(request, "after_us", 0));
+    if (*only) put_duration(&b, FIELD(request, heal_request, after_us));
     char *text = bytes_text(&b);
     op_headline(o, "%s", text);
     free(text);
@@ -198,7 +199,7 @@ static void put_headline(struct op *o, const json_t *request, const char *who)
 static void refuse_whole(struct op *o, const char *who)
 {
     struct bytes b = {0};
-    json_t *all = cluster_json(o->of, 0), *lines = json_object_get(all, "faults");
+    json_t *all = cluster_json(o->of, 0), *lines = FIELD(all, status_server, faults);
     for (size_t i = 0; i < json_array_size(lines); i++)
         bytes_printf(&b, "%s%s", i ? "; " : "", json_string_value(json_array_get(lines, i)));
     json_decref(all);
@@ -211,7 +212,7 @@ static void refuse_whole(struct op *o, const char *who)
 /* Removes all faults of a server, or the one that a request of --for names. */
 static void heal_server(struct op *o, size_t server, const json_t *request)
 {
-    const char *only = field_string(request, "only"), *client = field_string(request, "client");
+    const char *only = FIELD(request, heal_request, only), *client = FIELD(request, heal_request, client);
     const struct fault *f = fault_find(only);
     if (*client && f && f->clients_field)
         one_client_remove(o->of->faults.faults[server], f->clients_field, client);
@@ -255,7 +256,7 @@ static void return_servers(struct op *o)
 static bool begin_heal(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->of;
-    const char *target = field_string(request, "target"), *only = field_string(request, "only");
+    const char *target = FIELD(request, heal_request, target), *only = FIELD(request, heal_request, only);
     const struct fault *one = fault_find(only);
     bool all = !*target || strcmp(target, "all") == 0, any = false;
     for (size_t i = 0; i < s->n && all; i++) o->target[i] = !(one && one->owner) && injected_any(&s->faults, i);

@@ -10,6 +10,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* The state of `stepdown`. */
 struct stepping_down {
@@ -85,7 +86,7 @@ bool op_able_inside(struct op *o)
 
 static bool begin_expire(struct op *o, const json_t *request)
 {
-    const char *session = field_string(request, "session"), *owner = field_string(request, "owner");
+    const char *session = FIELD_TEXT(request, expire_request, session), *owner = FIELD(request, expire_request, owner);
     if (*session) return message_leader(o, json_pack("{s:s, s:s}", "cmd", "expire", "session", session));
     if (!*owner) return message_leader(o, json_pack("{s:s, s:b}", "cmd", "expire", "all", true));
     return message_leader(o, json_pack("{s:s, s:o}", "cmd", "expire", "owner", text_hex_json(owner)));
@@ -153,7 +154,7 @@ static bool name_successor(struct op *o, const char *text)
 static bool begin_stepdown(struct op *o, const json_t *request)
 {
     struct server *leader = leader_now(o->of);
-    const char *to = field_string(request, "to");
+    const char *to = FIELD(request, stepdown_request, to);
     if (leader && leader->member->standalone) {
         op_refuse(o, EXIT_REFUSED, xstrdup("the ensemble has only one server, so there is no other leader to elect"));
         return false;
@@ -217,19 +218,20 @@ static bool stepdown_done(struct op *o)
 
 void op_on_answer(struct op *o, const json_t *answer)
 {
-    int64_t id = field_number(answer, "id", -1), n;
+    int64_t id = FIELD_OR(answer, TRACE_ANSWER, id, -1), n;
     if (id < o->messages.first || id > o->messages.last) return;
     o->messages.answered = true;
-    o->messages.code = field_number(answer, "code", 0);
-    const char *error = field_string(answer, "error");
+    o->messages.code = FIELD(answer, TRACE_ANSWER, code);
+    const char *error = FIELD(answer, TRACE_ANSWER, error);
     if (*error && !o->error) {
-        o->error = xasprintf("zoo%" PRId64 ": %s", field_number(answer, "sid", 0), error);
+        o->error = xasprintf("zoo%" PRId64 ": %s", FIELD(answer, any_event, sid), error);
         o->exit_code = EXIT_REFUSED;
     }
-    bool drops = json_object_get(answer, "dropped");
+    bool drops = FIELD_JSON(answer, TRACE_ANSWER, dropped);
     const char *what = drops ? "client connection" : "session";
     const char *done = drops ? "closed" : "expired";
-    if ((n = field_number(answer, "dropped", -1)) < 0 && (n = field_number(answer, "expired", -1)) < 0) return;
+    if ((n = FIELD_OR(answer, TRACE_ANSWER, dropped, -1)) < 0 && (n = FIELD_OR(answer, TRACE_ANSWER, expired, -1)) < 0)
+        return;
     if (drops && o->verb->begin == op_begin_fault && !o->fault->act)
         return; /* no connection was closed by this request */
     o->messages.hit += n;
@@ -242,9 +244,9 @@ void op_on_answer(struct op *o, const json_t *answer)
         return;
     }
     o->note = xasprintf("%" PRId64 " %s%s %s", o->messages.hit, what, plural(o->messages.hit), done);
-    if (!*field_string(answer, "znode")) return;
+    if (!*FIELD(answer, TRACE_ANSWER, znode)) return;
     char *counted = o->note;
-    o->note = xasprintf("%s: the owner of %s", counted, field_string(answer, "znode"));
+    o->note = xasprintf("%s: the owner of %s", counted, FIELD(answer, TRACE_ANSWER, znode));
     free(counted);
 }
 

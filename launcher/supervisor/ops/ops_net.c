@@ -14,6 +14,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 json_t *cut_links(const struct supervisor *s)
 {
@@ -191,10 +192,10 @@ static bool take_sides(struct op *o, const json_t *groups)
 
 bool op_begin_targets(struct op *o, const json_t *request)
 {
-    const json_t *groups = json_object_get(request, "groups");
+    const json_t *groups = FIELD(request, partition_request, groups);
     if (groups) return take_sides(o, groups);
     char *why = NULL;
-    int refused = op_choose_members(o, field_string(request, "target"), false, &why);
+    int refused = op_choose_members(o, FIELD(request, target_request, target), false, &why);
     if (refused) op_refuse(o, refused, why);
     return refused == 0;
 }
@@ -202,7 +203,7 @@ bool op_begin_targets(struct op *o, const json_t *request)
 bool op_begin_running(struct op *o, const json_t *request)
 {
     char *why = NULL;
-    int refused = op_choose_members(o, field_string(request, "target"), true, &why);
+    int refused = op_choose_members(o, FIELD(request, target_request, target), true, &why);
     for (size_t i = 0; !refused && i < o->of->n; i++) {
         const struct server *v = &o->of->servers[i];
         if (!o->target[i] || v->state == SERVER_UP) continue;

@@ -12,6 +12,7 @@
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion_usage.h"
 #include "launcher/testing/scenario/assertion_value.h"
@@ -61,7 +62,7 @@ static void judge_word(const struct condition *w, struct assertion *a, int64_t i
 static bool contains_reset(const struct incident *v, const struct events_log *log)
 {
     for (size_t at = v->first; at < v->end; at++)
-        if (strcmp(event_line_text(&log->events[at], "verb"), "reset") == 0) return true;
+        if (strcmp(FIELD(&log->events[at], any_event, verb), "reset") == 0) return true;
     return false;
 }
 
@@ -183,7 +184,7 @@ static json_t *ask_status(struct globals *g, int *code)
     if (*code) return NULL;
     json_t *end = cluster_handle_status(&ensemble);
     cluster_handle_close(&ensemble);
-    if (!json_object_get(end, "cluster")) {
+    if (!FIELD(end, result_line, cluster)) {
         *code = talk_end(end);
         if (*code == EXIT_DONE) *code = EXIT_FAILED;
         return NULL;

@@ -92,7 +92,7 @@ static char *missed_reason(const struct waiting_fault *f, bool is_covered)
     } else {
         bytes_printf(&b, "%s before ", f->state == FAULT_CANCELLED ? "it was cancelled" : "the test ended");
         if (f->server) bytes_printf(&b, "zoo%" PRId64, f->server);
-        bytes_printf(&b, "%s reached the step `%s`", f->server ? "" : "a server", event_line_text(f->request, "at"));
+        bytes_printf(&b, "%s reached the step `%s`", f->server ? "" : "a server", FIELD(f->request, TRACE_FAULT, at));
     }
 
     if (!is_covered) bytes_printf(&b, ". %s", remedies[f->waits_for]);
@@ -114,8 +114,8 @@ void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log
 
     for (const struct waiting_fault *f = faults.all; f && f < faults.all + faults.n; f++) {
         if (f->state == FAULT_STRUCK) continue;
-        const char *command = event_line_text(f->request, "command");
-        const char *name = *command ? command : event_line_text(f->request, "text");
+        const char *command = FIELD(f->request, any_event, command);
+        const char *name = *command ? command : FIELD(f->request, TRACE_FAULT, text);
         bool is_covered = waiting_fault_is_covered(&faults, f);
 
         /* A broken disk is a state, which a test may want without a write. So its command gets at most one warning. */

@@ -11,18 +11,18 @@
 
 static bool same_text(const struct event_line *a, const struct event_line *b, const char *key)
 {
-    return strcmp(event_line_text(a, key), event_line_text(b, key)) == 0;
+    return strcmp(field_string(a->line, key), field_string(b->line, key)) == 0;
 }
 
 static bool is_same_fault(const struct event_line *a, const struct event_line *b)
 {
-    return same_text(a, b, "verb") && same_text(a, b, "at");
+    return same_text(a, b, FIELD_KEY(any_event, verb)) && same_text(a, b, FIELD_KEY(TRACE_FAULT, at));
 }
 
 static bool waits_in(const struct waiting_fault *f, int64_t server)
 {
     if (f->state != FAULT_WAITS) return false;
-    return f->server ? f->server == server : field_lists(f->request->line, "targets", server);
+    return f->server ? f->server == server : numbers_contain(FIELD(f->request, TRACE_FAULT, targets), server);
 }
 
 /* --- requests --- */
@@ -33,7 +33,9 @@ static void add(struct waiting_faults *w, struct waiting_fault next)
     for (size_t i = 0; i < w->n && next.waits_for != WAITS_FOR_REQUEST; i++) {
         struct waiting_fault *old = &w->all[i];
         if (old->state != FAULT_WAITS || old->waits_for != next.waits_for || old->server != next.server) continue;
-        if (is_same_fault(old->request, next.request) && same_text(old->request, next.request, "as")) return;
+        if (is_same_fault(old->request, next.request) &&
+            same_text(old->request, next.request, FIELD_KEY(TRACE_FAULT, as)))
+            return;
         old->state = FAULT_CANCELLED;
     }
 
@@ -52,7 +54,7 @@ static void add_for_each_target(struct waiting_faults *w, struct waiting_fault f
 
 static void add_at_step(struct waiting_faults *w, const struct event_line *request)
 {
-    bool of_recovery = recovery_step_named(slice_str(event_line_text(request, "at"))) != STEP_NONE;
+    bool of_recovery = recovery_step_named(slice_str(FIELD(request, TRACE_FAULT, at))) != STEP_NONE;
     struct waiting_fault f = {.waits_for = of_recovery ? WAITS_FOR_RECOVERY : WAITS_FOR_WRITE, .request = request};
 
     /* The targets next-leader and next-follower are one fault. Named servers have one each. */
@@ -72,9 +74,10 @@ static bool strike(struct waiting_faults *w, const struct event_line *event)
         struct waiting_fault *f = &w->all[i];
         if (f->state == FAULT_STRUCK || f->waits_for == WAITS_FOR_DISK) continue;
 
-        bool is_target = f->server ? f->server == event->sid : field_lists(f->request->line, "targets", event->sid);
-        bool fits = f->waits_for == WAITS_FOR_REQUEST ? same_text(f->request, event, "verb")
-                                                      : same_text(f->request, event, "at");
+        bool is_target =
+            f->server ? f->server == event->sid : numbers_contain(FIELD(f->request, TRACE_FAULT, targets), event->sid);
+        bool fits = f->waits_for == WAITS_FOR_REQUEST ? same_text(f->request, event, FIELD_KEY(any_event, verb))
+                                                      : same_text(f->request, event, FIELD_KEY(TRACE_FAULT, at));
         if (!is_target || !fits || (f->waits_for == WAITS_FOR_REQUEST) != (event->kind == TRACE_HIT)) continue;
         f->state = FAULT_STRUCK;
         return true;
@@ -103,7 +106,7 @@ static bool take_fault(struct waiting_faults *w, const struct event_line *event)
     const struct fault *fault = fault_find(verb);
 
     if (strcmp(verb, "heal") == 0 || strcmp(verb, "reset") == 0) {
-        const json_t *targets = json_object_get(event->line, "targets");
+        const json_t *targets = FIELD(event, TRACE_FAULT, targets);
         for (size_t i = 0; i < json_array_size(targets); i++) {
             cancel(w, json_integer_value(json_array_get(targets, i)), WAITS_FOR_RECOVERY);
             cancel(w, json_integer_value(json_array_get(targets, i)), WAITS_FOR_WRITE);
@@ -111,7 +114,7 @@ static bool take_fault(struct waiting_faults *w, const struct event_line *event)
         }
         return false;
     }
-    if (*event_line_text(event, "at")) {
+    if (*FIELD(event, TRACE_FAULT, at)) {
         add_at_step(w, event);
         return false;
     }

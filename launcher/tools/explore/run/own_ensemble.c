@@ -15,7 +15,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/sandbox.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/explore/explore.h"
 #include "launcher/tools/explore/run/surroundings.h"
@@ -201,8 +201,8 @@ static bool request(const struct own_ensemble *e, json_t *r, char **why)
         return false;
     }
     json_t *end = cluster_handle_request(&ensemble, r, NULL);
-    bool ok = end && field_number(end, "exit", EXIT_FAILED) == EXIT_DONE;
-    if (!ok) *why = xstrdup(end ? field_string(end, "error") : "the ensemble has ended");
+    bool ok = end && FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE;
+    if (!ok) *why = xstrdup(end ? FIELD(end, result_line, error) : "the ensemble has ended");
     json_decref(end);
     cluster_handle_close(&ensemble);
     return ok;

@@ -5,6 +5,7 @@
 
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 struct why_scene answer_scene(const struct events_log *log)
 {
@@ -18,7 +19,7 @@ static const json_t *logs_field(const struct events_log *log, const char *key)
 
 static bool has_verdict_in(const struct event_line *event, struct log_span interval)
 {
-    return json_object_get(event->line, "blame") && event->at_us >= interval.from_us &&
+    return FIELD_HAS(event, inferred_event, blame) && event->at_us >= interval.from_us &&
            event->at_us <= interval.until_us;
 }
 
@@ -53,9 +54,9 @@ void answer_sessions(struct bytes *b, const struct story *s, const struct events
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
         if (!has_verdict_in(event, s->interval)) continue;
         if (n++ == 0) bytes_printf(b, "\nSESSION             ENDED                FAULT OF  CAUSE\n");
-        bytes_printf(b, "%-18s  ", event_line_text(event, "session"));
+        bytes_printf(b, "%-18s  ", FIELD_TEXT(event, any_event, session));
         bytes_printf(b, "%-19s", s->logs->is_timeless ? "unknown" : DATE(event->at_us));
-        bytes_printf(b, "  %-8s  %s\n", event_line_text(event, "blame"), event_line_text(event, "cause"));
+        bytes_printf(b, "  %-8s  %s\n", FIELD(event, inferred_event, blame), FIELD(event, inferred_event, cause));
     }
 }
 
@@ -123,11 +124,11 @@ json_t *answer_json(const struct story *s, const struct events_log *log)
         json_array_append_new(outages, outage_json(s, first + k, &all.all[k].why, &scene));
     for (const struct event_line *e = log->events; e < log->events + log->n_events; e++)
         if (has_verdict_in(e, s->interval))
-            json_array_append_new(sessions,
-                                  json_pack("{s:s, s:o, s:s, s:s, s:s, s:O}", "session", event_line_text(e, "session"),
-                                            "at", utc_json(s->logs->is_timeless ? 0 : e->at_us), "blame",
-                                            event_line_text(e, "blame"), "cause", event_line_text(e, "cause"), "text",
-                                            event_line_text(e, "text"), "lines", json_object_get(e->line, "lines")));
+            json_array_append_new(
+                sessions, json_pack("{s:s, s:o, s:s, s:s, s:s, s:O}", "session", FIELD_TEXT(e, any_event, session),
+                                    "at", utc_json(s->logs->is_timeless ? 0 : e->at_us), "blame",
+                                    FIELD(e, inferred_event, blame), "cause", FIELD(e, inferred_event, cause), "text",
+                                    FIELD(e, inferred_event, text), "lines", FIELD(e, inferred_event, lines)));
     json_t *answer = json_pack("{s:o, s:o, s:o, s:o}", "outages", outages, "rest", why_json(&all.rest, &scene),
                                "sessions", sessions, "unexplained", list_json(s, log, "unexplained"));
     json_object_set_new(answer, "explained", list_json(s, log, "explained"));

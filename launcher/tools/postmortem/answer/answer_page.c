@@ -3,6 +3,7 @@
 
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/page/report.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/answer/answer.h"
 
 /* Limits that keep the page of a month of logs small enough for a browser. */
@@ -32,16 +33,16 @@ static json_t *part_json(const struct why *w, const struct why_scene *s, struct 
 /* Returns the mark in the timeline for a finding, a change of a server's state, or the end of a session; else NULL. */
 static json_t *mark_json(const struct event_line *e, int64_t end_us)
 {
-    json_t *lines = json_object_get(e->line, "lines");
-    if (!lines || e->kind == TRACE_UNAVAILABLE || (!e->sid && !json_object_get(e->line, "finding"))) return NULL;
-    bool is_open = json_is_null(json_object_get(e->line, "until"));
-    const char *state = e->kind == TRACE_STARTED ? "starting" : event_line_text(e, "state");
-    const char *cause = json_object_get(e->line, "blame") ? "expired" : event_line_text(e, "finding");
+    json_t *lines = FIELD(e, inferred_event, lines);
+    if (!lines || e->kind == TRACE_UNAVAILABLE || (!e->sid && !FIELD_HAS(e, inferred_event, finding))) return NULL;
+    bool is_open = json_is_null(FIELD_JSON(e, inferred_event, until));
+    const char *state = e->kind == TRACE_STARTED ? "starting" : FIELD(e, TRACE_SERVING, state);
+    const char *cause = FIELD_HAS(e, inferred_event, blame) ? "expired" : FIELD(e, inferred_event, finding);
     return json_pack("{s:I, s:I, s:I, s:I, s:s, s:s, s:s, s:O, s:b}", "server", (json_int_t)e->sid, "client",
-                     (json_int_t)event_line_number(e, "client", 0), "from", (json_int_t)e->at_us, "until",
-                     (json_int_t)(is_open ? end_us : event_line_number(e, "until", e->at_us)), "state", state, "cause",
-                     cause, "text", event_line_text(e, "inferred"), "lines", lines, "absent",
-                     json_object_get(e->line, "brief") != NULL);
+                     (json_int_t)FIELD(e, inferred_event, client), "from", (json_int_t)e->at_us, "until",
+                     (json_int_t)(is_open ? end_us : FIELD_OR(e, inferred_event, until, e->at_us)), "state", state,
+                     "cause", cause, "text", FIELD(e, inferred_event, inferred), "lines", lines, "absent",
+                     FIELD_HAS(e, inferred_event, brief));
 }
 
 /* near: the times to which the marks are limited if there are too many. */
@@ -51,7 +52,7 @@ static json_t *marks_json(const struct events_log *log, const struct log_activit
     for (const struct event_line *e = log->events;
          e < log->events + log->n_events && json_array_size(marks) < MARKS_ON_PAGE; e++) {
         if (log->n_events > MARKS_ON_PAGE && near->n > 0 &&
-            activity_next(near, e->at_us) > event_line_number(e, "until", e->at_us))
+            activity_next(near, e->at_us) > FIELD_OR(e, inferred_event, until, e->at_us))
             continue;
         json_t *mark = mark_json(e, log->runs->ended_us);
         if (mark) json_array_append_new(marks, mark);
@@ -112,7 +113,7 @@ void answer_page(struct bytes *b, const struct story *s, const struct events_log
         .is_good = !n && all.rest.well,
         .again = q->again,
         .headline = n                                                                  ? all.all[longest[0]].why.summary
-                    : all.rest.n || json_array_size(json_object_get(logs, "timeline")) ? "what the logs show"
+                    : all.rest.n || json_array_size(FIELD(logs, TRACE_LOGS, timeline)) ? "what the logs show"
                                                                                        : all.rest.summary});
     json_object_set_new(verdict, "outage",
                         json_pack("{s:O, s:o, s:I, s:o, s:o, s:I, s:O?}", "logs", logs, "outages", outages, "count",

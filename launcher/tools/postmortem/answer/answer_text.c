@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/tools/postmortem/answer/answer.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
@@ -101,9 +102,9 @@ static void put_outage_row(struct screen *x, const struct outage *o, const struc
     bytes_printf(&x->text, "  %s  %-16s ", DATE(o->since_us), bytes_text(&length));
     bytes_free(&length);
 
-    const char *brief = cause ? event_line_text(cause, "brief") : "no leader";
+    const char *brief = cause ? FIELD(cause, inferred_event, brief) : "no leader";
     if (!*brief && cause->sid) bytes_printf(&x->text, "zoo%d: ", story_id(x->story, (int)cause->sid));
-    bytes_printf(&x->text, "%s\n", *brief ? brief : event_line_text(cause, "finding"));
+    bytes_printf(&x->text, "%s\n", *brief ? brief : FIELD(cause, inferred_event, finding));
 }
 
 static void put_outage_list(struct screen *x)

@@ -13,11 +13,18 @@
 #include "launcher/page/report.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/testing/scenario/scenario.h"
 #include "os/clock.h"
+
+/* The fields of a trial in the output of --json, for FIELD(). */
+struct trial_object {
+    const char *cell, *result, *violation, *text, *detail, *again, *kept;
+    int64_t took_us;
+};
 
 static const struct {
     const char *name;
@@ -90,7 +97,7 @@ json_t *trial_json(const struct cell *c, const struct trial *t, int64_t took_us,
 static enum trial_result result_of(const json_t *cell)
 {
     enum trial_result r = 0;
-    while (r < TRIAL_UNTRIED && strcmp(field_string(cell, "result"), results[r].name) != 0) r++;
+    while (r < TRIAL_UNTRIED && strcmp(FIELD(cell, trial_object, result), results[r].name) != 0) r++;
     return r;
 }
 
@@ -150,7 +157,7 @@ void output_progress(struct recovery_output *out)
 static bool is_new_finding(struct recovery_output *out, const json_t *cell)
 {
     struct bytes key = {0};
-    const char *violation = field_string(cell, "violation");
+    const char *violation = FIELD(cell, trial_object, violation);
     bool is_exit = strcmp(violation, violation_name(VIOLATED_START)) == 0 ||
                    strcmp(violation, violation_name(VIOLATED_NO_CRASH)) == 0;
     bytes_printf(&key, "%s ", violation);
@@ -175,10 +182,10 @@ static void put_indented(struct bytes *b, const char *lines)
 static void print_finding(const json_t *cell)
 {
     struct bytes b = {0};
-    put_wrapped(&b, field_string(cell, "text"), 0, 2);
-    put_indented(&b, field_string(cell, "detail"));
-    bytes_printf(&b, "  again: %s\n", field_string(cell, "again"));
-    if (*field_string(cell, "kept")) bytes_printf(&b, "  kept: %s\n", field_string(cell, "kept"));
+    put_wrapped(&b, FIELD(cell, trial_object, text), 0, 2);
+    put_indented(&b, FIELD(cell, trial_object, detail));
+    bytes_printf(&b, "  again: %s\n", FIELD(cell, trial_object, again));
+    if (*FIELD(cell, trial_object, kept)) bytes_printf(&b, "  kept: %s\n", FIELD(cell, trial_object, kept));
     talk_print(&b);
     fflush(stdout);
 }
@@ -190,7 +197,7 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
         json_decref(cell);
         return;
     }
-    json_object_set_new(cell, "again", again_json(&out->o->rig, field_string(cell, "cell")));
+    json_object_set_new(cell, "again", again_json(&out->o->rig, FIELD(cell, trial_object, cell)));
     out->cells[index] = cell;
     out->counts[result]++;
     out->n_done++;
@@ -201,7 +208,7 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
         talk_json(line);
         fflush(stdout);
         json_decref(line);
-    } else if (is_news || *field_string(cell, "kept")) {
+    } else if (is_news || *FIELD(cell, trial_object, kept)) {
         progress_hide();
         print_finding(cell);
     }
@@ -323,7 +330,7 @@ static void put_misses(struct bytes *b, const struct recovery_output *out)
     for (size_t i = 0, n = 0; i < out->o->cells.n && n < SHOWN; i++) {
         const json_t *cell = out->cells[i];
         if (result_of(cell) != TRIAL_NOT_REACHED) continue;
-        char *line = xasprintf("not reached: %s: %s", field_string(cell, "cell"), field_string(cell, "text"));
+        char *line = xasprintf("not reached: %s: %s", FIELD(cell, trial_object, cell), FIELD(cell, trial_object, text));
         put_wrapped(b, line, 0, 2);
         free(line);
         n++;
@@ -380,14 +387,14 @@ static bool write_junit(const struct recovery_output *out)
     for (size_t i = 0; i < out->o->cells.n; i++) {
         const json_t *cell = out->cells[i];
         if (!cell) continue;
-        tests[n++] =
-            (struct scenario_test){.name = field_string(cell, "cell"),
-                                   .passed = result_of(cell) != TRIAL_FAILED,
-                                   .skipped = result_of(cell) == TRIAL_NOT_REACHED ? field_string(cell, "text") : NULL,
-                                   .is = "",
-                                   .why = xasprintf("%s\n%s\nagain: %s", field_string(cell, "text"),
-                                                    field_string(cell, "detail"), field_string(cell, "again")),
-                                   .took_us = field_number(cell, "took_us", 0)};
+        tests[n++] = (struct scenario_test){
+            .name = FIELD(cell, trial_object, cell),
+            .passed = result_of(cell) != TRIAL_FAILED,
+            .skipped = result_of(cell) == TRIAL_NOT_REACHED ? FIELD(cell, trial_object, text) : NULL,
+            .is = "",
+            .why = xasprintf("%s\n%s\nagain: %s", FIELD(cell, trial_object, text), FIELD(cell, trial_object, detail),
+                             FIELD(cell, trial_object, again)),
+            .took_us = FIELD(cell, trial_object, took_us)};
     }
     scenario_junit(&b, "torture --recovery", clock_us() - out->began_us, tests, n);
     while (n > 0) free((char *)tests[--n].why);
@@ -405,9 +412,9 @@ static json_t *verdict_json(const struct recovery_output *out, bool is_good, con
     for (size_t i = out->o->cells.n; i-- > 0;) {
         const json_t *cell = out->cells[i];
         if (result_of(cell) != TRIAL_FAILED) continue;
-        v.headline = field_string(cell, "text");
-        v.error = field_string(cell, "detail");
-        v.again = field_string(cell, "again");
+        v.headline = FIELD(cell, trial_object, text);
+        v.error = FIELD(cell, trial_object, detail);
+        v.again = FIELD(cell, trial_object, again);
     }
     return report_verdict_json(&v);
 }

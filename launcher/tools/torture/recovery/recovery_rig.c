@@ -10,6 +10,7 @@
 #include "client/zk.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/torture/recovery/recovery_clients.h"
 #include "launcher/tools/torture/torture_load.h"
@@ -53,7 +54,7 @@ int rig_crashed(const struct rig *r)
 
 static void take_exit(struct rig_server *v, const struct event_line *event)
 {
-    const char *signal = event_line_text(event, "signal"), *last = event_line_text(event, "last");
+    const char *signal = FIELD(event, TRACE_EXITED, signal), *last = FIELD(event, TRACE_EXITED, last);
     bool crashed = event_is_crash(event);
     v->process = crashed ? SERVER_CRASHED : SERVER_DOWN;
     view_reset(&v->view);
@@ -64,10 +65,10 @@ static void take_exit(struct rig_server *v, const struct event_line *event)
 
 static void take_fault(struct rig *r, const struct event_line *event)
 {
-    const char *verb = event_line_text(event, "verb");
-    bool isolates = strcmp(verb, "isolate") == 0 && !*event_line_text(event, "at");
+    const char *verb = FIELD(event, any_event, verb);
+    bool isolates = strcmp(verb, "isolate") == 0 && !*FIELD(event, TRACE_FAULT, at);
     for (int id = 1; id <= r->n; id++)
-        if (field_lists(event->line, "targets", id) && (isolates || strcmp(verb, "heal") == 0))
+        if (numbers_contain(FIELD(event, TRACE_FAULT, targets), id) && (isolates || strcmp(verb, "heal") == 0))
             r->servers[id].isolated = isolates;
 }
 
@@ -75,16 +76,16 @@ static void take_fault(struct rig *r, const struct event_line *event)
  * Only zkserver reports the epoch that it acknowledges. */
 static void take_epoch(struct rig_server *v, const struct event_line *event)
 {
-    int64_t epoch = event_line_number(event, "epoch", INT64_MAX);
+    int64_t epoch = FIELD_OR(event, any_event, epoch, INT64_MAX);
     if (event->kind == TRACE_EPOCH_ACKED) v->offered_epoch = epoch;
 
     if (event->kind == TRACE_STEP) {
-        bool learns = recovery_side_named(slice_str(event_line_text(event, "as"))) == SIDE_LEARNER;
-        if (learns && recovery_step_named(slice_str(event_line_text(event, "at"))) >= STEP_EPOCH_STORED)
+        bool learns = recovery_side_named(slice_str(FIELD(event, TRACE_STEP, as))) == SIDE_LEARNER;
+        if (learns && recovery_step_named(slice_str(FIELD(event, TRACE_STEP, at))) >= STEP_EPOCH_STORED)
             v->stored_epoch = v->offered_epoch;
     }
 
-    bool votes_for_itself = event->kind == TRACE_VOTE && event_line_number(event, "leader", 0) == event->sid;
+    bool votes_for_itself = event->kind == TRACE_VOTE && FIELD(event, TRACE_VOTE, leader) == event->sid;
     if (votes_for_itself && epoch < v->stored_epoch) v->lost_epoch = v->stored_epoch;
 }
 
@@ -227,7 +228,7 @@ bool rig_kill(struct rig *r, int id)
 /* A fault at a step may kill the new process before the event of its start has been read. */
 static bool has_started(const struct rig *r, int64_t id)
 {
-    return is_not_down(r, id) || field_number(r->step, "sid", 0) == id;
+    return is_not_down(r, id) || FIELD(r->step, any_event, sid) == id;
 }
 
 bool rig_start(struct rig *r, const char *verb, int id)
@@ -249,7 +250,7 @@ char *rig_set_trap(struct rig *r, struct step_trap trap, int id)
     r->step = NULL;
     r->hurried = HURRIED_MOST;
     json_t *end = ask(r, request);
-    char *why = field_number(end, "exit", 0) == EXIT_REFUSED ? xstrdup(field_string(end, "error")) : NULL;
+    char *why = FIELD(end, result_line, exit) == EXIT_REFUSED ? xstrdup(FIELD(end, result_line, error)) : NULL;
     json_decref(end);
     return why;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/torture/recovery/recovery_clients.h"
 #include "os/clock.h"
 
@@ -49,7 +50,7 @@ static bool has_joined(const struct rig *r, int64_t id)
 static bool has_struck(const struct rig *r, int64_t unused)
 {
     (void)unused;
-    return r->step && !is_running(r, (int)field_number(r->step, "sid", 0));
+    return r->step && !is_running(r, (int)FIELD(r->step, any_event, sid));
 }
 
 /* leader: the id of the server that the member joins; 0 if the recovery has an election. */
@@ -331,7 +332,7 @@ static bool await_strike(struct running_trial *t, struct step_trap trap, int lea
     if (!r->step && !rig_pass(r, r->tick_us)) return false;
     if (!r->step)
         return miss(t, xasprintf("the recovery ended without reaching the step %s", recovery_step_name(trap.step)));
-    *victim = (int)field_number(r->step, "sid", 0);
+    *victim = (int)FIELD(r->step, any_event, sid);
     return rig_wait(r, has_struck, 0);
 }
 
@@ -348,12 +349,12 @@ static bool recover(struct running_trial *t)
     if (refused) return miss(t, refused);
     if (!rig_start(r, kinds[c->kind].start, t->member) || !await_strike(t, c->first, leader, &t->result->victims[0]))
         return false;
-    const char *mode = field_string(r->step, "mode"), *wanted = kinds[c->kind].mode;
-    bool leads = recovery_side_named(slice_str(field_string(r->step, "as"))) == SIDE_LEADER;
+    const char *mode = FIELD(r->step, TRACE_STEP, mode), *wanted = kinds[c->kind].mode;
+    bool leads = recovery_side_named(slice_str(FIELD(r->step, TRACE_STEP, as))) == SIDE_LEADER;
     if (leads && t->result->victims[0] == t->member)
         return miss(t, xstrdup("the server under test became the leader instead of a follower"));
     /* With more than three servers, a leader may reach its step with another follower first. */
-    bool is_of_member = field_number(r->step, "peer", t->member) == t->member;
+    bool is_of_member = FIELD_OR(r->step, TRACE_STEP, peer, t->member) == t->member;
     if (is_of_member && *mode && wanted && strcmp(mode, wanted) != 0)
         return miss(t, xasprintf("the leader chose %s", mode));
     return true;
@@ -432,7 +433,7 @@ static bool swap(struct running_trial *t)
 
     /* The first server that returns can complete a quorum, so the second fault can strike during this loop. */
     for (int id = 1; id <= r->n; id++) {
-        bool is_victim = field_number(r->step, "sid", 0) == id;
+        bool is_victim = FIELD(r->step, any_event, sid) == id;
         if (next[id] && !is_victim && !bring_back(r, id)) return false;
     }
     return second.step ? await_second_strike(t) : rig_write(r);
