@@ -58,6 +58,7 @@ class Outages(launcher_case.Case):
                         for outage, seconds in zip(answer["outages"], expected["seconds"]):
                             self.assertAlmostEqual(outage["lasted_us"] / 1e6, seconds, delta=expected.get("tolerance_s", TOLERANCE_S))
 
+    @harness.slow
     def test_no_recording_is_called_incomplete(self):
         for folder in FOLDERS:
             with self.subTest(os.path.basename(folder)):
@@ -65,6 +66,7 @@ class Outages(launcher_case.Case):
                 self.assertNotIn("missing-lines", [question["rule"] for question in answer["undecided"]])
                 self.assertNotRegex(" ".join(answer["limits"]), "lack lines")
 
+    @harness.slow
     def test_the_text_fits_on_two_screens_and_begins_with_what_the_logs_show(self):
         for folder in FOLDERS:
             with self.subTest(os.path.basename(folder)):

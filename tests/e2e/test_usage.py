@@ -182,6 +182,7 @@ class Requests(Case):
 
 
 class Mistakes(Case):
+    @harness.slow
     def test_a_filter_that_could_select_nothing(self):
         self.start()
         for words in ("watches type:get", "requests type:", "ephemerals type:data", "watches since:a", "requests since:../a", "watches /a/",
