@@ -1,7 +1,12 @@
 /* Each server of the launcher has the fault layer below its store. Without a fault, the layer must pass each sync to
- * the system. The other tests see only the reports of the layer, so this one counts the system calls. */
+ * the system. The other tests see only the reports of the layer, so this one counts the system calls. It also
+ * tests which changes of names a sync protects, and when a store must expect a fault. */
 #ifdef __linux__
 
+#include <sys/wait.h>
+
+#include "faults/disk/power.h"
+#include "store/faults.h"
 #include "tests/unit/store_folder.h"
 
 static int file_syncs, folder_syncs; /* the threads of a store never sync at the same time here */
@@ -59,6 +64,46 @@ TEST(a_snapshot_and_its_name_are_synced)
     folder_syncs = 0;
     ck_works(dir_sync(data, &why));
     ck_assert_int_eq(folder_syncs, 1);
+}
+
+TEST(each_kind_of_fault_counts_as_planned)
+{
+    const struct fault_plan plans[] = {
+        {.room = 0}, {.room = -1, .sync_ms = 1}, {.room = -1, .fail_at[FAULT_WRITE] = 1}};
+    for (size_t i = 0; i < sizeof plans / sizeof *plans; i++) {
+        fault_set(&plans[i]);
+        ck_assert(disk_faults->planned());
+    }
+    fault_set(&(struct fault_plan){.room = -1});
+    ck_assert(!disk_faults->planned());
+}
+
+/* A power failure blocks the disk of its process for good, so it happens in a child. */
+TEST_LOOP(a_power_failure_undoes_the_names_of_a_folder_that_is_not_synced, 0, 2)
+{
+    put_file(data, "old", SLICE_OF("x"));
+    put_file(data, "deleted", SLICE_OF("x"));
+    char *deleted = xasprintf("%s/data/deleted", folder);
+
+    pid_t child = fork();
+    if (child == 0) {
+        struct power_loss loss;
+        sqlite3_vfs *vfs = sqlite3_vfs_find(disk_faults->vfs);
+        alarm(20);
+        power_watch();
+        bool is_done = disk_faults->rename("data/old", "data/new") == 0 && vfs->xDelete(vfs, deleted, 0) == SQLITE_OK;
+        if (_i) is_done &= dir_sync(data, &why) == 0;
+        power_lose(1, &loss);
+        _exit(!is_done || loss.names != (_i ? 0 : 2));
+    }
+
+    int status;
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(status, 0);
+    ck_assert_int_eq(access("data/new", F_OK) == 0, _i);
+    ck_assert_int_eq(access("data/old", F_OK) == 0, !_i);
+    ck_assert_int_eq(access(deleted, F_OK) == 0, !_i);
+    free(deleted);
 }
 
 UNIT("fault_sync")
