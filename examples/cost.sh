@@ -1,0 +1,3 @@
+sessions --mark work
+python3 worker.py
+assert requests since:work /progress type:set = 100
