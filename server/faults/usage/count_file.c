@@ -10,6 +10,7 @@
 
 #include "base/xalloc.h"
 #include "control/request_trace.h"
+#include "wire/proto.h"
 
 /* Clients can use any number of paths, but the file is limited. So the paths become shorter as it grows: first they are
  * exact, which is enough for about 80,000 records, then they are the parents, and then the root. */
@@ -116,14 +117,19 @@ static struct slice shorten(const struct count_file *f, struct slice path)
 }
 
 /* Returns the text of the record for a request. It is valid until the next call. */
-static struct slice paths_of(struct count_file *f, struct slice frame)
+static struct slice paths_of(struct count_file *f, int32_t op, struct slice frame)
 {
+    /* Most requests have one path, which follows the header. Decoding all arguments would double the cost. */
+    enum { PATH_AT = 12 };
+    bool has_one_path = op != OP_MULTI && op != OP_MULTI_READ && op != OP_RECONFIG && frame.len > PATH_AT;
+    uint32_t len = has_one_path ? be32_get(frame.p + PATH_AT - 4) : 0;
+    if (len > 0 && len <= (uint32_t)(frame.len - PATH_AT)) return shorten(f, slice_of(frame.p + PATH_AT, len));
+
     struct slice previous = SLICE_NULL;
     struct request_part part;
     bytes_clear(&f->paths);
     for (struct request_parts parts = request_parts(frame); request_part_next(&parts, &part);) {
         struct slice path = shorten(f, part.path);
-        if (parts.ended && slice_is_null(previous)) return path; /* the usual case needs no copy */
         if (slice_equal(path, previous)) continue;
         if (f->paths.len > 0) bytes_u8(&f->paths, 0);
         bytes_put(&f->paths, path.p, (size_t)path.len);
@@ -135,7 +141,7 @@ static struct slice paths_of(struct count_file *f, struct slice frame)
 void count_file_add_request(struct count_file *f, int64_t session, int32_t op, struct slice frame)
 {
     if (f->has_failed) return;
-    struct slice paths = paths_of(f, frame);
+    struct slice paths = paths_of(f, op, frame);
     uint8_t flags = f->used < EXACT_UNTIL ? 0 : USAGE_SHORTENED;
     uint64_t hash =
         hash_bytes(hash_u64((uint64_t)session) + hash_u64((uint64_t)op << 8 | flags), paths.p, (size_t)paths.len);

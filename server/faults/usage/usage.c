@@ -34,7 +34,10 @@ struct usage_link {
     struct socket_search search; /* for its process; in LINK_IS_COUNTED */
 };
 
+enum { OPCODES = 128 };
+
 struct usage {
+    int8_t ops[OPCODES]; /* request_op() by opcode; 0 until the first such request */
     char *prefix;
     struct count_file counts;
     struct usage_link *links; /* by id */
@@ -129,6 +132,17 @@ static void begin_counting(struct messages *o, struct usage_link *link, int64_t 
         search_soon(o);
 }
 
+/* Returns request_op(), which is too slow to call for each request. */
+static int32_t op_of(struct usage *u, struct slice frame)
+{
+    enum { HEADER = 8 };
+    if (frame.len < HEADER) return OP_ERROR;
+    uint32_t xid = be32_get(frame.p), opcode = be32_get(frame.p + 4);
+    if (xid > INT32_MAX || opcode >= OPCODES) return request_op(frame);
+    if (u->ops[opcode] == 0) u->ops[opcode] = (int8_t)request_op(frame);
+    return u->ops[opcode];
+}
+
 void usage_take_event(struct messages *o, const struct event *e)
 {
     bool is_relevant = (e->type == EV_LINK_FRAME || e->type == EV_LINK_UP) && e->kind == LINK_CLIENT;
@@ -144,7 +158,7 @@ void usage_take_event(struct messages *o, const struct event *e)
         return;
     }
 
-    int32_t op = request_op(e->frame);
+    int32_t op = op_of(o->usage, e->frame);
     if (op == OP_ERROR || op == OP_CLOSE_SESSION) return;
     if (link->state == LINK_IS_CONNECTED) begin_counting(o, link, e->id);
     if (!link->is_own) count_file_add_request(&o->usage->counts, link->session, op, e->frame);
