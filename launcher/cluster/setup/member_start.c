@@ -18,12 +18,6 @@
 
 #define PORT_KEYS "clientPort=\nclientPortAddress=\n"
 
-/* After `add` or `remove`, a generated file in run/confs/ can be its own original. */
-static bool is_copy(const struct member *m)
-{
-    return m->own && strcmp(m->own, m->cfg) != 0;
-}
-
 static const char *source_path(const struct member *m)
 {
     return m->own ? m->own : m->cfg;
@@ -160,7 +154,7 @@ static void put_notice(struct bytes *b, const struct cluster *c, const struct me
     conf_put_keys(&keys, bytes_slice(&ignored));
 
     /* The launcher and the servers edit the other files themselves. */
-    bool is_users = is_copy(m) || (m->conf == PLAN_CONF_KEEP && !c->reconfigures);
+    bool is_users = m->own || (m->conf == PLAN_CONF_KEEP && !c->reconfigures);
     if (is_users && keys.len)
         bytes_printf(b,
                      "zoo%d does not take %s from %s, because an option overrides the value or it cannot change while "
@@ -187,8 +181,8 @@ bool member_reload(struct cluster *c, size_t at, const char *before, struct port
     bool is_edited = strcmp(before, now) != 0;
     bool is_deleted = m->conf != PLAN_CONF_KEEP && access(m->cfg, F_OK) != 0;
     bool ok = true;
-    if (is_copy(m) && is_edited) ok = take_users_port(c, m, ports, why);
-    if (ok && ((is_copy(m) && is_edited) || is_deleted)) ok = write_again(c, at, why);
+    if (m->own && is_edited) ok = take_users_port(c, m, ports, why);
+    if (ok && ((m->own && is_edited) || is_deleted)) ok = write_again(c, at, why);
     ok = ok && read_back(c, m, ports, why);
 
     if (ok && is_edited && m->run_cfg && !c->reconfigures) ok = apache_conf_again(m, why);

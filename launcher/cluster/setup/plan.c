@@ -371,7 +371,10 @@ void plan_lists(struct plan *p, struct cluster *c)
     for (size_t i = 0; i < c->n; i++) {
         struct member *m = &c->members[i];
         m->conf = m->membership != MEMBER_IN ? PLAN_CONF_KEEP : m->own ? PLAN_CONF_COPY : PLAN_CONF_WRITE;
-        if (m->conf == PLAN_CONF_WRITE && site_is_users(p->site, m->id)) use_copy(m, COPIED_CONFS);
+
+        /* The user may have taken over a generated file in OWN_CONFS by removing its first line. */
+        bool is_taken_over = site_is_users(p->site, m->id) && strncmp(m->cfg, OWN_CONFS, strlen(OWN_CONFS)) == 0;
+        if (m->conf == PLAN_CONF_WRITE && is_taken_over) use_copy(m, COPIED_CONFS);
     }
 }
 
