@@ -22,6 +22,7 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
+#include "launcher/system/signal_name.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"

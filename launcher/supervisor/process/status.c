@@ -18,6 +18,7 @@
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
 #include "store/reader.h"
 #include "wire/membership.h"
@@ -438,22 +439,4 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     if (s->cluster->attached) json_object_set_new(all, "probe", json_boolean(s->cluster->probes));
     free(connect);
     return all;
-}
-
-const char *signal_name(int signal)
-{
-    static const struct {
-        int signal;
-        const char *name;
-    } names[] = {
-        {SIGHUP, "SIGHUP"},   {SIGINT, "SIGINT"},   {SIGQUIT, "SIGQUIT"}, {SIGILL, "SIGILL"},
-        {SIGTRAP, "SIGTRAP"}, {SIGABRT, "SIGABRT"}, {SIGBUS, "SIGBUS"},   {SIGFPE, "SIGFPE"},
-        {SIGKILL, "SIGKILL"}, {SIGSEGV, "SIGSEGV"}, {SIGPIPE, "SIGPIPE"}, {SIGTERM, "SIGTERM"},
-    };
-    static char other[24];
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (names[i].signal == signal) return names[i].name;
-    }
-    snprintf(other, sizeof other, "signal %d", signal);
-    return other;
 }

@@ -53,7 +53,5 @@ char *not_serving_text(const struct supervisor *s);
 /* A server, and the cluster, as `status --json` prints them; new references. silent: the server did not answer. */
 json_t *server_json(const struct server *v, bool silent);
 json_t *cluster_json(struct supervisor *s, int64_t status_id);
-/* "SIGKILL", "signal 40". The text lasts until the next call. */
-const char *signal_name(int signal);
 
 #endif

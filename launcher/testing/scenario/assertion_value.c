@@ -7,7 +7,7 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/supervisor/process/status.h"
+#include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
 
 const char *writes_name(bool are_available)
