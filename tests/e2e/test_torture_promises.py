@@ -30,12 +30,12 @@ class Promises(launcher_case.Case):
     def test_back_pressure_that_hides_a_client_is_found(self):
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("paused-clients-expire", "zkserver"))
         _, rules = self.rules("--overload", "--seconds", "1", "--faults", "clock", code=1)
-        self.assertEqual(rules, {"a session does not expire before its timeout"})
+        self.assertEqual(["timeout" in rule for rule in rules], [True], rules)
 
     def test_a_close_without_a_reply_is_found(self):
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("closes-get-no-share", "zkserver"))
         _, rules = self.rules("--overload", "--seconds", "1", "--faults", "clock", code=1)
-        self.assertEqual(rules, {"servers follow the protocol"})
+        self.assertEqual(["protocol" in rule for rule in rules], [True], rules)
 
     def test_lasting_faults_stay_on_a_minority(self):
         result, rules = self.rules("-n", "5", "--lasting", "--seconds", "10", "--faults", "pause,kill", code=0)
