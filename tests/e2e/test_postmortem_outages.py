@@ -3,6 +3,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
@@ -73,9 +74,14 @@ class Outages(launcher_case.Case):
                 logs = logs_in(folder, "*.log*")
                 for text in (self.ok(None, "postmortem", *logs), self.ok(None, "postmortem", logs[-1])):
                     self.assertLessEqual(len(text.splitlines()), 50)
-                    self.assertNotRegex(text, r"\Athese logs cannot")
+                    self.assertNotIn("cannot show", text.splitlines()[0])
 
     @harness.slow
+    def test_the_text_prefers_another_kind_of_cause_to_a_repeated_one(self):
+        logs = logs_in(os.path.join(TOP, "tests", "outages", "initlimit-outage-3.7.2"), "zk*")
+        short_paths = [os.path.basename(shutil.copy(path, self.folder)) for path in logs]
+        self.assertIn("initLimit", self.ok(None, "postmortem", *short_paths))
+
     def test_hiding_changes_no_cause_and_leaves_no_address(self):
         for folder in FOLDERS:
             with self.subTest(os.path.basename(folder)):

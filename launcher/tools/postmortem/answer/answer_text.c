@@ -134,11 +134,11 @@ static void put_why(struct screen *x, const struct why *w, size_t rank)
     if (!begin_entry(x, rank)) return;
     why_put_lines(&x->text, w->lines, 2);
 
-    struct map counts = {0}; /* by code and server */
+    struct map counts = {0}; /* by code */
     for (const struct why_cause *c = w->causes; c && c < w->causes + w->n; c++) {
-        uint64_t key = hash_bytes((uint64_t)c->server, c->code, strlen(c->code));
+        uint64_t key = hash_bytes(0, c->code, strlen(c->code));
         size_t earlier = (size_t)(uintptr_t)map_get(&counts, key);
-        size_t own = earlier ? RANK_SIMILAR / 2 + earlier * RANK_NEXT : counts.count;
+        size_t own = earlier ? 1 + earlier * RANK_NEXT : counts.count;
         map_put(&counts, key, (void *)(uintptr_t)(earlier + 1));
         if (begin_entry(x, rank + own)) why_put_cause(&x->text, c, &x->scene);
     }
