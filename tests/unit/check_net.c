@@ -1339,6 +1339,19 @@ TEST(a_client_behind_a_cut_is_not_alive)
 
 /* --- closing and accepting --- */
 
+TEST(a_reset_is_reported_as_one)
+{
+    int fd = client();
+    put(fd, frame, FRAME);
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    expect(EV_LINK_FRAME, LINK_CLIENT, 0, 0);
+
+    const struct linger at_once = {.l_onoff = 1};
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once), 0);
+    close(fd);
+    expect(EV_LINK_DOWN, LINK_CLIENT, 0, REASON_RESET);
+}
+
 TEST(close_by_the_core)
 {
     fake.close_on_frame = true;
