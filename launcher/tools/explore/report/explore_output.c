@@ -275,7 +275,7 @@ static void end_one_fault(const struct explore_output *o, const struct explore_e
 {
     struct bytes b = {0};
     print_defects(o, false);
-    if (!e->summary->has_run || e->summary->findings > 0) return;
+    if (!e->summary->has_run) return;
     bytes_printf(&b, "\n%s", e->counts);
     summary_put_gaps(&b, e->summary);
     bytes_u8(&b, '\n');
