@@ -130,8 +130,9 @@ class Bootstrap(harness.Case):
         self.assertEqual(process.returncode, 1)
         self.assertEqual(self.configurations(), 2, "configure must see the packages of the tests")
         self.assertIn("1 no go", lines)
-        self.assertEqual(lines[-4:], ["UNIT_TEST=is_small ./check_a", "make check TESTS=tests/check_b.sh", "tests/run f.C.test_c",
-                                      "0 passed, 3 failed, 1 skipped"])
+        commands = [["UNIT_TEST=is_small", "./check_a"], ["make", "check", "TESTS=tests/check_b.sh"], ["tests/run", "f.C.test_c"]]
+        self.assertEqual([line.split() for line in lines[-4:-1]], commands)
+        self.assertEqual(lines[-1], "0 passed, 3 failed, 1 skipped")
 
     def test_check_shows_its_progress_on_a_terminal(self):
         self.prepare_check("printf '1..9\\nok 1 - a\\nnot ok 2 - b\\n' >tests/check_quick.log; echo 'PASS: check_a'; until [ -f seen ]; do sleep 0.05; done")
