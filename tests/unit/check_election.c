@@ -887,6 +887,21 @@ TEST(a_waiting_server_votes_for_an_equal_history_but_not_for_an_older_one)
     expect_to_stand(STEP_US, 2);
 }
 
+/* Only the time without a leader counts. Server 4 wins round 3, and fails after initLimit. */
+TEST(the_rest_of_a_wait_carries_over_to_the_next_round)
+{
+    start_with_five(3);
+    fail_to_lead(1);
+    driver_time(&d, 100 * 1000);
+    for (int64_t sid = 4; sid <= 5; sid++) hear_vote(&d, sid, PEER_LOOKING, 4, 0, 1, 3);
+    driver_time(&d, 200 * 1000);
+    ck_assert_int_eq(state(), PEER_FOLLOWING);
+
+    driver_forget(&d);
+    driver_time(&d, DRIVER_INIT_LIMIT * DRIVER_TICK_US);
+    expect_to_stand(STEP_US - 300 * 1000, 4);
+}
+
 TEST(a_server_keeps_a_better_vote_after_its_wait)
 {
     start_with_five(3);
