@@ -6,6 +6,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cli/fault_command.h"
 #include "launcher/cli/table.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -56,7 +57,7 @@ static int select_servers(struct cluster_status *status, json_t *object, const c
     if (wrong) return talk_fail(wrong == -1 ? EXIT_USAGE : EXIT_REFUSED, why);
 
     while (n-- > 0)
-        if (!all[n].chosen) json_array_remove(json_object_get(object, "servers"), n);
+        if (!all[n].chosen) json_array_remove(FIELD(object, status_cluster, servers), n);
     *status = cluster_status_of(object);
     return EXIT_DONE;
 }
@@ -100,7 +101,7 @@ static int run_status(const struct command *self, struct globals *g, int argc, c
     exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
     json_t *end = cluster_handle_status(&ensemble);
-    json_t *all = json_object_get(end, "cluster");
+    json_t *all = FIELD(end, result_line, cluster);
     const struct cluster_status status = cluster_status_of(all);
     if (all && optind < argc)
         exit = print_target(&ensemble.cluster, g, all, argv[optind]);

@@ -259,8 +259,8 @@ class Answers(Case):
         for first in (0, 999):
             with self.subTest(first):
                 def renamed(text):
-                    text = re.sub(r"(myid=|y id = |for id |n.sid:|n.leader:|sid: |channel to )([123])\b", lambda m: m[1] + str(int(m[2]) - 1 + first), text)
-                    return re.sub(r"(?<=sids: ).*?;", lambda ids: re.sub(r"\d", lambda m: str(int(m[0]) - 1 + first), ids[0]), text)
+                    text = re.sub(r"(myid=|y id = |for id |n.sid:|n.leader:|sid: |channel to )([123])\b", lambda m, first=first: m[1] + str(int(m[2]) - 1 + first), text)
+                    return re.sub(r"(?<=sids: ).*?;", lambda ids, first=first: re.sub(r"\d", lambda m: str(int(m[0]) - 1 + first), ids[0]), text)
 
                 logs = [self.write("zk%d.log" % i, renamed(example(i))) for i in (1, 2, 3)]
                 answer = self.answer(*logs)

@@ -9,6 +9,7 @@
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/saves.h"
 #include "os/clock.h"
 
@@ -37,11 +38,11 @@ static bool has_begun(const struct supervisor *s, int64_t epoch)
 static bool begin_reset(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->of;
-    const char *name = field_string(request, "name"), *why;
+    const char *name = FIELD(request, reset_request, name), *why;
     char *unfit = s->ending ? xstrdup("the cluster is stopping") : save_mismatch(s->cluster);
     bool known = !*name || save_exists(s->cluster, name);
     if (!unfit && !known) unfit = save_missing(s->cluster, name);
-    if (!unfit && json_is_true(json_object_get(request, "unseen")) && has_begun(s, field_number(request, "epoch", 0)))
+    if (!unfit && FIELD(request, reset_request, unseen) && has_begun(s, FIELD(request, reset_request, epoch)))
         unfit = xstrdup("a new leader was elected while the command ran, so nothing was changed; try again");
     if (unfit) {
         op_refuse(o, EXIT_REFUSED, unfit);
@@ -60,7 +61,7 @@ static bool begin_reset(struct op *o, const json_t *request)
     injected_affect(&s->faults, &s->links); /* releases the lists of clients */
     size_t n = s->links.n;
     s->links = (struct links){.n = n};
-    resetting(o)->data = replacement_begin(s->cluster, name, field_number(request, "epoch", 0), epoch, &o->error);
+    resetting(o)->data = replacement_begin(s->cluster, name, FIELD(request, reset_request, epoch), epoch, &o->error);
     return true;
 }
 

@@ -347,7 +347,7 @@ enum obstacle server_obstacle(const struct server *v)
     const struct member *m = v->member;
     if (supervise_alive(v->state) || !v->tried_source) return OBSTACLE_NONE;
     if (member_folder_user(m)) return OBSTACLE_LOCKED;
-    if (v->state != SUPERVISE_CRASHED) return OBSTACLE_NONE;
+    if (v->state != SERVER_CRASHED) return OBSTACLE_NONE;
 
     /* The user may have removed the cause since the failure, so the files decide. */
     char *source = member_source(m);

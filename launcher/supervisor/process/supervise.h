@@ -19,16 +19,6 @@
 
 #include "launcher/cluster/server_state.h"
 
-/* Former names of the states, until their last users are converted. */
-#define SUPERVISE_DOWN       SERVER_DOWN
-#define SUPERVISE_STARTING   SERVER_STARTING
-#define SUPERVISE_UP         SERVER_UP
-#define SUPERVISE_PAUSED     SERVER_PAUSED
-#define SUPERVISE_STOPPING   SERVER_STOPPING
-#define SUPERVISE_KILLING    SERVER_KILLING
-#define SUPERVISE_RESTARTING SERVER_RESTARTING
-#define SUPERVISE_CRASHED    SERVER_CRASHED
-
 enum supervise_event {
     SUPERVISE_START,
     SUPERVISE_READY, /* the server reports that its ports are open */
