@@ -258,9 +258,9 @@ class Answers(Case):
     def test_a_server_keeps_the_id_of_its_log(self):
         for first in (0, 999):
             with self.subTest(first):
-                def renamed(text):
-                    text = re.sub(r"(myid=|y id = |for id |n.sid:|n.leader:|sid: |channel to )([123])\b", lambda m, first=first: m[1] + str(int(m[2]) - 1 + first), text)
-                    return re.sub(r"(?<=sids: ).*?;", lambda ids, first=first: re.sub(r"\d", lambda m: str(int(m[0]) - 1 + first), ids[0]), text)
+                def renamed(text, first=first):
+                    text = re.sub(r"(myid=|y id = |for id |n.sid:|n.leader:|sid: |channel to )([123])\b", lambda m: m[1] + str(int(m[2]) - 1 + first), text)
+                    return re.sub(r"(?<=sids: ).*?;", lambda ids: re.sub(r"\d", lambda m: str(int(m[0]) - 1 + first), ids[0]), text)
 
                 logs = [self.write("zk%d.log" % i, renamed(example(i))) for i in (1, 2, 3)]
                 answer = self.answer(*logs)
