@@ -199,7 +199,7 @@ class OtherVoters(Case):
         folder = self.cluster()
         self.ok(folder, "up", "3", "--fast")
         self.leave_zoo1_behind(folder)
-        self.assertEqual(self.pc(folder, "up", "3")[::2], (0, ""))
+        self.assertEqual(self.pc(folder, "up", "3", "--fast")[::2], (0, ""))
 
     @harness.slow
     def test_data_outside_the_folder_stay(self):

@@ -54,7 +54,7 @@ class Messages(launcher_case.Case):
         for line, option, limit in (("traffic --sessions 2000", "--sessions", "500"), ("traffic --for x", "--for", "24h"),
                                     ("traffic --reads 101", "--reads", "100"), ("torture --seconds x", "--seconds", "24h"),
                                     ("torture --clients 0", "--clients", "100"), ("torture -n 65", "-n", "64"),
-                                    ("slow zoo2 --delay -5ms", "--delay", "10 s"), ("run --traffic rate=0 -- true", "--rate", "1000000")):
+                                    ("slow zoo2 --delay -5ms", "--delay", "10s"), ("run --traffic rate=0 -- true", "--rate", "1000000")):
             status, shown = self.printed("pseudo-cluster", *line.split())
             self.assertEqual(status, 2, shown)
             self.assertIn(option, shown.splitlines()[0])

@@ -351,7 +351,7 @@ static bool is_supported(int64_t round)
     return false;
 }
 
-/* Server 3 fails to lead and is elected again in its turn. Then its DIFF has a gap. */
+/* Server 3 fails to lead and is elected again. Then its DIFF has a gap. */
 static void differ_from_a_failed_leader(void)
 {
     join();
@@ -377,9 +377,8 @@ TEST(a_member_with_different_data_returns_to_the_only_candidate)
     ck_assert(is_supported(4));
 }
 
-/* Round 5 is the turn of server 1, which cannot lead. Without its vote, the others could neither agree nor see a split.
- */
-TEST(a_member_with_different_data_votes_for_a_failed_member_until_it_has_a_choice)
+/* It ranks the candidates like every other voter, whether or not one of them has failed to lead. */
+TEST(a_member_with_different_data_votes_for_a_failed_member_that_ranks_first)
 {
     differ_from_a_failed_leader();
     hear_vote(&d, 3, PEER_LOOKING, 3, Z(1, 9), 2, 5);
@@ -387,7 +386,7 @@ TEST(a_member_with_different_data_votes_for_a_failed_member_until_it_has_a_choic
 
     driver_forget(&d);
     hear_vote(&d, 2, PEER_LOOKING, 2, Z(1, 9), 2, 5);
-    ck_assert_ptr_nonnull(strstr(driver_event(&d, TRACE_VOTE), "vote leader=2 "));
+    ck_assert_ptr_null(strstr(driver_event(&d, TRACE_VOTE), "vote leader=2 "));
 }
 
 /* The end of epoch 1 is missing, which the zxids do not show. */
