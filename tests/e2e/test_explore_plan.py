@@ -194,6 +194,24 @@ class Plan(Case):
         self.assertEqual([status for status, _, _ in shards], [0, 0])
         self.assertEqual(sorted(name for _, rows, _ in shards for name in rows), [f"create /{name}:reply lost" for name in ("a", "job-1", "job-2")])
 
+    @harness.slow
+    def test_quick_tries_the_read_of_a_loop_over_children(self):
+        _, rows, end = self.results("""
+            import os
+            from kazoo.client import KazooClient
+            client = KazooClient(os.environ["ZOOKEEPER_CONNECT"])
+            client.start()
+            for n in 1, 2, 3:
+                client.retry(client.ensure_path, f"/job-{n}")
+            client.retry(client.get, "/job-1")
+            client.retry(client.get, "/job-2")
+            client.retry(client.get_children, "/")
+            client.retry(client.get, "/job-3")
+            client.stop()
+            """, "--quick", "--faults", "request-lost")
+        self.assertEqual(sorted(name for name in rows if name.startswith("get ")), ["get /job-1:request lost", "get /job-3:request lost"])
+        self.assertIn("get /job-2", self.gaps(end)["same-kind"])
+
     def test_wrong_options(self):
         for options in (("--shard", "0/2"), ("--shard", "3/2"), ("--shard", "2"), ("--ignore", "epoch"), ("--junit", "/dev/null/a.xml"),
                         ("--with", "set /a"), ("--only", "set /b:killed", "--with", "set /a"),

@@ -36,6 +36,13 @@ static int preference_of(const struct logged *r)
     return r->writes || logged_watches(r, false) ? 1 : 2;
 }
 
+/* A loop over the children of a znode has its own handling of errors, although it reads the same paths as other code. */
+static bool begins_loop(const struct request_log *l, const struct logged *r)
+{
+    const struct logged *before = r > l->list ? r - 1 : NULL;
+    return r->op == OP_GET_DATA && before && before->session == r->session && before->op == OP_GET_CHILDREN;
+}
+
 void plan_add(struct plan *p, const struct point *point, const struct request_log *l, const struct logged *r)
 {
     assert(p->n == p->n_all);
@@ -46,6 +53,7 @@ void plan_add(struct plan *p, const struct point *point, const struct request_lo
         made.error = logged_error(r);
         uint64_t result = (uint64_t)(uint32_t)made.error << 2 | logged_watches(r, false) << 1 | made.is_of_test;
         made.kind = hash_without_numbers(result << 8 | point->fault, slice_str(point->name));
+        if (point->fault == POINT_REQUEST_LOST && begins_loop(l, r)) made.kind = hash_u64(made.kind);
         if (point->until) made.kind = hash_without_numbers(made.kind, slice_str(point->until));
     }
     if ((p->n & (p->n - 1)) == 0) p->list = xrealloc(p->list, (p->n ? 2 * p->n : 1) * sizeof *p->list);
