@@ -795,7 +795,7 @@ async function play(browser, address, scene, ...rest) {
   const page = await context.newPage();
   page.on("pageerror", (error) => errors.push(error.message));
   // Browsers report each request to a server that has exited.
-  const isExpected = (text) => ["down", "again", "traffic", "clients"].includes(scene) && /ERR_(CONNECTION|EMPTY|INCOMPLETE)|404/.test(text);
+  const isExpected = (text) => ["down", "again", "traffic", "clients"].includes(scene) && /ERR_(CONNECTION|EMPTY|INCOMPLETE|SOCKET)|404/.test(text);
   page.on("console", (message) => message.type() === "error" && !isExpected(message.text()) && errors.push(message.text()));
   try {
     await page.goto(address);

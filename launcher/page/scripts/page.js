@@ -322,7 +322,7 @@ async function showIncidents() {
 /** Shows the suggested commands, as buttons if possible. The button "Heal" in the header includes a plain `heal`. */
 function drawRemedies(texts) {
   const actionOf = (text) => (text.startsWith(`${call} `) && !model.cluster.attached ? ofCommand(text.slice(call.length + 1)) : null);
-  return [panel.drawButtons(texts.map(actionOf).filter((action) => action && action.words !== "heal"), true), ...texts.filter((text) => !actionOf(text)).map((text) => command(text))];
+  return [panel.drawButtons(texts.map(actionOf).filter((action) => action && !["heal", "heal --all"].includes(action.words)), true), ...texts.filter((text) => !actionOf(text)).map((text) => command(text))];
 }
 
 /** Returns each fault once: { names, text }. Servers with the same text share an entry. A partition is listed for the ensemble, and not
