@@ -355,7 +355,7 @@ static void change_kind(struct story *s, enum line_kind from, enum line_kind to,
         size_t n = 0;
         for (size_t i = 0; list && i < list->n; i++) {
             struct log_record *r = &s->logs->records[list->all[i] - s->logs->records];
-            if (applies(s, r)) r->line.kind = to;
+            if (applies(s, r)) r->line.kind = (uint8_t)to;
             if (r->line.kind == to)
                 index_record(s, r, to, author);
             else
