@@ -1253,7 +1253,8 @@ static int signs_of_life(void)
     struct waiter *timer = waiter_timer(loop, set_true, &is_over);
     for (int i = 0; i < 4; i++) {
         waiter_after(timer, conf.core.tick_ms * 1000 / 2);
-        for (is_over = false; !is_over;) iterate(true);
+        is_over = false;
+        while (!is_over) iterate(true);
     }
     waiter_free(timer);
     return fake.alive - before;
