@@ -91,8 +91,9 @@ class Limits(harness.Case):
         for _ in range(3):
             m.kill()
             for name in os.listdir(m.folder):
-                if name != "myid":
-                    os.unlink(os.path.join(m.folder, name))
+                path = os.path.join(m.folder, name)
+                if name != "myid" and os.path.isfile(path):
+                    os.unlink(path)
             m.start()
             wait_for("the snapshot to be on its way", lambda: any("mode=SNAP" in open(x.log).read() or "snap" in open(x.log).read().lower()
                                                                   for x in ens.members if x is not m))
