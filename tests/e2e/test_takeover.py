@@ -165,11 +165,12 @@ class Exported(Case):
         for name in os.listdir(data):
             if name.startswith(("log.db", "snapshot.")):
                 os.unlink(os.path.join(data, name))
+        shutil.rmtree(os.path.join(data, "version-2"))
         os.mkdir(os.path.join(data, "version-2"))
         self.launcher.ok(folder, "up", "1")  # the new cluster is empty
         self.launcher.ok(folder, "down")
         os.unlink(os.path.join(data, "log.db"))
-        os.rmdir(os.path.join(data, "version-2"))
+        shutil.rmtree(os.path.join(data, "version-2"))
         shutil.copytree(os.path.join(m.folder, "version-2"), os.path.join(data, "version-2"))
         self.paste(self.command(r".*: (.* import .*)$", self.launcher.refused(folder, "up", "1", code=1)))
         self.launcher.ok(folder, "up", "1")
