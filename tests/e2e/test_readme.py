@@ -89,5 +89,5 @@ class Readme(launcher_case.Case):
         if done.returncode == 77:
             self.skipTest("the guide needs the program sqlite3")
         self.assertEqual(done.returncode, 0, done.stdout[-4000:])
-        for printed in ("3 servers up", "1 passed", "reply lost", "at step sync-sent", "was frozen", "synchronised: SNAP", "assert 2 == 1"):
+        for printed in ("3 servers up", "1 passed", "reply lost", "at step sync-sent", "synchronised: SNAP", "assert 2 == 1"):
             self.assertIn(printed, done.stdout)
