@@ -1,4 +1,4 @@
-/* Counts the watches, ephemeral znodes or requests that a condition selects. Whatever cannot be attributed widens the
+/* Counts the watches, ephemeral znodes or requests that a condition selects. An item of unknown origin widens the
  * range of the result, so that it never counts as 0. */
 #include "launcher/testing/scenario/assertion_usage.h"
 
