@@ -210,9 +210,9 @@ for module in libevent_core libevent_extra sqlite3 zlib libssl libcrypto jansson
 done
 AC_SUBST([STATIC_LIBS])
 
-dnl Much of a program's start is the linking of libraries, OpenSSL's above all. GNU SASL stays outside: it loads others.
+dnl Much of a program's start is the linking of libraries, OpenSSL's above all.
 AC_ARG_WITH([built-in-libs],
-  [AS_HELP_STRING([--with-built-in-libs], [the programs contain OpenSSL, SQLite, libevent, Jansson, libyaml and ncurses, and start in half the time:
+  [AS_HELP_STRING([--with-built-in-libs], [the programs contain OpenSSL, SQLite, libevent, Jansson, libyaml, ncurses and GNU SASL, and start in half the time:
                           yes, no, or auto for where their archives are there (auto)])], [], [with_built_in_libs=auto])
 BUILT_IN_LIBS=
 AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
@@ -228,6 +228,13 @@ AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
   AC_LINK_IFELSE([AC_LANG_PROGRAM([[char SSL_new(), event_base_new(), evhttp_new(), sqlite3_open(), inflate(), json_object();]],
     [[return SSL_new() + event_base_new() + evhttp_new() + sqlite3_open() + inflate() + json_object();]])],
     [built_in_libs=yes], [built_in_libs=no BUILT_IN_LIBS=])
+  dnl GNU SASL is added if its archives are there. Its file for pkg-config omits gssglue, which Debian's build needs.
+  AS_IF([test "x$built_in_libs$have_gsasl" = xyesyes], [
+    for glue in "" -lgssglue; do
+      with_gsasl="-Wl,-Bstatic `$PKG_CONFIG --static --libs libgsasl` $glue $BUILT_IN_LIBS"
+      LIBS="$with_gsasl $former_libs"
+      AC_LINK_IFELSE([AC_LANG_PROGRAM([[char gsasl_init();]], [[return gsasl_init();]])], [BUILT_IN_LIBS=$with_gsasl; break])
+    done])
   LIBS=$former_libs
   AC_MSG_RESULT([$built_in_libs])
   AS_IF([test "x$with_built_in_libs$built_in_libs" = xyesno], [AC_MSG_ERROR([--with-built-in-libs needs their archives, and GNU ld])])])
