@@ -65,6 +65,7 @@ static struct op *op_new(struct command_client *c, const char *name, const json_
     o->fault = fault_find(name);
     o->name = o->fault ? o->fault->verb.name : o->verb->name;
     if (o->verb->state_size) o->state = xcalloc(1, o->verb->state_size);
+    o->ends_with_status = o->verb->flags & VERB_STATUS;
     o->serial = ++c->of->op_serial;
     o->since_us = clock_us();
     o->unavailable_before_us = o->of->unavailable_us;
@@ -198,7 +199,7 @@ static void op_end(struct op *o)
         const struct member *m = &s->cluster->members[0];
         json_object_set_new(line, "notice_ms", json_integer((json_int_t)m->tick_ms * m->sync_limit));
     }
-    if ((o->verb->flags & VERB_STATUS) && o->exit_code != EXIT_REFUSED)
+    if (o->ends_with_status && o->exit_code != EXIT_REFUSED)
         json_object_set_new(line, "cluster", cluster_json(s, o->status_id));
     /* Writes the event log, because the user may read it after the command. This is not needed for an ephemeral
      * ensemble, which may be deleted before. */
@@ -234,7 +235,7 @@ void op_missed(struct op *o, const char *reason)
 static void op_request_status(struct op *o)
 {
     struct supervisor *s = o->of;
-    if (!(o->verb->flags & VERB_STATUS)) {
+    if (!o->ends_with_status) {
         op_end(o);
         return;
     }
@@ -335,11 +336,21 @@ void op_begin(struct command_client *c, const json_t *request)
     supervisor_end_iteration_soon(o->of);
 }
 
+/* The owner of a temporary ensemble needs only the connect string, and each test waits for this last line. */
+static void omit_status(struct op *o)
+{
+    char *connect = cluster_connect_string(o->of->cluster);
+    o->ends_with_status = false;
+    json_object_set_new(o->fields, "cluster", json_pack("{s:s}", "connect", connect));
+    free(connect);
+}
+
 void op_begin_boot(struct command_client *c, long timeout_ms)
 {
     struct op *o = op_new(c, c->of->cluster->attached ? "attach" : "up", NULL);
-    c->listening = true;
-    if (c->of->cluster->notice) o->fields = json_pack("{s:o}", "notice", word_json(c->of->cluster->notice));
+    o->fields = json_object();
+    if (o->of->cluster->notice) json_object_set_new(o->fields, "notice", word_json(o->of->cluster->notice));
+    if (o->of->ephemeral) omit_status(o);
     o->of->acting = o;
     usage_clear();
     if (o->of->cluster->attached) {
