@@ -130,7 +130,7 @@ void running_free(char **list)
 }
 
 /* Uses a lock instead of a pid, because the system can reuse the pid for another process. */
-void running_own(const char *folder)
+int running_own(const char *folder)
 {
     char *run = xasprintf("%s/run", folder), *path = xasprintf("%s/%s", folder, OWNER_PATH);
     mkdir(run, 0700);
@@ -138,6 +138,7 @@ void running_own(const char *folder)
     if (fd >= 0) lock_exclusively(fd);
     free(run);
     free(path);
+    return fd;
 }
 
 void running_release(const char *folder)

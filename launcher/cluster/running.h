@@ -10,8 +10,8 @@ void running_note(const struct cluster *c);
 void running_remove(void);
 
 /* Makes this process the owner of the folder. When both the owner and the supervisor have exited, running_list()
- * deletes the folder. */
-void running_own(const char *folder);
+ * deletes the folder. Returns a descriptor, or -1. Closing it has the same effect as the exit of this process. */
+int running_own(const char *folder);
 /* Gives up the ownership, so that the folder is never deleted automatically. */
 void running_release(const char *folder);
 

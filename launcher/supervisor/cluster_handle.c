@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
@@ -19,7 +20,7 @@
 /* --- begin and end --- */
 
 /* Creates the folder of a temporary ensemble. Returns -1 with *why on failure. */
-static int locate_temporary(struct cluster *c, const struct globals *g, const char *default_tmp, char **why)
+static int locate_temporary(struct cluster_handle *e, const struct globals *g, const char *default_tmp, char **why)
 {
     const char *tmp = getenv("TMPDIR");
     char *folder = xasprintf("%s/pseudo-cluster-XXXXXX", tmp && *tmp ? tmp : default_tmp);
@@ -28,8 +29,8 @@ static int locate_temporary(struct cluster *c, const struct globals *g, const ch
     if (mkdtemp(folder)) {
         struct globals there = *g;
         there.dir = folder;
-        result = cluster_locate(c, &there, why);
-        running_own(folder);
+        result = cluster_locate(&e->cluster, &there, why);
+        e->owner_fd = running_own(folder);
     } else {
         *why = xasprintf("cannot create the folder %s: %s; set TMPDIR to a writable folder", folder, strerror(errno));
     }
@@ -42,7 +43,7 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
     char *why = NULL;
     json_t *end = NULL;
     *e = (struct cluster_handle){.link = HANDLE_OWNED};
-    if (locate_temporary(&e->cluster, g, o->default_tmp ? o->default_tmp : "/tmp", &why) != 0)
+    if (locate_temporary(e, g, o->default_tmp ? o->default_tmp : "/tmp", &why) != 0)
         return talk_fail(EXIT_NO_ENSEMBLE, why);
     e->cluster.tick_ms = o->tick_ms;
     e->cluster.more_conf = o->more_conf;
@@ -51,6 +52,7 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
         .cluster = &e->cluster, .n = o->n, .ephemeral = true, .engine = o->engine, .timeout_ms = o->timeout_ms};
     if (boot_cluster(&boot, &e->control, &end) != 0) {
         remove_tree(e->cluster.dir);
+        if (e->owner_fd >= 0) close(e->owner_fd);
         cluster_free(&e->cluster);
         return EXIT_NO_ENSEMBLE;
     }
@@ -91,14 +93,16 @@ int cluster_handle_open_folder(struct cluster_handle *e, const char *dir, char *
 /* The supervisor deletes the folder, then closes the connection. If it was killed, the connection ends as well. */
 static void end_temporary(struct cluster_handle *e)
 {
+    if (e->keep) running_release(e->cluster.dir);
+
+    /* The process that closes the last file of a deleted folder waits until the disk has freed the folder. */
+    if (e->owner_fd >= 0) close(e->owner_fd);
+
     bool timed_out;
     if (cluster_handle_send(e, json_pack("{s:s, s:b}", "cmd", "down", "keep", e->keep))) {
         for (json_t *line; (line = cluster_handle_next(e, -1, &timed_out));) json_decref(line);
     }
-    if (e->keep) {
-        running_release(e->cluster.dir);
-        return;
-    }
+    if (e->keep) return;
     remove_tree(e->cluster.dir);
     plain_path_end(e->cluster.dir);
 }

@@ -17,6 +17,7 @@ struct cluster_handle {
     struct cluster cluster; /* its folder, and the names for messages */
     char *connect;          /* the connect string of a temporary ensemble; else NULL */
     bool keep;              /* set by the caller: cluster_handle_close() does not delete the folder */
+    int owner_fd;           /* of running_own(), for a temporary ensemble */
     struct control control; /* the connection to its supervisor; poll() may wait for control.fd */
     /* The supervisor closes a connection after one answer, except that of the process that has started it. */
     enum { HANDLE_CONNECTED, HANDLE_UNCONNECTED, HANDLE_OWNED } link;

@@ -107,18 +107,30 @@ bool remove_tree(const char *path)
     return nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
 }
 
-/* Opens a file or folder before deleting it, so that its space is freed only when the process exits. If too many files
- * are open, it is just deleted. */
-static int remove_held(const char *path, const struct stat *st, int type, struct FTW *at)
+/* Deletes an entry of a folder, and its content down to this depth. Each file and folder stays open, so that its space
+ * is freed only when the process exits. */
+static void remove_held(int folder, const char *name, unsigned char type, int depth)
 {
-    int held = type == FTW_DP || (type == FTW_F && S_ISREG(st->st_mode)) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    (void)held;
-    return remove_one(path, st, type, at);
+    bool has_space = type == DT_DIR || type == DT_REG;
+    int held = has_space ? openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+
+    DIR *d = type == DT_DIR && held >= 0 && depth > 0 ? fdopendir(dup(held)) : NULL;
+    for (const struct dirent *e; d && (e = readdir(d));) {
+        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0) continue;
+        remove_held(held, e->d_name, e->d_type, depth - 1);
+    }
+    if (d) closedir(d);
+
+    unlinkat(folder, name, type == DT_DIR ? AT_REMOVEDIR : 0);
 }
 
 bool remove_tree_leaving(const char *path)
 {
-    return nftw(path, remove_held, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
+    enum { DEPTH = 4 };
+    remove_held(AT_FDCWD, path, DT_DIR, DEPTH);
+
+    /* Entries remain if they are deeper, if too many files are open, or if the file system reports no types. */
+    return remove_tree(path);
 }
 
 bool remove_folder_leaving(const char *path)
