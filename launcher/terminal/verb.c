@@ -60,7 +60,10 @@ static void fill_rows(const struct verb *v, struct option_row *r, const char *ti
 
 const struct option_row *verb_rows(const struct verb *v)
 {
-    struct option_row *rows = xcalloc(OPTION_ROWS_MOST, sizeof *rows);
+    size_t n = 3; /* --for, --timeout, and the end */
+    for (const struct option_row *p = params_of(v); p->name; p++) n++;
+
+    struct option_row *rows = xcalloc(n, sizeof *rows);
     fill_rows(v, rows, xasprintf("wait at most this long for the command to complete (default: %ds)", timeout_of(v)));
     return rows;
 }

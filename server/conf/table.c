@@ -638,7 +638,8 @@ static bool matches(const char *pattern, const char *key)
 
 const struct conf_option *conf_option_find(const char *key)
 {
+    const char *bare = without_prefix(key);
     for (size_t i = 0; i < N_OPTIONS; i++)
-        if (matches(options[i].key, options[i].flags & PROPERTY ? without_prefix(key) : key)) return &options[i];
+        if (matches(options[i].key, options[i].flags & PROPERTY ? bare : key)) return &options[i];
     return NULL;
 }

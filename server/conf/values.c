@@ -56,8 +56,10 @@ static int set_property(struct conf *c, const struct conf_option *o, const char 
     if (!inside && (o->flags & CONF_BOUNDED) != 0)
         return fail_with(why, "invalid value '%s'; use a number from %d to %d (%s)", value, o->min, o->max, o->help);
     *field = (int32_t)(v < o->min ? o->min : v > o->max ? o->max : v);
+    if (inside) return 0;
+
     snprintf(nearest, sizeof nearest, "%" PRId32, *field);
-    if (!inside) doubt_value(doubt, value, v < o->min ? "too small" : "too large", nearest);
+    doubt_value(doubt, value, v < o->min ? "too small" : "too large", nearest);
     return 0;
 }
 
@@ -94,8 +96,10 @@ static int set_real(struct conf *c, const struct conf_option *o, const char *val
         return fail_with(why, "invalid value '%s'; use a number from %d to %d, for example %s", value, o->min, o->max,
                          o->fallback);
     *(double *)(void *)((char *)c + o->offset) = fitting;
+    if (fitting == v) return 0;
+
     snprintf(nearest, sizeof nearest, "%g", fitting);
-    if (fitting != v) doubt_value(doubt, value, v < o->min ? "too small" : "too large", nearest);
+    doubt_value(doubt, value, v < o->min ? "too small" : "too large", nearest);
     return 0;
 }
 

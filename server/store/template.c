@@ -36,6 +36,11 @@ bool template_keep(struct bytes *template, sqlite3 *db)
 void store_warm_up(void)
 {
     if (blanks[false].len > 0) return;
+
+    /* By default, each connection allocates and touches 20 pages in advance, and each allocation is counted. */
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+
     sqlite3 *db = db_open(":memory:", SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, NULL);
     bool is_made = db && template_make(db, false, NULL) == 0 && template_keep(&blanks[false], db);
     if (is_made && db_exec(db, mark_relaxed, "make it", NULL) == 0) template_keep(&blanks[true], db);

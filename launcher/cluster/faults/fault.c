@@ -46,6 +46,7 @@ bool fault_lasts(const struct fault *f)
 static bool find_fields(json_t *faults, const char *fields, bool remove)
 {
     bool any = false;
+    if (json_object_size(faults) == 0) return false;
     for (const char *field = fields; field && *field; field += *field == ' ') {
         char name[64];
         int len = (int)strcspn(field, " ");

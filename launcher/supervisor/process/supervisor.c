@@ -228,56 +228,63 @@ static void leave_folder(struct supervisor *s)
     list_each(l, &s->clients) shutdown(bufferevent_getfd(list_entry(l, struct command_client, link)->wire), SHUT_RDWR);
 }
 
+/* The struct is large and mostly unused, so it is allocated: pages that are never touched cost no time. */
+static struct supervisor *supervisor_new(const struct supervisor_options *o)
+{
+    struct supervisor *s = xcalloc(1, sizeof *s);
+    s->cluster = o->cluster;
+    s->boot_call = o->cluster->call;
+    s->zkserver = o->zkserver;
+    s->ephemeral = o->ephemeral;
+    s->lock_fd = s->listen_fd = s->forks.fd = -1;
+    list_init(&s->clients);
+    list_init(&s->ops);
+    list_init(&s->endings);
+    s->cluster->relays = &s->relays;
+    return s;
+}
+
 __attribute__((noreturn)) static void supervise(const struct supervisor_options *o, int fd)
 {
-    struct supervisor s = {.cluster = o->cluster,
-                           .boot_call = o->cluster->call,
-                           .zkserver = o->zkserver,
-                           .ephemeral = o->ephemeral,
-                           .lock_fd = -1,
-                           .forks = {.fd = -1},
-                           .listen_fd = -1};
+    struct supervisor *s = supervisor_new(o);
     char *why = NULL;
     int exit_code = EXIT_FAILED;
-    list_init(&s.clients);
-    list_init(&s.ops);
-    list_init(&s.endings);
-    s.cluster->relays = &s.relays;
     detach(fd);
     name_channel();
-    if (enter_folder(&s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
+    if (enter_folder(s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
     /* The fork server loads while the configurations are written. */
-    if (!s.cluster->attached) forks_begin(&s, o->n);
-    if (take_folder(&s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
-    if (cluster_prepare(s.cluster, o->n, &s.ports, &why, &exit_code) != 0 || save_finish_reset(s.cluster, &why) != 0) {
-        leave_folder(&s);
+    if (!s->cluster->attached) forks_begin(s, o->n);
+    if (take_folder(s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
+    if (cluster_prepare(s->cluster, o->n, &s->ports, &why, &exit_code) != 0 ||
+        save_finish_reset(s->cluster, &why) != 0) {
+        leave_folder(s);
         fail(OWNER_FD, exit_code, why);
     }
-    if (!kdc_prepare(&s, &why)) {
-        leave_folder(&s);
+    if (!kdc_prepare(s, &why)) {
+        leave_folder(s);
         fail(OWNER_FD, EXIT_FAILED, why);
     }
-    ports_confirmed(&s.ports);
+    ports_confirmed(&s->ports);
     take_log();
-    s.events = events_open(EVENTS_PATH, s.cluster->name, s.cluster->n);
-    s.awake = awake_begin(awake_clocks());
-    make_loop(&s);
-    if (control_listen(&s, &why) != 0) {
-        leave_folder(&s);
+    s->events = events_open(EVENTS_PATH, s->cluster->name, s->cluster->n);
+    s->awake = awake_begin(awake_clocks());
+    make_loop(s);
+    if (control_listen(s, &why) != 0) {
+        leave_folder(s);
         fail(OWNER_FD, EXIT_FAILED, why);
     }
-    make_servers(&s);
-    if (ensemble_is_fresh(&s)) first_leader_begin(&s);
-    crl_serve(&s);
-    kdc_apply(&s);
-    kdc_await(&s);
-    client_add(&s, OWNER_FD, true);
-    op_begin_boot(list_first(&s.clients, struct command_client, link), o->timeout_ms);
-    running_note(s.cluster);
-    extension_begin(&s);
-    outage_check_up(&s);
-    event_base_dispatch(s.base);
-    leave_folder(&s);
+    make_servers(s);
+    if (ensemble_is_fresh(s)) first_leader_begin(s);
+    crl_serve(s);
+    kdc_apply(s);
+    kdc_await(s);
+    client_add(s, OWNER_FD, true);
+    op_begin_boot(list_first(&s->clients, struct command_client, link), o->timeout_ms);
+    running_note(s->cluster);
+    extension_begin(s);
+    outage_check_up(s);
+    event_base_dispatch(s->base);
+    leave_folder(s);
     exit(0);
 }
 

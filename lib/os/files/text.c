@@ -16,11 +16,19 @@
 #include "os/files/file.h"
 #include "os/files/real_path.h"
 
+/* Returns the size of a buffer for the file and a terminating zero. */
+static size_t room_for(const char *path)
+{
+    struct stat st;
+    bool is_known = stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0 && st.st_size < TEXT_MOST;
+    return is_known ? (size_t)st.st_size + 1 : TEXT_MOST;
+}
+
 int text_read(struct bytes *text, const char *path, const char *kind, char **why)
 {
     bool big_endian;
     *text = (struct bytes){0};
-    bytes_room(text, TEXT_MOST); /* the text may contain passwords, so the buffer must not move */
+    bytes_room(text, room_for(path)); /* the text may contain passwords, so the buffer must not move */
     int error = file_read(text, path, TEXT_MOST - 1);
     if (error == EFBIG) error = 0; /* it has a message of its own */
     errno = error;

@@ -8,6 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#ifdef __linux__
+#include <sys/syscall.h>
+#endif
 
 #include "base/xalloc.h"
 #include "os/files/folder.h"
@@ -70,6 +73,9 @@ size_t platform_socket_inodes(pid_t pid, unsigned long **inodes)
 
 void platform_close_from(int fd)
 {
+#ifdef SYS_close_range
+    if (syscall(SYS_close_range, fd, ~0U, 0) == 0) return; /* Linux 5.9 */
+#endif
     enum { MOST = 65536 };
     struct folder_list fds = folder_list("/dev/fd"); /* /proc/self/fd on Linux */
     for (size_t i = 0; i < fds.n; i++)

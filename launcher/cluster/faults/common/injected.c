@@ -74,7 +74,10 @@ json_t *injected_message(struct injected *all, const struct fault *f, size_t ser
     size_t first = 0;
     if (!fault_lasts(f) || !*message_of(f)) return NULL;
     while (strcmp(message_of(fault_list[first]), message_of(f)) != 0) first++;
-    json_t **sent = &all->sent[first][server], *now = message_for(f, all->faults[server]);
+    json_t **sent = &all->sent[first][server];
+    if (!*sent && !injected_any(all, server) && !always) return NULL;
+
+    json_t *now = message_for(f, all->faults[server]);
     if (!*sent) *sent = message_for(f, NULL);
     bool same = json_equal(now, *sent);
     replace(sent, now);
