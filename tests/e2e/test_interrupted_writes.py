@@ -83,7 +83,8 @@ class Isolated(Case):
         self.assertFalse(self.exists(folder, "/lost"))
         db = sqlite3.connect(os.path.join(folder, "run", "events.db"))
         self.addCleanup(db.close)
-        self.assertEqual(db.execute("select path, zxid, fate, client, says from writes").fetchall(),
+        # The view also has /kept if the isolation began before a follower had committed it.
+        self.assertEqual(db.execute("select path, zxid, fate, client, says from writes where fate != 'survived'").fetchall(),
                          [("/lost", write["zxid"], "discarded", "connection-loss", told["says"])])
 
 

@@ -43,7 +43,9 @@ class Case(launcher_case.Case):
     def assert_all_lists_agree(self, folder):
         """Checks that every server has exactly the other members in its configuration, and that all serve."""
         servers = self.status(folder)["servers"]
-        self.assertEqual({s["state"] for s in servers}, {"serving"})
+        for s in servers:
+            if s["state"] != "serving":
+                self.fail("%s is %s:\n%s" % (s["name"], s["state"], self.ok(folder, "logs", s["name"])))
         for s in servers:
             host, port = s["client"].rsplit(":", 1)
             with socket.create_connection((host, int(port)), timeout=10) as c:
