@@ -68,6 +68,12 @@ class Outages(launcher_case.Case):
                 self.assertNotRegex(" ".join(answer["limits"]), "lack lines")
 
     @harness.slow
+    def test_only_the_recording_with_time_zones_has_clocks_that_differ(self):
+        """The servers of each recording shared one clock. The bounds in wiped-folder-3.6.4 contradict each other."""
+        shifted = [f for f in FOLDERS if any(note["note"] == "clock" for note in self.answer(*logs_in(f, "*.log*"))["notes"])]
+        self.assertEqual([os.path.basename(f) for f in shifted], ["zones-3.6.4"])
+
+    @harness.slow
     def test_the_text_fits_on_two_screens_and_begins_with_what_the_logs_show(self):
         for folder in FOLDERS:
             with self.subTest(os.path.basename(folder)):

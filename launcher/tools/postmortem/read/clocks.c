@@ -123,13 +123,16 @@ static int64_t offset_by_third(const struct author_clock *clocks, int a, int b)
 }
 
 /* Bounds contradict each other if a log lacks the first copy of a repeated vote. The bound that several events confirm
- * then replaces the other one. */
+ * then replaces the other one. Otherwise either of them may be wrong, so the offset can be anywhere between them. */
 static void reconcile_bounds(const struct author_clock *clocks, int a, int b, struct clock_offset *o)
 {
-    if (o->least_us <= o->most_us + LOGGED_LATE_US) return;
+    const int64_t least_us = o->least_us, most_us = o->most_us;
+    if (least_us <= most_us) return;
 
-    bool keeps_least = is_confirmed(clocks, a, b, o->least_us), keeps_most = is_confirmed(clocks, a, b, o->most_us);
-    if (keeps_least != keeps_most) o->least_us = o->most_us = keeps_least ? o->least_us : o->most_us;
+    bool keeps_least = is_confirmed(clocks, a, b, least_us), keeps_most = is_confirmed(clocks, a, b, most_us);
+    bool is_decided = least_us > most_us + LOGGED_LATE_US && keeps_least != keeps_most;
+    o->least_us = is_decided && keeps_least ? least_us : most_us;
+    o->most_us = is_decided && keeps_most ? most_us : least_us;
 }
 
 /* Returns the offset that the bounds require or that several events confirm, else 0. Sets its precision, or 0 if that
@@ -139,7 +142,7 @@ static int64_t estimate_offset(const struct author_clock *clocks, int a, int b, 
 {
     reconcile_bounds(clocks, a, b, o);
     bool has_least = o->least_us > -FOREVER, has_most = o->most_us < FOREVER;
-    *within_us = has_least && has_most ? llabs(o->most_us - o->least_us) / 2 + 1000 : 0;
+    *within_us = has_least && has_most ? (o->most_us - o->least_us) / 2 + 1000 : 0;
     if (has_least && has_most) {
         /* Correct clocks differ by whole time zones, so such an offset is preferred if the bounds allow it. */
         int64_t middle_us = (o->least_us + o->most_us) / 2, zone_us = nearest_multiple(middle_us, ZONE_STEP_US);
