@@ -5,7 +5,7 @@ import time
 from kazoo.client import KazooClient
 
 
-def work(hosts, jobs):
+def work(hosts: str, jobs: int) -> None:
     client = KazooClient(hosts, timeout=4)
     client.start()
     client.retry(client.ensure_path, "/progress")

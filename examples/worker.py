@@ -6,7 +6,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import NodeExistsError
 
 
-def work(hosts, jobs=100):
+def work(hosts: str, jobs: int = 100) -> None:
     client = KazooClient(hosts, timeout=4)
     client.start()
     client.retry(client.ensure_path, "/progress")
@@ -17,7 +17,7 @@ def work(hosts, jobs=100):
     client.stop()
 
 
-def register(client):
+def register(client: KazooClient) -> None:
     """An ephemeral znode is deleted with its session. This creates it again in the next session."""
     if not client.retry(client.exists, "/worker"):
         try:
