@@ -29,6 +29,7 @@
 #include "os/clock.h"
 #include "os/files/lock.h"
 #include "os/files/mapped.h"
+#include "os/process/child.h"
 #include "os/process/platform.h"
 
 enum { OWNER_FD = 3, PATIENCE_S = 1, FOLDER_EVERY_S = 1 };
@@ -97,11 +98,29 @@ static void take_log(void)
     close(fd);
 }
 
+static bool folder_goes(const struct supervisor *s)
+{
+    return s->ephemeral && !s->keep;
+}
+
+/* Returns true if the events of the end have no reader: the event log is deleted, and only the owner is connected. */
+static bool ends_unobserved(const struct supervisor *s)
+{
+    list_each(l, &s->clients)
+        if (!list_entry(l, struct command_client, link)->owner) return false;
+    return s->ending && folder_goes(s);
+}
+
 static void on_iteration_end(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     struct supervisor *s = arg;
+    if (ends_unobserved(s)) {
+        event_base_loopbreak(s->base); /* the folder is deleted while the killed servers exit */
+        return;
+    }
+
     first_leader_end_iteration(s);
     depositions_end_iteration(s);
     outage_observe(s, clock_us());
@@ -201,9 +220,13 @@ static void make_servers(struct supervisor *s)
     relays_start(&s->relays, s->base, &s->links);
 }
 
-static bool folder_goes(const struct supervisor *s)
+/* Sends the signal again, because a server at a crash point has not received one. */
+static void await_killed(const struct supervisor *s)
 {
-    return s->ephemeral && !s->keep;
+    for (size_t i = 0; i < s->n; i++) {
+        const struct server *v = &s->servers[i];
+        if (v->state == SERVER_KILLING && v->pid > 0 && kill(v->pid, SIGKILL) == 0) child_wait(v->pid);
+    }
 }
 
 /* Closes the connections last, because a command may start a new supervisor as soon as its connection ends. */
@@ -224,6 +247,7 @@ static void leave_folder(struct supervisor *s)
     ports_release(&s->ports);
     relays_free(&s->relays);
     if (removed && chdir("/") == 0) remove_tree_leaving(s->cluster->dir);
+    await_killed(s);
     if (s->lock_fd >= 0) close(s->lock_fd);
     list_each(l, &s->clients) shutdown(bufferevent_getfd(list_entry(l, struct command_client, link)->wire), SHUT_RDWR);
 }
