@@ -5,6 +5,8 @@
 
 void line_put(struct bytes *b, const void *text, size_t len)
 {
+    if (len == 0) return; /* text may be NULL */
+
     const char *p = text, *end = p + len;
     for (const char *feed; p < end && (feed = memchr(p, '\n', (size_t)(end - p))); p = feed + 1) {
         terminal_put(b, p, (size_t)(feed - p));
@@ -47,16 +49,17 @@ void utf8_put(struct bytes *b, uint32_t c)
 
 const uint8_t *utf8_find_invalid(const uint8_t *p, size_t len)
 {
-    const uint8_t *end = p + len;
-    for (size_t n; p < end; p += n) {
-        n = utf8_sequence(p, (size_t)(end - p));
-        if (n == 0) return p;
+    for (size_t at = 0, n; at < len; at += n) {
+        n = utf8_sequence(p + at, len - at);
+        if (n == 0) return p + at;
     }
     return NULL;
 }
 
 void utf8_put_valid(struct bytes *b, const uint8_t *p, size_t len)
 {
+    if (len == 0) return; /* p may be NULL */
+
     const uint8_t *end = p + len;
     while (p < end) {
         const uint8_t *wrong = utf8_find_invalid(p, (size_t)(end - p)), *upto = wrong ? wrong : end;
@@ -132,6 +135,8 @@ static void spell(struct bytes *b, const uint8_t *p, size_t n)
 
 void terminal_put(struct bytes *b, const void *text, size_t len)
 {
+    if (len == 0) return; /* text may be NULL */
+
     const uint8_t *p = text, *end = p + len, *from = p;
     while (p < end) {
         size_t left = (size_t)(end - p), n = utf8_printable(p, left);
