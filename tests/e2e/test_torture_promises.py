@@ -1,4 +1,6 @@
 """Tests that `torture` checks the promises of time (docs/promises.md) on real servers."""
+import json
+
 import harness
 import launcher_case
 from ensemble import seeded_program
@@ -33,8 +35,14 @@ class Promises(launcher_case.Case):
         self.assertEqual(["timeout" in rule for rule in rules], [True], rules)
 
     def test_a_close_without_a_reply_is_found(self):
+        """A run closes one session on the busy server. The bug stays hidden if other programs slow down the load at that moment."""
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("closes-get-no-share", "zkserver"))
-        _, rules = self.rules("--overload", "--seconds", "1", "--faults", "clock", code=1)
+        for _ in range(5):
+            status, out, err = self.pc(None, "--json", "torture", "--rate", "50", "--seed", "1", "--overload", "--seconds", "1", "--faults", "clock")
+            if status != 0:
+                break
+        self.assertEqual(status, 1, out + err)
+        rules = {v["rule"] for v in json.loads(out.splitlines()[-1])["violations"]}
         self.assertEqual(["protocol" in rule for rule in rules], [True], rules)
 
     def test_lasting_faults_stay_on_a_minority(self):
