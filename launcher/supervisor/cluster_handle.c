@@ -95,7 +95,7 @@ static void end_temporary(struct cluster_handle *e)
 {
     if (e->keep) running_release(e->cluster.dir);
 
-    /* The process that closes the last file of a deleted folder waits until the disk has freed the folder. */
+    /* If this file stayed open after the deletion, this process would wait for the disk at its exit. */
     if (e->owner_fd >= 0) close(e->owner_fd);
 
     bool timed_out;

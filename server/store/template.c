@@ -37,7 +37,7 @@ void store_warm_up(void)
 {
     if (blanks[false].len > 0) return;
 
-    /* By default, each connection allocates and touches 20 pages in advance, and each allocation is counted. */
+    /* These shorten the start: a connection allocates no pages in advance, and SQLite does not count its memory. */
     sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 

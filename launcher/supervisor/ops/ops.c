@@ -336,7 +336,7 @@ void op_begin(struct command_client *c, const json_t *request)
     supervisor_end_iteration_soon(o->of);
 }
 
-/* The owner of a temporary ensemble needs only the connect string, and each test waits for this last line. */
+/* Replaces the status in the last line by the connect string. The owner of a temporary ensemble needs nothing else. */
 static void omit_status(struct op *o)
 {
     char *connect = cluster_connect_string(o->of->cluster);

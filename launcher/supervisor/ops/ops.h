@@ -22,7 +22,7 @@ struct op {
     bool target[MEMBERS_MOST];     /* by index */
     int side[MEMBERS_MOST];        /* of a partition, by index; 0: on no side */
     struct event *deadline, *tick, *again;
-    bool ends_with_status; /* see VERB_STATUS */
+    bool ends_with_status; /* VERB_STATUS, except for the boot of a temporary ensemble */
     int64_t status_id;
     /* The answers to its control messages. */
     struct {

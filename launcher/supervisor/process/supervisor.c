@@ -220,7 +220,7 @@ static void make_servers(struct supervisor *s)
     relays_start(&s->relays, s->base, &s->links);
 }
 
-/* Sends the signal again, because a server at a crash point has not received one. */
+/* Waits until the killed servers have exited. Sends SIGKILL first, because a server at a crash point has had none. */
 static void await_killed(const struct supervisor *s)
 {
     for (size_t i = 0; i < s->n; i++) {
