@@ -33,10 +33,10 @@ static void ending_free(struct ending *e)
  * counts. */
 static void forget(struct op *o, const char *client)
 {
-    list_each_safe(l, &o->of->endings) {
+    list_each_safe(l, &o->supervisor->endings) {
         struct ending *e = list_entry(l, struct ending, link);
         bool same = e->fault == o->fault && strcmp(e->client, client) == 0, any = false, had = false;
-        for (size_t i = 0; i < o->of->n; i++) {
+        for (size_t i = 0; i < o->supervisor->n; i++) {
             had |= e->target[i];
             e->target[i] &= !(same && o->target[i]);
             any |= e->target[i];
@@ -125,12 +125,12 @@ void ending_plan(struct op *o, int64_t lasts_ms, const char *client)
     if (lasts_ms <= 0 || !o->fault || !o->fault->verb.reverts_by) return;
     struct ending *e = xcalloc(1, sizeof *e);
     struct timeval in = {lasts_ms / 1000, lasts_ms % 1000 * 1000};
-    e->of = o->of;
+    e->of = o->supervisor;
     e->fault = o->fault;
     e->client = xstrdup(client);
     e->lasts_us = lasts_ms * 1000;
     memcpy(e->target, o->target, sizeof e->target);
-    e->due = evtimer_new(o->of->base, on_due, e);
+    e->due = evtimer_new(o->supervisor->base, on_due, e);
     event_add(e->due, &in);
-    list_append(&o->of->endings, &e->link);
+    list_append(&o->supervisor->endings, &e->link);
 }

@@ -60,7 +60,7 @@ static struct op *op_new(struct command_client *c, const char *name, const json_
 {
     struct op *o = xcalloc(1, sizeof *o);
     o->client = c;
-    o->of = c->of;
+    o->supervisor = c->of;
     o->verb = verb_named(name, request);
     o->fault = fault_find(name);
     o->name = o->fault ? o->fault->verb.name : o->verb->name;
@@ -68,7 +68,7 @@ static struct op *op_new(struct command_client *c, const char *name, const json_
     o->ends_with_status = o->verb->flags & VERB_STATUS;
     o->serial = ++c->of->op_serial;
     o->since_us = clock_us();
-    o->unavailable_before_us = o->of->unavailable_us;
+    o->unavailable_before_us = o->supervisor->unavailable_us;
     list_append(&c->of->ops, &o->link);
     c->op = o;
     return o;
@@ -77,7 +77,7 @@ static struct op *op_new(struct command_client *c, const char *name, const json_
 static void arm(struct op *o, struct event **e, event_callback_fn call, long ms, short flags)
 {
     struct timeval in = {ms / 1000, ms % 1000 * 1000};
-    if (!*e) *e = event_new(o->of->base, -1, flags, call, o);
+    if (!*e) *e = event_new(o->supervisor->base, -1, flags, call, o);
     event_add(*e, &in);
 }
 
@@ -96,7 +96,7 @@ static char *no_quorum_text(const struct supervisor *s)
 /* Returns a description of the condition that is not met yet. The caller frees it. */
 static char *missing_text(const struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     char *own = o->verb->missing ? o->verb->missing(o) : NULL;
     if (own) return own;
     char *who = not_serving_text(s), *quorum = quorum_is_possible(s) ? NULL : no_quorum_text(s);
@@ -134,7 +134,7 @@ static void on_again(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    supervisor_end_iteration_soon(((struct op *)arg)->of);
+    supervisor_end_iteration_soon(((struct op *)arg)->supervisor);
 }
 
 bool op_past(struct op *o, int64_t at_us)
@@ -146,15 +146,15 @@ bool op_past(struct op *o, int64_t at_us)
 
 bool op_writes_known(const struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     return !outage_ends_soon(s) && (s->measuring || s->write_us >= o->since_us);
 }
 
 static json_t *ids_of(const struct op *o)
 {
     json_t *ids = json_array();
-    for (size_t i = 0; i < o->of->n; i++) {
-        if (o->target[i]) json_array_append_new(ids, json_integer(o->of->servers[i].member->id));
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        if (o->target[i]) json_array_append_new(ids, json_integer(o->supervisor->servers[i].member->id));
     }
     return ids;
 }
@@ -175,7 +175,7 @@ static json_t *brief_servers(const struct supervisor *s)
 /* Sends the last line and frees the operation. */
 static void op_end(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct command_client *c = o->client;
     json_t *line = json_pack("{s:s, s:i}", "end", o->name, "exit", o->exit_code);
     if (o->error) json_object_set_new(line, "error", word_json(o->error));
@@ -227,14 +227,14 @@ void op_nothing(struct op *o, char *note)
 
 void op_missed(struct op *o, const char *reason)
 {
-    o->of->acting = o;
-    send_own(o->of, TRACE_MISSED, clock_us(), 0, json_pack("{s:s}", "reason", reason));
-    o->of->acting = NULL;
+    o->supervisor->acting = o;
+    send_own(o->supervisor, TRACE_MISSED, clock_us(), 0, json_pack("{s:s}", "reason", reason));
+    o->supervisor->acting = NULL;
 }
 
 static void op_request_status(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!o->ends_with_status) {
         op_end(o);
         return;
@@ -252,7 +252,7 @@ static void op_request_status(struct op *o)
  * Otherwise the user's next command would count that session, or leave it open until it expires. */
 static void op_complete(struct op *o)
 {
-    if (o->of->probe_is_closing && o->of->write_us >= o->since_us) {
+    if (o->supervisor->probe_is_closing && o->supervisor->write_us >= o->since_us) {
         o->phase = PHASE_CLOSING_PROBE;
         arm(o, &o->deadline, on_deadline, CLOSE_WITHIN_MS, 0);
     } else {
@@ -262,8 +262,8 @@ static void op_complete(struct op *o)
 
 static bool status_answered(const struct op *o)
 {
-    for (size_t i = 0; i < o->of->n; i++) {
-        const struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        const struct server *v = &o->supervisor->servers[i];
         if (v->state == SERVER_UP && v->view.status_id < o->status_id) return false;
     }
     return true;
@@ -315,31 +315,31 @@ void op_begin(struct command_client *c, const json_t *request)
     c->call = *call ? xstrdup(call) : NULL;
     make_current(c);
     c->listening = !(verb->flags & VERB_QUIET);
-    if (o->of->resetting && !(verb->flags & VERB_ALWAYS)) {
+    if (o->supervisor->resetting && !(verb->flags & VERB_ALWAYS)) {
         op_refuse(o, EXIT_REFUSED, xstrdup("a reset is in progress; try again when it is done"));
         return;
     }
-    if (o->of->ending && !(verb->flags & VERB_ALWAYS)) {
+    if (o->supervisor->ending && !(verb->flags & VERB_ALWAYS)) {
         op_refuse(o, strcmp(name, "up") == 0 ? EXIT_FAILED : EXIT_REFUSED, xstrdup("the cluster is stopping"));
         return;
     }
-    if (o->of->cluster->attached && !(verb->flags & VERB_FOREIGN)) {
-        op_refuse(o, EXIT_REFUSED, attached_refusal(o->of->cluster, name));
+    if (o->supervisor->cluster->attached && !(verb->flags & VERB_FOREIGN)) {
+        op_refuse(o, EXIT_REFUSED, attached_refusal(o->supervisor->cluster, name));
         return;
     }
-    o->of->acting = o;
+    o->supervisor->acting = o;
     bool waits = verb->begin(o, request);
     c->of->acting = NULL;
     if (!waits) return;
     if (!(verb->flags & VERB_REVERTS)) ending_plan(o, FIELD(request, any_request, for_ms), "");
     op_arm(o, (long)FIELD_OR(request, any_request, timeout_ms, TIMEOUT_MS));
-    supervisor_end_iteration_soon(o->of);
+    supervisor_end_iteration_soon(o->supervisor);
 }
 
 /* Replaces the status in the last line by the connect string. The owner of a temporary ensemble needs nothing else. */
 static void omit_status(struct op *o)
 {
-    char *connect = cluster_connect_string(o->of->cluster);
+    char *connect = cluster_connect_string(o->supervisor->cluster);
     o->ends_with_status = false;
     json_object_set_new(o->fields, "cluster", json_pack("{s:s}", "connect", connect));
     free(connect);
@@ -349,21 +349,23 @@ void op_begin_boot(struct command_client *c, long timeout_ms)
 {
     struct op *o = op_new(c, c->of->cluster->attached ? "attach" : "up", NULL);
     o->fields = json_object();
-    if (o->of->cluster->notice) json_object_set_new(o->fields, "notice", word_json(o->of->cluster->notice));
-    if (o->of->ephemeral) omit_status(o);
-    o->of->acting = o;
+    if (o->supervisor->cluster->notice)
+        json_object_set_new(o->fields, "notice", word_json(o->supervisor->cluster->notice));
+    if (o->supervisor->ephemeral) omit_status(o);
+    o->supervisor->acting = o;
     usage_clear();
-    if (o->of->cluster->attached) {
-        outage_begin(o->of, 0); /* it is unknown whether writes were available before */
-        send_own(o->of, TRACE_ATTACHED, o->since_us, 0, json_pack("{s:s}", "to", o->of->cluster->attached));
+    if (o->supervisor->cluster->attached) {
+        outage_begin(o->supervisor, 0); /* it is unknown whether writes were available before */
+        send_own(o->supervisor, TRACE_ATTACHED, o->since_us, 0,
+                 json_pack("{s:s}", "to", o->supervisor->cluster->attached));
     }
-    for (size_t i = 0; i < o->of->n; i++) {
+    for (size_t i = 0; i < o->supervisor->n; i++) {
         const char *why;
-        o->target[i] = server_event(&o->of->servers[i], SUPERVISE_START, &why);
+        o->target[i] = server_event(&o->supervisor->servers[i], SUPERVISE_START, &why);
     }
-    forks_end(o->of);
-    o->of->acting = NULL;
-    if (!o->of->cluster->attached) outage_begin(o->of, o->since_us);
+    forks_end(o->supervisor);
+    o->supervisor->acting = NULL;
+    if (!o->supervisor->cluster->attached) outage_begin(o->supervisor, o->since_us);
     op_arm(o, timeout_ms > 0 ? timeout_ms : TIMEOUT_MS);
 }
 

@@ -10,7 +10,7 @@ enum op_phase { PHASE_WAITING, PHASE_CLOSING_PROBE, PHASE_ASKING_STATUS };
 struct op {
     struct list link;
     struct command_client *client;
-    struct supervisor *of;
+    struct supervisor *supervisor;
     int64_t serial;   /* number of the operation, from 1 */
     const char *name; /* of the verb */
     const struct op_type *verb;

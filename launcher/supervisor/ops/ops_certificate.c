@@ -15,7 +15,7 @@
 /* Creates the certificates of all targets. Returns false if the operation was refused. */
 static bool issue_all(struct op *o, enum certificate_use use, enum certificate_fault f)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     char *why = NULL;
     bool ok = true;
     for (size_t i = 0; i < s->n && ok; i++) ok = !o->target[i] || security_issue(s->servers[i].member, use, f, &why);
@@ -37,7 +37,7 @@ static bool checks_servers(const struct member *m)
 /* Returns true if another server than this one has a revoked certificate. */
 static bool meets_target(const struct op *o, size_t i)
 {
-    for (size_t k = 0; k < o->of->n; k++)
+    for (size_t k = 0; k < o->supervisor->n; k++)
         if (o->target[k] && k != i) return true;
     return false;
 }
@@ -45,7 +45,7 @@ static bool meets_target(const struct op *o, size_t i)
 /* Reports which servers check revocation, and which accept the certificate. */
 static void put_servers(struct op *o, struct bytes *b)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     int ids[2][MEMBERS_MOST] = {{0}}; /* by whether they check revocation */
     size_t n[2] = {0};
     for (size_t i = 0; i < s->n; i++) {
@@ -110,8 +110,8 @@ static void put_messages(struct bytes *b, struct server *v, bool starts)
 
 static bool refuse_without_tls(struct op *o, enum certificate_use use)
 {
-    const struct topology *t = &o->of->cluster->topology;
-    bool covers_quorum = security_covers_quorum(t, cluster_first(o->of->cluster));
+    const struct topology *t = &o->supervisor->cluster->topology;
+    bool covers_quorum = security_covers_quorum(t, cluster_first(o->supervisor->cluster));
     if (use == CERTIFICATE_FOR_SERVERS ? covers_quorum : t->tls != TLS_MODE_NONE) return false;
     op_refuse(o, EXIT_REFUSED,
               xstrdup(use == CERTIFICATE_FOR_SERVERS
@@ -130,7 +130,7 @@ static void disconnect(struct server *v, enum certificate_use use)
 
 static bool begin_certificate(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     bool reconnect = FIELD(request, certificate_request, reconnect);
     enum certificate_use use =
         FIELD(request, certificate_request, quorum) ? CERTIFICATE_FOR_SERVERS : CERTIFICATE_FOR_CLIENTS;

@@ -48,7 +48,7 @@ static struct following *following(const struct op *o)
 static void add_connection(struct op *o, int64_t session, uint16_t port)
 {
     struct following *f = following(o);
-    uint16_t server_port = o->of->servers[f->listing].member->client_port;
+    uint16_t server_port = o->supervisor->servers[f->listing].member->client_port;
     f->all = xrealloc(f->all, (f->n + 1) * sizeof *f->all);
     f->all[f->n++] = (struct connected){session, f->listing, {.port = port, .server_port = server_port}};
 }
@@ -64,13 +64,13 @@ static void take_answer(struct op *o, const json_t *answer)
 {
     struct following *f = following(o);
     int64_t id = FIELD_OR(answer, TRACE_ANSWER, id, -1), session;
-    const struct server *v = server_by_id(o->of, FIELD(answer, any_event, sid));
+    const struct server *v = server_by_id(o->supervisor, FIELD(answer, any_event, sid));
     if (id < o->messages.first || id > o->messages.last || !v) return;
     if (*FIELD(answer, TRACE_ANSWER, error)) op_on_answer(o, answer);
     if (*FIELD(answer, TRACE_ANSWER, znode) && parse_session(FIELD_TEXT(answer, TRACE_ANSWER, session), &f->session))
         f->znode = xstrdup(FIELD(answer, TRACE_ANSWER, znode));
     const json_t *sessions = FIELD(answer, TRACE_ANSWER, sessions);
-    f->listing = (size_t)(v - o->of->servers);
+    f->listing = (size_t)(v - o->supervisor->servers);
     for (size_t i = 0; i < json_array_size(sessions); i++) {
         const json_t *pair = json_array_get(sessions, i);
         const char *text = json_string_value(json_array_get(pair, 0));
@@ -89,8 +89,8 @@ static int by_ports(const void *a, const void *b)
 static void complete_connections(struct op *o)
 {
     struct following *f = following(o);
-    for (f->listing = 0; f->listing < o->of->n; f->listing++)
-        relays_each_client(&o->of->relays, f->listing, add_relayed, o);
+    for (f->listing = 0; f->listing < o->supervisor->n; f->listing++)
+        relays_each_client(&o->supervisor->relays, f->listing, add_relayed, o);
     struct tcp_client *named = xcalloc(f->n + 1, sizeof *named);
     for (size_t i = 0; i < f->n; i++) named[i] = f->all[i].tcp;
     platform_name_clients(named, f->n);
@@ -155,8 +155,8 @@ static json_t *chosen_json(const struct following *f, const struct tcp_client *t
 static json_t *followed_already(const struct op *o)
 {
     const struct following *f = following(o);
-    for (size_t server = 0; server < o->of->n; server++) {
-        const json_t *list = json_object_get(o->of->faults.faults[server], o->fault->clients_field);
+    for (size_t server = 0; server < o->supervisor->n; server++) {
+        const json_t *list = json_object_get(o->supervisor->faults.faults[server], o->fault->clients_field);
         for (size_t i = 0; i < json_array_size(list); i++) {
             const struct chosen_client rule = one_client_rule(json_array_get(list, i));
             if (rule.session == f->session && (f->session || (f->pid && rule.pid == f->pid)))
@@ -185,7 +185,7 @@ static bool choose(struct op *o)
 static char *refusal(struct op *o)
 {
     const struct following *f = following(o);
-    const char *call = o->of->cluster->call;
+    const char *call = o->supervisor->cluster->call;
     if (*FIELD(f->request, clients_request, owner) && !f->session)
         return xstrdup("the leader exited before it answered the command");
     if (!choose(o))
@@ -195,8 +195,8 @@ static char *refusal(struct op *o)
                           : xasprintf("process %" PRId64 " has no connection to a server, or the operating system does "
                                       "not show the connection; list the clients: %s sessions",
                                       FIELD(f->request, clients_request, pid), call);
-    for (size_t i = 0; i < o->of->n && !followed_already(o); i++)
-        if (json_array_size(json_object_get(o->of->faults.faults[i], o->fault->clients_field)) >= CHOSEN_MOST)
+    for (size_t i = 0; i < o->supervisor->n && !followed_already(o); i++)
+        if (json_array_size(json_object_get(o->supervisor->faults.faults[i], o->fault->clients_field)) >= CHOSEN_MOST)
             return xasprintf("`%s` already affects %d individually selected clients, which is the limit; remove these "
                              "faults first: %s heal",
                              o->name, CHOSEN_MOST, call);
@@ -215,12 +215,12 @@ static void reset_connections(struct op *o, json_t *chosen)
 {
     const struct following *f = following(o);
     struct chosen_client rule = one_client_rule(chosen);
-    for (size_t i = 0; i < o->of->n; i++) {
-        if (!o->target[i] || !o->of->servers[i].channel) continue;
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        if (!o->target[i] || !o->supervisor->servers[i].channel) continue;
         json_t *message = json_pack("{s:s}", "cmd", "reset-client");
         json_object_update(message, chosen);
-        server_message(&o->of->servers[i], message);
-        relays_each_client(&o->of->relays, i, is_chosen, &rule);
+        server_message(&o->supervisor->servers[i], message);
+        relays_each_client(&o->supervisor->relays, i, is_chosen, &rule);
     }
     chosen_client_clear(&rule);
     o->messages.hit_what = "dropped";
@@ -256,13 +256,13 @@ static void inject(struct op *o)
     o->note = note_text(f, chosen);
     op_inject(o, f->request);
     fault_headline(&headline, o->fault, who, f->request);
-    o->of->acting = o;
+    o->supervisor->acting = o;
     op_headline(o, "%s", bytes_text(&headline));
-    o->of->acting = NULL;
-    o->messages.first = o->of->message_id + 1;
-    faults_apply(o->of);
+    o->supervisor->acting = NULL;
+    o->messages.first = o->supervisor->message_id + 1;
+    faults_apply(o->supervisor);
     if (o->fault->act && !FIELD(f->request, drop_clients_request, cut)) reset_connections(o, chosen);
-    o->messages.last = o->of->message_id;
+    o->messages.last = o->supervisor->message_id;
     ending_plan(o, FIELD(f->request, any_request, for_ms), FIELD(chosen, status_client, client));
     bytes_free(&headline);
     free(who);
@@ -272,7 +272,7 @@ static void inject(struct op *o)
 
 static bool begin_following(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct following *f = following(o);
     struct server *leader = leader_now(s);
     const char *owner = FIELD(request, clients_request, owner);
@@ -297,7 +297,7 @@ static bool begin_following(struct op *o, const json_t *request)
 static bool following_done(struct op *o)
 {
     struct following *f = following(o);
-    if (!messages_answered(o->of)) return false;
+    if (!messages_answered(o->supervisor)) return false;
     if (o->error) return true;
     if (f->injected) {
         o->outcome = "done";
@@ -310,7 +310,7 @@ static bool following_done(struct op *o)
     }
     f->injected = true;
     inject(o);
-    supervisor_end_iteration_soon(o->of); /* if no message was needed, no answer causes another iteration */
+    supervisor_end_iteration_soon(o->supervisor); /* if no message was needed, no answer causes another iteration */
     return false;
 }
 

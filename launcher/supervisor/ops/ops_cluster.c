@@ -46,7 +46,7 @@ static bool has_options(const struct cluster *c, const json_t *options)
 
 static bool begin_up(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     int64_t n = FIELD(request, up_request, n);
     if (n && n != member_count(s->cluster->quorum.voters) && (size_t)n != servers_in(s)) {
         op_refuse(o, EXIT_FAILED,
@@ -95,7 +95,7 @@ static bool up_done(struct op *o)
  * could change them while the cluster is down. */
 static void drop_rejected_settings(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct topology *t = &s->cluster->topology;
     bool rejected = false, has_settings = t->sets.len > 0;
     for (size_t i = 0; i < s->n; i++) rejected |= server_rejected_settings(&s->servers[i]);
@@ -118,7 +118,7 @@ static void drop_rejected_settings(struct op *o)
  * get any further. */
 bool op_boot_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     bool crashed = false, possible = quorum_is_possible(s);
     for (size_t i = 0; i < s->n; i++) crashed |= o->target[i] && s->servers[i].state == SERVER_CRASHED;
     bool ready = all_running_serve(s) && leader_id(s) && !outage_ends_soon(s) && op_settled(o);
@@ -142,7 +142,7 @@ bool op_boot_done(struct op *o)
 /* Accepts a repeated request if the addresses and options are the same. */
 static bool begin_attach(struct op *o, const json_t *request)
 {
-    const struct cluster *c = o->of->cluster;
+    const struct cluster *c = o->supervisor->cluster;
     const char *to = FIELD(request, attach_request, to);
     bool same = c->attached && strcmp(c->attached, to) == 0;
     bool probes = FIELD(request, attach_request, probe);
@@ -162,8 +162,8 @@ static bool begin_attach(struct op *o, const json_t *request)
 /* Returns true if all servers have been polled once. */
 static bool attach_done(struct op *o)
 {
-    for (size_t i = 0; i < o->of->n; i++)
-        if (o->of->servers[i].state == SERVER_STARTING) return false;
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if (o->supervisor->servers[i].state == SERVER_STARTING) return false;
     return true;
 }
 
@@ -180,7 +180,7 @@ static void on_watch_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct op *o = arg;
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     json_t *now = cluster_json(s, o->status_id);
     json_object_set_new(now, "t", json_integer((json_int_t)clock_us()));
     json_object_set_new(now, "fact", json_string("cluster"));
@@ -193,7 +193,7 @@ static void on_watch_tick(evutil_socket_t fd, short what, void *arg)
 /* The first line contains the status. After it, events report the changes. */
 static bool begin_watch(struct op *o, const json_t *request)
 {
-    json_t *now = cluster_json(o->of, 0);
+    json_t *now = cluster_json(o->supervisor, 0);
     json_object_set_new(now, "t", json_integer(o->since_us));
     json_object_set_new(now, "fact", json_string("cluster"));
     client_send(o->client, now);
@@ -203,7 +203,7 @@ static bool begin_watch(struct op *o, const json_t *request)
     int64_t every_ms = FIELD(request, watch_request, every_ms);
     if (every_ms < WATCH_LEAST_MS) return true;
     struct timeval every = {every_ms / 1000, every_ms % 1000 * 1000};
-    o->tick = event_new(o->of->base, -1, EV_PERSIST, on_watch_tick, o);
+    o->tick = event_new(o->supervisor->base, -1, EV_PERSIST, on_watch_tick, o);
     event_add(o->tick, &every);
     on_watch_tick(-1, 0, o);
     return true;
@@ -219,14 +219,14 @@ bool op_at_once(struct op *o)
  * `if_disturbed`, the last line only has `undisturbed` if no command has acted on the ensemble. */
 static bool begin_flush(struct op *o, const json_t *request)
 {
-    if (FIELD(request, flush_request, if_disturbed) && !o->of->is_disturbed) {
+    if (FIELD(request, flush_request, if_disturbed) && !o->supervisor->is_disturbed) {
         o->fields = json_pack("{s:b}", "undisturbed", true);
         return true;
     }
 
-    for (size_t i = 0; i < o->of->n; i++) unfinished_read(&o->of->servers[i]);
+    for (size_t i = 0; i < o->supervisor->n; i++) unfinished_read(&o->supervisor->servers[i]);
     char *why = NULL;
-    uint64_t unwritten = o->of->events ? events_flush(o->of->events, &why) : 0;
+    uint64_t unwritten = o->supervisor->events ? events_flush(o->supervisor->events, &why) : 0;
     if (unwritten)
         o->fields = json_pack("{s:I, s:o}", "unwritten", (json_int_t)unwritten, "write_error", word_json(why));
     free(why);
@@ -235,15 +235,15 @@ static bool begin_flush(struct op *o, const json_t *request)
 
 static bool begin_down(struct op *o, const json_t *request)
 {
-    if (FIELD(request, down_request, keep)) o->of->keep = true;
-    supervisor_end(o->of, "asked to");
+    if (FIELD(request, down_request, keep)) o->supervisor->keep = true;
+    supervisor_end(o->supervisor, "asked to");
     return true;
 }
 
 static bool down_done(struct op *o)
 {
-    for (size_t i = 0; i < o->of->n; i++) {
-        if (supervise_alive(o->of->servers[i].state)) return false;
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        if (supervise_alive(o->supervisor->servers[i].state)) return false;
     }
     return true;
 }
@@ -258,7 +258,7 @@ static bool begin_wait(struct op *o, const json_t *request)
     while (w->what < WAITS && strcmp(names[w->what], field_string(request, "for")) != 0) w->what++;
     w->id = FIELD_OR(request, wait_request, id, -1);
     w->role = role_parse(FIELD(request, wait_request, role));
-    if ((w->what == WAIT_ROLE || w->what == WAIT_READ_ONLY) && !server_by_id(o->of, w->id)) {
+    if ((w->what == WAIT_ROLE || w->what == WAIT_READ_ONLY) && !server_by_id(o->supervisor, w->id)) {
         op_refuse(o, EXIT_REFUSED, xasprintf("there is no zoo%" PRId64, w->id));
         return false;
     }
@@ -272,8 +272,8 @@ static bool begin_wait(struct op *o, const json_t *request)
 /* Returns what a fault will do to the leader at a later write, which the caller frees; NULL if there is none. */
 static char *leader_later(const struct op *o)
 {
-    const struct server *leader = leader_now(o->of);
-    return leader ? fault_later(o->of->faults.faults[leader - o->of->servers]) : NULL;
+    const struct server *leader = leader_now(o->supervisor);
+    return leader ? fault_later(o->supervisor->faults.faults[leader - o->supervisor->servers]) : NULL;
 }
 
 /* Returns true if a fault will hit the leader at a later write. It does not count as a leader. */
@@ -287,7 +287,7 @@ static bool is_leader_to_fail(const struct op *o)
 
 static bool wait_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const struct waiting *w = waiting(o);
     const struct server *v = server_by_id(s, w->id);
     switch (w->what) {
@@ -310,10 +310,10 @@ static bool wait_done(struct op *o)
 /* Returns the state of the server that it waits for, which the caller frees; NULL if it waits for the ensemble. */
 static char *wait_missing(const struct op *o)
 {
-    const struct server *v = server_by_id(o->of, waiting(o)->id);
+    const struct server *v = server_by_id(o->supervisor, waiting(o)->id);
     char *later = waiting(o)->what == WAIT_LEADER ? leader_later(o) : NULL;
     if (later) {
-        char *text = xasprintf("leader zoo%d %s", leader_now(o->of)->member->id, later);
+        char *text = xasprintf("leader zoo%d %s", leader_now(o->supervisor)->member->id, later);
         free(later);
         return text;
     }

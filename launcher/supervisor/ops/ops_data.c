@@ -37,7 +37,7 @@ static bool has_begun(const struct supervisor *s, int64_t epoch)
  * the old ones while the servers exit. */
 static bool begin_reset(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const char *name = FIELD(request, reset_request, name), *why;
     char *unfit = s->ending ? xstrdup("the cluster is stopping") : save_mismatch(s->cluster);
     bool known = !*name || save_exists(s->cluster, name);
@@ -87,7 +87,7 @@ static bool put_back(struct op *o)
 
 static bool reset_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const char *why;
     if (resetting(o)->starting) return op_boot_done(o);
     if (!all_gone(s)) return false;
@@ -115,8 +115,8 @@ static void reset_drop(struct op *o)
 {
     if (o->refused) return;
     if (!resetting(o)->starting) {
-        o->of->resetting = false;
-        forks_end(o->of);
+        o->supervisor->resetting = false;
+        forks_end(o->supervisor);
     }
     replacement_end(resetting(o)->data, true);
     resetting(o)->data = NULL;

@@ -34,7 +34,7 @@ static struct extension_host host_of(struct supervisor *s)
 /* Sends the answer of the extension in a line before the last one. */
 static bool begin_request(struct op *o, const json_t *request)
 {
-    const struct extension_host host = host_of(o->of);
+    const struct extension_host host = host_of(o->supervisor);
     char *why = NULL;
     json_t *answer = extension->answer(&host, request, &why);
     if (answer)

@@ -68,16 +68,16 @@ static void name_leader_outside(struct supervisor *s, char **why)
 /* Returns the server that the target `leader` selects, or NULL. For `resume`, it is the leader that was paused. */
 static const struct server *chosen_leader(const struct op *o)
 {
-    for (size_t i = 0; o->verb->event == SUPERVISE_RESUME && i < o->of->n; i++) {
-        const struct server *v = &o->of->servers[i];
+    for (size_t i = 0; o->verb->event == SUPERVISE_RESUME && i < o->supervisor->n; i++) {
+        const struct server *v = &o->supervisor->servers[i];
         if (v->state == SERVER_PAUSED && v->view.role == ROLE_LEADER) return v;
     }
-    return leader_now(o->of);
+    return leader_now(o->supervisor);
 }
 
 static int choose(struct op *o, const char *text, bool (*can)(const struct op *o, const struct server *v), char **why)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct candidate c[MEMBERS_MOST];
     const struct server *leader = chosen_leader(o);
     size_t at[MEMBERS_MOST], n = 0;
@@ -105,7 +105,7 @@ int op_choose_members(struct op *o, const char *text, bool running, char **why)
  * refused. The message lists the servers for which it is possible. */
 static char *refusal(const struct op *o)
 {
-    const struct supervisor *s = o->of;
+    const struct supervisor *s = o->supervisor;
     char *why = NULL;
     int ids[MEMBERS_MOST];
     size_t n = 0;
@@ -133,7 +133,7 @@ static char *refusal(const struct op *o)
 /* Makes the leader crash at a step of its next write. */
 static bool begin_at_step(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct server *leader = leader_now(s);
     const char *at = FIELD(request, kill_request, at),
                *power = signalling(o)->event == SUPERVISE_KILL ? "" : ", with a power failure";
@@ -171,8 +171,8 @@ static bool begin_at_step(struct op *o, const json_t *request)
 /* Returns false if the leader is not a target. The message names it. */
 static bool targets_leader(struct op *o, const char *option)
 {
-    const struct server *leader = leader_now(o->of);
-    if (leader && o->target[leader - o->of->servers]) return true;
+    const struct server *leader = leader_now(o->supervisor);
+    if (leader && o->target[leader - o->supervisor->servers]) return true;
     op_refuse(o, EXIT_REFUSED,
               leader ? xasprintf("%s needs the leader as a target; the leader is zoo%d", option, leader->member->id)
                      : xasprintf("%s needs the leader as a target; there is no leader now", option));
@@ -182,7 +182,7 @@ static bool targets_leader(struct op *o, const char *option)
 /* Returns false if a surviving server could take part in an election in spite of the launcher. */
 static bool can_prevent_election(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     bool killed[MEMBERS_MOST];
     memcpy(killed, o->target, sizeof killed);
     if (s->cluster->unlisted) {
@@ -201,10 +201,10 @@ static bool can_prevent_election(struct op *o)
 static void separate(struct op *o, bool targets)
 {
     json_t *request = json_pack("{s:b}", "leaderless", true);
-    for (size_t i = 0; i < o->of->n; i++)
-        if (targets || !o->target[i]) injected_request(&o->of->faults, o->fault, i, request);
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if (targets || !o->target[i]) injected_request(&o->supervisor->faults, o->fault, i, request);
     json_decref(request);
-    faults_apply(o->of);
+    faults_apply(o->supervisor);
 }
 
 /* Cuts the links between the survivors first. The ensemble still works, because the links to the leader are open. After
@@ -233,7 +233,7 @@ static bool prevents_election(const struct supervisor *s)
 /* Lets the servers elect a leader again if the operation prevents that. */
 static void end_outage(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (signalling(o)->outage_us == 0) return;
     signalling(o)->outage_us = 0;
     if (!prevents_election(s)) return; /* `heal` has ended it */
@@ -244,7 +244,7 @@ static void end_outage(struct op *o)
 /* Applies the event to all targets, and starts measuring the outage. */
 static void strike(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const struct server *leader = leader_now(s);
     o->since_us = clock_us();
     for (size_t i = 0; i < s->n; i++) {
@@ -260,7 +260,7 @@ static void strike(struct op *o)
 /* Returns true when the outage is over. */
 static bool outage_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!signalling(o)->until_us) {
         if (!messages_answered(s)) return false;
         s->acting = o;
@@ -281,7 +281,7 @@ static bool outage_done(struct op *o)
 
 static bool begin(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     char *why = NULL;
     bool powerless = FIELD(request, kill_request, power_loss);
     signalling(o)->event = powerless ? SUPERVISE_POWER_LOSS : o->verb->event;
@@ -301,7 +301,7 @@ static bool begin(struct op *o, const json_t *request)
 
 static bool begin_lose_data(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     signalling(o)->event = SUPERVISE_KILL;
     if (!op_begin_targets(o, request)) return false;
     for (size_t i = 0; i < s->n; i++) {
@@ -322,8 +322,8 @@ static bool begin_lose_data(struct op *o, const json_t *request)
 
 static bool targets_all(const struct op *o, bool (*holds)(const struct op *o, const struct server *v))
 {
-    for (size_t i = 0; i < o->of->n; i++) {
-        if (o->target[i] && !holds(o, &o->of->servers[i])) return false;
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        if (o->target[i] && !holds(o, &o->supervisor->servers[i])) return false;
     }
     return true;
 }
@@ -336,18 +336,18 @@ static bool is_gone(const struct op *o, const struct server *v)
 
 static bool has_exited(const struct op *o, const struct server *v)
 {
-    return is_gone(o, v) || signalling(o)->exited[v - o->of->servers];
+    return is_gone(o, v) || signalling(o)->exited[v - o->supervisor->servers];
 }
 
 static bool is_missed(const struct op *o, const struct server *v)
 {
-    return signalling(o)->noticed[v - o->of->servers];
+    return signalling(o)->noticed[v - o->supervisor->servers];
 }
 
 /* Returns true if the server serves. If it is cut off from the leader, it only needs to accept connections. */
 static bool serves_again(const struct op *o, const struct server *v)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const struct server *leader = leader_now(s);
     if (v->state != SERVER_UP || v->view.serving) return v->state == SERVER_UP;
     return v->view.ready && leader && !links_joined(&s->links, (size_t)(v - s->servers), (size_t)(leader - s->servers));
@@ -361,8 +361,8 @@ static bool listens_again(const struct op *o, const struct server *v)
 
 static bool has_crashed(const struct op *o)
 {
-    for (size_t i = 0; i < o->of->n; i++) {
-        if (o->target[i] && o->of->servers[i].state == SERVER_CRASHED) return true;
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        if (o->target[i] && o->supervisor->servers[i].state == SERVER_CRASHED) return true;
     }
     return false;
 }
@@ -372,16 +372,17 @@ static bool at_step_done(struct op *o)
 {
     if (!op_message_done(o)) return false;
     bool members = false;
-    for (size_t i = 0; i < o->of->n; i++) {
+    for (size_t i = 0; i < o->supervisor->n; i++) {
         if (!o->target[i]) continue;
-        if (o->error) injected_heal(&o->of->faults, i, o->name);
-        members = strcmp(FIELD(o->of->faults.faults[i], status_faults, dies_at), crash_point_name(CRASH_RECONFIG)) == 0;
+        if (o->error) injected_heal(&o->supervisor->faults, i, o->name);
+        members = strcmp(FIELD(o->supervisor->faults.faults[i], status_faults, dies_at),
+                         crash_point_name(CRASH_RECONFIG)) == 0;
     }
     if (!o->error)
         o->note = xasprintf("the leader will be killed when %s\nto wait for the next leader: %s wait leader\n"
                             "to cancel: %s heal",
-                            members ? "the membership changes" : "a client writes", o->of->cluster->call,
-                            o->of->cluster->call);
+                            members ? "the membership changes" : "a client writes", o->supervisor->cluster->call,
+                            o->supervisor->cluster->call);
     return true;
 }
 
@@ -395,7 +396,7 @@ static bool is_detected(struct op *o)
 /* Returns true for kill and stop if the targets have exited and the other servers have reacted. */
 static bool gone_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (signalling(o)->at_step) return at_step_done(o);
     if (signalling(o)->outage_us && !outage_done(o)) return false;
     /* After an outage, a killed server may have been started again. */
@@ -418,11 +419,11 @@ static bool struck_done(struct op *o)
 {
     const struct signalling *state = signalling(o);
     const char *verb = step_fault_verb(state->struck.fault);
-    if (server_by_id(o->of, state->struck_id)->state == SERVER_KILLING) return false;
+    if (server_by_id(o->supervisor, state->struck_id)->state == SERVER_KILLING) return false;
     o->outcome = "step";
     o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s %s zoo%d", state->struck_id,
                         step_fault_done(state->struck.fault), recovery_step_name(state->struck.step),
-                        o->of->cluster->call, verb_find(verb)->reverts_by, state->struck_id);
+                        o->supervisor->cluster->call, verb_find(verb)->reverts_by, state->struck_id);
     return true;
 }
 
@@ -435,16 +436,16 @@ char *op_overtaken(const struct server *v)
 
 bool op_targets_failed(struct op *o)
 {
-    if (has_crashed(o) && !o->error) o->error = not_serving_text(o->of);
-    for (size_t i = 0; i < o->of->n && !o->error; i++)
-        if (o->target[i]) o->error = op_overtaken(&o->of->servers[i]);
+    if (has_crashed(o) && !o->error) o->error = not_serving_text(o->supervisor);
+    for (size_t i = 0; i < o->supervisor->n && !o->error; i++)
+        if (o->target[i]) o->error = op_overtaken(&o->supervisor->servers[i]);
     if (o->error) o->exit_code = EXIT_FAILED;
     return o->error != NULL;
 }
 
 static bool restart_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (signalling(o)->struck_id && !has_crashed(o)) return struck_done(o);
     if (op_targets_failed(o)) return true;
     if (!quorum_is_possible(s)) {
@@ -458,7 +459,7 @@ static bool restart_done(struct op *o)
 /* Deletes the data of the targets, which are down, and starts them. */
 static bool start_empty(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const char *refuse;
     for (size_t i = 0; i < s->n; i++) {
         const struct member *m = s->servers[i].member;
@@ -474,7 +475,7 @@ static char *started_text(const struct op *o)
 {
     struct bytes b = {0};
     size_t n = 0;
-    for (size_t i = 0; i < o->of->n; i++) n += o->target[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) n += o->target[i];
     bool serves = strcmp(o->outcome, "no-quorum") != 0;
     op_put_targets(&b, o);
     bytes_printf(&b, "%s after ", !serves ? " started" : n == 1 ? " serves again" : " serve again");
@@ -499,7 +500,7 @@ static bool lose_data_done(struct op *o)
 
 static bool pause_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     o->outcome = !quorum_is_possible(s) ? "no-quorum" : signalling(o)->hit_leader ? "pending" : "untouched";
     return true;
 }
@@ -507,7 +508,7 @@ static bool pause_done(struct op *o)
 bool op_targets_reported(struct op *o)
 {
     /* A server that was paused during its start would ignore the request. */
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!targets_all(o, listens_again)) return false;
     if (!o->status_id) {
         o->status_id = ++s->status_id;
@@ -522,7 +523,7 @@ bool op_targets_reported(struct op *o)
 
 static bool resume_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (signalling(o)->struck_id && !has_crashed(o)) return struck_done(o);
     if (op_targets_failed(o)) return true;
     if (!op_targets_reported(o)) return false;
@@ -538,16 +539,16 @@ static bool resume_done(struct op *o)
  * fault. */
 static void note_event(struct op *o, const struct event_line *event)
 {
-    const struct server *from = event->kind == TRACE_STEP ? server_by_id(o->of, event->sid) : NULL;
-    if (from && o->target[from - o->of->servers]) {
+    const struct server *from = event->kind == TRACE_STEP ? server_by_id(o->supervisor, event->sid) : NULL;
+    if (from && o->target[from - o->supervisor->servers]) {
         signalling(o)->struck_id = from->member->id;
         signalling(o)->struck = at_step_of(event->line);
     }
-    const struct server *ended = event->kind == TRACE_EXITED ? server_by_id(o->of, event->sid) : NULL;
-    if (ended) signalling(o)->exited[ended - o->of->servers] = true;
+    const struct server *ended = event->kind == TRACE_EXITED ? server_by_id(o->supervisor, event->sid) : NULL;
+    if (ended) signalling(o)->exited[ended - o->supervisor->servers] = true;
     if (event->kind != TRACE_LOST_LEARNER) return;
-    const struct server *peer = server_by_id(o->of, FIELD_OR(event, TRACE_LOST_LEARNER, peer, -1));
-    if (peer) signalling(o)->noticed[peer - o->of->servers] = true;
+    const struct server *peer = server_by_id(o->supervisor, FIELD_OR(event, TRACE_LOST_LEARNER, peer, -1));
+    if (peer) signalling(o)->noticed[peer - o->supervisor->servers] = true;
 }
 
 #define OP_SIGNALLING .flags = VERB_REPORT, .state_size = sizeof(struct signalling), .on_event = note_event

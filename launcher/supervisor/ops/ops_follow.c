@@ -38,8 +38,8 @@ static bool can_record(const struct server *v)
 static void message_recorders(struct op *o, json_t *message)
 {
     struct following *f = o->state;
-    for (size_t i = 0; i < o->of->n; i++) {
-        struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        struct server *v = &o->supervisor->servers[i];
         if (v->pid && v->pid == f->pids[i]) server_message(v, json_copy(message));
     }
     json_decref(message);
@@ -49,8 +49,8 @@ static void message_recorders(struct op *o, json_t *message)
 static void start_recorders(struct op *o)
 {
     struct following *f = o->state;
-    for (size_t i = 0; i < o->of->n; i++) {
-        struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        struct server *v = &o->supervisor->servers[i];
         if (!can_record(v) || v->pid == f->pids[i]) continue;
         f->pids[i] = v->pid;
         server_message(v, json_copy(f->record));
@@ -68,7 +68,7 @@ static json_t *record_message(const json_t *request)
 static bool begin_follow(struct op *o, const json_t *request)
 {
     struct following *f = o->state;
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     enum crash_point kill_at = crash_point_named(slice_str(FIELD(request, follow_request, kill_at)));
     struct server *killed = kill_at == CRASH_STEPS ? NULL : leader_now(s);
     if (kill_at != CRASH_STEPS && (!killed || !can_record(killed))) {
@@ -107,14 +107,14 @@ static void report_recording(struct op *o)
 static bool advance_follow(struct op *o)
 {
     struct following *f = o->state;
-    if (f->stage == FOLLOW_FOCUS && messages_answered(o->of)) {
+    if (f->stage == FOLLOW_FOCUS && messages_answered(o->supervisor)) {
         f->stage = FOLLOW_REPORT;
         client_send(o->client, json_pack("{s:b}", "focused", true));
     }
     if (f->stage >= FOLLOW_FOCUS) return false;
     start_recorders(o);
     if (f->stage == FOLLOW_WAIT) return false;
-    if (!messages_answered(o->of) && !op_past(o, o->since_us + ANSWER_WITHIN_US)) return false;
+    if (!messages_answered(o->supervisor) && !op_past(o, o->since_us + ANSWER_WITHIN_US)) return false;
     if (f->stage == FOLLOW_CHOOSE) {
         report_recording(o);
         return false;
@@ -124,7 +124,7 @@ static bool advance_follow(struct op *o)
         server_message(f->killed, json_pack("{s:s}", "cmd", "follow-choose"));
     else
         message_recorders(o, json_pack("{s:s}", "cmd", "follow-choose"));
-    supervisor_end_iteration_soon(o->of);
+    supervisor_end_iteration_soon(o->supervisor);
     return false;
 }
 

@@ -29,11 +29,11 @@ struct injecting *injecting(const struct op *o)
 bool op_inject(struct op *o, const json_t *request)
 {
     bool news = false;
-    for (size_t i = 0; i < o->of->n; i++) {
-        uint64_t others = links_beyond(o->side, o->of->n, i);
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        uint64_t others = links_beyond(o->side, o->supervisor->n, i);
         json_t *own = json_copy((json_t *)request);
         json_object_set_new(own, "parted", json_integer((json_int_t)others)); /* for a partition */
-        if (o->target[i]) news |= injected_request(&o->of->faults, o->fault, i, own);
+        if (o->target[i]) news |= injected_request(&o->supervisor->faults, o->fault, i, own);
         json_decref(own);
     }
     return news;
@@ -41,7 +41,7 @@ bool op_inject(struct op *o, const json_t *request)
 
 void op_injected(struct op *o, const char *who, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct bytes line = {0};
     injected_affect(&s->faults, &s->links);
     if (!o->messages.first) o->messages.first = s->message_id + 1;
@@ -67,15 +67,16 @@ static bool stores_fault(const struct fault *f, const json_t *request)
 /* Returns true if the request only removes a fault. Sets *present if a target has it. */
 static bool removes(const struct op *o, bool *present)
 {
-    for (size_t i = 0; i < o->of->n; i++) *present |= o->target[i] && fault_is_in(o->fault, o->of->faults.faults[i]);
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        *present |= o->target[i] && fault_is_in(o->fault, o->supervisor->faults.faults[i]);
     return !injecting(o)->lasts && !o->fault->act;
 }
 
 /* Marks the targets that must be restarted if they exit because of their present faults. */
 static void prepare_revival(struct op *o)
 {
-    for (size_t i = 0; i < o->of->n; i++)
-        injecting(o)->revives[i] |= o->target[i] && !server_disk_works(&o->of->servers[i]);
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        injecting(o)->revives[i] |= o->target[i] && !server_disk_works(&o->supervisor->servers[i]);
 }
 
 bool op_begin_fault(struct op *o, const json_t *request)
@@ -84,7 +85,7 @@ bool op_begin_fault(struct op *o, const json_t *request)
     bool present = false;
     if (!(f->running ? op_begin_running(o, request) : op_begin_targets(o, request))) return false;
     if (!op_able_inside(o) || !op_able(o, f->needs)) return false;
-    if (f->needs == ABLE_TO_LOSE_LINKS && o->of->n == 1) {
+    if (f->needs == ABLE_TO_LOSE_LINKS && o->supervisor->n == 1) {
         op_refuse(o, EXIT_REFUSED, xstrdup("the cluster has only one server, so there are no links to other servers"));
         return false;
     }
@@ -93,7 +94,7 @@ bool op_begin_fault(struct op *o, const json_t *request)
         if (f->none && !present) {
             char *example = xasprintf("%.*s", (int)strcspn(f->verb.examples, "#\n"), f->verb.examples);
             for (size_t n = strlen(example); n && example[n - 1] == ' ';) example[--n] = '\0';
-            op_refuse(o, EXIT_REFUSED, xasprintf("%s: %s %s", f->none, o->of->cluster->call, example));
+            op_refuse(o, EXIT_REFUSED, xasprintf("%s: %s %s", f->none, o->supervisor->cluster->call, example));
             free(example);
             return false;
         }
@@ -116,8 +117,8 @@ bool op_begin_fault(struct op *o, const json_t *request)
 static void revive(struct op *o)
 {
     const char *why;
-    for (size_t i = 0; i < o->of->n; i++) {
-        struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        struct server *v = &o->supervisor->servers[i];
         if (!injecting(o)->revives[i] || !server_disk_failed(v)) continue;
         injecting(o)->revives[i] = false;
         server_event(v, SUPERVISE_START, &why);
@@ -138,7 +139,7 @@ bool ops_will_revive(const struct supervisor *s)
 /* Returns true if all running targets serve, except those that cannot reach the leader. */
 static bool targets_serve(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const struct server *leader = leader_now(s);
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
@@ -151,7 +152,7 @@ static bool targets_serve(struct op *o)
 
 bool op_fault_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     revive(o);
     if (!messages_answered(s)) return false;
     if (injecting(o)->repairs && quorum_is_possible(s) && (!targets_serve(o) || outage_ends_soon(s))) return false;
@@ -170,7 +171,7 @@ bool op_fault_done(struct op *o)
 /* Heals the faults that belong to no server, and appends their owners. Returns true if there were any. */
 static bool heal_others(struct op *o, const char *only, struct bytes *who)
 {
-    struct injected *all = &o->of->faults;
+    struct injected *all = &o->supervisor->faults;
     bool any = false;
     for (size_t i = 0; fault_list[i]; i++) {
         const struct fault *f = fault_list[i];
@@ -199,7 +200,7 @@ static void put_headline(struct op *o, const json_t *request, const char *who)
 static void refuse_whole(struct op *o, const char *who)
 {
     struct bytes b = {0};
-    json_t *all = cluster_json(o->of, 0), *lines = FIELD(all, status_server, faults);
+    json_t *all = cluster_json(o->supervisor, 0), *lines = FIELD(all, status_server, faults);
     for (size_t i = 0; i < json_array_size(lines); i++)
         bytes_printf(&b, "%s%s", i ? "; " : "", json_string_value(json_array_get(lines, i)));
     json_decref(all);
@@ -215,9 +216,9 @@ static void heal_server(struct op *o, size_t server, const json_t *request)
     const char *only = FIELD(request, heal_request, only), *client = FIELD(request, heal_request, client);
     const struct fault *f = fault_find(only);
     if (*client && f && f->clients_field)
-        one_client_remove(o->of->faults.faults[server], f->clients_field, client);
+        one_client_remove(o->supervisor->faults.faults[server], f->clients_field, client);
     else
-        injected_heal(&o->of->faults, server, only);
+        injected_heal(&o->supervisor->faults, server, only);
 }
 
 static bool is_away(const struct server *v)
@@ -228,7 +229,7 @@ static bool is_away(const struct server *v)
 /* Makes the servers that `heal` must resume or start the only targets. Returns false if there are none. */
 static bool choose_returning(struct op *o, bool all)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     bool away[MEMBERS_MOST] = {false};
     if (ops_are_rolling(s)) return false; /* that command starts its servers itself */
     for (size_t i = 0; i < s->n; i++) away[i] = (all || o->target[i]) && is_away(&s->servers[i]);
@@ -246,8 +247,8 @@ static void return_servers(struct op *o)
     op_headline(o, "healed: %s", who);
     free(who);
 
-    for (size_t i = 0; i < o->of->n; i++) {
-        struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        struct server *v = &o->supervisor->servers[i];
         const char *refused;
         if (o->target[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_START, &refused);
     }
@@ -255,7 +256,7 @@ static void return_servers(struct op *o)
 
 static bool begin_heal(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const char *target = FIELD(request, heal_request, target), *only = FIELD(request, heal_request, only);
     const struct fault *one = fault_find(only);
     bool all = !*target || strcmp(target, "all") == 0, any = false;
@@ -322,7 +323,7 @@ static void put_away(struct bytes *b, const struct supervisor *s)
 
 static bool heal_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     revive(o);
     if (injecting(o)->returns && op_targets_failed(o)) return true;
     if (injecting(o)->returns && !op_targets_reported(o)) return false;

@@ -14,15 +14,15 @@
 /* Refuses a request that is impossible or has no effect. */
 static bool refuses(struct op *o, const json_t *request)
 {
-    const struct kdc *k = &o->of->kdc;
+    const struct kdc *k = &o->supervisor->kdc;
     const char *mode = FIELD(request, kerberos_request, mode);
-    const json_t *faults = o->of->faults.faults[WHOLE_CLUSTER];
+    const json_t *faults = o->supervisor->faults.faults[WHOLE_CLUSTER];
     bool down = strcmp(mode, "down") == 0, up = strcmp(mode, "up") == 0, clock = strcmp(mode, "clock") == 0;
     if (!k->port)
         op_refuse(o, EXIT_REFUSED, xstrdup("there is no KDC; start the cluster with `up --kerberos`"));
     else if (!down && !up && !clock)
         op_refuse(o, EXIT_USAGE, xstrdup("use down, up or clock"));
-    else if (clock && !kdc_can_shift(o->of))
+    else if (clock && !kdc_can_shift(o->supervisor))
         op_refuse(
             o, EXIT_REFUSED,
             xstrdup("the KDC's clock cannot be shifted: the library wallclock.so is missing, or this system does not "
@@ -38,7 +38,7 @@ static bool refuses(struct op *o, const json_t *request)
 
 static bool begin_kerberos(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (refuses(o, request)) return false;
     injected_request(&s->faults, o->fault, WHOLE_CLUSTER, request);
     op_injected(o, "", request);
@@ -52,13 +52,13 @@ static bool begin_kerberos(struct op *o, const json_t *request)
 static bool settled(struct op *o)
 {
     enum { AGAIN_US = 5000 };
-    return kdc_settled(o->of) || op_past(o, clock_us() + AGAIN_US);
+    return kdc_settled(o->supervisor) || op_past(o, clock_us() + AGAIN_US);
 }
 
 static bool kerberos_done(struct op *o)
 {
-    if (!settled(o) || !messages_answered(o->of)) return false;
-    if ((o->error = kdc_problem(o->of))) o->exit_code = EXIT_FAILED;
+    if (!settled(o) || !messages_answered(o->supervisor)) return false;
+    if ((o->error = kdc_problem(o->supervisor))) o->exit_code = EXIT_FAILED;
     o->outcome = "done";
     return true;
 }

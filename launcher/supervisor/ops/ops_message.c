@@ -28,7 +28,7 @@ static struct stepping_down *stepping_down(const struct op *o)
 /* Sends a control message to the leader. If there is none, refuses the operation and returns false. */
 static bool message_leader(struct op *o, json_t *message)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct server *leader = leader_now(s);
     if (!leader) {
         int64_t outside = leader_id(s);
@@ -55,13 +55,13 @@ bool op_able(struct op *o, enum ability what)
 {
     /* The server that opens a connection redirects it, so a fault of such a link depends on its other end too. */
     bool needs_peers = false;
-    for (size_t i = 0; i < o->of->n && what == ABLE_TO_LOSE_LINKS; i++)
-        needs_peers |= o->target[i] && o->of->servers[i].member->n_detours > 0;
+    for (size_t i = 0; i < o->supervisor->n && what == ABLE_TO_LOSE_LINKS; i++)
+        needs_peers |= o->target[i] && o->supervisor->servers[i].member->n_detours > 0;
 
-    for (size_t i = 0; i < o->of->n; i++) {
-        const struct member *m = o->of->servers[i].member;
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        const struct member *m = o->supervisor->servers[i].member;
         const struct member_kind *kind = member_kind(m->engine);
-        bool is_needed = o->target[i] || (needs_peers && o->of->servers[i].state == SERVER_UP);
+        bool is_needed = o->target[i] || (needs_peers && o->supervisor->servers[i].state == SERVER_UP);
         const char *why = is_needed && kind->cannot ? kind->cannot(m, what) : NULL;
         if (!why) continue;
         op_refuse(o, EXIT_REFUSED, xasprintf("zoo%d runs %s: %s", m->id, kind->title, why));
@@ -72,8 +72,8 @@ bool op_able(struct op *o, enum ability what)
 
 bool op_able_inside(struct op *o)
 {
-    for (size_t i = 0; i < o->of->n; i++) {
-        const struct member *m = o->of->servers[i].member;
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        const struct member *m = o->supervisor->servers[i].member;
         const struct member_kind *kind = member_kind(m->engine);
         if (!o->target[i] || !kind->is_jvm || !o->fault->not_in_apache) continue;
         op_refuse(o, EXIT_REFUSED, xasprintf("zoo%d runs %s: %s", m->id, kind->title, o->fault->not_in_apache));
@@ -95,7 +95,7 @@ static bool begin_expire(struct op *o, const json_t *request)
 /* Returns true if the server has answered or exited. */
 bool op_message_done(struct op *o)
 {
-    if (!o->messages.answered && !messages_answered(o->of)) return false;
+    if (!o->messages.answered && !messages_answered(o->supervisor)) return false;
     if (!o->messages.answered) {
         o->exit_code = EXIT_FAILED;
         o->error = xstrdup("the server exited before it answered the command");
@@ -124,7 +124,7 @@ static char *cannot_lead(struct supervisor *s, const struct server *v)
 /* Handles --to: all servers prefer this one in the next election. Returns false if it was refused. */
 static bool name_successor(struct op *o, const char *text)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const struct server *to = NULL;
     size_t n = 0;
     char *why = NULL;
@@ -153,14 +153,14 @@ static bool name_successor(struct op *o, const char *text)
 
 static bool begin_stepdown(struct op *o, const json_t *request)
 {
-    struct server *leader = leader_now(o->of);
+    struct server *leader = leader_now(o->supervisor);
     const char *to = FIELD(request, stepdown_request, to);
     if (leader && leader->member->standalone) {
         op_refuse(o, EXIT_REFUSED, xstrdup("the ensemble has only one server, so there is no other leader to elect"));
         return false;
     }
     if (leader && *to && !name_successor(o, to)) return false;
-    if (leader) o->target[leader - o->of->servers] = true;
+    if (leader) o->target[leader - o->supervisor->servers] = true;
     if (!op_able(o, ABLE_TO_LOSE_LINKS)) return false;
     if (!stepping_down(o)->to && !message_leader(o, json_pack("{s:s}", "cmd", "stepdown"))) return false;
     char *next = stepping_down(o)->to ? xasprintf("; zoo%" PRId64 " will be the next leader", stepping_down(o)->to)
@@ -174,8 +174,8 @@ static bool begin_stepdown(struct op *o, const json_t *request)
 /* Sends the request to the leader when all servers know its successor. */
 static bool follow_successor(struct op *o)
 {
-    struct server *leader = leader_now(o->of);
-    if (!messages_answered(o->of)) return false;
+    struct server *leader = leader_now(o->supervisor);
+    if (!messages_answered(o->supervisor)) return false;
     stepping_down(o)->is_to_lead = true;
     if (leader)
         o->messages.first = o->messages.last =
@@ -187,13 +187,13 @@ static bool follow_successor(struct op *o)
  * acknowledges meanwhile do not end the outage. */
 static bool has_new_epoch(const struct op *o)
 {
-    const struct server *leader = leader_now(o->of);
+    const struct server *leader = leader_now(o->supervisor);
     return leader && leader->view.epoch > stepping_down(o)->epoch;
 }
 
 static bool stepdown_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!stepping_down(o)->done) {
         if (stepping_down(o)->to && !stepping_down(o)->is_to_lead && !follow_successor(o)) return false;
         if (!op_message_done(o)) return false;

@@ -43,7 +43,7 @@ void hostnames_publish(struct supervisor *s)
 
 static bool begin_drop_name(struct op *o, const json_t *request)
 {
-    if (o->of->cluster->topology.hostnames) return op_begin_fault(o, request);
+    if (o->supervisor->cluster->topology.hostnames) return op_begin_fault(o, request);
     op_refuse(o, EXIT_REFUSED,
               xstrdup("the servers have no host names; start the cluster with `up --hostnames` or `run --hostnames`"));
     return false;

@@ -38,14 +38,14 @@ void op_headline(struct op *o, const char *format, ...)
     va_end(args);
     json_t *targets = json_array();
     bool is_fatal = false;
-    for (size_t i = 0; i < o->of->n; i++) {
+    for (size_t i = 0; i < o->supervisor->n; i++) {
         if (!o->target[i]) continue;
-        json_array_append_new(targets, json_integer(o->of->servers[i].member->id));
-        is_fatal |= o->fault && o->fault->fatal && o->fault->fatal(o->of->faults.faults[i]);
+        json_array_append_new(targets, json_integer(o->supervisor->servers[i].member->id));
+        is_fatal |= o->fault && o->fault->fatal && o->fault->fatal(o->supervisor->faults.faults[i]);
     }
-    send_own(o->of, TRACE_FAULT, o->since_us, 0,
+    send_own(o->supervisor, TRACE_FAULT, o->since_us, 0,
              json_pack("{s:s, s:s, s:o, s:o*, s:O*, s:o*}", "verb", o->name, "text", text, "targets", targets, "cut",
-                       cut_links(o->of), "sessions", o->sessions, "fatal", is_fatal ? json_true() : NULL));
+                       cut_links(o->supervisor), "sessions", o->sessions, "fatal", is_fatal ? json_true() : NULL));
 }
 
 /* --- cut links --- */
@@ -53,7 +53,7 @@ void op_headline(struct op *o, const char *format, ...)
 /* Returns "within syncLimit (5 s)", which the caller frees: after this time, servers detect the loss of a link. */
 static char *limit_text(const struct op *o)
 {
-    const struct member *m = &o->of->cluster->members[0];
+    const struct member *m = &o->supervisor->cluster->members[0];
     struct bytes b = {0};
     bytes_printf(&b, "within syncLimit (");
     put_duration(&b, (int64_t)m->tick_ms * m->sync_limit * 1000);
@@ -65,7 +65,7 @@ static char *limit_text(const struct op *o)
  * before. */
 static bool cut_begins(struct op *o, int ways)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct server *leader = leader_now(s);
     char *limit = limit_text(o);
     injecting(o)->begun = true;
@@ -118,7 +118,7 @@ bool op_cut_done(struct op *o, int ways)
 
 static bool begin_drop_links(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!op_begin_running(o, request)) return false;
     if (s->n == 1) {
         op_refuse(o, EXIT_REFUSED, xstrdup("the cluster has only one server, so there are no links to other servers"));
@@ -137,7 +137,7 @@ static bool begin_drop_links(struct op *o, const json_t *request)
 /* All servers must serve again. Their status arrives after the events of the lost links. */
 static bool links_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!messages_answered(s)) return false;
     if (!injecting(o)->begun) {
         o->status_id = ++s->status_id;
@@ -157,7 +157,7 @@ static bool links_done(struct op *o)
  * as targets. */
 static bool can_part(struct op *o)
 {
-    const struct supervisor *s = o->of;
+    const struct supervisor *s = o->supervisor;
     const int *side = o->side;
     for (size_t i = 0; i < s->n; i++) {
         o->target[i] = false;
@@ -177,9 +177,9 @@ static bool take_sides(struct op *o, const json_t *groups)
         const char *target = json_string_value(json_array_get(groups, g));
         char *why = NULL;
         int refused = op_choose_members(o, target ? target : "", false, &why);
-        for (size_t i = 0; !refused && i < o->of->n; i++) {
+        for (size_t i = 0; !refused && i < o->supervisor->n; i++) {
             if (!o->target[i]) continue;
-            if (side[i] && !why) why = xasprintf("zoo%d is on two sides", o->of->servers[i].member->id);
+            if (side[i] && !why) why = xasprintf("zoo%d is on two sides", o->supervisor->servers[i].member->id);
             side[i] = (int)g + 1;
         }
         if (why) {
@@ -204,8 +204,8 @@ bool op_begin_running(struct op *o, const json_t *request)
 {
     char *why = NULL;
     int refused = op_choose_members(o, FIELD(request, target_request, target), true, &why);
-    for (size_t i = 0; !refused && i < o->of->n; i++) {
-        const struct server *v = &o->of->servers[i];
+    for (size_t i = 0; !refused && i < o->supervisor->n; i++) {
+        const struct server *v = &o->supervisor->servers[i];
         if (!o->target[i] || v->state == SERVER_UP) continue;
         why = xasprintf("zoo%d is %s; this command needs a running server", v->member->id, server_state_name(v->state));
         refused = EXIT_REFUSED;
@@ -217,11 +217,11 @@ bool op_begin_running(struct op *o, const json_t *request)
 void op_put_targets(struct bytes *b, const struct op *o)
 {
     const char *between = "";
-    for (int side = 0; side <= (int)o->of->n; side++) {
+    for (int side = 0; side <= (int)o->supervisor->n; side++) {
         int ids[MEMBERS_MOST];
         size_t n = 0;
-        for (size_t i = 0; i < o->of->n; i++)
-            if (o->target[i] && o->side[i] == side) ids[n++] = o->of->servers[i].member->id;
+        for (size_t i = 0; i < o->supervisor->n; i++)
+            if (o->target[i] && o->side[i] == side) ids[n++] = o->supervisor->servers[i].member->id;
         if (n == 0) continue;
         bytes_printf(b, "%s", between);
         put_server_names(b, ids, n);

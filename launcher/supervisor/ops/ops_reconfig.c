@@ -26,7 +26,7 @@ static void hear(struct op *o, bool open)
                   code == ZK_CONNECTION_LOSS;
     if (!o->error || (open && !passes)) return;
     free(o->hint);
-    o->hint = xasprintf("%s; complete the change: %s up", o->error, o->of->cluster->call);
+    o->hint = xasprintf("%s; complete the change: %s up", o->error, o->supervisor->cluster->call);
     free(o->error);
     o->error = NULL;
     o->exit_code = 0;
@@ -38,7 +38,7 @@ static void hear(struct op *o, bool open)
  * one or has never received it. */
 static void ask(struct op *o, bool joins)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct changing *c = changing(o);
     struct server *leader = leader_now(s);
     int64_t version;
@@ -59,7 +59,7 @@ static void ask(struct op *o, bool joins)
 
 bool op_reconfig_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct server *v = changing(o)->at < 0 ? NULL : &s->servers[changing(o)->at], *leader = leader_now(s);
     enum member_stay stay = v ? v->member->membership : MEMBER_IN;
     if (stay == MEMBER_JOINING && op_change_crashed(o, v)) return true;

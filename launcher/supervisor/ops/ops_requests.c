@@ -15,7 +15,7 @@ static bool begin_requests(struct op *o, const json_t *request)
     static const char *const fields[] = {"file",      "fault",    "name",         "nth",       "until",
                                          "until_nth", "turns_us", "second_first", "settle_us", "outage_us",
                                          "aliases",   "session",  "of_test"};
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (!op_begin_running(o, request)) return false;
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++) {
@@ -47,7 +47,7 @@ static json_t *record_message(const struct server *v)
 
 static bool begin_record(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     (void)request;
     s->records = true;
     for (size_t i = 0; i < s->n; i++)
@@ -57,7 +57,7 @@ static bool begin_record(struct op *o, const json_t *request)
 
 static bool record_done(struct op *o)
 {
-    return messages_answered(o->of);
+    return messages_answered(o->supervisor);
 }
 
 static void put_record_message(struct bytes *b, struct server *v, bool starts)
@@ -80,7 +80,7 @@ static struct aiming *aiming(const struct op *o)
 /* Returns the fault that this one would replace in a server, or NULL. A command may repeat the fault that is armed. */
 static const struct fault *fault_in_the_way(const struct op *o, size_t server, const json_t *request)
 {
-    const json_t *faults = o->of->faults.faults[server];
+    const json_t *faults = o->supervisor->faults.faults[server];
     const struct fault *armed = at_request_armed(faults);
     if (armed) {
         const json_t *stored = json_object_get(faults, armed->verb.name);
@@ -90,7 +90,7 @@ static const struct fault *fault_in_the_way(const struct op *o, size_t server, c
         return armed == o->fault && is_same_aim && !aiming(o)->waits ? NULL : armed;
     }
 
-    list_each(l, &o->of->ops) {
+    list_each(l, &o->supervisor->ops) {
         const struct op *other = list_entry(l, struct op, link);
         bool is_waiting = other->verb == &op_at_request && aiming(other)->waits && !aiming(other)->is_hit;
         if (!aiming(o)->waits && is_waiting && other->target[server]) return other->fault;
@@ -101,13 +101,13 @@ static const struct fault *fault_in_the_way(const struct op *o, size_t server, c
 /* Refuses the operation and returns false if a target waits for another fault. */
 static bool targets_are_free(struct op *o, const json_t *request)
 {
-    for (size_t i = 0; i < o->of->n; i++) {
+    for (size_t i = 0; i < o->supervisor->n; i++) {
         const struct fault *other = o->target[i] ? fault_in_the_way(o, i, request) : NULL;
         if (!other) continue;
         op_refuse(o, EXIT_REFUSED,
                   xasprintf("`%s` is still armed in zoo%d, and a server can wait for only one such fault; trigger that "
                             "fault first, or cancel it: %s heal",
-                            other->verb.name, o->of->servers[i].member->id, o->of->cluster->call));
+                            other->verb.name, o->supervisor->servers[i].member->id, o->supervisor->cluster->call));
         return false;
     }
     return true;
@@ -122,7 +122,7 @@ static void send_aim(struct server *v, const struct fault *f, const json_t *requ
 
 static bool begin_at_request(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     aiming(o)->waits = !FIELD(request, armed_request, no_wait);
     if (!op_begin_running(o, request) || !op_able_inside(o) || !targets_are_free(o, request)) return false;
 
@@ -182,9 +182,9 @@ void at_request_take_answer(struct supervisor *s, const json_t *answer)
 static bool at_request_done(struct op *o)
 {
     bool has_ended = aiming(o)->is_hit || o->error;
-    if (!has_ended && (aiming(o)->waits || !messages_answered(o->of))) return false;
+    if (!has_ended && (aiming(o)->waits || !messages_answered(o->supervisor))) return false;
     o->outcome = has_ended ? "done" : "pending";
-    if (!has_ended) o->note = xasprintf("the fault is armed\nto cancel: %s heal", o->of->cluster->call);
+    if (!has_ended) o->note = xasprintf("the fault is armed\nto cancel: %s heal", o->supervisor->cluster->call);
     return true;
 }
 
@@ -196,10 +196,10 @@ static char *at_request_missing(const struct op *o)
 /* Cancels the fault of a waiting command in the servers whose clients have not been affected. */
 static void end_at_request(struct op *o)
 {
-    for (size_t i = 0; i < o->of->n && aiming(o)->waits && !o->refused; i++) {
-        bool is_replaced = at_request_armed(o->of->faults.faults[i]) != NULL;
-        if (o->target[i] && o->of->servers[i].state == SERVER_UP && !is_replaced)
-            send_aim(&o->of->servers[i], NULL, NULL);
+    for (size_t i = 0; i < o->supervisor->n && aiming(o)->waits && !o->refused; i++) {
+        bool is_replaced = at_request_armed(o->supervisor->faults.faults[i]) != NULL;
+        if (o->target[i] && o->supervisor->servers[i].state == SERVER_UP && !is_replaced)
+            send_aim(&o->supervisor->servers[i], NULL, NULL);
     }
 }
 

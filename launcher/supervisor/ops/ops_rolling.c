@@ -37,7 +37,7 @@ static struct rolling *rolling(const struct op *o)
 static size_t count(const struct op *o, enum progress progress)
 {
     size_t n = 0;
-    for (size_t i = 0; i < o->of->n; i++) n += rolling(o)->progress[i] == progress;
+    for (size_t i = 0; i < o->supervisor->n; i++) n += rolling(o)->progress[i] == progress;
     return n;
 }
 
@@ -62,7 +62,7 @@ bool ops_are_rolling(const struct supervisor *s)
  * that lacks acknowledged writes, so all other voters must be running. */
 static char *emptying_problem(const struct op *o, const struct server *v)
 {
-    const struct supervisor *s = o->of;
+    const struct supervisor *s = o->supervisor;
     bool others = false;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *other = &s->servers[i];
@@ -85,7 +85,7 @@ static char *emptying_problem(const struct op *o, const struct server *v)
 /* Returns why the restart is impossible, or NULL. The caller frees the text. */
 static char *refusal(const struct op *o)
 {
-    const struct supervisor *s = o->of;
+    const struct supervisor *s = o->supervisor;
     const struct member_change *change = &rolling(o)->change;
     if (ops_are_rolling(s))
         return xstrdup("another `restart` is still changing the servers; try again when it is done");
@@ -106,7 +106,7 @@ static char *refusal(const struct op *o)
  * comes last, so that there is only one election. */
 static size_t next_server(const struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const struct server *leader = leader_now(s), *next = NULL;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
@@ -120,18 +120,18 @@ static size_t next_server(const struct op *o)
 static void announce(struct op *o, const struct server *v)
 {
     struct rolling *r = rolling(o);
-    size_t before = count(o, SERVER_DONE), all = o->of->n - count(o, SERVER_STAYS);
+    size_t before = count(o, SERVER_DONE), all = o->supervisor->n - count(o, SERVER_STAYS);
     struct bytes text = {0};
     bytes_printf(&text, "zoo%d restarts%s", v->member->id, r->description);
     if (r->one_by_one) bytes_printf(&text, " (%zu of %zu)", before + 1, all);
-    send_own(o->of, TRACE_FAULT, r->since_us, 0,
+    send_own(o->supervisor, TRACE_FAULT, r->since_us, 0,
              json_pack("{s:s, s:s, s:[i]}", "verb", o->name, "text", bytes_text(&text), "targets", v->member->id));
     bytes_free(&text);
 }
 
 static void step_begin(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct rolling *r = rolling(o);
     const struct server *leader = leader_now(s);
     size_t next = next_server(o);
@@ -153,8 +153,8 @@ static void step_begin(struct op *o)
 static bool step_stop(struct op *o)
 {
     bool stopped = true;
-    for (size_t i = 0; i < o->of->n; i++) {
-        struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        struct server *v = &o->supervisor->servers[i];
         const char *refused; /* ignored: the server is stopping or down already */
         if (rolling(o)->progress[i] != SERVER_STOPS) continue;
         server_event(v, SUPERVISE_STOP, &refused);
@@ -180,7 +180,7 @@ static void note_undo(struct server *v, const struct member_change *change)
 /* Changes and starts the servers of the step. Returns false with o->error on failure. */
 static bool step_start(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     const char *refused;
     for (size_t i = 0; i < s->n; i++) {
         if (rolling(o)->progress[i] != SERVER_STOPS) continue;
@@ -198,11 +198,11 @@ static bool step_start(struct op *o)
 static bool step_survives(struct op *o)
 {
     /* The other servers of the step may exit for the same reason, and `why` must then find all of them. */
-    for (size_t i = 0; i < o->of->n; i++)
-        if (rolling(o)->progress[i] == SERVER_STARTS && o->of->servers[i].state == SERVER_STARTING) return true;
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if (rolling(o)->progress[i] == SERVER_STARTS && o->supervisor->servers[i].state == SERVER_STARTING) return true;
 
-    for (size_t i = 0; i < o->of->n; i++) {
-        const struct server *v = &o->of->servers[i];
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        const struct server *v = &o->supervisor->servers[i];
         if (rolling(o)->progress[i] != SERVER_STARTS) continue;
         if ((o->error = op_overtaken(v))) return false;
         if (v->state != SERVER_CRASHED) continue;
@@ -221,7 +221,7 @@ static bool step_survives(struct op *o)
 /* Returns true if the servers of the step listen, and the ensemble has recovered as far as that is possible. */
 static bool step_is_complete(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (rolling(o)->progress[i] == SERVER_STARTS && (v->state != SERVER_UP || !v->view.ready)) return false;
@@ -231,13 +231,13 @@ static bool step_is_complete(struct op *o)
 
 static void put_step(struct bytes *b, const struct op *o, size_t at, int64_t took_us, int64_t unavailable_us)
 {
-    const struct server *v = &o->of->servers[at];
+    const struct server *v = &o->supervisor->servers[at];
     const struct rolling *r = rolling(o);
     bytes_printf(b, "zoo%d (%s): %s after ", v->member->id, r->role[at] == ROLE_NONE ? "down" : role_name(r->role[at]),
                  v->view.serving ? "serves" : "listens");
     put_duration(b, took_us);
     if (r->change.moves) bytes_printf(b, " at %s", v->member->client_host);
-    if (!quorum_is_possible(o->of)) {
+    if (!quorum_is_possible(o->supervisor)) {
         bytes_printf(b, "; there is no quorum");
     } else if (r->one_by_one) {
         bytes_printf(b, unavailable_us ? "; outage of " : "; no outage");
@@ -248,7 +248,7 @@ static void put_step(struct bytes *b, const struct op *o, size_t at, int64_t too
 
 static void step_end(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct rolling *r = rolling(o);
     int64_t took_us = clock_us() - r->since_us, unavailable_us = s->unavailable_us - r->unavailable_before_us;
     for (size_t i = 0; i < s->n; i++) {
@@ -294,23 +294,24 @@ static bool begin_rolling(struct op *o, const json_t *request)
         op_refuse(o, EXIT_REFUSED, why);
         return false;
     }
-    for (size_t i = 0; i < o->of->n; i++) {
+    for (size_t i = 0; i < o->supervisor->n; i++) {
         if (!o->target[i]) continue;
         r->progress[i] = SERVER_WAITS;
-        if (r->report.len == 0) member_change_put_doubts(&r->report, o->of->servers[i].member, &r->change);
+        if (r->report.len == 0) member_change_put_doubts(&r->report, o->supervisor->servers[i].member, &r->change);
     }
     r->description = describe_change(request);
     o->steps = json_array();
     if (r->change.sets)
-        o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s why", o->of->cluster->call);
+        o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s why",
+                            o->supervisor->cluster->call);
     return true;
 }
 
 /* Does all that is possible now. Returns true if the operation is complete or has failed. */
 static bool advance(struct op *o)
 {
-    if (o->of->ending || o->of->resetting) {
-        o->error = xstrdup(o->of->ending ? "the cluster is stopping" : "`reset` has interrupted the restart");
+    if (o->supervisor->ending || o->supervisor->resetting) {
+        o->error = xstrdup(o->supervisor->ending ? "the cluster is stopping" : "`reset` has interrupted the restart");
         return true;
     }
     if (count(o, SERVER_STARTS) > 0) {
@@ -327,7 +328,7 @@ static bool advance(struct op *o)
 
 static bool rolling_done(struct op *o)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct bytes *report = &rolling(o)->report;
     s->acting = o;
     bool done = advance(o);
@@ -345,8 +346,8 @@ static void rolling_drop(struct op *o)
 {
     struct rolling *r = rolling(o);
     const char *refused;
-    for (size_t i = 0; i < o->of->n && !o->of->ending && !o->of->resetting; i++)
-        if (r->progress[i] == SERVER_STOPS) server_event(&o->of->servers[i], SUPERVISE_RESTART, &refused);
+    for (size_t i = 0; i < o->supervisor->n && !o->supervisor->ending && !o->supervisor->resetting; i++)
+        if (r->progress[i] == SERVER_STOPS) server_event(&o->supervisor->servers[i], SUPERVISE_RESTART, &refused);
     member_change_free(&r->change);
     free(r->description);
     bytes_free(&r->report);

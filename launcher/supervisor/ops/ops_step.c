@@ -30,7 +30,7 @@ static void set_trap(struct supervisor *s, size_t server, struct step_trap trap)
  * request was refused. */
 static bool choose_targets(struct op *o, const json_t *request, struct step_trap trap)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     if (trap.side == SIDE_ANY && !op_begin_targets(o, request)) return false;
     bool only_leaders = recovery_step_trigger(trap.step, SIDE_LEARNER).timing == TIMING_NEVER;
     for (size_t i = 0; i < s->n; i++) {
@@ -52,36 +52,36 @@ static void announce(struct op *o, struct step_trap trap)
 {
     struct bytes b = {0};
     json_t *targets = json_array();
-    for (size_t i = 0; i < o->of->n; i++)
-        if (o->target[i]) json_array_append_new(targets, json_integer(o->of->servers[i].member->id));
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if (o->target[i]) json_array_append_new(targets, json_integer(o->supervisor->servers[i].member->id));
     if (trap.side == SIDE_ANY) bytes_printf(&b, "%s", json_array_size(targets) > 1 ? "each of " : "");
     if (trap.side == SIDE_ANY) op_put_targets(&b, o);
     if (trap.side != SIDE_ANY) bytes_printf(&b, "the next %s", trap.side == SIDE_LEADER ? "leader" : "follower");
     bytes_printf(&b, " will be %s at step `%s`: %s", step_fault_done(trap.fault), recovery_step_name(trap.step),
                  recovery_step_text(trap.step));
-    send_own(o->of, TRACE_FAULT, o->since_us, 0,
+    send_own(o->supervisor, TRACE_FAULT, o->since_us, 0,
              json_pack("{s:s, s:s, s:s, s:s, s:o, s:o*}", "verb", o->name, "text", bytes_text(&b), "at",
                        recovery_step_name(trap.step), "as", recovery_side_name(trap.side), "targets", targets, "cut",
-                       cut_links(o->of)));
+                       cut_links(o->supervisor)));
     bytes_free(&b);
 }
 
 /* Returns the lines that say how to cause the recovery, which the caller frees. */
 static char *next_commands(const struct op *o, struct step_trap trap)
 {
-    const char *call = o->of->cluster->call;
+    const char *call = o->supervisor->cluster->call;
     size_t first = 0;
     while (!o->target[first]) first++;
     bool needs_election =
         trap.side != SIDE_ANY || recovery_step_trigger(trap.step, SIDE_LEARNER).timing == TIMING_NEVER;
     if (needs_election) return xasprintf("to start an election: %s kill leader\nto cancel: %s heal", call, call);
     return xasprintf("to start a recovery: %s restart zoo%d\nto cancel: %s heal", call,
-                     o->of->servers[first].member->id, call);
+                     o->supervisor->servers[first].member->id, call);
 }
 
 static bool begin(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     struct step_trap trap = at_step_requested(request);
     const char *wrong = at_step_check((json_t *)request);
     if (wrong) op_refuse(o, EXIT_USAGE, xstrdup(wrong));
@@ -100,7 +100,7 @@ static bool begin(struct op *o, const json_t *request)
 
 static bool done(struct op *o)
 {
-    return messages_answered(o->of);
+    return messages_answered(o->supervisor);
 }
 
 static bool names_step(const json_t *request)

@@ -54,8 +54,8 @@ static bool begin_traffic(struct op *o, const json_t *request)
 {
     const char *options = FIELD_OR(request, traffic_request, start, NULL);
     bool stops = FIELD(request, traffic_request, stop);
-    char *why = options ? start(o->of, options) : NULL;
-    if (stops) stop(o->of);
+    char *why = options ? start(o->supervisor, options) : NULL;
+    if (stops) stop(o->supervisor);
     if (why) {
         op_refuse(o, EXIT_FAILED, why);
         return false;
@@ -64,7 +64,7 @@ static bool begin_traffic(struct op *o, const json_t *request)
         op_nothing(o, NULL);
         return false;
     }
-    json_t *now = cluster_json(o->of, 0);
+    json_t *now = cluster_json(o->supervisor, 0);
     json_object_set_new(now, "t", json_integer(o->since_us));
     json_object_set_new(now, "fact", json_string("cluster"));
     client_send(o->client, now);

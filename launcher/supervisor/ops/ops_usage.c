@@ -41,7 +41,7 @@ static void put_count_message(struct bytes *b, struct server *v, bool starts)
 
 static bool begin_usage(struct op *o, const json_t *request)
 {
-    struct supervisor *s = o->of;
+    struct supervisor *s = o->supervisor;
     (void)request;
     o->fields = json_pack("{s:[]}", "reported");
     o->messages.first = s->message_id + 1;
@@ -61,7 +61,7 @@ static void take_answer(struct op *o, const json_t *answer)
 
 static bool usage_done(struct op *o)
 {
-    return messages_answered(o->of);
+    return messages_answered(o->supervisor);
 }
 
 const struct op_type usage_ops[] = {{"usage", begin_usage, usage_done, .flags = VERB_QUIET, .on_answer = take_answer,
