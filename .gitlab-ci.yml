@@ -15,6 +15,8 @@ check:
   extends: .for-each-change
   stage: check
   timeout: 90 minutes
+  variables:
+    GIT_DEPTH: "0" # for `make lint`
   script:
     - LOGS=$PWD/ci-logs .ci/run
   artifacts:

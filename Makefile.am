@@ -54,6 +54,7 @@ include launcher/local.mk
 include launcher/tools/explore/local.mk
 include tests/rings.mk
 include tests/local.mk
+include tests/upkeep.mk
 include packaging/local.mk
 
 dist_man_MANS = docs/pseudo-cluster.1 docs/zkcli.1 docs/zkserver.1 docs/zoo.cfg.5

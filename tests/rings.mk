@@ -29,6 +29,7 @@ QUICK_TESTS = \
 # are compiled from source, which takes a quarter of an hour. `make packages` builds them.
 PEERS_TESTS = \
 	tests/check_peers.py \
+	tests/lint/check_lint.py \
 	tests/interop/check_diff.py \
 	tests/interop/check_kazoo.py \
 	tests/interop/check_curator.py \

@@ -15,6 +15,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # for `make lint`
       - run: LOGS=$PWD/ci-logs .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
