@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 wait znode /worker
 drop-clients --cut --owner /worker
 wait znode /worker = absent

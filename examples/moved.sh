@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 wait znode /worker
 drop-name 1
 restart all --rolling --new-address

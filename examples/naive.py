@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 """Does 100 jobs. Registers itself as /worker, and stores the number of the last finished job in /progress."""
 import os
 import time

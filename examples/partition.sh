@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 wait znode /worker
 isolate leader
 assert leader-changes '>=' 1

@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 """Waits for the replies to three jobs. With the argument `fixed`, it leaks no watch."""
 import os
 import subprocess

@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 wait znode /worker
 restart all --rolling --set maxClientCnxns=10
 assert leader-changes '<=' 1

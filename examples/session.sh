@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 wait znode /worker
 expire --owner /worker
 wait znode /worker

@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 import os
 
 from kazoo.client import KazooClient

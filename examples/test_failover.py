@@ -1,3 +1,4 @@
+# Generated from the manual by `make update`.
 from kazoo.client import KazooClient
 from pytest_pseudo_cluster import Ensemble
 

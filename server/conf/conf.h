@@ -4,7 +4,7 @@
  *
  * The table (table.c) contains the options of zkserver, those that Apache ZooKeeper has and that have no effect here,
  * and those that concern only Apache's program. The parser, `conf`, the admin page of system properties, the sample and
- * the lists in the manual (UPDATE_DOCS=1 ./check_conf) are generated from it. A new option is a row, a field and a line
+ * the lists in the manual (`make update`) are generated from it. A new option is a row, a field and a line
  * in the sample. */
 #ifndef SERVER_CONF_H
 #define SERVER_CONF_H

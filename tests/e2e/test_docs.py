@@ -117,9 +117,11 @@ class Docs(transcript_player.Player):
         example = pathlib.Path(TOP, "examples", name)
         if example.suffix not in PROGRAMS or "/" in name:
             return
+        sign = "#" if example.suffix in (".py", ".sh") else "//"
+        text = f"{sign} Generated from the manual by `make update`.\n{text}"
         if os.environ.get("UPDATE"):
             example.write_text(text, encoding="utf-8")
-        self.assertEqual(example.read_text(encoding="utf-8"), text, "examples/%s differs from the page; UPDATE=1 rewrites it" % name)
+        self.assertEqual(example.read_text(encoding="utf-8"), text, "examples/%s differs from the page; run `make update`" % name)
 
     def test_the_readme_is_short(self):
         self.assertLessEqual(len(pathlib.Path(TOP, "README.md").read_text(encoding="utf-8").split()), 750)

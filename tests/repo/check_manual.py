@@ -138,7 +138,7 @@ def main():
     if os.environ.get("UPDATE"):
         PAGE.write_text(right, encoding="utf-8")
     elif right != page:
-        print(f"{PAGE} differs from the program; run UPDATE=1 {sys.argv[0]}")
+        print(f"{PAGE} differs from the program; run `make update`")
         print("0 passed, 1 failed")
         return 1
     if too_long := wrapped_examples(helps):

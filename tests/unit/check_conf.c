@@ -585,7 +585,7 @@ static void put_section(struct bytes *b, const char *title, enum conf_type first
     }
 }
 
-/* The lists of the manual must match the table. UPDATE_DOCS=1 rewrites them. */
+/* The lists of the manual must match the table. `make update` rewrites them. */
 TEST(manual_has_the_table)
 {
     static const char path[] = CONFS_DIR "/../docs/zoo.cfg.5", begin[] = ".\\\" from the option table:\n",
@@ -599,7 +599,7 @@ TEST(manual_has_the_table)
     char *text = read_text(path), *from = strstr(text, begin), *to = strstr(text, end);
     ck_assert(from && to && from < to);
     from += strlen(begin);
-    if (getenv("UPDATE_DOCS")) {
+    if (getenv("UPDATE")) {
         FILE *f = fopen(path, "w");
         ck_assert_ptr_nonnull(f);
         fprintf(f, "%.*s%s%s", (int)(from - text), text, (char *)table.data, to);
@@ -607,7 +607,7 @@ TEST(manual_has_the_table)
     } else {
         *to = '\0';
         ck_assert_msg(strcmp(from, (char *)table.data) == 0,
-                      "docs/zoo.cfg.5 differs from the option table; run UPDATE_DOCS=1 ./check_conf");
+                      "docs/zoo.cfg.5 differs from the option table; run `make update`");
     }
     bytes_free(&table);
 }

@@ -105,7 +105,7 @@ static void put_table(struct bytes *b, const char *title, bool which)
     }
 }
 
-/* The tables of the page must match the table of the code. UPDATE_DOCS=1 rewrites them. */
+/* The tables of the page must match the table of the code. `make update` rewrites them. */
 TEST(the_page_has_the_table)
 {
     static const char path[] = CONFS_DIR "/../docs/weak-guarantees.md", mark[] = "<!-- from lib/control/weak.h: -->\n";
@@ -121,7 +121,7 @@ TEST(the_page_has_the_table)
     char *begin = strstr((char *)text.data, mark);
     ck_assert_ptr_nonnull(begin);
     begin += strlen(mark);
-    if (getenv("UPDATE_DOCS")) {
+    if (getenv("UPDATE")) {
         *begin = '\0';
         f = fopen(path, "w");
         ck_assert_ptr_nonnull(f);
@@ -129,7 +129,7 @@ TEST(the_page_has_the_table)
         fclose(f);
     } else {
         ck_assert_msg(strcmp(begin, (char *)table.data) == 0,
-                      "docs/weak-guarantees.md differs from the tables of the code; run UPDATE_DOCS=1 ./check_weak");
+                      "docs/weak-guarantees.md differs from the tables of the code; run `make update`");
     }
     bytes_free(&table);
     bytes_free(&text);

@@ -12,7 +12,7 @@
  *                              MESSAGES of server/local.mk
  *   tests/e2e/test_NAME.py
  *
- * and run the generators that terminal/verb.h names, and UPDATE=1 ./check_launcher_faults.
+ * and run `make update`.
  *
  * What is stored for a server is the object `faults` of `status --json`. A message is sent when it differs from the
  * last one, and a new process gets it before it starts. So a fault remains when a process restarts, unless its
