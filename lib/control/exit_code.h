@@ -11,7 +11,7 @@
     E(EXIT_DATA_DIR, 3, "dataDir or dataLogDir is not usable")                                                         \
     E(EXIT_SNAPSHOT_LOAD, 10, "a snapshot or the log is corrupt")                                                      \
     E(EXIT_COMMIT_MISMATCH, 12, "received a COMMIT without its PROPOSAL")                                              \
-    E(EXIT_QUORUM_PACKET, 13, "received a TRUNC of committed transactions, or a transaction that cannot be applied")   \
+    E(EXIT_QUORUM_PACKET, 13, "received a transaction that cannot be applied")                                         \
     E(EXIT_PEER_PORT, 14, "cannot listen on the quorum or election port")                                              \
     E(EXIT_CLIENT_PORT, 15, "cannot listen on the client port")                                                        \
     E(EXIT_DISK, 16, "writing the log or a snapshot failed; no later write was acknowledged")                          \

@@ -37,6 +37,7 @@ enum sync_mode { SYNC_DIFF, SYNC_TRUNC, SYNC_SNAP };
     R(REASON_TIMEOUT, "timeout")                                                                                       \
     R(REASON_MALFORMED, "malformed data")                                                                              \
     R(REASON_TOO_LONG, "frame longer than jute.maxbuffer")                                                             \
+    R(REASON_OUTPUT_LIMIT, "client receives too slowly: more than 64 MB of unsent output")                             \
     R(REASON_NOT_CONNECTED, "request before session setup")                                                            \
     R(REASON_UNKNOWN_OPCODE, "unknown opcode")                                                                         \
     R(REASON_STRANGER, "not a member of this ensemble")                                                                \

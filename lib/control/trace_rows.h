@@ -97,6 +97,10 @@ EVENT(TRACE_DIGEST_MISMATCH, "digest-mismatch", 'w', SERVER,
       "after the transaction `zxid`, the server's tree did not match the digest in that transaction. If several "
       "consecutive transactions have a mismatch, only the first mismatch is reported. If the member runs Apache "
       "ZooKeeper, the fields `expected` and `actual` are absent")
+EVENT(TRACE_APPLIED_REPLACED, "applied-replaced", 'w', SERVER,
+      VALUE(NUMBER, leader) VALUE(HEX, zxid) VALUE(HEX, applied) VALUE(REASON, reason),
+      "the leader sent a TRUNC to `zxid`, below the zxid `applied`. The server "
+      "[replaces its data](storage.md#members-whose-data-differ)")
 EVENT(TRACE_RECONFIG, "reconfig", 'i', SERVER, VALUE(HEX, version) VALUE(NUMBER, voters) VALUE(NUMBER, observers),
       "a reconfiguration that changes the members was proposed")
 EVENT(TRACE_RECONFIGURED, "reconfigured", 'i', SERVER,

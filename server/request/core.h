@@ -92,6 +92,7 @@ struct metrics *core_metrics(struct core *c);
 struct core_client_status {
     int64_t session; /* 0 before the session exists */
     int64_t queued, received, sent;
+    int64_t largest_frame; /* in bytes, among the replies and events of this connection */
     int32_t timeout_ms;
     int64_t heard_us; /* time of the last frame; 0 if there was none */
     /* The last answered request, and the totals since core_reset_client_stats(). */

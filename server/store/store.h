@@ -18,7 +18,7 @@
  * highest zxid that is known to be committed, which does not cause an additional fsync. Records up to this zxid are
  * applied to the tree, and later ones are pending. So a tree never contains uncommitted data, and a leader's TRUNC only
  * removes pending records: the tree is never built again. If the stored zxid is old, the list of pending records is
- * longer. A TRUNC below it contradicts an earlier commit, and the server exits (REASON_TRUNC_COMMITTED). After a SNAP
+ * longer. A TRUNC below it contradicts an earlier commit, so the server requests a snapshot instead. After a SNAP
  * from the leader, DISK_BASE deletes the records that it replaces, so that the log has no gap. snapCount and
  * autopurge.* work as in Apache ZooKeeper. */
 #ifndef STORE_STORE_H
