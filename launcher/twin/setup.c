@@ -18,6 +18,7 @@
 #include "launcher/znodes/apache.h"
 #include "launcher/znodes/saves.h"
 #include "os/files/file.h"
+#include "store/server_files.h"
 
 /* Temporary save with the znodes for the first start. Users cannot choose this name. */
 #define TWIN_SAVE ".like"
@@ -28,13 +29,9 @@ static bool has_data(const struct cluster *c)
 {
     bool has = false;
     for (int id = 1; id <= MEMBERS_MOST && !has; id++) {
-        static const char *const names[] = {"log.db", "version-2"};
-        for (size_t i = 0; i < 2; i++) {
-            char *inside = xasprintf("data/zoo%d/%s", id, names[i]), *path = cluster_path(c, inside);
-            has |= access(path, F_OK) == 0;
-            free(inside);
-            free(path);
-        }
+        char *path = xasprintf("%s/data/zoo%d", c->dir, id);
+        has = server_files_exist(path, FILES_DATA | FILES_APACHE);
+        free(path);
     }
     return has;
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/own_files.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
 #include "launcher/znodes/znode_text.h"
@@ -420,17 +421,47 @@ bool save_exists(const struct cluster *c, const char *name)
     return note != NULL;
 }
 
+/* Deletes the files of a save, and its folder if no file of the user is in it. Returns false with errno on failure. */
+static bool delete_save_files(const struct cluster *c, const char *path)
+{
+    char *inside = xasprintf(SAVES "%s", strrchr(path, '/'));
+    bool ok = unlink(path) == 0 || own_files_delete(c->dir, inside, NULL) == 0; /* a save can be a link */
+    free(inside);
+    return ok;
+}
+
+/* Deletes a save that has been replaced. The user's files in it move to the new save. */
+static bool delete_replaced(const struct cluster *c, const char *replaced, const char *final)
+{
+    if (!delete_save_files(c, replaced)) return false;
+
+    struct folder_list rest = folder_list(replaced);
+    for (size_t i = 0; i < rest.n; i++) {
+        char *from = xasprintf("%s/%s", replaced, rest.names[i]), *to = xasprintf("%s/%s", final, rest.names[i]);
+        if (access(to, F_OK) != 0) (void)rename(from, to);
+        free(from);
+        free(to);
+    }
+    folder_list_free(&rest);
+    return rmdir(replaced) == 0 || errno == ENOENT;
+}
+
 /* Gives the draft the name of the save. An existing save is deleted only when the new one is durable. */
 static int place_save(const struct cluster *c, const char *name, const char *draft, char **why)
 {
     char *all = cluster_path(c, SAVES), *final = save_path(c, name), *replaced = replaced_path(c, name);
     restore_replaced(c, name);
-    bool is_free = remove_tree(replaced) && (rename(final, replaced) == 0 || errno == ENOENT);
+
+    /* A file with the name of the save belongs to the user. */
+    struct stat st;
+    bool is_file = lstat(final, &st) == 0 && S_ISREG(st.st_mode);
+    errno = EEXIST;
+    bool is_free = !is_file && delete_replaced(c, replaced, final) && (rename(final, replaced) == 0 || errno == ENOENT);
     int result = is_free && rename(draft, final) == 0
                      ? dir_sync(all, why)
                      : fail_with(why, "cannot rename %s to %s: %s", draft, final, strerror(errno));
 
-    if (result == 0) remove_tree(replaced);
+    if (result == 0) delete_replaced(c, replaced, final);
     if (result != 0) restore_replaced(c, name);
     free(all);
     free(final);
@@ -444,12 +475,12 @@ int save_write(const struct cluster *c, const char *name, const struct state *s,
     int result = -1;
     struct tree_snapshot *snap = tree_snapshot_begin(s->tree);
     if (mkdir(all, 0777) == 0) cluster_note_made(c, SAVES);
-    if (!remove_tree(draft) || mkdir(draft, 0777) != 0) {
+    if (!delete_save_files(c, draft) || mkdir(draft, 0777) != 0) {
         *why = xasprintf("cannot create the folder %s: %s", draft, strerror(errno));
     } else if (image_write(draft, s->zxid, more_of_tree, snap, why) == 0 && write_note(s, draft, from, why) == 0) {
         result = place_save(c, name, draft, why);
     }
-    if (result) remove_tree(draft);
+    if (result) delete_save_files(c, draft);
     tree_snapshot_end(snap);
     free(all);
     free(draft);
@@ -510,7 +541,7 @@ char *save_mismatch(const struct cluster *c)
 bool save_delete(const struct cluster *c, const char *name)
 {
     char *path = save_path(c, name), *replaced = replaced_path(c, name);
-    bool gone = save_exists(c, name) && remove_tree(replaced) && remove_tree(path);
+    bool gone = save_exists(c, name) && delete_replaced(c, replaced, path) && delete_save_files(c, path);
     free(replaced);
     free(path);
     return gone;

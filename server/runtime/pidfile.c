@@ -11,13 +11,14 @@
 #include "base/xalloc.h"
 #include "os/files/deployment.h"
 #include "os/files/folder.h"
+#include "store/server_files.h"
 
 static const struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
 char *pidfile_path(const char *data_dir)
 {
     const char *set = getenv(PIDFILE_VARIABLE);
-    return set && *set != '\0' ? xstrdup(set) : xasprintf("%s/zookeeper_server.pid", data_dir);
+    return set && *set != '\0' ? xstrdup(set) : xasprintf("%s/" PID_FILE, data_dir);
 }
 
 int pidfile_take(const char *path)

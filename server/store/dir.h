@@ -18,6 +18,10 @@ int dir_make(const char *what, const char *path, char **why);
  * file descriptor, which the caller closes to unlock the folder, or -1 with a line in *why. */
 int dir_lock(const char *what, const char *path, char **why);
 
+/* Returns the process id of the server that runs in this dataDir, or 0 if it is not known. The id comes from the lock
+ * on the pid file. A number in a file could belong to another PID namespace. */
+long dir_server_pid(const char *path);
+
 /* These work like rename(2) and unlink(2). The changes are durable after dir_sync(). */
 int dir_rename(const char *from, const char *to);
 int dir_unlink(const char *path);
@@ -26,6 +30,14 @@ int dir_unlink(const char *path);
 int dir_move(const char *from, const char *to, char **why);
 /* Deletes a file if it exists. Returns 0, or -1 with a line in *why. */
 int dir_remove(const char *path, char **why);
+
+/* Copies a file with its mode, and syncs the copy. Replaces an existing file. Returns 0, or -1 with a line in *why. */
+int dir_copy(const char *from, const char *to, char **why);
+
+/* Returns the part of a path before its last slash, which must exist. The caller frees it. */
+char *dir_parent(const char *path);
+/* Returns the text of a symbolic link, which the caller frees, or NULL with errno. */
+char *dir_link_target(const char *path);
 
 /* Sets *size to the size of a file in bytes, or to 0 if it does not exist. Returns 0, or -1 with a line in *why: a file
  * that cannot be examined may exist. */

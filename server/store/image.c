@@ -12,6 +12,7 @@
 
 #include "base/xalloc.h"
 #include "store/dir.h"
+#include "store/server_files.h"
 #include "store/store_private.h"
 
 /* The name of the new log until it replaces log.db. */
@@ -116,25 +117,20 @@ static void close_quarantine(int fd)
         pthread_detach(thread);
 }
 
-/* Deletes log.db and its companion files, and all snapshots, including incomplete ones. The blocks of log.db are freed
- * when the last process that has it open closes it. */
-static int remove_data(const char *dir, char **why)
+/* Deletes the complete snapshots without waiting for the file system. */
+static int remove_snapshots(const char *dir, char **why)
 {
-    struct folder_list list;
-    int rc = dir_list(dir, &list, why);
-    for (size_t i = 0; i < list.n && rc == 0; i++) {
-        const char *name = list.names[i];
-        bool log = strncmp(name, "log.db", 6) == 0 && strcmp(name, DRAFT) != 0;
-        bool snapshot = strncmp(name, "snapshot.", 9) == 0 && strstr(name, ".db");
-        if (!log && !snapshot) continue;
-
-        char *path = xasprintf("%s/%s", dir, name);
-        int held = snapshot ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int64_t *zxids;
+    size_t n;
+    int rc = snapshot_list(dir, &zxids, &n, why);
+    for (size_t i = 0; i < n && rc == 0; i++) {
+        char *path = snapshot_path(dir, zxids[i], "");
+        int held = open(path, O_RDONLY | O_CLOEXEC);
         rc = dir_remove(path, why);
         if (held >= 0) close_quarantine(held);
         free(path);
     }
-    folder_list_free(&list);
+    free(zxids);
     return rc;
 }
 
@@ -153,8 +149,9 @@ int image_place(const struct image *image, const char *data_dir, const char *log
     int data_lock = dir_lock("dataDir", data_dir, why), log_lock = -1;
     int rc = data_lock < 0 ? -1 : 0;
     if (rc == 0 && !one && (log_lock = dir_lock("dataLogDir", log_dir, why)) < 0) rc = -1;
-    if (rc == 0) rc = remove_data(data_dir, why);
-    if (rc == 0 && !one) rc = remove_data(log_dir, why);
+    if (rc == 0) rc = remove_snapshots(data_dir, why);
+    if (rc == 0) rc = server_files_delete(data_dir, FILES_DATA | FILES_SCRATCH, why);
+    if (rc == 0 && !one) rc = server_files_delete(log_dir, FILES_DATA | FILES_SCRATCH, why);
     if (rc == 0) version_2_ignore_deletion(data_dir);
     if (rc == 0 && image->dir) rc = snapshot_give(image->dir, image->zxid, data_dir, why);
     if (rc == 0) rc = place_log(log_dir, why);
@@ -193,42 +190,11 @@ int image_force(const struct image_part *parts, size_t n, char **why)
     return rc;
 }
 
-/* Copies a file and returns the open descriptor of the copy, because the system reports a failed write only to
- * processes that had the file open at that time. Returns -1 with errno on failure. */
-static int copy_file(const char *from, const char *to)
-{
-    enum { PIECE = 1 << 20 };
-    char *piece = xmalloc(PIECE);
-    int in = open(from, O_RDONLY | O_CLOEXEC), out = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    ssize_t n = -1;
-    while (in >= 0 && out >= 0 && (n = read(in, piece, PIECE)) > 0) {
-        ssize_t written = write(out, piece, (size_t)n);
-        if (written == n) continue;
-        if (written >= 0) errno = ENOSPC;
-        break;
-    }
-    int cause = errno;
-    if (in >= 0) close(in);
-    if (n != 0 && out >= 0) close(out);
-    free(piece);
-    errno = cause;
-    return n == 0 ? out : -1;
-}
-
-static int copy_synced(const char *from, const char *to)
-{
-    int fd = copy_file(from, to), rc = fd >= 0 ? fsync(fd) : -1, cause = errno;
-    if (fd >= 0) close(fd);
-    errno = cause;
-    return rc;
-}
-
 /* Snapshots are never modified, so one file can have several names. */
 int snapshot_give(const char *dir, int64_t zxid, const char *to_dir, char **why)
 {
     char *from = snapshot_path(dir, zxid, ""), *to = snapshot_path(to_dir, zxid, "");
-    int rc = link(from, to) == 0 ? 0 : copy_synced(from, to);
-    if (rc != 0) fail_with(why, "%s cannot be copied to %s: %s", from, to, strerror(errno));
+    int rc = link(from, to) == 0 ? 0 : dir_copy(from, to, why);
     free(from);
     free(to);
     return rc;

@@ -9,6 +9,7 @@
 #include "base/cursor.h"
 #include "base/xalloc.h"
 #include "store/dir.h"
+#include "store/server_files.h"
 #include "store/store_private.h"
 #include "wire/snap_stream.h"
 
@@ -88,7 +89,7 @@ int snapshot_sweep(const char *dir, char **why)
 
     /* A file that cannot be deleted only takes space, so it does not prevent the start. */
     for (size_t i = 0; i < list.n; i++) {
-        if (strncmp(list.names[i], "snapshot.", 9) != 0 || !strstr(list.names[i], ".db.tmp")) continue;
+        if (!file_name_matches("snapshot.#.db.tmp", list.names[i])) continue;
         char *path = xasprintf("%s/%s", dir, list.names[i]);
         dir_unlink(path);
         free(path);

@@ -107,6 +107,63 @@ class Data(Case):
         self.ok(folder, "down", "--clean")
         self.assertFalse(os.path.exists(folder + "/data"))
 
+    def test_clean_refuses_in_a_folder_of_the_user(self):
+        folder = self.cluster()
+        os.makedirs(folder + "/data/zoo1")
+        self.ok(folder, "up", "1", "--fast")
+        self.ok(folder, "down")
+        self.addCleanup(zkserver, "stop", "confs/zoo1.cfg", cwd=folder)
+        self.assertEqual(zkserver("start", "confs/zoo1.cfg", cwd=folder)[0], 0)
+        pid = read(folder + "/data/zoo1/zookeeper_server.pid")
+        for name in ("lock", "zookeeper_server.pid"):
+            write(f"{folder}/data/zoo1/{name}", "1")  # as a server in a container writes it
+
+        self.assertRegex(self.pc(folder, "down", "--clean")[2], rf"kill {pid}\b")
+        self.assertTrue(os.path.exists(folder + "/data/zoo1/myid"))
+
+    def plant(self, folder):
+        """Puts files of the user into each folder. Returns their paths."""
+        names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak")
+        paths = [os.path.join(top, name) for top, _, _ in os.walk(folder) for name in names if "/run/usage" not in top and "watch" not in top]
+        for path in paths:
+            write(path, "mine")
+        return paths
+
+    def test_no_command_touches_files_of_the_user(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--fast", "--tls", "--sasl")
+        self.ok(folder, "save", "a")
+        mine = self.plant(folder)
+        for command in ("save a", "reset a", "lose-data 1", "down", "up 1", "down", "up 3", "remove 3", "down --clean", "up 3", "down --clean"):
+            self.ok(folder, *command.split())
+            self.assertEqual([path for path in mine if not os.path.exists(path) or read(path) != "mine"], [], command)
+
+        left = {os.path.join(top, name) for top, _, names in os.walk(folder) for name in names}
+        self.assertEqual(left - set(mine), {folder + "/run/made"})
+
+    def test_the_project_is_the_data_folder(self):
+        folder = self.filled()
+        self.ok(folder, "down")
+        cfg = folder + "/confs/zoo1.cfg"
+        write(cfg, read(cfg).split("\n", 1)[1].replace("dataDir=data/zoo1", "dataDir=."))
+        self.ok(folder, "up")
+        self.ok(folder, "cli", "create", "/old")
+        mine = self.plant(folder)
+
+        self.ok(folder, "lose-data", "1")
+        self.assertFalse(self.has_old(folder))
+        self.assertEqual({read(path) for path in mine}, {"mine"})
+
+    def test_data_behind_a_link_stay(self):
+        folder = self.filled()
+        self.ok(folder, "down")
+        os.rename(folder + "/data/zoo1", self.folder + "/elsewhere")
+        os.symlink(self.folder + "/elsewhere", folder + "/data/zoo1")
+        self.ok(folder, "up")
+        self.assertEqual(self.pc(folder, "lose-data", "1")[0], 4)
+        self.assertEqual(json.loads(self.ok(folder, "down", "--clean", "--json").splitlines()[-1])["kept"], ["data/zoo1"])
+        self.assertIn("secret", self.ok(None, "export", "-", "--server", self.folder + "/elsewhere"))
+
     def test_a_save_survives_a_kill_during_its_replacement(self):
         folder = self.filled()
         self.ok(folder, "save", "a")

@@ -70,7 +70,7 @@ char *conf_text(const char *path);
 bool member_check_data(const struct member *m, char **why);
 /* Checks the dataDir in this way, and creates it and its myid file. Returns -1 with *why on failure. */
 int member_make(const struct member *m, char **why);
-/* Renames the folders of a member to DIR.previous, which replaces an earlier one. Returns false with *why on failure.
+/* Moves the files of a member to DIR.previous, where they replace earlier ones. Returns false with *why on failure.
  */
 bool member_move_data_aside(const struct member *m, char **why);
 /* Creates a folder and its parents, and adds new ones to MADE_LIST. Returns false with *why on failure. */

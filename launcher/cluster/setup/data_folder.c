@@ -1,42 +1,35 @@
-/* Locks the data folders of servers, and then deletes or moves them. */
+/* Locks the data folders of servers, and then deletes or moves the servers' files. */
 #include "launcher/cluster/setup/data_folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "os/files/folder.h"
 #include "os/files/lock.h"
+#include "os/files/real_path.h"
+#include "store/dir.h"
+#include "store/server_files.h"
 
-struct locks {
-    int *fds;
-    size_t n;
-};
+/* --- locks --- */
 
-/* Opens the file that dir_lock() creates. Returns -1 if no server has ever used the folder. */
-static int open_lock(const char *folder)
+/* Returns -1 with ENOENT if no server has ever used the folder. */
+static int open_lock(const char *folder, const char *name)
 {
-    char *path = xasprintf("%s/lock", folder);
+    char *path = xasprintf("%s/%s", folder, name);
     /* NFS grants an exclusive lock only for writing. The file of another user's server may be read-only. */
     int fd = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0 && errno == EACCES) fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 && errno != ENOENT) fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int error = errno;
     free(path);
+    errno = error;
     return fd;
 }
 
-static long read_pid(int lock)
-{
-    char text[32] = "";
-    long pid = pread(lock, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
-    return pid > 0 ? pid : -1;
-}
-
-static bool is_among(const struct locks *l, int fd)
+static bool is_among(const struct data_locks *l, int fd)
 {
     struct stat st, held;
     if (fstat(fd, &st) != 0) return false;
@@ -45,75 +38,133 @@ static bool is_among(const struct locks *l, int fd)
     return false;
 }
 
-static int lock_one(struct locks *l, const char *folder, char **why)
+static int lock_one(struct data_locks *l, const char *folder, const char *name, char **why)
 {
-    int fd = open_lock(folder);
-    if (fd < 0) return 0;
+    int fd = open_lock(folder, name);
+    if (fd < 0 && (errno == ENOENT || errno == ENOTDIR)) return 0;
+    if (fd < 0) return dir_failed(why, errno, "nothing was deleted, because %s/%s cannot be locked", folder, name);
+    if (is_among(l, fd)) {
+        close(fd);
+        return 0;
+    }
 
     /* No server can run on a file system without locks, so other errors are ignored. */
-    bool is_used = !is_among(l, fd) && !lock_exclusively(fd) && errno == EWOULDBLOCK;
+    bool is_used = !lock_exclusively(fd) && errno == EWOULDBLOCK;
     l->fds = xrealloc(l->fds, (l->n + 1) * sizeof *l->fds);
     l->fds[l->n++] = fd;
     if (!is_used) return 0;
 
-    long pid = read_pid(fd);
-    if (pid < 0) return fail_with(why, "nothing was deleted, because a running server uses %s; stop it", folder);
+    long pid = dir_server_pid(folder);
+    if (pid == 0) return fail_with(why, "nothing was deleted, because a running server uses %s; stop it", folder);
     return fail_with(why, "nothing was deleted, because a running server uses %s; stop it first: kill %ld", folder,
                      pid);
 }
 
-/* Locks a folder and those below it. Like the deletion, it follows no symbolic link. */
-static int lock_all(struct locks *l, const char *path, char **why)
+int data_locks_take(struct data_locks *l, const char *folder, char **why)
 {
-    struct stat st;
-    if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode)) return 0;
-
-    int result = lock_one(l, path, why);
-    struct folder_list entries = folder_list(path);
-    for (size_t i = 0; i < entries.n && result == 0; i++) {
-        char *below = xasprintf("%s/%s", path, entries.names[i]);
-        result = lock_all(l, below, why);
-        free(below);
-    }
-    folder_list_free(&entries);
-    return result;
+    return lock_one(l, folder, "lock", why) == 0 ? lock_one(l, folder, VERSION_2, why) : -1;
 }
 
-static void unlock_all(struct locks *l)
+void data_locks_release(struct data_locks *l)
 {
     for (size_t i = 0; i < l->n; i++) close(l->fds[i]);
     free(l->fds);
-}
-
-int data_folders_delete(const char *const *paths, size_t n, char **why)
-{
-    struct locks l = {0};
-    int result = 0;
-    for (size_t i = 0; i < n && result == 0; i++) result = lock_all(&l, paths[i], why);
-    for (size_t i = 0; i < n && result == 0; i++)
-        if (!remove_tree(paths[i]))
-            result = fail_with(why, "cannot remove %s: %s; delete it manually", paths[i], strerror(errno));
-    unlock_all(&l);
-    return result;
-}
-
-int data_folder_move(const char *from, const char *to, char **why)
-{
-    struct locks l = {0};
-    int result = lock_all(&l, from, why);
-    if (result == 0) result = data_folders_delete(&to, 1, why);
-    if (result == 0 && rename(from, to) != 0 && errno != ENOENT)
-        result = fail_with(why, "cannot move %s to %s: %s", from, to, strerror(errno));
-    unlock_all(&l);
-    return result;
+    *l = (struct data_locks){0};
 }
 
 long data_folder_user(const char *path)
 {
-    int fd = open_lock(path);
+    int fd = open_lock(path, "lock");
     if (fd < 0) return 0;
     bool is_used = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    long pid = is_used ? read_pid(fd) : 0;
     close(fd);
-    return pid;
+    if (!is_used) return 0;
+
+    long pid = dir_server_pid(path);
+    return pid ? pid : -1;
+}
+
+/* --- paths --- */
+
+/* A link whose target is missing may lead to a disk that is not mounted. */
+static bool is_link_out_of(const char *base, const char *path)
+{
+    struct stat st;
+    if (lstat(path, &st) != 0 || !S_ISLNK(st.st_mode)) return false;
+
+    char *top = path_real(base), *target = path_real(path);
+    bool stays = top && target && strncmp(target, top, strlen(top)) == 0 && target[strlen(top)] == '/';
+    free(top);
+    free(target);
+    return !stays;
+}
+
+/* Returns the length of a path without each "/" and "/." at its end. */
+static int plain_length(const char *path)
+{
+    int len = (int)strlen(path);
+    while (len > 1 && (path[len - 1] == '/' || strncmp(path + len - 2, "/.", 2) == 0)) len--;
+    return len;
+}
+
+bool data_folder_is_inside(const char *base, const char *path)
+{
+    if (*path == '/' || strncmp(path, "..", 2) == 0 || strstr(path, "/..")) return false;
+
+    char *folder = xasprintf("%s/%.*s", base, plain_length(path), path), *inner = xasprintf("%s/" VERSION_2, folder);
+    bool is_inside = !is_link_out_of(base, folder) && !is_link_out_of(base, inner);
+    free(folder);
+    free(inner);
+    return is_inside;
+}
+
+char *data_folder_previous(const char *path)
+{
+    int len = plain_length(path);
+    return len == 1 && *path == '.' ? xstrdup("dataDir.previous") : xasprintf("%.*s.previous", len, path);
+}
+
+/* --- deleting and moving --- */
+
+/* A folder can become empty when another one is removed, so there are several rounds. */
+static void remove_empty(const char *const *paths, size_t n)
+{
+    for (size_t round = 0; round < n; round++)
+        for (size_t i = 0; i < n; i++) rmdir(paths[i]);
+}
+
+int data_folders_delete(const char *const *paths, size_t n, char **why)
+{
+    struct data_locks l = {0};
+    int result = 0;
+    for (size_t i = 0; i < n && result == 0; i++) result = data_locks_take(&l, paths[i], why);
+    for (size_t i = 0; i < n && result == 0; i++) result = server_files_delete(paths[i], FILES_ALL, why);
+    data_locks_release(&l);
+
+    if (result == 0) remove_empty(paths, n);
+    return result;
+}
+
+int data_folders_move_aside(const char *const *paths, size_t n, char **why)
+{
+    char **previous = xcalloc(n, sizeof *previous);
+    for (size_t i = 0; i < n; i++) previous[i] = data_folder_previous(paths[i]);
+
+    struct data_locks l = {0};
+    int result = 0;
+    for (size_t i = 0; i < n && result == 0; i++) {
+        result = data_locks_take(&l, paths[i], why);
+        if (result == 0 && !data_folder_is_inside(".", previous[i]))
+            result = fail_with(why, "%s leads out of the cluster's folder; move it away", previous[i]);
+    }
+
+    size_t moved = 0;
+    if (result == 0) result = data_folders_delete((const char *const *)previous, n, why);
+    for (size_t i = 0; i < n && result == 0; i++)
+        result = server_files_move(paths[i], FILES_ALL, previous[i], &moved, why);
+    data_locks_release(&l);
+
+    for (size_t i = 0; i < n; i++) free(previous[i]);
+    free(previous);
+    return result;
 }

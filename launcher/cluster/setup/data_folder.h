@@ -1,17 +1,35 @@
-/* Deletes and moves folders that can contain the data of servers. No other code does this in a folder that the user can
- * see. The functions first take the lock of each dataDir and dataLogDir in the folders. So they change nothing if a
- * server uses one of them, for example a server that was started with `zkserver start`.
+/* Deletes and moves the data of servers, by the names in store/server_files.h. A folder is removed only if it is empty
+ * afterwards. Nothing changes before each folder is locked, so a server that was started with `zkserver start` keeps
+ * its files.
  *
- * They return 0, or -1 with *why. A path that does not exist is no error. */
+ * The functions that return an int return 0, or -1 with *why. A folder that does not exist is no error. */
 #ifndef LAUNCHER_DATA_FOLDER_H
 #define LAUNCHER_DATA_FOLDER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-/* Deletes these folders or files in their order. A path may lie inside another one. */
+struct data_locks {
+    int *fds;
+    size_t n;
+};
+
+/* Adds the lock of a dataDir or dataLogDir. Fails if a server uses the folder. The caller calls data_locks_release() in
+ * both cases. */
+int data_locks_take(struct data_locks *l, const char *folder, char **why);
+void data_locks_release(struct data_locks *l);
+
+/* Deletes the files of a server in these folders. A folder may lie inside another one. */
 int data_folders_delete(const char *const *paths, size_t n, char **why);
-/* Renames a folder, and replaces an existing folder with the new name. */
-int data_folder_move(const char *from, const char *to, char **why);
+/* Moves the files of a server from each folder to the one that data_folder_previous() names, where they replace the
+ * files of an earlier move. */
+int data_folders_move_aside(const char *const *paths, size_t n, char **why);
+/* Returns "DIR.previous", which the caller frees. */
+char *data_folder_previous(const char *path);
+
+/* Returns whether a path is relative to the folder `base` and stays in it. Neither the folder nor its version-2 may be
+ * a link that leads out of `base`. */
+bool data_folder_is_inside(const char *base, const char *path);
 
 /* Returns the process id of the server that uses this dataDir or dataLogDir; 0 if none does, and -1 if its id is not
  * known. */

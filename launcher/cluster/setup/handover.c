@@ -1,8 +1,6 @@
 /* Copies the newest data of the previous voters to the servers that need them. */
 #include "launcher/cluster/setup/handover.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,13 +9,14 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/system/text.h"
-#include "os/files/folder.h"
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
 #include "store/reader.h"
+#include "store/server_files.h"
 #include "store/store.h"
 #include "wire/proto.h"
 
@@ -134,45 +133,16 @@ static member_set choose_receivers(const struct cluster *c, const struct cluster
 
 /* --- copying --- */
 
-/* Copies a file to another folder and syncs it. A file that does not exist is no error. */
-static bool copy_file(const char *from_dir, const char *to_dir, const char *name, char **why)
-{
-    char *from = xasprintf("%s/%s", from_dir, name), *to = xasprintf("%s/%s", to_dir, name);
-    int in = open(from, O_RDONLY | O_CLOEXEC);
-    bool is_missing = in < 0 && errno == ENOENT;
-    int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    bool ok = out >= 0;
-
-    char chunk[64 * 1024];
-    for (ssize_t n; ok && (n = read(in, chunk, sizeof chunk)) != 0;) {
-        if (n > 0) errno = ENOSPC; /* a short write sets no errno */
-        ok = n > 0 && write(out, chunk, (size_t)n) == n;
-    }
-    ok = is_missing || (ok && fsync(out) == 0);
-    if (!ok) *why = xasprintf("cannot copy %s to %s: %s", from, to, strerror(errno));
-
-    if (in >= 0) close(in);
-    if (out >= 0) close(out);
-    free(from);
-    free(to);
-    return ok;
-}
-
 /* Replaces the data of a member by the snapshots and the log of the source (docs/storage.md). */
 static bool copy_data(const struct cluster *c, const struct member *source, const struct member *m, char **why)
 {
     if (has_data(m) && !member_move_data_aside(m, why)) return false;
     bool ok = folder_make(m->data_dir, why) && folder_make(m->log_dir, why);
+    ok = ok && server_files_copy(source->data_dir, FILES_SNAPSHOT, m->data_dir, why) == 0;
 
-    struct folder_list files = folder_list(source->data_dir);
-    for (size_t i = 0; ok && i < files.n; i++)
-        if (strncmp(files.names[i], "snapshot.", strlen("snapshot.")) == 0)
-            ok = copy_file(source->data_dir, m->data_dir, files.names[i], why);
-    folder_list_free(&files);
-
-    ok = ok && copy_file(source->log_dir, m->log_dir, "log.db-wal", why) &&
-         copy_file(source->log_dir, m->log_dir, "log.db", why);
-    ok = ok && dir_sync(m->data_dir, why) == 0 && dir_sync(m->log_dir, why) == 0;
+    /* After an interruption, a log without its write-ahead log would look complete. */
+    ok = ok && server_files_copy(source->log_dir, FILES_WAL, m->log_dir, why) == 0;
+    ok = ok && server_files_copy(source->log_dir, FILES_LOG, m->log_dir, why) == 0;
 
     /* An incomplete copy would look like damaged data. */
     char *ignored = NULL;
@@ -208,8 +178,9 @@ static bool hand_over(struct cluster *c, member_set receivers, const struct memb
     for (size_t i = 0; ok && i < c->n; i++) {
         const struct member *m = &c->members[i];
         if (!(receivers & member_bit((int)i))) continue;
-        if (has_data(m))
-            bytes_printf(&aside, "%s%s.previous", aside.len ? ", " : "; the replaced data are in ", m->data_dir);
+        char *previous = data_folder_previous(m->data_dir);
+        if (has_data(m)) bytes_printf(&aside, "%s%s", aside.len ? ", " : "; the replaced data are in ", previous);
+        free(previous);
         ids[n++] = m->id;
         ok = copy_data(c, source, m, why);
     }

@@ -15,6 +15,7 @@
 #include "os/files/folder.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
+#include "store/dir.h"
 
 /* Returns the end of an error message with the command that imports data of Apache ZooKeeper. The caller frees it. The
  * current directory must be the cluster's folder. */
@@ -77,6 +78,11 @@ bool member_check_data(const struct member *m, char **why)
 int member_make(const struct member *m, char **why)
 {
     if (!folder_make(m->data_dir, why) || !member_check_data(m, why)) return -1;
+
+    /* The server would create this folder, but `down --clean` would then take it for a folder of the user. */
+    bool has_log_folder = *m->log_dir != '/' && strcmp(m->log_dir, m->data_dir) != 0;
+    if (has_log_folder && !folder_make(m->log_dir, why)) return -1;
+
     char *path = xasprintf("%s/myid", m->data_dir);
     struct bytes id = {0};
     bytes_printf(&id, "%d\n", m->id);
@@ -94,20 +100,18 @@ static void note_made(const char *path)
     fclose(f);
 }
 
-static bool move_aside(const char *dir, char **why)
-{
-    size_t len = strlen(dir);
-    while (len > 1 && dir[len - 1] == '/') len--;
-    char *aside = xasprintf("%.*s.previous", (int)len, dir);
-    bool ok = data_folder_move(dir, aside, why) == 0;
-    if (ok) note_made(aside);
-    free(aside);
-    return ok;
-}
-
 bool member_move_data_aside(const struct member *m, char **why)
 {
-    return move_aside(m->data_dir, why) && (strcmp(m->log_dir, m->data_dir) == 0 || move_aside(m->log_dir, why));
+    const char *folders[] = {m->data_dir, m->log_dir};
+    size_t n = dir_same(m->data_dir, m->log_dir) ? 1 : 2;
+    if (data_folders_move_aside(folders, n, why) != 0) return false;
+
+    for (size_t i = 0; i < n; i++) {
+        char *previous = data_folder_previous(folders[i]);
+        note_made(previous);
+        free(previous);
+    }
+    return true;
 }
 
 bool folder_make(const char *path, char **why)

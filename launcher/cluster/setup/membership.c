@@ -14,6 +14,7 @@
 #include "launcher/cluster/setup/apache_conf.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan_apply.h"
+#include "store/server_files.h"
 
 /* --- quorum --- */
 
@@ -177,19 +178,10 @@ bool membership_store(struct cluster *c, char **why)
 
 /* --- changes --- */
 
-static bool has_data(const char *data_dir)
-{
-    char *ours = xasprintf("%s/log.db", data_dir), *theirs = xasprintf("%s/version-2", data_dir);
-    bool has = access(ours, F_OK) == 0 || access(theirs, F_OK) == 0;
-    free(ours);
-    free(theirs);
-    return has;
-}
-
 /* Returns false with *why if the dataDir of a new member contains data. */
 static bool is_empty(const struct cluster *c, const struct member *m, char **why)
 {
-    if (!has_data(m->data_dir)) return true;
+    if (!server_files_exist(m->data_dir, FILES_DATA | FILES_APACHE)) return true;
     *why = xasprintf("%s/%s contains the data of an earlier zoo%d; move or delete it", c->dir, m->data_dir, m->id);
     return false;
 }

@@ -370,25 +370,18 @@ static void drop_conf(const char *dir, int id)
     free(path);
 }
 
-static bool is_inside(const char *path)
-{
-    return *path != '/' && strncmp(path, "..", 2) != 0 && !strstr(path, "/..");
-}
-
 bool member_has_data_inside(const struct member *m)
 {
-    return is_inside(m->data_dir) && is_inside(m->log_dir);
+    return data_folder_is_inside(".", m->data_dir) && data_folder_is_inside(".", m->log_dir);
 }
 
 bool member_drop_data(const struct cluster *c, const struct member *m, char **why)
 {
-    char *data = cluster_path(c, m->data_dir), *log = cluster_path(c, m->log_dir);
-    const char *paths[2];
-    size_t n = 0;
-    if (is_inside(m->data_dir)) paths[n++] = data;
-    if (is_inside(m->log_dir)) paths[n++] = log;
+    /* A log is useless without its snapshots, so both folders stay if one does. */
+    if (!member_has_data_inside(m)) return true;
 
-    bool ok = data_folders_delete(paths, n, why) == 0;
+    char *data = cluster_path(c, m->data_dir), *log = cluster_path(c, m->log_dir);
+    bool ok = data_folders_delete((const char *[]){data, log}, 2, why) == 0;
     free(data);
     free(log);
     return ok;

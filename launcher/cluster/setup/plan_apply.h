@@ -22,7 +22,7 @@ bool plan_apply_lists(struct cluster *c, const struct plan *p, char **why);
 
 /* Returns true if all of its data is in the cluster's folder. */
 bool member_has_data_inside(const struct member *m);
-/* Deletes the data of a member that is not running. Folders outside the cluster's folder are kept. Returns false with
+/* Deletes the data of a member that is not running, unless some are outside the cluster's folder. Returns false with
  * *why on failure. */
 bool member_drop_data(const struct cluster *c, const struct member *m, char **why);
 /* Deletes the files of a removed member: its configuration, unless the user has written it, its certificates, and its
