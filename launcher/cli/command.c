@@ -72,9 +72,10 @@ enum {
 void command_put_details(struct bytes *b, const struct command *c)
 {
     bytes_printf(b, "%s", c->help);
+    if (c->put_rows) c->put_rows(b);
     if (!c->options) return;
 
-    if (*c->help) bytes_u8(b, '\n');
+    if (*c->help || c->put_rows) bytes_u8(b, '\n');
     options_put_help(b, c->options);
     bytes_u8(b, '\n');
     const struct verb *verb = verb_find(c->name);

@@ -22,6 +22,10 @@ struct command {
     /* Printed after Ctrl-C while the command waits: the resulting state, and the command that reverts or completes it
      * (NULL: none). */
     const char *left, *undo;
+    /* For a command with rows of its own: appends their help to `help`, and adds them to its object of `help --json`.
+     * Both may be NULL. */
+    void (*put_rows)(struct bytes *b);
+    void (*describe_rows)(json_t *object);
     /* Runs the command. argv[0] is the verb. Returns an exit code. */
     int (*run)(const struct command *self, struct globals *g, int argc, char **argv);
 };

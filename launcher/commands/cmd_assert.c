@@ -1,17 +1,60 @@
 /* Implements `pseudo-cluster assert`. */
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
+#include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/scenario.h"
 #include "os/clock.h"
 
-enum { ZNODE_WITHIN_US = 30000000 };
+/* A client reconnects within about two seconds. Reading a znode can need an election. */
+enum { KNOWN_WITHIN_MS = 5000, ZNODE_WITHIN_MS = 30000, PAUSE_MS = 20 };
+
+static struct {
+    struct condition_options options;
+    long timeout_ms; /* 0: not given */
+} given;
+
+static const struct option_row option_rows[] = {
+    OPT_VALUE_IS_FILE(&given.options.value_is_file),
+    OPT_FLAG("exact", &given.options.needs_exact, "fail if only a lower limit of the number is known"),
+    OPT_MS("timeout", &given.timeout_ms,
+           "maximum time to wait for a value that is unknown (default: 5s; 30s for a znode)"),
+    {0}};
+
+/* Calls condition_check(), and repeats it while the value is about to become known. */
+static int check_when_known(struct condition *condition, struct globals *g, struct assertion *a, char **why)
+{
+    int64_t known_until_us = clock_us() + (given.timeout_ms ? given.timeout_ms : KNOWN_WITHIN_MS) * US_PER_MS;
+    int64_t znode_until_us = clock_us() + (given.timeout_ms ? given.timeout_ms : ZNODE_WITHIN_MS) * US_PER_MS;
+    for (;;) {
+        int exit = condition_check(condition, g, znode_until_us, a, why);
+        if (!a->is_transient || clock_us() >= known_until_us) return exit;
+
+        assertion_free(a);
+        free(*why);
+        *why = NULL;
+        poll(NULL, 0, PAUSE_MS);
+    }
+}
+
+static void report(const struct globals *g, const struct assertion *a)
+{
+    scenario_report(a->text, a->holds, a->is);
+    if (g->json) {
+        json_t *line = assertion_json(a);
+        talk_json(line);
+        json_decref(line);
+    } else if (a->holds) {
+        terminal_line(stdout, "holds: %s (%s)", a->text, a->is);
+    }
+}
 
 static int run_assert(const struct command *self, struct globals *g, int argc, char **argv)
 {
@@ -20,83 +63,56 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     /* The options of this command precede its condition, but all other commands accept --json at the end. */
-    if (argc - optind > 1 && strcmp(argv[argc - 1], "--json") == 0) {
+    bool is_literal = strcmp(argv[optind - 1], "--") == 0;
+    if (!is_literal && argc - optind > 1 && strcmp(argv[argc - 1], "--json") == 0) {
         g->json = true;
         argc--;
     }
-    struct condition *condition = condition_parse(argc - optind, argv + optind, &why);
+    struct condition *condition = condition_parse(argc - optind, argv + optind, given.options, &why);
     if (!condition) {
         exit = command_usage(self, "%s", why);
         free(why);
         return exit;
     }
-    exit = condition_check(condition, g, clock_us() + ZNODE_WITHIN_US, &a, &why);
+
+    exit = check_when_known(condition, g, &a, &why);
     condition_free(condition);
-    if (exit) return why ? talk_fail(exit, why) : exit;
-    scenario_report(a.text, a.holds, a.is);
-    if (g->json) {
-        json_t *line = assertion_json(&a);
-        talk_json(line);
-        json_decref(line);
-    } else if (a.holds) {
-        terminal_line(stdout, "holds: %s (%s)", a.text, a.is);
+    if (exit == EXIT_DONE || a.unknown) report(g, &a);
+    if (exit == EXIT_DONE && !a.holds) {
+        char *failure = assertion_failure(&a);
+        terminal_line(stderr, "pseudo-cluster: does not hold: %s", failure);
+        free(failure);
+        exit = EXIT_FAILED;
     }
-    if (!a.holds) terminal_line(stderr, "pseudo-cluster: does not hold: %s; it is %s", a.text, a.is);
-    exit = a.holds ? EXIT_DONE : EXIT_FAILED;
     assertion_free(&a);
-    return exit;
+    return why ? talk_fail(exit, why) : exit;
 }
 
 const struct command cmd_assert = {
     .name = "assert",
-    .args = "WHAT [OF] [RELATION] VALUE",
+    .args = "[OPTION]... WHAT [OF] [RELATION] VALUE",
     .summary = "Check a condition in a script; the exit code is the result.",
     .help =
         "`assert` checks the condition once. To wait until it is true, use `wait`. In a script of `run --faults`, each "
         "assertion is a test in the report.\n"
-        "\n"
-        "WHAT\n"
-        "  leader-changes = 1        leader changes since `up` or `reset`\n"
-        "  outage '<' 200ms          longest write outage since `up` or `reset`, or 0\n"
-        "  last-outage '<' 200ms     latest outage\n"
-        "  writes = available        whether writes are available or unavailable\n"
-        "  serving = 3               number of servers that serve clients\n"
-        "  running = 3               number of running servers that are not paused; after `attach`, number of "
-        "servers that answer\n"
-        "  leader = zoo2             name of the leader, or none\n"
-        "  epoch '>' 1               epoch of the leader\n"
-        "  state zoo1 = serving      state in `status`; `crashed` matches any exit code or signal\n"
-        "  role zoo1 = follower      role of a server\n"
-        "  sessions zoo1 = 2         number of sessions on a server\n"
-        "  znode /a = x              data of a znode. `znode /a` checks that it exists, and `znode /a = absent` "
-        "that it does not\n"
-        "  children /a = 3           number of children\n"
-        "  watches = 0               number of watches of the connected clients\n"
-        "  ephemerals = 0            number of ephemeral znodes\n"
-        "  requests '<' 100          number of requests since `up` or `reset`\n"
-        "\n"
-        "RELATION is = (default), !=, <, <=, > or >=.\n"
-        "\n"
-        "Filters can follow `watches`, `ephemerals` and `requests`:\n"
-        "  /a                        only this znode and its descendants\n"
-        "  session:ID, owner:PATH    only this session, or the owner of this ephemeral znode or lock\n"
-        "  client:PID, client:NAME   only the sessions of this process\n"
-        "  type:child,data           only these watches: data, child, persistent or recursive\n"
-        "  type:get,list             only these requests: read, write, or a type of `sessions --json`\n"
-        "  since:NAME                only the requests after `sessions --mark NAME`\n"
-        "\n"
-        "A multi is one request. Pings, authentication, the restoring of watches, the opening and closing of sessions, "
-        "and the probes of pseudo-cluster are not counted. If a server cannot report a number, as with Apache "
-        "ZooKeeper, "
-        "a condition that depends on the number fails.\n"
-        "\n"
-        "Examples\n"
-        "  pseudo-cluster assert leader-changes = 1\n"
-        "  pseudo-cluster assert outage '<' 200ms\n"
-        "  pseudo-cluster assert watches client:4711 /jobs = 0\n"
-        "\n"
-        "Exit codes: 0 the condition is true, 1 it is false or cannot be checked, 2 usage, 3 the cluster is not "
-        "running, 4 there is no such server or mark.\n",
+        "\n",
+    .put_rows = conditions_put_help,
+    .describe_rows = conditions_describe,
+    .options = option_rows,
+    .notes = "A multi is one request. It matches `type:multi`, and the type of each of its operations. Pings, "
+             "authentication, the restoring of watches, and the opening and closing of sessions are not counted. Of "
+             "the commands of pseudo-cluster, only `cli`, `follow` and `traffic` count as clients.\n"
+             "\n"
+             "A condition fails if it depends on a value that is unknown. For example, a server does not answer, the "
+             "client of a live session has not reconnected, or Apache ZooKeeper does not report the number.\n"
+             "\n"
+             "Examples\n"
+             "  pseudo-cluster assert leader-changes = 1\n"
+             "  pseudo-cluster assert outage '<' 200ms\n"
+             "  pseudo-cluster assert watches client:4711 /jobs = 0\n"
+             "\n"
+             "Exit codes: 0 the condition is true, 1 it is false or cannot be checked, 2 usage, 3 the cluster is not "
+             "running, 4 there is no such server or mark.\n",
     .operands = OPERANDS_COMMAND,
     .operand_rows = OPERAND_ROWS(OPERAND("condition", PARAM_TEXT, .repeats = true)),
     .run = run_assert,

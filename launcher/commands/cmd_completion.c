@@ -294,7 +294,8 @@ static bool put_znodes(struct bytes *out, const struct typed *t)
     if (!status) return false;
     struct zk_config config = {.hosts = FIELD(status, status_cluster, connect),
                                .tls = security_client(FIELD(status, status_cluster, dir)),
-                               .timeout = ZNODES_WITHIN_MS};
+                               .timeout = ZNODES_WITHIN_MS,
+                               .own = true};
     struct zk *zk = zk_open(&config, &literal);
     char *folder = slash == t->value ? xstrdup("/") : xasprintf("%.*s", (int)(slash - t->value), t->value);
     struct zk_answer answer = {0};

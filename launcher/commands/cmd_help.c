@@ -11,6 +11,7 @@ static void print_object(const struct command *c, bool whole)
     const struct verb *v = verb_find(c->name);
     json_object_set_new(object, "operands", options_json(c->operand_rows));
     json_object_set_new(object, "options", options_json(c->options));
+    if (c->describe_rows) c->describe_rows(object);
     if (whole) {
         struct bytes help = {0};
         command_put_details(&help, c);

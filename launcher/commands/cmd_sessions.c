@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "control/request_trace.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/table.h"
@@ -14,7 +16,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/znode_text.h"
 
-static const char *mark;
+static const char *mark, *unmark;
 
 /* --- the figures of a connection --- */
 
@@ -41,10 +43,11 @@ static struct figures figures_of(const struct connection *c, const struct sessio
     struct figures f = {.watches = listed_for(&s->watches, c),
                         .ephemerals = listed_for(&s->ephemerals, c),
                         .requests = usage_list_of(&counts->requests, c->session)};
-    f.n_watches = c->at->state == LISTING_COMPLETE ? (int64_t)f.watches.n : UNKNOWN;
+    f.n_watches = c->at->state == LISTING_COMPLETE && !c->is_restoring ? (int64_t)f.watches.n : UNKNOWN;
     f.n_ephemerals = c->at->has_ephemerals ? (int64_t)f.ephemerals.n : UNKNOWN;
     usage_each(item, &f.requests) f.n_requests += item->number;
-    if (!connection_is_counted(c, counts)) f.n_requests = UNKNOWN;
+    bool has_counts = c->at->state == LISTING_COMPLETE && !s->is_other_release;
+    if (!has_counts || !connection_is_counted(c, counts)) f.n_requests = UNKNOWN;
     return f;
 }
 
@@ -67,7 +70,7 @@ static json_t *watched_json(const struct connection *c, const struct figures *f)
 {
     json_t *watched = json_object();
     for (enum watch_kind kind = 0; kind < WATCH_KINDS; kind++) {
-        bool is_known = kind == WATCH_KIND_DATA ? c->at->has_data_watches : f->n_watches != UNKNOWN;
+        bool is_known = kind == WATCH_KIND_DATA ? c->at->has_data_watches && !c->is_restoring : f->n_watches != UNKNOWN;
         json_object_set_new(watched, watch_kind_name(kind),
                             is_known ? paths_json(&f->watches, (int)kind) : json_null());
     }
@@ -85,6 +88,20 @@ static json_t *by_type_json(const struct figures *f)
     return types;
 }
 
+/* Returns the names of the fields whose values are unknown or incomplete. */
+static json_t *unknown_json(const struct figures *f)
+{
+    const struct {
+        const char *name;
+        int64_t number;
+    } fields[] = {{"watches", f->n_watches}, {"watched", f->n_watches},   {"ephemerals", f->n_ephemerals},
+                  {"owns", f->n_ephemerals}, {"requests", f->n_requests}, {"requests_by_type", f->n_requests}};
+    json_t *names = json_array();
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        if (fields[i].number == UNKNOWN) json_array_append_new(names, json_string(fields[i].name));
+    return names;
+}
+
 static void print_json(const struct connection *c, const struct figures *f)
 {
     json_t *line = json_pack(
@@ -93,6 +110,7 @@ static void print_json(const struct connection *c, const struct figures *f)
         "process", c->pid ? word_json(c->process) : json_null(), "timeout_ms", (json_int_t)c->timeout_ms, "watches",
         number_json(f->n_watches), "ephemerals", number_json(f->n_ephemerals), "owns", paths_json(&f->ephemerals, 0),
         "watched", watched_json(c, f), "requests", number_json(f->n_requests), "requests_by_type", by_type_json(f));
+    json_object_set_new(line, "unknown", unknown_json(f));
     talk_json(line);
     json_decref(line);
 }
@@ -102,6 +120,14 @@ static void print_json(const struct connection *c, const struct figures *f)
 static char *number_cell(int64_t n)
 {
     return n == UNKNOWN ? xstrdup("-") : xasprintf("%" PRId64, n);
+}
+
+/* A process chooses its own name, and an attached server can report any address. */
+static char *text_cell(const char *text)
+{
+    struct bytes b = {0};
+    line_put(&b, text, strlen(text));
+    return bytes_text(&b);
 }
 
 static void put_table(struct bytes *b, const struct sessions *s, const struct request_counts *counts)
@@ -118,9 +144,9 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
         put_duration(&timeout, c->timeout_ms * US_PER_MS);
         *cell++ = xasprintf("0x%" PRIx64, (uint64_t)c->session);
         *cell++ = xasprintf("zoo%" PRId64, c->at->server->id);
-        *cell++ = xstrdup(c->from);
+        *cell++ = text_cell(c->from);
         *cell++ = number_cell(c->pid ? c->pid : UNKNOWN);
-        *cell++ = xstrdup(*c->process ? c->process : "-");
+        *cell++ = text_cell(*c->process ? c->process : "-");
         *cell++ = bytes_text(&timeout);
         *cell++ = number_cell(f.n_ephemerals);
         *cell++ = number_cell(f.n_watches);
@@ -134,6 +160,19 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
 
 /* --- the command --- */
 
+/* Prints a warning for each server that was not asked, but may have clients. Returns true if there is one. */
+static bool warn_of_paused(const struct sessions *s)
+{
+    bool has_warned = false;
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++) {
+        if (l->state != LISTING_PAUSED) continue;
+        terminal_line(stderr, "pseudo-cluster sessions: warning: the clients of %s are unknown (%s)", l->server->name,
+                      l->server->state_text);
+        has_warned = true;
+    }
+    return has_warned;
+}
+
 static int list_sessions(const struct globals *g, struct cluster_handle *ensemble)
 {
     json_t *end = cluster_handle_status(ensemble);
@@ -145,6 +184,7 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
 
     struct bytes b = {0};
     char *problem = sessions_problem(&sessions);
+    bool is_complete = !warn_of_paused(&sessions) && !problem;
     if (g->json) {
         connections_each(c, &sessions) {
             const struct figures f = figures_of(c, &sessions, &counts);
@@ -152,7 +192,7 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
         }
     } else if (sessions.n > 0) {
         put_table(&b, &sessions, &counts);
-    } else if (!problem) {
+    } else if (is_complete) {
         bytes_printf(&b, "no client is connected\n");
     }
     talk_print(&b);
@@ -163,13 +203,11 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
     return problem ? talk_fail(EXIT_FAILED, problem) : EXIT_DONE;
 }
 
-static int set_mark(const char *dir)
+static int change_marks(const char *dir)
 {
-    struct request_counts counts;
     char *why = NULL;
-    request_counts_read(&counts, dir);
-    int result = request_counts_mark(&counts, dir, mark, &why);
-    request_counts_free(&counts);
+    int result = unmark ? request_mark_delete(dir, unmark, &why) : 0;
+    if (mark && result == 0) result = request_mark_set(dir, mark, &why);
     return result == 0 ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
 
@@ -178,6 +216,7 @@ static int run_sessions(const struct command *self, struct globals *g, int argc,
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     char *why = mark ? request_mark_check(mark) : NULL;
+    if (unmark && !why) why = request_mark_check(unmark);
     if (why) {
         exit = command_usage(self, "%s", why);
         free(why);
@@ -187,20 +226,21 @@ static int run_sessions(const struct command *self, struct globals *g, int argc,
     struct cluster_handle ensemble;
     exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
-    exit = mark ? set_mark(ensemble.cluster.dir) : list_sessions(g, &ensemble);
+    exit = mark || unmark ? change_marks(ensemble.cluster.dir) : list_sessions(g, &ensemble);
     cluster_handle_close(&ensemble);
     return exit;
 }
 
 static const struct option_row option_rows[] = {
     OPT_TEXT("mark", "NAME", &mark,
-             "print nothing, and store the current counts of requests. `assert requests since:NAME` then counts only "
+             "print nothing, and set a mark. `assert requests since:NAME` then counts only "
              "later requests"),
+    OPT_TEXT("unmark", "NAME", &unmark, "print nothing, and delete this mark"),
     {0}};
 
 const struct command cmd_sessions = {
     .name = "sessions",
-    .args = "[--mark NAME]",
+    .args = "[--mark NAME] [--unmark NAME]",
     .summary = "List client sessions with their processes, watches, ephemerals and requests.",
     .help =
         "Lists connected clients. The process of a client is shown only if it runs on this machine as your user. "

@@ -19,6 +19,7 @@
 #include "os/clock.h"
 
 static long limit_ms = 30000; /* 0: no limit */
+static struct condition_options options;
 
 /* --- conditions of `assert` --- */
 
@@ -32,7 +33,7 @@ static int repeat_check(struct condition *w, struct globals *g, long timeout_ms,
         char *reason = NULL;
         int exit = condition_check(w, g, until_us, a, &reason);
         if (exit == EXIT_DONE && a->holds) return exit;
-        if (exit == EXIT_DONE) reason = xasprintf("%s; it is %s", a->text, a->is);
+        if (exit == EXIT_DONE) reason = assertion_failure(a);
         assertion_free(a);
         int64_t left_us = until_us - clock_us();
         /* The deadline may have cut off the last check, so the reason is that of the one before. */
@@ -64,7 +65,7 @@ static int wait_for_condition(const struct command *self, struct globals *g, int
 {
     char *why = NULL;
     bool role = argc == 3 && strcmp(argv[0], "role") == 0 && !relation_parse(argv[1], &(enum relation){0});
-    struct condition *w = role ? NULL : condition_parse(argc, argv, &why);
+    struct condition *w = role ? NULL : condition_parse(argc, argv, options, &why);
     if (!w) {
         int exit = command_usage(self, "%s", why ? why : "ROLE is leader, follower, observer, standalone or looking");
         free(why);
@@ -114,6 +115,37 @@ static void print_end(const struct globals *g, const json_t *end)
     printf("leader zoo%" PRId64 ", epoch %" PRId64 "\n", status.leader, status.epoch);
 }
 
+/* --- the states for which the supervisor waits --- */
+
+static const struct state_row {
+    const char *name, *usage, *help;
+    const struct option_row *operands;
+} state_rows[] = {
+    {"serving", "serving", "all running servers serve, and writes are acknowledged", NULL},
+    {"leader", "leader", "there is a leader that is not the target of a pending `kill --at`", NULL},
+    {"role", "role ID ROLE", "the server is leader, follower, observer, standalone or looking",
+     OPERAND_ROWS(OPERAND("server", PARAM_SERVER),
+                  OPERAND("role", PARAM_CHOICE, .choices = "leader follower observer standalone looking"))},
+    {"read-only", "read-only ID", "the server answers only reads (readonlymode.enabled)",
+     OPERAND_ROWS(OPERAND("server", PARAM_SERVER))},
+    {0}};
+
+static void put_states(struct bytes *b)
+{
+    for (const struct state_row *r = state_rows; r->name; r++) bytes_printf(b, "  %-16s %s\n", r->usage, r->help);
+    bytes_printf(b, "  %-16s %s\n", "CONDITION", "a condition of `assert` is true");
+}
+
+static void describe_states(json_t *command)
+{
+    json_t *states = json_array();
+    for (const struct state_row *r = state_rows; r->name; r++)
+        json_array_append_new(states, json_pack("{s:s, s:s, s:o}", "name", r->name, "help", r->help, "operands",
+                                                options_json(r->operands)));
+    json_object_set_new(command, "states", states);
+    conditions_describe(command);
+}
+
 /* --- the command --- */
 
 static char *take_timeout(const struct option_row *row, const char *value)
@@ -128,6 +160,7 @@ static const struct option_row option_rows[] = {
     {"timeout", NULL, PARAM_TIME, "TIME",
      "maximum time to wait for the condition; 0 waits without a limit (default: 30s)", .bare_is_seconds = true,
      .take = take_timeout},
+    OPT_VALUE_IS_FILE(&options.value_is_file),
     {0}};
 
 /* Returns the request for a state that the supervisor waits for, or NULL if the arguments are a condition. */
@@ -154,7 +187,7 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
 {
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    json_t *request = make_request(argc - optind, argv + optind, limit_ms);
+    json_t *request = options.value_is_file ? NULL : make_request(argc - optind, argv + optind, limit_ms);
     if (!request) return wait_for_condition(self, g, argc - optind, argv + optind, limit_ms);
     struct cluster_handle ensemble;
     exit = cluster_handle_open(&ensemble, g);
@@ -174,11 +207,9 @@ const struct command cmd_wait = {
     .name = "wait",
     .args = "serving | leader | role ID ROLE | read-only ID | CONDITION",
     .summary = "Wait for the ensemble, a server, or a condition of `assert`.",
-    .help = "  serving          all running servers serve, and writes are acknowledged\n"
-            "  leader           there is a leader that is not the target of a pending `kill --at`\n"
-            "  role ID ROLE     the server is leader, follower, observer, standalone or looking\n"
-            "  read-only ID     the server answers only reads (readonlymode.enabled)\n"
-            "  CONDITION        a condition of `assert` is true\n",
+    .help = "",
+    .put_rows = put_states,
+    .describe_rows = describe_states,
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster wait serving\n"

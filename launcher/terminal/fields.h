@@ -133,6 +133,7 @@ struct result_line {
     const char *write_error;
     bool undisturbed;
     json_t *reported; /* after `usage`: the ids of the servers that have written their reports */
+    int64_t usage_format; /* after `usage` and `counts`: the USAGE_FORMAT of the supervisor */
 };
 
 #endif

@@ -23,7 +23,7 @@ struct remote *remote_open(const char *name, const char *host, uint16_t port, co
 {
     char *address = endpoint_text(host, port);
     const char *wrong;
-    struct zk_config config = {.hosts = address, .timeout = SESSION_TIMEOUT_MS, .read_only = true};
+    struct zk_config config = {.hosts = address, .timeout = SESSION_TIMEOUT_MS, .read_only = true, .own = true};
     struct zk *zk = zk_open(&config, &wrong);
     struct zk_answer granted = {0};
     int32_t err = ZK_BAD_ARGUMENTS;

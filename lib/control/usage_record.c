@@ -1,6 +1,8 @@
 /* Encodes and decodes the records of what clients cost. */
 #include "control/usage_record.h"
 
+#include "wire/proto.h"
+
 enum { ALIGNMENT = 8 };
 
 size_t usage_record_size(size_t len)
@@ -27,5 +29,21 @@ bool usage_record_next(struct slice *rest, struct usage_record *r, struct slice 
     if (size > (size_t)rest->len) return false;
     *text = slice_of(rest->p + sizeof *r, r->len);
     *rest = slice_of(rest->p + size, (size_t)rest->len - size);
+    return true;
+}
+
+bool usage_part_next(struct slice *rest, int type, struct usage_part *part)
+{
+    if (rest->len <= 0) return false;
+    if (type != OP_MULTI && type != OP_MULTI_READ) {
+        *part = (struct usage_part){type, *rest};
+        rest->len = 0;
+        return true;
+    }
+
+    const uint8_t *path = rest->p + 1, *end = memchr(path, 0, (size_t)rest->len - 1);
+    if (!end) return false;
+    *part = (struct usage_part){*rest->p, slice_of(path, (size_t)(end - path))};
+    *rest = slice_of(end + 1, (size_t)(rest->len - part->path.len - 2));
     return true;
 }

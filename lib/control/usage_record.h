@@ -2,7 +2,7 @@
  * server/faults writes them, and launcher/cluster/members reads them. Pure.
  *
  * A file is a sequence of records in the byte order of the machine. The supervisor deletes the files at `up` and
- * `reset`, so no other version of the program reads them. */
+ * `reset`. A command reads them only if the supervisor has the same USAGE_FORMAT. */
 #ifndef CONTROL_USAGE_RECORD_H
 #define CONTROL_USAGE_RECORD_H
 
@@ -17,11 +17,13 @@
 /* The state of the clients when the server answered the last control message "usage". */
 #define USAGE_REPORT ".report"
 
+enum { USAGE_FORMAT = 2 };
+
 enum usage_kind {
     USAGE_END, /* the rest of the file is unused */
 
     /* In USAGE_COUNTS. */
-    USAGE_REQUESTS,    /* type: see request_op(); number: the count; text: the paths, separated by zero bytes */
+    USAGE_REQUESTS,    /* type: see request_op(); number: the count; text: see usage_part_next() */
     USAGE_OWN_SESSION, /* a session of the launcher, whose requests are left out on all servers */
     USAGE_PROCESS,     /* number: a pid of the session's client; text: the name of that process */
 
@@ -29,11 +31,26 @@ enum usage_kind {
     USAGE_CONNECTION, /* number: the session timeout in ms; text: the address of the client */
     USAGE_WATCH,      /* type: enum watch_kind; text: the path */
     USAGE_EPHEMERAL,  /* text: the path */
+    USAGE_SESSION,    /* a session that has not ended, with or without a connection */
+
+    /* In USAGE_COUNTS. Marks divide the file into segments, and a request is counted only in the last segment. So a
+     * mark needs no copy of the counts. */
+    USAGE_MARKS,   /* the first record. number: of the marks so far; commands increment it atomically */
+    USAGE_SEGMENT, /* number: of the marks that precede the following requests */
+
+    USAGE_KINDS
 };
 
 enum usage_flag {
-    USAGE_SHORTENED = 1,       /* USAGE_REQUESTS: the paths are ancestors of the real ones, to save space */
-    USAGE_FIRST_CONNECTION = 2 /* USAGE_CONNECTION: the session has had no other connection */
+    USAGE_SHORTENED = 1, /* USAGE_REQUESTS: the paths are ancestors of the real ones, to save space */
+
+    /* For USAGE_CONNECTION. */
+    USAGE_FIRST_CONNECTION = 2, /* the session has had no other connection */
+    USAGE_OF_LAUNCHER = 4,
+    USAGE_RESTORING = 8, /* the client has reconnected, and has not yet shown that it has restored all its watches */
+    USAGE_IDLE = 16,     /* the client has sent nothing for a second */
+
+    USAGE_LOCAL = 32 /* USAGE_SESSION: it exists only on this server */
 };
 
 enum watch_kind { WATCH_KIND_DATA, WATCH_KIND_CHILD, WATCH_KIND_PERSISTENT, WATCH_KIND_RECURSIVE, WATCH_KINDS };
@@ -53,5 +70,15 @@ void usage_record_put(struct bytes *b, struct usage_record r, struct slice text)
 /* Removes the first record from *rest. *text points into the same memory. Returns false at USAGE_END, and if *rest
  * contains no complete record. */
 bool usage_record_next(struct slice *rest, struct usage_record *r, struct slice *text);
+
+/* The text of USAGE_REQUESTS is the path of the request. For a multi, it contains each operation: one byte for its
+ * type, its path, and a zero byte. */
+struct usage_part {
+    int type; /* see request_op() */
+    struct slice path;
+};
+/* Removes the first operation from *rest, which begins as the text of a request of this type. Returns false if there is
+ * none. */
+bool usage_part_next(struct slice *rest, int type, struct usage_part *part);
 
 #endif

@@ -106,5 +106,7 @@ bool core_client_status(const struct core *c, int64_t id, struct core_client_sta
 /* Calls fn for each session with the earliest time of its expiry in us, in unspecified order. Does nothing unless this
  * server is the leader. */
 void core_each_session(const struct core *c, void (*fn)(void *arg, int64_t session, int64_t expires_us), void *arg);
+/* Returns the next local session in unspecified order. Start with *at = 0. Returns false at the end. */
+bool core_local_session_next(const struct core *c, size_t *at, int64_t *session);
 
 #endif

@@ -1,5 +1,8 @@
 """Tests what `sessions` and the conditions `watches`, `ephemerals` and `requests` report about clients."""
 import os
+import shutil
+import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -9,6 +12,7 @@ import launcher_case
 from ensemble import program, wait_for
 
 ADD_WATCH, PERSISTENT, RECURSIVE = 106, 0, 1
+CHECK_WATCHES, ANY_WATCH = 17, 3
 OTHER_PROCESS = """
 import sys
 from kazoo.client import KazooClient
@@ -35,9 +39,13 @@ class AddWatch:
         return None
 
 
-def add_watch(zk, path, mode):
+class CheckWatches(AddWatch):
+    type = CHECK_WATCHES
+
+
+def add_watch(zk, path, mode, request=AddWatch):
     result = zk.handler.async_result()
-    zk._call(AddWatch(path, mode), result)
+    zk._call(request(path, mode), result)
     result.get()
 
 
@@ -56,7 +64,7 @@ class Case(launcher_case.Case):
         return self.kazoo(self.connect)
 
     def count(self, *words):
-        return self.objects(self.at, "assert", *words, ">=", "0")[0]["count"]
+        return self.objects(self.at, "assert", "--exact", *words, ">=", "0")[0]["count"]
 
     def actual(self, *words):
         """Returns what a false condition reports."""
@@ -65,7 +73,8 @@ class Case(launcher_case.Case):
     def assert_unknown(self, *words):
         """Neither the condition nor its opposite may be true."""
         for relation in "=", "!=":
-            self.assertEqual(self.objects(self.at, "assert", *words[:-1], relation, words[-1], code=1), [])
+            [result] = self.objects(self.at, "assert", "--timeout", "1ms", *words[:-1], relation, words[-1], code=1)
+            self.assertEqual((result["holds"], result["is"]), (False, "unknown"))
 
 
 class Watches(Case):
@@ -94,8 +103,108 @@ class Watches(Case):
         self.ok(self.at, "pause", "1")
         self.assert_unknown("watches", "0")
         self.assert_unknown("ephemerals", "0")
+        self.assert_unknown("sessions", "1", "0")
         self.assertEqual(self.count("requests"), 1)
         self.ok(self.at, "resume", "1")
+
+    def check_between_two_connections(self, *settings):
+        self.at = self.cluster()
+        self.ok(self.at, "up", "3", *settings)
+        address = self.status(self.at)["servers"][0]["client"]
+        other = self.kazoo(self.status(self.at)["servers"][1]["client"])
+        with subprocess.Popen([program("zkcli"), "-server", address], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL, bufsize=0) as client:
+            try:
+                client.stdin.write(b"stat -w /a\n")
+                self.ok(self.at, "wait", "watches", "1")
+                client.send_signal(signal.SIGSTOP)
+                self.ok(self.at, "drop-clients", "1")
+                self.assert_unknown("watches", "0")
+                self.assertEqual(self.count("watches", "session:%#x" % other.client_id[0]), 0)
+                client.send_signal(signal.SIGCONT)
+                self.assertEqual(self.count("--timeout", "30s", "watches"), 1)
+            finally:
+                client.kill()
+
+    def test_a_client_between_two_connections(self):
+        self.check_between_two_connections()
+
+    def test_a_local_session_between_two_connections(self):
+        self.check_between_two_connections("--set", "localSessionsEnabled=true")
+
+    def test_a_client_that_has_not_restored_its_watches(self):
+        self.at = self.up(1)
+        host, port = self.status(self.at)["connect"].split(":")
+        self.ok(self.at, "slow-clients", "all", "--delay", "1ms")  # so that silence is no evidence, however long it lasts
+        session, password = 0, bytes(16)
+        for _ in range(2):
+            link = socket.create_connection((host, port), self.limit)
+            self.addCleanup(link.close)
+            link.sendall(struct.pack(">iiqiqi16s", 44, 0, 0, 20000, session, 16, password))
+            with link.makefile("rb") as reply:
+                session, password = struct.unpack(">12xq4x16s", reply.read(40))
+        self.assert_unknown("watches", "0")
+        link.sendall(struct.pack(">iii", 8, -2, 11))  # a ping
+        self.assertEqual(self.count("watches"), 0)
+
+    def test_sessions_survive_while_all_servers_are_down(self):
+        self.start().exists("/a", watch=ignore)
+        self.ok(self.at, "kill", "all")
+        self.assert_unknown("watches", "0")
+        self.assert_unknown("epoch", "0")
+
+    def test_the_failure_names_a_removal_that_leaves_the_watch(self):
+        zk = self.start()
+        for path in "/removed", "/leaked":
+            zk.exists(path, watch=ignore)
+        add_watch(zk, "/removed", ANY_WATCH, CheckWatches)
+        for path in "/removed", "/leaked":
+            done = subprocess.run([program("pseudo-cluster"), "-C", self.at, "assert", "watches", path, "0"], env=self.env, capture_output=True)
+            self.assertEqual((done.returncode, b"removeAllWatches" in done.stderr), (1, path == "/removed"))
+
+
+class Servers(Case):
+    def test_sessions_of_one_server(self):
+        self.at = self.up(3)
+        self.kazoo(self.status(self.at)["servers"][0]["client"]).create("/a")
+        self.assertEqual([self.count("sessions", server) for server in "123"], [1, 0, 0])
+
+    @harness.slow
+    def test_a_server_that_does_not_answer(self):
+        self.at = self.up(1)
+        pid = self.status(self.at)["servers"][0]["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        for condition in "serving 1", "writes available", "role 1 standalone":
+            self.objects(self.at, "assert", "--timeout", "1ms", *condition.split(), code=1)
+
+    def test_the_name_of_a_process_stays_text(self):
+        if sys.platform != "linux":
+            self.skipTest("only Linux reports the process of a connection")
+        self.at = self.up(1)
+        name = os.path.join(self.at, "\x1b[31ma\rb")
+        os.symlink(program("zkcli"), name)
+        with subprocess.Popen([name, "-server", self.status(self.at)["connect"]], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
+            self.ok(self.at, "wait", "sessions", "1", "1")
+            self.assertIn(r"\x1b[31ma\rb", self.ok(self.at, "sessions"))
+
+
+class Data(Case):
+    def test_any_bytes_from_a_file(self):
+        zk = self.start()
+        zk.create("/a")
+        file = os.path.join(self.at, "expected")
+        for data in b"", b"absent", bytes(range(256)) * 4000:
+            with open(file, "wb") as expected:
+                expected.write(data)
+            zk.set("/a", data)
+            self.ok(self.at, "wait", "--file", "znode", "/a", "=", file)
+            self.objects(self.at, "assert", "--file", "znode", "/a", "!=", file, code=1)
+            self.objects(self.at, "assert", "--file", "znode", "/none", "=", file, code=1)
+            zk.set("/a", data + b"\0")
+            self.objects(self.at, "assert", "--file", "znode", "/a", "=", file, code=1)
+        self.objects(self.at, "assert", "--file", "children", "/a", "=", file, code=2)
+        self.objects(self.at, "assert", "--file", "znode", "/a", "!=", file + ".none", code=2)
 
 
 class Ephemerals(Case):
@@ -138,6 +247,41 @@ class Requests(Case):
         self.assertEqual(self.count("requests"), 0)
         self.objects(self.at, "assert", "requests", "since:block", "0", code=4)
 
+    def test_the_operations_of_a_multi(self):
+        zk = self.start()
+        with zk.transaction() as multi:
+            multi.check("/", -1)
+            multi.create("/a")
+            multi.delete("/a")
+            multi.create("/b")
+        filters = ["type:delete"], ["/a", "type:delete"], ["/b", "type:delete"], ["type:create,multi"], ["type:set"], ["type:read"]
+        self.assertEqual([self.count("requests", *f) for f in filters], [1, 1, 0, 1, 0, 0])
+
+    def test_import_is_no_client(self):
+        self.at = self.up(1)
+        subprocess.run([program("pseudo-cluster"), "-C", self.at, "import", "-"], input=b'{"/a": 1}', env=self.env, capture_output=True, check=True)
+        self.assertEqual(self.count("requests"), 0)
+
+    def test_marks_overlap_and_survive_a_restart(self):
+        zk = self.start()
+        for mark in "first", "second":
+            self.ok(self.at, "sessions", "--mark", mark)
+            zk.exists("/a")
+        zk.stop()
+        self.ok(self.at, "kill", "1")
+        self.ok(self.at, "sessions", "--mark", "down")
+        self.ok(self.at, "restart", "1")
+        self.kazoo(self.connect).exists("/a")
+        self.assertEqual([self.count("requests", "since:" + mark) for mark in ("first", "second", "down")], [3, 2, 1])
+        self.ok(self.at, "sessions", "--unmark", "first")
+        self.objects(self.at, "assert", "requests", "since:first", "3", code=4)
+
+    def test_deleted_counts_are_unknown(self):
+        self.start().exists("/a")
+        shutil.rmtree(os.path.join(self.at, "run", "usage"))
+        self.assert_unknown("requests", "0")
+        self.objects(self.at, "assert", "--exact", "requests", ">=", "0", code=1)
+
     def test_no_count_is_lost_or_added_by_killed_servers(self):
         zk = self.start(3)
         session = "session:%#x" % zk.client_id[0]
@@ -173,6 +317,11 @@ class Requests(Case):
         self.assertEqual([self.count("requests", *f) for f in (["since:all"], ["/many"], ["/config"], ["/none"])], [3001, 3000, 1, 0])
         self.assert_unknown("requests", "/config/a", "1")
 
+        self.ok(self.at, "sessions", "--mark", "later")
+        zk.exists("/config/a")
+        self.assertEqual(self.count("requests", "since:later", "/config/a"), 1)
+        self.assertLess(os.path.getsize(os.path.join(self.at, "run", "usage", "later.mark")), 100)
+
     def test_a_server_that_cannot_write_its_counts(self):
         zk = self.start()
         os.makedirs(os.path.join(self.at, "run", "usage", "1.counts"))
@@ -186,7 +335,8 @@ class Mistakes(Case):
     def test_a_filter_that_could_select_nothing(self):
         self.start()
         for words in ("watches type:get", "requests type:", "ephemerals type:data", "watches since:a", "requests since:../a", "watches /a/",
-                      "watches /a /b", "watches session:x", "watches owner:a", "watches client:", "watches pid:1", "watches a"):
+                      "watches /a /b", "watches session:x", "watches owner:a", "watches client:", "watches pid:1", "watches a",
+                      "requests type:close"):
             self.objects(self.at, "assert", *words.split(), "=", "0", code=2)
         self.objects(self.at, "sessions", "--mark", "../a", code=2)
         for word in "session:0x1", "client:1", "owner:/nobody":

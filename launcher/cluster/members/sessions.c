@@ -12,9 +12,11 @@
 #include "control/request_trace.h"
 #include "control/znode_owner.h"
 #include "launcher/cluster/control_client.h"
+#include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
 #include "launcher/terminal/fields.h"
 
@@ -34,8 +36,8 @@ static void add_connection(struct sessions *s, struct connection c)
 
 /* --- the reports of zkserver --- */
 
-/* Makes the servers write their reports. Returns the last line of the answer, a new reference; NULL on failure. */
-static json_t *request_reports(const struct cluster *cluster)
+/* Sends the request `usage` or `counts`. Returns the last line of the answer, a new reference; NULL on failure. */
+static json_t *ask_servers(const struct cluster *cluster, const char *request)
 {
     struct control control;
     char *why = NULL;
@@ -43,16 +45,45 @@ static json_t *request_reports(const struct cluster *cluster)
         free(why);
         return NULL;
     }
-    json_t *end = control_run(&control, json_pack("{s:s, s:i}", "cmd", "usage", "timeout_ms", WITHIN_MS), NULL);
+    json_t *end = control_run(&control, json_pack("{s:s, s:i}", "cmd", request, "timeout_ms", WITHIN_MS), NULL);
     control_close(&control);
     return end;
+}
+
+static bool is_other_release(const json_t *end)
+{
+    bool has_result = end && FIELD(end, result_line, exit) != EXIT_REFUSED;
+    return has_result && FIELD(end, result_line, usage_format) != USAGE_FORMAT;
+}
+
+struct counts_check sessions_check_counts(const struct cluster *cluster, const struct cluster_status *status)
+{
+    json_t *end = status->attached ? NULL : ask_servers(cluster, "counts");
+    struct counts_check check = {.is_other_release = is_other_release(end)};
+    servers_each(server, status) {
+        bool is_asked = server_has_role(server) || server->state == SERVER_SILENT;
+        if (is_asked && !numbers_contain(FIELD(end, result_line, reported), server->id)) check.unconfirmed = server;
+    }
+    json_decref(end);
+    return check;
+}
+
+/* A client without watches sends nothing after a reconnect, until its next ping. Its silence is accepted only if no
+ * fault can have delayed the handshake. */
+static bool is_restoring(const struct usage_item *connection, const struct server_status *server)
+{
+    if (!(connection->flags & USAGE_RESTORING)) return false;
+    return !(connection->flags & USAGE_IDLE) || fault_is_in(fault_find("slow-clients"), server->faults) ||
+           fault_is_in(fault_find("drop-clients"), server->faults);
 }
 
 static void read_report(struct sessions *s, struct server_listing *l, const char *dir)
 {
     struct usage_list connections = {0};
-    struct usage_list *const lists[USAGE_KINDS] = {
-        [USAGE_CONNECTION] = &connections, [USAGE_WATCH] = &s->watches, [USAGE_EPHEMERAL] = &s->ephemerals};
+    struct usage_list *const lists[USAGE_KINDS] = {[USAGE_CONNECTION] = &connections,
+                                                   [USAGE_WATCH] = &s->watches,
+                                                   [USAGE_EPHEMERAL] = &s->ephemerals,
+                                                   [USAGE_SESSION] = &s->live};
     char *name = xasprintf("%" PRId64 USAGE_REPORT, l->server->id);
     if (usage_file_read(dir, name, l->server->id, lists) == 0)
         *l = (struct server_listing){l->server, LISTING_COMPLETE, .has_data_watches = true, .has_ephemerals = true};
@@ -63,7 +94,9 @@ static void read_report(struct sessions *s, struct server_listing *l, const char
                                               .timeout_ms = item->number,
                                               .at = l,
                                               .from = xstrdup((const char *)item->text.p),
-                                              .is_first = item->flags & USAGE_FIRST_CONNECTION});
+                                              .is_first = item->flags & USAGE_FIRST_CONNECTION,
+                                              .is_own = item->flags & USAGE_OF_LAUNCHER,
+                                              .is_restoring = is_restoring(item, l->server)});
     usage_list_free(&connections);
 }
 
@@ -104,6 +137,13 @@ static void read_connections(struct sessions *s, const struct server_listing *l,
     }
 }
 
+/* Reads the first part of a leader's response to `dump`, which has each session on a line of its own, after a tab. */
+static void read_live(struct sessions *s, const struct server_listing *l, const char *text, const char *end)
+{
+    for (const char *at = text; (at = strstr(at, "\n\t0x")) && at < end; at++)
+        usage_list_add(&s->live, (struct usage_item){l->server->id, (int64_t)strtoull(at, NULL, 16), .number = 1});
+}
+
 enum session_word { WORD_CONS, WORD_WCHC, WORD_DUMP, WORDS };
 
 /* The responses of one server. */
@@ -139,6 +179,7 @@ static void read_replies(struct sessions *s, struct server_listing *l, const str
     if (r->text[WORD_CONS]) read_connections(s, l, r->text[WORD_CONS]);
     if (r->text[WORD_WCHC]) read_paths(&s->watches, l, r->text[WORD_WCHC]);
     if (ephemerals) read_paths(&s->ephemerals, l, ephemerals);
+    if (ephemerals) read_live(s, l, r->text[WORD_DUMP], ephemerals);
 }
 
 /* --- processes --- */
@@ -182,14 +223,16 @@ static void name_processes(struct sessions *s, int64_t supervisor)
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
 {
     *s = (struct sessions){.n_listings = status->n, .leader = status->leader};
-    json_t *end = status->attached ? NULL : request_reports(cluster);
+    json_t *end = status->attached ? NULL : ask_servers(cluster, "usage");
+    s->is_other_release = is_other_release(end);
 
     /* The servers without a report are asked in parallel. */
     struct event_base *base = event_base_new();
     struct word_replies replies[MEMBERS_MOST] = {0};
     for (size_t i = 0; i < status->n; i++) {
         const struct server_status *server = &status->servers[i];
-        if (server_has_role(server) && !numbers_contain(FIELD(end, result_line, reported), server->id))
+        bool serves = server_has_role(server) || server->state == SERVER_READ_ONLY;
+        if (serves && !numbers_contain(FIELD(end, result_line, reported), server->id))
             send_words(base, security_monitor(status->dir), server->client, &replies[i]);
     }
     event_base_dispatch(base);
@@ -214,6 +257,7 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
 
     usage_list_merge(&s->watches);
     usage_list_merge(&s->ephemerals);
+    usage_list_merge(&s->live);
     name_processes(s, status->supervisor);
 }
 
@@ -223,6 +267,7 @@ void sessions_free(struct sessions *s)
     free(s->connections);
     usage_list_free(&s->watches);
     usage_list_free(&s->ephemerals);
+    usage_list_free(&s->live);
 }
 
 char *sessions_problem(const struct sessions *s)

@@ -20,7 +20,7 @@ struct server_listing {
         LISTING_COMPLETE
     } state;
     bool has_data_watches; /* `wchc` lists them together with the persistent ones, and omits child watches */
-    bool has_ephemerals;
+    bool has_ephemerals;   /* then a leader has listed the live sessions */
 };
 
 /* A connection that has a session. */
@@ -29,6 +29,8 @@ struct connection {
     const struct server_listing *at;
     char *from;    /* HOST:PORT of the client */
     bool is_first; /* the session is known to have had no other connection */
+    bool is_own;   /* it has opened a session of the launcher */
+    bool is_restoring; /* it has just reconnected, so some of its watches may be missing */
     pid_t pid;     /* 0: unknown */
     char process[32];
 };
@@ -38,9 +40,11 @@ struct sessions {
     size_t n;
     /* Both lists are merged. Each server lists the ephemeral znodes of all sessions, as far as it has applied them. */
     struct usage_list watches, ephemerals;
+    struct usage_list live; /* merged; the sessions that have not ended, as far as each server has applied this */
     struct server_listing listings[MEMBERS_MOST];
     size_t n_listings;
     int64_t leader; /* its id, or 0 */
+    bool is_other_release; /* the supervisor has another USAGE_FORMAT */
 };
 
 #define connections_each(c, s)                                                                                         \
@@ -50,6 +54,13 @@ struct sessions {
  * calls sessions_free(). */
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status);
 void sessions_free(struct sessions *s);
+
+/* The answers of the servers to the question whether the files contain all their requests. */
+struct counts_check {
+    bool is_other_release;                   /* the supervisor has another USAGE_FORMAT */
+    const struct server_status *unconfirmed; /* a server that may have clients and has not confirmed it, or NULL */
+};
+struct counts_check sessions_check_counts(const struct cluster *cluster, const struct cluster_status *status);
 
 /* Returns the error message for the servers with LISTING_FAILED, which the caller frees; NULL if there are none. */
 char *sessions_problem(const struct sessions *s);

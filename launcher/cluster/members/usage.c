@@ -2,13 +2,16 @@
 #include "launcher/cluster/members/usage.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
+#include "os/files/text.h"
 
 #define MARK_SUFFIX ".mark"
 
@@ -81,16 +84,22 @@ const char *watch_kind_name(enum watch_kind kind)
 
 /* --- files --- */
 
-int usage_file_read(const char *dir, const char *name, int64_t server, struct usage_list *const lists[USAGE_KINDS])
+/* Like usage_file_read(), but skips the requests that precede the mark with this number. */
+static int read_after_mark(const char *dir, const char *name, int64_t server, int64_t mark,
+                           struct usage_list *const lists[USAGE_KINDS])
 {
     struct bytes content = {0};
     char *path = xasprintf("%s/" USAGE_FOLDER "/%s", dir, name);
     int error = file_read(&content, path, INT32_MAX);
 
     struct usage_record r;
+    int64_t marks = 0;
     for (struct slice rest = bytes_slice(&content), text; !error && usage_record_next(&rest, &r, &text);) {
+        if (r.kind == USAGE_SEGMENT) marks = r.number;
+        if (r.kind == USAGE_REQUESTS && marks < mark) continue;
         if (r.kind >= USAGE_KINDS || !lists[r.kind]) continue;
-        bool has_number = r.kind == USAGE_REQUESTS || r.kind == USAGE_PROCESS || r.kind == USAGE_CONNECTION;
+        bool has_number =
+            r.kind == USAGE_REQUESTS || r.kind == USAGE_PROCESS || r.kind == USAGE_CONNECTION || r.kind == USAGE_MARKS;
         usage_list_add(lists[r.kind],
                        (struct usage_item){server, r.session, has_number ? r.number : 1, r.type, r.flags, text});
     }
@@ -99,14 +108,26 @@ int usage_file_read(const char *dir, const char *name, int64_t server, struct us
     return error;
 }
 
+int usage_file_read(const char *dir, const char *name, int64_t server, struct usage_list *const lists[USAGE_KINDS])
+{
+    return read_after_mark(dir, name, server, 0, lists);
+}
+
 /* --- requests --- */
 
-void request_counts_read(struct request_counts *c, const char *dir)
+/* Returns the number of a mark in the file of a server; 0 if that file is younger than the mark. */
+static int64_t mark_number(const struct usage_list *mark, int64_t server)
+{
+    usage_each(item, mark)
+        if (item->session == server) return item->number;
+    return 0;
+}
+
+static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark)
 {
     *c = (struct request_counts){0};
-    struct usage_list own = {0};
     struct usage_list *const lists[USAGE_KINDS] = {
-        [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_OWN_SESSION] = &own};
+        [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_OWN_SESSION] = &c->own};
 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
@@ -115,28 +136,34 @@ void request_counts_read(struct request_counts *c, const char *dir)
     for (size_t i = 0; i < files.n; i++) {
         char *suffix;
         int64_t server = strtoll(files.names[i], &suffix, 10);
-        bool is_unreadable = strcmp(suffix, USAGE_COUNTS) == 0 && usage_file_read(dir, files.names[i], 0, lists) != 0;
+        bool is_unreadable = strcmp(suffix, USAGE_COUNTS) == 0 &&
+                             read_after_mark(dir, files.names[i], 0, mark_number(mark, server), lists) != 0;
         if (is_unreadable || strcmp(suffix, USAGE_UNCOUNTED) == 0)
             usage_list_add(&c->uncounted, (struct usage_item){.server = server});
     }
     folder_list_free(&files);
     free(folder);
 
-    usage_list_merge(&own);
+    usage_list_merge(&c->own);
     for (size_t i = 0; i < c->requests.n; i++)
-        if (usage_list_of(&own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
+        if (usage_list_of(&c->own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
     usage_list_merge(&c->requests);
-    usage_list_free(&own);
+}
+
+void request_counts_read(struct request_counts *c, const char *dir)
+{
+    read_counts(c, dir, &(struct usage_list){0});
 }
 
 void request_counts_free(struct request_counts *c)
 {
     usage_list_free(&c->requests);
     usage_list_free(&c->processes);
+    usage_list_free(&c->own);
     usage_list_free(&c->uncounted);
 }
 
-/* --- marks: a mark is a file with the negative counts of its moment --- */
+/* --- marks: a mark is a file with a record USAGE_MARKS for each server, whose id is in `session` --- */
 
 char *request_mark_check(const char *name)
 {
@@ -146,38 +173,76 @@ char *request_mark_check(const char *name)
     return xasprintf("the name of a mark has 1 to %d letters, digits, '_' or '-', not '%s'", NAME_MOST, name);
 }
 
-int request_counts_mark(const struct request_counts *c, const char *dir, const char *name, char **why)
+/* Increments the number of marks in a server's file, and appends the record for it. This needs no message, so it works
+ * while the server is paused or down. Returns 0, or the errno of the failure. */
+static int mark_file(struct bytes *records, const char *path, int64_t server)
+{
+    int fd = open(path, O_RDWR | O_CLOEXEC), error = 0;
+    if (fd < 0) return errno;
+
+    /* Without this record, the server is just creating the file, and all its requests will follow the mark. */
+    struct usage_record first = {0};
+    if (read(fd, &first, sizeof first) < 0) error = errno;
+    if (first.kind == USAGE_MARKS) {
+        struct usage_record *shared = mmap(NULL, sizeof first, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+        if (shared == MAP_FAILED) {
+            error = errno;
+        } else {
+            first.session = server;
+            first.number = __atomic_add_fetch(&shared->number, 1, __ATOMIC_SEQ_CST);
+            usage_record_put(records, first, SLICE_OF(""));
+            munmap(shared, sizeof first);
+        }
+    }
+    close(fd);
+    return error;
+}
+
+static char *mark_path(const char *dir, const char *name)
+{
+    return xasprintf("%s/" USAGE_FOLDER "/%s" MARK_SUFFIX, dir, name);
+}
+
+int request_mark_set(const char *dir, const char *name, char **why)
 {
     struct bytes records = {0};
-    usage_each(item, &c->requests) {
-        const struct usage_record r = {USAGE_REQUESTS, (uint8_t)item->flags, (int16_t)item->type,
-                                       .session = item->session, .number = -item->number};
-        usage_record_put(&records, r, item->text);
-    }
+    char *folder = xasprintf("%s/" USAGE_FOLDER, dir), *path = mark_path(dir, name);
+    folder_create(folder);
+    struct folder_list files = folder_list(folder);
+    int error = files.error;
 
-    char *folder = xasprintf("%s/" USAGE_FOLDER, dir), *path = xasprintf("%s/%s" MARK_SUFFIX, folder, name);
-    char *part = xasprintf("%s.%ld", path, (long)getpid());
-    FILE *file = folder_create(folder) == 0 ? fopen(part, "we") : NULL;
-    bool is_written = file && fwrite(bytes_text(&records), 1, records.len, file) == records.len;
-    if (file && fclose(file) != 0) is_written = false;
-    if (!is_written || rename(part, path) != 0) {
-        *why = xasprintf("cannot write %s: %s", path, strerror(errno));
-        unlink(part);
+    for (size_t i = 0; i < files.n && !error; i++) {
+        char *suffix, *counts = xasprintf("%s/%s", folder, files.names[i]);
+        int64_t server = strtoll(files.names[i], &suffix, 10);
+        if (strcmp(suffix, USAGE_COUNTS) == 0) error = mark_file(&records, counts, server);
+        free(counts);
     }
+    if (!error && !file_replace(path, bytes_text(&records), records.len, 0600)) error = errno;
+    if (error) *why = xasprintf("cannot set the mark in %s: %s", folder, strerror(error));
 
-    free(part);
+    folder_list_free(&files);
     free(path);
     free(folder);
     bytes_free(&records);
+    return error ? -1 : 0;
+}
+
+int request_mark_delete(const char *dir, const char *name, char **why)
+{
+    char *path = mark_path(dir, name);
+    if (unlink(path) != 0 && errno != ENOENT) *why = xasprintf("cannot delete %s: %s", path, strerror(errno));
+    free(path);
     return *why ? -1 : 0;
 }
 
-int request_counts_subtract(struct request_counts *c, const char *dir, const char *name, char **why)
+int request_counts_read_since(struct request_counts *c, const char *dir, const char *name, char **why)
 {
+    struct usage_list mark = {0};
     char *file = xasprintf("%s" MARK_SUFFIX, name);
-    int error = usage_file_read(dir, file, 0, (struct usage_list *[USAGE_KINDS]){[USAGE_REQUESTS] = &c->requests});
+    int error = usage_file_read(dir, file, 0, (struct usage_list *[USAGE_KINDS]){[USAGE_MARKS] = &mark});
+    read_counts(c, dir, &mark);
+    usage_list_free(&mark);
     free(file);
-    usage_list_merge(&c->requests);
 
     if (error == ENOENT)
         *why = xasprintf("there is no mark '%s'; set it with `sessions --mark %s`. `up` and `reset` delete all marks",

@@ -36,7 +36,6 @@ const char *watch_kind_name(enum watch_kind kind);
 
 /* Reads a file of records in USAGE_FOLDER, and adds each record to the list for its kind. lists: by enum usage_kind;
  * records whose list is NULL are skipped. Returns 0, or the errno of the failure. */
-enum { USAGE_KINDS = USAGE_EPHEMERAL + 1 };
 int usage_file_read(const char *dir, const char *name, int64_t server, struct usage_list *const lists[USAGE_KINDS]);
 
 /* --- requests --- */
@@ -45,6 +44,7 @@ int usage_file_read(const char *dir, const char *name, int64_t server, struct us
 struct request_counts {
     struct usage_list requests;  /* merged; the server of all items is 0 */
     struct usage_list processes; /* the known processes of the sessions */
+    struct usage_list own;       /* merged; the sessions of the launcher that have sent a request */
     struct usage_list uncounted; /* an item for each server that may have received further requests */
 };
 
@@ -54,9 +54,11 @@ void request_counts_free(struct request_counts *c);
 
 /* Returns NULL if a word can be the name of a mark. Otherwise returns an error message, which the caller frees. */
 char *request_mark_check(const char *name);
-/* Stores the counts under this name. Returns 0, or -1 with *why. */
-int request_counts_mark(const struct request_counts *c, const char *dir, const char *name, char **why);
-/* Subtracts the counts that were stored under this name. Returns 0, or -1 with *why. */
-int request_counts_subtract(struct request_counts *c, const char *dir, const char *name, char **why);
+/* Sets a mark, or moves it to the present. Returns 0, or -1 with *why. */
+int request_mark_set(const char *dir, const char *name, char **why);
+/* Deletes a mark if it exists. Returns 0, or -1 with *why. */
+int request_mark_delete(const char *dir, const char *name, char **why);
+/* Like request_counts_read(), but reads only the requests after a mark. Returns 0, or -1 with *why. */
+int request_counts_read_since(struct request_counts *c, const char *dir, const char *name, char **why);
 
 #endif

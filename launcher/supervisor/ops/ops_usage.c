@@ -37,17 +37,18 @@ static void put_count_message(struct bytes *b, struct server *v, bool starts)
     free(prefix);
 }
 
-/* --- `usage`: the last line lists the servers that have renewed their reports, as "reported" --- */
+/* --- `usage` renews the reports, and `counts` confirms the counts. "reported" lists the servers that have done so ---
+ */
 
 static bool begin_usage(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     (void)request;
-    o->fields = json_pack("{s:[]}", "reported");
+    o->fields = json_pack("{s:[], s:i}", "reported", "usage_format", USAGE_FORMAT);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))
-            server_message(&s->servers[i], json_pack("{s:s}", "cmd", "usage"));
+            server_message(&s->servers[i], json_pack("{s:s}", "cmd", o->name));
     o->messages.last = s->message_id;
     return true;
 }
@@ -66,4 +67,5 @@ static bool usage_done(struct op *o)
 
 const struct op_type usage_ops[] = {{"usage", begin_usage, usage_done, .flags = VERB_QUIET, .on_answer = take_answer,
                                      .put_messages = put_count_message},
+                                    {"counts", begin_usage, usage_done, .flags = VERB_QUIET, .on_answer = take_answer},
                                     {0}};

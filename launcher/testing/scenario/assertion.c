@@ -1,6 +1,7 @@
 /* Checks conditions, with the event log, the status, or a znode. */
 #include "launcher/testing/scenario/assertion.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,23 +18,17 @@
 #include "launcher/testing/scenario/assertion_usage.h"
 #include "launcher/testing/scenario/assertion_value.h"
 #include "os/clock.h"
-
-typedef int check_fn(struct globals *g, struct condition *w, struct assertion *a, char **why);
-
-struct condition_kind {
-    const char *name;
-    bool of; /* the next argument is the path or the server */
-    enum value_type type;
-    check_fn *check;
-    enum usage_kind counts; /* what it counts, if filters follow its name; otherwise USAGE_END */
-};
+#include "os/files/file.h"
 
 struct condition {
-    const struct condition_kind *kind;
+    enum condition_id id;
+    const struct condition_row *kind;
+    struct condition_options options;
     const char *what, *of; /* borrowed; of: a path or a server, if the kind needs one; else NULL */
     enum relation relation;
     const char *text; /* of the value; borrowed; NULL if it was not given */
     struct value value;
+    struct bytes data; /* VALUE_DATA: the expected bytes */
     int64_t until_us; /* deadline of condition_check() */
     struct znode_reader znode;
     struct usage_filter filter;
@@ -54,6 +49,25 @@ static void judge_word(const struct condition *w, struct assertion *a, int64_t i
 {
     a->is = xstrdup(name);
     judge_number(w, a, is);
+}
+
+/* Returns true if the condition has the same result for each number from least to most. */
+static bool is_decided(const struct condition *w, int64_t least, int64_t most)
+{
+    if (least == most) return true;
+    if (w->options.needs_exact) return false;
+
+    int64_t wanted = w->value.number;
+    if (w->relation == RELATION_EQUAL || w->relation == RELATION_OTHER) return wanted < least || wanted > most;
+    return relation_holds(w->relation, least, wanted) == relation_holds(w->relation, most, wanted);
+}
+
+/* Reports that the value depends on a server that does not answer. Returns EXIT_FAILED. */
+static int fail_for_silence(const struct server_status *server, struct assertion *a, char **why)
+{
+    *why = xasprintf("the condition cannot be checked, because %s does not answer", server->name);
+    a->is_transient = true;
+    return EXIT_FAILED;
 }
 
 /* --- assertions about the event log --- */
@@ -156,7 +170,7 @@ static int check_outage(struct globals *g, struct condition *w, struct assertion
 {
     int64_t is;
     struct bytes text = {0};
-    int code = with_incidents(g, strcmp(w->what, "outage") == 0 ? longest_outage : last_outage, &is, why);
+    int code = with_incidents(g, w->id == CONDITION_OUTAGE ? longest_outage : last_outage, &is, why);
     if (code) return code;
     if (is == OUTAGE_UNKNOWN) {
         *why = xstrdup(
@@ -208,47 +222,52 @@ static bool is_known_server(struct globals *g, const struct cluster_status *clus
     return is_known;
 }
 
-static int check_leader(struct globals *g, struct condition *w, struct assertion *a, char **why)
+/* Checks `leader`, `epoch` and `writes`, whose values come from the leader. */
+static int check_leader(struct globals *g, struct condition *w, const struct cluster_status *cluster,
+                        struct assertion *a, char **why)
 {
-    int code;
-    json_t *end = ask_status(g, &code);
-    if (!end) return code;
+    const struct server_status *leader = cluster_status_server(cluster, cluster->leader);
+    if (leader && leader->state == SERVER_SILENT) return fail_for_silence(leader, a, why);
 
-    /* `wait leader = zoo4` may precede `add`, but the opposite could never fail. */
-    const struct cluster_status cluster = cluster_status_in(end);
-    if (w->relation == RELATION_OTHER && w->value.number && !is_known_server(g, &cluster, w->value.number)) {
+    if (w->id == CONDITION_WRITES) {
+        judge_word(w, a, cluster->stopped_us == 0, writes_name(cluster->stopped_us == 0));
+    } else if (w->id == CONDITION_EPOCH && cluster->leader) {
+        judge_number(w, a, cluster->epoch);
+    } else if (w->id == CONDITION_EPOCH) {
+        *why = xstrdup("the condition cannot be checked, because there is no leader");
+        a->is_transient = true;
+        return EXIT_FAILED;
+    } else if (w->relation == RELATION_OTHER && w->value.number && !is_known_server(g, cluster, w->value.number)) {
+        /* `wait leader = zoo4` may precede `add`, but the opposite could never fail. */
         *why = xasprintf("there is no server %s", w->text);
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     } else {
-        a->is = cluster.leader ? xasprintf("zoo%" PRId64, cluster.leader) : xstrdup("none");
-        judge_number(w, a, cluster.leader);
+        a->is = cluster->leader ? xasprintf("zoo%" PRId64, cluster->leader) : xstrdup("none");
+        judge_number(w, a, cluster->leader);
     }
-    json_decref(end);
-    return code;
+    return EXIT_DONE;
 }
 
-static int check_status(struct globals *g, struct condition *w, struct assertion *a, char **why)
+/* Checks `serving` and `running`. */
+static int check_servers(struct condition *w, const struct cluster_status *cluster, struct assertion *a, char **why)
 {
-    int code;
-    json_t *end = ask_status(g, &code);
-    (void)why;
-    if (!end) return code;
-
-    const struct cluster_status cluster = cluster_status_in(end);
-    int64_t serving = 0, running = 0;
-    servers_each(server, &cluster) {
-        bool has_process = cluster.attached ? server->state != SERVER_UNREACHABLE : server->pid != 0;
-        serving += server->serving;
-        running += has_process && server->state != SERVER_PAUSED;
+    const struct server_status *silent = NULL;
+    int64_t least = 0, n_silent = 0;
+    servers_each(server, cluster) {
+        bool has_process = cluster->attached ? server->state != SERVER_UNREACHABLE : server->pid != 0;
+        if (w->id == CONDITION_RUNNING) {
+            least += has_process && server->state != SERVER_PAUSED;
+        } else if (server->state == SERVER_SILENT) {
+            silent = server;
+            n_silent++;
+        } else {
+            least += server->serving;
+        }
     }
 
-    if (strcmp(w->what, "writes") == 0)
-        judge_word(w, a, cluster.stopped_us == 0, writes_name(cluster.stopped_us == 0));
-    else if (strcmp(w->what, "epoch") == 0)
-        judge_number(w, a, cluster.epoch);
-    else
-        judge_number(w, a, strcmp(w->what, "serving") == 0 ? serving : running);
-    json_decref(end);
+    if (silent && !is_decided(w, least, least + n_silent)) return fail_for_silence(silent, a, why);
+    if (silent) a->is = xasprintf("at least %" PRId64, least);
+    judge_number(w, a, least);
     return EXIT_DONE;
 }
 
@@ -260,39 +279,28 @@ static const struct server_status *server_named(const struct cluster_status *clu
     return NULL;
 }
 
-static int check_state(struct globals *g, struct condition *w, struct assertion *a, char **why)
+/* Checks `role` and `state`. */
+static int check_state(struct condition *w, const struct server_status *server, struct assertion *a, char **why)
 {
-    int code;
-    json_t *end = ask_status(g, &code);
-    if (!end) return code;
-    const struct cluster_status cluster = cluster_status_in(end);
-    const struct server_status *server = server_named(&cluster, w->of);
-    if (!server) {
-        *why = xasprintf("there is no server %s", w->of);
-        code = EXIT_REFUSED;
-    } else if (w->kind->type == VALUE_ROLE) {
-        judge_word(w, a, server->role, role_name(server->role));
-    } else if (w->kind->type == VALUE_STATE) {
+    if (w->id == CONDITION_STATE) {
         a->is = xstrdup(server->state_text);
         a->holds = value_is_state_of(&w->value, server) == (w->relation == RELATION_EQUAL);
-    } else if (server->sessions < 0 && server_has_role(server)) {
-        *why = xasprintf("the condition cannot be checked, because %s has not reported its sessions", server->name);
-        code = EXIT_FAILED;
-    } else {
-        judge_number(w, a, server->sessions < 0 ? 0 : server->sessions);
+        return EXIT_DONE;
     }
-    json_decref(end);
-    return code;
+
+    if (server->state == SERVER_SILENT) return fail_for_silence(server, a, why);
+    judge_word(w, a, server->role, role_name(server->role));
+    return EXIT_DONE;
 }
 
 /* --- assertions about a znode --- */
 
-/* Returns the data in quotes, which the caller frees. If it contains zero bytes, control characters are escaped. */
+/* Returns the data in quotes, which the caller frees. If it is binary, control characters are escaped. */
 static char *data_text(struct slice data)
 {
     struct bytes b = {0};
     bytes_u8(&b, '\'');
-    if (data.len && memchr(data.p, 0, (size_t)data.len))
+    if (data.len && (memchr(data.p, 0, (size_t)data.len) || utf8_find_invalid(data.p, (size_t)data.len)))
         terminal_put(&b, data.p, (size_t)data.len);
     else
         bytes_put(&b, data.p, (size_t)data.len);
@@ -300,11 +308,26 @@ static char *data_text(struct slice data)
     return bytes_text(&b);
 }
 
+/* Does the same, but replaces the end of long data by its size. */
+static char *short_data_text(struct slice data)
+{
+    enum { SHOWN = 200 };
+    if (data.len <= SHOWN) return data_text(data);
+    char *begin = data_text(slice_of(data.p, SHOWN)), *text = xasprintf("%s... (%" PRId32 " bytes)", begin, data.len);
+    free(begin);
+    return text;
+}
+
+static struct slice expected_data(const struct condition *w)
+{
+    return w->data.len > 0 ? bytes_slice(&w->data) : SLICE_OF("");
+}
+
 static void judge_data(const struct condition *w, struct assertion *a, struct slice data)
 {
     if (slice_is_null(data)) data = slice_str(""); /* clients that create a znode without data send null */
-    a->is = data_text(data);
-    bool same = w->text && !w->value.is_absent && slice_equal(data, slice_str(w->text));
+    a->is = w->options.value_is_file ? short_data_text(data) : data_text(data);
+    bool same = w->text && !w->value.is_absent && slice_equal(data, expected_data(w));
     a->holds = !w->text || same == (w->relation == RELATION_EQUAL);
 }
 
@@ -315,37 +338,22 @@ static void judge_absent(const struct condition *w, struct assertion *a)
     a->holds = has_data && w->value.is_absent == (w->relation == RELATION_EQUAL);
 }
 
-static int check_znode(struct globals *g, struct condition *w, struct assertion *a, char **why)
+static int check_znode(struct condition *w, const struct cluster_status *cluster, struct assertion *a, char **why)
 {
-    int code;
-    json_t *end = ask_status(g, &code);
-    if (!end) return code;
-    bool children = strcmp(w->what, "children") == 0;
-    const struct cluster_status cluster = cluster_status_in(end);
-    const struct zk_reply *r = znode_read(&w->znode, &cluster, w->of, !children, w->until_us, why);
-    if (!r)
-        code = EXIT_FAILED;
-    else if (r->err == ZK_NO_NODE)
+    bool children = w->id == CONDITION_CHILDREN;
+    const struct zk_reply *r = znode_read(&w->znode, cluster, w->of, !children, w->until_us, why);
+    if (!r) return EXIT_FAILED;
+
+    if (r->err == ZK_NO_NODE)
         judge_absent(w, a);
     else if (children)
         judge_number(w, a, r->stat.num_children);
     else
         judge_data(w, a, r->data);
-    json_decref(end);
-    return code;
+    return EXIT_DONE;
 }
 
 /* --- assertions about what clients cost --- */
-
-/* Returns true if the condition has the same result for each number that is possible. */
-static bool is_decided(const struct condition *w, const struct usage_count *count)
-{
-    bool is_equality = w->relation == RELATION_EQUAL || w->relation == RELATION_OTHER;
-    if (is_equality)
-        return count->least == count->most || w->value.number < count->least || w->value.number > count->most;
-    return relation_holds(w->relation, count->least, w->value.number) ==
-           relation_holds(w->relation, count->most, w->value.number);
-}
 
 static void judge_count(const struct condition *w, struct assertion *a, const struct usage_count *count)
 {
@@ -354,136 +362,145 @@ static void judge_count(const struct condition *w, struct assertion *a, const st
     a->holds = relation_holds(w->relation, count->least, w->value.number);
     a->has_count = true;
     a->count = is_exact ? count->least : -1;
+    if (!is_exact) a->unknown = xstrdup(count->doubt);
+    if (count->hint && count->least >= w->value.number) a->hint = xstrdup(count->hint);
 
     bytes_printf(&is, "%s%" PRId64, is_exact ? "" : "at least ", count->least);
     if (!a->holds && count->examples) bytes_printf(&is, " (%s)", count->examples);
     a->is = bytes_text(&is);
 }
 
-static int check_usage(struct globals *g, struct condition *w, struct assertion *a, char **why)
+static int check_usage(struct globals *g, struct condition *w, const struct cluster_status *cluster,
+                       struct assertion *a, char **why)
 {
     struct cluster_handle ensemble;
-    int code;
-    json_t *end = ask_status(g, &code);
-    if (!end || (code = cluster_handle_locate(&ensemble, g)) != EXIT_DONE) {
-        json_decref(end);
-        return code;
-    }
+    int code = cluster_handle_locate(&ensemble, g);
+    if (code) return code;
 
-    const struct cluster_status cluster = cluster_status_in(end);
     struct usage_count count;
-    code = usage_count(&count, &w->filter, &ensemble.cluster, &cluster, why);
-    if (code == EXIT_DONE && !is_decided(w, &count)) {
+    code = usage_count(&count, &w->filter, &ensemble.cluster, cluster, why);
+    if (code == EXIT_DONE && !is_decided(w, count.least, count.most)) {
         *why =
             xasprintf("the condition cannot be checked, because the number of %s is unknown: %s", w->what, count.doubt);
+        a->is_transient = count.is_transient;
         code = EXIT_FAILED;
     }
     if (code == EXIT_DONE) judge_count(w, a, &count);
 
     usage_count_free(&count);
     cluster_handle_close(&ensemble);
+    return code;
+}
+
+/* --- the check for each condition --- */
+
+static int check_server(struct globals *g, struct condition *w, const struct cluster_status *cluster,
+                        struct assertion *a, char **why)
+{
+    const struct server_status *server = server_named(cluster, w->of);
+    if (!server) {
+        *why = xasprintf("there is no server %s", w->of);
+        return EXIT_REFUSED;
+    }
+    if (w->id != CONDITION_SESSIONS) return check_state(w, server, a, why);
+
+    w->filter = (struct usage_filter){USAGE_CONNECTION, .server = server->id};
+    return check_usage(g, w, cluster, a, why);
+}
+
+static int check(struct globals *g, struct condition *w, struct assertion *a, char **why)
+{
+    /* The event log can be read after the cluster has stopped. */
+    if (w->id == CONDITION_LEADER_CHANGES) return check_leader_changes(g, w, a, why);
+    if (w->id == CONDITION_OUTAGE || w->id == CONDITION_LAST_OUTAGE) return check_outage(g, w, a, why);
+
+    int code;
+    json_t *end = ask_status(g, &code);
+    if (!end) return code;
+
+    const struct cluster_status cluster = cluster_status_in(end);
+    if (w->kind->subject == SUBJECT_SERVER)
+        code = check_server(g, w, &cluster, a, why);
+    else if (w->kind->subject == SUBJECT_ZNODE)
+        code = check_znode(w, &cluster, a, why);
+    else if (w->kind->counts)
+        code = check_usage(g, w, &cluster, a, why);
+    else if (w->id == CONDITION_SERVING || w->id == CONDITION_RUNNING)
+        code = check_servers(w, &cluster, a, why);
+    else
+        code = check_leader(g, w, &cluster, a, why);
     json_decref(end);
     return code;
 }
 
 /* --- parsing --- */
 
-static const char *const relations[] = {[RELATION_EQUAL] = "=", [RELATION_OTHER] = "!=", [RELATION_LESS] = "<",
-                                        [RELATION_MOST] = "<=", [RELATION_MORE] = ">",   [RELATION_LEAST] = ">="};
-
-bool relation_parse(const char *text, enum relation *r)
+/* Reads the file that the value names. Returns NULL, or an error message that the caller frees. */
+static char *read_data(struct condition *w)
 {
-    for (enum relation i = RELATION_EQUAL; i <= RELATION_LEAST; i++) {
-        if (strcmp(text, relations[i]) != 0 && !(i == RELATION_EQUAL && strcmp(text, "==") == 0)) continue;
-        *r = i;
-        return true;
-    }
-    return false;
-}
+    enum { DATA_MOST_MB = 64 };
+    if (w->kind->type != VALUE_DATA || !w->text) return xstrdup("--file needs a condition such as: znode /a = FILE");
 
-static const char *relation_text(enum relation r)
-{
-    return relations[r];
-}
-
-bool relation_holds(enum relation r, int64_t is, int64_t wanted)
-{
-    switch (r) {
-    case RELATION_EQUAL: return is == wanted;
-    case RELATION_OTHER: return is != wanted;
-    case RELATION_LESS: return is < wanted;
-    case RELATION_MOST: return is <= wanted;
-    case RELATION_MORE: return is > wanted;
-    case RELATION_LEAST: return is >= wanted;
-    }
-    return false;
-}
-
-static const struct condition_kind kinds[] = {
-    {"leader-changes", false, VALUE_NUMBER, .check = check_leader_changes},
-    {"outage", false, VALUE_DURATION, .check = check_outage},
-    {"last-outage", false, VALUE_DURATION, .check = check_outage},
-    {"writes", false, VALUE_WRITES, .check = check_status},
-    {"serving", false, VALUE_NUMBER, .check = check_status},
-    {"running", false, VALUE_NUMBER, .check = check_status},
-    {"epoch", false, VALUE_NUMBER, .check = check_status},
-    {"leader", false, VALUE_LEADER, .check = check_leader},
-    {"state", true, VALUE_STATE, .check = check_state},
-    {"role", true, VALUE_ROLE, .check = check_state},
-    {"sessions", true, VALUE_NUMBER, .check = check_state},
-    {"znode", true, VALUE_DATA, .check = check_znode},
-    {"children", true, VALUE_NUMBER, .check = check_znode},
-    {"watches", false, VALUE_NUMBER, check_usage, USAGE_WATCH},
-    {"ephemerals", false, VALUE_NUMBER, check_usage, USAGE_EPHEMERAL},
-    {"requests", false, VALUE_NUMBER, check_usage, USAGE_REQUESTS},
-};
-
-static const struct condition_kind *kind_named(const char *name)
-{
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        if (strcmp(kinds[i].name, name) == 0) return &kinds[i];
-    }
-    return NULL;
+    int error = file_read(&w->data, w->text, (size_t)DATA_MOST_MB << 20);
+    if (error == EFBIG) return xasprintf("%s is larger than %d MB", w->text, DATA_MOST_MB);
+    return error ? xasprintf("cannot read %s: %s", w->text, strerror(error)) : NULL;
 }
 
 static bool read_value(struct condition *w, char **why)
 {
     enum value_type type = w->kind->type;
-    bool is_ordered = type == VALUE_NUMBER || type == VALUE_DURATION;
-    if (!is_ordered && w->relation != RELATION_EQUAL && w->relation != RELATION_OTHER)
+    if (!relation_applies(w->relation, type)) {
         *why = xasprintf("%s can be compared only with = or !=, not with %s", w->what, relation_text(w->relation));
-    else if (w->text)
+    } else if (w->options.value_is_file) {
+        *why = read_data(w);
+    } else if (w->text) {
         *why = value_parse(&w->value, type, w->text);
-    else if (type != VALUE_DATA)
+        bytes_printf(&w->data, "%s", w->text);
+    } else if (type != VALUE_DATA) {
         *why = xasprintf("%s needs a value, for example: assert %s%s%s = %s", w->what, w->what, w->of ? " " : "",
                          w->of ? w->of : "", value_example(type));
+    }
     return !*why;
+}
+
+/* Finds the row with this name. Returns false with *why if there is none. */
+static bool read_name(struct condition *w, const char *name, char **why)
+{
+    const char *names[CONDITIONS + 1] = {NULL};
+    for (w->id = 0; w->id < CONDITIONS; w->id++) {
+        w->kind = &condition_rows[w->id];
+        w->what = names[w->id] = w->kind->name;
+        if (strcmp(w->what, name) == 0) return true;
+    }
+
+    const char *near = nearest_word(name, names);
+    *why = near ? xasprintf("unknown condition '%s'; did you mean %s?", name, near)
+                : xasprintf("unknown condition '%s'", name);
+    return false;
 }
 
 static bool parse_condition(struct condition *w, int argc, char **argv, char **why)
 {
-    const struct condition_kind *kind = w->kind = argc > 0 ? kind_named(argv[0]) : NULL;
-    if (!kind) {
-        const char *names[sizeof kinds / sizeof *kinds + 1] = {NULL};
-        for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) names[i] = kinds[i].name;
-        const char *near = argc > 0 ? nearest_word(argv[0], names) : NULL;
-        *why = xasprintf("%s%s%s%s%s%s", argc > 0 ? "unknown condition '" : "a condition is missing",
-                         argc > 0 ? argv[0] : "", argc > 0 ? "'" : "", near ? "; did you mean " : "", near ? near : "",
-                         near ? "?" : "");
+    if (argc == 0) {
+        *why = xstrdup("a condition is missing");
         return false;
     }
-    w->what = kind->name;
+    if (!read_name(w, argv[0], why)) return false;
+
+    const struct condition_row *kind = w->kind;
     int at = 1;
-    if (kind->of && at == argc) {
-        *why = xasprintf("%s needs %s", w->what, kind->check == check_znode ? "the path of a znode" : "a server");
+    if (kind->subject && at == argc) {
+        *why = xasprintf("%s needs %s", w->what, kind->subject == SUBJECT_ZNODE ? "the path of a znode" : "a server");
         return false;
     }
-    if (kind->of) w->of = argv[at++];
-    if (kind->check == check_znode && (*why = value_check_path(w->of))) return false;
+    if (kind->subject) w->of = argv[at++];
+    if (kind->subject == SUBJECT_ZNODE && (*why = value_check_path(w->of))) return false;
+
     w->filter.counts = kind->counts;
     w->filters = argv + at;
     for (; kind->counts && at < argc && is_usage_filter(argv[at]); w->n_filters++)
         if ((*why = usage_filter_take(&w->filter, argv[at++]))) return false;
+
     if (at < argc && relation_parse(argv[at], &w->relation)) {
         at++;
         w->text = at < argc ? argv[at] : NULL;
@@ -508,7 +525,15 @@ void assertion_free(struct assertion *a)
 {
     free(a->text);
     free(a->is);
+    free(a->unknown);
+    free(a->hint);
     *a = (struct assertion){0};
+}
+
+char *assertion_failure(const struct assertion *a)
+{
+    if (a->hint) return xasprintf("%s; it is %s. %s", a->text, a->is, a->hint);
+    return xasprintf("%s; it is %s", a->text, a->is);
 }
 
 json_t *assertion_json(const struct assertion *a)
@@ -516,12 +541,14 @@ json_t *assertion_json(const struct assertion *a)
     json_t *line =
         json_pack("{s:o, s:b, s:o}", "assert", word_json(a->text), "holds", a->holds, "is", word_json(a->is));
     if (a->has_count) json_object_set_new(line, "count", a->count < 0 ? json_null() : json_integer(a->count));
+    if (a->unknown) json_object_set_new(line, "unknown", word_json(a->unknown));
     return line;
 }
 
-struct condition *condition_parse(int argc, char **argv, char **why)
+struct condition *condition_parse(int argc, char **argv, struct condition_options options, char **why)
 {
     struct condition *w = xcalloc(1, sizeof *w);
+    w->options = options;
     if (parse_condition(w, argc, argv, why)) return w;
     condition_free(w);
     return NULL;
@@ -530,6 +557,7 @@ struct condition *condition_parse(int argc, char **argv, char **why)
 void condition_free(struct condition *w)
 {
     znode_reader_close(&w->znode);
+    bytes_free(&w->data);
     free(w);
 }
 
@@ -539,7 +567,10 @@ char *condition_text(const struct condition *w)
     bytes_printf(&b, "%s", w->what);
     if (w->of) bytes_printf(&b, " %s", w->of);
     for (int i = 0; i < w->n_filters; i++) bytes_printf(&b, " %s", w->filters[i]);
-    if (w->text) bytes_printf(&b, " %s %s", relation_text(w->relation), w->text);
+
+    char *data = w->options.value_is_file ? short_data_text(expected_data(w)) : NULL;
+    if (w->text) bytes_printf(&b, " %s %s", relation_text(w->relation), data ? data : w->text);
+    free(data);
     return bytes_text(&b);
 }
 
@@ -547,7 +578,10 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
 {
     *a = (struct assertion){.text = condition_text(w)};
     w->until_us = until_us;
-    int code = w->kind->check(g, w, a, why);
-    if (code) assertion_free(a);
+    int code = check(g, w, a, why);
+    if (code == EXIT_FAILED && *why) {
+        a->is = xstrdup("unknown");
+        a->unknown = xstrdup(*why);
+    }
     return code;
 }

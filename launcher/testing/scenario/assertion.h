@@ -7,20 +7,23 @@
 #include "client/zk.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/cluster_status.h"
-
-/* The relation between the actual and the expected value. */
-enum relation { RELATION_EQUAL, RELATION_OTHER, RELATION_LESS, RELATION_MOST, RELATION_MORE, RELATION_LEAST };
-
-/* Parses "=", "==", "!=", "<", "<=", ">" or ">=". Returns false for other text. */
-bool relation_parse(const char *text, enum relation *r);
-bool relation_holds(enum relation r, int64_t is, int64_t wanted);
+#include "launcher/testing/scenario/condition_rows.h"
 
 /* A condition, which can be checked several times. */
 struct condition;
 
+struct condition_options {
+    bool value_is_file; /* the value names a file that contains the data of a znode */
+    bool needs_exact;   /* a range is unknown, even if each number in it gives the same result */
+};
+
+/* The row of the option --file. */
+#define OPT_VALUE_IS_FILE(TO)                                                                                          \
+    OPT_FLAG("file", TO, "compare a znode with the bytes of the file VALUE; - is standard input")
+
 /* Parses the arguments of `assert`: what, relation and value. The condition borrows them. Returns NULL with *why, which
  * the caller frees, if they are malformed. */
-struct condition *condition_parse(int argc, char **argv, char **why);
+struct condition *condition_parse(int argc, char **argv, struct condition_options options, char **why);
 void condition_free(struct condition *w);
 /* Returns the complete condition, including a relation that was omitted: "leader-changes = 1". The caller frees it. */
 char *condition_text(const struct condition *w);
@@ -32,14 +35,21 @@ struct assertion {
     bool holds;
     bool has_count; /* the condition counts watches, ephemerals or requests */
     int64_t count;  /* their number; -1 if only its range is known */
+    char *unknown;  /* why the exact value is unknown, or NULL */
+    bool
+        is_transient; /* the value may be known in a moment, because it lacks only the answer of a server or a client */
+    char *hint;       /* a likely cause of a false condition and its remedy, or NULL */
 };
 void assertion_free(struct assertion *a);
+/* Returns the message for a false condition, which the caller frees: "watches = 0; it is 1 (data /a)". */
+char *assertion_failure(const struct assertion *a);
 /* Returns the object that --json prints, a new reference. */
 json_t *assertion_json(const struct assertion *a);
 
 /* Checks the condition. A znode must be read until until_us, by the clock of events (os/clock.h). Returns EXIT_DONE
  * with the result in *a, or an exit code with *why, which the caller frees; *why is NULL if a message was printed.
- * After EXIT_FAILED, a later check can be successful. */
+ * EXIT_FAILED with *why means that the value is unknown, and a later check can be successful. In each case, the caller
+ * calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
 
 /* --- for assertion.c: reads znodes, with one client session for all reads (assertion_znode.c) --- */

@@ -12,28 +12,17 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/system/exits.h"
-#include "launcher/testing/scenario/assertion_value.h"
+#include "launcher/testing/scenario/condition_rows.h"
 #include "wire/proto.h"
 
 /* --- filters --- */
 
-/* Returns the name of the type with this bit of usage_filter.types; NULL after the last one. */
-static const char *type_name(enum usage_kind counts, size_t bit)
+/* Returns the bit of a type in usage_filter.types; 0 if there is none with this name. */
+static uint32_t type_named(enum usage_kind counts, const char *name)
 {
-    if (counts == USAGE_WATCH) return bit < WATCH_KINDS ? watch_kind_name((enum watch_kind)bit) : NULL;
-    return counts == USAGE_REQUESTS && request_op_at(bit) != OP_ERROR ? request_op_word(request_op_at(bit)) : NULL;
-}
-
-/* Returns the bits of a type or of a group of types; 0 if there is none with this name. */
-static uint32_t types_named(enum usage_kind counts, const char *name)
-{
-    uint32_t types = 0;
-    for (size_t bit = 0; type_name(counts, bit); bit++) {
-        const char *group = request_op_writes(request_op_at(bit)) ? "write" : "read";
-        bool is_in_group = counts == USAGE_REQUESTS && strcmp(name, group) == 0;
-        if (is_in_group || strcmp(name, type_name(counts, bit)) == 0) types |= UINT32_C(1) << bit;
-    }
-    return types;
+    for (size_t i = 0; filter_type_at(counts, i).name; i++)
+        if (strcmp(name, filter_type_at(counts, i).name) == 0) return UINT32_C(1) << i;
+    return 0;
 }
 
 static char *take_types(struct usage_filter *f, const char *list)
@@ -41,12 +30,11 @@ static char *take_types(struct usage_filter *f, const char *list)
     struct bytes why = {0};
     char *copy = xstrdup(list), *rest = copy;
     for (const char *name; !why.len && (name = strsep(&rest, ","));) {
-        f->types |= types_named(f->counts, name);
-        if (types_named(f->counts, name)) continue;
-        bytes_printf(&why, "unknown type '%s'; the types are %s", name,
-                     f->counts == USAGE_WATCH ? "" : "read, write, ");
-        for (size_t bit = 0; type_name(f->counts, bit); bit++)
-            bytes_printf(&why, "%s%s", bit ? ", " : "", type_name(f->counts, bit));
+        f->types |= type_named(f->counts, name);
+        if (type_named(f->counts, name)) continue;
+        bytes_printf(&why, "unknown type '%s'; the types are ", name);
+        for (size_t i = 0; filter_type_at(f->counts, i).name; i++)
+            bytes_printf(&why, "%s%s", i ? ", " : "", filter_type_at(f->counts, i).name);
     }
     free(copy);
     return why.len ? bytes_text(&why) : NULL;
@@ -74,24 +62,28 @@ bool is_usage_filter(const char *word)
     return *word == '/' || strchr(word, ':');
 }
 
+static char *repeated(const char *word)
+{
+    return xasprintf("'%s' is the second filter of its kind; a condition can have only one", word);
+}
+
 char *usage_filter_take(struct usage_filter *f, const char *word)
 {
-    const struct client_word client = client_word_of(word);
-    bool is_path = *word == '/';
-    bool is_type = f->counts != USAGE_EPHEMERAL && strncmp(word, "type:", strlen("type:")) == 0;
-    bool is_mark = f->counts == USAGE_REQUESTS && strncmp(word, "since:", strlen("since:")) == 0;
+    const char *value;
+    switch (filter_of_word(f->counts, word, &value)) {
+    case FILTER_PATH: return f->path ? repeated(word) : take_path(f, value);
+    case FILTER_SESSION:
+    case FILTER_OWNER:
+    case FILTER_CLIENT: return f->client.by ? repeated(word) : take_client(f, client_word_of(word));
+    case FILTER_TYPE: return f->types ? repeated(word) : take_types(f, value);
+    case FILTER_SINCE: return f->mark ? repeated(word) : request_mark_check(f->mark = value);
+    case FILTERS: break;
+    }
 
-    bool is_repeated =
-        (is_path && f->path) || (client.by && f->client.by) || (is_type && f->types) || (is_mark && f->mark);
-    if (is_repeated) return xasprintf("'%s' is the second filter of its kind; a condition can have only one", word);
-
-    if (is_path) return take_path(f, word);
-    if (client.by) return take_client(f, client);
-    if (is_type) return take_types(f, word + strlen("type:"));
-    if (is_mark) return request_mark_check(f->mark = word + strlen("since:"));
-    return xasprintf("unknown filter '%s'; this condition accepts /PATH, session:ID, owner:PATH, client:PID%s%s", word,
-                     f->counts != USAGE_EPHEMERAL ? ", type:TYPE" : "",
-                     f->counts == USAGE_REQUESTS ? ", since:MARK" : "");
+    struct bytes why = {0};
+    bytes_printf(&why, "unknown filter '%s'; this condition accepts ", word);
+    filters_put(&why, f->counts);
+    return bytes_text(&why);
 }
 
 /* --- the selected clients --- */
@@ -105,6 +97,9 @@ struct counting {
     struct request_counts counts;
     int64_t session;       /* the selected one; 0 if the filter does not select a single session */
     struct map of_process; /* session -> enum match, as a pointer, for client:PID and client:NAME */
+    struct filter_type types[32]; /* the selected ones */
+    size_t n_types;
+    struct map checked; /* the keys of watch_key() for which a client has sent checkWatches */
     struct usage_count *result;
     struct usage_list counted; /* the examples; only text and number are set */
 };
@@ -131,7 +126,8 @@ static bool find_clients(struct counting *c)
         exists |= learn_process(c, process->session, process->number, (const char *)process->text.p);
     if (!c->session) return exists;
     return exists || usage_list_of(&c->counts.requests, c->session).n > 0 ||
-           usage_list_of(&c->sessions.ephemerals, c->session).n > 0;
+           usage_list_of(&c->sessions.ephemerals, c->session).n > 0 ||
+           usage_list_of(&c->sessions.live, c->session).n > 0;
 }
 
 static enum match match_session(const struct counting *c, int64_t session)
@@ -156,34 +152,89 @@ static void doubt(struct counting *c, int64_t more, char *reason)
 {
     struct usage_count *r = c->result;
     r->most = more > INT64_MAX - r->most ? INT64_MAX : r->most + more;
-    if (r->doubt)
+    if (r->doubt && !r->is_transient) {
         free(reason);
-    else
-        r->doubt = reason;
+        return;
+    }
+    free(r->doubt);
+    r->doubt = reason;
+    r->is_transient = false;
 }
 
-/* Matches the paths of an item, which are several for a multi. *shown is the path for the examples. */
-static enum match match_path(const struct usage_filter *f, const struct usage_item *item, struct slice *shown)
+/* Removes the upper limit, for a reason that can end in a moment. Takes ownership of the reason. */
+static void doubt_for_now(struct counting *c, char *reason)
 {
-    enum match match = MATCH_NO;
-    const char *path = (const char *)item->text.p, *end = path + item->text.len;
-    *shown = slice_str(path);
-    if (!f->path) return MATCH_YES;
+    struct usage_count *r = c->result;
+    r->most = INT64_MAX;
+    if (r->doubt) {
+        free(reason);
+        return;
+    }
+    r->doubt = reason;
+    r->is_transient = true;
+}
 
-    for (; path < end; path += strlen(path) + 1) {
-        *shown = slice_str(path);
-        if (path_is_within(*shown, slice_str(f->path))) return MATCH_YES;
-        if ((item->flags & USAGE_SHORTENED) && path_is_within(slice_str(f->path), *shown)) match = MATCH_MAYBE;
+static void doubt_release(struct counting *c)
+{
+    doubt(c, INT64_MAX,
+          xstrdup("another release of pseudo-cluster has started the cluster; restart it with `down` and `up`"));
+}
+
+static void doubt_listing(struct counting *c, const struct server_listing *l)
+{
+    if (l->state != LISTING_PAUSED && l->state != LISTING_FAILED) return;
+    bool is_paused = l->server->state == SERVER_PAUSED;
+    doubt_for_now(c, xasprintf("%s %s", l->server->name, is_paused ? "is paused" : "did not list its clients"));
+}
+
+/* Returns true if the filter selects the type of an item, or that of one of its operations. `read` and `write` apply to
+ * the whole request. */
+static bool has_type(const struct counting *c, int of_item, int of_part)
+{
+    for (const struct filter_type *t = c->types; t < c->types + c->n_types; t++) {
+        bool is_selected = t->selects == SELECTS_ONE_TYPE
+                               ? t->type == of_item || t->type == of_part
+                               : request_op_writes(of_item) == (t->selects == SELECTS_WRITES);
+        if (is_selected) return true;
+    }
+    return c->n_types == 0;
+}
+
+/* Matches the type and the path of an item. In a multi, one operation must match both. *shown is the path for messages.
+ */
+static enum match match_item(const struct counting *c, const struct usage_item *item, struct slice *shown)
+{
+    const char *top = c->filter->path;
+    *shown = item->text;
+    if (item->text.len == 0) return !top && has_type(c, item->type, item->type) ? MATCH_YES : MATCH_NO;
+
+    enum match match = MATCH_NO;
+    struct usage_part part;
+    for (struct slice rest = item->text; match != MATCH_YES && usage_part_next(&rest, item->type, &part);) {
+        bool is_within = !top || path_is_within(part.path, slice_str(top));
+        bool may_be_within = top && (item->flags & USAGE_SHORTENED) && path_is_within(slice_str(top), part.path);
+        if (!has_type(c, item->type, part.type) || (!is_within && !may_be_within)) continue;
+        match = is_within ? MATCH_YES : MATCH_MAYBE;
+        *shown = part.path;
     }
     return match;
 }
 
-static bool has_type(const struct usage_filter *f, const struct usage_item *item)
+static uint64_t watch_key(const struct usage_item *item)
 {
-    size_t bit = f->counts == USAGE_WATCH ? (size_t)item->type : 0;
-    if (!f->types) return true;
-    while (f->counts == USAGE_REQUESTS && request_op_at(bit) != item->type && type_name(f->counts, bit)) bit++;
-    return f->types >> bit & 1;
+    return hash_bytes(hash_u64((uint64_t)item->session), item->text.p, (size_t)item->text.len);
+}
+
+/* Sets the hint if a correct client can have this watch. */
+static void explain_watch(struct counting *c, const struct usage_item *watch)
+{
+    if (map_get(&c->checked, watch_key(watch)))
+        c->result->hint = "The client has sent checkWatches for a watched path. Java's removeWatches and Curator's "
+                          "close() send only this request, which leaves the watch on the server. To count only real "
+                          "leaks, make the client reconnect first (`drop-clients`), or call removeAllWatches";
+    else if (!c->result->hint && slice_equal(watch->text, SLICE_OF("/zookeeper/config")))
+        c->result->hint = "Each Curator client watches /zookeeper/config. To leave that watch out, add the path of "
+                          "your znodes to the condition";
 }
 
 static void add_example(struct counting *c, const struct usage_item *item, struct slice path)
@@ -206,8 +257,8 @@ static void add_example(struct counting *c, const struct usage_item *item, struc
 static void count_item(struct counting *c, const struct usage_item *item)
 {
     struct slice shown;
-    enum match session = match_session(c, item->session), path = match_path(c->filter, item, &shown);
-    if (session == MATCH_NO || path == MATCH_NO || !has_type(c->filter, item)) return;
+    enum match session = match_session(c, item->session), path = match_item(c, item, &shown);
+    if (session == MATCH_NO || path == MATCH_NO) return;
 
     if (session == MATCH_MAYBE) {
         doubt(c, item->number,
@@ -216,12 +267,13 @@ static void count_item(struct counting *c, const struct usage_item *item)
     } else if (path == MATCH_MAYBE) {
         doubt(c, item->number,
               xasprintf("the clients have used so many paths that a server has counted requests only for %.*s as a "
-                        "whole; use that path, or run `reset`",
+                        "whole; use that path, or count from a later mark",
                         SLICE_ARG(shown)));
     } else {
         c->result->least += item->number;
         if (c->result->most < INT64_MAX) c->result->most += item->number;
         add_example(c, item, shown);
+        if (c->filter->counts == USAGE_WATCH) explain_watch(c, item);
     }
 }
 
@@ -231,12 +283,20 @@ static bool has_other_servers(const struct cluster_status *status)
     return status->attached || status->voters > (int64_t)status->n;
 }
 
-static void count_requests(struct counting *c)
+static void count_requests(struct counting *c, struct counts_check check)
 {
+    if (check.is_other_release) {
+        doubt_release(c);
+        return;
+    }
     usage_each(item, &c->counts.requests) count_item(c, item);
 
     const struct connection *only = selected_connection(c);
-    if (only && only->is_first && connection_is_counted(only, &c->counts)) return;
+    bool has_one_server = only && only->is_first && only->at->state == LISTING_COMPLETE;
+    if (has_one_server && connection_is_counted(only, &c->counts)) return;
+
+    if (check.unconfirmed)
+        doubt_for_now(c, xasprintf("%s has not confirmed that it has counted all requests", check.unconfirmed->name));
     if (has_other_servers(c->status))
         doubt(c, INT64_MAX, xstrdup("servers that pseudo-cluster has not started do not count requests"));
     usage_each(gap, &c->counts.uncounted)
@@ -253,24 +313,67 @@ static bool is_complete(const struct sessions *s, int64_t server)
     return false;
 }
 
+/* Returns the listing of the leader. Without one, widens the range and returns NULL. */
+static const struct server_listing *need_leader(struct counting *c)
+{
+    const struct server_listing *leader = sessions_of_leader(&c->sessions);
+    if (!leader)
+        doubt_for_now(
+            c, xstrdup(
+                   c->status->leader
+                       ? "the leader did not list its sessions; Apache ZooKeeper needs `dump` in 4lw.commands.whitelist"
+                       : "there is no leader"));
+    return leader;
+}
+
+/* Returns true if the session belongs to a client, and the filter may select it. */
+static bool may_select(const struct counting *c, int64_t session)
+{
+    return match_session(c, session) != MATCH_NO && usage_list_of(&c->counts.own, session).n == 0;
+}
+
+/* No server has the watches of a client that is between two connections, but the client will restore them. */
+static void doubt_disconnected(struct counting *c)
+{
+    struct map connected = {0};
+    connections_each(connection, &c->sessions) map_put(&connected, (uint64_t)connection->session, c);
+
+    const struct server_listing *leader = need_leader(c);
+    usage_each(item, &c->sessions.live) {
+        bool is_live = (item->flags & USAGE_LOCAL) || (leader && item->server == leader->server->id);
+        if (is_live && may_select(c, item->session) && !map_get(&connected, (uint64_t)item->session))
+            doubt_for_now(c,
+                          xasprintf("the session 0x%" PRIx64 " is alive, but its client is not connected; wait until "
+                                                             "it reconnects or expires, or select another client",
+                                    (uint64_t)item->session));
+    }
+    map_free(&connected);
+}
+
 static void count_watches(struct counting *c)
 {
     const struct sessions *s = &c->sessions;
+    if (s->is_other_release) doubt_release(c);
+    usage_each(item, &c->counts.requests)
+        if (item->type == OP_CHECK_WATCHES) map_put(&c->checked, watch_key(item), c);
     usage_each(item, &s->watches)
         if (!c->filter->types || is_complete(s, item->server)) count_item(c, item);
 
-    connections_each(connection, s)
-        if (connection->at->state != LISTING_COMPLETE && match_session(c, connection->session) != MATCH_NO)
+    connections_each(connection, s) {
+        if (!may_select(c, connection->session)) continue;
+        if (connection->at->state != LISTING_COMPLETE)
             doubt(c, INT64_MAX,
                   xasprintf("a client is connected to %s, which lists only its data watches, like Apache ZooKeeper",
                             connection->at->server->name));
+        if (connection->is_restoring)
+            doubt_for_now(c, xasprintf("the session 0x%" PRIx64
+                                       " has reconnected, but may not have restored its watches yet",
+                                       (uint64_t)connection->session));
+    }
 
     if (selected_connection(c)) return;
-    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++)
-        if (l->state == LISTING_PAUSED || l->state == LISTING_FAILED)
-            doubt(c, INT64_MAX,
-                  xasprintf("%s %s", l->server->name,
-                            l->state == LISTING_PAUSED ? "is paused" : "did not list its clients"));
+    for (size_t i = 0; i < s->n_listings; i++) doubt_listing(c, &s->listings[i]);
+    doubt_disconnected(c);
     if (has_other_servers(c->status))
         doubt(c, INT64_MAX, xstrdup("servers that pseudo-cluster has not started do not list all watches"));
 }
@@ -278,16 +381,26 @@ static void count_watches(struct counting *c)
 /* Only the leader is sure to have applied each write that was acknowledged. */
 static void count_ephemerals(struct counting *c)
 {
-    const struct server_listing *leader = sessions_of_leader(&c->sessions);
-    if (!leader) {
-        doubt(c, INT64_MAX,
-              xstrdup(c->status->leader ? "the leader did not list them; Apache ZooKeeper needs `dump` in "
-                                          "4lw.commands.whitelist"
-                                        : "there is no leader"));
-        return;
-    }
+    const struct server_listing *leader = need_leader(c);
+    if (!leader) return;
     usage_each(item, &c->sessions.ephemerals)
         if (item->server == leader->server->id) count_item(c, item);
+}
+
+static void count_connections(struct counting *c)
+{
+    const struct sessions *s = &c->sessions;
+    connections_each(connection, s) {
+        bool is_client = !connection->is_own && may_select(c, connection->session);
+        if (is_client && connection->at->server->id == c->filter->server) c->result->least++;
+    }
+    c->result->most = c->result->least;
+
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++) {
+        if (l->server->id != c->filter->server) continue;
+        doubt_listing(c, l);
+        if (l->server->state == SERVER_UNREACHABLE) doubt_for_now(c, xasprintf("%s is unreachable", l->server->name));
+    }
 }
 
 /* --- the result --- */
@@ -329,22 +442,40 @@ static char *no_client_text(struct client_word client, const char *call)
                      client.value, call);
 }
 
+/* Counts the requests after the mark of the filter, or all of them. Returns an exit code. */
+static int read_and_count_requests(struct counting *c, const struct cluster *cluster, char **why)
+{
+    const struct counts_check check = sessions_check_counts(cluster, c->status);
+    request_counts_free(&c->counts);
+    if (!c->filter->mark)
+        request_counts_read(&c->counts, c->status->dir);
+    else if (request_counts_read_since(&c->counts, c->status->dir, c->filter->mark, why) != 0)
+        return EXIT_REFUSED;
+
+    count_requests(c, check);
+    return EXIT_DONE;
+}
+
 int usage_count(struct usage_count *count, const struct usage_filter *f, const struct cluster *cluster,
                 const struct cluster_status *status, char **why)
 {
     struct counting c = {.filter = f, .status = status, .result = count};
     int exit = EXIT_DONE;
     *count = (struct usage_count){0};
-    if (f->client.by || f->counts != USAGE_REQUESTS) sessions_read(&c.sessions, cluster, status);
-    if (f->client.by || f->counts == USAGE_REQUESTS) request_counts_read(&c.counts, status->dir);
+    for (size_t i = 0; f->types >> i; i++)
+        if (f->types >> i & 1) c.types[c.n_types++] = filter_type_at(f->counts, i);
+    if (f->client.by || f->counts != USAGE_REQUESTS) {
+        sessions_read(&c.sessions, cluster, status);
+        request_counts_read(&c.counts, status->dir);
+    }
 
     if (f->client.by && !find_clients(&c)) {
         *why = no_client_text(f->client, cluster->call);
         exit = EXIT_FAILED;
-    } else if (f->mark && request_counts_subtract(&c.counts, status->dir, f->mark, why) != 0) {
-        exit = EXIT_REFUSED;
     } else if (f->counts == USAGE_REQUESTS) {
-        count_requests(&c);
+        exit = read_and_count_requests(&c, cluster, why);
+    } else if (f->counts == USAGE_CONNECTION) {
+        count_connections(&c);
     } else if (f->counts == USAGE_WATCH) {
         count_watches(&c);
     } else {
@@ -354,6 +485,7 @@ int usage_count(struct usage_count *count, const struct usage_filter *f, const s
 
     usage_list_free(&c.counted);
     map_free(&c.of_process);
+    map_free(&c.checked);
     request_counts_free(&c.counts);
     sessions_free(&c.sessions);
     return exit;

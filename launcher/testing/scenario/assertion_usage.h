@@ -1,4 +1,5 @@
-/* The conditions `watches`, `ephemerals` and `requests`, for assertion.c: their filters, and what they count. */
+/* The conditions `watches`, `ephemerals`, `requests` and `sessions`, for assertion.c: their filters, and what they
+ * count. */
 #ifndef LAUNCHER_ASSERTION_USAGE_H
 #define LAUNCHER_ASSERTION_USAGE_H
 
@@ -6,10 +7,11 @@
 
 /* Set `counts`, and initialise the other members with zeros, which selects everything. The texts are borrowed. */
 struct usage_filter {
-    enum usage_kind counts; /* USAGE_WATCH, USAGE_EPHEMERAL or USAGE_REQUESTS */
+    enum usage_kind counts; /* USAGE_WATCH, USAGE_EPHEMERAL, USAGE_REQUESTS or USAGE_CONNECTION */
+    int64_t server;         /* USAGE_CONNECTION: its id */
     const char *path;       /* this znode and its descendants */
     struct client_word client;
-    uint32_t types;   /* a bit for each enum watch_kind, or for each index of request_op_at() */
+    uint32_t types;   /* a bit for each index of filter_type_at() */
     const char *mark; /* only the requests after this mark */
 };
 
@@ -22,6 +24,8 @@ char *usage_filter_take(struct usage_filter *f, const char *word);
 struct usage_count {
     int64_t least, most; /* most is INT64_MAX if it has no known limit */
     char *doubt;         /* why the two differ, or NULL */
+    bool is_transient;   /* each reason for that can end in a moment */
+    const char *hint;    /* why a correct client may have the counted items, or NULL */
     char *examples;      /* the most frequent of the counted items: "get /a: 10, list /b: 2"; or NULL */
 };
 

@@ -17,22 +17,19 @@ const char *writes_name(bool are_available)
 
 /* --- words of an enum --- */
 
-enum { WORDS_MOST = SERVER_STATES };
-
-/* Returns the word for a number below WORDS_MOST, or NULL if a status never has this value. */
-static const char *word_of(enum value_type type, int number)
+const char *value_word(enum value_type type, int number)
 {
     if (type == VALUE_WRITES) return number <= 1 ? writes_name(number) : NULL;
     if (type == VALUE_ROLE) return number <= ROLE_STANDALONE ? role_name((enum role)number) : NULL;
-    return number != SERVER_UP ? server_state_name((enum server_state)number) : NULL;
+    return type == VALUE_STATE && number != SERVER_UP ? server_state_name((enum server_state)number) : NULL;
 }
 
 static char *parse_word(struct value *v, enum value_type type, const char *text)
 {
-    const char *words[WORDS_MOST + 1] = {NULL};
+    const char *words[VALUE_WORDS_MOST + 1] = {NULL};
     size_t n = 0;
-    for (int number = 0; number < WORDS_MOST; number++) {
-        const char *word = word_of(type, number);
+    for (int number = 0; number < VALUE_WORDS_MOST; number++) {
+        const char *word = value_word(type, number);
         v->number = number;
         if (word && strcmp(word, text) == 0) return NULL;
         if (word) words[n++] = word;

@@ -29,6 +29,10 @@ struct value {
 
 /* Parses a value. Returns NULL, or an error message that the caller frees. */
 char *value_parse(struct value *v, enum value_type type, const char *text);
+/* Returns the word for a value.number below VALUE_WORDS_MOST. Returns NULL if a status never has this value, or if the
+ * type is no enum. */
+enum { VALUE_WORDS_MOST = SERVER_STATES };
+const char *value_word(enum value_type type, int number);
 /* Returns a valid text for an error message. */
 const char *value_example(enum value_type type);
 /* Returns true if the server has this state, with the details that the value names. */

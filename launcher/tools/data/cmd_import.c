@@ -112,7 +112,8 @@ static int authenticate(struct zk *zk, const char *const *auths, size_t n, char 
 static int import_by_client(struct file_import *job, const char *connect, bool *whole_state, char **why)
 {
     const char *problem = NULL;
-    struct zk_config config = {.hosts = connect, .tls = cluster_tls(&job->ensemble.cluster), .timeout = SESSION_MS};
+    struct zk_config config = {
+        .hosts = connect, .tls = cluster_tls(&job->ensemble.cluster), .timeout = SESSION_MS, .own = true};
     struct zk *zk = zk_open(&config, &problem);
     if (!zk) {
         *why = xasprintf("cannot connect to %s: %s", connect, problem);

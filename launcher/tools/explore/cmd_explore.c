@@ -117,7 +117,7 @@ static void take_condition(char *text, char **why)
     int n = 0;
     for (char *word; n < CONDITION_WORDS && (word = strsep(&text, " "));)
         if (*word) given.until[n++] = word;
-    struct condition *c = condition_parse(n, given.until, why);
+    struct condition *c = condition_parse(n, given.until, (struct condition_options){0}, why);
     if (c) condition_free(c);
     given.explore.setup.until = given.until;
 }

@@ -12,8 +12,10 @@ struct count_file {
     int fd;
     uint8_t *mapped;    /* NULL until the file is open */
     size_t used, size;  /* the bytes of the records, and of the file */
+    size_t segment_at;  /* the offset of the last segment */
+    int64_t marks;      /* the number of marks before that segment */
     bool has_failed;    /* the file is full or cannot be written, so nothing more is counted */
-    struct map index;   /* hash of session, type and paths -> the struct usage_record that this process has added */
+    struct map index;   /* hash of session, type and paths -> the struct usage_record of this process and segment */
     struct bytes paths; /* reused */
 };
 
@@ -22,7 +24,7 @@ void count_file_add_request(struct count_file *f, int64_t session, int32_t op, s
 /* Appends a record of another kind. */
 void count_file_append(struct count_file *f, struct usage_record record, struct slice text);
 /* Creates the file USAGE_UNCOUNTED if counting has failed. Returns false with errno if it cannot be created. */
-bool count_file_report_failure(const struct count_file *f);
+bool count_file_report_failure(struct count_file *f);
 void count_file_close(struct count_file *f);
 
 /* Opens the file with this prefix and suffix like open(2), and creates it and USAGE_FOLDER if they are missing. */

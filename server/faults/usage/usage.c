@@ -30,6 +30,8 @@ struct usage_link {
     } state;
     bool is_own;   /* of the launcher */
     bool is_first; /* it has created its session */
+    bool is_restoring; /* see USAGE_RESTORING */
+    int64_t active_us; /* while it is restoring: the time of its last frame */
     int64_t session;
     struct socket_search search; /* for its process; in LINK_IS_COUNTED */
 };
@@ -114,7 +116,24 @@ static void take_connect(struct usage_link *link, struct slice frame)
     *link = (struct usage_link){.state = LINK_IS_CONNECTED,
                                 .is_own = connect_is_of_launcher(frame),
                                 .is_first = connect.session_id == 0,
+                                .is_restoring = connect.session_id != 0,
+                                .active_us = clock_us(),
                                 .session = connect.session_id};
+}
+
+/* Takes a frame of a client that has reconnected. Clients restore their watches before they send anything else, except
+ * for their credentials. They divide a long list into frames of 128 kB, so a short frame is the last one. */
+static void follow_restoring(struct usage_link *link, struct slice frame)
+{
+    enum { LONG_FRAME = 64 << 10 };
+    struct request_header header = {0};
+    struct cursor c = cursor_slice(frame);
+    request_header_get(&c, &header);
+
+    bool has_credentials = header.type == OP_AUTH || header.type == OP_SASL;
+    bool has_watches = header.type == OP_SET_WATCHES || header.type == OP_SET_WATCHES2;
+    link->is_restoring = has_credentials || (has_watches && frame.len >= LONG_FRAME);
+    link->active_us = clock_us();
 }
 
 /* Handles the first request of a connection that counts. */
@@ -157,6 +176,7 @@ void usage_take_event(struct messages *o, const struct event *e)
         take_connect(link, e->frame);
         return;
     }
+    if (link->is_restoring) follow_restoring(link, e->frame);
 
     int32_t op = op_of(o->usage, e->frame);
     if (op == OP_ERROR || op == OP_CLOSE_SESSION) return;
@@ -209,6 +229,18 @@ static void put_watch(void *report, struct slice path, unsigned data_modes, unsi
                              path);
 }
 
+static uint8_t connection_flags(const struct usage_link *link, const struct core_client_status *client)
+{
+    enum { IDLE_US = 1000 * 1000 };
+    uint8_t flags = (link->is_first ? USAGE_FIRST_CONNECTION : 0) | (link->is_own ? USAGE_OF_LAUNCHER : 0);
+
+    /* A frame with watches may have arrived, and still wait for its execution. */
+    bool has_queued_watches = !link->is_first && link->state == LINK_IS_CONNECTED && client->queued > 0;
+    if (link->is_restoring || has_queued_watches) flags |= USAGE_RESTORING;
+    if (client->queued == 0 && clock_us() - link->active_us >= IDLE_US) flags |= USAGE_IDLE;
+    return flags;
+}
+
 static void put_connections(struct report *r, struct messages *o)
 {
     list_each(l, &o->net->conns[CONN_UP]) {
@@ -217,8 +249,7 @@ static void put_connections(struct report *r, struct messages *o)
         if (c->kind != LINK_CLIENT || !core_client_status(o->core, c->id, &client) || !client.session) continue;
 
         char from[ADDRESS_TEXT_MAX];
-        const struct usage_record record = {USAGE_CONNECTION,
-                                            link_at(o->usage, c->id)->is_first ? USAGE_FIRST_CONNECTION : 0,
+        const struct usage_record record = {USAGE_CONNECTION, connection_flags(link_at(o->usage, c->id), &client),
                                             .session = client.session, .number = client.timeout_ms};
         usage_record_put(&r->records, record, slice_str(address_text(&c->from, from)));
         r->session = client.session;
@@ -244,6 +275,18 @@ static void put_ephemerals(struct report *r, const struct tree *t)
     for (size_t at = 0; tree_dead_session_next(t, &at, &session);) tree_each_ephemeral(t, session, put_ephemeral, r);
 }
 
+static void put_sessions(struct report *r, const struct core *core, const struct tree *t)
+{
+    struct usage_record record = {.kind = USAGE_SESSION};
+    int32_t timeout_ms;
+    for (size_t at = 0; tree_session_next(t, &at, &record.session, &timeout_ms);)
+        usage_record_put(&r->records, record, SLICE_OF(""));
+
+    record.flags = USAGE_LOCAL;
+    for (size_t at = 0; core_local_session_next(core, &at, &record.session);)
+        usage_record_put(&r->records, record, SLICE_OF(""));
+}
+
 /* Replaces the file in one step, because another command may be reading it. Returns false with errno on failure. */
 static bool write_report(const char *prefix, const struct bytes *records)
 {
@@ -260,6 +303,16 @@ static bool write_report(const char *prefix, const struct bytes *records)
     return is_written;
 }
 
+/* {"cmd":"counts","id":7}
+ * Answers with an error if requests are missing in the files, and the file USAGE_UNCOUNTED cannot show this. */
+static void confirm_counts(struct messages *o, struct slice line)
+{
+    if (o->usage && count_file_report_failure(&o->usage->counts))
+        message_done(o, line);
+    else
+        message_refuse(o, line, "some requests were not counted");
+}
+
 /* {"cmd":"usage","id":7}
  * Writes the file USAGE_REPORT, and then answers. */
 static void report_usage(struct messages *o, struct slice line)
@@ -270,6 +323,7 @@ static void report_usage(struct messages *o, struct slice line)
     }
     struct report r = {0};
     put_connections(&r, o);
+    put_sessions(&r, o->core, zab_tree(core_zab(o->core)));
     put_ephemerals(&r, zab_tree(core_zab(o->core)));
 
     if (count_file_report_failure(&o->usage->counts) && write_report(o->usage->prefix, &r.records))
@@ -280,4 +334,5 @@ static void report_usage(struct messages *o, struct slice line)
     bytes_free(&r.path);
 }
 
-const struct message usage_messages[] = {{"count", count_requests, true}, {"usage", report_usage, false}, {0}};
+const struct message usage_messages[] = {
+    {"count", count_requests, true}, {"counts", confirm_counts, false}, {"usage", report_usage, false}, {0}};

@@ -1,0 +1,228 @@
+/* Contains the rows of the conditions and filters, and converts them to help and JSON. */
+#include "launcher/testing/scenario/condition_rows.h"
+
+#include <string.h>
+
+#include "control/request_trace.h"
+#include "launcher/cluster/members/usage.h"
+#include "wire/proto.h"
+
+const struct condition_row condition_rows[CONDITIONS] = {
+    [CONDITION_LEADER_CHANGES] = {"leader-changes", "= 1", VALUE_NUMBER,
+                                  .help = "leader changes since `up` or `reset`"},
+    [CONDITION_OUTAGE] = {"outage", "'<' 200ms", VALUE_DURATION,
+                          .help = "longest write outage since `up` or `reset`, or 0"},
+    [CONDITION_LAST_OUTAGE] = {"last-outage", "'<' 200ms", VALUE_DURATION, .help = "latest outage"},
+    [CONDITION_WRITES] = {"writes", "= available", VALUE_WRITES, .help = "whether writes are available or unavailable"},
+    [CONDITION_SERVING] = {"serving", "= 3", VALUE_NUMBER, .help = "number of servers that serve clients"},
+    [CONDITION_RUNNING] =
+        {"running", "= 3", VALUE_NUMBER, .is_always_known = true,
+         .help = "number of running servers that are not paused; after `attach`, number of servers that answer"},
+    [CONDITION_LEADER] = {"leader", "= zoo2", VALUE_LEADER, .help = "name of the leader, or none"},
+    [CONDITION_EPOCH] = {"epoch", "'>' 1", VALUE_NUMBER, .help = "epoch of the leader"},
+    [CONDITION_STATE] = {"state", "zoo1 = serving", VALUE_STATE, SUBJECT_SERVER, .is_always_known = true,
+                         .help = "state in `status`; `crashed` matches any exit code or signal"},
+    [CONDITION_ROLE] = {"role", "zoo1 = follower", VALUE_ROLE, SUBJECT_SERVER, .help = "role of a server"},
+    [CONDITION_SESSIONS] = {"sessions", "zoo1 = 2", VALUE_NUMBER, SUBJECT_SERVER,
+                            .help = "number of sessions on a server"},
+    [CONDITION_ZNODE] =
+        {"znode", "/a = x", VALUE_DATA, SUBJECT_ZNODE,
+         .help = "data of a znode. `znode /a` checks that it exists, and `znode /a = absent` that it does not"},
+    [CONDITION_CHILDREN] = {"children", "/a = 3", VALUE_NUMBER, SUBJECT_ZNODE, .help = "number of children"},
+    [CONDITION_WATCHES] = {"watches", "= 0", VALUE_NUMBER, .counts = USAGE_WATCH,
+                           .help = "number of watches of the live sessions"},
+    [CONDITION_EPHEMERALS] = {"ephemerals", "= 0", VALUE_NUMBER, .counts = USAGE_EPHEMERAL,
+                              .help = "number of ephemeral znodes"},
+    [CONDITION_REQUESTS] = {"requests", "'<' 100", VALUE_NUMBER, .counts = USAGE_REQUESTS,
+                            .help = "number of requests since `up` or `reset`"},
+};
+
+static const struct filter_row {
+    enum filter_id id;
+    enum usage_kind only;    /* USAGE_END: each condition with filters has it */
+    const char *name, *type; /* in `help --json` */
+    const char *usage, *help;
+} filter_rows[] = {
+    {FILTER_PATH, USAGE_END, "path", "znode", "/PATH", "only this znode and its descendants"},
+    {FILTER_SESSION, USAGE_END, "session", "session", "session:ID", "only this session"},
+    {FILTER_OWNER, USAGE_END, "owner", "znode", "owner:PATH", "only the owner of this ephemeral znode or lock"},
+    {FILTER_CLIENT, USAGE_END, "client", "process", "client:PID",
+     "only the sessions of the process with this pid or name"},
+    {FILTER_TYPE, USAGE_WATCH, "type", "word", "type:TYPE,...", "only watches of these types"},
+    {FILTER_TYPE, USAGE_REQUESTS, "type", "word", "type:TYPE,...", "only requests of these types"},
+    {FILTER_SINCE, USAGE_REQUESTS, "since", "text", "since:NAME", "only the requests after `sessions --mark NAME`"},
+    {0}};
+
+/* --- relations --- */
+
+const char *relation_text(enum relation r)
+{
+    static const char *const texts[] = {[RELATION_EQUAL] = "=", [RELATION_OTHER] = "!=", [RELATION_LESS] = "<",
+                                        [RELATION_MOST] = "<=", [RELATION_MORE] = ">",   [RELATION_LEAST] = ">="};
+    return texts[r];
+}
+
+bool relation_parse(const char *text, enum relation *r)
+{
+    if (strcmp(text, "==") == 0) text = "=";
+    for (enum relation i = RELATION_EQUAL; i <= RELATION_LEAST; i++) {
+        if (strcmp(text, relation_text(i)) != 0) continue;
+        *r = i;
+        return true;
+    }
+    return false;
+}
+
+bool relation_holds(enum relation r, int64_t is, int64_t wanted)
+{
+    switch (r) {
+    case RELATION_EQUAL: return is == wanted;
+    case RELATION_OTHER: return is != wanted;
+    case RELATION_LESS: return is < wanted;
+    case RELATION_MOST: return is <= wanted;
+    case RELATION_MORE: return is > wanted;
+    case RELATION_LEAST: return is >= wanted;
+    }
+    return false;
+}
+
+bool relation_applies(enum relation r, enum value_type type)
+{
+    bool is_ordered = type == VALUE_NUMBER || type == VALUE_DURATION;
+    return is_ordered || r == RELATION_EQUAL || r == RELATION_OTHER;
+}
+
+/* --- filters --- */
+
+static bool filter_applies(const struct filter_row *f, enum usage_kind counts)
+{
+    return counts != USAGE_END && (f->only == USAGE_END || f->only == counts);
+}
+
+enum filter_id filter_of_word(enum usage_kind counts, const char *word, const char **value)
+{
+    *value = word;
+    if (*word == '/') return FILTER_PATH;
+
+    for (const struct filter_row *f = filter_rows; f->name; f++) {
+        size_t len = strlen(f->name);
+        bool has_name = f->id != FILTER_PATH && strncmp(word, f->name, len) == 0 && word[len] == ':';
+        if (!has_name || !filter_applies(f, counts)) continue;
+        *value = word + len + 1;
+        return f->id;
+    }
+    return FILTERS;
+}
+
+void filters_put(struct bytes *b, enum usage_kind counts)
+{
+    for (const struct filter_row *f = filter_rows; f->name; f++)
+        if (filter_applies(f, counts)) bytes_printf(b, "%s%s", f == filter_rows ? "" : ", ", f->usage);
+}
+
+struct filter_type filter_type_at(enum usage_kind counts, size_t index)
+{
+    if (counts == USAGE_WATCH) {
+        const char *name = index < WATCH_KINDS ? watch_kind_name((enum watch_kind)index) : NULL;
+        return (struct filter_type){name, .type = (int)index};
+    }
+
+    static const struct filter_type groups[] = {{"read", .selects = SELECTS_READS},
+                                                {"write", .selects = SELECTS_WRITES}};
+    size_t at = sizeof groups / sizeof *groups;
+    if (index < at) return groups[index];
+
+    for (size_t i = 0; request_op_at(i) != OP_ERROR; i++) {
+        int32_t op = request_op_at(i);
+        if (op == OP_CLOSE_SESSION) continue; /* it is not counted, so its number would always be 0 */
+        if (at++ == index) return (struct filter_type){request_op_word(op), .type = op};
+    }
+    return (struct filter_type){0};
+}
+
+/* --- help --- */
+
+void conditions_put_help(struct bytes *b)
+{
+    enum { LEFT_WIDTH = 25 };
+    bytes_printf(b, "WHAT\n");
+    for (const struct condition_row *r = condition_rows; r < condition_rows + CONDITIONS; r++)
+        bytes_printf(b, "  %s %-*s%s\n", r->name, LEFT_WIDTH - (int)strlen(r->name), r->example, r->help);
+
+    bytes_printf(b, "\nRELATION is = (default), !=, <, <=, > or >=.\n\n"
+                    "Filters can follow `watches`, `ephemerals` and `requests`:\n");
+    for (const struct filter_row *f = filter_rows; f->name; f++) {
+        bytes_printf(b, "  %-*s %s", LEFT_WIDTH, f->usage, f->help);
+        for (size_t i = 0; f->id == FILTER_TYPE && filter_type_at(f->only, i).name; i++)
+            bytes_printf(b, "%s %s", i ? "," : ":", filter_type_at(f->only, i).name);
+        bytes_u8(b, '\n');
+    }
+}
+
+/* --- description for programs --- */
+
+/* Returns a new object with the same fields as an element of options_json(). */
+static json_t *parameter_json(const char *name, const char *type, bool is_needed, const char *help)
+{
+    return json_pack("{s:s, s:s, s:b, s:b, s:s?}", "name", name, "type", type, "needed", is_needed, "repeats", false,
+                     "help", help);
+}
+
+static json_t *subject_json(enum condition_subject subject)
+{
+    if (subject == SUBJECT_SERVER) return parameter_json("server", "server", true, NULL);
+    if (subject == SUBJECT_ZNODE) return parameter_json("path", "znode", true, NULL);
+    return json_null();
+}
+
+static json_t *value_json(enum value_type type)
+{
+    static const struct {
+        const char *name, *type;
+    } values[] = {
+        [VALUE_NUMBER] = {"count", "count"},   [VALUE_DURATION] = {"time", "time"}, [VALUE_WRITES] = {"writes", "word"},
+        [VALUE_LEADER] = {"leader", "leader"}, [VALUE_STATE] = {"state", "word"},   [VALUE_ROLE] = {"role", "word"},
+        [VALUE_DATA] = {"data", "data"}};
+    json_t *value = parameter_json(values[type].name, values[type].type, type != VALUE_DATA, NULL);
+    if (type == VALUE_DURATION) json_object_set_new(value, "unit", json_string("ms"));
+
+    json_t *words = json_array();
+    for (int number = 0; number < VALUE_WORDS_MOST; number++)
+        if (value_word(type, number)) json_array_append_new(words, json_string(value_word(type, number)));
+    if (json_array_size(words) > 0) json_object_set(value, "words", words);
+    json_decref(words);
+    return value;
+}
+
+static json_t *filter_json(const struct filter_row *f)
+{
+    json_t *filter = parameter_json(f->name, f->type, false, f->help);
+    if (f->id != FILTER_TYPE) return filter;
+
+    json_t *words = json_array();
+    for (size_t i = 0; filter_type_at(f->only, i).name; i++)
+        json_array_append_new(words, json_string(filter_type_at(f->only, i).name));
+    json_object_set_new(filter, "words", words);
+    json_object_set_new(filter, "repeats", json_true());
+    return filter;
+}
+
+static json_t *row_json(const struct condition_row *row)
+{
+    json_t *relations = json_array(), *filters = json_array();
+    for (enum relation r = RELATION_EQUAL; r <= RELATION_LEAST; r++)
+        if (relation_applies(r, row->type)) json_array_append_new(relations, json_string(relation_text(r)));
+    for (const struct filter_row *f = filter_rows; f->name; f++)
+        if (filter_applies(f, row->counts)) json_array_append_new(filters, filter_json(f));
+
+    return json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", row->name, "help", row->help, "subject",
+                     subject_json(row->subject), "value", value_json(row->type), "relations", relations, "filters",
+                     filters, "can_be_unknown", !row->is_always_known);
+}
+
+void conditions_describe(json_t *command)
+{
+    json_t *rows = json_array();
+    for (size_t i = 0; i < CONDITIONS; i++) json_array_append_new(rows, row_json(&condition_rows[i]));
+    json_object_set_new(command, "conditions", rows);
+}

@@ -1,0 +1,82 @@
+/* Describes each condition and each filter once, with its types. The parser, the help of `assert` and the generated
+ * methods of the fixtures come from these rows. Pure. */
+#ifndef LAUNCHER_CONDITION_ROWS_H
+#define LAUNCHER_CONDITION_ROWS_H
+
+#include <jansson.h>
+
+#include "control/usage_record.h"
+#include "launcher/testing/scenario/assertion_value.h"
+
+/* The relation between the actual and the expected value. */
+enum relation { RELATION_EQUAL, RELATION_OTHER, RELATION_LESS, RELATION_MOST, RELATION_MORE, RELATION_LEAST };
+
+/* Parses "=", "==", "!=", "<", "<=", ">" or ">=". Returns false for other text. */
+bool relation_parse(const char *text, enum relation *r);
+const char *relation_text(enum relation r);
+bool relation_holds(enum relation r, int64_t is, int64_t wanted);
+/* Returns true if values of this type can be compared with this relation. */
+bool relation_applies(enum relation r, enum value_type type);
+
+/* --- filters --- */
+
+enum filter_id { FILTER_PATH, FILTER_SESSION, FILTER_OWNER, FILTER_CLIENT, FILTER_TYPE, FILTER_SINCE, FILTERS };
+
+/* Returns the filter that a word such as "type:get" or "/a" begins with, and its value in *value, which points into the
+ * word. Returns FILTERS if a condition that counts this kind has no such filter. */
+enum filter_id filter_of_word(enum usage_kind counts, const char *word, const char **value);
+/* Appends the filters of such a condition: "/PATH, session:ID". */
+void filters_put(struct bytes *b, enum usage_kind counts);
+
+/* A value of the filter `type`. */
+struct filter_type {
+    const char *name; /* NULL after the last one */
+    enum { SELECTS_ONE_TYPE, SELECTS_READS, SELECTS_WRITES } selects;
+    int type; /* SELECTS_ONE_TYPE: an enum watch_kind, or a result of request_op() */
+};
+/* Returns the value with this index, from 0. There are fewer than 32. counts: USAGE_WATCH or USAGE_REQUESTS. */
+struct filter_type filter_type_at(enum usage_kind counts, size_t index);
+
+/* --- conditions --- */
+
+enum condition_id {
+    CONDITION_LEADER_CHANGES,
+    CONDITION_OUTAGE,
+    CONDITION_LAST_OUTAGE,
+    CONDITION_WRITES,
+    CONDITION_SERVING,
+    CONDITION_RUNNING,
+    CONDITION_LEADER,
+    CONDITION_EPOCH,
+    CONDITION_STATE,
+    CONDITION_ROLE,
+    CONDITION_SESSIONS,
+    CONDITION_ZNODE,
+    CONDITION_CHILDREN,
+    CONDITION_WATCHES,
+    CONDITION_EPHEMERALS,
+    CONDITION_REQUESTS,
+    CONDITIONS
+};
+
+/* The word that follows the name of a condition. */
+enum condition_subject { SUBJECT_NONE, SUBJECT_SERVER, SUBJECT_ZNODE };
+
+struct condition_row {
+    const char *name;
+    const char *example; /* the words after the name */
+    enum value_type type;
+    enum condition_subject subject;
+    enum usage_kind counts; /* the items that its filters select; USAGE_END if it has no filters */
+    bool is_always_known;   /* the supervisor has the value without the help of a server or a file */
+    const char *help;
+};
+
+extern const struct condition_row condition_rows[CONDITIONS];
+
+/* Appends the lists of the conditions, relations and filters for the help. */
+void conditions_put_help(struct bytes *b);
+/* Adds the field `conditions` to a command's object of `help --json`. */
+void conditions_describe(json_t *command);
+
+#endif
