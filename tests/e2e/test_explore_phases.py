@@ -2,13 +2,18 @@
 import importlib.util
 import json
 import os
+import pathlib
 import shutil
 import sys
 import unittest
 
 import explore_case
 import harness
+import shapes
 from ensemble import program
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+MOCHA = shutil.which(TOP / "linters" / "node_modules" / ".bin" / "mocha") or shutil.which("mocha")
 
 # After a lost reply, allocate() takes its own znode for another one, and leaks it.
 APPLICATION = explore_case.CLIENT + """
@@ -95,6 +100,7 @@ class Marks(Case):
         status, results, gaps = self.explore_in_folder({}, "--record", path, "--faults", "reply-lost", "--", "sh", "-c", script)
         self.assertEqual((status, results), (1, {"create /q/j#:reply lost": "wrong data"}))
         self.assertIn("create /q", gaps["setup-or-teardown"])
+        self.assertIn("open-marks", gaps)
         self.assertNotIn("unmarked", gaps)
 
         status, out, _ = self.pc(None, "explore", "--replay", path)
@@ -103,7 +109,21 @@ class Marks(Case):
     def test_a_test_without_marks_is_reported(self):
         script = "$ZKCLI create /a; $ZKCLI delete /a; echo PASS"
         status, results, gaps = self.explore_in_folder({}, "--faults", "request-lost", "--requests", "delete *", "--", "sh", "-c", script)
-        self.assertEqual((status, results, "unmarked" in gaps), (4, {"delete /a:request lost": "maybe-teardown"}, True))
+        self.assertEqual((status, results, "unmarked" in gaps), (1, {"delete /a:request lost": "wrong data"}, True))
+
+    def test_a_test_without_marks_follows_a_marked_one(self):
+        script = "echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a; echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create -s /j || $ZKCLI create -s /j"
+        status, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
+        self.assertEqual((status, results["create /j#:reply lost"], "unmarked" in gaps), (1, "wrong data", True))
+
+    @harness.slow
+    def test_the_setup_of_a_killed_script_changes_the_data(self):
+        script = """
+            $ZKCLI create /old; echo test >>$PSEUDO_CLUSTER_MARKS
+            $ZKCLI delete /old; $ZKCLI create /new; $ZKCLI set /new 1
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI delete /new; echo setup >>$PSEUDO_CLUSTER_MARKS"""
+        _, results, gaps = self.explore_in_folder({}, "--faults", "killed", "--requests", "create *", "--", "sh", "-ec", script)
+        self.assertEqual((results, "open-marks" in gaps), ({"create /new:killed": "test-killed"}, False))
 
     def test_a_wrong_mark_is_refused(self):
         for mark in "echo tear-down >>", "sleep 0.2; echo teardown >":
@@ -117,7 +137,7 @@ class Runners(Case):
         status, results, gaps = self.explore_in_folder({"test_it.py": APPLICATION + UNITTEST}, "--faults", "reply-lost,request-lost", "--",
                                                        sys.executable, "-B", "-m", "unittest", "test_it")
         self.assertEqual((status, results), (1, {"create /ids/0:reply lost": "wrong data", "create /ids/0:request lost": "handled"}))
-        self.assertNotIn("unmarked", gaps)
+        self.assertEqual({"unmarked", "open-marks"} & set(gaps), set())
 
     @unittest.skipUnless(importlib.util.find_spec("pytest"), "no pytest")
     def test_pytest(self):
@@ -129,6 +149,32 @@ class Runners(Case):
     def test_node(self):
         _, results, _ = self.explore_in_folder({"it.test.mjs": NODE}, "--faults", "reply-lost", "--", "node", "--test", "it.test.mjs")
         self.assertEqual(list(results), ["set /a:reply lost"])
+
+    @unittest.skipUnless(MOCHA, "no mocha (`CI=1 ./bootstrap tests` installs it)")
+    def test_mocha(self):
+        text = NODE.replace('import { afterEach, beforeEach, test } from "node:test";', "const test = it;")
+        _, results, _ = self.explore_in_folder({"it.mjs": text}, "--faults", "reply-lost", "--", MOCHA, "--no-timeout", "it.mjs")
+        self.assertEqual(list(results), ["set /a:reply lost"])
+
+    @unittest.skipUnless(shutil.which("node"), "no node")
+    def test_an_unknown_version_of_a_runner_stays_unchanged(self):
+        for folder in "mocha/lib", "_pytest":
+            os.makedirs(os.path.join(self.folder, folder))
+        files = {"mocha/lib/mocha.js": "module.exports = null;", "_pytest/__init__.py": "", "_pytest/runner.py": ""}
+        script = 'node mocha/lib/mocha.js && "$0" -B -c "import _pytest.runner" && { $ZKCLI create /a; echo PASS; }'
+        status, _, gaps = self.explore_in_folder(files, "--faults", "reply-lost", "--", "sh", "-c", script, sys.executable)
+        self.assertEqual((status, "unmarked" in gaps), (0, True))
+
+    def test_the_shape_of_a_test_does_not_change_its_verdict(self):
+        """tests/explore/run tries all pairs with all faults."""
+        pairs = TOP / "tests" / "explore" / "pairs"
+        text = (pairs / "test_config.py").read_text()
+        for shape in text, shapes.in_fixture(text):
+            for bug in 0, 1:
+                base = (pairs / "base.py").read_text().replace("seconds=10", "seconds=4 if BUG and os.environ['PSEUDO_CLUSTER_FAULT'] else 60")
+                status, results, _ = self.explore_in_folder({"base.py": base, "test_it.py": shape}, "--only", "changed /config:cut off", "--",
+                                                            f"BUG={bug}", sys.executable, "-B", "-m", "unittest", "test_it")
+                self.assertEqual(status, bug, (shape, results))
 
     def test_the_sitecustomize_of_a_project_still_runs(self):
         files = {"sitecustomize.py": "import os\nos.environ['CUSTOM'] = '1'\n", "main.py": explore_case.CLIENT + "connect().create('/' + os.environ['CUSTOM'])"}

@@ -74,7 +74,8 @@ class Corpus(Case):
             named += [(os.path.basename(recording), row["rule"]) for row in self.replay(path)[1]
                       if row["name"] in survived and "rule" in row]
         # In these runs, the correct client sends the same requests as a faulty one.
-        self.assertEqual(named, [("broker-correct.jsonl", "lost-watch"), ("register-correct.jsonl", "old-ephemeral"), ("release-correct.jsonl", "two-owners")])
+        self.assertEqual(set(named), {("broker-correct.jsonl", "lost-watch"), ("register-correct.jsonl", "old-ephemeral"), ("release-correct.jsonl", "two-owners"),
+                                      ("mailer-correct.jsonl", "own-write"), ("remove-correct.jsonl", "own-write")})
 
     def test_each_rule_has_a_recording(self):
         rules = set(re.findall(r'\{"([a-z-]+)", MISTAKE_', read(RULES)))
@@ -214,6 +215,10 @@ zk.retry(create_table)
 """
         self.assertEqual(self.rule(text, "multi /replica:reply lost"), "denied-write")
 
+    def test_a_lock_ends_with_its_session(self):
+        text = 'turn = zk.create("/turn-", ephemeral=True, sequence=True)\nzk.get_children("/")\nzk.retry(zk.delete, turn)\n'
+        self.assertEqual(self.rule(text, "list /:session expired"), "expired-lock")
+
     def test_no_new_session(self):
         text = f"""
 import os, sys, time
@@ -316,4 +321,4 @@ class Test(unittest.TestCase):
         zk.stop()
         {"": 0}[FAULT]
 """
-        self.assertEqual(self.reasons(text, "--only", "exists /a:request lost"), {"exists /a:request lost": "test-code"})
+        self.assertEqual(self.reasons(text, "--only", "exists /a:request lost"), {"exists /a:request lost": "none"})

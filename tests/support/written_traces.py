@@ -220,6 +220,7 @@ class Run:
         """Adds an error to the output, in the form that Python prints."""
         message, place, line = re.fullmatch(r"(.*?)(?: ?in (test|fixture))?(?: ?at (\d+))?", rest).groups()
         frames = {"test": [("test_it.py", "test")], "fixture": [("test_it.py", "setUp")], None: [("test_it.py", "test"), ("store.py", "work")]}[place]
+        frames = [("lib/python3/unittest/case.py", "run"), *frames]
         trace = "Traceback (most recent call last):\n" + "".join(f'  File "/src/{file}", line {line or 1}, in {name}\n    call()\n' for file, name in frames)
         lost = trace + "kazoo.exceptions.ConnectionLoss\n"
         self.end["output"] += {"fails": f"{trace}AssertionError: {message}\n", "raises": f"{trace}{message}\n", "stops": lost, "logs": lost,

@@ -13,7 +13,8 @@ const struct client_cause_text client_causes[CLIENT_CAUSES] = {
                            "data of a persistent znode, or the `ephemeralOwner` of an ephemeral one. If an older "
                            "session owns the znode, wait until the znode is deleted."},
     [CAUSE_NO_NODE] = {"no-node", "The reply was lost, so a repeated delete finds no znode.",
-                       "When you repeat a delete, treat NoNode as success."},
+                       "When you repeat a delete, treat NoNode as success. If the delete claims an item, "
+                       "store the new owner in the same `multi`, and read it after NoNode."},
     [CAUSE_BAD_VERSION] =
         {"bad-version",
          "The first attempt changed the version, but its reply was lost. The repeated write therefore fails.",
@@ -73,6 +74,9 @@ const struct client_cause_text client_causes[CLIENT_CAUSES] = {
                               "After SessionExpired, create a new client, or exit so that the process is restarted."},
     [CAUSE_OWN_LOCK] = {"own-lock", "The client waits for a lock that its own session still holds.",
                         "After an error, release the lock before you acquire it again."},
+    [CAUSE_EXPIRED_LOCK] = {"expired-lock", "The session ended while the client owned a lock or waited for it.",
+                            "Report the lost connection to the caller as an error. Do not start or continue the work "
+                            "until the client has acquired the lock again."},
     [CAUSE_TWO_OWNERS] = {"two-owners", "The session of a lock's owner expired, and another session took the lock.",
                           "Stop the work that the lock protects as soon as the client reports the lost connection "
                           "(SUSPENDED), or pass a fencing token."},

@@ -125,7 +125,7 @@ static bool is_of_service(const struct request_log *l, const struct logged *r)
 void request_log_name_client(struct request_log *l, struct logged_session *s, enum logged_client client)
 {
     s->client = client;
-    for (size_t i = 0; i < l->n; i++) l->list[i].is_of_test &= !is_of_service(l, &l->list[i]);
+    for (size_t i = 0; i < l->n; i++) l->list[i].in_fixture &= !is_of_service(l, &l->list[i]);
 }
 
 void request_log_ignore_marks(struct request_log *l)
@@ -133,7 +133,7 @@ void request_log_ignore_marks(struct request_log *l)
     l->phase = PHASE_IGNORED;
     l->tests_ended = 0;
     for (size_t i = 0; i < l->n; i++) {
-        l->list[i].is_of_test = false;
+        l->list[i].in_fixture = false;
         l->list[i].tests_ended = 0;
     }
 }
@@ -148,12 +148,13 @@ static bool add_mark(struct request_log *l, struct slice word)
 
     if (l->phase == PHASE_UNMARKED && is_teardown) l->phase = PHASE_TEST;
     for (size_t i = 0; i < l->n && l->phase == PHASE_UNMARKED; i++)
-        l->list[i].is_of_test = !is_of_service(l, &l->list[i]);
+        l->list[i].in_fixture = !is_of_service(l, &l->list[i]);
     if (l->phase == PHASE_TEST) {
         l->tests_ended++;
         l->test_ended_in_cut = l->is_cut;
     }
-    l->phase = is_test ? PHASE_TEST : PHASE_FIXTURE;
+    l->phase = is_teardown ? PHASE_TEARDOWN : PHASE_SETUP;
+    if (is_test) l->phase = PHASE_TEST;
     return true;
 }
 
@@ -259,7 +260,7 @@ static struct logged *append(struct request_log *l, const struct traced_frame *f
         s->last = l->n;
     }
     r->writes = !r->is_event && request_writes(f->frame);
-    r->is_of_test = l->phase == PHASE_FIXTURE && !is_of_service(l, r);
+    r->in_fixture = l->phase > PHASE_TEST && !is_of_service(l, r);
     r->tests_ended = l->tests_ended;
     bytes_put(&r->frame, f->frame.p, (size_t)f->frame.len);
     name_request(l, r);

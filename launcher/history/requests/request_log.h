@@ -32,7 +32,8 @@ struct logged {
     struct logged_place *places; /* one for each operation */
     size_t n_places;
     bool is_event, writes;
-    bool is_of_test;     /* the marks show that a setup or a teardown has sent it */
+    bool in_fixture;     /* it was sent during a marked setup or teardown, by the test or by the application */
+    bool is_overdue;     /* see request_log_find_overdue(); `in_fixture` is then false */
     size_t tests_ended;  /* number of tests that had ended before it */
     bool lost;           /* the fault hit it */
     int64_t back_us;     /* the time of the first reconnect after its fault; 0: there was none */
@@ -89,7 +90,7 @@ struct request_log {
     bool has_seen;      /* a new session has seen an ephemeral znode of a session that its client had left */
     bool lingers;       /* no session has expired since then */
     /* The marks. They apply from PHASE_TEST on. PHASE_IGNORED: see request_log_ignore_marks(). */
-    enum { PHASE_UNMARKED, PHASE_IGNORED, PHASE_TEST, PHASE_FIXTURE } phase;
+    enum { PHASE_UNMARKED, PHASE_IGNORED, PHASE_TEST, PHASE_SETUP, PHASE_TEARDOWN } phase;
     size_t tests_ended;
     bool test_ended_in_cut; /* the last test has ended while clients could not connect */
     /* Set by the reader of the record. */
@@ -126,6 +127,13 @@ void request_log_name_client(struct request_log *l, struct logged_session *s, en
 /* Returns the first applied write after the end of a test, or NULL. test: from 1. A service may still complete the work
  * of that test, so its writes apply only when the next test has ended. */
 const struct logged *request_log_write_after(const struct request_log *l, size_t test);
+/* Sets `is_overdue` for the requests of a test that a fault has delayed until the teardown, such as a retry in the
+ * background. In `usual`, a run without a fault, the test sends such requests, and its teardown sends fewer of them. */
+void request_log_find_overdue(struct request_log *l, const struct request_log *usual);
+/* Returns true if overdue writes give the znodes with this pattern the state that they have in `usual` at the end of a
+ * test. test: from 1. */
+bool request_log_completes(const struct request_log *l, const struct request_log *usual, size_t test,
+                           const char *pattern);
 void request_log_free(struct request_log *l);
 
 /* Returns the nth request or event with this name, or NULL. */

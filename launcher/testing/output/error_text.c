@@ -26,9 +26,10 @@ static struct text_lines split(struct slice text)
 /* Lines that tools print after the error. */
 static bool is_noise(struct slice line)
 {
-    static const char *const all[] = {"exit status", "FAIL", "--- FAIL", "note: run with", "make: ", "make[",
-                                      "Node.js v",   "Ran ", "------",   "======",         "npm ",   NULL};
-    return trimmed(line).len <= 0 || starts_any(line, all);
+    static const char *const all[] = {"exit status", "FAIL\t",    "FAILED (", "--- FAIL", "note: run with", "make: ",
+                                      "make[",       "Node.js v", "------",   "======",   "npm ",           NULL};
+    bool is_result = slice_equal(trimmed(line), SLICE_OF("FAIL")) || (starts(line, "Ran ") && has(line, " test"));
+    return trimmed(line).len <= 0 || is_result || starts_any(line, all);
 }
 
 /* Returns true if the command has printed something of its own from this line on. */

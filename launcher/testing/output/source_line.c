@@ -219,6 +219,23 @@ bool source_line_find(struct source_line *found, struct slice output)
     return source_line_find_call(found, &caller, output);
 }
 
+size_t source_line_count(struct slice trace)
+{
+    struct source_line last = {SLICE_NULL, 0};
+    size_t n = 0;
+    for (struct slice line; text_line(&trace, &line);) {
+        struct frame f;
+        if (!read_frame(&f, line)) continue;
+
+        bool is_client = text_index(f.owner, "/kazoo/") >= 0 || text_index(f.owner, "/aiozk/") >= 0;
+        bool is_called_package = n > 0 && text_index(f.owner, "-packages/") >= 0;
+        if (is_foreign(&f) && (is_client || !is_called_package)) continue;
+        n += f.place.number != last.number || !slice_equal(f.place.file, last.file);
+        last = f.place;
+    }
+    return n;
+}
+
 /* Returns the path of the file relative to the current folder, which the caller frees; NULL if it is not below it. */
 static char *path_below(const struct source_line *l)
 {

@@ -3,6 +3,7 @@
 #define LAUNCHER_SOURCE_LINE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "base/slice.h"
 
@@ -16,6 +17,9 @@ struct source_line {
 bool source_line_find(struct source_line *found, struct slice output);
 /* The same, and stores the next outer frame of the user's code; its number is 0 if there is none. */
 bool source_line_find_call(struct source_line *found, struct source_line *caller, struct slice output);
+/* Returns the number of frames of the user's code in an error and its causes. A frame that repeats the previous one is
+ * left out. An installed Python package that the user's code calls is included, unless it is a ZooKeeper client. */
+size_t source_line_count(struct slice trace);
 
 /* Returns the text of the line without its indentation, which the caller frees. Returns NULL unless the file is a
  * regular one in or below the current folder, because a report must not contain other files. */

@@ -41,7 +41,6 @@ static bool has_any(struct slice text, const char *const *words)
 
 enum error_origin test_output_origin(struct slice trace)
 {
-    static const char *const test_files[] = {"test", "Test", "spec", "Spec", "IT.", NULL};
     static const char *const recipes[] = {"/recipe/", "/recipes/", ".recipes.", NULL};
     /* The titles and frames by which the runners show that they have called a setup or a teardown. */
     static const char *const fixtures[] = {" at setup of ",
@@ -61,18 +60,16 @@ enum error_origin test_output_origin(struct slice trace)
                                            " each\" hook",
                                            " all\" hook",
                                            NULL};
-    struct source_line line, caller;
     if (has_any(trace, fixtures)) return ORIGIN_FIXTURE;
-    if (!source_line_find_call(&line, &caller, trace)) return ORIGIN_UNKNOWN;
 
-    /* If the user's code has only one frame, the runner has called it. A thread of the application has only one frame
-     * as well, so the file must have the name of a test. */
-    struct slice name = line.file;
-    for (int32_t i = 0; i < line.file.len; i++)
-        if (line.file.p[i] == '/') name = behind(line.file, (size_t)i + 1);
-    if (caller.number > 0 || !has_any(name, test_files) || has_any(trace, recipes)) return ORIGIN_APPLICATION;
+    size_t lines = source_line_count(trace);
+    if (lines == 0) return ORIGIN_UNKNOWN;
+    if (lines > 1 || has_any(trace, recipes)) return ORIGIN_APPLICATION;
 
-    /* Go, Rust and JavaScript print the line that has checked an error, which the application may have returned. */
-    static const char *const with_call_stacks[] = {".py", ".java", ".kt", ".scala", ".groovy", NULL};
-    return has_any(name, with_call_stacks) ? ORIGIN_TEST : ORIGIN_UNKNOWN;
+    /* A script or a thread has only one frame as well, so the trace must show that a runner has called this one. The
+     * runners of Go, Rust and JavaScript print the line that has checked an error, and not the call that raised it. */
+    static const char *const titles[] = {"ERROR: ", "FAIL: ", "_", "1) ", "FAILED: ", NULL};
+    static const char *const callers[] = {
+        "_pytest/", "unittest/case.py", "org.junit.", "org.testng.", "reflect.Method.invoke", " <<< ERROR!", NULL};
+    return starts_any(trace, titles) || has_any(trace, callers) ? ORIGIN_TEST : ORIGIN_UNKNOWN;
 }

@@ -10,7 +10,7 @@
 bool test_output_has_summary(struct slice output);
 
 enum error_origin {
-    ORIGIN_UNKNOWN,     /* the error has no stack trace, or none with a frame of the user's code */
+    ORIGIN_UNKNOWN,     /* the error has no stack trace that shows its caller */
     ORIGIN_APPLICATION, /* code that the test has called, which may be a recipe of the client library */
     ORIGIN_TEST,        /* the test function itself */
     ORIGIN_FIXTURE,     /* its setup or teardown, with all code that they call */

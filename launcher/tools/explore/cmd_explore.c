@@ -206,7 +206,8 @@ static const struct option_row option_rows[] = {
     OPT_FILE("replay", "FILE", &given.replay,
              "print the results from a file that --record wrote; needs no command and no server"),
     OPT_FLAG("steps", &given.steps,
-             "let a test framework run the test, and exchange JSON lines with that framework; see docs/explore.md"),
+             "let a test framework run the test, and exchange JSON lines with that framework; see "
+             "launcher/tools/explore/README.md"),
     OPT_NUMBER("lanes", "N", &given.lanes, 1, 256,
                "with --steps: number of tests that the test framework runs in parallel (default: 1)"),
     OPT_FLAG("sandbox", &given.explore.setup.sandbox,

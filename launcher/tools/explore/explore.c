@@ -95,6 +95,7 @@ static void make_plan(struct exploration *w)
     struct schedule_rules rules = w->o->rules;
     struct plan_filter filter = w->o->filter;
     filter.has_first_pass = usual->is_test && !w->o->runner; /* a fixture reports the phases itself */
+    filter.has_last_pass = w->o->runner != NULL;
     w->plan.requests = w->o->only ? 1 : request_log_requests(&usual->logs[0]);
     if (w->o->only) /* the name decides, even if it was not in these runs */
         plan_add(&w->plan, w->o->only, NULL, NULL);
@@ -300,6 +301,7 @@ static void take_run(void *arg, struct pool_slot *s)
     } else {
         struct evidence e = run_take_evidence(r);
         recorder_add_run(&w->recorder, &e);
+        request_log_find_overdue(&e.log, &w->usual.baseline.logs[0]);
         if (baseline_learn(&w->usual.baseline, &e)) drop_points_of_test(w);
         if (s->task.n > 1)
             combined_take(w, &s->task, e);

@@ -9,8 +9,8 @@
 #include "launcher/terminal/event_line.h"
 
 /* A replay cannot derive these gaps from the evidence. They come from the plan and from the course of the runs. */
-static const enum gap stored_gaps[] = {GAP_OTHER_SERVER, GAP_ONLY_COMBINED, GAP_RARE,        GAP_NOT_CHOSEN,
-                                       GAP_NO_PLACE,     GAP_SAME_KIND,     GAP_OTHER_SHARD, GAP_FIXTURE};
+static const enum gap stored_gaps[] = {GAP_OTHER_SERVER, GAP_ONLY_COMBINED, GAP_RARE,    GAP_NOT_CHOSEN, GAP_NO_PLACE,
+                                       GAP_SAME_KIND,    GAP_OTHER_SHARD,   GAP_FIXTURE, GAP_OPEN_MARKS};
 
 enum { STORED_GAPS = sizeof stored_gaps / sizeof *stored_gaps };
 

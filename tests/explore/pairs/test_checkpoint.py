@@ -16,6 +16,7 @@ class Test(Base):
     def test_each_checkpoint_has_its_file(self):
         zk, files = self.client(), {}
         zk.ensure_path("/checkpoints")
+        # started
         add_checkpoint(zk, files, "first")
         add_checkpoint(zk, files, "second")
         self.assertEqual(sorted(zk.get_children("/checkpoints")), sorted(files))

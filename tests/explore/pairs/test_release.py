@@ -27,5 +27,6 @@ def with_lock(zk, job):
 class Test(Base):
     def test_two_workers(self):
         first, second = self.client(), self.client()
+        # started
         self.assertTrue(with_lock(first, lambda: None))
         self.assertTrue(with_lock(second, lambda: None))

@@ -22,5 +22,6 @@ class Test(Base):
         zk, stopped = self.client(), threading.Event()
         zk.ensure_path("/tasks")
         self.addCleanup(stopped.set)
+        # started
         threading.Thread(target=update, args=(self.client(), {"db", "web"}, stopped), daemon=True).start()
         self.eventually(lambda: len(zk.get_children("/tasks")) == 2, "two tasks", 5)

@@ -22,6 +22,14 @@ bool requests_are_alike(const struct logged *a, const struct logged *b)
     return strcmp(a->name, b->name) == 0;
 }
 
+struct request_part first_operation(const struct logged *r)
+{
+    struct logged_ops ops = logged_ops(r);
+    struct request_part op = {.path = SLICE_NULL, .data = SLICE_NULL};
+    logged_op_next(&ops, &op);
+    return op;
+}
+
 /* --- the failed request --- */
 
 /* The event for a client's own write precedes the reply to that write, so a lost event loses both. */

@@ -42,6 +42,8 @@ const struct logged *session_next_request(const struct request_log *l, const str
 const struct logged *session_next_write(const struct request_log *l, const struct logged *r);
 /* Returns true if two requests have the same operation and path, apart from ids and sequence numbers. */
 bool requests_are_alike(const struct logged *a, const struct logged *b);
+/* Returns the first operation of a write; its path is null for any other request. */
+struct request_part first_operation(const struct logged *r);
 
 typedef bool mistake_rule(const struct aftermath *a, struct mistake *m);
 
@@ -55,7 +57,7 @@ mistake_rule rule_assumed_order;
 
 /* mistake_session.c: the client does not renew or release the state of its session or process. */
 mistake_rule rule_own_lock, rule_kept_lock, rule_dropped_release, rule_slow_reconnect, rule_old_ephemeral,
-    rule_two_owners, rule_lost_ephemeral, rule_lost_watch, rule_no_new_session, rule_gave_up;
+    rule_two_owners, rule_expired_lock, rule_lost_ephemeral, rule_lost_watch, rule_no_new_session, rule_gave_up;
 mistake_rule rule_no_takeover, rule_repeated_call, rule_left_behind, rule_half_written;
 
 #endif

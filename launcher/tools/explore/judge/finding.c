@@ -105,7 +105,7 @@ bool baseline_has_epoch(const struct baseline *usual, const char *pattern)
 static bool cleans_up(const struct request_log *l)
 {
     for (const struct logged *r = request_log_write_after(l, 1); r && r < l->list + l->n; r++)
-        if (r->is_of_test && r->writes) return true;
+        if (r->in_fixture && r->writes) return true;
     return false;
 }
 
@@ -115,8 +115,8 @@ void baseline_add_gaps(const struct baseline *usual, struct gaps *gaps)
     const struct request_log *l = &usual->logs[0];
     if (usual->is_test && l->phase < PHASE_TEST)
         gaps_add(gaps, GAP_UNMARKED,
-                 l->phase == PHASE_IGNORED ? "its tests overlap, or send no request between setup and teardown"
-                                           : "it has no marks");
+                 l->phase == PHASE_IGNORED ? "the marked tests overlap, or the work lies outside the marks"
+                                           : "the test has no marks, and no hook could attach to its runner");
 
     struct comparison c = {.usual = usual->contents, .n_usual = usual->n_contents};
     struct map patterns = {0};
@@ -190,6 +190,7 @@ static bool follows_rule(const struct tolerance *t, const char *pattern)
 {
     const struct request_log *l = t->log;
     if (baseline_ignores(t->usual, pattern) || baseline_has_epoch(t->usual, pattern)) return true;
+    if (request_log_completes(l, &t->usual->logs[0], t->comparison->test, pattern)) return true;
     if (t->has_leftovers && is_leftover(t->usual, pattern)) return true;
     if (t->rule == TOLERATES_SECOND_START)
         return contents_differ(&t->usual->contents[0], &t->usual->twice->contents, pattern);
@@ -221,7 +222,7 @@ static bool has_unknown_restart(const struct evidence *e, const struct baseline 
  * end of the run. A test that was killed repeats its work without a teardown, so only its final data are comparable. */
 static size_t compared_test(const struct evidence *e, const struct baseline *usual, const struct logged *hit)
 {
-    size_t test = hit->tests_ended + (!hit->is_of_test || hit->tests_ended == 0);
+    size_t test = hit->tests_ended + (!(hit->in_fixture || hit->is_overdue) || hit->tests_ended == 0);
     bool has_ended = test <= e->log.tests_ended && test <= usual->logs[0].tests_ended;
     bool is_killed = e->killed && !e->has_service;
     return has_ended && !is_killed && (cleans_up(&e->log) || cleans_up(&usual->logs[0])) ? test : 0;

@@ -59,7 +59,7 @@ struct baseline {
     bool is_strict;           /* no error is excused */
     int64_t pause_most_us;    /* a client that pauses longer is stalled; 0: no limit */
     bool is_test;             /* a test runner or a fixture runs the command, so it has code of its own */
-    struct map test_requests; /* those that stack traces attribute to this code; see baseline_learn() */
+    struct map test_requests; /* the `error_origin` of the requests of this code; see baseline_learn() */
 };
 
 void baseline_free(struct baseline *usual);
@@ -143,10 +143,9 @@ enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, c
 bool baseline_learn(struct baseline *usual, const struct evidence *e);
 /* Returns true if baseline_learn() has shown that this fault would hit only the test. */
 bool baseline_excludes(const struct baseline *usual, const struct point *p);
-/* Returns true if the requests from `first` to `last` only list and delete znodes, as a teardown does. */
-bool teardown_spans(const struct logged *first, const struct logged *last);
-/* Returns true if a request is one of a marked teardown. Without marks, returns the above for the rest of the log. */
-bool teardown_contains(const struct request_log *l, const struct logged *r);
+/* Returns why a finding may come from the test: its request was sent in a fixture, or the phases are unknown. */
+enum doubt { DOUBT_NONE, DOUBT_FIXTURE, DOUBT_UNMARKED };
+enum doubt test_code_doubt(const struct evidence *e, const struct baseline *usual, const struct judgement *j);
 
 /* --- runs without progress (finding_wait.c) --- */
 

@@ -10,7 +10,7 @@ bool finding_is_of_library(const struct logged *r)
 
 bool finding_is_of_program(const struct logged *r)
 {
-    return !r->is_event && !r->is_of_test && r->op != OP_CLOSE_SESSION && !finding_is_of_library(r);
+    return !r->is_event && !r->in_fixture && r->op != OP_CLOSE_SESSION && !finding_is_of_library(r);
 }
 
 const struct logged *finding_open_watch(const struct request_log *l, int session, size_t end, bool of_znode)

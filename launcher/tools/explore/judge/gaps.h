@@ -11,7 +11,6 @@
 enum gap_group {
     GAPS_OF_RUN,    /* faults of the plan that were not checked. The words follow their number */
     GAPS_OF_NOTE,   /* the words are a sentence */
-    GAPS_OF_PLACE,  /* the same; the names are those of faults */
     GAPS_OF_OPTION, /* faults or requests that the plan has left out */
     GAPS_OF_ZNODE,  /* znodes that were not compared. The words follow a path */
 };
@@ -26,12 +25,10 @@ enum gap_group {
     G(NOT_KILLED, "not-killed", GAPS_OF_RUN,                                                                           \
       "could not be injected, because `explore` kills only client processes that it has started",                      \
       "Start the client from the tested command, or with --service.")                                                  \
-    G(TEST_CODE, "test-code", GAPS_OF_RUN, "broke only the test's own setup, assertions or teardown",                  \
-      "Nothing needs to change in the application.")                                                                   \
-    G(MAYBE_TEARDOWN, "maybe-teardown", GAPS_OF_RUN, "hit the last deletes of the test, which may be its teardown",    \
-      "Mark the teardown.")                                                                                            \
+    G(TEST_CODE, "test-code", GAPS_OF_RUN, "hit a request of the test function itself, its setup or its teardown",     \
+      "Only code that the test function calls is checked.")                                                            \
     G(TEST_KILLED, "test-killed", GAPS_OF_RUN,                                                                         \
-      "killed the test itself. The restarted test then failed because of znodes that its first attempt had left",      \
+      "killed the test itself, which then repeated its setup on the old data",                                         \
       "Start the application with --service.")                                                                         \
     G(NOT_BACK, "not-back", GAPS_OF_RUN,                                                                               \
       "could not be checked, because the run ended before the killed process had restarted",                           \
@@ -52,10 +49,9 @@ enum gap_group {
       "If the znode is a lock, check that it is released: acquire the lock again at the end of the test.")             \
     G(NO_TIME, "no-time", GAPS_OF_RUN, "did not run, because the time limit expired",                                  \
       "Increase --for, or divide the faults with --shard.")                                                            \
-    G(UNMARKED, "unmarked", GAPS_OF_NOTE,                                                                              \
-      "A finding may come from the test's own code, because `explore` could not identify its setup and teardown",      \
-      "To mark them, let the test append the line `test` after its setup, and `teardown` before its teardown, to the " \
-      "file $PSEUDO_CLUSTER_MARKS.")                                                                                   \
+    G(UNMARKED, "unmarked", GAPS_OF_NOTE, "The setup and the teardown could not be identified", "")                    \
+    G(OPEN_MARKS, "open-marks", GAPS_OF_NOTE, "A test without marks gets no faults beside a marked test",              \
+      "Mark each test, and append `setup` after the last teardown.")                                                   \
     G(GO_MESSAGE, "go-message", GAPS_OF_NOTE,                                                                          \
       "A Go test printed a message before it stopped with a ZooKeeper error. `explore` cannot determine whether that " \
       "message is a log line or a failed check",                                                                       \
@@ -69,8 +65,7 @@ enum gap_group {
     G(RARE, "rare", GAPS_OF_NOTE,                                                                                      \
       "No fault was injected at these requests, because they occurred in only one of the three runs without a fault",  \
       "Make the test deterministic.")                                                                                  \
-    G(NO_PLACE, "no-place", GAPS_OF_PLACE,                                                                             \
-      "These faults were not tried, because the command sends no request at which they can be injected", "")           \
+    G(NO_PLACE, "no-place", GAPS_OF_OPTION, "because no request is suitable", "")                                      \
     G(FIXTURE, "setup-or-teardown", GAPS_OF_OPTION, "as requests of the test's setup or teardown", "")                 \
     G(NOT_CHOSEN, "not-chosen", GAPS_OF_OPTION, "by --faults", "")                                                     \
     G(SAME_KIND, "same-kind", GAPS_OF_OPTION, "by --quick", "")                                                        \

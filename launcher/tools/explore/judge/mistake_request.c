@@ -10,15 +10,6 @@ static bool have_same_path(const struct logged *a, const struct logged *b)
     return slice_equal(logged_path(a), logged_path(b));
 }
 
-/* Returns the first operation of a write; its path is null for any other request. */
-static struct request_part first_operation(const struct logged *r)
-{
-    struct logged_ops ops = logged_ops(r);
-    struct request_part op = {.path = SLICE_NULL, .data = SLICE_NULL};
-    logged_op_next(&ops, &op);
-    return op;
-}
-
 /* Returns the client's first write after the fault that has changed the data, or NULL. */
 static const struct logged *first_applied_write(const struct aftermath *a)
 {
@@ -127,6 +118,10 @@ bool rule_own_write(const struct aftermath *a, struct mistake *m)
 
     m->cause = cause_of_applied_write(a, again);
     bool is_raised = client_error_is_rejection(a->judgement->error.trace, logged_error(again));
+
+    /* No read shows who has deleted a znode, so a client that drops its claim sends the requests of a correct one. */
+    bool is_claim = again->op == OP_DELETE && again == aftermath_next(a, a->hit) && !is_release(a->log, a->failed);
+    if (is_claim && a->judgement->result == RESULT_FAILED) return true;
     return is_raised || gives_up_after(a, again) || omits_check(a, again);
 }
 
@@ -353,7 +348,7 @@ bool rule_lost_data(const struct aftermath *a, struct mistake *m)
     for (size_t i = 0; i < a->usual->n_logs; i++)
         if (!usually_moves(&a->usual->logs[i], removal)) return false;
     for (const struct logged *r = removal + 1; r < a->end; r++)
-        if (aftermath_applied(a, r) && stores_item(r, get)) return false;
+        if (!r->in_fixture && aftermath_applied(a, r) && stores_item(r, get)) return false;
 
     m->cause = CAUSE_LOST_DATA;
     m->damage = DAMAGE_LOSS;
@@ -384,10 +379,11 @@ bool rule_hidden_duplicate(const struct aftermath *a, struct mistake *m)
     if (count_applied(a->log, again) <= count_applied(a->twin_log, again)) return false;
 
     const struct logged *one = delete_of(a, a->failed), *other = delete_of(a, again);
-    if (!one || !other) return false;
+    if (!one || !other || one->in_fixture != other->in_fixture) return false;
     for (const struct logged *r = a->failed; r < one; r++)
         if (r->op == OP_GET_DATA && have_same_path(r, a->failed)) return false;
-    if (!teardown_spans(one < other ? one : other, one < other ? other : one)) return false;
+    for (const struct logged *r = one < other ? one : other; r < one || r < other; r++)
+        if (r->op == OP_GET_DATA || (r->writes && r->op != OP_DELETE)) return false;
 
     m->cause = CAUSE_SEQUENTIAL;
     m->damage = DAMAGE_DUPLICATE;
@@ -423,12 +419,12 @@ bool rule_hidden_delete(const struct aftermath *a, struct mistake *m)
 {
     const struct logged *write;
     if (!drops_read(a, &write) || !write || !a->twin) return false;
-    if (!logged_succeeded(write)) return false;
+    if (write->op != OP_DELETE || !logged_succeeded(write)) return false;
 
-    /* A run without a fault may delete the znode only in its teardown. This run must not be in its own. */
+    /* Without a fault, this delete comes later. A client that skips the work before it has only begun its cleanup. */
     const struct logged *usual = request_log_find(a->twin_log, write->name, write->nth);
-    if (!usual || usual == session_next_write(a->twin_log, a->twin)) return false;
-    if (!teardown_contains(a->twin_log, usual) || teardown_contains(a->log, write)) return false;
+    const struct logged *work = session_next_write(a->twin_log, a->twin);
+    if (!usual || usual == work || omits(a, write, work)) return false;
     for (const struct logged *r = write + 1; r < a->end; r++)
         if (r->op == OP_CREATE && logged_concerns(r, logged_place(write))) return false;
     if (is_release(a->log, write)) return false;

@@ -178,6 +178,23 @@ bool rule_lost_ephemeral(const struct aftermath *a, struct mistake *m)
     return false;
 }
 
+/* The lost znode is a lock, and no registration: without a fault, the program competes for it and releases it. */
+bool rule_expired_lock(const struct aftermath *a, struct mistake *m)
+{
+    const struct request_log *usual = &a->usual->logs[0];
+    if (a->judgement->result != RESULT_FAILED || !rule_lost_ephemeral(a, m)) return false;
+
+    bool competes = false, releases = false;
+    for (const struct logged *r = usual->list; r < usual->list + usual->n; r++) {
+        if (!finding_is_of_program(r) || !logged_concerns(r, logged_place(m->request))) continue;
+        bool joins_queue = logged_creates_sequential(r, true) && usual->list[r->next].op == OP_GET_CHILDREN;
+        competes |= joins_queue || logged_error(r) == ZK_NODE_EXISTS;
+        releases |= r->op == OP_DELETE;
+    }
+    m->cause = CAUSE_EXPIRED_LOCK;
+    return competes && releases;
+}
+
 /* --- watches --- */
 
 /* Returns true if the server has applied a write since the fault that the watch of this read would report. */

@@ -1,33 +1,11 @@
-/* Separates the test's own code from the application. Its setup, assertions and teardown use ZooKeeper as well, and
- * need not survive a fault. The requests of a marked setup or teardown are not in the plan. The first runs lose one
- * request each, and their stack traces show the other requests of the test. A fault at a request of the application can
- * still fail a later call of the test, which this file detects. Pure. */
+/* Separates the test's own code from the application. A mark shows when a request was sent, and not whose it is,
+ * because a fixture may start the application. Only a stack trace shows that the test has called the client itself. The
+ * first runs lose one request each to get these traces. Pure. */
 #include "launcher/testing/output/test_output.h"
 #include "launcher/tools/explore/judge/aftermath.h"
 #include "wire/proto.h"
 
-/* --- the end of a test --- */
-
-static bool can_be_teardown(const struct logged *r)
-{
-    for (size_t i = 0; i < r->n_places && !r->is_event; i++) {
-        int32_t op = r->places[i].op;
-        if (op != OP_DELETE && op != OP_GET_CHILDREN && op != OP_EXISTS) return false;
-    }
-    return true;
-}
-
-bool teardown_spans(const struct logged *first, const struct logged *last)
-{
-    while (first <= last && can_be_teardown(first)) first++;
-    return first > last;
-}
-
-bool teardown_contains(const struct request_log *l, const struct logged *r)
-{
-    bool is_marked = l->phase >= PHASE_TEST && r < l->list + l->n;
-    return is_marked ? r->is_of_test : teardown_spans(r, l->list + l->n - 1);
-}
+/* --- a lost `close` --- */
 
 /* Returns true if the fault has kept a session from closing. It had sent its last request, or that request was `close`.
  */
@@ -59,20 +37,24 @@ static uint64_t request_key(const char *name, int64_t nth)
     return hash_u64(request_name_key(name) + (uint64_t)nth);
 }
 
+/* Returns true if the call that has raised an error needs no faults. Marks keep the faults away from a fixture, so its
+ * error then follows from a request of the application. */
+static bool needs_no_faults(const struct baseline *usual, enum error_origin origin)
+{
+    return origin == ORIGIN_TEST || (origin == ORIGIN_FIXTURE && usual->logs[0].phase < PHASE_TEST);
+}
+
 bool baseline_learn(struct baseline *usual, const struct evidence *e)
 {
-    static char yes;
     const struct logged *hit = evidence_hit(e);
     if (!usual->is_test || !hit || e->exit == 0 || e->of_service) return false;
     if (!fault_has(e->point->fault, POINT_COMBINES)) return false; /* other faults fail a later request */
 
     struct error_text error = error_text_find(bytes_slice(&e->output));
-    enum error_origin origin = error.reported ? test_output_origin(error.trace) : ORIGIN_UNKNOWN;
-
-    /* The application may have swallowed the error, after which the teardown has failed on the same connection. */
-    bool is_of_test = origin == ORIGIN_TEST || (origin == ORIGIN_FIXTURE && usual->logs[0].phase < PHASE_TEST);
-    if (is_of_test) map_put(&usual->test_requests, request_key(hit->name, hit->nth), &yes);
-    return is_of_test;
+    enum error_origin origin = test_output_origin(error.trace);
+    if (!error.reported || !needs_no_faults(usual, origin)) return false;
+    map_put(&usual->test_requests, request_key(hit->name, hit->nth), (void *)(uintptr_t)origin);
+    return true;
 }
 
 bool baseline_excludes(const struct baseline *usual, const struct point *p)
@@ -80,55 +62,80 @@ bool baseline_excludes(const struct baseline *usual, const struct point *p)
     return !fault_has(p->fault, POINT_HITS_ALL) && map_get(&usual->test_requests, request_key(p->name, p->nth));
 }
 
-static bool is_request_of_test(const struct baseline *usual, const struct logged *r)
+static enum error_origin origin_of_request(const struct baseline *usual, const struct logged *r, int64_t nth)
 {
-    return r->is_of_test || map_get(&usual->test_requests, request_key(r->name, r->nth));
+    if (r->in_fixture) return ORIGIN_FIXTURE;
+    return (enum error_origin)(uintptr_t)map_get(&usual->test_requests, request_key(r->name, nth));
+}
+
+/* --- a killed test --- */
+
+/* Returns true if the restarted test has reached the application, and has not changed persistent znodes before. */
+static bool resumes_on_old_data(const struct request_log *l, const struct baseline *usual)
+{
+    bool has_changed = false, resumes = false;
+    for (const struct logged *r = l->list + l->restart; r < l->list + l->n; r++) {
+        /* The numbers of the requests continue after a restart, so the first one with this name decides. */
+        if (origin_of_request(usual, r, 1) >= ORIGIN_TEST)
+            has_changed |= r->writes && logged_succeeded(r) && !first_operation(r).is_ephemeral;
+        else if (finding_is_of_program(r))
+            resumes = !has_changed;
+    }
+    return resumes;
+}
+
+/* Returns true if the repetition of the test explains a finding. Production repeats only the application. */
+static bool is_due_to_repetition(const struct evidence *e, const struct baseline *usual, const struct judgement *j,
+                                 enum error_origin crash)
+{
+    const struct mistake *m = &j->mistake;
+    bool is_proven = m->damage == DAMAGE_LOSS || (m->kind == MISTAKE_OLD_SESSION && crash != ORIGIN_TEST);
+    if (is_proven) return false;
+    if (needs_no_faults(usual, crash) || !resumes_on_old_data(&e->log, usual)) return true;
+
+    /* The test function expects an empty server as well: it may create its znodes, or count from zero. */
+    bool may_expect_empty = m->kind == MISTAKE_NONE || m->cause == CAUSE_LEFT_BEHIND;
+    return e->exit != 0 && crash != ORIGIN_APPLICATION && may_expect_empty;
 }
 
 /* --- the decision --- */
 
-/* Returns true if the mistake concerns a znode, a watch or a reply that belongs to the test. An error that the
- * application has swallowed is left out: the next call of the test may have failed instead. */
+/* Returns true if the mistake concerns a request that the test function has sent itself. An error that the application
+ * has swallowed is left out: the next call of the test may have failed instead. */
 static bool is_mistake_of_test(const struct mistake *m, const struct baseline *usual)
 {
     bool is_swallowed = m->kind == MISTAKE_IGNORED_WRITE || m->kind == MISTAKE_IGNORED_READ;
-    return m->kind != MISTAKE_NONE && !is_swallowed && is_request_of_test(usual, m->request);
+    if (m->kind == MISTAKE_NONE || is_swallowed) return false;
+    return origin_of_request(usual, m->request, m->request->nth) == ORIGIN_TEST;
 }
 
 enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, const struct judgement *j)
 {
     if (!usual->is_test || e->of_service) return GAP_NONE;
-    const struct logged *hit = evidence_hit(e);
-    enum mistake_kind kind = j->mistake.kind;
-    enum error_origin origin = j->error.is_crash ? test_output_origin(j->error.trace) : ORIGIN_UNKNOWN;
-    if (j->result == RESULT_REPORTED)
-        return test_output_origin(j->error.trace) >= ORIGIN_TEST ? GAP_TEST_CODE : GAP_NONE;
+    const struct mistake *m = &j->mistake;
+    enum error_origin origin = test_output_origin(j->error.trace), crash = j->error.is_crash ? origin : ORIGIN_UNKNOWN;
+    if (j->result == RESULT_REPORTED || m->cause == CAUSE_NOT_CAUGHT)
+        return origin >= ORIGIN_TEST ? GAP_TEST_CODE : GAP_NONE;
 
-    /* A test that starts again repeats its setup on the old data, so its assertions prove nothing. */
-    if (e->log.restart && !e->has_service) {
-        if (is_request_of_test(usual, hit)) return GAP_TEST_KILLED;
-        bool is_of_application = origin == ORIGIN_APPLICATION || kind == MISTAKE_OLD_SESSION;
-        if (e->exit != 0 && (!is_of_application || origin >= ORIGIN_TEST)) return GAP_TEST_KILLED;
-    }
+    if (e->log.restart && !e->has_service && is_due_to_repetition(e, usual, j, crash)) return GAP_TEST_KILLED;
     bool has_wrong_data = j->differences.n > 0 && e->exit != 0; /* before the teardown that has failed */
-    if (origin == ORIGIN_APPLICATION || has_wrong_data) return GAP_NONE;
+    if (crash == ORIGIN_APPLICATION || has_wrong_data) return GAP_NONE;
 
-    /* The call that has raised the error is in the test. Any other exception there may be a failed check. */
-    bool is_at_call = kind == MISTAKE_OWN_WRITE || kind == MISTAKE_UNHANDLED_ERROR;
-    if (origin >= ORIGIN_TEST && is_at_call) return GAP_TEST_CODE;
-    if (origin == ORIGIN_FIXTURE && kind == MISTAKE_NONE) return GAP_TEST_CODE;
-    if (is_mistake_of_test(&j->mistake, usual)) return GAP_TEST_CODE;
-    if (kind == MISTAKE_NONE && finds_unclosed_znode(&e->log, usual)) return GAP_TEST_CODE;
+    if (m->kind == MISTAKE_OWN_WRITE && needs_no_faults(usual, crash)) return GAP_TEST_CODE;
+    if (is_mistake_of_test(m, usual)) return GAP_TEST_CODE;
+    if (m->kind == MISTAKE_NONE && finds_unclosed_znode(&e->log, usual)) return GAP_TEST_CODE;
 
-    /* If the test has received the old or reordered reply, or no work follows it, only an assertion has used it. */
-    enum point_effect effect = fault_effect(e->point->fault);
-    bool is_reordered = effect == DELAYS_EVENT || effect == DELAYS_DATA || effect == REORDERS_CHILDREN;
-    if (is_reordered && is_request_of_test(usual, hit)) return GAP_TEST_CODE;
-    if (is_reordered && j->result == RESULT_FAILED && teardown_contains(&e->log, hit + 1)) return GAP_TEST_CODE;
+    /* A fault that raises no error concerns only the code that has received the reply. */
+    bool raises_error = fault_has(e->point->fault, POINT_DISCONNECTS);
+    return !raises_error && baseline_excludes(usual, e->point) ? GAP_TEST_CODE : GAP_NONE;
+}
 
-    /* Without marks, the requests cannot show whether the last deletes are a teardown or the application's work. */
-    struct aftermath a = aftermath_of(e, usual, j, hit);
-    bool is_at_end = usual->logs[0].phase < PHASE_TEST && a.twin && teardown_contains(a.twin_log, a.twin);
-    bool is_left_over = j->differences.n > 0 && j->differences.first[0].n_run > j->differences.first[0].n_usual;
-    return is_at_end && (is_left_over || j->error.is_crash) ? GAP_MAYBE_TEARDOWN : GAP_NONE;
+enum doubt test_code_doubt(const struct evidence *e, const struct baseline *usual, const struct judgement *j)
+{
+    const struct logged *hit = evidence_hit(e), *mistaken = j->mistake.request;
+    if (origin_of_request(usual, mistaken, mistaken->nth) == ORIGIN_FIXTURE) return DOUBT_FIXTURE;
+
+    bool is_unmarked = usual->is_test && usual->logs[0].phase < PHASE_TEST;
+    bool hits_service = hit->session > 0 && e->log.sessions[hit->session - 1].client == CLIENT_SERVICE;
+    return is_unmarked && !hits_service && !e->of_service ? DOUBT_UNMARKED : DOUBT_NONE;
 }

@@ -36,7 +36,8 @@ static int preference_of(const struct logged *r)
     return r->writes || logged_watches(r, false) ? 1 : 2;
 }
 
-/* A loop over the children of a znode has its own handling of errors, although it reads the same paths as other code. */
+/* A loop over the children of a znode has its own handling of errors, although it reads the same paths as other code.
+ */
 static bool begins_loop(const struct request_log *l, const struct logged *r)
 {
     const struct logged *before = r > l->list ? r - 1 : NULL;
@@ -177,6 +178,7 @@ static void assign_runs(struct plan *p, const struct plan_filter *filter)
         if (at > 0 && !is_same_part(first - 1, first)) runs = 0;
         size_t round = runs / (fault_effect(first->point.fault) == LOSES_REPLY ? LOST_REPLIES_SHARE : 1);
         round = filter->has_first_pass && first->point.fault == POINT_REQUEST_LOST ? 0 : round + 1;
+        if (filter->has_last_pass && !fault_has(first->point.fault, POINT_DISCONNECTS)) round += p->n;
         for (size_t i = 0, n = run_size(first, p->list + p->n, filter); i < n; i++) {
             first[i].joins = i > 0;
             first[i].round = round;

@@ -17,6 +17,7 @@ struct plan_filter {
     long shard, shards;   /* only the part `shard` of `shards`, from 1; both 0: all */
     bool combines;        /* a run may have several points */
     bool has_first_pass;  /* `request lost` comes first, because its stack traces show the test's own requests */
+    bool has_last_pass;   /* instead, the faults that raise no error come last, which need these traces most */
 };
 
 struct planned {

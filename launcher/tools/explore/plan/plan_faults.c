@@ -57,7 +57,7 @@ static fault_set faults_at(const struct request_log *l, const struct logged *r)
         possible |= (fault_set)is_at(point_faults[f].place, l, r) << f;
 
     /* A fault after the last reply of a test would hit only its teardown. */
-    bool ends_test = r + 1 < l->list + l->n && r[1].is_of_test && !logged_pauses(l, r) && r->session == r[1].session;
+    bool ends_test = r + 1 < l->list + l->n && r[1].in_fixture && !logged_pauses(l, r) && r->session == r[1].session;
     return ends_test ? possible & ~faults_with(POINT_AFTER_REPLY) : possible;
 }
 
@@ -83,7 +83,7 @@ static void add_candidates(struct candidates *all, const struct request_log *l, 
 {
     all->list = xrealloc(all->list, (all->n + l->n + 1) * sizeof *all->list);
     for (const struct logged *r = l->list; r && r < l->list + l->n; r++) {
-        if (r->repeats >= POLL_REPEATS || r->is_of_test || !plan_wants(filter, r)) continue;
+        if (r->repeats >= POLL_REPEATS || r->in_fixture || !plan_wants(filter, r)) continue;
         fault_set possible = faults_at(l, r);
         uint64_t key = hash_bytes(hash_u64((uint64_t)r->nth), r->name, strlen(r->name));
         if (!map_get(&all->places, key)) {
@@ -145,7 +145,7 @@ void plan_faults(struct plan *p, const struct request_log *logs, size_t n, const
     struct candidates all = {0};
     for (size_t l = 0; l < n; l++) add_candidates(&all, &logs[l], filter);
     for (const struct logged *r = logs->list; r && r < logs->list + logs->n; r++)
-        if (r->is_of_test && plan_wants(filter, r)) gaps_add(gaps, GAP_FIXTURE, r->name);
+        if (r->in_fixture && plan_wants(filter, r)) gaps_add(gaps, GAP_FIXTURE, r->name);
     for (struct candidate *c = all.list; c < all.list + all.n; c++) {
         if (c->logs > 1 || n == 1) continue;
         if (c->in_any & filter->faults) gaps_add(gaps, GAP_RARE, c->request->name);

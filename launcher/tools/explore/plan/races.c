@@ -55,7 +55,7 @@ void plan_races(struct plan *p, const struct request_log *logs, size_t n, const 
     for (int until = 0; until <= 1; until++)
         for (const struct request_log *l = logs; l < logs + n; l++)
             for (const struct logged *r = l->list; r && r < l->list + l->n; r++)
-                if (!repeats_poll(l, r) && !r->is_of_test && plan_wants(filter, r)) add_points(p, &known, l, r, until);
+                if (!repeats_poll(l, r) && !r->in_fixture && plan_wants(filter, r)) add_points(p, &known, l, r, until);
     map_free(&known);
 }
 

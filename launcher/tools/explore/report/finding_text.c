@@ -75,7 +75,7 @@ void finding_put_story(struct bytes *b, const struct finding *f)
 static bool is_sequel(const struct evidence *e, const struct logged *hit, const struct logged *r)
 {
     const struct request_log *l = &e->log;
-    if (r->is_event || r->is_of_test || r->session == 0 || r->repeats >= POLL_REPEATS || finding_is_of_library(r))
+    if (r->is_event || r->in_fixture || r->session == 0 || r->repeats >= POLL_REPEATS || finding_is_of_library(r))
         return false;
     if (e->killed && !l->restart) return true;
     bool is_new = fault_has(e->point->fault, POINT_ENDS_SESSION) && logged_by_successor(l, hit, r);
@@ -377,10 +377,27 @@ static void put_other_requests(struct bytes *b, const struct finding *f, const c
     bytes_u8(b, '.');
 }
 
+static void put_doubt(struct bytes *b, const struct finding *f, const char *before)
+{
+    static const char *const texts[] = {
+        [DOUBT_FIXTURE] = " was sent in the test's setup or teardown. If it is not the application's request, accept "
+                          "this finding: copy its first line to FILE and use --known FILE.",
+        [DOUBT_UNMARKED] = " may belong to the test's setup or teardown. To mark them, append the line `test` to the "
+                           "file $PSEUDO_CLUSTER_MARKS after the setup, and `teardown` before the teardown. "
+                           "With JUnit 5, use @Explore."};
+    enum doubt doubt = test_code_doubt(f->evidence, f->usual, f->judgement);
+    if (doubt == DOUBT_NONE) return;
+
+    bytes_printf(b, "%s", before);
+    put_quoted_request(b, f->judgement->mistake.request);
+    bytes_printf(b, "%s", texts[doubt]);
+}
+
 void finding_put_notes(struct bytes *b, const struct finding *f, const char *before)
 {
     const struct differences *all = &f->judgement->differences;
     put_other_requests(b, f, before);
+    put_doubt(b, f, before);
     if (f->failures < f->runs)
         bytes_printf(b, "%sThis happened in %d of %d runs with this fault.", before, f->failures, f->runs);
     if (f->judgement->error.is_count)

@@ -141,6 +141,19 @@ void observe_control(struct observation *x, struct run *r)
     r->contents = (struct contents){0};
 }
 
+/* Returns true if the application works outside the marked tests: they send no request, or a teardown without an end
+ * creates znodes, as a further test does. */
+static bool works_outside_marks(const struct request_log *l, bool is_open)
+{
+    bool has_work = false;
+    for (const struct logged *r = l->list; r && r < l->list + l->n; r++) {
+        bool follows_tests = r->in_fixture && r->tests_ended == l->tests_ended;
+        if (is_open && follows_tests && r->op == OP_CREATE) return true;
+        has_work |= !r->in_fixture;
+    }
+    return !has_work;
+}
+
 /* Makes the baseline from the runs. failed: the one that has failed, or NULL. */
 static void conclude(struct observation *x, struct pool *p, const struct run *failed)
 {
@@ -158,12 +171,9 @@ static void conclude(struct observation *x, struct pool *p, const struct run *fa
         observe_control(x, r);
     }
 
-    /* If the application sends no request between the marks, it works inside the setup or the teardown. */
-    for (const struct request_log *l = usual->logs; l < usual->logs + USUAL_RUNS; l++) {
-        size_t own = 0;
-        for (size_t i = 0; i < l->n; i++) own += l->list[i].is_of_test;
-        x->limits.ignores_marks |= l->phase == PHASE_IGNORED || own == l->n;
-    }
+    x->has_open_marks = !p->o->runner && usual->logs[0].phase == PHASE_TEARDOWN;
+    for (const struct request_log *l = usual->logs; l < usual->logs + USUAL_RUNS; l++)
+        x->limits.ignores_marks |= l->phase == PHASE_IGNORED || works_outside_marks(l, x->has_open_marks);
     for (size_t i = 0; i < USUAL_RUNS && x->limits.ignores_marks; i++) request_log_ignore_marks(&usual->logs[i]);
 
     x->order.aliases = x->aliases = aliases_learn(usual->logs, usual->n_logs);
@@ -253,6 +263,7 @@ const char *observe_restart(struct observation *x, struct pool *p)
 void observe_gaps(const struct observation *x, struct gaps *gaps)
 {
     baseline_add_gaps(&x->baseline, gaps);
+    if (x->has_open_marks && gaps->of[GAP_FIXTURE].n > 0) gaps_add(gaps, GAP_OPEN_MARKS, "the marks end in a teardown");
     run_add_gaps(&x->runs[0], gaps);
 }
 

@@ -9,6 +9,7 @@ struct observation {
     struct baseline baseline;
     char *aliases;       /* see aliases.h */
     struct bytes output; /* of the first run, or of the one that has failed */
+    bool has_open_marks; /* the last teardown has no end, so tests without marks may follow it */
     bool has_failed;
     struct run_limits limits;
     struct send_order order;

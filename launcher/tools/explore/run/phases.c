@@ -39,3 +39,11 @@ void phases_set_environment(const char *dir, const char *record)
         prepend("NODE_OPTIONS", xasprintf("--require \"%s/phases.cjs\"", folder), " ");
     free(folder);
 }
+
+void phases_mark_setup(const char *record)
+{
+    FILE *file = fopen(record, "a");
+    if (!file) return;
+    fputs("setup\n", file);
+    fclose(file);
+}

@@ -9,5 +9,7 @@
 /* Writes the hooks into the folder of an ensemble, and sets the variables of this process, which then executes the
  * command. If a hook cannot be written, the test has no marks, which the summary reports. */
 void phases_set_environment(const char *dir, const char *record);
+/* Ends the phase of a killed test, whose new process begins with its setup. */
+void phases_mark_setup(const char *record);
 
 #endif

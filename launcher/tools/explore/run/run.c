@@ -347,6 +347,7 @@ static void restart_process(struct run *r, struct run_process *p)
         own_ensemble_expire(&r->ensemble, s->id);
     }
     if (p->shows_output) printf("--- started again\n");
+    if (p == &r->command && r->log.phase == PHASE_TEST) phases_mark_setup(r->ensemble.record);
     r->restarts++;
     r->log.restart = r->log.n;
     start_process(r, p);

@@ -26,14 +26,17 @@ resource.runInAsyncScope = function (/** @type {any[]} */ ...args) {
   return runInAsyncScope.apply(this, args);
 };
 
-// Mocha runs them with Runnable.run().
-const extensions = /** @type {any} */ (Module)._extensions, load = extensions[".js"];
-extensions[".js"] = (/** @type {any} */ module, /** @type {string} */ file) => {
-  load(module, file);
-  if (!file.endsWith("/mocha/lib/runnable.js")) return;
-  const { run } = module.exports.prototype;
-  module.exports.prototype.run = function (/** @type {any[]} */ ...args) {
+// Mocha runs them with Runnable.run(), and its main module exports that class. Any other structure stays unchanged, and the summary reports a test without
+// marks.
+const modules = /** @type {any} */ (Module.prototype), { load } = modules;
+modules.load = function (/** @type {any[]} */ ...args) {
+  const loaded = load.apply(this, args);
+  const runnable = /\/mocha\/lib\/mocha\.c?js$/.test(args[0]) && this.exports?.Runnable?.prototype, run = runnable?.run;
+  if (typeof run !== "function") return loaded;
+
+  runnable.run = function (/** @type {any[]} */ ...rest) {
     begin(this.type === "test");
-    return run.apply(this, args);
+    return run.apply(this, rest);
   };
+  return loaded;
 };

@@ -1,6 +1,7 @@
 """Marks the phases of unittest and pytest for `pseudo-cluster explore`, and stops both after the first failed test.
 
-Each Python process of the command imports this module at its start. It changes a runner only when the process imports that runner."""
+Each Python process of the command imports this module at its start. It changes a runner only when the process imports that runner.
+A runner that lacks the expected function stays unchanged, and the summary reports a test without marks."""
 import importlib.machinery
 import importlib.util
 import os
@@ -19,6 +20,8 @@ def mark(phase: str) -> None:
 
 
 def hook_unittest(module: Any) -> None:
+    if not hasattr(module.TestCase, "_callTestMethod"):
+        return
     call_test = module.TestCase.run
 
     def run(case: Any, result: Any = None) -> Any:
@@ -33,17 +36,24 @@ def hook_unittest(module: Any) -> None:
         case._callTestMethod = call_method
         if result is not None and os.environ.get("PSEUDO_CLUSTER_FAULT"):
             result.failfast = True
-        return call_test(case, result)
+        try:
+            return call_test(case, result)
+        finally:
+            mark("setup")
 
     module.TestCase.run = run
 
 
 def hook_pytest(module: Any) -> None:
+    if not hasattr(module, "call_and_report"):
+        return
     call_phase = module.call_and_report
 
     def call_and_report(item: Any, when: str, *args: Any, **options: Any) -> Any:
         mark("test" if when == "call" else when)
         report = call_phase(item, when, *args, **options)
+        if when == "teardown":
+            mark("setup")
         if report.failed and os.environ.get("PSEUDO_CLUSTER_FAULT"):
             item.session.shouldfail = "stopping after the first failure"
         return report
