@@ -8,6 +8,19 @@
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_quorum.h"
 #include "tests/sim/sim_recovery.h"
+#include "tests/sim/sim_run.h"
+
+/* Sets the limits so that a disk can be too slow for a write, but fast enough to establish an epoch. */
+static void choose_slow_leader(struct sim_plan *p, struct rnd *r)
+{
+    p->lasting = rnd_below(r, 2) == 0 ? LASTING_SLOW_LINKS : LASTING_NEEDED_DISK;
+    p->sync_limit = 10;
+    p->init_limit = 45;
+    p->connect_timeout_us = SECONDS(2);
+    p->think_us = MS(300);
+    p->fault_from_us = SECONDS(2);
+    p->fault_to_us = SECONDS(p->lasting == LASTING_SLOW_LINKS ? 100 : 70);
+}
 
 void lasting_choose(struct sim_plan *p, uint64_t seed, bool always)
 {
@@ -34,6 +47,7 @@ void lasting_choose(struct sim_plan *p, uint64_t seed, bool always)
     p->snap_count = 500;
     p->think_us = MS(60);
     p->fault_to_us = p->fault_from_us + SECONDS(30);
+    if (rnd_below(&r, 4) == 0 && p->n_groups == 0) choose_slow_leader(p, &r);
 }
 
 static void slow_down(struct sim_server *s)
@@ -90,9 +104,8 @@ static void topple(struct sim_server *leader)
     timer_set(w, &leader->restart, w->now + (world_once_in(w, 2) ? MS(1) : world_below(w, 2 * leader_bound_us(w))));
 }
 
-void lasting_run(struct world *w)
+static void impair_minority(struct world *w)
 {
-    world_run(w, w->plan.fault_from_us);
     for (int i = 0; i < w->n_servers; i++)
         if (w->plan.impaired >> i & 1) impair(&w->servers[i]);
 
@@ -100,6 +113,72 @@ void lasting_run(struct world *w)
         int64_t next = w->now + MS(100) + world_below(w, SECONDS(4));
         world_run(w, next < w->plan.fault_to_us ? next : w->plan.fault_to_us);
         struct sim_server *leader = world_server(w, check_leader(w));
-        if (leader && !server_is_paused(leader)) topple(leader);
+        if (!leader || server_is_paused(leader)) continue;
+        if (zxid_epoch(w->leaderless.committed) == leader->disk.current_epoch) topple(leader);
     }
+}
+
+static void cut_link(struct sim_server *s, int other)
+{
+    trace_server(s, "has no link to zoo%d", other + 1);
+    cut_set(s->world, s->index, other, true);
+    cut_set(s->world, other, s->index, true);
+}
+
+/* Takes a server out of the ensemble without closing its connections. */
+static void silence(struct sim_server *s)
+{
+    struct world *w = s->world;
+    if (world_once_in(w, 2)) {
+        trace_server(s, "stays frozen");
+        server_pause(s, w->plan.fault_to_us);
+        return;
+    }
+    for (int i = 0; i < w->n_servers; i++)
+        if (i != s->index) cut_link(s, i);
+}
+
+/* A round trip takes 70 to 90 % of syncLimit. */
+static void slow_down_links(struct world *w)
+{
+    int64_t packet_us = w->plan.sync_limit * MS(w->plan.tick_ms) * (35 + world_below(w, 11)) / 100;
+    int64_t lag_us = packet_us - w->plan.net_base_us - w->plan.net_jitter_us;
+    trace_line(w, "world", "each packet between servers needs %" PRId64 " ms more", lag_us / 1000);
+    for (int from = 0; from < w->n_servers; from++)
+        for (int to = 0; to < w->n_servers; to++) w->lag_us[from][to] = from == to ? 0 : lag_us;
+}
+
+static void impair_leader(struct sim_server *leader)
+{
+    struct world *w = leader->world;
+    struct sim_plan *p = &w->plan;
+    bool has_slow_links = p->lasting == LASTING_SLOW_LINKS;
+
+    /* The leader loses each follower that its quorum can spare, so each commit needs its disk. */
+    p->impaired = has_slow_links ? 1u << leader->index : 0;
+    for (int k = 1; k <= (p->voters - 1) / 2; k++) {
+        struct sim_server *spare = &w->servers[(leader->index + k) % p->voters];
+        if (has_slow_links) {
+            cut_link(leader, spare->index);
+        } else {
+            silence(spare);
+            p->impaired |= 1u << spare->index;
+        }
+    }
+    if (has_slow_links) slow_down_links(w);
+
+    leader->disk.extra_us = (p->sync_limit + 2 + world_below(w, p->sync_limit / 2)) * MS(p->tick_ms);
+    trace_server(leader, "needs %" PRId64 " ms more for each fsync", leader->disk.extra_us / 1000);
+    world_run(w, p->fault_to_us);
+}
+
+void lasting_run(struct world *w)
+{
+    world_run(w, w->plan.fault_from_us);
+    if (w->plan.lasting == LASTING_MINORITY) {
+        impair_minority(w);
+        return;
+    }
+    run_until(w, all_serve, patience(w), "an ensemble without faults serves");
+    if (!w->violation) impair_leader(world_server(w, check_leader(w)));
 }

@@ -251,7 +251,8 @@ static void end_push(struct end *e, struct link_item item)
 static int64_t delay(struct world *w, int from, int to)
 {
     int64_t us = w->plan.net_base_us + world_below(w, w->plan.net_jitter_us + 1) + w->lag_us[from][to];
-    return !w->calm && world_once_in(w, 500) ? us * 20 : us;
+    bool may_stall = !w->calm && w->plan.lasting != LASTING_SLOW_LINKS; /* these links must stay within syncLimit */
+    return may_stall && world_once_in(w, 500) ? us * 20 : us;
 }
 
 /* Returns when data that e sends at this moment arrive. */

@@ -5,7 +5,7 @@
  * 2. If no disk has lost data, no member is kept out or replaces its data.
  * 3. A member that is known to differ from its leader does not serve.
  * 4. A quorum whose links work has a leader within leader_bound_us(). While the other servers have lasting faults,
- *    one of its members serves within impaired_bound_us(). Both limits grow by the wait of a server that has failed
+ *    it commits a proposal within impaired_bound_us(). Both limits grow by the wait of a server that has failed
  *    to lead before the quorum could work. */
 #ifndef SIM_RECOVERY_H
 #define SIM_RECOVERY_H

@@ -205,6 +205,9 @@ bool disk_holds(const struct sim_server *s, int64_t zxid, const struct buf *reco
 
 /* --- the world (sim_world.c) --- */
 
+/* The combinations of lasting faults (sim_lasting.h). */
+enum lasting_kind { LASTING_MINORITY, LASTING_SLOW_LINKS, LASTING_NEEDED_DISK };
+
 /* The parameters of a run, chosen by the seed or by a scenario. */
 struct sim_plan {
     bool masters; /* observers connect to followers; in worlds with chance, half of the seeds decide that */
@@ -232,6 +235,7 @@ struct sim_plan {
     bool local;                     /* sessions are local to their server until they need an ephemeral znode */
     struct request_limits requests; /* limits for each server */
     struct session_limits asked;
+    enum lasting_kind lasting; /* applies only if `impaired` is not 0 */
     bool tap;            /* check the messages between servers (sim_tap.c) */
     bool no_quorum_rule; /* members_are_quorum() is always true, so only the loss of a transaction is detected */
     unsigned impaired;   /* the servers with a lasting fault, a bit for each index (sim_lasting.h) */
@@ -269,7 +273,7 @@ struct sim_server {
     struct disk disk;
     int64_t down_us; /* time until the restart after such a crash */
     int boots;
-    int candidacies; /* how often it may have failed to lead since it booted or served (sim_recovery.c) */
+    int candidacies; /* how often it may have failed to lead since its boot or the last commit (sim_recovery.c) */
     bool foreign; /* it has data that the majority has lost */
     bool refused; /* the server has reported that */
     bool gap_due; /* its next DIFF gets a gap if it is long enough */
@@ -301,6 +305,7 @@ struct leaderless {
     unsigned quorum; /* a bit for each server's index */
     int boots;       /* of all servers; a restart begins a new time */
     int64_t since, next_check;
+    int64_t committed;       /* the newest zxid that a healthy server has applied in the epoch of this zxid */
     int64_t waits_us;        /* how long a server of the quorum may stand later, as of `since` */
     int64_t preferred_until; /* the servers may disagree about a chosen successor until this time */
 };
