@@ -51,6 +51,7 @@ static struct {
     bool postpones;           /* the result of core_postpones() */
     int64_t cost;             /* of each frame except "p"; if set, "x" and each packet take a whole iteration */
     const struct link_op *op; /* the link op of the next step */
+    int64_t largest_frame;    /* of each client */
     int alive;                /* number of EV_CLIENT_ALIVE, which get no note */
 } fake;
 
@@ -128,7 +129,7 @@ bool core_client_status(const struct core *c, int64_t id, struct core_client_sta
 {
     (void)c;
     (void)id;
-    *s = (struct core_client_status){.session = fake.sessions};
+    *s = (struct core_client_status){.session = fake.sessions, .largest_frame = fake.largest_frame};
     return true;
 }
 
@@ -1286,6 +1287,27 @@ static int paused_client(size_t output)
 }
 
 enum { MUCH_OUTPUT = 64 << 20 };
+
+/* _i: a single long reply explains the excess. */
+TEST_LOOP(a_client_with_too_much_unsent_output_is_disconnected, 0, 2)
+{
+    fake.largest_frame = _i ? MUCH_OUTPUT : 1000;
+    int fd = client();
+    put(fd, frame, FRAME);
+    expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
+    expect(EV_LINK_FRAME, LINK_CLIENT, 0, 0);
+
+    enum { SIZE = MUCH_OUTPUT + 1001 };
+    memset(bytes_room(&fake.outputs[LINK_CLIENT][0], SIZE), 0, SIZE);
+    bytes_grew(&fake.outputs[LINK_CLIENT][0], SIZE);
+    net_flush(net, LINK_CLIENT, 0);
+    ck_assert_int_eq(offenders, !_i);
+    if (_i)
+        expect_bytes(fd, "\0\0\0\0", 4);
+    else
+        expect(EV_LINK_DOWN, LINK_CLIENT, 0, REASON_OUTPUT_LIMIT);
+    close(fd);
+}
 
 static void receive_some(int fd)
 {
