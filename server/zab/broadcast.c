@@ -45,6 +45,7 @@ void zab_propose(struct zab *z, int64_t zxid, struct buf *record)
     assert(zxid == ld->proposed + 1);
     ld->proposed = zxid;
     members_of_record(z, buf_slice(record));
+    if (!ld->committed_one) candidate_begin_attempt(z);
 
     ld->proposal_last = record->len;
     if (ld->proposal_min < 0 || ld->proposal_last < ld->proposal_min) ld->proposal_min = ld->proposal_last;

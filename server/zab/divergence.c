@@ -159,6 +159,7 @@ void probes_on_ping(struct zab *z, struct learner_peer *p, int64_t zxid)
 /* These cases show that the data differ:
  * - The leader has another transaction with the last zxid of this server, or another checksum.
  * - The leader's DIFF has a gap, or a digest does not match after it.
+ * - The leader sends a TRUNC of applied transactions.
  * - The leader has reached the epoch of foreign data. */
 void learner_replace_data(struct zab *z)
 {
@@ -212,9 +213,10 @@ bool data_differ(struct zab *z, struct slice said)
     struct cursor c = cursor_slice(said);
     int64_t zxid = cursor_i64(&c), theirs = cursor_i64(&c), ours = (int64_t)data_sum(z);
     /* The leader has sent all transactions up to `zxid`. If one of them is missing here, its zxid is below the end
-     * of the local log, which then belongs to another history. */
-    bool missing = zxid > z->history.applied;
-    bool comparable = said.len == SUM_SIZE && zxid >= z->history.applied && ours != 0;
+     * of the local log, which then belongs to another history. The start of an epoch is no transaction. */
+    bool missing = zxid > z->history.applied && zxid_counter(zxid) != 0;
+    bool has_later = zxid < z->history.applied && zxid_counter(z->history.applied) != 0;
+    bool comparable = said.len == SUM_SIZE && !has_later && ours != 0;
     if (!comparable) return z->data == DATA_SUSPECT;
     if (theirs == ours && !missing) {
         data_observe(z, EVIDENCE_MATCH);

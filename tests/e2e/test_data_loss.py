@@ -72,9 +72,11 @@ class OldMember(Case):
         self.create(folder, *["/old%d" % i for i in range(200)])
         self.lose(folder, 1, 2)
         self.create(folder, "/new")
-        self.pc(folder, "restart", "3", "--timeout", "5s")
-        self.assertEqual(self.servers(folder)["zoo3"]["exit"], 13)
-        self.follow(folder, self.why(folder, "zoo3"))
+        self.ok(folder, "restart", "3")
+        self.assert_replaced(folder)
+        for why in self.why(folder, "zoo3"), self.objects(folder, "why")[0]:
+            self.assertIn("applied-replaced", [c["cause"] for c in why["causes"]])
+        self.assertRegex(self.pc(folder, "logs", "3", "-n", "200")[1], "WARN.*applied-replaced")
 
     @harness.slow
     def test_data_that_differ_are_replaced_by_the_leaders(self):

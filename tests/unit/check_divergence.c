@@ -107,6 +107,88 @@ static void ck_differs(void)
     ck_event(&d, TRACE_VOTE, "");
 }
 
+/* --- a TRUNC below the applied zxid --- */
+
+CASE("trunc", NULL, teardown)
+
+TEST(a_trunc_of_applied_transactions_leads_to_a_snapshot)
+{
+    join();
+    leader(PKT_TRUNC, Z(1, 2));
+    ck_assert_int_eq(d.exit_code, 0);
+    ck_disk(&d, "keep");
+    ck_event(&d, TRACE_APPLIED_REPLACED,
+             "applied-replaced leader=3 zxid=0x100000002 applied=0x100000003 "
+             "reason='received a TRUNC of committed transactions'");
+
+    rejoin();
+    take_snapshot(Z(1, 2));
+    leader(PKT_UPTODATE, -1);
+    ck_assert(serving());
+    ck_assert_int_eq(driver_status(&d).logged, Z(1, 2));
+}
+
+/* A busy Apache leader applies its own commits late. */
+TEST(a_leader_that_repeats_the_trunc_of_its_own_commit_must_send_a_snapshot)
+{
+    join();
+    leader(PKT_DIFF, Z(1, 3));
+    end_sync();
+    commit(Z(2, 1), RIGHT);
+    driver_down(&d, LINK_LEADER, 3, REASON_RESET);
+
+    int attempts = 0;
+    do {
+        ck_assert_int_lt(attempts++, 20);
+        find_leader(Z(1, 3), 2, 1);
+        driver_time(&d, 1000 * 1000);
+        driver_up(&d, LINK_LEADER, 3);
+        leader(PKT_LEADERINFO, Z(2, 0));
+        driver_forget(&d);
+        leader(PKT_TRUNC, Z(1, 3));
+    } while (!*driver_event(&d, TRACE_APPLIED_REPLACED));
+    ck_assert_int_gt(attempts, 1);
+    ck_differs();
+}
+
+/* An Apache leader has sent a snapshot with the zxid 2:0, and then a proposal that no quorum has. The history of the
+ * next leader ends at 1:3. _i: its checksum differs. */
+TEST_LOOP(the_start_of_an_epoch_is_no_applied_transaction, 0, 2)
+{
+    join();
+    take_snapshot(Z(2, 0));
+    leader(PKT_UPTODATE, -1);
+    hear_record(&d, 3, PKT_PROPOSAL, Z(2, 1));
+    driver_down(&d, LINK_LEADER, 3, REASON_RESET);
+    find_leader(Z(1, 3), 3, 2);
+    driver_up(&d, LINK_LEADER, 3);
+    leader(PKT_LEADERINFO, Z(3, 0));
+    driver_forget(&d);
+
+    leader(PKT_TRUNC, Z(1, 3));
+    ck_disk(&d, "trunc 2:0");
+    leader(PKT_NEWLEADER, Z(3, 0));
+    uptodate_with_sum(Z(1, 3), (int64_t)tree_digest(zab_tree(core_zab(d.core))) + _i);
+    if (_i)
+        ck_differs();
+    else
+        ck_assert(serving());
+}
+
+/* Here the leader has such a snapshot. */
+TEST(the_start_of_an_epoch_is_no_missing_transaction)
+{
+    driver_new(&d, 1, 3, 0);
+    driver_load_many(&d, 1, 1, 3, Z(1, 3));
+    driver_load(&d, Z(2, 1), Z(1, 3));
+    follow_elected(&d, 2, 2);
+    leader(PKT_LEADERINFO, Z(3, 0));
+    leader(PKT_TRUNC, Z(2, 0));
+    leader(PKT_NEWLEADER, Z(3, 0));
+    uptodate_with_sum(Z(2, 0), (int64_t)tree_digest(zab_tree(core_zab(d.core))));
+    ck_assert(serving());
+}
+
 /* --- a leader whose epoch is older than the data --- */
 
 static void leaderinfo_confirmed(int64_t epoch)

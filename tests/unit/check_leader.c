@@ -496,6 +496,49 @@ TEST(a_followers_disk_alone_does_not_commit)
     ck_to(2, "COMMIT 1:1");
 }
 
+/* Server 1 may be running, but only server 2 follows. */
+static void lead_without_1(void)
+{
+    lead(3, 0);
+    lead_active(&d);
+    driver_up(&d, LINK_ELECTION, 1);
+}
+
+enum sign_of_1 { SILENT, VOTES_HERE, VOTES_AT_2, SIGNS };
+
+TEST_LOOP(a_slow_leader_steps_down_early_only_for_a_responsive_voter, 0, SIGNS)
+{
+    lead_without_1();
+    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 1); /* too old to count */
+    d.holds_disk = true;
+    client_connects(&d, 0);
+    learner_acks(&d, 2, Z(1, 1));
+
+    int half_ticks = 0;
+    for (; serving() && half_ticks < 1000; half_ticks++) {
+        hear(&d, LINK_LEARNER, link_of(2), PKT_PING, _i == VOTES_AT_2 ? INT64_MIN + 1 : Z(1, 1));
+        if (_i == VOTES_HERE) hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 1);
+        driver_time(&d, DRIVER_TICK_US / 2);
+    }
+    ck_assert_int_eq(half_ticks / 2, DRIVER_SYNC_LIMIT + (_i == SILENT ? DRIVER_INIT_LIMIT : 0));
+    ck_event(&d, TRACE_NOT_SERVING, "not-serving reason='own disk exceeded syncLimit'");
+}
+
+enum term { IDLE, PROPOSES, COMMITS, TERMS };
+
+TEST_LOOP(a_leader_that_proposes_but_never_commits_stands_later, 0, TERMS)
+{
+    lead_without_1();
+    if (_i == COMMITS) leader_has_client(&d, 1);
+    if (_i != IDLE) client_connects(&d, 0);
+    driver_forget(&d);
+
+    driver_time(&d, DRIVER_SYNC_LIMIT * DRIVER_TICK_US);
+    ck_assert(!serving());
+    bool stands = *driver_event(&d, TRACE_VOTE) != '\0';
+    ck_assert_int_eq(stands, _i != PROPOSES);
+}
+
 /* QuorumMaj: for an even number, a quorum is also more than half. */
 TEST(half_of_the_disks_do_not_commit)
 {

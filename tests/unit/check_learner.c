@@ -35,6 +35,16 @@ static void proposes(int64_t zxid)
 
 #define ck_says(text) ck_sent(&d, LINK_LEADER, 3, text)
 
+static struct quorum_packet take_packet(void)
+{
+    struct slice piece;
+    struct quorum_packet q;
+    ck_assert(driver_take(&d, LINK_LEADER, 3, &piece));
+    struct cursor c = cursor_slice(piece);
+    ck_assert(quorum_packet_get(&c, &q));
+    return q;
+}
+
 static enum peer_state state(void)
 {
     return driver_status(&d).state;
@@ -265,28 +275,15 @@ TEST(trunc_drops_what_the_leader_lacks)
     ck_assert_int_eq(applied(), Z(1, 4));
 }
 
-/* docs/apache/protocol.md: "applied means committed: only a leader that lost data on a majority asks for it"; exit
- * code 13. */
-TEST(trunc_of_committed_transactions_is_fatal)
+/* The server exits only at the end of the iteration. */
+TEST(packets_after_a_fatal_error_do_not_change_the_disk)
 {
     learner();
-    driver_load_many(&d, 1, 1, 5, Z(1, 4));
-    join();
-    leader(PKT_TRUNC, Z(1, 3));
-    ck_assert_int_eq(d.exit_code, 13);
-    ck_disk(&d, "");
-    ck_event(&d, TRACE_FATAL, "fatal reason='received a TRUNC of committed transactions' exit=13 zxid=0x100000003");
-}
-
-/* The server exits only at the end of the iteration. With the leader's epoch, its old log could win an election. */
-TEST(packets_after_a_fatal_trunc_do_not_change_the_disk)
-{
-    learner();
-    driver_load_many(&d, 1, 1, 5, Z(1, 4));
-    join();
-    leader(PKT_TRUNC, Z(1, 3));
+    follow_active(&d, 1);
+    leader(PKT_COMMIT, Z(1, 1));
+    ck_assert_int_eq(d.exit_code, EXIT_COMMIT_MISMATCH);
     d.u.exit_code = d.exit_code; /* the same iteration */
-    leader(PKT_NEWLEADER, Z(2, 0));
+    proposes(Z(1, 1));
     ck_disk(&d, "");
 }
 
@@ -875,6 +872,34 @@ TEST(a_ping_is_answered_with_its_zxid)
     follow_active(&d, 1);
     leader(PKT_PING, Z(1, 77));
     ck_says("PING 1:77");
+}
+
+/* Back pressure hides the pings of a client. Only the leader can extend the session. */
+TEST(the_session_of_a_paused_client_is_reported)
+{
+    learner();
+    follow_active(&d, 1);
+    int64_t session = follower_has_client(&d, 0);
+    leader(PKT_PING, Z(1, 1));
+    driver_forget(&d);
+
+    driver_step(&d, (struct event){.type = EV_CLIENT_ALIVE, .id = 0});
+    leader(PKT_PING, Z(1, 1));
+    struct quorum_packet ping = take_packet();
+    ck_assert_int_eq(ping.data.len, 12);
+    ck_assert_int_eq((int64_t)be64_get(ping.data.p), session);
+}
+
+TEST(a_looking_voter_is_reported_to_the_leader)
+{
+    learner();
+    follow_active(&d, 1);
+    driver_up(&d, LINK_ELECTION, 2);
+    hear_vote(&d, 2, PEER_LOOKING, 2, 0, 1, 2);
+    struct quorum_packet ping = take_packet();
+    ck_assert_int_eq(ping.type, PKT_PING);
+    ck_assert_int_eq(ping.zxid, INT64_MIN + 2);
+    ck_assert_int_eq(ping.data.len, 0); /* an Apache leader cannot read null data */
 }
 
 /* On a slow link, the leader's pings wait behind its proposals. */

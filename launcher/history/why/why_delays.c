@@ -52,5 +52,6 @@ void why_delays(struct why *w, const struct why_scene *s, int64_t server)
             if (at != SIZE_MAX && s->now_us - why_time(s, at) < RECENT_US) why_add_delay(w, s, &s->log->events[at]);
         }
         if (row->role == ROLE_LOOKING) add_no_channel(w, s, id);
+        why_add_replaced(w, s, id);
     }
 }

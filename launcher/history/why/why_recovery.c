@@ -8,6 +8,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
+#include "launcher/terminal/fields.h"
 
 /* Returns the index of the server's last fault at a step, unless it has served since; otherwise SIZE_MAX. */
 static size_t open_step(const struct why_scene *s, int64_t id)
@@ -65,6 +66,24 @@ void why_add_epoch_behind(struct why *w, const struct why_scene *s, const struct
     why_add_once(&w->advice, "this is a defect of Apache ZooKeeper. Wait until the other servers have a leader. Then "
                              "delete the version-2 folders of this server, so that it copies the leader's data");
     suggest_copy(w, s, id);
+}
+
+/* A lost write does not heal, so this cause has no time limit. Only `reset` ends it. */
+void why_add_replaced(struct why *w, const struct why_scene *s, int64_t id)
+{
+    size_t at = why_last(s->log, TRACE_APPLIED_REPLACED, id, SIZE_MAX);
+    if (at == SIZE_MAX) return;
+    for (size_t later = at; later < s->log->n_events; later++)
+        if (strcmp(FIELD(&s->log->events[later], any_event, verb), "reset") == 0) return;
+
+    const struct event_line *event = &s->log->events[at];
+    why_add(w, "applied-replaced", id, why_time(s, at),
+            xasprintf("applied transactions were replaced with the leader's snapshot, because zoo%" PRId64
+                      " sent a TRUNC from zxid %s to %s",
+                      FIELD(event, TRACE_APPLIED_REPLACED, leader), FIELD_TEXT(event, TRACE_APPLIED_REPLACED, applied),
+                      FIELD_TEXT(event, TRACE_APPLIED_REPLACED, zxid)));
+    why_add_once(&w->advice, "acknowledged writes may be lost. The folder damaged-N in the server's dataDir contains "
+                             "its former data. An Apache leader can send such a TRUNC without having lost a write");
 }
 
 void why_add_mismatch(struct why *w, const struct why_scene *s, const struct server_status *row)

@@ -13,6 +13,7 @@
 #include "launcher/terminal/progress.h"
 #include "launcher/tools/torture/torture_overload.h"
 #include "launcher/tools/torture/torture_probe.h"
+#include "launcher/tools/torture/torture_truncs.h"
 #include "os/clock.h"
 
 enum {
@@ -249,7 +250,8 @@ void round_run(struct round *r, const struct round_config *c)
     struct running_round t = {.r = r, .c = c};
     char *root = xasprintf("/torture-%" PRIu64 "-%ld", c->seed, (long)getpid());
     *r = (struct round){0};
-    history_init(&r->history, root, clock_us());
+    int64_t since_us = clock_us();
+    history_init(&r->history, root, since_us);
     free(root);
     r->history.old_leaders = c->old_leaders;
     r->history.limits = c->limits;
@@ -257,7 +259,8 @@ void round_run(struct round *r, const struct round_config *c)
     end_overload(&t);
     if (!stuck || (t.faults && !*c->interrupts && !faults_broken(t.faults))) {
         judge(&t, stuck);
-        r->judged = true;
+        /* Without the events, a round can fail, but cannot pass. */
+        r->judged = truncs_check(&r->verdict, c->cluster, since_us, &r->why_not) || r->verdict.count > 0;
     } else {
         r->why_not = xstrdup(stuck);
     }

@@ -1,0 +1,73 @@
+/* Searches the event log for a TRUNC of applied transactions. */
+#include "launcher/tools/torture/torture_truncs.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/engine.h"
+#include "launcher/history/events/events.h"
+#include "launcher/supervisor/cluster_handle.h"
+#include "launcher/terminal/fields.h"
+#include "launcher/tools/torture/verdict/rules.h"
+
+/* Returns the last line of the supervisor's answer, a new reference; NULL if there is none. */
+static json_t *ask(const struct cluster *cluster, const char *command)
+{
+    json_t *end = NULL;
+    char *why = NULL;
+    cluster_request_if_running(cluster, json_pack("{s:s}", "cmd", command), &end, &why);
+    free(why);
+    return end;
+}
+
+/* Returns the id of the leader whose TRUNC the event reports, or 0. A learner may reconnect before it replaces its
+ * data. */
+static int64_t trunc_sender(const struct event_line *event)
+{
+    if (event->kind == TRACE_APPLIED_REPLACED) return FIELD(event, TRACE_APPLIED_REPLACED, leader);
+    if (event->kind != TRACE_LOST_LEADER) return 0;
+    bool is_trunc = strcmp(FIELD(event, TRACE_LOST_LEADER, reason), reason_text(REASON_TRUNC_COMMITTED)) == 0;
+    return is_trunc ? FIELD(event, TRACE_LOST_LEADER, leader) : 0;
+}
+
+static void add_first(struct verdict *v, const struct events_log *log, const json_t *status, int64_t since_us)
+{
+    static const size_t no_operations[] = {SIZE_MAX};
+    const struct cluster_status members = cluster_status_in(status);
+    for (size_t i = 0; i < log->n_events; i++) {
+        const struct event_line *event = &log->events[i];
+        bool is_recent = event->run + 1 == log->n_runs && event->at_us >= since_us;
+        int64_t sender = is_recent ? trunc_sender(event) : 0;
+        if (sender == 0) continue;
+
+        const struct server_status *leader = cluster_status_server(&members, sender);
+        if (leader && engine_named(leader->engine) == ENGINE_APACHE) continue;
+        verdict_add(v, RULE_PROTOCOL, no_operations,
+                    "zoo%" PRId64 " sent a TRUNC of transactions that zoo%" PRId64 " had applied", sender, event->sid);
+        return;
+    }
+}
+
+bool truncs_check(struct verdict *v, const struct cluster *cluster, int64_t since_us, char **why)
+{
+    json_t *status = ask(cluster, "status"), *flushed = ask(cluster, "flush");
+    char *path = cluster_path(cluster, EVENTS_PATH);
+    struct events_log log;
+
+    if (!status || !flushed) {
+        *why = xstrdup("the supervisor does not answer");
+    } else if (events_read(&log, path, false, 0, why)) {
+        add_first(v, &log, status, since_us);
+        events_take_flush(&log, flushed);
+        if (log.unwritten) *why = xstrdup(log.unwritten);
+        events_log_free(&log);
+    }
+
+    free(path);
+    json_decref(flushed);
+    json_decref(status);
+    return *why == NULL;
+}
