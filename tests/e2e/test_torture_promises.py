@@ -26,6 +26,12 @@ class Promises(launcher_case.Case):
         _, rules = self.rules("-n", "5", "--seconds", "4", "--faults", "clock", code=1)
         self.assertEqual(["timeout" in rule for rule in rules], [True], rules)
 
+    def test_a_trunc_of_applied_transactions_is_found(self):
+        """No write is lost, because each learner takes a snapshot instead."""
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("truncates-too-much", "zkserver"))
+        result, _ = self.rules("--seconds", "3", "--faults", "stepdown", code=1)
+        self.assertEqual(["TRUNC" in json.dumps(v) for v in result["violations"]], [True], result["violations"])
+
     def test_slow_readers_keep_their_sessions_under_overload(self):
         self.assertEqual(self.rules("--overload", "--seconds", "2", code=0)[1], set())
 
@@ -35,14 +41,8 @@ class Promises(launcher_case.Case):
         self.assertEqual(["timeout" in rule for rule in rules], [True], rules)
 
     def test_a_close_without_a_reply_is_found(self):
-        """A run closes one session on the busy server. The bug stays hidden if other programs slow down the load at that moment."""
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program("closes-get-no-share", "zkserver"))
-        for _ in range(5):
-            status, out, err = self.pc(None, "--json", "torture", "--rate", "50", "--seed", "1", "--overload", "--seconds", "1", "--faults", "clock")
-            if status != 0:
-                break
-        self.assertEqual(status, 1, out + err)
-        rules = {v["rule"] for v in json.loads(out.splitlines()[-1])["violations"]}
+        _, rules = self.rules("--overload", "--seconds", "1", "--faults", "clock", code=1)
         self.assertEqual(["protocol" in rule for rule in rules], [True], rules)
 
     def test_lasting_faults_stay_on_a_minority(self):

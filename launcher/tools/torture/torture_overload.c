@@ -13,7 +13,7 @@ enum {
     CHILDREN = 10000, /* getAllChildrenNumber visits each, but has a short reply. So the server is the bottleneck. */
     PER_MULTI = 500,
     BUSY_CLIENTS = 4,
-    BUSY_PENDING = 200,
+    BUSY_PENDING = 20000, /* seconds of work, so the server stays busy while this process waits for a processor */
     VALUE_BYTES = 32 * 1024,
     READS = 600, /* 19 MB, which exceeds the output limit of zkserver and the buffers of both sockets */
     BEAT_US = 500 * 1000,
@@ -148,7 +148,9 @@ static void reader_end(struct overload *v, struct slow_reader *r)
     bool has_expired = r->zk && zk_state(r->zk) == ZK_STATE_EXPIRED;
     if (r->phase == READER_READING || r->phase == READER_RETURNING)
         history_session_end(v->o.history, r->session, has_expired ? HISTORY_EXPIRED : HISTORY_ABANDONED, clock_us());
-    r->has_ended_session |= r->phase > READER_OPENING;
+
+    /* A reader that could not reconnect has tested neither the timeout nor the close, so it begins again. */
+    r->has_ended_session |= has_expired || r->phase == READER_CLOSING;
 
     if (r->zk) zk_abandon(r->zk);
     r->zk = NULL;

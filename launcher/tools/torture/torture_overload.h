@@ -26,7 +26,7 @@ size_t overload_fds(const struct overload *v);
 int overload_polls(const struct overload *v, struct pollfd *fds);
 void overload_iterate(struct overload *v, const struct pollfd *fds);
 
-/* Returns true if each slow reader has ended a session. */
+/* Returns true if each slow reader has closed a session, or has lost one by expiry. */
 bool overload_has_read(const struct overload *v);
 /* Returns the id of a server that has not answered the closeSession of a slow reader, before the first fault.
  * Returns 0 if there is none. */
