@@ -1,5 +1,7 @@
 /* Tests of JAAS files, of both sides of a DIGEST-MD5 exchange, and of the format in which Java writes the subjects of
  * certificates. */
+#include "config.h" /* HAVE_GSASL */
+
 #include <openssl/x509.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -85,6 +87,12 @@ TEST(a_file_that_is_not_there)
 
 /* --- DIGEST-MD5 --- */
 
+#ifdef HAVE_GSASL
+enum { HAS_GSASL = true };
+#else
+enum { HAS_GSASL = false };
+#endif
+
 static struct sasl *server_for(const struct sasl_names *names, const char *options, const char *super_password)
 {
     char *text = NULL;
@@ -152,10 +160,10 @@ static const char *proves(struct sasl *server, const char *user, const char *pas
     return proves_for(&sasl_names_clients, server, user, password);
 }
 
-TEST(the_password_proves_the_user)
+TEST_IF(the_password_proves_the_user, HAS_GSASL, "the build has no GNU SASL")
 {
     struct sasl *s = server_of("user_bob=\"b\" user_super=\"s\" user_eve=\"\" other=\"o\"", "");
-    if (!s) return; /* the build has no GNU SASL */
+    ck_assert_ptr_nonnull(s);
     ck_assert_str_eq(proves(s, "bob", "b"), "bob");
     ck_assert_str_eq(proves(s, "super", "s"), "super");
     ck_assert_ptr_null(proves(s, "bob", "s"));
@@ -170,10 +178,10 @@ TEST(the_password_proves_the_user)
 }
 
 /* A response that was made for one service must not authenticate to the other. */
-TEST(clients_and_servers_authenticate_separately)
+TEST_IF(clients_and_servers_authenticate_separately, HAS_GSASL, "the build has no GNU SASL")
 {
     struct sasl *s = server_for(&sasl_names_quorum, "user_bob=\"b\"", "");
-    if (!s) return;
+    ck_assert_ptr_nonnull(s);
     ck_assert_str_eq(proves_for(&sasl_names_quorum, s, "bob", "b"), "bob");
     ck_assert_ptr_null(proves(s, "bob", "b"));
     sasl_free(s);
@@ -272,10 +280,10 @@ TEST(malformed_messages)
 }
 
 /* GNU SASL 2.2 would end the process if it parsed this response itself. */
-TEST(a_response_without_realm_and_charset)
+TEST_IF(a_response_without_realm_and_charset, HAS_GSASL, "the build has no GNU SASL")
 {
     struct sasl *s = server_of("user_bob=\"b\"", "");
-    if (!s) return;
+    ck_assert_ptr_nonnull(s);
     struct sasl_exchange *x = sasl_exchange_new(s, NULL);
     struct sasl_message m;
     struct bytes out = {0}, token = {0};

@@ -737,9 +737,15 @@ TEST(a_file_is_no_folder)
 
 TEST(an_unwritable_folder_is_refused)
 {
-    if (geteuid() == 0) return; /* root can write everywhere */
+    /* Root can write everywhere, so it becomes another user. */
+    enum { NOBODY = 65534 };
+    bool is_root = geteuid() == 0;
     ck_assert_int_eq(chmod(folder, 0555), 0);
-    ck_assert_ptr_null(try_open());
+    if (is_root) ck_assert(setreuid(NOBODY, 0) == 0 && seteuid(NOBODY) == 0);
+    struct store *opened = try_open();
+    if (is_root) ck_assert(seteuid(0) == 0 && setuid(0) == 0);
+
+    ck_assert_ptr_null(opened);
     assert_error_has("not readable and writable");
     ck_assert_int_eq(chmod(folder, 0755), 0);
 }
@@ -834,10 +840,8 @@ TEST_LOOP(a_damaged_row_is_named, 0, 6)
 }
 
 /* A log without checksums, like those of older servers. */
-TEST(a_log_without_sums_is_brought_up_to_date)
+TEST_IF(a_log_without_sums_is_brought_up_to_date, sqlite3_libversion_number() >= 3035000, "SQLite lacks DROP COLUMN")
 {
-    enum { CAN_DROP_COLUMN = 3035000 };
-    if (sqlite3_libversion_number() < CAN_DROP_COLUMN) return;
     start();
     wait_persisted(append_range(1, 100));
     stop();

@@ -19,6 +19,7 @@
  *     CASE("limits", setup, teardown)      the tests below belong to this case; both functions run for each test
  *     TEST(is_at_most_ten) { ... }
  *     TEST_LOOP(each_row, 0, ROWS) { ... } runs with _i from 0 to ROWS - 1
+ *     TEST_IF(name, is_possible, "why not") { ... }    is reported as skipped unless the condition is true
  *     AGAIN(is_at_most_ten)                also runs a test of an earlier case with the functions of this one
  *     UNIT("numbers")                      the main function
  *
@@ -29,6 +30,7 @@ struct unit_entry {
     SFun setup, teardown;
     const TTest *const *test;
     int from, to;
+    const char *skip; /* why the test cannot run, or NULL */
 };
 
 enum { UNIT_ENTRIES_MOST = 512, UNIT_TIMEOUT_S = 120, UNIT_EXIT_NO_MATCH = 2 };
@@ -51,6 +53,7 @@ static inline int unit_run(const char *name)
 {
     Suite *s = suite_create(name);
     TCase *c = NULL;
+    int skipped = 0;
     const char *only = getenv("UNIT_TEST");
     qsort(unit_entries, (size_t)unit_count, sizeof *unit_entries, unit_compare);
     for (const struct unit_entry *e = unit_entries; e < unit_entries + unit_count; e++) {
@@ -60,9 +63,14 @@ static inline int unit_run(const char *name)
             tcase_add_checked_fixture(c, e->setup, e->teardown);
             suite_add_tcase(s, c);
         } else if (!only || strcmp((*e->test)->name + strlen("test_"), only) == 0) {
-            tcase_add_loop_test(c, *e->test, e->from, e->to);
+            skipped += e->skip != NULL;
+            if (e->skip)
+                printf("ok - %s # SKIP %s\n", (*e->test)->name, e->skip);
+            else
+                tcase_add_loop_test(c, *e->test, e->from, e->to);
         }
     }
+    fflush(stdout); /* each test is a child process, which would repeat buffered output */
     SRunner *runner = srunner_create(s);
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);
@@ -70,7 +78,7 @@ static inline int unit_run(const char *name)
     srunner_free(runner);
 
     bool selected = only || getenv("CK_RUN_CASE") || getenv("CK_RUN_SUITE");
-    if (selected && ran == 0) {
+    if (selected && ran + skipped == 0) {
         fprintf(stderr, "%s: no test matches UNIT_TEST, CK_RUN_CASE or CK_RUN_SUITE\n", name);
         return UNIT_EXIT_NO_MATCH;
     }
@@ -91,6 +99,10 @@ static inline int unit_run(const char *name)
 #define TEST_LOOP(title, first, end)                                                                                   \
     static const TTest *test_##title;                                                                                  \
     UNIT_ADD(.test = &test_##title, .from = first, .to = end)                                                          \
+    START_TEST(test_##title)
+#define TEST_IF(title, is_possible, why_not)                                                                           \
+    static const TTest *test_##title;                                                                                  \
+    UNIT_ADD(.test = &test_##title, .to = 1, .skip = (is_possible) ? NULL : (why_not))                                 \
     START_TEST(test_##title)
 #define UNIT(title)                                                                                                    \
     int main(void)                                                                                                     \
