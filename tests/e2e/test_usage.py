@@ -299,6 +299,12 @@ class Requests(Case):
         self.assertEqual(waiting.wait(self.limit), 0)
         self.assertEqual([self.count("requests"), self.count("requests", session)], [2, 2])
 
+    def test_equal_requests_of_two_sessions(self):
+        first, second = self.start(), self.kazoo(self.connect)
+        for zk in first, second, first, second, second:
+            zk.exists("/a")
+        self.assertEqual([self.count("requests", "session:%#x" % zk.client_id[0]) for zk in (first, second)], [2, 3])
+
     def test_a_process_that_has_exited(self):
         if sys.platform != "linux":
             self.skipTest("only Linux reports the process of a connection")

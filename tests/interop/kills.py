@@ -21,7 +21,7 @@ class RandomKills(LoadCase):
 
     Stopping members triggers bugs of older Apache releases: see holes.py. Also, if a member up to 3.8.4 or 3.9.1 is stopped directly
     after NEWLEADER, it has the new epoch on disk but not the transactions (ZOOKEEPER-4643). It then wins the next election because of
-    that epoch, and makes the others drop acknowledged transactions. zkserver exits with 13 instead of dropping them."""
+    that epoch, and makes the others drop acknowledged transactions. zkserver keeps a copy and logs `applied-replaced`."""
 
     word, seconds, seed, history, hung, tls = "oaoao", 60.0, 1, None, False, False
 
