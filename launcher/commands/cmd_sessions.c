@@ -13,6 +13,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/znode_text.h"
 

@@ -1,32 +1,35 @@
-/* Reads the fields of the launcher's own JSON: events, requests, results and the status. Pure.
+/* Reads and writes the fields of the launcher's own JSON: events, requests, results and the status. Pure.
  *
- * A struct declares the fields of each kind of object, with their types. Such a struct is never instantiated. The
- * macros take its tag and the name of a member, so a wrong key does not compile:
+ * A struct declares the fields of each kind of object, with their types (control/field_types.h). The macros take its
+ * tag and the name of a member, so a wrong key or type does not compile:
  *
  *   int64_t zxid = FIELD(event, TRACE_VOTE, zxid);
- *   const char *step = FIELD(request, kill_request, at);
+ *   json_t *request = OBJECT(kill_request, (cmd, "kill"), (target, "leader"));
+ *   if (step) FIELD_SET(request, kill_request, at, step);
  *
- * The first argument is a json_t or a struct event_line. A json_t may be NULL. Texts and JSON values are borrowed. */
+ * Declare the struct of a new object in the file that writes it, or in that file's header if others read it. */
 #ifndef LAUNCHER_FIELDS_H
 #define LAUNCHER_FIELDS_H
 
+#include "control/event_fields.h"
 #include "launcher/terminal/event_line.h"
+
+/* --- reading --- */
+
+/* `from` is a json_t, which may be NULL, or a struct event_line. Texts and JSON values are borrowed. */
 
 /* clang-format off */
 
 /* Returns the field with the type of its member. A missing field is 0, "", false or NULL. */
 #define FIELD(from, tag, key)                                                                                          \
-    _Generic(((struct tag *)0)->key,                                                                                   \
-             int64_t: field_number_or_zero, const char *: field_string, bool: field_flag, json_t *: json_object_get)   \
+    _Generic(FIELD_MEMBER(tag, key), int64_t: field_number_or_zero, struct hex: field_number_or_zero,                  \
+             const char *: field_string, bool: field_flag, json_t *: json_object_get)                                  \
     (OBJECT_OF(from), #key)
 
 /* Returns a number or a text, or `missing` if the object does not have it. */
 #define FIELD_OR(from, tag, key, missing)                                                                              \
-    _Generic(((struct tag *)0)->key, int64_t: field_number, const char *: field_string_or)                             \
+    _Generic(FIELD_MEMBER(tag, key), int64_t: field_number, struct hex: field_number, const char *: field_string_or)   \
     (OBJECT_OF(from), #key, missing)
-
-/* Returns the name of a field, as a string. */
-#define FIELD_KEY(tag, key) _Generic(((struct tag *)0)->key, default: #key)
 
 #define OBJECT_OF(from)                                                                                                \
     _Generic(from, struct event_line *: event_object, const struct event_line *: event_object,                         \
@@ -50,45 +53,74 @@ static inline const json_t *plain_object(const json_t *object)
     return object;
 }
 
-/* --- events and requests, from their rows --- */
+/* --- writing --- */
 
-#define MEMBER_OF_NUMBER    int64_t
-#define MEMBER_OF_HEX       int64_t
-#define MEMBER_OF_FLAG      bool
-#define MEMBER_OF_JSON      json_t *
-#define MEMBER_OF_TEXT      const char *
-#define MEMBER_OF_STATE     const char *
-#define MEMBER_OF_SYNC_MODE const char *
-#define MEMBER_OF_REASON    const char *
-#define MEMBER_OF_LINK      const char *
-#define MEMBER_OF_WEAK      const char *
+/* Fields appear in the order in which they are written, and 0, false and "" are written like other values. A text or a
+ * json_t that is NULL leaves the object unchanged. A text is copied as by word_json(). The reference to a json_t is
+ * stolen. Each value is evaluated once, in no particular order. */
+
+/* Sets one field. The last argument is its value. */
+#define FIELD_SET(to, tag, key, ...) FIELDS_SET(to, tag, (key, __VA_ARGS__))
+/* Sets up to 12 fields, each given as (key, value). Returns `to`. */
+#define FIELDS_SET(to, tag, ...) fields_set(to, (const struct field_pair[]){FIELD_PAIRS(tag, __VA_ARGS__), {0}})
+/* Returns a new object with up to 12 fields. */
+#define OBJECT(tag, ...) FIELDS_SET(json_object(), tag, __VA_ARGS__)
+/* Returns a new event that has its kind in the first field, and no time or server yet. */
+#define EVENT_OBJECT(kind, ...) OBJECT(kind, (fact, trace_name(kind)), __VA_ARGS__)
+/* Stands for a value that is JSON's null unless the condition is true. The value is evaluated only in that case. */
+#define NULL_UNLESS(condition, value) value, condition
+
+/* Returns a zxid or a session id as a string; a new reference. */
+json_t *hex_json(int64_t value);
+
+/* The rest of this section serves only the macros above. */
+
+struct field_pair {
+    const char *key; /* NULL terminates a list */
+    json_t *value;
+};
+json_t *fields_set(json_t *object, const struct field_pair *pairs);
+json_t *field_from_flag(bool flag);
+json_t *field_from_text(const char *text);
+json_t *field_from_json(json_t *value);
 
 /* clang-format off */
-#define VALUE(type, name) MEMBER_OF_##type name;
-#define KEY(type, name)   MEMBER_OF_##type name;
-#define EVENT(kind, name, level, source, fields, meaning) struct kind { fields };
-#define REQUEST(tag, names, fields) struct tag { fields };
+#define FIELD_ENCODE(tag, key, value)                                                                                  \
+    _Generic(FIELD_MEMBER(tag, key), int64_t: json_integer, struct hex: hex_json, bool: field_from_flag,               \
+             const char *: field_from_text, json_t *: field_from_json)                                                 \
+    (FIELD_CHECK_TYPE(tag, key, value))
+
+/* Turns (key, value) into a struct field_pair. The condition is `true` unless NULL_UNLESS() has supplied one. */
+#define FIELD_PAIR_IF(tag, key, value, condition, ...) {#key, (condition) ? FIELD_ENCODE(tag, key, value) : json_null()}
+#define FIELD_PAIR(...)   FIELD_PAIR_IF(__VA_ARGS__, true, )
+#define FIELD_UNWRAP(...) __VA_ARGS__
+
+/* The preprocessor has no loops, so each number of pairs has a macro. */
+#define FIELD_PAIRS(tag, ...) FIELD_PAIRS_N(__VA_ARGS__, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, )(tag, __VA_ARGS__)
+#define FIELD_PAIRS_N(a, b, c, d, e, f, g, h, i, j, k, l, n, ...) FIELD_PAIRS_##n
+#define FIELD_PAIRS_1(tag, pair)       FIELD_PAIR(tag, FIELD_UNWRAP pair)
+#define FIELD_PAIRS_2(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_1(tag, __VA_ARGS__)
+#define FIELD_PAIRS_3(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_2(tag, __VA_ARGS__)
+#define FIELD_PAIRS_4(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_3(tag, __VA_ARGS__)
+#define FIELD_PAIRS_5(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_4(tag, __VA_ARGS__)
+#define FIELD_PAIRS_6(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_5(tag, __VA_ARGS__)
+#define FIELD_PAIRS_7(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_6(tag, __VA_ARGS__)
+#define FIELD_PAIRS_8(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_7(tag, __VA_ARGS__)
+#define FIELD_PAIRS_9(tag, pair, ...)  FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_8(tag, __VA_ARGS__)
+#define FIELD_PAIRS_10(tag, pair, ...) FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_9(tag, __VA_ARGS__)
+#define FIELD_PAIRS_11(tag, pair, ...) FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_10(tag, __VA_ARGS__)
+#define FIELD_PAIRS_12(tag, pair, ...) FIELD_PAIRS_1(tag, pair), FIELD_PAIRS_11(tag, __VA_ARGS__)
 /* clang-format on */
-#include "control/trace_rows.h"
+
+/* --- requests and events --- */
+
+/* clang-format off */
+#define KEY(type, name) MEMBER_OF_##type name;
+#define REQUEST(tag, names, fields) struct tag { const char *cmd, *line, *call; int64_t timeout_ms; fields };
+/* clang-format on */
 #include "launcher/terminal/request_rows.h"
-#undef VALUE
 #undef KEY
-#undef EVENT
 #undef REQUEST
-
-/* The fields that an event of any kind can have. */
-struct any_event {
-    int64_t t, sid;
-    const char *fact;
-    int64_t op; /* the command that has caused it, with the next two fields */
-    const char *verb, *command;
-    int64_t within_us;      /* in an attached ensemble: how much earlier it may have happened */
-    json_t *now, *ensemble; /* the state after it, as a server and a cluster of the status */
-
-    /* These have the same meaning in each kind that declares them. */
-    int64_t session, epoch, zxid;
-    const char *reason;
-};
 
 /* The further fields of an event that `postmortem` has derived from logs. */
 struct inferred_event {
@@ -106,13 +138,6 @@ struct inferred_event {
     const char *blame, *cause, *text;
 };
 
-/* An element of the field `writes` of an event. */
-struct listed_write {
-    int64_t zxid, session, cxid;
-    const char *type, *path, *error;
-    bool waiting, committed;
-};
-
 /* --- the supervisor's answer to a request --- */
 
 /* A line that reports what the request still waits for. */
@@ -126,7 +151,7 @@ struct result_line {
     const char *end, *error, *outcome, *note;
     const char *notice; /* of the first start of a cluster */
     int64_t exit, took_us, unavailable_us, notice_ms;
-    int64_t leader, voters;
+    int64_t leader, voters, joined;
     json_t *targets, *servers;
     json_t *cluster; /* the status */
     int64_t unwritten; /* after `flush`: the number of events that the event log lacks */
@@ -134,6 +159,16 @@ struct result_line {
     bool undisturbed;
     json_t *reported; /* after `usage`: the ids of the servers that have written their reports */
     int64_t usage_format; /* after `usage` and `counts`: the USAGE_FORMAT of the supervisor */
+    json_t *checking;     /* after `certificate revoked`: the ids of the servers that check revocation */
+    json_t *steps;        /* of a rolling restart */
+    json_t *sessions;     /* of the one client that the fault follows */
+    int64_t dropped, expired; /* the numbers of connections and sessions */
+};
+
+/* An element of the field `servers` of the last line. */
+struct result_server {
+    int64_t id;
+    const char *role, *state;
 };
 
 #endif

@@ -3,11 +3,14 @@
  *
  *   REQUEST(tag, the values of `cmd` that have these fields, fields)
  *
+ * Each struct begins with the fields `cmd`, `timeout_ms`, `line` (the command line, for the event log) and `call` (the
+ * program's name in hints).
+ *
  * The file that includes this one defines the macros, so it has no include guard. */
 /* clang-format off */
 
-/* Each request can have these fields. line: the command line, for the event log. call: the program's name in hints. */
-REQUEST(any_request, "", KEY(TEXT, cmd) KEY(NUMBER, timeout_ms) KEY(NUMBER, for_ms) KEY(TEXT, line) KEY(TEXT, call))
+/* Each request can have these fields. ticket: chosen by the web page, which receives it with the answer. */
+REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(TEXT, ticket))
 
 /* --- verbs --- */
 
@@ -49,6 +52,6 @@ REQUEST(wait_request, "wait", KEY(NUMBER, id) KEY(TEXT, role))
 REQUEST(watch_request, "watch", KEY(FLAG, sessions) KEY(FLAG, samples) KEY(NUMBER, every_ms))
 REQUEST(reset_request, "reset", KEY(TEXT, name) KEY(FLAG, unseen) KEY(NUMBER, epoch))
 REQUEST(follow_request, "follow",
-        KEY(TEXT, path) KEY(HEX, session) KEY(FLAG, reads) KEY(TEXT, kill_at) KEY(FLAG, unsent))
+        KEY(TEXT, path) KEY(NUMBER, session) KEY(FLAG, reads) KEY(TEXT, kill_at) KEY(FLAG, unsent))
 REQUEST(traffic_request, "traffic", KEY(TEXT, start) KEY(FLAG, stop))
 REQUEST(ui_request, "ui", KEY(TEXT, folder))

@@ -17,6 +17,7 @@
 #include "launcher/cluster/setup/own_files.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"

@@ -10,6 +10,7 @@
 #include "base/text/base64.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "wire/acl_text.h"
 
 /* --- JSON --- */
@@ -26,13 +27,6 @@ json_t *text_json(struct slice text)
 bool text_is_utf8(struct slice text)
 {
     return text.len <= 0 || !utf8_find_invalid(text.p, (size_t)text.len);
-}
-
-json_t *hex_json(int64_t v)
-{
-    char text[24];
-    snprintf(text, sizeof text, "0x%" PRIx64, (uint64_t)v);
-    return json_string(text);
 }
 
 void data_json(json_t *object, struct slice data)

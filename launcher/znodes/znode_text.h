@@ -21,7 +21,6 @@ int64_t znode_ttl(const struct znode *n);
 /* Returns a text as a JSON string; a new reference. Invalid UTF-8 is replaced by U+FFFD. */
 json_t *text_json(struct slice text);
 bool text_is_utf8(struct slice text);
-json_t *hex_json(int64_t v);
 /* Sets "data" to the text or null. Binary data are stored in "base64" instead. */
 void data_json(json_t *object, struct slice data);
 /* Returns a list such as ["world:anyone:cdrwa"]; a new reference. */

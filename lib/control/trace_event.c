@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "base/text/json_writer.h"
+#include "control/event_fields.h"
 #include "control/weak.h"
 #include "wire/peer_records.h"
 
-enum { FIELDS_MAX = 4 };
+enum { FIELDS_MAX = sizeof(union trace_values) / sizeof(int64_t) };
 
 struct kind_row {
     const char *name;
@@ -17,11 +18,12 @@ struct kind_row {
     struct {
         enum trace_field type;
         const char *name;
-    } fields[FIELDS_MAX + 1]; /* terminated by FIELD_NONE */
+    } fields[FIELDS_MAX + 1]; /* terminated by a field without a name */
 };
 
 static const struct kind_row kinds[TRACE_KINDS] = {
 #define VALUE(type, name) {FIELD_##type, #name},
+#define UNPRINTED(name)   {FIELD_NONE, #name},
 #define KEY(type, name)
 #define EVENT(kind, name, level, source, fields, meaning) [kind] = {name, level, {fields{FIELD_NONE, NULL}}},
 #include "control/trace_rows.h"
@@ -64,6 +66,14 @@ const char *link_kind_name(enum link_kind k)
     return k <= LINK_LEADER ? names[k] : "unknown";
 }
 
+/* Returns a value by its position in the row. All values have the same type, so they lie as in an array. */
+static int64_t value_at(const struct trace_event *f, int index)
+{
+    int64_t values[FIELDS_MAX];
+    memcpy(values, &f->as, sizeof values);
+    return values[index];
+}
+
 /* Returns the name of an enum value, or a zxid or session in hexadecimal, which is written to hex. */
 static const char *field_text(enum trace_field type, int64_t v, char hex[24])
 {
@@ -83,9 +93,9 @@ static const char *field_text(enum trace_field type, int64_t v, char hex[24])
 void trace_json_begin(struct json_writer *w, int64_t at_us, int64_t sid, const char *name)
 {
     json_put_begin(w, NULL);
-    json_put_int(w, "t", at_us);
-    json_put_int(w, "sid", sid);
-    json_put_text(w, "fact", name);
+    FIELD_PUT(w, any_event, t, at_us);
+    FIELD_PUT(w, any_event, sid, sid);
+    FIELD_PUT(w, any_event, fact, name);
 }
 
 void trace_json(struct bytes *b, int64_t sid, const struct trace_event *f, struct slice writes)
@@ -94,13 +104,16 @@ void trace_json(struct bytes *b, int64_t sid, const struct trace_event *f, struc
     struct json_writer w = {.to = b, .compact = true};
     char hex[24];
     trace_json_begin(&w, f->at_us, sid, row->name);
-    for (int i = 0; row->fields[i].type != FIELD_NONE; i++) {
+    for (int i = 0; row->fields[i].name; i++) {
+        if (row->fields[i].type == FIELD_NONE) continue;
         if (row->fields[i].type == FIELD_NUMBER)
-            json_put_int(&w, row->fields[i].name, f->v[i]);
+            json_put_int(&w, row->fields[i].name, value_at(f, i));
         else
-            json_put_text(&w, row->fields[i].name, field_text(row->fields[i].type, f->v[i], hex));
+            json_put_text(&w, row->fields[i].name, field_text(row->fields[i].type, value_at(f, i), hex));
     }
-    if (!slice_is_null(writes)) json_put_raw(&w, f->kind == TRACE_LAST_WRITE ? "last" : "writes", writes);
+    const char *list =
+        f->kind == TRACE_LAST_WRITE ? FIELD_KEY(TRACE_LAST_WRITE, last) : FIELD_KEY(TRACE_UNFINISHED, writes);
+    if (!slice_is_null(writes)) json_put_raw(&w, list, writes);
     json_put_end(&w);
     bytes_u8(b, '\n');
 }
@@ -110,12 +123,13 @@ void trace_text(struct bytes *b, const struct trace_event *f)
     const struct kind_row *row = &kinds[f->kind];
     char hex[24];
     bytes_printf(b, "%s", row->name);
-    for (int i = 0; row->fields[i].type != FIELD_NONE; i++) {
+    for (int i = 0; row->fields[i].name; i++) {
+        if (row->fields[i].type == FIELD_NONE) continue;
         enum trace_field type = row->fields[i].type;
         const char *quote = type == FIELD_REASON ? "'" : "";
         if (type == FIELD_NUMBER)
-            bytes_printf(b, " %s=%" PRId64, row->fields[i].name, f->v[i]);
+            bytes_printf(b, " %s=%" PRId64, row->fields[i].name, value_at(f, i));
         else
-            bytes_printf(b, " %s=%s%s%s", row->fields[i].name, quote, field_text(type, f->v[i], hex), quote);
+            bytes_printf(b, " %s=%s%s%s", row->fields[i].name, quote, field_text(type, value_at(f, i), hex), quote);
     }
 }

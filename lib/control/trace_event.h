@@ -70,14 +70,34 @@ enum reason { REASONS(REASON_ENUM) REASON_COUNT };
 /* The four kinds of connections of a server; see request/core.h. */
 enum link_kind { LINK_CLIENT, LINK_ELECTION, LINK_LEARNER, LINK_LEADER };
 
+/* The values of an event, with one member for each kind: e->as.TRACE_VOTE.leader. */
+union trace_values {
+    /* clang-format off */
+#define VALUE(type, name) int64_t name;
+#define UNPRINTED(name)   int64_t name;
+#define KEY(type, name)
+#define EVENT(kind, name, level, source, fields, meaning) struct { fields } kind;
+/* clang-format on */
+#include "control/trace_rows.h"
+#undef VALUE
+#undef UNPRINTED
+#undef KEY
+#undef EVENT
+};
+
 struct trace_event {
     int64_t at_us; /* monotonic clock */
     enum trace_kind kind;
-    int64_t v[4];
+    union trace_values as;
+    int64_t list; /* the place where core_event_writes() finds its list of writes; 0 if it has none */
 };
 
-/* The index in v of an event with a list of writes, by which core_event_writes() finds the list. */
-enum { TRACE_WRITES = 3 };
+/* Returns an event: TRACE_EVENT(now_us, TRACE_SNAPSHOT, .zxid = zxid). The values that are not named are 0. */
+#define TRACE_EVENT(now_us, tag, ...) ((struct trace_event){.at_us = (now_us), .kind = (tag), .as.tag = {__VA_ARGS__}})
+
+/* A pointer or a fraction must not compile as a value, whatever the flags of the build are. */
+#pragma GCC diagnostic error "-Wint-conversion"
+#pragma GCC diagnostic error "-Wfloat-conversion"
 
 const char *trace_name(enum trace_kind kind);
 /* Returns TRACE_KINDS if no event has this name. */

@@ -1,14 +1,14 @@
 /* The kinds of events, one row each. The enum of kinds, the JSON of the core's events, the launcher's access to the
  * fields (launcher/terminal/fields.h) and the tables of docs/events.md all come from these rows. After a change, run
- * UPDATE=1 tests/repo/check_fields.py.
+ * `make update`.
  *
  *   EVENT(kind, name, level, source, fields, meaning)
  *
  * level    'i' info, 'w' warning, 'd' only for the supervisor (neither logged nor in the simulator's traces)
  * source   the table of docs/events.md: SERVER, SUPERVISOR, POLL (of an attached server), LOG, TRAFFIC, or INTERNAL for
  *          an event that users do not see
- * fields   VALUE(type, name) for each element of trace_event.v, in order. KEY(type, name) for a field that exists only
- *          in the JSON
+ * fields   VALUE(type, name) for a member of struct trace_event, which is printed in this order. UNPRINTED(name) for a
+ *          member that only the core reads. KEY(type, name) for a field that exists only in the JSON
  *
  * The file that includes this one defines the macros, so it has no include guard. The events of servers come before
  * TRACE_STARTED. */
@@ -42,7 +42,8 @@ EVENT(TRACE_NOT_SERVING, "not-serving", 'i', SERVER, VALUE(REASON, reason),
       "the server stopped serving clients")
 EVENT(TRACE_LOST_LEADER, "lost-leader", 'i', SERVER, VALUE(NUMBER, leader) VALUE(REASON, reason),
       "a learner lost its connection to the leader")
-EVENT(TRACE_LOST_LEARNER, "lost-learner", 'i', SERVER, VALUE(NUMBER, peer) VALUE(REASON, reason),
+EVENT(TRACE_LOST_LEARNER, "lost-learner", 'i', SERVER,
+      VALUE(NUMBER, peer) VALUE(REASON, reason) UNPRINTED(acked) UNPRINTED(serial),
       "the leader lost its connection to a learner")
 EVENT(TRACE_LOST_QUORUM, "lost-quorum", 'i', SERVER, VALUE(NUMBER, synced) VALUE(NUMBER, needed),
       "the leader has too few followers for a quorum. `synced` and `needed` count voters by default. If voters have "
@@ -144,7 +145,7 @@ EVENT(TRACE_DROPPED, "dropped", 'd', SERVER, KEY(NUMBER, lines),
       "events were lost, because the supervisor or its disk was too slow. `lines` is the number of lost events")
 EVENT(TRACE_ANSWER, "answer", 'd', INTERNAL,
       KEY(NUMBER, id) KEY(NUMBER, code) KEY(TEXT, error) KEY(HEX, session) KEY(JSON, sessions) KEY(TEXT, znode)
-      KEY(NUMBER, dropped) KEY(NUMBER, expired) KEY(TEXT, lost) KEY(TEXT, fault),
+      KEY(NUMBER, dropped) KEY(NUMBER, expired) KEY(NUMBER, links) KEY(TEXT, lost) KEY(TEXT, fault) KEY(NUMBER, op),
       "the server answers the control message `id`")
 EVENT(TRACE_STATUS, "status", 'd', INTERNAL,
       KEY(NUMBER, id) KEY(TEXT, state) KEY(FLAG, serving) KEY(FLAG, read_only) KEY(NUMBER, epoch) KEY(HEX, zxid)
@@ -172,7 +173,8 @@ EVENT(TRACE_EXITED, "exited", 'd', SUPERVISOR,
       "zxids. The server had sent its clients the replies for all transactions up to `applied`. It may or may not "
       "have sent the replies for the transactions after `applied`, up to `answering`")
 EVENT(TRACE_FAULT, "fault", 'd', SUPERVISOR,
-      KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as) KEY(FLAG, fatal),
+      KEY(TEXT, verb) KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as)
+      KEY(FLAG, fatal),
       "a fault was injected or removed. Starting a server or sending it a signal is reported by other events, such as "
       "`started` and `killed`. If the field `at` is present, the fault is scheduled for a step of a write or of a "
       "recovery, and `at` names that step. For a step of a recovery, `as` is the role in which the server must reach "
@@ -193,7 +195,7 @@ EVENT(TRACE_DOWN, "down", 'd', SUPERVISOR, KEY(TEXT, why),
       "the cluster is being stopped")
 EVENT(TRACE_CLUSTER, "cluster", 'd', INTERNAL, KEY(JSON, servers),
       "the status of the cluster for `watch`, with the fields of `status --json`")
-EVENT(TRACE_SLEPT, "slept", 'd', SUPERVISOR, KEY(NUMBER, lasted_us) KEY(NUMBER, missed_us),
+EVENT(TRACE_SLEPT, "slept", 'd', SUPERVISOR, KEY(NUMBER, lasted_us) KEY(NUMBER, missed_us) KEY(NUMBER, wall_us),
       "the machine slept or was paused, so timeouts may have expired. `missed_us` is the time for which the monotonic "
       "clock did not advance")
 EVENT(TRACE_CLOCK_SET, "clock-set", 'd', SUPERVISOR, KEY(NUMBER, by_us) KEY(NUMBER, wall_us),

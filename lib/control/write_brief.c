@@ -1,6 +1,7 @@
 /* Describes writes in a few words. */
 #include "control/write_brief.h"
 
+#include "control/event_fields.h"
 #include "wire/proto.h"
 #include "wire/txn_records.h"
 
@@ -17,7 +18,7 @@ void brief_put_path(struct json_writer *w, struct slice path)
         path.len = BRIEF_PATH_MAX;
         while (path.len > 0 && (path.p[path.len] & 0xc0) == 0x80) path.len--; /* not inside a character */
     }
-    json_put_slice(w, "path", path);
+    json_put_slice(w, FIELD_KEY(listed_write, path), path);
 }
 
 void brief_put_txn(struct json_writer *w, struct slice txn)
@@ -25,10 +26,10 @@ void brief_put_txn(struct json_writer *w, struct slice txn)
     struct cursor c = cursor_slice(txn);
     struct txn_header h;
     if (!txn_header_get(&c, &h)) return;
-    json_put_hex(w, "zxid", h.zxid);
-    json_put_hex(w, "session", h.session);
-    json_put_int(w, "cxid", h.cxid);
-    json_put_text(w, "type", opcode_name(h.type));
+    FIELD_PUT(w, listed_write, zxid, h.zxid);
+    FIELD_PUT(w, listed_write, session, h.session);
+    FIELD_PUT(w, listed_write, cxid, h.cxid);
+    FIELD_PUT(w, listed_write, type, opcode_name(h.type));
     struct slice path = txn_path(txn);
     if (!slice_is_null(path)) brief_put_path(w, path);
 }

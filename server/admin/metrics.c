@@ -416,9 +416,9 @@ void metrics_event(struct metrics_clock *c, struct metrics *m, const struct trac
 {
     switch (f->kind) {
     case TRACE_STATE:
-        c->leads = f->v[0] == PEER_LEADING;
-        if (f->v[0] == PEER_LOOKING) m->looking_count++;
-        if (f->v[0] == PEER_LOOKING) c->looking_us = f->at_us;
+        c->leads = f->as.TRACE_STATE.state == PEER_LEADING;
+        if (f->as.TRACE_STATE.state == PEER_LOOKING) m->looking_count++;
+        if (f->as.TRACE_STATE.state == PEER_LOOKING) c->looking_us = f->at_us;
         if (c->idle_us == 0) c->idle_us = f->at_us;
         break;
     case TRACE_ELECTED:
@@ -432,7 +432,7 @@ void metrics_event(struct metrics_clock *c, struct metrics *m, const struct trac
         break;
     case TRACE_NOT_SERVING: c->idle_us = f->at_us; break;
     case TRACE_SYNC_SENT:
-        if (f->v[1] == SYNC_SNAP)
+        if (f->as.TRACE_SYNC_SENT.mode == SYNC_SNAP)
             m->snap_count++;
         else
             m->diff_count++;
@@ -440,7 +440,7 @@ void metrics_event(struct metrics_clock *c, struct metrics *m, const struct trac
     case TRACE_SESSION_EXPIRED: m->stale_sessions_expired++; break;
     case TRACE_FATAL: m->unrecoverable_error_count++; break;
     case TRACE_PEER_REJECTED:
-        if (f->v[2] == REASON_TOO_LONG) m->large_requests_rejected++;
+        if (f->as.TRACE_PEER_REJECTED.reason == REASON_TOO_LONG) m->large_requests_rejected++;
         break;
     default: break;
     }

@@ -70,8 +70,8 @@ static void report(struct conn *c, bool to_peer, enum reason why, const char *te
         net_error(n, "rejecting %s at %s: %s", name, address_host(&c->from, from), text);
     if (!p) return;
     int64_t own = n->conf->myid;
-    const struct trace_event e = {
-        now, TRACE_UNAUTHENTICATED, {to_peer ? own : p->sid, to_peer ? p->sid : own, (int64_t)why}};
+    const struct trace_event e = TRACE_EVENT(now, TRACE_UNAUTHENTICATED, .server = to_peer ? own : p->sid,
+                                             .to = to_peer ? p->sid : own, .reason = (int64_t)why);
     n->config.event(n->config.arg, &e);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "control/event_fields.h"
 #include "control/write_brief.h"
 #include "request/core_private.h"
 
@@ -39,45 +40,45 @@ static int64_t end_list(const struct core *c, size_t begin)
     return (int64_t)(begin << 32 | (c->unfinished.len - begin));
 }
 
-/* Writes a list for an event of this update. Returns the number of writes; 0 without a list. */
-static size_t unfinished_put_list(struct core *c, put_writes *put, int64_t from, int64_t *place)
+struct write_list {
+    int64_t place; /* for trace_event.list; 0 if there are no writes */
+    int64_t more;  /* the number of writes that the list does not name */
+};
+
+/* Writes a list for an event of this update. */
+static struct write_list unfinished_put_list(struct core *c, put_writes *put, int64_t from)
 {
     struct naming n = {.counting = true};
     put(c, &n, from);
-    if (n.at == 0) return 0;
+    if (n.at == 0) return (struct write_list){0};
+
     size_t begin = begin_list(c);
     n = (struct naming){.w = {.to = &c->unfinished, .compact = true}, .all = n.at};
     json_put_list(&n.w, NULL);
     put(c, &n, from);
     json_put_list_end(&n.w);
-    *place = end_list(c, begin);
-    return n.all;
+
+    int64_t more = (int64_t)n.all - BRIEF_OLDEST - BRIEF_NEWEST;
+    return (struct write_list){.place = end_list(c, begin), .more = more > 0 ? more : 0};
 }
 
-/* Adds an event with a list of writes, unless the list is empty. v[at_more] becomes the number of writes that it does
- * not name. */
-static void unfinished_add_event(struct core *c, enum trace_kind kind, put_writes *put, int64_t from,
-                                 struct trace_event event, int at_more)
+/* Adds an event with the list of writes at this place. Does nothing if there is no list. */
+static void unfinished_add_event(struct core *c, int64_t place, struct trace_event event)
 {
-    size_t all = unfinished_put_list(c, put, from, &event.v[TRACE_WRITES]);
-    if (all == 0) return;
-    event.at_us = c->now_us;
-    event.kind = kind;
-    if (all > BRIEF_OLDEST + BRIEF_NEWEST) event.v[at_more] = (int64_t)all - BRIEF_OLDEST - BRIEF_NEWEST;
+    if (place == 0) return;
+    event.list = place;
     update_event(c->u, event);
 }
 
 static struct slice list_at(const struct core *c, int64_t place)
 {
+    if (place == 0) return SLICE_NULL;
     return slice_of(c->unfinished.data + ((uint64_t)place >> 32), (uint32_t)place);
 }
 
 struct slice core_event_writes(const struct core *c, const struct trace_event *e)
 {
-    bool has = e->kind == TRACE_LAST_WRITE || e->kind == TRACE_UNANSWERED || e->kind == TRACE_UNFINISHED ||
-               e->kind == TRACE_FORWARDED || e->kind == TRACE_TRUNCATED ||
-               (e->kind == TRACE_WEAK && e->v[TRACE_WRITES] != 0);
-    return has ? list_at(c, e->v[TRACE_WRITES]) : SLICE_NULL;
+    return list_at(c, e->list);
 }
 
 /* --- a client is lost --- */
@@ -129,16 +130,16 @@ static void report_lost_replies(struct core *c)
     json_put_list(&w, NULL);
     for (const struct lost_reply *one = l->all; one < l->all + l->n; one++) {
         json_put_begin(&w, NULL);
-        if (one->txn.zxid != 0) json_put_hex(&w, "zxid", one->txn.zxid);
-        json_put_hex(&w, "session", one->session);
-        json_put_int(&w, "cxid", one->cxid);
-        json_put_text(&w, "type", opcode_name(one->type));
+        if (one->txn.zxid != 0) FIELD_PUT(&w, listed_write, zxid, one->txn.zxid);
+        FIELD_PUT(&w, listed_write, session, one->session);
+        FIELD_PUT(&w, listed_write, cxid, one->cxid);
+        FIELD_PUT(&w, listed_write, type, opcode_name(one->type));
         if (one->path_len > 0) brief_put_path(&w, slice_of(one->path, one->path_len));
-        if (one->txn.type == OP_ERROR) json_put_text(&w, "error", zk_error_name(one->err));
+        if (one->txn.type == OP_ERROR) FIELD_PUT(&w, listed_write, error, zk_error_name(one->err));
         json_put_end(&w);
     }
     json_put_list_end(&w);
-    update_event(c->u, (struct trace_event){c->now_us, TRACE_UNANSWERED, {l->more, 0, 0, end_list(c, begin)}});
+    unfinished_add_event(c, end_list(c, begin), TRACE_EVENT(c->now_us, TRACE_UNANSWERED, .more = l->more));
     free(l);
     c->lost_replies = NULL;
 }
@@ -178,9 +179,9 @@ static struct request *request_of(const struct core *c, struct slice record)
 
 static void put_request(struct json_writer *w, const struct request *r)
 {
-    json_put_hex(w, "session", r->client->session);
-    json_put_int(w, "cxid", r->xid);
-    json_put_text(w, "type", opcode_name(r->type));
+    FIELD_PUT(w, listed_write, session, r->client->session);
+    FIELD_PUT(w, listed_write, cxid, r->xid);
+    FIELD_PUT(w, listed_write, type, opcode_name(r->type));
     if (r->path_len > 0) brief_put_path(w, slice_of(r->path, r->path_len));
 }
 
@@ -190,9 +191,9 @@ static void put_rejected(struct json_writer *w, const struct request *r, const s
     struct cursor at = cursor_slice(t->record);
     struct txn_header h;
     txn_header_get(&at, &h);
-    json_put_hex(w, "zxid", t->zxid);
+    FIELD_PUT(w, listed_write, zxid, t->zxid);
     put_request(w, r);
-    json_put_text(w, "error", zk_error_name(cursor_i32(&at)));
+    FIELD_PUT(w, listed_write, error, zk_error_name(cursor_i32(&at)));
 }
 
 static void unfinished_put_writes(struct core *c, struct naming *n, int64_t from)
@@ -209,7 +210,7 @@ static void unfinished_put_writes(struct core *c, struct naming *n, int64_t from
             brief_put_txn(&n->w, t.record);
         else
             put_rejected(&n->w, r, &t);
-        if (r) json_put_bool(&n->w, "waiting", true);
+        if (r) FIELD_PUT(&n->w, listed_write, waiting, true);
         json_put_end(&n->w);
     }
     /* The requests that have not come back from the leader. */
@@ -218,7 +219,7 @@ static void unfinished_put_writes(struct core *c, struct naming *n, int64_t from
         for (const struct request *r = cl ? next_write(cl, cl->logged) : NULL; r; r = next_write(cl, r)) {
             if (!name_next(n)) continue;
             put_request(&n->w, r);
-            json_put_bool(&n->w, "waiting", true);
+            FIELD_PUT(&n->w, listed_write, waiting, true);
             json_put_end(&n->w);
         }
     }
@@ -230,14 +231,15 @@ void unfinished_report(struct core *c)
     struct zab_transaction newest = {.zxid = 0};
     zab_recent(c->zab, 0, &newest);
     int64_t committed = zab_zxid(c->zab), logged = newest.zxid > committed ? newest.zxid : committed;
-    unfinished_add_event(c, TRACE_UNFINISHED, unfinished_put_writes, 0, (struct trace_event){.v = {committed, logged}},
-                         2);
+    struct write_list list = unfinished_put_list(c, unfinished_put_writes, 0);
+    unfinished_add_event(
+        c, list.place,
+        TRACE_EVENT(c->now_us, TRACE_UNFINISHED, .committed = committed, .logged = logged, .more = list.more));
 }
 
 struct slice core_unfinished_writes(struct core *c)
 {
-    int64_t place;
-    return unfinished_put_list(c, unfinished_put_writes, 0, &place) > 0 ? list_at(c, place) : SLICE_NULL;
+    return list_at(c, unfinished_put_list(c, unfinished_put_writes, 0).place);
 }
 
 /* --- a weak guarantee has affected a client --- */
@@ -264,8 +266,11 @@ int64_t weak_write(struct core *c, enum weak behaviour, int64_t zxid, int64_t kn
     if (!find_applied(c, zxid, &t)) return 0;
     struct cursor at = cursor_slice(t.record);
     txn_header_get(&at, &h);
-    if (h.session != known)
-        unfinished_add_event(c, TRACE_WEAK, put_applied, zxid, (struct trace_event){.v = {h.session, behaviour}}, 2);
+    if (h.session != known) {
+        struct write_list list = unfinished_put_list(c, put_applied, zxid);
+        unfinished_add_event(c, list.place,
+                             TRACE_EVENT(c->now_us, TRACE_WEAK, .session = h.session, .behaviour = behaviour));
+    }
     return h.session;
 }
 
@@ -283,8 +288,8 @@ void weak_dropped(struct core *c, const struct client *cl, struct slice frame)
     put_request(&w, &dropped);
     json_put_end(&w);
     json_put_list_end(&w);
-    update_event(c->u,
-                 (struct trace_event){c->now_us, TRACE_WEAK, {cl->session, WEAK_LOST_REQUESTS, 0, end_list(c, begin)}});
+    unfinished_add_event(c, end_list(c, begin),
+                         TRACE_EVENT(c->now_us, TRACE_WEAK, .session = cl->session, .behaviour = WEAK_LOST_REQUESTS));
 }
 
 void weak_reads(struct core *c, int64_t since_us, enum weak behaviour)
@@ -293,7 +298,7 @@ void weak_reads(struct core *c, int64_t since_us, enum weak behaviour)
         const struct client *cl = client_at(c, (int64_t)id);
         if (!cl || cl->state != CLIENT_OPEN || cl->last_answer_us < since_us) continue;
         if (is_read(cl->last_op) && cl->last_op != OP_PING)
-            update_event(c->u, (struct trace_event){c->now_us, TRACE_WEAK, {cl->session, behaviour}});
+            CORE_EVENT(c, TRACE_WEAK, .session = cl->session, .behaviour = behaviour);
     }
 }
 
@@ -318,7 +323,7 @@ static bool belongs_to(const struct core *c, struct slice record, int64_t serial
 static void put_forwarded(struct core *c, struct naming *n, int64_t from)
 {
     const struct trace_event *lost = &c->u->events[from];
-    int64_t acked = lost->v[2], serial = lost->v[3];
+    int64_t acked = lost->as.TRACE_LOST_LEARNER.acked, serial = lost->as.TRACE_LOST_LEARNER.serial;
     struct zab_transaction t;
     size_t back = 0;
     while (zab_recent(c->zab, back, &t) && t.zxid > acked) back++;
@@ -333,8 +338,11 @@ void unfinished_of_learners(struct core *c, size_t first_event)
 {
     for (size_t i = first_event, end = c->u->n_events; i < end; i++) {
         const struct trace_event *e = &c->u->events[i];
-        if (e->kind != TRACE_LOST_LEARNER || e->v[2] == 0) continue; /* it had not begun to serve */
-        unfinished_add_event(c, TRACE_FORWARDED, put_forwarded, (int64_t)i, (struct trace_event){.v = {e->v[0]}}, 1);
+        if (e->kind != TRACE_LOST_LEARNER) continue;
+        if (e->as.TRACE_LOST_LEARNER.acked == 0) continue; /* it had not begun to serve */
+        int64_t peer = e->as.TRACE_LOST_LEARNER.peer;
+        struct write_list list = unfinished_put_list(c, put_forwarded, (int64_t)i);
+        unfinished_add_event(c, list.place, TRACE_EVENT(c->now_us, TRACE_FORWARDED, .peer = peer, .more = list.more));
     }
 }
 
@@ -353,8 +361,9 @@ static void put_truncated(struct core *c, struct naming *n, int64_t from)
 void unfinished_truncated(void *arg, enum sync_mode mode, int64_t zxid)
 {
     struct core *c = arg;
-    unfinished_add_event(c, TRACE_TRUNCATED, put_truncated, mode == SYNC_TRUNC ? zxid : 0,
-                         (struct trace_event){.v = {mode, zxid}}, 2);
+    struct write_list list = unfinished_put_list(c, put_truncated, mode == SYNC_TRUNC ? zxid : 0);
+    unfinished_add_event(c, list.place,
+                         TRACE_EVENT(c->now_us, TRACE_TRUNCATED, .mode = mode, .zxid = zxid, .more = list.more));
 }
 
 /* --- the last writes --- */
@@ -370,7 +379,7 @@ void core_put_last_writes(const struct core *c, struct json_writer *w, const cha
     while (n-- > 0 && zab_recent(c->zab, at[n], &t)) {
         json_put_begin(w, NULL);
         brief_put_txn(w, t.record);
-        json_put_bool(w, "committed", t.committed);
+        FIELD_PUT(w, listed_write, committed, t.committed);
         json_put_end(w);
     }
     json_put_list_end(w);
@@ -381,7 +390,7 @@ void unfinished_last_write(struct core *c)
     size_t begin = begin_list(c);
     struct json_writer w = {.to = &c->unfinished, .compact = true};
     core_put_last_writes(c, &w, NULL);
-    update_event(c->u, (struct trace_event){c->now_us,
-                                            TRACE_LAST_WRITE,
-                                            {c->written_zxid, c->written_us, c->writes, end_list(c, begin)}});
+    unfinished_add_event(
+        c, end_list(c, begin),
+        TRACE_EVENT(c->now_us, TRACE_LAST_WRITE, .zxid = c->written_zxid, .at = c->written_us, .writes = c->writes));
 }

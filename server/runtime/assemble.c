@@ -34,7 +34,7 @@ static void peer_rejected(void *arg, enum link_kind kind, int64_t id, enum reaso
     enum { LINES = 10, SECOND_US = 1000000 };
     struct zkserver *s = arg;
     char text[ADDRESS_TEXT_MAX];
-    struct trace_event f = {clock_us(), TRACE_PEER_REJECTED, {kind, id, reason}};
+    struct trace_event f = TRACE_EVENT(clock_us(), TRACE_PEER_REJECTED, .link = kind, .id = id, .reason = reason);
     if (f.at_us - s->offended_us > SECOND_US) {
         if (s->offences > LINES)
             log_line(LOG_WARN_LINE, "%" PRId64 " more rejected peers or clients", s->offences - LINES);

@@ -209,7 +209,7 @@ void leader_commit(struct zab *z)
             z->metrics.commit_count++;
             summary_add(&z->metrics.quorum_ack_latency, record_age_us(z, buf_slice(e->record)));
         }
-        if (!ld->committed_one) zab_event(z, TRACE_FIRST_COMMIT, e->zxid, ld->epoch, 0, 0);
+        if (!ld->committed_one) ZAB_EVENT(z, TRACE_FIRST_COMMIT, .zxid = e->zxid, .epoch = ld->epoch);
         ld->committed_one = true;
 
         bool change = members_change_at(z, e->zxid);

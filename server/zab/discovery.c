@@ -50,7 +50,7 @@ void learner_ack_epoch(struct zab *z, bool counts)
     bytes_free(&data);
 
     learner_move(z, LEARNER_EPOCH_ACKED);
-    zab_event(z, TRACE_EPOCH_ACKED, z->learner.epoch, z->learner.leader, 0, 0);
+    ZAB_EVENT(z, TRACE_EPOCH_ACKED, .epoch = z->learner.epoch, .leader = z->learner.leader);
 }
 
 void learner_on_leaderinfo(struct zab *z, const struct quorum_packet *q)
@@ -113,7 +113,7 @@ static void leader_choose_epoch(struct zab *z)
     ld->epoch = z->accepted_epoch = newest + 1;
     ld->ticket = history_store_epochs(&z->history, z->u, z->accepted_epoch, z->current_epoch);
     leader_begin_phase(z, LEADER_EPOCH_STORING);
-    zab_event(z, TRACE_EPOCH_PROPOSED, ld->epoch, 0, 0, 0);
+    ZAB_EVENT(z, TRACE_EPOCH_PROPOSED, .epoch = ld->epoch);
 }
 
 static void leader_announce_epoch(struct zab *z)
@@ -139,7 +139,7 @@ static void leader_establish_epoch(struct zab *z)
     ld->ticket = history_store_epochs(&z->history, z->u, z->accepted_epoch, z->current_epoch);
     leader_begin_phase(z, LEADER_SYNC);
     z->election.decided.peer_epoch = ld->epoch;
-    zab_event(z, TRACE_EPOCH, ld->epoch, 0, 0, 0);
+    ZAB_EVENT(z, TRACE_EPOCH, .epoch = ld->epoch);
 
     members_name(z, zxid_make(ld->epoch, 0));
     peers_each(l, z) {

@@ -109,7 +109,8 @@ bool data_allow_election(struct zab *z, const struct learner_peer *p)
     m->own_known = false;
     if (!known) return !established; /* the member sends its vote when it is LOOKING again */
     bool ahead = own.peer_epoch > epoch || (established && own.peer_epoch == epoch && own.zxid > z->history.logged);
-    if (ahead && !m->rejection_logged) zab_event(z, TRACE_PEER_REJECTED, LINK_LEARNER, p->sid, REASON_AHEAD, 0);
+    if (ahead && !m->rejection_logged)
+        ZAB_EVENT(z, TRACE_PEER_REJECTED, .link = LINK_LEARNER, .id = p->sid, .reason = REASON_AHEAD);
     if (ahead) m->rejection_logged = true;
     return !ahead;
 }
@@ -223,7 +224,7 @@ bool data_differ(struct zab *z, struct slice said)
         return false;
     }
     z->metrics.digest_mismatches_count++;
-    zab_event(z, TRACE_DIGEST_MISMATCH, zxid, theirs, ours, 0);
+    ZAB_EVENT(z, TRACE_DIGEST_MISMATCH, .zxid = zxid, .expected = theirs, .actual = ours);
     return true;
 }
 
@@ -233,7 +234,7 @@ bool data_part(struct zab *z, struct slice said)
     int32_t what = cursor_i32(&c);
     int64_t theirs = cursor_i64(&c);
     if (c.bad || what != SNAP_DIFFERS) return false;
-    zab_event(z, TRACE_DIGEST_MISMATCH, z->history.logged, theirs, data_last_hash(z), 0);
+    ZAB_EVENT(z, TRACE_DIGEST_MISMATCH, .zxid = z->history.logged, .expected = theirs, .actual = data_last_hash(z));
     return true;
 }
 

@@ -30,7 +30,7 @@ static struct unlisted_peer *unlisted_add(struct zab *z, int64_t sid)
 
 static void reject(struct zab *z, int64_t sid, enum reason why)
 {
-    zab_event(z, TRACE_PEER_REJECTED, LINK_ELECTION, sid, why, 0);
+    ZAB_EVENT(z, TRACE_PEER_REJECTED, .link = LINK_ELECTION, .id = sid, .reason = why);
     update_link(z->u, LINK_CLOSE, LINK_ELECTION, sid);
 }
 

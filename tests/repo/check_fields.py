@@ -20,6 +20,7 @@ CC = shlex.split(os.environ.get("CC", "cc"))
 AS_PYTHON = """
 #define VALUE(type, name) #name,
 #define KEY(type, name) #name,
+#define UNPRINTED(name)
 #define EVENT(kind, name, level, source, fields, meaning) (name, #source, [fields], meaning),
 #define REQUEST(tag, names, fields) (names, [fields]),
 [

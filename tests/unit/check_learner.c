@@ -1146,8 +1146,9 @@ TEST_LOOP(a_server_with_a_damaged_snapshot_does_not_start, 0, LOAD_DAMAGES)
     if (_i == RECORD_BEFORE_END) driver_load(&d, 2, 0);
     if (_i == NO_END) driver_boot(&d, 0, 0);
     ck_assert_int_eq(d.exit_code, EXIT_SNAPSHOT_LOAD);
-    ck_assert(d.n_events == 1 && d.events[0].kind == TRACE_FATAL && d.events[0].v[0] == REASON_MALFORMED);
-    ck_assert_int_eq(d.events[0].v[2], _i == GARBAGE ? 1 : _i == NO_END ? 0 : 2);
+    ck_assert(d.n_events == 1 && d.events[0].kind == TRACE_FATAL &&
+              d.events[0].as.TRACE_FATAL.reason == REASON_MALFORMED);
+    ck_assert_int_eq(d.events[0].as.TRACE_FATAL.zxid, _i == GARBAGE ? 1 : _i == NO_END ? 0 : 2);
     ck_assert_int_eq(d.u.deadline_us, INT64_MAX);
 }
 

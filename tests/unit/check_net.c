@@ -2021,8 +2021,8 @@ TEST(our_password_is_rejected)
     put_auth(fd, QUORUM_AUTH_ERROR, SLICE_OF(""));
     expect(EV_LINK_DOWN, LINK_ELECTION, 1, REASON_SASL_FAILED);
     ck_assert_int_eq(reported.kind, TRACE_UNAUTHENTICATED);
-    ck_assert_int_eq(reported.v[0], 2);
-    ck_assert_int_eq(reported.v[1], 1);
+    ck_assert_int_eq(reported.as.TRACE_UNAUTHENTICATED.server, 2);
+    ck_assert_int_eq(reported.as.TRACE_UNAUTHENTICATED.to, 1);
     ask(LINK_OPEN, LINK_ELECTION, 1); /* the next attempt has to wait */
     expect(EV_LINK_DOWN, LINK_ELECTION, 1, REASON_REFUSED);
     ck_assert_int_eq(troubles, 1);
@@ -2050,7 +2050,7 @@ TEST(the_other_server_is_silent_or_closes)
         close(take_login());
         expect(EV_LINK_DOWN, LINK_ELECTION, 1, REASON_CLOSED);
     }
-    ck_assert_int_eq(reported.v[2], REASON_SASL_UNKNOWN);
+    ck_assert_int_eq(reported.as.TRACE_UNAUTHENTICATED.reason, REASON_SASL_UNKNOWN);
 }
 
 CASE("sasl on a thread", start_on_thread, finish_sasl)
@@ -2084,8 +2084,8 @@ TEST(servers_without_sasl_are_rejected)
     expect_end(fd); /* after hello_ms */
     expect_end(learner);
     ck_assert_uint_eq(fake.seen, fake.n_notes);
-    ck_assert_int_eq(reported.v[0], 3);
-    ck_assert_int_eq(reported.v[2], REASON_SASL_MISSING);
+    ck_assert_int_eq(reported.as.TRACE_UNAUTHENTICATED.server, 3);
+    ck_assert_int_eq(reported.as.TRACE_UNAUTHENTICATED.reason, REASON_SASL_MISSING);
     ck_assert_int_eq(troubles, 1);
 }
 

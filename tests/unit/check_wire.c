@@ -559,7 +559,7 @@ TEST(names)
 TEST(events)
 {
     struct bytes b = {0};
-    struct trace_event vote = {12, TRACE_VOTE, {3, 1, 0x100000004, 2}};
+    struct trace_event vote = TRACE_EVENT(12, TRACE_VOTE, .leader = 3, .epoch = 1, .zxid = 0x100000004, .round = 2);
     trace_json(&b, 2, &vote, SLICE_NULL);
     ck_slice_eq(
         bytes_slice(&b),
@@ -572,7 +572,7 @@ TEST(events)
         for (int other = 0; other < kind; other++) {
             ck_assert_str_ne(trace_name((enum trace_kind)kind), trace_name((enum trace_kind)other));
         }
-        struct trace_event f = {0, (enum trace_kind)kind, {0, 1, 2, 0}};
+        struct trace_event f = {.kind = (enum trace_kind)kind};
         bytes_clear(&b);
         trace_text(&b, &f);
         ck_assert_mem_eq(b.data, trace_name(f.kind), strlen(trace_name(f.kind)));

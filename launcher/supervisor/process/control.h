@@ -5,7 +5,7 @@
 #include <event2/bufferevent.h>
 
 #include "launcher/supervisor/process/supervisor.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 /* A command that is connected to the supervisor. */
 struct command_client {
@@ -35,6 +35,8 @@ int control_listen(struct supervisor *s, char **why);
 void tell(struct supervisor *s, const struct event_line *event);
 /* The same for an event of the supervisor, which is logged as well. more: its other fields; the reference is stolen. */
 void send_own(struct supervisor *s, enum trace_kind kind, int64_t at_us, int64_t sid, json_t *more);
+/* Calls send_own() with fields of this kind of event, each given as (key, value). */
+#define SEND_EVENT(s, kind, at_us, sid, ...) send_own(s, kind, at_us, sid, OBJECT(kind, __VA_ARGS__))
 /* Whether all output has been sent. */
 bool control_idle(const struct supervisor *s);
 

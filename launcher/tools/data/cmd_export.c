@@ -13,6 +13,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/data/selection.h"

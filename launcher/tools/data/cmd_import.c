@@ -13,6 +13,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/tools/data/reset.h"
 #include "launcher/znodes/apache.h"

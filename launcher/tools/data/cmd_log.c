@@ -11,6 +11,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/data/selection.h"
 #include "launcher/tools/data/txn_text.h"

@@ -8,6 +8,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/data/selection.h"

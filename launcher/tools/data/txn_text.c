@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/acl_text.h"
 #include "wire/proto.h"

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 #include "launcher/tools/postmortem/answer/message_list.h"
 
@@ -40,11 +41,6 @@ static void add_fields(json_t *fields, json_t *more)
 {
     json_object_update(fields, more);
     json_decref(more);
-}
-
-static json_t *hex_json(int64_t value)
-{
-    return json_sprintf("0x%" PRIx64, (uint64_t)value);
 }
 
 static json_t *time_or_null(int64_t at_us)
