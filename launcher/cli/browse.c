@@ -11,6 +11,7 @@
 #include "launcher/system/program.h"
 #include "launcher/system/spawn.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* The answer of the supervisor. */
@@ -50,6 +51,11 @@ static void open_browser(char *program, char *file)
     if (spawn(&browser, &why) < 0) talk_fail(EXIT_FAILED, why);
 }
 
+/* The output of `ui --json`. */
+struct browse_line {
+    const char *address;
+};
+
 int browse(const struct globals *g, bool may_open)
 {
     struct cluster_handle ensemble;
@@ -58,13 +64,13 @@ int browse(const struct globals *g, bool may_open)
     if (exit) return exit;
     const struct event_listener listener = {hear, NULL, &page};
     char *program = may_open && !g->json && isatty(STDOUT_FILENO) ? find_opener() : NULL;
-    json_t *request = json_pack("{s:s}", "cmd", "ui");
+    json_t *request = OBJECT(ui_request, (cmd, "ui"));
     /* Browsers from Snap can read neither hidden folders nor /tmp, but the user's other folders. */
     const char *home = getenv("HOME");
-    if (program) json_object_set_new(request, "folder", word_json(home && *home ? home : "."));
+    if (program) FIELD_SET(request, ui_request, folder, home && *home ? home : ".");
     exit = talk_end(cluster_handle_request(&ensemble, request, &listener));
     if (page.address && g->json) {
-        json_t *line = json_pack("{s:s}", "address", page.address);
+        json_t *line = OBJECT(browse_line, (address, page.address));
         talk_json(line);
         json_decref(line);
     } else if (page.address) {

@@ -253,9 +253,9 @@ static void print_outcome(const struct show *show, const json_t *end, const stru
 
 /* --- the command --- */
 
-/* Returns the command line without the program's name, "kill leader --power-loss"; a new reference. negative: an
+/* Returns the command line without the program's name, "kill leader --power-loss", which the caller frees. negative: an
  * operand that argv does not contain, or NULL. */
-static json_t *line_json(const char *verb, int argc, char **argv, const char *negative)
+static char *line_text(const char *verb, int argc, char **argv, const char *negative)
 {
     struct bytes b = {0};
     bytes_printf(&b, "%s", verb);
@@ -263,9 +263,7 @@ static json_t *line_json(const char *verb, int argc, char **argv, const char *ne
         bytes_u8(&b, ' ');
         put_word(&b, i < argc ? argv[i] : negative);
     }
-    json_t *line = word_json(bytes_text(&b));
-    bytes_free(&b);
-    return line;
+    return bytes_text(&b);
 }
 
 int fault_run(const struct command *self, struct globals *g, int argc, char **argv)
@@ -285,10 +283,11 @@ int fault_run(const struct command *self, struct globals *g, int argc, char **ar
         free(why);
         return exit;
     }
-    json_object_set_new(request, "line", line_json(v->name, argc, argv, negative));
+    char *line = line_text(v->name, argc, argv, negative);
+    FIELD_SET(request, any_request, line, line);
+    free(line);
     g->for_ms = FIELD(request, any_request, for_ms);
-    if (FIELD(request, clients_request, pid))
-        json_object_set_new(request, "pid_space", json_integer(sandbox_pid_space()));
+    if (FIELD(request, clients_request, pid)) FIELD_SET(request, clients_request, pid_space, sandbox_pid_space());
     return fault_request(self, g, request);
 }
 

@@ -3,13 +3,14 @@
 
 #include <stdlib.h>
 
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 int recorded_open(const struct globals *g, struct cluster_handle *e, struct events_log *log, int64_t session)
 {
     int exit = cluster_handle_locate(e, g);
     if (exit) return exit;
-    json_t *flushed = cluster_handle_request(e, json_pack("{s:s}", "cmd", "flush"), NULL);
+    json_t *flushed = cluster_handle_request(e, OBJECT(flush_request, (cmd, "flush")), NULL);
     char *why = NULL, *path = cluster_path(&e->cluster, EVENTS_PATH);
     bool ok = events_read(log, path, true, session, &why);
     if (ok) events_take_flush(log, flushed);

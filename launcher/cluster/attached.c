@@ -10,19 +10,36 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/view.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 #define POSSIBLE "status, watch, timeline, why, wait, assert, tree, diff, export FILE.json, env, ps and down"
+
+/* The file that describes an attached ensemble. */
+struct attached_note {
+    const char *attached;
+    bool probe;
+    json_t *servers;
+};
+
+/* An element of `servers` in that file. */
+struct attached_note_server {
+    int64_t id;
+    const char *host;
+    int64_t port;
+    bool observer, standalone;
+};
 
 bool attached_store(const struct cluster *c, char **why)
 {
     json_t *rows = json_array();
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];
-        json_array_append_new(rows, json_pack("{s:i, s:s, s:i, s:b, s:b}", "id", m->id, "host", m->client_host, "port",
-                                              m->client_port, "observer", m->observer, "standalone", m->standalone));
+        json_array_append_new(rows,
+                              OBJECT(attached_note_server, (id, m->id), (host, m->client_host), (port, m->client_port),
+                                     (observer, m->observer), (standalone, m->standalone)));
     }
-    json_t *all = json_pack("{s:s, s:b, s:o}", "attached", c->attached, "probe", c->probes, "servers", rows);
+    json_t *all = OBJECT(attached_note, (attached, c->attached), (probe, c->probes), (servers, rows));
     bool ok = all && json_dump_file(all, ATTACHED_PATH, JSON_INDENT(1)) == 0;
     if (!ok) *why = xasprintf("cannot write %s/%s", c->dir, ATTACHED_PATH);
     json_decref(all);

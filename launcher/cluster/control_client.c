@@ -180,7 +180,7 @@ void control_close(struct control *c)
 bool control_request(struct control *c, json_t *request)
 {
     if (!request) return false;
-    if (c->call) json_object_set_new(request, "call", json_string(c->call));
+    if (c->call) FIELD_SET(request, any_request, call, c->call);
     char *text = json_dumps(request, JSON_COMPACT);
     struct bytes line = {0};
     bytes_printf(&line, "%s\n", text);
@@ -224,8 +224,7 @@ json_t *control_next(struct control *c, int timeout_ms, bool *timed_out)
 
 json_t *control_run(struct control *c, json_t *request, const struct event_listener *l)
 {
-    if (!request)
-        return json_pack("{s:s, s:i, s:s}", "end", "", "exit", EXIT_USAGE, "error", "an argument is not valid UTF-8");
+    if (!request) return OBJECT(result_line, (end, ""), (exit, EXIT_USAGE), (error, "an argument is not valid UTF-8"));
     return control_request(c, request) ? control_await(c, l) : NULL;
 }
 
@@ -262,7 +261,7 @@ json_t *control_status(const struct cluster *cluster)
         free(why);
         return NULL;
     }
-    json_t *end = control_run(&control, json_pack("{s:s}", "cmd", "status"), NULL);
+    json_t *end = control_run(&control, OBJECT(any_request, (cmd, "status")), NULL);
     json_t *all = json_incref(FIELD(end, result_line, cluster));
     json_decref(end);
     control_close(&control);

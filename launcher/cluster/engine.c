@@ -79,7 +79,7 @@ bool engine_add_home(json_t *request, char **why)
     if (*engine && !engine_parse(engine, &apaches, &release, NULL)) return true; /* the supervisor reports it */
     char *home = release ? release_home(release, why) : apaches && own && *own ? path_real(own) : NULL;
     bool ok = home || !release;
-    if (home) json_object_set_new(request, "home", word_json(home));
+    if (home) FIELD_SET(request, add_request, home, home);
     free(home);
     free(release);
     return ok;

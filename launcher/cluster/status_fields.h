@@ -1,22 +1,25 @@
-/* The fields of the objects in `status --json` that the launcher reads with FIELD(). docs/json.md describes them. */
+/* The fields of the objects in `status --json` (launcher/terminal/fields.h). docs/json.md describes them. */
 #ifndef LAUNCHER_STATUS_FIELDS_H
 #define LAUNCHER_STATUS_FIELDS_H
 
 #include "launcher/terminal/fields.h"
 
 struct status_cluster {
-    const char *name, *dir, *connect, *headless, *tls, *attached, *stopped_cause;
+    const char *name, *dir, *connect, *hostnames, *headless, *tls, *attached, *stopped_cause, *stopped_text;
     bool sasl, kerberos, probe, leader_outside;
     int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us;
     json_t *servers, *quorum, *faults, *broken;
+    json_t *notes; /* only after `attach` */
 };
 
 /* An element of `servers`. */
 struct status_server {
-    const char *name, *engine, *version, *cfg, *client, *admin, *metrics, *state, *role, *signal, *last, *obstacle;
-    bool observer, member, stale, other_ensemble, force_sync, serving;
-    int64_t id, group, weight, quorum, election, pid, leader, epoch, zxid, reach, exit;
-    json_t *faults, *weak, *undo;
+    const char *name, *engine, *version, *cfg, *log, *client, *admin, *metrics;
+    const char *state, *role, *signal, *last, *obstacle;
+    bool observer, member, leaving, stale, other_ensemble, force_sync, serving, crashed;
+    int64_t id, group, weight, quorum, election, pid, leader, vote, epoch, reach, exit;
+    struct hex zxid;
+    json_t *faults, *brief, *weak, *undo, *writes;
 };
 
 /* The field `quorum`, and an element of its `groups`. */
@@ -34,6 +37,7 @@ struct status_group {
 /* An element of `broken`. */
 struct status_broken {
     const char *cause, *verb, *what;
+    const char *brief; /* only inside the supervisor */
     json_t *servers;
 };
 
@@ -51,6 +55,8 @@ struct status_faults {
     const char *certificate, *quorum_certificate;
     const char *dies_at;
     bool dies_powerless, leaderless;
+    json_t *at_step;
+    bool nameless;
     bool kdc_down;
     const char *kdc_problem;
     int64_t kdc_clock_ms;
@@ -59,7 +65,8 @@ struct status_faults {
 /* An element of `blocked` or `slowed`. */
 struct status_client {
     const char *client;
-    int64_t session, pid;
+    struct hex session;
+    int64_t pid;
     json_t *spared;
     bool cut, refuse;
 };

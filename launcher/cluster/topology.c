@@ -15,6 +15,7 @@
 #include "launcher/system/exits.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 #include "os/names/names.h"
 
@@ -372,18 +373,27 @@ static void load_members(struct topology *t, const json_t *members)
     }
 }
 
+/* An element of `members` in the stored topology. */
+struct topology_note_member {
+    int64_t id;
+    bool observer;
+    const char *engine;
+    int64_t group, weight;
+    bool standalone;
+    const char *set, *apache_home;
+};
+
 static json_t *members_json(const struct topology *t)
 {
     json_t *all = json_array();
     for (size_t i = 0; i < t->n_members; i++) {
         const struct member *m = &t->members[i];
-        json_array_append_new(all, json_pack("{s:i, s:b, s:s, s:I, s:I}", "id", m->id, "observer", m->observer,
-                                             "engine", engine_name(m->engine), "group", (json_int_t)m->group, "weight",
-                                             (json_int_t)m->weight));
+        json_array_append_new(all, OBJECT(topology_note_member, (id, m->id), (observer, m->observer),
+                                          (engine, engine_name(m->engine)), (group, m->group), (weight, m->weight)));
         json_t *row = json_array_get(all, i);
-        if (m->standalone) json_object_set_new(row, "standalone", json_true());
-        if (m->sets) json_object_set_new(row, "set", json_string(m->sets));
-        if (m->home) json_object_set_new(row, "apache_home", json_string(m->home));
+        if (m->standalone) FIELD_SET(row, topology_note_member, standalone, true);
+        if (m->sets) FIELD_SET(row, topology_note_member, set, m->sets);
+        if (m->home) FIELD_SET(row, topology_note_member, apache_home, m->home);
     }
     return all;
 }
@@ -429,6 +439,20 @@ void topology_load(struct topology *t, const char *dir)
     free(path);
 }
 
+/* The stored topology. The request `up` contains its options. */
+struct topology_note {
+    int64_t observers, tick_ms, port_base;
+    json_t *set;
+    int64_t first_port, port_step;
+    const char *groups, *weights, *listen, *tls;
+    bool sasl, kerberos, hostnames;
+    int64_t apaches;
+    const char *apache_release;
+    json_t *members;
+    int64_t leaving;
+    bool leaving_keeps_data;
+};
+
 json_t *topology_options_json(const struct topology *t)
 {
     json_t *sets = json_array();
@@ -437,17 +461,17 @@ json_t *topology_options_json(const struct topology *t)
         next = memchr(p, '\n', (size_t)(end - p));
         json_array_append_new(sets, json_stringn(p, (size_t)(next - p)));
     }
-    json_t *note = json_pack("{s:I, s:I, s:I, s:o}", "observers", (json_int_t)t->observers, "tick_ms",
-                             (json_int_t)t->tick_ms, "port_base", (json_int_t)t->port_base, "set", sets);
-    if (t->first_port) json_object_set_new(note, "first_port", json_integer(t->first_port));
-    if (t->port_step) json_object_set_new(note, "port_step", json_integer(t->port_step));
-    if (t->groups) json_object_set_new(note, "groups", json_string(t->groups));
-    if (t->weights) json_object_set_new(note, "weights", json_string(t->weights));
-    if (t->listen) json_object_set_new(note, "listen", json_string(t->listen));
-    if (t->tls) json_object_set_new(note, "tls", json_string(tls_mode_name(t->tls)));
-    if (t->sasl) json_object_set_new(note, "sasl", json_true());
-    if (t->kerberos) json_object_set_new(note, "kerberos", json_true());
-    if (t->hostnames) json_object_set_new(note, "hostnames", json_true());
+    json_t *note =
+        OBJECT(topology_note, (observers, t->observers), (tick_ms, t->tick_ms), (port_base, t->port_base), (set, sets));
+    if (t->first_port) FIELD_SET(note, topology_note, first_port, t->first_port);
+    if (t->port_step) FIELD_SET(note, topology_note, port_step, t->port_step);
+    if (t->groups) FIELD_SET(note, topology_note, groups, t->groups);
+    if (t->weights) FIELD_SET(note, topology_note, weights, t->weights);
+    if (t->listen) FIELD_SET(note, topology_note, listen, t->listen);
+    if (t->tls) FIELD_SET(note, topology_note, tls, tls_mode_name(t->tls));
+    if (t->sasl) FIELD_SET(note, topology_note, sasl, true);
+    if (t->kerberos) FIELD_SET(note, topology_note, kerberos, true);
+    if (t->hostnames) FIELD_SET(note, topology_note, hostnames, true);
     return note;
 }
 
@@ -455,11 +479,11 @@ bool topology_store(const struct topology *t, const char *dir, char **why)
 {
     char *path = xasprintf("%s/" TOPOLOGY_NOTE, dir);
     json_t *note = topology_options_json(t);
-    if (t->apaches) json_object_set_new(note, "apaches", json_integer(t->apaches));
-    if (t->release) json_object_set_new(note, "apache_release", json_string(t->release));
-    if (t->n_members) json_object_set_new(note, "members", members_json(t));
-    if (t->leaving) json_object_set_new(note, "leaving", json_integer(t->leaving));
-    if (t->leaving) json_object_set_new(note, "leaving_keeps_data", json_boolean(t->leaving_keeps_data));
+    if (t->apaches) FIELD_SET(note, topology_note, apaches, t->apaches);
+    if (t->release) FIELD_SET(note, topology_note, apache_release, t->release);
+    if (t->n_members) FIELD_SET(note, topology_note, members, members_json(t));
+    if (t->leaving) FIELD_SET(note, topology_note, leaving, t->leaving);
+    if (t->leaving) FIELD_SET(note, topology_note, leaving_keeps_data, t->leaving_keeps_data);
     char *text = json_dumps(note, JSON_COMPACT);
     bool ok = text && file_replace(path, text, strlen(text), 0666);
     if (!ok) *why = xasprintf("cannot write %s: %s", path, strerror(errno));

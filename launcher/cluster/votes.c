@@ -6,6 +6,7 @@
 
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
+#include "launcher/terminal/fields.h"
 
 /* --- counting --- */
 
@@ -38,20 +39,18 @@ static json_t *group_json(const struct cluster *c, size_t g, member_set running)
         json_array_append_new(ids, json_integer(c->members[i].id));
         number = c->members[i].group;
     }
-    return json_pack("{s:I, s:o, s:I, s:I}", "group", (json_int_t)number, "voters", ids, "weight",
-                     (json_int_t)q->groups[g].weight, "running",
-                     (json_int_t)weight_of(q, q->groups[g].voters & running));
+    return OBJECT(status_group, (group, number), (voters, ids), (weight, q->groups[g].weight),
+                  (running, weight_of(q, q->groups[g].voters & running)));
 }
 
 json_t *votes_json(const struct cluster *c, member_set running, int64_t joined)
 {
     struct quorum_count count = quorum_count(&c->quorum, running);
-    json_t *status =
-        json_pack("{s:s, s:I, s:I, s:I, s:I}", "counted", votes_counted(c), "all", (json_int_t)votes_all(c), "running",
-                  (json_int_t)count.have, "joined", (json_int_t)joined, "needed", (json_int_t)count.need);
+    json_t *status = OBJECT(status_quorum, (counted, votes_counted(c)), (all, votes_all(c)), (running, count.have),
+                            (joined, joined), (needed, count.need));
     json_t *groups = c->grouped ? json_array() : NULL;
     for (size_t g = 0; groups && g < c->quorum.n_groups; g++) json_array_append_new(groups, group_json(c, g, running));
-    if (groups) json_object_set_new(status, "groups", groups);
+    if (groups) FIELD_SET(status, status_quorum, groups, groups);
     return status;
 }
 

@@ -13,6 +13,7 @@
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/members/roster.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -136,7 +137,7 @@ static int show(struct attaching *a, json_t *end)
     servers_each(server, &status) silent += server->state == SERVER_UNREACHABLE;
 
     if (cluster && a->g->json) {
-        json_object_set(cluster, "notes", a->notes);
+        FIELD_SET(cluster, status_cluster, notes, json_incref(a->notes));
         talk_json(cluster);
     } else if (cluster) {
         struct bytes b = {0};
@@ -178,8 +179,8 @@ static int begin(struct attaching *a, json_t **end)
     a->notes = json_array();
     int reached = control_reach(&a->control, &a->cluster, NULL, &why);
     if (reached == 0) {
-        *end = control_run(&a->control,
-                           json_pack("{s:s, s:s, s:b}", "cmd", "attach", "to", a->named, "probe", given.probe), NULL);
+        *end = control_run(&a->control, OBJECT(attach_request, (cmd, "attach"), (to, a->named), (probe, given.probe)),
+                           NULL);
         return 0;
     }
     if (reached != EXIT_NO_CLUSTER) return talk_fail(reached, why);

@@ -9,6 +9,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 static struct {
@@ -63,16 +64,23 @@ static void take_property(void *arg, const char *name, const char *value)
     json_object_set_new(arg, name, word_json(value));
 }
 
+/* The fields that --json prints for a client library. */
+struct env_snippet {
+    json_t *properties;
+    const char *client;
+    json_t *code;
+};
+
 static void take_snippet(struct output *o, const struct access *a, const char *language)
 {
     access_snippet(&o->text, a, language);
     if (strcmp(language, "java") == 0) {
         json_t *properties = json_object();
         access_properties(a, take_property, properties);
-        json_object_set_new(o->all, "properties", properties);
+        FIELD_SET(o->all, env_snippet, properties, properties);
     }
-    json_object_set_new(o->all, "client", json_string(language));
-    json_object_set_new(o->all, "code", json_stringn((const char *)o->text.data, o->text.len));
+    FIELD_SET(o->all, env_snippet, client, language);
+    FIELD_SET(o->all, env_snippet, code, json_stringn((const char *)o->text.data, o->text.len));
 }
 
 static int run_env(const struct command *self, struct globals *g, int argc, char **argv)

@@ -2,23 +2,32 @@
 #include <stdio.h>
 
 #include "launcher/cli/command.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
 
+/* A command in the output of --json. */
+struct command_object {
+    const char *name, *args, *summary;
+    json_t *operands, *options;
+    const char *help;
+    json_t *verb;
+};
+
 static void print_object(const struct command *c, bool whole)
 {
-    json_t *object = json_pack("{s:s, s:s, s:s}", "name", c->name, "args", c->args, "summary", c->summary);
+    json_t *object = OBJECT(command_object, (name, c->name), (args, c->args), (summary, c->summary));
     const struct verb *v = verb_find(c->name);
-    json_object_set_new(object, "operands", options_json(c->operand_rows));
-    json_object_set_new(object, "options", options_json(c->options));
+    FIELD_SET(object, command_object, operands, options_json(c->operand_rows));
+    FIELD_SET(object, command_object, options, options_json(c->options));
     if (c->describe_rows) c->describe_rows(object);
     if (whole) {
         struct bytes help = {0};
         command_put_details(&help, c);
-        json_object_set_new(object, "help", json_string(bytes_text(&help)));
+        FIELD_SET(object, command_object, help, bytes_text(&help));
         bytes_free(&help);
     }
-    if (v) json_object_set_new(object, "verb", verb_json(v));
+    if (v) FIELD_SET(object, command_object, verb, verb_json(v));
     talk_json(object);
     json_decref(object);
 }

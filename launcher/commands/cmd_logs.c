@@ -19,6 +19,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* STAMP: length of the time at the beginning of a line, "2026-11-20 14:28:33.886". */
@@ -103,6 +104,12 @@ static bool read_more(struct log_file *l)
     return true;
 }
 
+/* A line of a log in the output of --json. */
+struct log_line_object {
+    int64_t id;
+    json_t *line;
+};
+
 /* Prints a line as JSON. Bytes that are not valid UTF-8 are replaced by '?'. */
 static void print_object(const struct log_file *l, struct slice line)
 {
@@ -114,7 +121,7 @@ static void print_object(const struct log_file *l, struct slice line)
         text = json_stringn(copy, len);
         free(copy);
     }
-    json_t *object = json_pack("{s:i, s:o}", "id", l->id, "line", text);
+    json_t *object = OBJECT(log_line_object, (id, l->id), (line, text));
     talk_json(object);
     json_decref(object);
 }

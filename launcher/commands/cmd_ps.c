@@ -26,7 +26,7 @@ static bool ask(struct control *control, const char *dir)
         free(why);
         return false;
     }
-    control_request(control, json_pack("{s:s}", "cmd", "status"));
+    control_request(control, OBJECT(any_request, (cmd, "status")));
     return true;
 }
 

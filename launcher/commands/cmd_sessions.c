@@ -103,15 +103,27 @@ static json_t *unknown_json(const struct figures *f)
     return names;
 }
 
+/* A session in the output of --json. */
+struct session_object {
+    struct hex session;
+    int64_t server;
+    const char *from;
+    json_t *pid;
+    const char *process;
+    int64_t timeout_ms;
+    json_t *watches, *ephemerals, *owns, *watched, *requests, *requests_by_type;
+    json_t *unknown;
+};
+
 static void print_json(const struct connection *c, const struct figures *f)
 {
-    json_t *line = json_pack(
-        "{s:o, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "session", hex_json(c->session), "server",
-        (json_int_t)c->at->server->id, "from", word_json(c->from), "pid", number_json(c->pid ? c->pid : UNKNOWN),
-        "process", c->pid ? word_json(c->process) : json_null(), "timeout_ms", (json_int_t)c->timeout_ms, "watches",
-        number_json(f->n_watches), "ephemerals", number_json(f->n_ephemerals), "owns", paths_json(&f->ephemerals, 0),
-        "watched", watched_json(c, f), "requests", number_json(f->n_requests), "requests_by_type", by_type_json(f));
-    json_object_set_new(line, "unknown", unknown_json(f));
+    json_t *line = OBJECT(session_object, (session, c->session), (server, c->at->server->id), (from, c->from),
+                          (pid, number_json(c->pid ? c->pid : UNKNOWN)), (process, NULL_UNLESS(c->pid, c->process)),
+                          (timeout_ms, c->timeout_ms), (watches, number_json(f->n_watches)),
+                          (ephemerals, number_json(f->n_ephemerals)), (owns, paths_json(&f->ephemerals, 0)),
+                          (watched, watched_json(c, f)), (requests, number_json(f->n_requests)),
+                          (requests_by_type, by_type_json(f)));
+    FIELD_SET(line, session_object, unknown, unknown_json(f));
     talk_json(line);
     json_decref(line);
 }

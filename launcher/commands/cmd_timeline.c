@@ -13,6 +13,7 @@
 #include "launcher/page/report.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/test_report.h"
 
@@ -206,7 +207,7 @@ static void print_samples(const struct events_log *log, int64_t since_us)
     json_t *sample, *all = report_samples(log, since_us, INT64_MAX, false);
     json_array_foreach(all, i, sample)
     {
-        json_object_set_new(sample, "fact", json_string(trace_name(TRACE_SAMPLE)));
+        FIELD_SET(sample, any_event, fact, trace_name(TRACE_SAMPLE));
         talk_json(sample);
     }
     json_decref(all);

@@ -132,11 +132,16 @@ static int foreground_stay(struct globals *g)
 
 /* --- the command --- */
 
+/* The field that --like adds to the status or to the plan. */
+struct like_fields {
+    json_t *like;
+};
+
 static void print_up(const struct globals *g, const json_t *end, const char *call, const struct twin_setup *setup)
 {
     json_t *cluster = FIELD(end, result_line, cluster);
     if (g->json) {
-        if (setup->source.n) json_object_set_new(cluster, "like", twin_setup_json(setup));
+        if (setup->source.n) FIELD_SET(cluster, like_fields, like, twin_setup_json(setup));
         talk_json(cluster);
         return;
     }
@@ -233,7 +238,7 @@ static int print_plan(const struct globals *g, struct cluster *c, size_t n, cons
     free(release);
     json_t *plan = ok ? cluster_plan(c, cluster_choose(c, n, engine != NULL), &why, &exit) : NULL;
     if (!plan) return talk_fail(exit, why);
-    if (setup->source.n) json_object_set_new(plan, "like", twin_setup_json(setup));
+    if (setup->source.n) FIELD_SET(plan, like_fields, like, twin_setup_json(setup));
     struct bytes b = {0};
     if (g->json) {
         talk_json(plan);

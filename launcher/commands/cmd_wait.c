@@ -167,15 +167,17 @@ static const struct option_row option_rows[] = {
 static json_t *make_request(int argc, char **argv, long timeout_ms)
 {
     const char *what = argc > 0 ? argv[0] : "";
-    json_t *request = json_pack("{s:s, s:s, s:I}", "cmd", "wait", "for", what, "timeout_ms", (json_int_t)timeout_ms);
+    json_t *request = OBJECT(wait_request, (cmd, "wait"));
+    json_object_set_new(request, "for", word_json(what)); /* a keyword cannot be the name of a member */
+    FIELD_SET(request, wait_request, timeout_ms, timeout_ms);
     if (argc == 1 && (strcmp(what, "serving") == 0 || strcmp(what, "leader") == 0)) return request;
     bool role = argc == 3 && strcmp(what, "role") == 0 && role_parse(argv[2]) != ROLE_NONE;
     if (role || (argc == 2 && strcmp(what, "read-only") == 0)) {
         long id;
         const char *digits = strncmp(argv[1], "zoo", 3) == 0 ? argv[1] + 3 : argv[1];
         if (parse_number(digits, 1, 255, &id)) {
-            json_object_set_new(request, "id", json_integer(id));
-            if (role) json_object_set_new(request, "role", json_string(argv[2]));
+            FIELD_SET(request, wait_request, id, id);
+            if (role) FIELD_SET(request, wait_request, role, argv[2]);
             return request;
         }
     }

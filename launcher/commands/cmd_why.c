@@ -15,6 +15,7 @@
 #include "launcher/history/why/why.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "os/clock.h"
@@ -101,17 +102,22 @@ static void print_text(const struct why *w, const struct why_scene *s, const str
     talk_print(&b);
 }
 
+/* The fields that --json adds to the result of why_json(). */
+struct why_context {
+    const char *about, *stopped_cause;
+    json_t *facts, *writes;
+};
+
 static void print_json(const struct why *w, const struct why_scene *s, const struct why_target *a)
 {
-    json_t *all = json_pack("{s:s}", "about", a->session ? "session" : a->server || a->leader ? "server" : "ensemble");
+    json_t *all = OBJECT(why_context, (about, a->session ? "session" : a->server || a->leader ? "server" : "ensemble"));
     json_t *answer = why_json(w, s);
     json_object_update(all, answer);
     enum outage_cause cause = s->cluster ? s->cluster->stopped_cause : OUTAGE_NONE;
-    json_object_set_new(all, "stopped_cause",
-                        cause != OUTAGE_NONE ? json_string(outage_cause_name(cause)) : json_null());
-    if (a->session) json_object_set_new(all, "facts", why_history_json(s, a->session));
+    FIELD_SET(all, why_context, stopped_cause, NULL_UNLESS(cause != OUTAGE_NONE, outage_cause_name(cause)));
+    if (a->session) FIELD_SET(all, why_context, facts, why_history_json(s, a->session));
     const struct incident_writes writes = find_writes(s->log, a->session);
-    if (!a->server && !a->leader) json_object_set_new(all, "writes", incident_writes_json(&writes));
+    if (!a->server && !a->leader) FIELD_SET(all, why_context, writes, incident_writes_json(&writes));
     talk_json(all);
     json_decref(answer);
     json_decref(all);

@@ -6,6 +6,7 @@
 
 #include "launcher/page/pages.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/testing/output/source_line.h"
 
 /* Appends JSON so that no text in it can end its element: '<' occurs only in strings, and is escaped there. */
@@ -22,28 +23,27 @@ static void put_data(struct bytes *b, const json_t *data)
     free(text);
 }
 
-/* Returns a time as Unix time, or unchanged without a run; a new reference. */
-static json_t *time_json(const struct events_run *run, int64_t at_us)
+/* Returns a time as Unix time, or unchanged without a run. */
+static int64_t page_time_us(const struct events_run *run, int64_t at_us)
 {
-    return json_integer((json_int_t)(run ? events_wall_us(run, at_us) : at_us));
+    return run ? events_wall_us(run, at_us) : at_us;
 }
 
 /* run: NULL for times by the clock of events. */
 static json_t *sample_object(const struct events_run *run, const struct events_sample *s)
 {
-    json_t *o = json_pack("{s:o, s:I, s:I, s:I, s:I}", "t", time_json(run, s->at_us), "span_us", (json_int_t)s->span_us,
-                          "client", (json_int_t)s->client, "operations", (json_int_t)s->operations, "waiting_us",
-                          (json_int_t)s->waiting_us);
+    json_t *o = OBJECT(TRACE_SAMPLE, (t, page_time_us(run, s->at_us)), (span_us, s->span_us), (client, s->client),
+                       (operations, s->operations), (waiting_us, s->waiting_us));
     if (s->max_us >= 0) {
-        json_object_set_new(o, "median_us", json_integer((json_int_t)s->median_us));
-        json_object_set_new(o, "p99_us", json_integer((json_int_t)s->p99_us));
-        json_object_set_new(o, "max_us", json_integer((json_int_t)s->max_us));
+        FIELD_SET(o, TRACE_SAMPLE, median_us, s->median_us);
+        FIELD_SET(o, TRACE_SAMPLE, p99_us, s->p99_us);
+        FIELD_SET(o, TRACE_SAMPLE, max_us, s->max_us);
     }
     if (s->outage_since_us) {
-        json_object_set_new(o, "outage_since", time_json(run, s->outage_since_us));
-        json_object_set_new(o, "outage_until", time_json(run, s->outage_until_us));
+        FIELD_SET(o, TRACE_SAMPLE, outage_since, page_time_us(run, s->outage_since_us));
+        FIELD_SET(o, TRACE_SAMPLE, outage_until, page_time_us(run, s->outage_until_us));
     }
-    if (json_object_size(s->errors)) json_object_set(o, "errors", s->errors);
+    if (json_object_size(s->errors)) FIELD_SET(o, TRACE_SAMPLE, errors, json_incref(s->errors));
     return o;
 }
 
@@ -65,35 +65,57 @@ static json_t *optional_text(const char *text)
     return text && *text ? word_json(text) : NULL;
 }
 
+/* The field `source` of a verdict. */
+struct page_source {
+    const char *file;
+    int64_t line;
+    json_t *code;
+};
+
 /* Returns the line of the user's own code in the output of a command, a new reference; NULL if there is none. */
 static json_t *source_json(struct slice output)
 {
     struct source_line line;
     if (!source_line_find(&line, output)) return NULL;
     char *name = source_line_name(&line), *code = source_line_read(&line);
-    json_t *all = json_pack("{s:o, s:I, s:o*}", "file", word_json(name), "line", (json_int_t)line.number, "code",
-                            optional_text(code));
+    json_t *all = OBJECT(page_source, (file, name), (line, line.number), (code, optional_text(code)));
     free(name);
     free(code);
     return all;
 }
 
+/* The verdict at the top of a report. */
+struct page_verdict {
+    bool good;
+    const char *headline;
+    json_t *text, *remedy, *error, *details, *source, *again;
+    json_t *requests;
+    int64_t incident;
+};
+
 json_t *report_verdict_json(const struct report_verdict *v)
 {
-    json_t *all = json_pack("{s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "good", v->is_good, "headline",
-                            word_json(v->headline), "text", optional_text(v->text), "remedy", optional_text(v->remedy),
-                            "error", optional_text(v->error), "details", optional_text(v->details), "source",
-                            source_json(v->output), "again", optional_text(v->again), "requests", v->requests);
-    if (v->incident) json_object_set_new(all, "incident", json_integer(v->incident));
+    json_t *all = OBJECT(page_verdict, (good, v->is_good), (headline, v->headline), (text, optional_text(v->text)),
+                         (remedy, optional_text(v->remedy)), (error, optional_text(v->error)),
+                         (details, optional_text(v->details)), (source, source_json(v->output)),
+                         (again, optional_text(v->again)), (requests, v->requests));
+    if (v->incident) FIELD_SET(all, page_verdict, incident, v->incident);
     return all;
 }
 
+/* The data that the scripts of a report read. */
+struct page_data {
+    const char *name;
+    json_t *verdict, *incidents, *samples, *test, *explored, *recovery;
+};
+
 void report_page_put(struct bytes *b, const struct report *r)
 {
-    json_t *data =
-        json_pack("{s:o, s:O?, s:O*, s:O*, s:O?, s:O?}", "name", word_json(r->name), "verdict", r->verdict, "incidents",
-                  r->incidents, "samples", r->samples, "test", r->test, "explored", r->explored);
-    if (r->recovery) json_object_set(data, "recovery", r->recovery);
+    json_t *data = OBJECT(page_data, (name, r->name), (verdict, NULL_UNLESS(r->verdict, json_incref(r->verdict))),
+                          (incidents, json_incref(r->incidents)), (samples, json_incref(r->samples)),
+                          (test, NULL_UNLESS(r->test, json_incref(r->test))),
+                          (explored, NULL_UNLESS(r->explored, json_incref(r->explored))));
+    if (r->recovery) FIELD_SET(data, page_data, recovery, json_incref(r->recovery));
     bytes_put(b, report_parts[0].data, report_parts[0].len);
     put_data(b, data);
     bytes_put(b, report_parts[1].data, report_parts[1].len);

@@ -12,6 +12,7 @@
 #include "launcher/cluster/members/kind.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/program.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 
@@ -76,10 +77,9 @@ int boot_cluster(const struct boot *b, struct control *control, json_t **end)
         return talk_fail(reached, why);
     }
     if (found) {
-        json_t *request =
-            json_pack("{s:s, s:I, s:I, s:b, s:b}", "cmd", "up", "n", (json_int_t)b->n, "timeout_ms",
-                      (json_int_t)b->timeout_ms, "engine", b->engine != NULL, "topology", b->cluster->topology.said);
-        json_object_set_new(request, "options", topology_options_json(&b->cluster->topology));
+        json_t *request = OBJECT(up_request, (cmd, "up"), (n, b->n), (timeout_ms, b->timeout_ms),
+                                 (engine, b->engine != NULL), (topology, b->cluster->topology.said));
+        FIELD_SET(request, up_request, options, topology_options_json(&b->cluster->topology));
         interrupt_report(
             xasprintf("interrupted; servers continue to start; check their state: %s status", b->cluster->call));
         *end = control_run(control, request, NULL);

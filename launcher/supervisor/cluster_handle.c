@@ -15,6 +15,7 @@
 #include "launcher/supervisor/boot.h"
 #include "launcher/system/plain_path.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* --- begin and end --- */
@@ -99,7 +100,7 @@ static void end_temporary(struct cluster_handle *e)
     if (e->owner_fd >= 0) close(e->owner_fd);
 
     bool timed_out;
-    if (cluster_handle_send(e, json_pack("{s:s, s:b}", "cmd", "down", "keep", e->keep))) {
+    if (cluster_handle_send(e, OBJECT(down_request, (cmd, "down"), (keep, e->keep)))) {
         for (json_t *line; (line = cluster_handle_next(e, -1, &timed_out));) json_decref(line);
     }
     if (e->keep) return;
@@ -157,7 +158,7 @@ json_t *cluster_handle_next(struct cluster_handle *e, int timeout_ms, bool *time
 
 json_t *cluster_handle_status(struct cluster_handle *e)
 {
-    return cluster_handle_request(e, json_pack("{s:s}", "cmd", "status"), NULL);
+    return cluster_handle_request(e, OBJECT(any_request, (cmd, "status")), NULL);
 }
 
 struct tls_context *cluster_tls(const struct cluster *c)

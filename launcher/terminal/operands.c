@@ -11,6 +11,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 char *take_none(json_t *request, size_t n, char *const *words)
 {
@@ -35,7 +36,7 @@ char *take_target(json_t *request, size_t n, char *const *words)
     if (n > 1)
         return xasprintf("TARGET must be a single argument; separate several servers with commas: %s,%s", words[0],
                          words[1]);
-    json_object_set_new(request, "target", word_json(words[0]));
+    FIELD_SET(request, target_request, target, words[0]);
     return NULL;
 }
 
@@ -58,6 +59,6 @@ char *take_offset(json_t *request, const char *word)
     if (!reset && (!sign || !parse_duration(word + 1, US_PER_S, &us)))
         return xasprintf("a clock offset is +TIME, -TIME or reset, for example +30s, not '%s'", word);
     if (*word == '-') us = -us;
-    json_object_set_new(request, "shift_ms", json_integer((json_int_t)us / US_PER_MS));
+    FIELD_SET(request, clock_request, shift_ms, (int64_t)us / US_PER_MS);
     return NULL;
 }

@@ -15,6 +15,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 /* ROW_FIRST: getopt_long() returns the sum of this and the index of the row. LEFT_MOST: longer names do not move the
  * texts of the others to the right. */
@@ -85,15 +86,24 @@ static json_t *choices_json(const char *choices)
     return words;
 }
 
+/* An option or an operand in the output of `help --json`. */
+struct option_object {
+    const char *name, *type;
+    bool needed, repeats;
+    const char *help, *unit;
+    json_t *words;
+    bool value_is_optional;
+};
+
 static json_t *row_json(const struct option_row *r)
 {
 #define PARAM_NAME(NAME, TEXT) TEXT,
     static const char *const types[] = {PARAM_TYPES(PARAM_NAME)};
-    json_t *row = json_pack("{s:s, s:s, s:b, s:b, s:s?}", "name", *long_of(r) ? long_of(r) : r->name, "type",
-                            types[r->type], "needed", r->needed, "repeats", r->repeats, "help", r->help);
-    if (r->type == PARAM_TIME) json_object_set_new(row, "unit", json_string(r->bare_is_seconds ? "s" : "ms"));
-    if (r->type == PARAM_CHOICE) json_object_set_new(row, "words", choices_json(r->choices));
-    if (r->value && *r->value == '[') json_object_set_new(row, "value_is_optional", json_true());
+    json_t *row = OBJECT(option_object, (name, *long_of(r) ? long_of(r) : r->name), (type, types[r->type]),
+                         (needed, r->needed), (repeats, r->repeats), (help, NULL_UNLESS(r->help, r->help)));
+    if (r->type == PARAM_TIME) FIELD_SET(row, option_object, unit, r->bare_is_seconds ? "s" : "ms");
+    if (r->type == PARAM_CHOICE) FIELD_SET(row, option_object, words, choices_json(r->choices));
+    if (r->value && *r->value == '[') FIELD_SET(row, option_object, value_is_optional, true);
     return row;
 }
 

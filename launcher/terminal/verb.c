@@ -12,6 +12,7 @@
 #include "client/shell/words.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 const struct verb *verb_find(const char *name)
@@ -92,7 +93,7 @@ json_t *param_preset(const struct option_row *p)
 
 json_t *verb_request(const struct verb *v)
 {
-    json_t *request = json_pack("{s:s, s:I}", "cmd", v->name, "timeout_ms", (json_int_t)timeout_of(v) * 1000);
+    json_t *request = OBJECT(any_request, (cmd, v->name), (timeout_ms, (int64_t)timeout_of(v) * 1000));
     for (const struct option_row *p = params_of(v); p->name; p++) {
         json_t *value = param_preset(p);
         if (value) json_object_set_new(request, p->key, value);
@@ -212,6 +213,21 @@ void verb_put_notes(struct bytes *b, const struct verb *v)
                     "allow this, 5 timeout.\n");
 }
 
+/* The field `verb` in the output of `help --json`. */
+struct verb_object {
+    const char *name, *operands;
+    bool method;
+    json_t *needed, *request, *buttons;
+    const char *asks, *reverts_by;
+    bool gentle;
+};
+
+/* An element of its `buttons`. */
+struct button_object {
+    const char *group, *label, *words;
+    int64_t when;
+};
+
 json_t *verb_json(const struct verb *v)
 {
     json_t *needed = json_array(), *buttons = json_array(), *request = json_array();
@@ -223,9 +239,9 @@ json_t *verb_json(const struct verb *v)
         json_array_append_new(request, json_string(p->key));
     }
     for (const struct page_button *k = v->buttons; k && k->label; k++)
-        json_array_append_new(buttons, json_pack("{s:s, s:s, s:s, s:i}", "group", k->group, "label", k->label, "words",
-                                                 k->words, "when", k->when));
-    return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:s*, s:s*, s:b}", "name", v->name, "operands", operands_of(v),
-                     "method", true, "needed", needed, "request", request, "buttons", buttons, "asks", v->asks,
-                     "reverts_by", v->reverts_by, "gentle", v->gentle);
+        json_array_append_new(
+            buttons, OBJECT(button_object, (group, k->group), (label, k->label), (words, k->words), (when, k->when)));
+    return OBJECT(verb_object, (name, v->name), (operands, operands_of(v)), (method, true), (needed, needed),
+                  (request, request), (buttons, buttons), (asks, v->asks), (reverts_by, v->reverts_by),
+                  (gentle, v->gentle));
 }

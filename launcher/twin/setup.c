@@ -12,6 +12,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/twin/read/original_read.h"
@@ -41,7 +42,7 @@ static int check_cluster(struct cluster *c, char **why)
 {
     json_t *status = NULL;
     char *confs = cluster_path(c, "confs");
-    int reached = cluster_request_if_running(c, json_pack("{s:s}", "cmd", "status"), &status, why);
+    int reached = cluster_request_if_running(c, OBJECT(any_request, (cmd, "status")), &status, why);
     if (reached == 0) {
         json_decref(status);
         *why = xasprintf("%s is running; stop it first (%s down), or choose another cluster with --name", c->name,
@@ -192,18 +193,30 @@ void twin_setup_put(struct bytes *b, const struct twin_setup *setup)
     twin_put_rows(b, &setup->twin, TWIN_ROWS_ALL);
 }
 
+/* The fields that describe the original, besides those of twin_json(). */
+struct twin_origin {
+    const char *source;
+    json_t *data;
+};
+
+/* The field `data`. */
+struct twin_data_object {
+    int64_t znodes, left_out, unreadable;
+    const char *from;
+};
+
 json_t *twin_setup_json(const struct twin_setup *setup)
 {
     json_t *all = twin_json(&setup->twin), *data = json_null();
     char *source = twin_source_name(&setup->source);
-    json_object_set_new(all, "source", word_json(source));
+    FIELD_SET(all, twin_origin, source, source);
     free(source);
     if (setup->data_name) {
-        data = json_pack("{s:i, s:i, s:i}", "znodes", (int)setup->znodes, "left_out", (int)setup->left_out,
-                         "unreadable", (int)setup->unreadable);
-        json_object_set_new(data, "from", word_json(setup->data_name));
+        data = OBJECT(twin_data_object, (znodes, setup->znodes), (left_out, setup->left_out),
+                      (unreadable, setup->unreadable));
+        FIELD_SET(data, twin_data_object, from, setup->data_name);
     }
-    json_object_set_new(all, "data", data);
+    FIELD_SET(all, twin_origin, data, data);
     return all;
 }
 

@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cli/table.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/twin/twin.h"
 
@@ -91,6 +92,20 @@ void twin_put_rows(struct bytes *b, const struct twin *t, enum twin_rows which)
     bytes_u8(b, '\n');
 }
 
+/* The field `like` in the output of `up --json`. */
+struct twin_object {
+    int64_t servers, observers, kept, unknown;
+    json_t *changes, *defaults;
+};
+
+/* A difference between the original and its twin. */
+struct twin_change_object {
+    const char *place, *line;
+    json_t *twin;
+    const char *reason;
+    bool unknown;
+};
+
 json_t *twin_json(const struct twin *t)
 {
     json_t *rows = json_array(), *defaults = json_array();
@@ -101,13 +116,13 @@ json_t *twin_json(const struct twin *t)
             continue;
         }
         json_t *twin = *r->twin ? word_json(r->twin) : json_null(), *row = json_object();
-        json_object_set_new(row, "place", word_json(r->place));
-        json_object_set_new(row, "line", word_json(r->line));
-        json_object_set_new(row, "twin", twin);
-        json_object_set_new(row, "reason", word_json(r->reason));
-        json_object_set_new(row, "unknown", json_boolean(r->cause == TWIN_UNKNOWN));
+        FIELD_SET(row, twin_change_object, place, r->place);
+        FIELD_SET(row, twin_change_object, line, r->line);
+        FIELD_SET(row, twin_change_object, twin, twin);
+        FIELD_SET(row, twin_change_object, reason, r->reason);
+        FIELD_SET(row, twin_change_object, unknown, r->cause == TWIN_UNKNOWN);
         json_array_append_new(rows, row);
     }
-    return json_pack("{s:i, s:i, s:i, s:i, s:o, s:o}", "servers", (int)t->servers, "observers", (int)t->observers,
-                     "kept", (int)t->kept, "unknown", (int)t->unknown, "changes", rows, "defaults", defaults);
+    return OBJECT(twin_object, (servers, t->servers), (observers, t->observers), (kept, t->kept), (unknown, t->unknown),
+                  (changes, rows), (defaults, defaults));
 }

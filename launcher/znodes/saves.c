@@ -49,13 +49,22 @@ static bool more_of_tree(void *arg, struct bytes *b)
     return tree_snapshot_chunk(arg, b, CHUNK);
 }
 
+/* The description of a save. */
+struct save_note {
+    struct hex zxid;
+    int64_t znodes;
+    const char *from;
+    int64_t time;
+    const char *name;
+};
+
 static int write_note(const struct state *s, const char *dir, const char *from, char **why)
 {
     char *path = xasprintf("%s/" NOTE, dir);
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    json_t *note = json_pack("{s:o, s:I, s:s, s:I}", "zxid", hex_json(s->zxid), "znodes", (json_int_t)state_znodes(s),
-                             "from", from, "time", (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
+    json_t *note = OBJECT(save_note, (zxid, s->zxid), (znodes, state_znodes(s)), (from, from),
+                          (time, (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000));
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     int rc = fd >= 0 && json_dumpfd(note, fd, JSON_COMPACT) == 0 && fsync(fd) == 0 ? 0 : -1;
     if (rc) *why = xasprintf("cannot write %s: %s", path, strerror(errno));
@@ -502,7 +511,7 @@ json_t *saves_list(const struct cluster *c)
     for (size_t i = 0; i < saves.n; i++) {
         json_t *note = save_name_is_valid(saves.names[i]) ? read_note(c, saves.names[i]) : NULL;
         if (!note) continue;
-        json_object_set_new(note, "name", json_string(saves.names[i]));
+        FIELD_SET(note, save_note, name, saves.names[i]);
         json_array_append_new(list, note);
     }
     folder_list_free(&saves);

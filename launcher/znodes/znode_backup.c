@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_file_private.h"
+#include "launcher/znodes/znode_text.h"
 #include "wire/acl_text.h"
 
 static const struct backup {
@@ -59,10 +61,10 @@ static json_t *row_of(const struct backup *b, const json_t *value)
     json_t *row = json_object(), *data = json_object_get(value, b->data), *acl = json_array(), *entry;
     size_t i;
     json_array_foreach(json_object_get(value, "acls"), i, entry) json_array_append_new(acl, entry_text(entry));
-    if (!json_is_null(data)) json_object_set(row, "base64", data);
-    if (json_array_size(acl)) json_object_set(row, "acl", acl);
+    if (!json_is_null(data)) FIELD_SET(row, znode_object, base64, json_incref(data));
+    if (json_array_size(acl)) FIELD_SET(row, znode_object, acl, json_incref(acl));
     if (json_number_value(json_object_get(value, "ephemeralOwner")) != 0)
-        json_object_set_new(row, "kind", json_string("ephemeral"));
+        FIELD_SET(row, znode_object, kind, "ephemeral");
     json_decref(acl);
     return row;
 }

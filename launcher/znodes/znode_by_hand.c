@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/import.h"
 #include "launcher/znodes/znode_file_private.h"
+#include "launcher/znodes/znode_text.h"
 
 static bool is_white(char c)
 {
@@ -68,7 +70,7 @@ void row_take_value(json_t *row, const char *from)
         const char *key = p, *value = skip_white(skip_white(skip_string(p)) + 1), *end = skip_value(value);
         if (strncmp(key, "\"data\"", 6) == 0) {
             struct slice text = data_of_value(data, value, end);
-            json_object_set_new(row, "data", json_stringn((const char *)text.p, (size_t)text.len));
+            FIELD_SET(row, znode_object, data, json_stringn((const char *)text.p, (size_t)text.len));
             free((void *)text.p);
             return;
         }

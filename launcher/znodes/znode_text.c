@@ -32,13 +32,13 @@ bool text_is_utf8(struct slice text)
 void data_json(json_t *object, struct slice data)
 {
     if (slice_is_null(data)) {
-        json_object_set_new(object, "data", json_null());
+        FIELD_SET(object, znode_object, data, json_null());
     } else if (text_is_utf8(data)) {
-        json_object_set_new(object, "data", text_json(data));
+        FIELD_SET(object, znode_object, data, text_json(data));
     } else {
         struct bytes b = {0};
         base64_put(&b, data);
-        json_object_set_new(object, "base64", json_stringn((const char *)b.data, b.len));
+        FIELD_SET(object, znode_object, base64, json_stringn((const char *)b.data, b.len));
         bytes_free(&b);
     }
 }
@@ -73,18 +73,17 @@ json_t *znode_json(const struct tree *t, const struct znode *n)
     struct zk_stat s;
     znode_path(n, &path);
     json_t *o = json_object();
-    json_object_set_new(o, "path", text_json(bytes_slice(&path)));
+    FIELD_SET(o, znode_object, path, text_json(bytes_slice(&path)));
     data_json(o, znode_data(n));
-    json_object_set_new(o, "acl", acl_json(znode_acl(t, n)));
-    json_object_set_new(o, "kind", json_string(znode_kind(n)));
-    if (znode_ttl(n)) json_object_set_new(o, "ttl", json_integer(znode_ttl(n)));
-    if (znode_is_ephemeral(n)) json_object_set_new(o, "owner", hex_json(znode_owner(n)));
+    FIELD_SET(o, znode_object, acl, acl_json(znode_acl(t, n)));
+    FIELD_SET(o, znode_object, kind, znode_kind(n));
+    if (znode_ttl(n)) FIELD_SET(o, znode_object, ttl, znode_ttl(n));
+    if (znode_is_ephemeral(n)) FIELD_SET(o, znode_object, owner, znode_owner(n));
     znode_stat(n, &s);
-    json_object_set_new(o, "stat",
-                        json_pack("{s:o, s:o, s:o, s:I, s:I, s:i, s:i, s:i, s:i}", "czxid", hex_json(s.czxid), "mzxid",
-                                  hex_json(s.mzxid), "pzxid", hex_json(s.pzxid), "ctime", (json_int_t)s.ctime, "mtime",
-                                  (json_int_t)s.mtime, "version", s.version, "cversion", s.cversion, "aversion",
-                                  s.aversion, "children", s.num_children));
+    FIELD_SET(o, znode_object, stat,
+              OBJECT(znode_stat_object, (czxid, s.czxid), (mzxid, s.mzxid), (pzxid, s.pzxid), (ctime, s.ctime),
+                     (mtime, s.mtime), (version, s.version), (cversion, s.cversion), (aversion, s.aversion),
+                     (children, s.num_children)));
     bytes_free(&path);
     return o;
 }

@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "control/field_types.h"
 #include "tree/tree.h"
 
 /* Maximum length in bytes of a value in a line of text. */
@@ -32,5 +33,20 @@ json_t *znode_json(const struct tree *t, const struct znode *n);
 
 /* Calls fn for a znode and its descendants: parents before children, siblings sorted by name. depth: 0 for n itself. */
 void znode_walk(const struct znode *n, void (*fn)(void *arg, const struct znode *n, int depth), void *arg);
+
+/* A znode in JSON. */
+struct znode_object {
+    json_t *data, *base64, *path, *acl;
+    const char *kind;
+    int64_t ttl;
+    struct hex owner;
+    json_t *stat;
+};
+
+/* Its field `stat`. */
+struct znode_stat_object {
+    struct hex czxid, mzxid, pzxid;
+    int64_t ctime, mtime, version, cversion, aversion, children;
+};
 
 #endif

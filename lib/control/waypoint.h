@@ -2,6 +2,8 @@
 #ifndef CONTROL_WAYPOINT_H
 #define CONTROL_WAYPOINT_H
 
+#include "control/field_types.h"
+
 #define WAYPOINTS(W)                                                                                                   \
     W(WAYPOINT_REQUEST, "request")     /* the request has arrived from its client */                                   \
     W(WAYPOINT_FORWARDED, "forwarded") /* the request has arrived from a learner */                                    \
@@ -15,6 +17,14 @@
 
 #define WAYPOINT_ENUM(kind, name) kind,
 enum waypoint_kind { WAYPOINTS(WAYPOINT_ENUM) WAYPOINT_KINDS };
+
+/* The fields of a server's report that a request has reached a waypoint. */
+struct waypoint_line {
+    const char *waypoint, *type, *path;
+    struct hex session, zxid;
+    int64_t cxid, at_us, since_us, peer, leader, code;
+    bool writes;
+};
 
 static inline const char *waypoint_name(enum waypoint_kind kind)
 {

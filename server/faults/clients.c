@@ -1,6 +1,7 @@
 /* The control message for the connections of clients. */
 #include <stdlib.h>
 
+#include "control/event_fields.h"
 #include "faults/messages.h"
 #include "faults/network.h"
 
@@ -90,7 +91,7 @@ static void set_clients(struct messages *o, struct slice line)
     size_t dropped = net_cut_clients(o->net, message_says(line, "cut", SLICE_OF("true")) ? cut_share : 0);
     if (message_says(line, "drop", SLICE_OF("true"))) dropped = net_drop_clients(o->net, drop_share);
     struct json_writer *w = message_answer(o, message_id(line));
-    json_put_int(w, "dropped", (int64_t)dropped);
+    FIELD_PUT(w, TRACE_ANSWER, dropped, (int64_t)dropped);
     control_end(w);
 }
 
@@ -116,7 +117,7 @@ static void put_session(void *writer, int64_t session, uint16_t port)
 static void list_sessions(struct messages *o, struct slice line)
 {
     struct json_writer *w = message_answer(o, message_id(line));
-    json_put_list(w, "sessions");
+    json_put_list(w, FIELD_KEY(TRACE_ANSWER, sessions));
     net_each_session(o->net, put_session, w);
     json_put_list_end(w);
     control_end(w);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "control/event_fields.h"
 #include "net/net.h"
 #include "os/clock.h"
 
@@ -89,8 +90,8 @@ static bool room(struct control_channel *c)
     if (c->dropped > 0) {
         int64_t lines = c->dropped;
         c->dropped = 0;
-        struct json_writer *line = control_begin(c, "dropped");
-        json_put_int(line, "lines", lines);
+        struct json_writer *line = control_begin(c, TRACE_DROPPED);
+        FIELD_PUT(line, TRACE_DROPPED, lines, lines);
         control_end(line);
     }
     return true;
@@ -101,11 +102,11 @@ void control_event(struct control_channel *c, const struct trace_event *f, struc
     if (c && room(c)) trace_json(&c->out, c->sid, f, writes);
 }
 
-struct json_writer *control_begin(struct control_channel *c, const char *name)
+struct json_writer *control_begin(struct control_channel *c, enum trace_kind kind)
 {
     if (!c || !room(c)) return NULL;
     c->line = (struct json_writer){.to = &c->out, .compact = true};
-    trace_json_begin(&c->line, clock_us(), c->sid, name);
+    trace_json_begin(&c->line, clock_us(), c->sid, trace_name(kind));
     return &c->line;
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "control/event_fields.h"
 #include "faults/disk/power.h"
 #include "faults/messages.h"
 #include "os/clock.h"
@@ -18,13 +19,13 @@ void crash_lose_power(struct json_writer *line)
 {
     struct power_loss loss = {0};
     power_lose((uint64_t)clock_us(), &loss);
-    json_put_bool(line, "power_loss", true);
-    json_put_int(line, "writes", (int64_t)loss.writes);
-    json_put_int(line, "bytes", (int64_t)loss.bytes);
-    json_put_int(line, "names", (int64_t)loss.names);
-    json_put_text(line, "torn", loss.torn);
-    json_put_int(line, "kept", (int64_t)loss.kept);
-    json_put_int(line, "of", (int64_t)loss.of);
+    FIELD_PUT(line, TRACE_DYING, power_loss, true);
+    FIELD_PUT(line, TRACE_DYING, writes, (int64_t)loss.writes);
+    FIELD_PUT(line, TRACE_DYING, bytes, (int64_t)loss.bytes);
+    FIELD_PUT(line, TRACE_DYING, names, (int64_t)loss.names);
+    FIELD_PUT(line, TRACE_DYING, torn, loss.torn);
+    FIELD_PUT(line, TRACE_DYING, kept, (int64_t)loss.kept);
+    FIELD_PUT(line, TRACE_DYING, of, (int64_t)loss.of);
 }
 
 /* Uses SIGKILL, which cannot be handled, so the end cannot be mistaken for a regular exit. */
@@ -32,12 +33,12 @@ __attribute__((noreturn)) static void die(struct crash *d)
 {
     log_line(LOG_WARN_LINE, "crash requested at: %s%s", crash_point_name(d->step),
              d->power_loss ? ", with a power failure" : "");
-    struct json_writer *line = control_begin(d->control, "dying");
-    json_put_text(line, "at", crash_point_name(d->step));
-    if (d->zxid != 0) json_put_hex(line, "zxid", d->zxid);
+    struct json_writer *line = control_begin(d->control, TRACE_DYING);
+    FIELD_PUT(line, TRACE_DYING, at, crash_point_name(d->step));
+    if (d->zxid != 0) FIELD_PUT(line, TRACE_DYING, zxid, d->zxid);
     if (d->power_loss) crash_lose_power(line);
     struct slice writes = d->core ? core_unfinished_writes(d->core) : SLICE_NULL;
-    if (!slice_is_null(writes)) json_put_raw(line, "unfinished", writes);
+    if (!slice_is_null(writes)) json_put_raw(line, FIELD_KEY(TRACE_DYING, unfinished), writes);
     control_end(line);
     control_drain(d->control);
     kill(getpid(), SIGKILL);

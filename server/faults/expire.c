@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "control/event_fields.h"
 #include "control/znode_owner.h"
 #include "faults/messages.h"
 #include "tree/tree.h"
@@ -105,8 +106,8 @@ static void report_owner(struct messages *o, struct slice line)
     int64_t session = find_owner(o, line, &znode);
     if (!session) return;
     struct json_writer *w = message_answer(o, message_id(line));
-    json_put_hex(w, "session", session);
-    json_put_slice(w, "znode", bytes_slice(&znode));
+    FIELD_PUT(w, TRACE_ANSWER, session, session);
+    json_put_slice(w, FIELD_KEY(TRACE_ANSWER, znode), bytes_slice(&znode));
     control_end(w);
     bytes_free(&znode);
 }
@@ -143,12 +144,12 @@ static bool expiry_end_iteration(struct messages *o, struct expiry *x)
     }
     if (x->n == 0) {
         struct json_writer *w = message_answer(o, slice_str(x->id));
-        json_put_int(w, "expired", (int64_t)x->expired);
-        if (x->znode.len) json_put_slice(w, "znode", bytes_slice(&x->znode));
+        FIELD_PUT(w, TRACE_ANSWER, expired, (int64_t)x->expired);
+        if (x->znode.len) json_put_slice(w, FIELD_KEY(TRACE_ANSWER, znode), bytes_slice(&x->znode));
         control_end(w);
     } else if (now.state != PEER_LEADING || now.service != SERVICE_FULL) {
         struct json_writer *w = message_answer(o, slice_str(x->id));
-        json_put_text(w, "error", "the leader stepped down before the expiry was committed; try again");
+        FIELD_PUT(w, TRACE_ANSWER, error, "the leader stepped down before the expiry was committed; try again");
         control_end(w);
     } else {
         return false;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "control/event_fields.h"
 #include "control/exit_code.h"
 #include "faults/control.h"
 #include "faults/disk/disk.h"
@@ -44,11 +45,11 @@ static void suspend(struct supervision *s)
 
 static void ready(struct supervision *s, const char *client, const char *admin, const char *metrics)
 {
-    struct json_writer *line = control_begin(faults_of(s)->control, "ready");
-    json_put_int(line, "pid", getpid());
-    json_put_text(line, "client", client);
-    json_put_text(line, "admin", admin);
-    json_put_text(line, "metrics", metrics);
+    struct json_writer *line = control_begin(faults_of(s)->control, TRACE_READY);
+    FIELD_PUT(line, TRACE_READY, pid, getpid());
+    FIELD_PUT(line, TRACE_READY, client, client);
+    FIELD_PUT(line, TRACE_READY, admin, admin);
+    FIELD_PUT(line, TRACE_READY, metrics, metrics);
     control_end(line);
     control_flush(faults_of(s)->control);
 }
@@ -84,9 +85,9 @@ static void end_iteration(struct supervision *s)
 
 static void exiting(struct supervision *s, int exit_code, const char *text)
 {
-    struct json_writer *line = control_begin(faults_of(s)->control, "exiting");
-    json_put_int(line, "exit", exit_code);
-    json_put_text(line, "text", text);
+    struct json_writer *line = control_begin(faults_of(s)->control, TRACE_EXITING);
+    FIELD_PUT(line, TRACE_EXITING, exit, exit_code);
+    FIELD_PUT(line, TRACE_EXITING, text, text);
     control_end(line);
     control_flush(faults_of(s)->control);
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "control/event_fields.h"
 #include "control/request_trace.h"
 #include "control/waypoint.h"
 #include "control/write_brief.h"
@@ -88,11 +89,11 @@ static bool focus_matches(const struct focus *f, const struct waypoint *w)
 /* Begins a line for the supervisor. It is an answer, because the event log does not store answers. */
 static struct json_writer *report_begin(struct recorder *r, const char *name, int64_t at_us)
 {
-    struct json_writer *line = control_begin(r->of->control, "answer");
-    json_put_text(line, "waypoint", name);
-    json_put_int(line, "at_us", at_us);
-    json_put_hex(line, "session", r->focus.session);
-    json_put_int(line, "cxid", r->focus.cxid);
+    struct json_writer *line = control_begin(r->of->control, TRACE_ANSWER);
+    FIELD_PUT(line, waypoint_line, waypoint, name);
+    FIELD_PUT(line, waypoint_line, at_us, at_us);
+    FIELD_PUT(line, waypoint_line, session, r->focus.session);
+    FIELD_PUT(line, waypoint_line, cxid, r->focus.cxid);
     return line;
 }
 
@@ -106,10 +107,10 @@ static void focus_report(struct recorder *r, const struct waypoint *w)
     if (w->kind == WAYPOINT_PROPOSAL) f->ticket = w->ticket;
     if (w->kind == WAYPOINT_ACK) f->acked[(uint8_t)w->link] = true;
     struct json_writer *line = report_begin(r, waypoint_name(w->kind), w->at_us);
-    if (f->zxid != 0) json_put_hex(line, "zxid", f->zxid);
-    if (w->kind == WAYPOINT_FORWARDED || w->kind == WAYPOINT_ACK) json_put_int(line, "peer", w->link);
-    if (w->leader) json_put_int(line, "leader", w->leader);
-    if (w->error) json_put_int(line, "code", w->error);
+    if (f->zxid != 0) FIELD_PUT(line, waypoint_line, zxid, f->zxid);
+    if (w->kind == WAYPOINT_FORWARDED || w->kind == WAYPOINT_ACK) FIELD_PUT(line, waypoint_line, peer, w->link);
+    if (w->leader) FIELD_PUT(line, waypoint_line, leader, w->leader);
+    if (w->error) FIELD_PUT(line, waypoint_line, code, w->error);
     control_end(line);
 }
 
@@ -178,13 +179,13 @@ static struct slice filtered_txn_path(const struct recorder *r, struct slice txn
 static void request_choose(struct recorder *r, const struct waypoint *w, int32_t type, struct slice path)
 {
     int64_t since_us = w->kind == WAYPOINT_REQUEST ? w->at_us : 0;
-    struct json_writer *line = control_begin(r->of->control, "answer");
-    json_put_text(line, "waypoint", "chosen");
-    json_put_int(line, "since_us", since_us);
-    json_put_hex(line, "session", w->session);
-    json_put_int(line, "cxid", w->cxid);
-    json_put_text(line, "type", opcode_name(type));
-    json_put_bool(line, "writes", !r->reads);
+    struct json_writer *line = control_begin(r->of->control, TRACE_ANSWER);
+    FIELD_PUT(line, waypoint_line, waypoint, "chosen");
+    FIELD_PUT(line, waypoint_line, since_us, since_us);
+    FIELD_PUT(line, waypoint_line, session, w->session);
+    FIELD_PUT(line, waypoint_line, cxid, w->cxid);
+    FIELD_PUT(line, waypoint_line, type, opcode_name(type));
+    FIELD_PUT(line, waypoint_line, writes, !r->reads);
     if (path.len > 0) brief_put_path(line, path);
     control_end(line);
     focus_set(r, w->session, w->cxid, since_us);

@@ -1,4 +1,5 @@
 /* The control messages for the links to other servers. */
+#include "control/event_fields.h"
 #include "faults/messages.h"
 #include "faults/network.h"
 #include "net/conn.h"
@@ -31,7 +32,7 @@ static void drop_links(struct messages *o, struct slice line)
         dropped++;
     }
     struct json_writer *w = message_answer(o, message_id(line));
-    json_put_int(w, "links", (int64_t)dropped);
+    FIELD_PUT(w, TRACE_ANSWER, links, (int64_t)dropped);
     control_end(w);
 }
 

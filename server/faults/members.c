@@ -1,4 +1,5 @@
 /* The control message that changes the members. */
+#include "control/event_fields.h"
 #include "faults/messages.h"
 #include "wire/proto.h"
 
@@ -24,8 +25,8 @@ static void reconfigure(struct messages *o, struct slice line)
         return;
     }
     struct json_writer *w = message_answer(o, message_id(line));
-    json_put_text(w, "error", why);
-    json_put_int(w, "code", err);
+    FIELD_PUT(w, TRACE_ANSWER, error, why);
+    FIELD_PUT(w, TRACE_ANSWER, code, err);
     control_end(w);
 }
 

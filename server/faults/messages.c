@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "control/event_fields.h"
 #include "faults/request/requests.h"
 #include "net/conn.h"
 
@@ -88,8 +89,8 @@ struct slice message_id(struct slice line)
 
 struct json_writer *message_answer(struct messages *o, struct slice id)
 {
-    struct json_writer *w = control_begin(o->control, "answer");
-    json_put_raw(w, "id", id);
+    struct json_writer *w = control_begin(o->control, TRACE_ANSWER);
+    json_put_raw(w, FIELD_KEY(TRACE_ANSWER, id), id);
     return w;
 }
 
@@ -101,7 +102,7 @@ void message_done(struct messages *o, struct slice line)
 void message_refuse(struct messages *o, struct slice line, const char *why)
 {
     struct json_writer *w = message_answer(o, message_id(line));
-    json_put_text(w, "error", why);
+    FIELD_PUT(w, TRACE_ANSWER, error, why);
     control_end(w);
 }
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "control/event_fields.h"
 #include "control/recovery_tap.h"
 #include "faults/messages.h"
 #include "net/conn.h"
@@ -35,12 +36,12 @@ static void strike(struct steps *s)
     const struct step_trap trap = s->tap.trap;
     const struct tap_progress *seen = &s->tap.reached;
     log_line(LOG_WARN_LINE, "%s requested at: %s", step_fault_name(trap.fault), recovery_step_name(trap.step));
-    struct json_writer *line = control_begin(m->control, trace_name(TRACE_STEP));
-    json_put_text(line, "at", recovery_step_name(trap.step));
-    json_put_text(line, "fault", step_fault_name(trap.fault));
-    json_put_text(line, "as", recovery_side_name(seen->side));
-    if (seen->side == SIDE_LEADER) json_put_int(line, "peer", seen->learner);
-    if (seen->has_mode) json_put_text(line, "mode", sync_mode_name(seen->mode));
+    struct json_writer *line = control_begin(m->control, TRACE_STEP);
+    FIELD_PUT(line, TRACE_STEP, at, recovery_step_name(trap.step));
+    FIELD_PUT(line, TRACE_STEP, fault, step_fault_name(trap.fault));
+    FIELD_PUT(line, TRACE_STEP, as, recovery_side_name(seen->side));
+    if (seen->side == SIDE_LEADER) FIELD_PUT(line, TRACE_STEP, peer, seen->learner);
+    if (seen->has_mode) FIELD_PUT(line, TRACE_STEP, mode, sync_mode_name(seen->mode));
     if (trap.fault == STRIKE_POWER_LOSS) crash_lose_power(line);
     control_end(line);
     control_drain(m->control);

@@ -3,7 +3,6 @@
 
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +24,7 @@
 #include "launcher/cluster/setup/security.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "wire/proto.h"
 
@@ -79,12 +79,10 @@ static int count_voters(const struct membership *list)
 
 static void tell_members(struct apache *a, const struct membership *list, const struct membership_server *self)
 {
-    char version[24];
     int voters = count_voters(list), observers = (int)list->n_servers - voters;
     bool leads = a->now.serving && strcmp(a->now.state, "leading") == 0 && self && !self->observer;
-    snprintf(version, sizeof version, "0x%" PRIx64, (uint64_t)list->version);
-    adapter_event(a->channel, json_pack("{s:s, s:s, s:i, s:i, s:i}", "fact", "reconfigured", "version", version,
-                                        "voters", voters, "observers", observers, "leader", leads ? a->member->id : 0));
+    adapter_event(a->channel, EVENT_OBJECT(TRACE_RECONFIGURED, (version, list->version), (voters, voters),
+                                           (observers, observers), (leader, leads ? a->member->id : 0)));
 }
 
 /* Takes a newer list of members, and reports it if `tell`. Returns false if this is too early. */
@@ -233,7 +231,7 @@ static void on_answer(void *arg, const struct fourletter_answer *answer)
     struct apache *a = arg;
     a->asking = NULL;
     if (!a->ready && (answer->text || answer->broke)) {
-        adapter_event(a->channel, json_pack("{s:s}", "fact", "ready"));
+        adapter_event(a->channel, OBJECT(TRACE_READY, (fact, trace_name(TRACE_READY))));
         a->ready = true;
     }
     apache_tail_read(a->log, a->channel, a->voters);
@@ -267,9 +265,7 @@ static void compare_data(struct apache *a)
     if (same_epoch && done == 0) return;
     bool differs = same_epoch && more > 0 && 2 * more >= done;
     if (differs && !a->differs) {
-        char zxid[24];
-        snprintf(zxid, sizeof zxid, "0x%" PRIx64, (uint64_t)a->now.zxid);
-        adapter_event(a->channel, json_pack("{s:s, s:s}", "fact", "digest-mismatch", "zxid", zxid));
+        adapter_event(a->channel, EVENT_OBJECT(TRACE_DIGEST_MISMATCH, (zxid, a->now.zxid)));
     }
     a->differs = differs;
     a->compared = a->now;
@@ -314,12 +310,10 @@ static void answered(struct apache *a, const char *text)
 
 /* --- control messages --- */
 
-/* Answers a control message. Adds a field if key is not NULL, and steals the reference to its value. */
-static void answer(struct apache *a, int64_t id, const char *key, json_t *value)
+/* Answers a control message. error: NULL if it was carried out. */
+static void answer(struct apache *a, int64_t id, const char *error)
 {
-    json_t *event = json_pack("{s:s, s:I}", "fact", "answer", "id", (json_int_t)id);
-    if (key) json_object_set_new(event, key, value);
-    adapter_event(a->channel, event);
+    adapter_event(a->channel, EVENT_OBJECT(TRACE_ANSWER, (id, id), (error, error)));
 }
 
 static int64_t id_of(const json_t *message)
@@ -330,7 +324,7 @@ static int64_t id_of(const json_t *message)
 /* Only acknowledges the message: the relays carry it out, or the peer does at its own end. */
 static void message_relayed(struct apache *a, const json_t *message)
 {
-    answer(a, id_of(message), NULL, NULL);
+    answer(a, id_of(message), NULL);
 }
 
 static void message_clients(struct apache *a, const json_t *message)
@@ -338,41 +332,38 @@ static void message_clients(struct apache *a, const json_t *message)
     bool drop = FIELD(message, control_message, drop), cut = FIELD(message, control_message, cut);
     int64_t share = field_number(message, drop ? "drop_share" : "cut_share", SHARE_ALL);
     size_t n = a->host.clients(a->host.arg, share, drop);
-    answer(a, id_of(message), "dropped", json_integer(drop || cut ? (json_int_t)n : 0));
+    adapter_event(a->channel, EVENT_OBJECT(TRACE_ANSWER, (id, id_of(message)), (dropped, drop || cut ? n : 0)));
 }
 
 static void message_stepdown(struct apache *a, const json_t *message)
 {
     bool leads = a->now.serving && strcmp(a->now.state, "leading") == 0;
     if (leads) a->host.depose(a->host.arg);
-    answer(a, id_of(message), leads ? NULL : "error", leads ? NULL : json_string("it is not the leader"));
+    answer(a, id_of(message), leads ? NULL : "it is not the leader");
 }
 
 static void message_clock(struct apache *a, const json_t *message)
 {
     bool ok = apache_clock_shift(a->member->id, FIELD(message, control_message, shift_ms));
-    answer(a, id_of(message), ok ? NULL : "error",
+    answer(a, id_of(message),
            ok ? NULL
-              : json_string("the server's clock cannot be shifted, because the library wallclock.so was missing when "
-                            "the server started"));
+              : "the server's clock cannot be shifted, because the library wallclock.so was missing when "
+                "the server started");
 }
 
 static void message_step(struct apache *a, const json_t *message)
 {
     bool ok = apache_steps_set(a->steps, message);
-    answer(a, id_of(message), ok ? NULL : "error",
+    answer(a, id_of(message),
            ok ? NULL
-              : json_string("the steps of a recovery cannot be detected, because the library wallclock.so was missing "
-                            "when the server started"));
+              : "the steps of a recovery cannot be detected, because the library wallclock.so was missing "
+                "when the server started");
 }
 
 static void on_expired_one(void *arg, int64_t session)
 {
-    char hex[24];
-    snprintf(hex, sizeof hex, "0x%" PRIx64, (uint64_t)session);
     struct apache *a = arg;
-    adapter_event(a->channel,
-                  json_pack("{s:s, s:s, s:s}", "fact", "session-expired", "session", hex, "reason", "ordered"));
+    adapter_event(a->channel, EVENT_OBJECT(TRACE_SESSION_EXPIRED, (session, session), (reason, "ordered")));
 }
 
 static void on_expired(void *arg, const struct apache_expired *what)
@@ -380,20 +371,19 @@ static void on_expired(void *arg, const struct apache_expired *what)
     struct apache *a = arg;
     a->expiry = NULL;
     if (what->error) {
-        answer(a, a->expiry_id, "error", word_json(what->error));
+        answer(a, a->expiry_id, what->error);
         return;
     }
-    json_t *event =
-        json_pack("{s:s, s:I, s:I}", "fact", "answer", "id", (json_int_t)a->expiry_id, "expired", (json_int_t)what->n);
-    if (what->znode) json_object_set_new(event, "znode", word_json(what->znode));
-    if (what->znode) json_object_set_new(event, "session", json_sprintf("0x%" PRIx64, (uint64_t)what->owner));
+    json_t *event = EVENT_OBJECT(TRACE_ANSWER, (id, a->expiry_id), (expired, what->n));
+    if (what->znode) FIELD_SET(event, TRACE_ANSWER, znode, what->znode);
+    if (what->znode) FIELD_SET(event, TRACE_ANSWER, session, what->owner);
     adapter_event(a->channel, event);
 }
 
 static void message_expire(struct apache *a, const json_t *message)
 {
     if (a->expiry) {
-        answer(a, id_of(message), "error", json_string("another `expire` is in progress on this server; try again"));
+        answer(a, id_of(message), "another `expire` is in progress on this server; try again");
         return;
     }
     a->expiry_id = id_of(message);
@@ -402,7 +392,7 @@ static void message_expire(struct apache *a, const json_t *message)
 
 static void message_links(struct apache *a, const json_t *message)
 {
-    answer(a, id_of(message), "links", json_integer((json_int_t)a->host.links(a->host.arg)));
+    adapter_event(a->channel, EVENT_OBJECT(TRACE_ANSWER, (id, id_of(message)), (links, a->host.links(a->host.arg))));
 }
 
 /* The server reads its files again when they change (client.certReload, sslQuorumReloadCertFiles). */
@@ -414,14 +404,14 @@ static void message_certificate(struct apache *a, const json_t *message)
     const char *file = FIELD(message, control_message, file);
     char *why = NULL;
     if (!quorum && a->release && a->release < FIRST) {
-        answer(a, id_of(message), "error",
-               json_string("this release cannot reload a certificate while the server runs; use Apache ZooKeeper "
-                           "3.8.5, 3.9.0 or later"));
+        answer(a, id_of(message),
+               "this release cannot reload a certificate while the server runs; use Apache ZooKeeper "
+               "3.8.5, 3.9.0 or later");
         return;
     }
     bool changes = *file || a->has_fault[use], ok = !changes || security_install(a->member, use, file, &why);
     if (ok) a->has_fault[use] = *file;
-    answer(a, id_of(message), ok ? NULL : "error", ok ? NULL : word_json(why));
+    answer(a, id_of(message), ok ? NULL : why);
     free(why);
 }
 
@@ -430,11 +420,11 @@ static void on_reconfigured(void *arg, int32_t error)
     struct apache *a = arg;
     a->reconfig = NULL;
     if (error == ZK_OK) {
-        answer(a, a->reconfig_id, NULL, NULL);
+        answer(a, a->reconfig_id, NULL);
         return;
     }
-    adapter_event(a->channel, json_pack("{s:s, s:I, s:s, s:i}", "fact", "answer", "id", (json_int_t)a->reconfig_id,
-                                        "error", apache_reconfig_problem(error), "code", (int)error));
+    adapter_event(a->channel, EVENT_OBJECT(TRACE_ANSWER, (id, a->reconfig_id), (error, apache_reconfig_problem(error)),
+                                           (code, error)));
 }
 
 static void message_reconfig(struct apache *a, const json_t *message)
@@ -469,7 +459,7 @@ static void take_message(void *arg, const json_t *message)
         messages[i].take(a, message);
         return;
     }
-    answer(a, id, "error", json_string("Apache ZooKeeper does not support this command"));
+    answer(a, id, "Apache ZooKeeper does not support this command");
 }
 
 static void on_order(struct bufferevent *channel, void *arg)

@@ -12,6 +12,7 @@
 #include "launcher/cluster/apache/wallclock.h"
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/members/adapter.h"
+#include "launcher/terminal/fields.h"
 
 /* The process has stopped itself at the step, so this interval does not change where the fault strikes. */
 enum { POLL_US = 10 * 1000 };
@@ -26,14 +27,13 @@ struct apache_steps {
 
 static void report(struct apache_steps *s, const struct wallclock_reached *r)
 {
-    json_t *event =
-        json_pack("{s:s, s:s, s:s, s:s, s:s*}", "fact", trace_name(TRACE_STEP), "at", recovery_step_name(r->trap.step),
-                  "fault", step_fault_name(r->trap.fault), "as", recovery_side_name(r->seen.side), "mode",
-                  r->seen.has_mode ? sync_mode_name(r->seen.mode) : NULL);
-    if (r->seen.side == SIDE_LEADER) json_object_set_new(event, "peer", json_integer(r->seen.learner));
+    json_t *event = EVENT_OBJECT(TRACE_STEP, (at, recovery_step_name(r->trap.step)),
+                                 (fault, step_fault_name(r->trap.fault)), (as, recovery_side_name(r->seen.side)),
+                                 (mode, r->seen.has_mode ? sync_mode_name(r->seen.mode) : NULL));
+    if (r->seen.side == SIDE_LEADER) FIELD_SET(event, TRACE_STEP, peer, r->seen.learner);
     if (r->trap.fault == STRIKE_POWER_LOSS) {
-        json_object_set_new(event, "power_loss", json_true());
-        json_object_set_new(event, "bytes", json_integer(r->lost_bytes));
+        FIELD_SET(event, TRACE_STEP, power_loss, true);
+        FIELD_SET(event, TRACE_STEP, bytes, r->lost_bytes);
     }
     adapter_event(s->channel, event);
 }

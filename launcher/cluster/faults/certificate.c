@@ -11,6 +11,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static const char *check(json_t *request)
@@ -33,7 +34,7 @@ static char *take(json_t *request, size_t n, char *const *words)
     if (!modes[m])
         return xasprintf("a certificate can be expired, wrong-host, unknown-ca, revoked or renewed, not '%s'",
                          words[1]);
-    json_object_set_new(request, "mode", json_string(modes[m]));
+    FIELD_SET(request, certificate_request, mode, modes[m]);
     return take_target(request, 1, words);
 }
 

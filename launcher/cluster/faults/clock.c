@@ -2,9 +2,11 @@
  *
  * The wall clock is used only in transactions. A restart resets it. */
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
@@ -15,13 +17,13 @@ static char *take(json_t *request, size_t n, char *const *words)
     if (n > 2) return xasprintf("unexpected argument '%s'", words[2]);
     char *why = take_offset(request, words[1]);
     if (why) return why;
-    json_object_set_new(request, "reset", json_boolean(FIELD(request, clock_request, shift_ms) == 0));
+    FIELD_SET(request, clock_request, reset, FIELD(request, clock_request, shift_ms) == 0);
     return take_target(request, 1, words);
 }
 
 static void store(json_t *faults, const json_t *request)
 {
-    fault_put_number(faults, "clock_ms", FIELD(request, clock_request, shift_ms));
+    fault_put_number(faults, FIELD_KEY(status_faults, clock_ms), FIELD(request, clock_request, shift_ms));
 }
 
 static void describe(json_t *lines, const json_t *faults)
@@ -42,7 +44,7 @@ static void headline(struct bytes *b, const char *who, const json_t *request)
 
 static void put(json_t *message, const json_t *faults)
 {
-    json_object_set_new(message, "shift_ms", json_integer((json_int_t)FIELD(faults, status_faults, clock_ms)));
+    FIELD_SET(message, control_message, shift_ms, FIELD(faults, status_faults, clock_ms));
 }
 
 /* --- torture --- */
@@ -50,8 +52,7 @@ static void put(json_t *message, const json_t *faults)
 static void shifts(struct rnd *rnd, json_t *request)
 {
     enum { SHIFT_MOST_MS = 3600 * 1000 };
-    json_object_set_new(request, "shift_ms",
-                        json_integer((json_int_t)rnd_below(rnd, 2 * SHIFT_MOST_MS + 1) - SHIFT_MOST_MS));
+    FIELD_SET(request, clock_request, shift_ms, (int64_t)rnd_below(rnd, 2 * SHIFT_MOST_MS + 1) - SHIFT_MOST_MS);
 }
 
 const struct fault fault_clock = {

@@ -8,6 +8,7 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
@@ -24,8 +25,8 @@ static char *take(json_t *request, size_t n, char *const *words)
     if (slow && n < 3) return xstrdup("`slow` needs a time, for example `slow 200ms`");
     if (slow && (!parse_duration(words[2], US_PER_MS, &us) || us < US_PER_MS || us > SLOW_MOST_US))
         return xasprintf("`slow` takes a time from 1ms to 60s, not '%s'", words[2]);
-    json_object_set_new(request, "mode", json_string(modes[m]));
-    json_object_set_new(request, "slow_us", json_integer((json_int_t)us));
+    FIELD_SET(request, disk_request, mode, modes[m]);
+    FIELD_SET(request, disk_request, slow_us, us);
     return take_target(request, 1, words);
 }
 
@@ -33,8 +34,9 @@ static void store(json_t *faults, const json_t *request)
 {
     const char *mode = FIELD(request, disk_request, mode);
     json_object_del(faults, "disk");
-    if (strcmp(mode, "ok") != 0) json_object_set_new(faults, "disk", json_string(mode));
-    fault_put_number(faults, "disk_slow_us", strcmp(mode, "slow") == 0 ? FIELD(request, disk_request, slow_us) : 0);
+    if (strcmp(mode, "ok") != 0) FIELD_SET(faults, status_faults, disk, mode);
+    fault_put_number(faults, FIELD_KEY(status_faults, disk_slow_us),
+                     strcmp(mode, "slow") == 0 ? FIELD(request, disk_request, slow_us) : 0);
 }
 
 static void describe(json_t *lines, const json_t *faults)
@@ -74,12 +76,18 @@ static const char *fatal(const json_t *faults)
     return strcmp(mode, "full") == 0 ? "its disk is full" : strcmp(mode, "eio") == 0 ? "its disk fails with EIO" : NULL;
 }
 
+/* The control message for the disk of a server. */
+struct disk_message {
+    const char *mode;
+    int64_t ms;
+};
+
 static void put(json_t *message, const json_t *faults)
 {
     const char *mode = FIELD(faults, status_faults, disk);
     int64_t us = FIELD(faults, status_faults, disk_slow_us);
-    json_object_set_new(message, "mode", json_string(*mode ? mode : "ok"));
-    json_object_set_new(message, "ms", json_integer((json_int_t)(us + US_PER_MS - 1) / US_PER_MS));
+    FIELD_SET(message, disk_message, mode, *mode ? mode : "ok");
+    FIELD_SET(message, disk_message, ms, (int64_t)(us + US_PER_MS - 1) / US_PER_MS);
 }
 
 /* --- torture --- */
@@ -87,8 +95,8 @@ static void put(json_t *message, const json_t *faults)
 static void slows_disk(struct rnd *rnd, json_t *request)
 {
     enum { DISK_SLOW_MOST_US = 500 * 1000 };
-    json_object_set_new(request, "mode", json_string("slow"));
-    json_object_set_new(request, "slow_us", json_integer((json_int_t)rnd_below(rnd, DISK_SLOW_MOST_US)));
+    FIELD_SET(request, disk_request, mode, "slow");
+    FIELD_SET(request, disk_request, slow_us, rnd_below(rnd, DISK_SLOW_MOST_US));
 }
 
 const struct fault fault_disk = {

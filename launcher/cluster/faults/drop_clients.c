@@ -2,8 +2,10 @@
 #include <inttypes.h>
 
 #include "base/share.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 
 static const char *check(json_t *request)
 {
@@ -27,9 +29,11 @@ static const struct session_cause ends_sessions[] = {
 
 static void store_client(json_t *faults, const json_t *request)
 {
-    const char *effect = FIELD(request, drop_clients_request, cut) ? "cut" : "refuse";
-    if (json_is_true(json_object_get(request, effect)))
-        one_client_store(faults, "blocked", request, json_pack("{s:b}", effect, true));
+    bool cuts = FIELD(request, drop_clients_request, cut);
+    if (!cuts && !FIELD(request, drop_clients_request, refuse)) return;
+
+    json_t *effect = cuts ? OBJECT(status_client, (cut, true)) : OBJECT(status_client, (refuse, true));
+    one_client_store(faults, FIELD_KEY(status_faults, blocked), request, effect);
 }
 
 /* A reset leaves no fault behind. */
@@ -40,11 +44,11 @@ static void store(json_t *faults, const json_t *request)
         return;
     }
     int64_t share = FIELD_OR(request, clients_request, share, SHARE_ALL);
-    if (FIELD(request, drop_clients_request, refuse)) json_object_set_new(faults, "refuses_clients", json_true());
+    if (FIELD(request, drop_clients_request, refuse)) FIELD_SET(faults, status_faults, refuses_clients, true);
     if (!FIELD(request, drop_clients_request, cut)) return;
     json_object_del(faults, "cuts_clients");
-    if (share == SHARE_ALL) json_object_set_new(faults, "cuts_clients", json_true());
-    fault_put_number(faults, "cuts_share", share < SHARE_ALL ? share : 0);
+    if (share == SHARE_ALL) FIELD_SET(faults, status_faults, cuts_clients, true);
+    fault_put_number(faults, FIELD_KEY(status_faults, cuts_share), share < SHARE_ALL ? share : 0);
 }
 
 /* Returns the percentage of the connections that are blocked. */
@@ -105,10 +109,10 @@ static void headline(struct bytes *b, const char *who, const json_t *request)
 static void put(json_t *message, const json_t *faults)
 {
     int64_t share = cut_share(faults);
-    json_object_set_new(message, "refuse", json_boolean(FIELD_JSON(faults, status_faults, refuses_clients)));
-    json_object_set_new(message, "cut", json_boolean(share > 0));
-    json_object_set_new(message, "cut_share", json_integer(share));
-    json_object_set(message, "blocked", FIELD(faults, status_faults, blocked));
+    FIELD_SET(message, control_message, refuse, FIELD(faults, status_faults, refuses_clients));
+    FIELD_SET(message, control_message, cut, share > 0);
+    FIELD_SET(message, control_message, cut_share, share);
+    FIELD_SET(message, control_message, blocked, json_incref(FIELD(faults, status_faults, blocked)));
 }
 
 /* Connections that are blocked are not reset. */
@@ -116,15 +120,15 @@ static void act(json_t *message, const json_t *request)
 {
     int64_t share =
         FIELD(request, drop_clients_request, cut) ? 0 : FIELD_OR(request, clients_request, share, SHARE_ALL);
-    json_object_set_new(message, "drop", json_boolean(share > 0));
-    json_object_set_new(message, "drop_share", json_integer(share));
+    FIELD_SET(message, control_message, drop, share > 0);
+    FIELD_SET(message, control_message, drop_share, share);
 }
 
 /* --- torture --- */
 
 static void refuses(struct rnd *rnd, json_t *request)
 {
-    json_object_set_new(request, "refuse", json_boolean(rnd_below(rnd, 2) == 0));
+    FIELD_SET(request, drop_clients_request, refuse, rnd_below(rnd, 2) == 0);
 }
 
 const struct fault fault_drop_clients = {

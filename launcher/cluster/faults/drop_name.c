@@ -1,10 +1,12 @@
 /* A host name that does not resolve. */
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 
 static void store(json_t *faults, const json_t *request)
 {
     (void)request;
-    json_object_set_new(faults, "nameless", json_true());
+    FIELD_SET(faults, status_faults, nameless, true);
 }
 
 static void describe(json_t *lines, const json_t *faults)

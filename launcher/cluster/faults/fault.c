@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/terminal/fields.h"
 
 const struct session_cause fault_cuts_sessions[] = {{.cause = "server-cut",
@@ -122,7 +123,7 @@ void fault_headline(struct bytes *b, const struct fault *f, const char *who, con
 
 void fault_line(json_t *lines, const char *cause, const char *what)
 {
-    json_array_append_new(lines, json_pack("{s:s, s:s}", "cause", cause, "what", what));
+    json_array_append_new(lines, OBJECT(status_broken, (cause, cause), (what, what)));
 }
 
 void fault_line_take(json_t *lines, const char *cause, struct bytes *b)
@@ -137,15 +138,15 @@ void fault_line_all(json_t *lines, const char *cause, const char *what, const bo
     json_t *servers = json_array();
     for (size_t i = 0; i < MEMBERS_MOST; i++)
         if (at[i]) json_array_append_new(servers, json_integer(ids[i]));
-    json_array_append_new(lines, json_pack("{s:s, s:s, s:o}", "cause", cause, "what", what, "servers", servers));
+    json_array_append_new(lines, OBJECT(status_broken, (cause, cause), (what, what), (servers, servers)));
 }
 
 void fault_random_delay(struct rnd *rnd, json_t *request)
 {
     enum { DELAY_MOST_US = 200 * 1000 };
     uint64_t delay = rnd_below(rnd, DELAY_MOST_US), jitter = rnd_below(rnd, delay + 1);
-    json_object_set_new(request, "delay_us", json_integer((json_int_t)delay));
-    json_object_set_new(request, "jitter_us", json_integer((json_int_t)jitter));
+    FIELD_SET(request, slow_request, delay_us, delay);
+    FIELD_SET(request, slow_request, jitter_us, jitter);
 }
 
 void fault_brief(json_t *lines, const char *format, ...)
@@ -155,7 +156,7 @@ void fault_brief(json_t *lines, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    json_object_set_new(json_array_get(lines, json_array_size(lines) - 1), "brief", json_string(text));
+    FIELD_SET(json_array_get(lines, json_array_size(lines) - 1), status_broken, brief, text);
 }
 
 json_t *fault_briefs(const json_t *faults)

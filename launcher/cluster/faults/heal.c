@@ -1,11 +1,12 @@
 /* Removes the faults. */
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 /* Tools that keep servers down on purpose build their requests without this field. */
 static const char *check(json_t *request)
 {
-    json_object_set_new(request, "processes", json_true());
+    FIELD_SET(request, heal_request, processes, true);
     return NULL;
 }
 

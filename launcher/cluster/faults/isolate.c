@@ -3,13 +3,14 @@
 
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 
 /* A second request can add the other direction. */
 static void store(json_t *faults, const json_t *request)
 {
     const char *way = FIELD(request, isolate_request, way), *before = FIELD(faults, status_faults, isolated);
     bool both = !*way || (*before && strcmp(way, before) != 0);
-    json_object_set_new(faults, "isolated", json_string(both ? "both" : way));
+    FIELD_SET(faults, status_faults, isolated, both ? "both" : way);
 }
 
 static void describe(json_t *lines, const json_t *faults)
@@ -55,7 +56,7 @@ static int cuts(const json_t *request)
 
 static void one_way(struct rnd *rnd, json_t *request)
 {
-    json_object_set_new(request, "way", json_string(rnd_below(rnd, 2) ? "in" : "out"));
+    FIELD_SET(request, isolate_request, way, rnd_below(rnd, 2) ? "in" : "out");
 }
 
 const struct fault fault_isolate = {

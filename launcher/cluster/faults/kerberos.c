@@ -5,6 +5,7 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)
@@ -19,7 +20,7 @@ static char *take(json_t *request, size_t n, char *const *words)
     bool clock = strcmp(modes[m], "clock") == 0;
     if (n > 1 + (size_t)clock) return xasprintf("unexpected argument '%s'", words[1 + clock]);
     if (clock && n < 2) return xstrdup("`clock` needs an offset, for example `clock +10m` or `clock reset`");
-    json_object_set_new(request, "mode", json_string(modes[m]));
+    FIELD_SET(request, kerberos_request, mode, modes[m]);
     return clock ? take_offset(request, words[1]) : NULL;
 }
 
@@ -27,11 +28,11 @@ static char *take(json_t *request, size_t n, char *const *words)
 static void store(json_t *faults, const json_t *request)
 {
     const char *mode = FIELD(request, kerberos_request, mode);
-    if (strcmp(mode, "down") == 0) json_object_set_new(faults, "kdc_down", json_true());
+    if (strcmp(mode, "down") == 0) FIELD_SET(faults, status_faults, kdc_down, true);
     if (strcmp(mode, "up") == 0) json_object_del(faults, "kdc_down");
     if (strcmp(mode, "up") == 0) json_object_del(faults, "kdc_problem");
     if (strcmp(mode, "clock") == 0)
-        fault_put_number(faults, "kdc_clock_ms", FIELD(request, kerberos_request, shift_ms));
+        fault_put_number(faults, FIELD_KEY(status_faults, kdc_clock_ms), FIELD(request, kerberos_request, shift_ms));
 }
 
 static void describe(json_t *lines, const json_t *faults)
@@ -43,7 +44,7 @@ static void describe(json_t *lines, const json_t *faults)
     } else if (*problem) {
         bytes_printf(&b, "the Kerberos KDC has exited: %s", problem);
         fault_line_take(lines, "kerberos", &b);
-        json_object_set_new(json_array_get(lines, 0), "verb", json_string("")); /* no command has caused it */
+        FIELD_SET(json_array_get(lines, 0), status_broken, verb, ""); /* no command has caused it */
     } else {
         bytes_printf(&b, "clock of the Kerberos KDC ");
         put_shift(&b, FIELD(faults, status_faults, kdc_clock_ms));

@@ -8,8 +8,10 @@
 
 #include "base/text/typed.h"
 #include "control/crash_point.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 
 static const char *check(json_t *request)
 {
@@ -17,8 +19,7 @@ static const char *check(json_t *request)
     int64_t outage_ms = FIELD(request, kill_request, outage_us) / US_PER_MS;
     if (at_step && outage_ms) return "--outage cannot be combined with --at";
     /* The command waits for the outage in addition to its timeout. */
-    json_object_set_new(request, "timeout_ms",
-                        json_integer((json_int_t)(FIELD(request, any_request, timeout_ms) + outage_ms)));
+    FIELD_SET(request, kill_request, timeout_ms, FIELD(request, any_request, timeout_ms) + outage_ms);
     return at_step_check(request);
 }
 
@@ -38,11 +39,11 @@ static const char *check(json_t *request)
 static void store(json_t *faults, const json_t *request)
 {
     const char *step = FIELD(request, kill_request, at);
-    if (FIELD(request, kill_request, leaderless)) json_object_set_new(faults, "leaderless", json_true());
+    if (FIELD(request, kill_request, leaderless)) FIELD_SET(faults, status_faults, leaderless, true);
     if (!*step) return;
-    json_object_set_new(faults, "dies_at", json_string(step));
+    FIELD_SET(faults, status_faults, dies_at, step);
     json_object_del(faults, "dies_powerless");
-    if (FIELD(request, kill_request, power_loss)) json_object_set_new(faults, "dies_powerless", json_true());
+    if (FIELD(request, kill_request, power_loss)) FIELD_SET(faults, status_faults, dies_powerless, true);
 }
 
 /* The outage ends for all servers. */
@@ -73,8 +74,8 @@ static void describe_all(json_t *lines, const struct links *l, const int *ids)
 static void put(json_t *message, const json_t *faults)
 {
     const char *step = FIELD(faults, status_faults, dies_at);
-    json_object_set_new(message, "at", json_string(*step ? step : "never"));
-    json_object_set_new(message, "power_loss", json_boolean(FIELD_JSON(faults, status_faults, dies_powerless)));
+    FIELD_SET(message, control_message, at, *step ? step : "never");
+    FIELD_SET(message, control_message, power_loss, FIELD(faults, status_faults, dies_powerless));
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)
@@ -87,8 +88,8 @@ static void affect(struct links *l, size_t server, const json_t *faults)
 static void at_a_step(struct rnd *rnd, json_t *request)
 {
     enum crash_point step = CRASH_PROPOSE + (enum crash_point)rnd_below(rnd, CRASH_COMMIT + 1 - CRASH_PROPOSE);
-    json_object_set_new(request, "at", json_string(crash_point_name(step)));
-    json_object_set_new(request, "power_loss", json_boolean(rnd_below(rnd, 2) == 0));
+    FIELD_SET(request, kill_request, at, crash_point_name(step));
+    FIELD_SET(request, kill_request, power_loss, rnd_below(rnd, 2) == 0);
 }
 
 const struct fault fault_kill = {

@@ -5,6 +5,7 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* Joins words without the blanks around commas and slashes. Returns false if only a blank separates two targets,
  * because "1 2" could also mean zoo12. */
@@ -27,7 +28,7 @@ static char *take(json_t *request, size_t n, char *const *words)
     char *rest = bytes_text(&joined);
     for (char *side; (side = strsep(&rest, "/"));) json_array_append_new(sides, word_json(side));
     bytes_free(&joined);
-    json_object_set_new(request, "groups", sides);
+    FIELD_SET(request, partition_request, groups, sides);
     if (!ok) return xstrdup("separate the servers of one side with commas, not with spaces, for example 1,2 / 3");
     return json_array_size(sides) >= 2 ? NULL
                                        : xstrdup("at least two sides are needed, separated by /, for example 1 / 2,3");
@@ -36,13 +37,14 @@ static char *take(json_t *request, size_t n, char *const *words)
 /* The supervisor selects the sides, and sets "parted": it has a bit for the index of each server on another side. */
 static void store(json_t *faults, const json_t *request)
 {
-    fault_put_number(faults, "parted",
+    fault_put_number(faults, FIELD_KEY(status_faults, parted),
                      FIELD(faults, status_faults, parted) | FIELD(request, partition_request, parted));
 }
 
 static void forget(json_t *faults, size_t healed)
 {
-    fault_put_number(faults, "parted", FIELD(faults, status_faults, parted) & ~(int64_t)(UINT64_C(1) << healed));
+    fault_put_number(faults, FIELD_KEY(status_faults, parted),
+                     FIELD(faults, status_faults, parted) & ~(int64_t)(UINT64_C(1) << healed));
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)

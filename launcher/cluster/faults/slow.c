@@ -5,8 +5,8 @@
 
 static void store(json_t *faults, const json_t *request)
 {
-    fault_put_number(faults, "delay_us", FIELD(request, slow_request, delay_us));
-    fault_put_number(faults, "jitter_us", FIELD(request, slow_request, jitter_us));
+    fault_put_number(faults, FIELD_KEY(status_faults, delay_us), FIELD(request, slow_request, delay_us));
+    fault_put_number(faults, FIELD_KEY(status_faults, jitter_us), FIELD(request, slow_request, jitter_us));
 }
 
 static void describe(json_t *lines, const json_t *faults)

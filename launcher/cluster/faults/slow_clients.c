@@ -3,6 +3,7 @@
 
 #include "base/share.h"
 #include "base/text/typed.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
@@ -40,7 +41,7 @@ static const char *check(json_t *request)
     if (!pieces && FIELD(request, slow_clients_request, gap_us))
         return "--gap needs --slice, because it sets the pause before each piece of a response";
     if (pieces && FIELD(request, slow_clients_request, gap_us) < US_PER_MS)
-        json_object_set_new(request, "gap_us", json_integer(US_PER_MS));
+        FIELD_SET(request, slow_clients_request, gap_us, US_PER_MS);
     const char *wrong = one_client_check(request);
     return wrong ? wrong : fault_check_jitter(request);
 }
@@ -58,9 +59,9 @@ static void store(json_t *faults, const json_t *request)
     if (pace.share == SHARE_ALL) json_object_del(options, "share");
     json_object_del(options, "owner");
     if (one_client_is_named(request))
-        one_client_store(faults, "slowed", request, options);
+        one_client_store(faults, FIELD_KEY(status_faults, slowed), request, options);
     else if (options)
-        json_object_set_new(faults, "clients", options);
+        FIELD_SET(faults, status_faults, clients, options);
     else
         json_object_del(faults, "clients");
 }
@@ -144,7 +145,7 @@ static void headline(struct bytes *b, const char *who, const json_t *request)
 static void put(json_t *message, const json_t *faults)
 {
     json_object_update(message, FIELD(faults, status_faults, clients));
-    json_object_set(message, "slowed", FIELD(faults, status_faults, slowed));
+    FIELD_SET(message, control_message, slowed, json_incref(FIELD(faults, status_faults, slowed)));
 }
 
 /* --- torture --- */
@@ -156,14 +157,14 @@ static void paces(struct rnd *rnd, json_t *request)
     enum { LATE_MOST_US = 200 * 1000, RATE_MOST = 20000, SLICE_MOST = 100 };
     switch (rnd_below(rnd, 6)) {
     case 0: fault_random_delay(rnd, request); break;
-    case 1: json_object_set_new(request, "rate", json_integer(1000 + (json_int_t)rnd_below(rnd, RATE_MOST))); break;
-    case 2: json_object_set_new(request, "limit", json_integer(1 + (json_int_t)rnd_below(rnd, RATE_MOST))); break;
+    case 1: FIELD_SET(request, slow_clients_request, rate, 1000 + (int64_t)rnd_below(rnd, RATE_MOST)); break;
+    case 2: FIELD_SET(request, slow_clients_request, limit, 1 + (int64_t)rnd_below(rnd, RATE_MOST)); break;
     case 3:
-        json_object_set_new(request, "slice", json_integer(1 + (json_int_t)rnd_below(rnd, SLICE_MOST)));
-        json_object_set_new(request, "gap_us", json_integer(1000));
+        FIELD_SET(request, slow_clients_request, slice, 1 + (int64_t)rnd_below(rnd, SLICE_MOST));
+        FIELD_SET(request, slow_clients_request, gap_us, 1000);
         break;
-    case 4: json_object_set_new(request, "end_us", json_integer((json_int_t)rnd_below(rnd, LATE_MOST_US))); break;
-    default: json_object_set_new(request, "silent", json_true()); break;
+    case 4: FIELD_SET(request, slow_clients_request, end_us, rnd_below(rnd, LATE_MOST_US)); break;
+    default: FIELD_SET(request, slow_clients_request, silent, true); break;
     }
 }
 

@@ -2,12 +2,12 @@
 #include "launcher/cluster/members/adapter.h"
 
 #include <event2/buffer.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 struct bufferevent *adapter_channel(struct event_base *base, int fd, bufferevent_data_cb on_order, void *arg)
@@ -31,7 +31,7 @@ void adapter_messages(struct bufferevent *channel, void (*take)(void *arg, const
 
 void adapter_event_at(struct bufferevent *channel, json_t *event, int64_t at_us)
 {
-    json_object_set_new(event, "t", json_integer(at_us));
+    FIELD_SET(event, any_event, t, at_us);
     char *text = json_dumps(event, JSON_COMPACT);
     evbuffer_add_printf(bufferevent_get_output(channel), "%s\n", text);
     free(text);
@@ -45,7 +45,7 @@ void adapter_event(struct bufferevent *channel, json_t *event)
 
 static void say(struct bufferevent *channel, json_t *event, int64_t within_us)
 {
-    if (within_us > 0) json_object_set_new(event, "within_us", json_integer((json_int_t)within_us));
+    if (within_us > 0) FIELD_SET(event, any_event, within_us, within_us);
     adapter_event(channel, event);
 }
 
@@ -57,20 +57,18 @@ bool adapter_changes(struct bufferevent *channel, const struct apache_status *no
     if (same || !now->state) return false;
     bool led = told->state && strcmp(told->state, "leading") == 0, leads = strcmp(now->state, "leading") == 0;
     if (told->serving && !now->serving) {
-        const char *kind = led ? "not-serving" : "lost-leader";
-        say(channel, json_pack("{s:s, s:s}", "fact", kind, "reason", "it stopped serving"), within_us);
+        const char *kind = trace_name(led ? TRACE_NOT_SERVING : TRACE_LOST_LEADER);
+        say(channel, OBJECT(TRACE_NOT_SERVING, (fact, kind), (reason, "it stopped serving")), within_us);
     }
     if (!told->state || strcmp(now->state, told->state) != 0)
-        say(channel, json_pack("{s:s, s:s}", "fact", "state", "state", now->state), within_us);
-    char zxid[24];
-    snprintf(zxid, sizeof zxid, "0x%" PRIx64, (uint64_t)now->zxid);
-    if (now->read_only) say(channel, json_pack("{s:s, s:s}", "fact", "read-only", "zxid", zxid), within_us);
+        say(channel, EVENT_OBJECT(TRACE_STATE, (state, now->state)), within_us);
+    if (now->read_only) say(channel, EVENT_OBJECT(TRACE_READ_ONLY, (zxid, now->zxid)), within_us);
     if (now->serving && leads && now->zxid >= 0)
-        say(channel, json_pack("{s:s, s:I}", "fact", "epoch", "epoch", (json_int_t)(now->zxid >> 32)), within_us);
+        say(channel, EVENT_OBJECT(TRACE_EPOCH, (epoch, now->zxid >> 32)), within_us);
     if (now->serving) {
-        json_t *serving = json_pack("{s:s, s:s}", "fact", "serving", "state", now->state);
-        if (now->zxid >= 0) json_object_set_new(serving, "epoch", json_integer((json_int_t)(now->zxid >> 32)));
-        if (now->zxid >= 0) json_object_set_new(serving, "zxid", json_string(zxid));
+        json_t *serving = EVENT_OBJECT(TRACE_SERVING, (state, now->state));
+        if (now->zxid >= 0) FIELD_SET(serving, TRACE_SERVING, epoch, now->zxid >> 32);
+        if (now->zxid >= 0) FIELD_SET(serving, TRACE_SERVING, zxid, now->zxid);
         say(channel, serving, within_us);
     }
     *told = *now;
@@ -79,8 +77,8 @@ bool adapter_changes(struct bufferevent *channel, const struct apache_status *no
 
 void adapter_status(struct bufferevent *channel, const struct apache_status *now, int64_t id)
 {
-    json_t *event = json_pack("{s:s, s:I, s:s, s:b, s:b}", "fact", "status", "id", (json_int_t)id, "state", now->state,
-                              "serving", now->serving, "read_only", now->read_only);
+    json_t *event =
+        EVENT_OBJECT(TRACE_STATUS, (id, id), (state, now->state), (serving, now->serving), (read_only, now->read_only));
     const struct {
         const char *key;
         int64_t value;

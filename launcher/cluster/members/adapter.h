@@ -8,14 +8,8 @@
 #include <jansson.h>
 
 #include "launcher/cluster/apache/apache_member.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/terminal/fields.h"
-
-/* The fields of the control messages that adapters carry out, for FIELD(). server/faults describes each message. */
-struct control_message {
-    const char *cmd, *owner, *file, *members;
-    int64_t id, session, shift_ms, version;
-    bool drop, cut, quorum;
-};
 
 /* Takes ownership of fd, the server's end of a channel. on_order is called when control messages have arrived. */
 struct bufferevent *adapter_channel(struct event_base *base, int fd, bufferevent_data_cb on_order, void *arg);

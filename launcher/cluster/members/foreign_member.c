@@ -13,6 +13,7 @@
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* SOON_US: time after a change in which further changes are likely. COUNT_US: interval of `mntr`. */
@@ -62,8 +63,7 @@ static void lost(struct foreign *f, const char *reason)
     f->reach = REACH_NONE;
     f->doubted = false;
     f->changed_us = clock_us();
-    adapter_event(f->channel, json_pack("{s:s, s:s, s:I}", "fact", "unreachable", "reason", reason, "within_us",
-                                        (json_int_t)within(f)));
+    adapter_event(f->channel, EVENT_OBJECT(TRACE_UNREACHABLE, (reason, reason), (within_us, within(f))));
     f->told = (struct apache_status){0};
 }
 
@@ -80,9 +80,9 @@ static bool take_version(struct foreign *f, const char *text)
 
 static void send_ready(struct foreign *f)
 {
-    const char *event = f->reach == REACH_NONE ? "reachable" : "ready";
-    adapter_event(f->channel, json_pack("{s:s, s:s, s:s, s:I}", "fact", event, "engine", f->engine, "version",
-                                        f->version, "within_us", (json_int_t)within(f)));
+    const char *event = trace_name(f->reach == REACH_NONE ? TRACE_REACHABLE : TRACE_READY);
+    adapter_event(f->channel, OBJECT(TRACE_REACHABLE, (fact, event), (engine, f->engine), (version, f->version),
+                                     (within_us, within(f))));
 }
 
 static void take_state(struct foreign *f, const char *text)
@@ -191,8 +191,7 @@ static void take_order(void *arg, const json_t *order)
     struct foreign *f = arg;
     int64_t id = FIELD(order, control_message, id);
     if (strcmp(FIELD(order, control_message, cmd), "status") != 0) {
-        adapter_event(f->channel, json_pack("{s:s, s:I, s:s}", "fact", "answer", "id", (json_int_t)id, "error",
-                                            "it is attached read-only"));
+        adapter_event(f->channel, EVENT_OBJECT(TRACE_ANSWER, (id, id), (error, "it is attached read-only")));
         return;
     }
     f->status_id = id;

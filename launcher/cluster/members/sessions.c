@@ -45,7 +45,7 @@ static json_t *ask_servers(const struct cluster *cluster, const char *request)
         free(why);
         return NULL;
     }
-    json_t *end = control_run(&control, json_pack("{s:s, s:i}", "cmd", request, "timeout_ms", WITHIN_MS), NULL);
+    json_t *end = control_run(&control, OBJECT(any_request, (cmd, request), (timeout_ms, WITHIN_MS)), NULL);
     control_close(&control);
     return end;
 }

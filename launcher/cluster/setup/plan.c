@@ -11,6 +11,7 @@
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/terminal/fields.h"
 
 /* --- ports --- */
 
@@ -401,33 +402,59 @@ static json_t *port_json(uint16_t port)
     return port ? json_integer(port) : json_null();
 }
 
+/* An element of `servers` in the JSON of a plan. */
+struct planned_server {
+    int64_t id;
+    const char *role, *engine;
+    json_t *client, *quorum, *election;
+    const char *ports;
+    int64_t group, weight;
+    const char *data;
+};
+
 static json_t *member_json(const struct member *m)
 {
-    json_t *row = json_pack("{s:i, s:s, s:s}", "id", m->id, "role",
-                            m->standalone ? "standalone"
-                            : m->observer ? "observer"
-                                          : "voter",
-                            "engine", engine_name(m->engine));
-    json_object_set_new(row, "client", port_json(m->client_port));
-    json_object_set_new(row, "quorum", port_json(m->quorum_port));
-    json_object_set_new(row, "election", port_json(m->election_port));
-    json_object_set_new(row, "ports", json_string(ports_reasons[m->ports]));
-    if (m->group) json_object_set_new(row, "group", json_integer(m->group));
-    if (m->group) json_object_set_new(row, "weight", json_integer(m->weight));
-    if (m->data_dir) json_object_set_new(row, "data", json_string(m->data_dir));
+    json_t *row = OBJECT(planned_server, (id, m->id),
+                         (role, m->standalone ? "standalone"
+                                : m->observer ? "observer"
+                                              : "voter"),
+                         (engine, engine_name(m->engine)));
+    FIELD_SET(row, planned_server, client, port_json(m->client_port));
+    FIELD_SET(row, planned_server, quorum, port_json(m->quorum_port));
+    FIELD_SET(row, planned_server, election, port_json(m->election_port));
+    FIELD_SET(row, planned_server, ports, ports_reasons[m->ports]);
+    if (m->group) FIELD_SET(row, planned_server, group, m->group);
+    if (m->group) FIELD_SET(row, planned_server, weight, m->weight);
+    if (m->data_dir) FIELD_SET(row, planned_server, data, m->data_dir);
     return row;
 }
 
+/* An element of `files`. */
+struct planned_file {
+    const char *path, *action, *reason;
+};
+
 static void add_file(json_t *files, const char *path, const char *action, const char *reason)
 {
-    json_array_append_new(files, json_pack("{s:s, s:s, s:s}", "path", path, "action", action, "reason", reason));
+    json_array_append_new(files, OBJECT(planned_file, (path, path), (action, action), (reason, reason)));
 }
+
+/* An element of `settings`. */
+struct planned_setting {
+    json_t *line;
+    const char *reason;
+};
 
 static void add_setting(void *settings, struct slice line, const char *reason)
 {
     json_t *text = json_stringn((const char *)line.p, (size_t)line.len);
-    if (text) json_array_append_new(settings, json_pack("{s:o, s:s}", "line", text, "reason", reason));
+    if (text) json_array_append_new(settings, OBJECT(planned_setting, (line, text), (reason, reason)));
 }
+
+/* The JSON of a plan. */
+struct plan_object {
+    json_t *servers, *files, *settings;
+};
 
 json_t *plan_json(const struct plan *p, const struct cluster *c)
 {
@@ -450,7 +477,7 @@ json_t *plan_json(const struct plan *p, const struct cluster *c)
     if (c->topology.tls || c->topology.sasl || c->topology.kerberos)
         add_file(files, SECURITY_FOLDER, "write", "keys, certificates and passwords for --tls, --sasl and --kerberos");
     if (c->n && c->members[0].conf != PLAN_CONF_KEEP) conf_settings(c, 0, add_setting, settings);
-    return json_pack("{s:o, s:o, s:o}", "servers", servers, "files", files, "settings", settings);
+    return OBJECT(plan_object, (servers, servers), (files, files), (settings, settings));
 }
 
 /* --- the whole plan --- */

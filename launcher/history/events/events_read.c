@@ -31,9 +31,9 @@ static void add_event(struct events_log *log, size_t *room, sqlite3_stmt *st)
         json_decref(event);
         return;
     }
-    json_object_set_new(event, "t", json_integer(sqlite3_column_int64(st, 1)));
-    json_object_set_new(event, "sid", json_integer(sqlite3_column_int64(st, 2)));
-    json_object_set_new(event, "fact", json_string((const char *)sqlite3_column_text(st, 3)));
+    FIELD_SET(event, any_event, t, sqlite3_column_int64(st, 1));
+    FIELD_SET(event, any_event, sid, sqlite3_column_int64(st, 2));
+    FIELD_SET(event, any_event, fact, (const char *)sqlite3_column_text(st, 3));
     if (log->n_events == *room) {
         *room = *room ? *room * 2 : 256;
         log->events = xrealloc(log->events, *room * sizeof *log->events);

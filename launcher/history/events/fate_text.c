@@ -55,13 +55,6 @@ json_t *fate_servers_json(const struct write_fate *w)
     return all;
 }
 
-static json_t *hex(int64_t n)
-{
-    char text[24];
-    snprintf(text, sizeof text, "0x%" PRIx64, (uint64_t)n);
-    return json_string(text);
-}
-
 enum client_cause fate_cause(const struct write_fate *w)
 {
     bool is_known = w->fate == FATE_SURVIVED || w->fate == FATE_DISCARDED;
@@ -69,16 +62,26 @@ enum client_cause fate_cause(const struct write_fate *w)
     return client_cause_of_write(w->type, w->fate == FATE_SURVIVED);
 }
 
+/* An element of `writes` in an incident. */
+struct fate_object {
+    struct hex zxid, session;
+    int64_t cxid;
+    const char *type, *path;
+    json_t *servers;
+    const char *fate, *client;
+    json_t *says;
+    const char *error;
+};
+
 json_t *fate_json(const struct write_fate *w)
 {
     struct bytes says = {0};
     fate_put(&says, w);
-    json_t *all = json_pack("{s:o, s:o, s:i, s:s, s:o, s:o, s:s, s:s, s:o}", "zxid",
-                            w->zxid ? hex(w->zxid) : json_null(), "session", hex(w->session), "cxid", (int)w->cxid,
-                            "type", w->type, "path", *w->path ? json_string(w->path) : json_null(), "servers",
-                            fate_servers_json(w), "fate", fate_name(w->fate), "client", fate_reply_name(w->reply),
-                            "says", json_stringn((const char *)says.data, says.len));
-    if (*w->error) json_object_set_new(all, "error", json_string(w->error));
+    json_t *all = OBJECT(fate_object, (zxid, NULL_UNLESS(w->zxid, w->zxid)), (session, w->session), (cxid, w->cxid),
+                         (type, w->type), (path, NULL_UNLESS(*w->path, w->path)), (servers, fate_servers_json(w)),
+                         (fate, fate_name(w->fate)), (client, fate_reply_name(w->reply)),
+                         (says, json_stringn((const char *)says.data, says.len)));
+    if (*w->error) FIELD_SET(all, fate_object, error, w->error);
     bytes_free(&says);
     return all;
 }

@@ -1,7 +1,6 @@
 /* Follows the last writes in the logs of the servers. */
 #include "launcher/history/events/last_writes.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -76,14 +75,10 @@ json_t *last_writes_json(const struct last_writes *w)
 {
     json_t *all = json_array();
     for (size_t i = 0; i < w->n; i++) {
-        char zxid[24];
-        snprintf(zxid, sizeof zxid, "0x%" PRIx64, (uint64_t)w->all[i].zxid);
-        json_t *one = json_pack("{s:s, s:b}", "zxid", zxid, "committed", (int)w->all[i].committed);
-        json_t *type = FIELD_JSON(w->all[i].what, listed_write, type),
-               *path = FIELD_JSON(w->all[i].what, listed_write, path);
-        if (type) json_object_set(one, "type", type);
-        if (path) json_object_set(one, "path", path);
-        json_array_append_new(all, one);
+        const char *type = FIELD_OR(w->all[i].what, listed_write, type, NULL);
+        const char *path = FIELD_OR(w->all[i].what, listed_write, path, NULL);
+        json_array_append_new(all, OBJECT(listed_write, (zxid, w->all[i].zxid), (committed, w->all[i].committed),
+                                          (type, type), (path, path)));
     }
     return all;
 }

@@ -1,12 +1,12 @@
 /* Computes the state of the ensemble from events. */
 #include "launcher/history/events/model.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/terminal/fields.h"
 
 /* A server whose process is started and ended by events. */
@@ -160,29 +160,23 @@ bool server_now_leads(const struct server_now *s)
     return s->state == SERVER_SERVING && s->role == ROLE_LEADER;
 }
 
-static json_t *number_or_null(int64_t n)
-{
-    return n > 0 ? json_integer((json_int_t)n) : json_null();
-}
-
 json_t *server_now_json(const struct server_now *s)
 {
-    char zxid[24];
-    snprintf(zxid, sizeof zxid, "0x%" PRIx64, (uint64_t)s->zxid);
-    json_t *all = json_pack("{s:s, s:s, s:b}", "state", server_state_name(s->state), "role", role_name(s->role),
-                            "serving", s->state == SERVER_SERVING);
-    json_object_set_new(all, "epoch", json_integer((json_int_t)s->epoch));
-    json_object_set_new(all, "zxid", json_string(zxid));
-    json_object_set_new(all, "leader", number_or_null(s->leader));
-    json_object_set_new(all, "vote", number_or_null(s->vote));
+    json_t *all = OBJECT(status_server, (state, server_state_name(s->state)), (role, role_name(s->role)),
+                         (serving, s->state == SERVER_SERVING));
+    FIELD_SET(all, status_server, epoch, s->epoch);
+    FIELD_SET(all, status_server, zxid, s->zxid);
+    FIELD_SET(all, status_server, leader, NULL_UNLESS(s->leader > 0, s->leader));
+    FIELD_SET(all, status_server, vote, NULL_UNLESS(s->vote > 0, s->vote));
     return all;
 }
 
 json_t *ensemble_now_json(const struct ensemble_now *e)
 {
     bool stopped = e->stopped_us != 0;
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "leader", number_or_null(e->leader), "epoch",
-                     number_or_null(e->epoch), "stopped_us", number_or_null(e->stopped_us), "stopped_cause",
-                     stopped ? json_string(outage_cause_name(e->cause)) : json_null(), "stopped_text",
-                     stopped ? json_string(outage_cause_text(e->cause)) : json_null());
+    return OBJECT(status_cluster, (leader, NULL_UNLESS(e->leader > 0, e->leader)),
+                  (epoch, NULL_UNLESS(e->epoch > 0, e->epoch)),
+                  (stopped_us, NULL_UNLESS(e->stopped_us > 0, e->stopped_us)),
+                  (stopped_cause, NULL_UNLESS(stopped, outage_cause_name(e->cause))),
+                  (stopped_text, NULL_UNLESS(stopped, outage_cause_text(e->cause))));
 }

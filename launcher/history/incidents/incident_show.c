@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/events/timeline.h"
 #include "launcher/history/incidents/election.h"
@@ -358,11 +359,6 @@ static json_t *since(const struct incident *i, int64_t at_us)
     return at_us ? json_integer((json_int_t)(at_us - i->at_us)) : json_null();
 }
 
-static json_t *id_or_null(int64_t id)
-{
-    return id > 0 ? json_integer((json_int_t)id) : json_null();
-}
-
 static void list_sentence(const struct event_writer *t, const char *sentence)
 {
     json_array_append_new(t->list, word_json(sentence));
@@ -372,7 +368,7 @@ static void list_sentence(const struct event_writer *t, const char *sentence)
 static json_t *now_json(const struct moment *m)
 {
     json_t *now = server_now_json(&m->server);
-    json_object_set_new(now, "writes", last_writes_json(&m->writes));
+    FIELD_SET(now, status_server, writes, last_writes_json(&m->writes));
     return now;
 }
 
@@ -383,13 +379,18 @@ static json_t *events_json(const struct incident *i, const struct events_log *lo
     json_t *all = json_array();
     for (size_t k = i->first; k < i->end; k++) {
         json_t *one = json_copy(log->events[k].line);
-        if (log->events[k].sid > 0) json_object_set_new(one, "now", now_json(&i->moments[k]));
-        json_object_set_new(one, "ensemble", ensemble_now_json(&i->moments[k].ensemble));
+        if (log->events[k].sid > 0) FIELD_SET(one, any_event, now, now_json(&i->moments[k]));
+        FIELD_SET(one, any_event, ensemble, ensemble_now_json(&i->moments[k].ensemble));
         trace_explain(one, leading);
         json_array_append_new(all, one);
     }
     return all;
 }
+
+/* The field `before` of an incident. */
+struct incident_before {
+    json_t *servers, *ensemble, *cut;
+};
 
 /* Returns the state of the ensemble before the first event: the servers that the run has had until the end of the
  * incident, and the links that were cut. A new reference. */
@@ -418,13 +419,31 @@ static json_t *before_json(const struct incident *i, const struct events_log *lo
         struct moment before = moments[id] ? *moments[id] : unknown;
         if (before.writes.n == 0 && moments[id]) before.writes = committed;
         json_t *one = now_json(&before);
-        json_object_set_new(one, "id", json_integer(id));
+        FIELD_SET(one, status_server, id, id);
         json_array_append_new(servers, one);
     }
     const struct moment *ensemble = first > at ? &i->moments[first - 1] : &unknown;
-    return json_pack("{s:o, s:o, s:o}", "servers", servers, "ensemble", ensemble_now_json(&ensemble->ensemble), "cut",
-                     cut ? json_incref((json_t *)cut) : json_array());
+    return OBJECT(incident_before, (servers, servers), (ensemble, ensemble_now_json(&ensemble->ensemble)),
+                  (cut, cut ? json_incref((json_t *)cut) : json_array()));
 }
+
+/* An incident in the output of --json. docs/json.md describes its fields. */
+struct incident_object {
+    json_t *steps;
+    int64_t incident;
+    const char *at;
+    int64_t t, run;
+    const char *kind, *what;
+    bool writes_stopped, over;
+    json_t *outage_us, *probe_us;
+    int64_t within_us;
+    json_t *leaderless_us;
+    int64_t leader_before, leader, epoch, elections;
+    json_t *outages, *phases, *marks, *clients, *says, *verdict;
+    json_t *writes;
+    int64_t more_writes;
+    json_t *before, *facts;
+};
 
 /* Adds the field `steps` if a fault has struck at a step of a recovery. */
 static void add_steps(json_t *incident, const struct incident *i, const struct events_log *log)
@@ -432,9 +451,23 @@ static void add_steps(json_t *incident, const struct incident *i, const struct e
     json_t *all = json_array();
     for (size_t at = i->first; at < i->end; at++)
         if (log->events[at].kind == TRACE_STEP) json_array_append_new(all, step_json(log, at));
-    if (json_array_size(all) > 0) json_object_set(incident, "steps", all);
+    if (json_array_size(all) > 0) FIELD_SET(incident, incident_object, steps, json_incref(all));
     json_decref(all);
 }
+
+/* An element of `outages`. */
+struct incident_outage {
+    int64_t since_us;
+    json_t *lasted_us;
+    const char *cause, *text;
+};
+
+/* The field `clients`. */
+struct incident_clients {
+    bool wrote;
+    json_t *last_write_us, *first_write_us;
+    int64_t gap_us, sessions_left, sessions_resumed, sessions_expired;
+};
 
 json_t *incident_json(const struct incident *i, const struct events_log *log, const char *call)
 {
@@ -457,41 +490,40 @@ json_t *incident_json(const struct incident *i, const struct events_log *log, co
     json_t *outages = json_array();
     for (size_t k = 0; k < i->n_outages; k++) {
         const struct events_outage *o = &log->outages[i->first_outage + k];
-        json_array_append_new(outages,
-                              json_pack("{s:I, s:o, s:s, s:s}", "since_us", (json_int_t)(o->since_us - i->at_us),
-                                        "lasted_us", o->until_us ? micros(o->until_us - o->since_us) : json_null(),
-                                        "cause", o->cause ? outage_cause_name(o->cause) : "unknown", "text",
-                                        outage_cause_text(o->cause)));
+        json_array_append_new(outages, OBJECT(incident_outage, (since_us, o->since_us - i->at_us),
+                                              (lasted_us, NULL_UNLESS(o->until_us, micros(o->until_us - o->since_us))),
+                                              (cause, o->cause ? outage_cause_name(o->cause) : "unknown"),
+                                              (text, outage_cause_text(o->cause))));
     }
-    json_t *clients = json_pack(
-        "{s:b, s:o, s:o, s:o, s:i, s:i, s:i}", "wrote", i->client_first_us || i->client_last_us, "last_write_us",
-        since(i, i->client_last_us), "first_write_us", since(i, i->client_first_us), "gap_us",
-        both ? json_integer((json_int_t)(i->client_first_us - i->client_last_us)) : json_null(), "sessions_left",
-        i->sessions_left, "sessions_resumed", i->sessions_resumed, "sessions_expired", i->sessions_expired);
-    json_t *all = json_pack("{s:i, s:s, s:I, s:I, s:s, s:s, s:b, s:b, s:o, s:o}", "incident", i->number, "at",
-                            bytes_text(&at), "t", (json_int_t)i->at_us, "run", (json_int_t)i->run->id, "kind", i->kind,
-                            "what", i->what, "writes_stopped", i->stopped, "over", i->over, "outage_us",
-                            micros(incident_outage_us(i)), "probe_us", since(i, i->probe_us));
+    json_t *clients =
+        OBJECT(incident_clients, (wrote, i->client_first_us || i->client_last_us),
+               (last_write_us, since(i, i->client_last_us)), (first_write_us, since(i, i->client_first_us)),
+               (gap_us, NULL_UNLESS(both, i->client_first_us - i->client_last_us)), (sessions_left, i->sessions_left),
+               (sessions_resumed, i->sessions_resumed), (sessions_expired, i->sessions_expired));
+    json_t *all =
+        OBJECT(incident_object, (incident, i->number), (at, bytes_text(&at)), (t, i->at_us), (run, i->run->id),
+               (kind, i->kind), (what, i->what), (writes_stopped, i->stopped), (over, i->over),
+               (outage_us, micros(incident_outage_us(i))), (probe_us, since(i, i->probe_us)));
     bytes_free(&at);
     if (i->asked) {
-        json_object_set_new(all, "within_us", json_integer((json_int_t)i->within_us));
-        json_object_set_new(all, "leaderless_us", micros(i->leaderless_us));
+        FIELD_SET(all, incident_object, within_us, i->within_us);
+        FIELD_SET(all, incident_object, leaderless_us, micros(i->leaderless_us));
     }
-    json_object_set_new(all, "leader_before", id_or_null(i->leader_before));
-    json_object_set_new(all, "leader", id_or_null(i->leader_after));
-    json_object_set_new(all, "epoch", id_or_null(i->epoch));
-    json_object_set_new(all, "elections", json_integer((json_int_t)i->rounds));
-    json_object_set_new(all, "outages", outages);
+    FIELD_SET(all, incident_object, leader_before, NULL_UNLESS(i->leader_before > 0, i->leader_before));
+    FIELD_SET(all, incident_object, leader, NULL_UNLESS(i->leader_after > 0, i->leader_after));
+    FIELD_SET(all, incident_object, epoch, NULL_UNLESS(i->epoch > 0, i->epoch));
+    FIELD_SET(all, incident_object, elections, i->rounds);
+    FIELD_SET(all, incident_object, outages, outages);
     add_steps(all, i, log);
-    json_object_set_new(all, "phases", phases);
-    json_object_set_new(all, "marks", marks);
-    json_object_set_new(all, "clients", clients);
-    json_object_set_new(all, "says", says.list);
-    json_object_set_new(all, "verdict", incident_verdict_json(i, log));
+    FIELD_SET(all, incident_object, phases, phases);
+    FIELD_SET(all, incident_object, marks, marks);
+    FIELD_SET(all, incident_object, clients, clients);
+    FIELD_SET(all, incident_object, says, says.list);
+    FIELD_SET(all, incident_object, verdict, incident_verdict_json(i, log));
     const struct incident_writes writes = incident_writes(i, log);
-    json_object_set_new(all, "writes", incident_writes_json(&writes));
-    json_object_set_new(all, "more_writes", json_integer((json_int_t)writes.more));
-    json_object_set_new(all, "before", before_json(i, log));
-    json_object_set_new(all, "facts", events_json(i, log));
+    FIELD_SET(all, incident_object, writes, incident_writes_json(&writes));
+    FIELD_SET(all, incident_object, more_writes, writes.more);
+    FIELD_SET(all, incident_object, before, before_json(i, log));
+    FIELD_SET(all, incident_object, facts, events_json(i, log));
     return all;
 }

@@ -77,16 +77,22 @@ void step_put_sequel(struct bytes *b, const struct events_log *log, size_t at)
         bytes_printf(b, "joined the leader");
 }
 
+/* An element of `steps` in an incident. */
+struct incident_step_object {
+    int64_t server;
+    const char *at, *fault, *as, *mode, *state, *next;
+};
+
 json_t *step_json(const struct events_log *log, size_t at)
 {
     const struct event_line *step = &log->events[at];
     const char *mode = FIELD(step, TRACE_STEP, mode);
     struct bytes next = {0};
     step_put_sequel(&next, log, at);
-    json_t *all = json_pack("{s:I, s:s, s:s, s:s, s:s?, s:s, s:o}", "server", (json_int_t)step->sid, "at",
-                            FIELD(step, TRACE_STEP, at), "fault", FIELD(step, TRACE_STEP, fault), "as",
-                            FIELD(step, TRACE_STEP, as), "mode", *mode ? mode : NULL, "state",
-                            recovery_step_text(at_step_of(step->line).step), "next", word_json(bytes_text(&next)));
+    json_t *all = OBJECT(incident_step_object, (server, step->sid), (at, FIELD(step, TRACE_STEP, at)),
+                         (fault, FIELD(step, TRACE_STEP, fault)), (as, FIELD(step, TRACE_STEP, as)),
+                         (mode, NULL_UNLESS(*mode, mode)), (state, recovery_step_text(at_step_of(step->line).step)),
+                         (next, bytes_text(&next)));
     bytes_free(&next);
     return all;
 }

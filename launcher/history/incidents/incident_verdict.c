@@ -99,12 +99,17 @@ struct incident_verdict incident_verdict(const struct incident *i, const struct 
     return best;
 }
 
+/* The field `verdict` of an incident. */
+struct incident_verdict_object {
+    const char *text, *cause, *remedy;
+};
+
 json_t *incident_verdict_json(const struct incident *i, const struct events_log *log)
 {
     struct incident_verdict v = incident_verdict(i, log, NULL);
     if (!v.text) return json_null();
-    json_t *all = json_pack("{s:o, s:s, s:s}", "text", word_json(v.text), "cause", client_causes[v.cause].key, "remedy",
-                            client_causes[v.cause].remedy);
+    json_t *all = OBJECT(incident_verdict_object, (text, v.text), (cause, client_causes[v.cause].key),
+                         (remedy, client_causes[v.cause].remedy));
     free(v.text);
     return all;
 }

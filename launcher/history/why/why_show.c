@@ -107,28 +107,45 @@ void why_put_remedies(struct bytes *b, const struct why *w)
         bytes_printf(b, "%s%s\n", i == 0 ? "to fix: " : "        ", w->remedies[i]);
 }
 
+/* An element of `causes`. */
+struct why_cause_object {
+    const char *cause;
+    int64_t server;
+    const char *text, *since;
+    int64_t ago_us;
+    bool guess;
+    json_t *lines;
+};
+
 static json_t *cause_json(const struct why_cause *c, const struct why_scene *s)
 {
     struct bytes at = {0};
     if (c->since_us) put_utc(&at, events_wall_us(run_of_cause(s, c), c->since_us));
-    json_t *one = json_pack("{s:s, s:o, s:s, s:s?, s:o}", "cause", c->code, "server",
-                            c->server ? json_integer(logged_id(s->log, c->server)) : json_null(), "text", c->text,
-                            "since", c->since_us ? bytes_text(&at) : NULL, "ago_us",
-                            c->since_us && is_now(s, c) ? json_integer(s->now_us - c->since_us) : json_null());
-    if (why_logs_event(s->log)) json_object_set_new(one, "guess", json_boolean(c->is_guess));
-    if (c->lines) json_object_set(one, "lines", (json_t *)c->lines);
+    json_t *one =
+        OBJECT(why_cause_object, (cause, c->code), (server, NULL_UNLESS(c->server, logged_id(s->log, c->server))),
+               (text, c->text), (since, NULL_UNLESS(c->since_us, bytes_text(&at))),
+               (ago_us, NULL_UNLESS(c->since_us && is_now(s, c), s->now_us - c->since_us)));
+    if (why_logs_event(s->log)) FIELD_SET(one, why_cause_object, guess, c->is_guess);
+    if (c->lines) FIELD_SET(one, why_cause_object, lines, json_incref((json_t *)c->lines));
     bytes_free(&at);
     return one;
 }
+
+/* The output of `why --json`. */
+struct why_object {
+    bool well;
+    const char *summary;
+    json_t *causes, *remedies, *unknown, *advice;
+};
 
 json_t *why_json(const struct why *w, const struct why_scene *s)
 {
     json_t *causes = json_array(), *remedies = json_array();
     for (size_t i = 0; i < w->n; i++) json_array_append_new(causes, cause_json(&w->causes[i], s));
     for (size_t i = 0; i < w->n_remedies; i++) json_array_append_new(remedies, json_string(w->remedies[i]));
-    return json_pack("{s:b, s:s, s:o, s:o, s:o, s:o}", "well", w->well, "summary", w->summary, "causes", causes,
-                     "remedies", remedies, "unknown", w->unknown ? json_incref(w->unknown) : json_array(), "advice",
-                     w->advice ? json_incref(w->advice) : json_array());
+    return OBJECT(why_object, (well, w->well), (summary, w->summary), (causes, causes), (remedies, remedies),
+                  (unknown, w->unknown ? json_incref(w->unknown) : json_array()),
+                  (advice, w->advice ? json_incref(w->advice) : json_array()));
 }
 
 json_t *why_history_json(const struct why_scene *s, int64_t session)

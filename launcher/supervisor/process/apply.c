@@ -7,9 +7,11 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
 
 int64_t server_message(struct server *v, json_t *message)
 {
@@ -32,11 +34,20 @@ void server_reset_clients(struct server *v)
     server_message_fault(v, fault_find("drop-clients"), NULL);
 }
 
+/* The control message for the link to another server; see server/faults/links.c. */
+struct net_message {
+    const char *cmd;
+    int64_t peer;
+    const char *in, *out;
+    int64_t delay_us, jitter_us;
+    bool abandon;
+};
+
 static json_t *net_message(const struct server *v, size_t peer, const struct link_state *l)
 {
-    return json_pack("{s:s, s:i, s:s, s:s, s:I, s:I, s:b}", "cmd", "net", "peer", v->of->servers[peer].member->id, "in",
-                     l->in_cut ? "cut" : "ok", "out", l->out_cut ? "cut" : "ok", "delay_us", (json_int_t)l->delay_us,
-                     "jitter_us", (json_int_t)l->jitter_us, "abandon", (int)v->of->links.deposed[peer]);
+    return OBJECT(net_message, (cmd, "net"), (peer, v->of->servers[peer].member->id), (in, l->in_cut ? "cut" : "ok"),
+                  (out, l->out_cut ? "cut" : "ok"), (delay_us, l->delay_us), (jitter_us, l->jitter_us),
+                  (abandon, v->of->links.deposed[peer]));
 }
 
 /* Appends a message for each changed link and each changed fault. starts: the process of the server is new. */
@@ -101,7 +112,7 @@ size_t server_reset_links(struct server *v)
         struct link_state l = links_between(&s->links, i, self);
         if (i == self || !other->channel) continue;
         json_t *message = net_message(other, self, &l);
-        json_object_set_new(message, "abandon", json_true());
+        FIELD_SET(message, net_message, abandon, true);
         server_message(other, message);
     }
     return n;
@@ -153,7 +164,7 @@ bool messages_answered(const struct supervisor *s)
 void server_put_message(struct bytes *b, struct server *v, json_t *message)
 {
     v->last_message = ++v->of->message_id;
-    json_object_set_new(message, "id", json_integer(v->last_message));
+    FIELD_SET(message, control_message, id, v->last_message);
     char *text = json_dumps(message, JSON_COMPACT);
     bytes_printf(b, "%s\n", text);
     free(text);

@@ -27,8 +27,8 @@ static void take_last_words(struct server *v, const json_t *event)
     if (strcmp(at, "now") != 0) {
         char *how = xasprintf("%s, at %s of %s", powerless ? "a loss of power" : "SIGKILL", at,
                               FIELD_TEXT(event, TRACE_DYING, zxid));
-        send_own(v->of, TRACE_KILLED, FIELD(event, any_event, t), v->member->id,
-                 json_pack("{s:s, s:s, s:i}", "signal", how, "role", role_name(v->view.role), "pid", (int)v->pid));
+        SEND_EVENT(v->of, TRACE_KILLED, FIELD(event, any_event, t), v->member->id, (signal, how),
+                   (role, role_name(v->view.role)), (pid, v->pid));
         free(how);
     }
     server_event(v, SUPERVISE_DYING, &why);
@@ -38,7 +38,7 @@ static void take_last_words(struct server *v, const json_t *event)
 static void take_loss(struct server *v, json_t *event)
 {
     const char *why;
-    json_object_set_new(event, "role", json_string(role_name(v->view.role)));
+    FIELD_SET(event, TRACE_UNREACHABLE, role, role_name(v->view.role));
     view_reset(&v->view);
     free(v->last_words);
     v->last_words = xstrdup(FIELD(event, any_event, reason));
@@ -107,7 +107,7 @@ static void take_line(struct server *v, const char *text, size_t len)
         json_decref(line);
         return;
     }
-    json_object_set_new(line, "sid", json_integer(v->member->id));
+    FIELD_SET(line, any_event, sid, v->member->id);
     const struct event_line event = event_line_of(line);
     view_take(&v->view, &event, v->member->standalone);
     if (event.kind == TRACE_STATUS) last_writes_take(v, FIELD(line, TRACE_STATUS, writes));

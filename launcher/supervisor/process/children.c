@@ -13,6 +13,7 @@
 
 #include "base/xalloc.h"
 #include "control/exit_code.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/member_start.h"
 #include "launcher/supervisor/ops/ops.h"
@@ -178,7 +179,7 @@ void server_started(struct server *v, pid_t pid)
     v->stale = false;
     v->members_version = v->member->membership == MEMBER_JOINING ? 0 : INT64_MAX;
     note_pid(pid);
-    send_own(v->of, TRACE_STARTED, v->begun_us, v->member->id, json_pack("{s:i}", "pid", (int)pid));
+    SEND_EVENT(v->of, TRACE_STARTED, v->begun_us, v->member->id, (pid, pid));
 }
 
 /* Makes the channel, if there is one, the descriptor CHANNEL_FD of a new process. */
@@ -227,10 +228,10 @@ static void ended(struct server *v, int status)
     if (now == SERVER_CRASHED && !v->last_words)
         v->last_words = member_kind(v->member->engine)->last_words(v->member->log);
     int64_t now_us = clock_us();
-    json_t *event = json_pack("{s:s}", "state", server_state_name(now));
-    if (WIFSIGNALED(status)) json_object_set_new(event, "signal", json_string(signal_name(WTERMSIG(status))));
-    if (WIFEXITED(status)) json_object_set_new(event, "exit", json_integer(WEXITSTATUS(status)));
-    if (now == SERVER_CRASHED && v->last_words) json_object_set_new(event, "last", word_json(v->last_words));
+    json_t *event = OBJECT(TRACE_EXITED, (state, server_state_name(now)));
+    if (WIFSIGNALED(status)) FIELD_SET(event, TRACE_EXITED, signal, signal_name(WTERMSIG(status)));
+    if (WIFEXITED(status)) FIELD_SET(event, TRACE_EXITED, exit, WEXITSTATUS(status));
+    if (now == SERVER_CRASHED && v->last_words) FIELD_SET(event, TRACE_EXITED, last, v->last_words);
     if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
     unfinished_exited(v, now_us, event);
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
@@ -268,7 +269,7 @@ static void act(struct server *v, const struct supervise_move *move, enum superv
         break;
     case ACTION_KILL: send_signal(v, SIGKILL); break;
     case ACTION_CUT_POWER:
-        server_message(v, json_pack("{s:s, s:s, s:b}", "cmd", "die", "at", "now", "power_loss", true));
+        server_message(v, OBJECT(control_message, (cmd, "die"), (at, "now"), (power_loss, true)));
         send_signal(v, SIGCONT); /* a stopped process could not read the message */
         within.tv_sec = LOSE_WITHIN_S;
         event_add(v->late, &within);
@@ -295,7 +296,7 @@ static void report_signal(struct server *v, enum supervise_event e, const char *
     };
     if (!events[e].signal) return;
     send_own(v->of, events[e].event, at_us, v->member->id,
-             json_pack("{s:s, s:s, s:i}", "signal", events[e].signal, "role", role, "pid", (int)pid));
+             OBJECT(TRACE_KILLED, (signal, events[e].signal), (role, role), (pid, pid)));
 }
 
 /* --- state changes --- */

@@ -20,6 +20,7 @@
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
 
 /* BACKLOG_MOST: a command is disconnected if more bytes than this are waiting for it. */
 enum { BACKLOG_MOST = 4 << 20, ACCEPT_AGAIN_MS = 100 };
@@ -84,7 +85,7 @@ static void on_line(struct bufferevent *wire, void *arg)
     json_t *request = json_loadb(line, len, 0, NULL);
     free(line);
     if (c->op || c->leaving || !json_is_object(request)) {
-        client_send(c, json_pack("{s:s, s:i, s:s}", "end", "", "exit", EXIT_FAILED, "error", "invalid request"));
+        client_send(c, OBJECT(result_line, (end, ""), (exit, EXIT_FAILED), (error, "invalid request")));
         client_leave(c);
     } else {
         op_begin(c, request);
@@ -161,9 +162,9 @@ static json_t *with_state(struct supervisor *s, const struct event_line *event)
     if (v) {
         bool ended = event->kind == TRACE_EXITED;
         const struct server_now now = server_now(ended ? server_state_after_exit(event) : v->state, &v->view);
-        json_object_set_new(line, "now", server_now_json(&now));
+        FIELD_SET(line, any_event, now, server_now_json(&now));
     }
-    json_object_set_new(line, "ensemble", ensemble_now_json(&ensemble));
+    FIELD_SET(line, any_event, ensemble, ensemble_now_json(&ensemble));
     return line;
 }
 
@@ -187,8 +188,7 @@ void tell(struct supervisor *s, const struct event_line *event)
 
 void send_own(struct supervisor *s, enum trace_kind kind, int64_t at_us, int64_t sid, json_t *more)
 {
-    json_t *all =
-        json_pack("{s:I, s:I, s:s}", "t", (json_int_t)at_us, "sid", (json_int_t)sid, "fact", trace_name(kind));
+    json_t *all = OBJECT(any_event, (t, at_us), (sid, sid), (fact, trace_name(kind)));
     json_object_update(all, more);
     json_decref(more);
     ops_sign(s, all);

@@ -1,8 +1,10 @@
 /* Holds servers back until the others have voted for the highest id. */
 #include "launcher/supervisor/process/first_leader.h"
 
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/terminal/fields.h"
 #include "store/apache/apache_files.h"
 
 bool ensemble_is_fresh(const struct supervisor *s)
@@ -45,7 +47,7 @@ void first_leader_begin(struct supervisor *s)
 
 static json_t *hold_message(bool on)
 {
-    return json_pack("{s:s, s:b}", "cmd", "hold", "on", on);
+    return OBJECT(control_message, (cmd, "hold"), (on, on));
 }
 
 void first_leader_put_message(struct bytes *b, struct server *v)

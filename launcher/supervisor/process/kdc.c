@@ -14,6 +14,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/names/address.h"
 #include "os/process/child.h"
 
@@ -41,7 +42,7 @@ static json_t *faults_of(const struct supervisor *s)
 static void set_problem(struct supervisor *s, char *why)
 {
     if (!faults_of(s)) s->faults.faults[WHOLE_CLUSTER] = json_object();
-    json_object_set_new(faults_of(s), "kdc_problem", word_json(why));
+    FIELD_SET(faults_of(s), status_faults, kdc_problem, why);
     free(why);
 }
 

@@ -10,6 +10,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* Delay before a failed probe is repeated, in milliseconds. It doubles after each failure. */
@@ -52,8 +53,8 @@ static bool is_measurable(const struct supervisor *s)
 /* Sends the cause of the outage. since_us: begin of the outage if this is not its first cause, else 0. */
 static void send_cause(struct supervisor *s, enum outage_cause cause, int64_t at_us, int64_t since_us)
 {
-    json_t *more = json_pack("{s:s, s:s}", "cause", outage_cause_name(cause), "text", outage_cause_text(cause));
-    if (since_us) json_object_set_new(more, "since", json_integer((json_int_t)since_us));
+    json_t *more = OBJECT(TRACE_UNAVAILABLE, (cause, outage_cause_name(cause)), (text, outage_cause_text(cause)));
+    if (since_us) FIELD_SET(more, TRACE_UNAVAILABLE, since, since_us);
     send_own(s, TRACE_UNAVAILABLE, at_us, 0, more);
 }
 
@@ -151,8 +152,7 @@ static void look_for_leader(struct supervisor *s)
     s->outage_us = 0;
     s->outage_cause = OUTAGE_NONE;
     s->measuring = false;
-    if (leader)
-        send_own(s, TRACE_LED, now_us, leader->member->id, json_pack("{s:I}", "leaderless_us", (json_int_t)lasted_us));
+    if (leader) SEND_EVENT(s, TRACE_LED, now_us, leader->member->id, (leaderless_us, lasted_us));
 }
 
 static void end_outage(struct supervisor *s, int64_t at_us, bool by_client)
@@ -164,8 +164,8 @@ static void end_outage(struct supervisor *s, int64_t at_us, bool by_client)
     s->outage_us = 0;
     s->outage_cause = OUTAGE_NONE;
     s->measuring = false;
-    json_t *more = json_pack("{s:I}", "unavailable_us", (json_int_t)lasted_us);
-    if (by_client) json_object_set_new(more, "client", json_true());
+    json_t *more = OBJECT(TRACE_WRITE, (unavailable_us, lasted_us));
+    if (by_client) FIELD_SET(more, TRACE_WRITE, client, true);
     send_own(s, TRACE_WRITE, at_us, leader_id(s), more);
 }
 

@@ -2,6 +2,7 @@
  */
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/terminal/fields.h"
 
 /* A server may run a moment before the supervisor after a sleep. Its events must follow the event `slept`. */
 enum { BEFORE_US = 1000000 };
@@ -17,15 +18,12 @@ void sleep_observe(struct supervisor *s)
     s->acting = NULL; /* no command has caused this */
     if (c.slept_us) {
         int64_t at_us = now.event_us - BEFORE_US > before_us ? now.event_us - BEFORE_US : before_us;
-        json_t *more =
-            json_pack("{s:I, s:I}", "lasted_us", (json_int_t)c.slept_us, "missed_us", (json_int_t)c.missed_us);
-        if (c.moved_us)
-            json_object_set_new(more, "wall_us", json_integer((json_int_t)(now.wall_us - now.event_us + at_us)));
+        json_t *more = OBJECT(TRACE_SLEPT, (lasted_us, c.slept_us), (missed_us, c.missed_us));
+        if (c.moved_us) FIELD_SET(more, TRACE_SLEPT, wall_us, now.wall_us - now.event_us + at_us);
         send_own(s, TRACE_SLEPT, at_us, 0, more);
     }
     int64_t set_us = c.moved_us - c.missed_us;
     if (c.moved_us && (set_us >= SET_LEAST_US || set_us <= -SET_LEAST_US))
-        send_own(s, TRACE_CLOCK_SET, now.event_us, 0,
-                 json_pack("{s:I, s:I}", "by_us", (json_int_t)set_us, "wall_us", (json_int_t)now.wall_us));
+        SEND_EVENT(s, TRACE_CLOCK_SET, now.event_us, 0, (by_us, set_us), (wall_us, now.wall_us));
     s->acting = acting;
 }

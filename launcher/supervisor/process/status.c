@@ -1,7 +1,6 @@
 /* Computes the state of the whole ensemble, and its description for `status`. */
 #include "launcher/supervisor/process/status.h"
 
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,12 +13,14 @@
 #include "control/weak.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "store/reader.h"
 #include "wire/membership.h"
 
@@ -189,10 +190,10 @@ void set_votes(const struct supervisor *s, json_t *to)
 {
     const struct cluster *c = s->cluster;
     member_set running = running_set(s);
-    json_object_set_new(to, "voters", json_integer(member_count(c->quorum.voters)));
-    json_object_set_new(to, "running", json_integer(member_count(running)));
-    json_object_set_new(to, "needed", c->grouped ? json_null() : json_integer((json_int_t)voters_needed(s)));
-    json_object_set_new(to, "quorum", votes_json(c, running, (int64_t)voters_joined(s)));
+    FIELD_SET(to, status_cluster, voters, member_count(c->quorum.voters));
+    FIELD_SET(to, status_cluster, running, member_count(running));
+    FIELD_SET(to, status_cluster, needed, NULL_UNLESS(!c->grouped, voters_needed(s)));
+    FIELD_SET(to, status_cluster, quorum, votes_json(c, running, (int64_t)voters_joined(s)));
 }
 
 void put_votes(struct bytes *b, const struct supervisor *s, size_t n)
@@ -276,9 +277,9 @@ static void set_end(json_t *row, const struct server *v)
 {
     if (!v->ended || (v->state != SERVER_CRASHED && v->state != SERVER_DOWN)) return;
     if (WIFSIGNALED(v->wait_status))
-        json_object_set_new(row, "signal", json_string(signal_name(WTERMSIG(v->wait_status))));
+        FIELD_SET(row, status_server, signal, signal_name(WTERMSIG(v->wait_status)));
     else
-        json_object_set_new(row, "exit", json_integer(WEXITSTATUS(v->wait_status)));
+        FIELD_SET(row, status_server, exit, WEXITSTATUS(v->wait_status));
 }
 
 static json_t *weak_names(uint32_t set)
@@ -293,9 +294,9 @@ static void set_ports(json_t *row, const struct member *m)
 {
     const char *host = *m->client_host ? m->client_host : "127.0.0.1";
     char *client = endpoint_text(host, m->client_port);
-    json_object_set_new(row, "client", json_string(client));
-    json_object_set_new(row, "quorum", !m->quorum_port ? json_null() : json_integer(m->quorum_port));
-    json_object_set_new(row, "election", !m->election_port ? json_null() : json_integer(m->election_port));
+    FIELD_SET(row, status_server, client, client);
+    FIELD_SET(row, status_server, quorum, NULL_UNLESS(m->quorum_port, m->quorum_port));
+    FIELD_SET(row, status_server, election, NULL_UNLESS(m->election_port, m->election_port));
     free(client);
 }
 
@@ -319,7 +320,7 @@ static void set_undo(json_t *row, const struct server *v)
     if (!undo) return;
     json_t *lines = json_array();
     for (const char *line; (line = strsep(&rest, "\n")) && *line;) json_array_append_new(lines, word_json(line));
-    json_object_set_new(row, "undo", lines);
+    FIELD_SET(row, status_server, undo, lines);
     free(undo);
 }
 
@@ -330,53 +331,50 @@ json_t *server_json(const struct server *v, bool silent)
     int ids[MEMBERS_MOST];
     bool alive = supervise_alive(v->state);
     char *state = silent ? xstrdup(server_state_name(SERVER_SILENT)) : server_state_text(v);
-    char *name = xasprintf("zoo%d", m->id), *zxid = xasprintf("0x%" PRIx64, (uint64_t)w->zxid);
-    json_t *row = json_pack("{s:i, s:s, s:s, s:s, s:b, s:b}", "id", m->id, "name", name, "role",
-                            role_name(alive ? w->role : ROLE_NONE), "state", state, "serving", server_serves(v),
-                            "observer", m->observer);
+    char *name = xasprintf("zoo%d", m->id);
+    json_t *row = OBJECT(status_server, (id, m->id), (name, name), (role, role_name(alive ? w->role : ROLE_NONE)),
+                         (state, state), (serving, server_serves(v)), (observer, m->observer));
     bool foreign = v->of->cluster->attached != NULL;
     const char *engine = foreign ? w->engine : engine_name(m->engine);
-    json_object_set_new(row, "engine", *engine ? json_string(engine) : json_null());
-    if (foreign) json_object_set_new(row, "version", *w->version ? json_string(w->version) : json_null());
-    if (!foreign) json_object_set_new(row, "force_sync", json_boolean(!m->relaxed));
-    if (!foreign) json_object_set_new(row, "weak", weak_names(m->weak));
-    if (m->group) json_object_set_new(row, "group", json_integer(m->group));
-    if (m->group) json_object_set_new(row, "weight", json_integer(m->weight));
-    if (m->membership == MEMBER_JOINING || m->membership == MEMBER_OUT)
-        json_object_set_new(row, "member", json_false());
-    if (m->membership == MEMBER_LEAVING) json_object_set_new(row, "leaving", json_true());
-    if (m->other_ensemble) json_object_set_new(row, "other_ensemble", json_true());
-    if (v->stale) json_object_set_new(row, "stale", json_true());
+    FIELD_SET(row, status_server, engine, NULL_UNLESS(*engine, engine));
+    if (foreign) FIELD_SET(row, status_server, version, NULL_UNLESS(*w->version, w->version));
+    if (!foreign) FIELD_SET(row, status_server, force_sync, !m->relaxed);
+    if (!foreign) FIELD_SET(row, status_server, weak, weak_names(m->weak));
+    if (m->group) FIELD_SET(row, status_server, group, m->group);
+    if (m->group) FIELD_SET(row, status_server, weight, m->weight);
+    if (m->membership == MEMBER_JOINING || m->membership == MEMBER_OUT) FIELD_SET(row, status_server, member, false);
+    if (m->membership == MEMBER_LEAVING) FIELD_SET(row, status_server, leaving, true);
+    if (m->other_ensemble) FIELD_SET(row, status_server, other_ensemble, true);
+    if (v->stale) FIELD_SET(row, status_server, stale, true);
     set_ports(row, m);
-    json_object_set_new(row, "admin", *v->view.admin ? json_string(v->view.admin) : json_null());
-    json_object_set_new(row, "metrics", *v->view.metrics ? json_string(v->view.metrics) : json_null());
-    json_object_set_new(row, "pid", alive && v->pid ? json_integer(v->pid) : json_null());
-    json_object_set_new(row, "epoch", json_integer(w->epoch));
-    json_object_set_new(row, "zxid", json_string(zxid));
-    json_object_set_new(row, "reach", json_integer((json_int_t)server_reach(v)));
-    json_object_set_new(row, "leader", w->leader > 0 ? json_integer(w->leader) : json_null());
-    json_object_set_new(row, "vote", alive && w->vote > 0 ? json_integer(w->vote) : json_null());
+    FIELD_SET(row, status_server, admin, NULL_UNLESS(*v->view.admin, v->view.admin));
+    FIELD_SET(row, status_server, metrics, NULL_UNLESS(*v->view.metrics, v->view.metrics));
+    FIELD_SET(row, status_server, pid, NULL_UNLESS(alive && v->pid, v->pid));
+    FIELD_SET(row, status_server, epoch, w->epoch);
+    FIELD_SET(row, status_server, zxid, w->zxid);
+    FIELD_SET(row, status_server, reach, server_reach(v));
+    FIELD_SET(row, status_server, leader, NULL_UNLESS(w->leader > 0, w->leader));
+    FIELD_SET(row, status_server, vote, NULL_UNLESS(alive && w->vote > 0, w->vote));
 #define SET(name, member, help)                                                                                        \
     json_object_set_new(row, #name, w->name < 0 ? json_null() : json_integer((json_int_t)w->name));
     STATUS_NUMBERS(SET)
-    if (v->state == SERVER_CRASHED) json_object_set_new(row, "crashed", json_true());
+    if (v->state == SERVER_CRASHED) FIELD_SET(row, status_server, crashed, true);
     set_end(row, v);
     set_undo(row, v);
     enum obstacle obstacle = server_obstacle(v);
-    if (obstacle) json_object_set_new(row, "obstacle", json_string(obstacle_name(obstacle)));
+    if (obstacle) FIELD_SET(row, status_server, obstacle, obstacle_name(obstacle));
     bool spoke = v->state == SERVER_CRASHED || v->state == SERVER_UNREACHABLE;
-    if (spoke && v->last_words) json_object_set_new(row, "last", word_json(v->last_words));
+    if (spoke && v->last_words) FIELD_SET(row, status_server, last, v->last_words);
     member_ids(v->of, ids);
     json_t *faults = injected_status(&v->of->faults, &v->of->links, (size_t)(v - v->of->servers), ids);
-    json_object_set_new(row, "faults", faults);
-    json_object_set_new(row, "brief", fault_briefs(faults));
+    FIELD_SET(row, status_server, faults, faults);
+    FIELD_SET(row, status_server, brief, fault_briefs(faults));
     json_t *writes = last_writes(v);
-    if (writes) json_object_set(row, "writes", writes);
-    json_object_set_new(row, "cfg", m->cfg ? json_string(m->cfg) : json_null());
-    json_object_set_new(row, "log", m->log ? json_string(m->log) : json_null());
+    if (writes) FIELD_SET(row, status_server, writes, json_incref(writes));
+    FIELD_SET(row, status_server, cfg, NULL_UNLESS(m->cfg, m->cfg));
+    FIELD_SET(row, status_server, log, NULL_UNLESS(m->log, m->log));
     free(state);
     free(name);
-    free(zxid);
     return row;
 }
 
@@ -406,37 +404,38 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
         json_array_append_new(rows, server_json(v, silent));
     }
     char *connect = cluster_connect_string(s->cluster);
-    json_t *all =
-        json_pack("{s:o, s:o, s:i, s:s, s:o}", "name", word_json(s->cluster->name), "dir", word_json(s->cluster->dir),
-                  "supervisor", (int)getpid(), "connect", connect, "servers", rows);
+    json_t *all = OBJECT(status_cluster, (name, s->cluster->name), (dir, s->cluster->dir), (supervisor, getpid()),
+                         (connect, connect), (servers, rows));
     set_votes(s, all);
     const struct member *m = &s->cluster->members[0];
     const struct ensemble_now now = ensemble_now(s);
     json_t *state = ensemble_now_json(&now);
     json_object_update(all, state);
     json_decref(state);
-    json_object_set_new(all, "joined", json_integer((json_int_t)voters_joined(s)));
-    json_object_set_new(all, "sync_limit_ms", json_integer((json_int_t)m->tick_ms * m->sync_limit));
+    FIELD_SET(all, status_cluster, joined, voters_joined(s));
+    FIELD_SET(all, status_cluster, sync_limit_ms, (int64_t)m->tick_ms * m->sync_limit);
     int ids[MEMBERS_MOST];
     member_ids(s, ids);
     json_t *broken = injected_report(&s->faults, &s->links, ids);
-    json_object_set_new(all, "faults", injected_sentences(broken));
-    json_object_set_new(all, "broken", broken);
+    FIELD_SET(all, status_cluster, faults, injected_sentences(broken));
+    FIELD_SET(all, status_cluster, broken, broken);
     int64_t epoch = leader ? leader->view.epoch : 0, outside = leader ? 0 : leader_outside(s, &epoch);
-    json_object_set_new(all, "epoch", now.leader ? json_integer(epoch) : json_null());
-    if (outside) json_object_set_new(all, "leader_outside", json_true());
+    FIELD_SET(all, status_cluster, epoch, NULL_UNLESS(now.leader, epoch));
+    if (outside) FIELD_SET(all, status_cluster, leader_outside, true);
     const char *tls = tls_mode_name(s->cluster->topology.tls);
-    if (tls) json_object_set_new(all, "tls", json_string(tls));
-    if (s->cluster->topology.sasl) json_object_set_new(all, "sasl", json_true());
-    if (s->cluster->topology.kerberos) json_object_set_new(all, "kerberos", json_true());
+    if (tls) FIELD_SET(all, status_cluster, tls, tls);
+    if (s->cluster->topology.sasl) FIELD_SET(all, status_cluster, sasl, true);
+    if (s->cluster->topology.kerberos) FIELD_SET(all, status_cluster, kerberos, true);
     if (s->cluster->topology.hostnames) {
         char *named = hostnames_connect(connect);
-        json_object_set_new(all, "hostnames", json_string(named));
-        json_object_set_new(all, "headless", json_sprintf(HOSTNAMES_ALL ":%u", s->cluster->common_port));
+        char *headless = xasprintf(HOSTNAMES_ALL ":%u", s->cluster->common_port);
+        FIELD_SET(all, status_cluster, hostnames, named);
+        FIELD_SET(all, status_cluster, headless, headless);
+        free(headless);
         free(named);
     }
-    if (s->cluster->attached) json_object_set_new(all, "attached", json_string(s->cluster->attached));
-    if (s->cluster->attached) json_object_set_new(all, "probe", json_boolean(s->cluster->probes));
+    if (s->cluster->attached) FIELD_SET(all, status_cluster, attached, s->cluster->attached);
+    if (s->cluster->attached) FIELD_SET(all, status_cluster, probe, s->cluster->probes);
     free(connect);
     return all;
 }

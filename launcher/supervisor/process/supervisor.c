@@ -25,6 +25,7 @@
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/saves.h"
 #include "os/clock.h"
 #include "os/files/lock.h"
@@ -172,7 +173,7 @@ static void on_signal(evutil_socket_t signal, short what, void *arg)
 /* Sends an error to the command and exits. Used before the event loop runs. */
 __attribute__((noreturn)) static void fail(int fd, int exit_code, const char *why)
 {
-    json_t *line = json_pack("{s:s, s:i, s:o}", "end", "up", "exit", exit_code, "error", word_json(why));
+    json_t *line = OBJECT(result_line, (end, "up"), (exit, exit_code), (error, why));
     char *text = json_dumps(line, JSON_COMPACT);
     dprintf(fd, "%s\n", text);
     exit(exit_code);
@@ -341,7 +342,7 @@ void supervisor_end(struct supervisor *s, const char *why)
     fprintf(stderr, "the supervisor exits: %s\n", why);
     s->ending = true;
     s->end_why = why;
-    send_own(s, TRACE_DOWN, clock_us(), 0, json_pack("{s:s}", "why", why));
+    SEND_EVENT(s, TRACE_DOWN, clock_us(), 0, (why, why));
     /* If the folder will be deleted, servers do not need to write their data, so they are killed. */
     enum supervise_event end = folder_goes(s) ? SUPERVISE_KILL : SUPERVISE_STOP;
     for (size_t i = 0; i < s->n; i++) {

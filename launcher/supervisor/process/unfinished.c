@@ -1,7 +1,6 @@
 /* Reports the writes that a server had not finished when its process ended. A running server reports them itself. For
  * one that was killed, they are read from its log: after the outage, because reading would delay the event loop that
  * measures it, but always before the server starts again, because it may then delete them. */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/text/json_writer.h"
@@ -20,20 +19,13 @@ struct write_list {
     struct json_writer w; /* to: NULL while the writes are counted */
 };
 
-static json_t *zxid_json(int64_t zxid)
-{
-    char text[24];
-    snprintf(text, sizeof text, "0x%" PRIx64, (uint64_t)zxid);
-    return json_string(text);
-}
-
 void unfinished_exited(struct server *v, int64_t at_us, json_t *event)
 {
     if (v->of->cluster->attached || member_kind(v->member->engine)->speak) return;
     struct applied a = applied_read(v->member->log_dir);
     if (a.sent == 0) return;
-    json_object_set_new(event, "applied", zxid_json(a.sent));
-    if (a.sending > a.sent) json_object_set_new(event, "answering", zxid_json(a.sending));
+    FIELD_SET(event, TRACE_EXITED, applied, a.sent);
+    if (a.sending > a.sent) FIELD_SET(event, TRACE_EXITED, answering, a.sending);
     v->unread_us = at_us;
 }
 
@@ -59,10 +51,11 @@ static json_t *read_writes(struct store_reader *r, int64_t applied)
     if (reader_records(r, committed, e->last, name_write, &n, NULL) != 0 || n.at == 0) return NULL;
     n = (struct write_list){.all = n.at, .w = {.to = &list, .compact = true}};
     json_put_begin(&n.w, NULL);
-    json_put_hex(&n.w, "committed", committed);
-    json_put_hex(&n.w, "logged", e->last);
-    json_put_int(&n.w, "more", n.all > BRIEF_OLDEST + BRIEF_NEWEST ? (int64_t)n.all - BRIEF_OLDEST - BRIEF_NEWEST : 0);
-    json_put_list(&n.w, "writes");
+    FIELD_PUT(&n.w, TRACE_UNFINISHED, committed, committed);
+    FIELD_PUT(&n.w, TRACE_UNFINISHED, logged, e->last);
+    FIELD_PUT(&n.w, TRACE_UNFINISHED, more,
+              n.all > BRIEF_OLDEST + BRIEF_NEWEST ? (int64_t)n.all - BRIEF_OLDEST - BRIEF_NEWEST : 0);
+    json_put_list(&n.w, FIELD_KEY(TRACE_UNFINISHED, writes));
     reader_records(r, committed, e->last, name_write, &n, NULL);
     json_put_list_end(&n.w);
     json_put_end(&n.w);
@@ -97,7 +90,7 @@ static void add_last_writes(struct server *v, const json_t *unfinished)
         json_t *last = json_array_get(all, json_array_size(all) - 1);
         if (last && FIELD(one, listed_write, zxid) <= FIELD(last, listed_write, zxid)) continue;
         json_array_append_new(all, json_copy(one));
-        json_object_set_new(json_array_get(all, json_array_size(all) - 1), "committed", json_false());
+        FIELD_SET(json_array_get(all, json_array_size(all) - 1), listed_write, committed, false);
         if (json_array_size(all) > SHOWN) json_array_remove(all, 0);
     }
     last_writes_take(v, all);

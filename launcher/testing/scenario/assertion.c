@@ -536,12 +536,20 @@ char *assertion_failure(const struct assertion *a)
     return xasprintf("%s; it is %s", a->text, a->is);
 }
 
+/* The output of `assert --json`. */
+struct assertion_object {
+    const char *assert;
+    bool holds;
+    const char *is;
+    int64_t count;
+    const char *unknown;
+};
+
 json_t *assertion_json(const struct assertion *a)
 {
-    json_t *line =
-        json_pack("{s:o, s:b, s:o}", "assert", word_json(a->text), "holds", a->holds, "is", word_json(a->is));
-    if (a->has_count) json_object_set_new(line, "count", a->count < 0 ? json_null() : json_integer(a->count));
-    if (a->unknown) json_object_set_new(line, "unknown", word_json(a->unknown));
+    json_t *line = OBJECT(assertion_object, (assert, a->text), (holds, a->holds), (is, a->is));
+    if (a->has_count) FIELD_SET(line, assertion_object, count, NULL_UNLESS(a->count >= 0, a->count));
+    if (a->unknown) FIELD_SET(line, assertion_object, unknown, a->unknown);
     return line;
 }
 

@@ -16,17 +16,25 @@
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
+
+/* An assertion of a scenario in a report. */
+struct scenario_check_object {
+    const char *name;
+    bool passed;
+    const char *is;
+    int64_t t;
+};
 
 void scenario_report(const char *name, bool passed, const char *is)
 {
     const char *path = getenv(REPORT_VARIABLE);
     int fd = path && *path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
     if (fd < 0) return;
-    json_t *line = json_pack("{s:o, s:b, s:o, s:I}", "name", word_json(name), "passed", passed, "is", word_json(is),
-                             "t", (json_int_t)clock_us());
+    json_t *line = OBJECT(scenario_check_object, (name, name), (passed, passed), (is, is), (t, clock_us()));
     char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
     /* A single write(), because several assertions can run at the same time. */
     if (write(fd, text, strlen(text)) < 0)

@@ -8,6 +8,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/znodes/znode_text.h"
 
@@ -55,14 +56,23 @@ static json_t *failed_json(const json_t *assertions)
     return all;
 }
 
+/* The field `test` in the data of a report. */
+struct page_test {
+    json_t *command;
+    int64_t exit, took_us;
+    json_t *script;
+    int64_t script_exit;
+    json_t *failed, *output, *script_output, *why, *verdict;
+};
+
 void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why)
 {
     char *path = path_in(folder);
-    json_t *all = json_pack("{s:o, s:i, s:I, s:o, s:i, s:o, s:o, s:o, s:o, s:O}", "command", command_json(r->command),
-                            "exit", r->exit, "took_us", (json_int_t)r->took_us, "script",
-                            r->script ? text_json(slice_str(r->script)) : json_null(), "script_exit", r->script_exit,
-                            "failed", failed_json(r->assertions), "output", output_json(r->output), "script_output",
-                            output_json(r->script_output), "why", output_json(why), "verdict", verdict);
+    json_t *all = OBJECT(page_test, (command, command_json(r->command)), (exit, r->exit), (took_us, r->took_us),
+                         (script, NULL_UNLESS(r->script, text_json(slice_str(r->script)))),
+                         (script_exit, r->script_exit), (failed, failed_json(r->assertions)),
+                         (output, output_json(r->output)), (script_output, output_json(r->script_output)),
+                         (why, output_json(why)), (verdict, json_incref(verdict)));
     if (json_dump_file(all, path, JSON_COMPACT) != 0)
         terminal_line(stderr, "pseudo-cluster: cannot write %s: %s", path, strerror(errno));
     json_decref(all);

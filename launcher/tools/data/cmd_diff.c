@@ -85,12 +85,12 @@ static int recheck(json_t *all, const struct side *a, const struct side *b, size
         if (waits[i]) poll(NULL, 0, waits[i]);
         json_t *now = look(rows, a, b, why);
         if (!now) return EXIT_REFUSED;
-        json_object_set_new(all, "znodes", now);
+        FIELD_SET(all, diff_object, znodes, now);
         rows = now;
     }
     size_t after = json_array_size(rows);
     *settled = before > after ? before - after : 0;
-    json_object_set_new(all, "equal", json_boolean(after == 0));
+    FIELD_SET(all, diff_object, equal, after == 0);
     return 0;
 }
 
@@ -137,10 +137,10 @@ static int read_both(struct side *sides, const struct source *const *from, int64
 /* Adds the fields for attached servers. */
 static void set_summary(json_t *all, const struct side *sides, size_t settled)
 {
-    json_object_set_new(all, "settled", json_integer((json_int_t)settled));
-    json_object_set_new(all, "unreadable",
-                        json_pack("{s:i, s:i}", sides[0].name, (int)sides[0].state.n_unreadable, sides[1].name,
-                                  (int)sides[1].state.n_unreadable));
+    FIELD_SET(all, diff_object, settled, settled);
+    FIELD_SET(all, diff_object, unreadable,
+              json_pack("{s:i, s:i}", sides[0].name, (int)sides[0].state.n_unreadable, sides[1].name,
+                        (int)sides[1].state.n_unreadable));
 }
 
 static void put_side(struct bytes *out, const struct side *side)
@@ -153,11 +153,17 @@ static void put_side(struct bytes *out, const struct side *side)
     bytes_printf(out, "\n");
 }
 
+/* The field `behind`. */
+struct diff_lag {
+    const char *server;
+    int64_t transactions;
+    struct hex first, last;
+};
+
 static json_t *lag_json(const struct lag *lag)
 {
     if (!lag->name) return json_null();
-    return json_pack("{s:s, s:I, s:o, s:o}", "server", lag->name, "transactions", (json_int_t)lag->count, "first",
-                     hex_json(lag->first), "last", hex_json(lag->last));
+    return OBJECT(diff_lag, (server, lag->name), (transactions, lag->count), (first, lag->first), (last, lag->last));
 }
 
 static void put_lag(struct bytes *out, const struct lag *lag)
@@ -183,13 +189,13 @@ static int show(const struct globals *g, const struct side *sides, const struct 
     }
     bool equal = json_is_true(json_object_get(all, "equal"));
     if (g->json) {
-        json_object_set_new(all, "zxids",
-                            json_pack("{s:o, s:o}", sides[0].name, hex_json(sides[0].state.zxid), sides[1].name,
-                                      hex_json(sides[1].state.zxid)));
+        FIELD_SET(all, diff_object, zxids,
+                  json_pack("{s:o, s:o}", sides[0].name, hex_json(sides[0].state.zxid), sides[1].name,
+                            hex_json(sides[1].state.zxid)));
         if (told)
             set_summary(all, sides, settled);
         else
-            json_object_set_new(all, "behind", lag_json(lag));
+            FIELD_SET(all, diff_object, behind, lag_json(lag));
         talk_json(all);
     } else {
         struct bytes out = {0};

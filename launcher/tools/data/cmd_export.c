@@ -45,6 +45,14 @@ static const struct option_row option_rows[] = {
              "(default: $PSEUDO_CLUSTER_AUTH)"),
     {0}};
 
+/* The output of --json. */
+struct export_result {
+    const char *file;
+    struct hex zxid;
+    const char *from;
+    int64_t znodes, ephemerals_left_out, unreadable_left_out;
+};
+
 static int export(const struct globals *g, const struct export_options *opts, const struct state *s,
                   const struct source *from, const char *file)
 {
@@ -59,9 +67,8 @@ static int export(const struct globals *g, const struct export_options *opts, co
     if (exit) return talk_fail(exit, why);
     if (file && strcmp(file, "-") == 0) return EXIT_DONE;
     if (g->json) {
-        json_t *line = json_pack("{s:s, s:o, s:s, s:i, s:i, s:i}", "file", file ? file : opts->apache, "zxid",
-                                 hex_json(s->zxid), "from", from->name, "znodes", (int)n, "ephemerals_left_out",
-                                 (int)left_out, "unreadable_left_out", (int)s->n_unreadable);
+        json_t *line = OBJECT(export_result, (file, file ? file : opts->apache), (zxid, s->zxid), (from, from->name),
+                              (znodes, n), (ephemerals_left_out, left_out), (unreadable_left_out, s->n_unreadable));
         talk_json(line);
         json_decref(line);
         return EXIT_DONE;

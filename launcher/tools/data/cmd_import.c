@@ -179,12 +179,17 @@ static int replace_whole_state(struct file_import *job, char **why)
     return exit;
 }
 
+/* The output of --json for a file of znodes. */
+struct import_result {
+    int64_t created, changed, removed, left_out;
+};
+
 static void print_imported(const struct file_import *job)
 {
     const struct import *im = &job->im;
     if (job->g->json) {
-        json_t *line = json_pack("{s:i, s:i, s:i, s:i}", "created", (int)im->created, "changed", (int)im->changed,
-                                 "removed", (int)im->removed, "left_out", (int)im->left_out);
+        json_t *line = OBJECT(import_result, (created, im->created), (changed, im->changed), (removed, im->removed),
+                              (left_out, im->left_out));
         talk_json(line);
         json_decref(line);
         return;
@@ -264,6 +269,12 @@ static char *holds_something(const struct sources *sources)
     return xasprintf("the ensemble already has %zu znode%s; --replace deletes them", n - none, plural(n - none));
 }
 
+/* The output of --json for the data of Apache ZooKeeper. */
+struct import_apache_result {
+    struct hex zxid;
+    int64_t znodes, sessions, took_us;
+};
+
 static int import_apache(const struct globals *g, const struct apache_import *t)
 {
     struct sources sources;
@@ -292,9 +303,8 @@ static int import_apache(const struct globals *g, const struct apache_import *t)
     if (exit) {
         talk_fail(exit, why);
     } else if (g->json) {
-        json_t *line =
-            json_pack("{s:o, s:i, s:i, s:I}", "zxid", hex_json(s.zxid), "znodes", (int)state_znodes(&s), "sessions",
-                      (int)tree_session_count(s.tree), "took_us", (json_int_t)(clock_us() - g->started_us));
+        json_t *line = OBJECT(import_apache_result, (zxid, s.zxid), (znodes, state_znodes(&s)),
+                              (sessions, tree_session_count(s.tree)), (took_us, clock_us() - g->started_us));
         talk_json(line);
         json_decref(line);
     } else {

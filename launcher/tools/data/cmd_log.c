@@ -97,11 +97,17 @@ static int show_apache(const struct globals *g, const struct log_options *opts, 
     return rc == 0 ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
 
+/* The line of --json for transactions that the server has deleted. */
+struct rolled_back_line {
+    const char *type;
+    struct hex above;
+};
+
 /* Reports truncated transactions, because they have already been printed. */
 static void print_rolled_back(const struct log_printing *p, int64_t last)
 {
     if (p->g->json) {
-        json_t *line = json_pack("{s:s, s:o}", "type", "taken back", "above", hex_json(last));
+        json_t *line = OBJECT(rolled_back_line, (type, "taken back"), (above, last));
         talk_json(line);
         json_decref(line);
     } else {

@@ -24,6 +24,16 @@ static struct {
 static const struct option_row option_rows[] = {
     OPT_FLAG("list", &given.listing, "list the saves"), OPT_TEXT("delete", "NAME", &given.gone, "delete a save"), {0}};
 
+/* The output of --json. */
+struct save_result {
+    const char *name;
+    struct hex zxid;
+    int64_t znodes;
+    const char *from;
+    int64_t sessions;
+    bool replaced, deleted;
+};
+
 static int save(const struct globals *g, const struct cluster *c, const struct sources *sources, const char *name)
 {
     static struct state s; /* not freed, because the process exits, which is faster with a million znodes */
@@ -41,9 +51,8 @@ static int save(const struct globals *g, const struct cluster *c, const struct s
         return talk_fail(exit, why);
     }
     if (g->json) {
-        json_t *line =
-            json_pack("{s:s, s:o, s:i, s:s, s:i, s:b}", "name", name, "zxid", hex_json(s.zxid), "znodes",
-                      (int)state_znodes(&s), "from", from->name, "sessions", (int)sessions, "replaced", replaced);
+        json_t *line = OBJECT(save_result, (name, name), (zxid, s.zxid), (znodes, state_znodes(&s)), (from, from->name),
+                              (sessions, sessions), (replaced, replaced));
         talk_json(line);
         json_decref(line);
     } else {
@@ -63,7 +72,7 @@ static int delete (const struct globals *g, const struct cluster *c, const char 
     if (!save_name_is_valid(name) || !save_exists(c, name)) return talk_fail(EXIT_REFUSED, save_missing(c, name));
     if (!save_delete(c, name)) return talk_fail(EXIT_FAILED, xasprintf("cannot remove %s/saves/%s", c->dir, name));
     if (g->json) {
-        json_t *line = json_pack("{s:s, s:b}", "name", name, "deleted", true);
+        json_t *line = OBJECT(save_result, (name, name), (deleted, true));
         talk_json(line);
         json_decref(line);
     } else {

@@ -64,6 +64,11 @@ static void put_row(void *arg, const struct znode *n, int depth)
     if (b->len > 1 << 16) talk_print(b);
 }
 
+/* The field that --json adds to the result of znode_json(). */
+struct tree_row {
+    bool unreadable;
+};
+
 static void put_line(void *arg, const struct znode *n, int depth)
 {
     struct tree_listing *l = arg;
@@ -71,7 +76,7 @@ static void put_line(void *arg, const struct znode *n, int depth)
     progress_at(++l->n, 0);
     json_t *row = znode_json(l->state->tree, n);
     if (state_unreadable(l->state, n)) {
-        json_object_set_new(row, "unreadable", json_true());
+        FIELD_SET(row, tree_row, unreadable, true);
         json_object_del(row, "data");
         json_object_del(row, "acl");
     }
@@ -89,6 +94,16 @@ static void put_remote_head(struct bytes *b, const struct state *s, const struct
     bytes_printf(b, "\n");
 }
 
+/* The first line of --json. */
+struct tree_heading {
+    const char *server;
+    struct hex zxid;
+    bool committed;
+    int64_t znodes, sessions;
+    struct hex zxid_from;
+    int64_t unreadable;
+};
+
 static int show(const struct globals *g, const struct state *s, const struct source *from, const char *path)
 {
     struct tree_listing l = {.state = s};
@@ -102,11 +117,10 @@ static int show(const struct globals *g, const struct state *s, const struct sou
     if (!isatty(STDOUT_FILENO)) progress_begin("writing znodes");
     if (g->json) {
         json_t *first =
-            json_pack("{s:s, s:o, s:b, s:i, s:i}", "server", from->name, "zxid", hex_json(s->zxid), "committed", sure,
-                      "znodes", (int)state_znodes(s), "sessions", (int)tree_session_count(s->tree));
-        if (s->remote) json_object_set_new(first, "sessions", json_null());
-        if (s->remote) json_object_set_new(first, "zxid_from", hex_json(s->read_from));
-        if (s->remote) json_object_set_new(first, "unreadable", json_integer((json_int_t)s->n_unreadable));
+            OBJECT(tree_heading, (server, from->name), (zxid, s->zxid), (committed, sure), (znodes, state_znodes(s)),
+                   (sessions, NULL_UNLESS(!s->remote, tree_session_count(s->tree))));
+        if (s->remote) FIELD_SET(first, tree_heading, zxid_from, s->read_from);
+        if (s->remote) FIELD_SET(first, tree_heading, unreadable, s->n_unreadable);
         talk_json(first);
         json_decref(first);
         znode_walk(top, put_line, &l);

@@ -26,8 +26,8 @@ struct comparison {
 static void note(json_t *row, const char *field, json_t *one, json_t *other)
 {
     if (!json_object_get(row, "differs")) {
-        json_object_set_new(row, "differs", json_array());
-        json_object_set_new(row, "values", json_object());
+        FIELD_SET(row, diff_znode, differs, json_array());
+        FIELD_SET(row, diff_znode, values, json_object());
     }
     json_array_append_new(json_object_get(row, "differs"), json_string(field));
     json_object_set_new(json_object_get(row, "values"), field, json_pack("[o, o]", one, other));
@@ -83,10 +83,10 @@ static void compare_znode(void *arg, const struct znode *n, int depth)
     const struct znode *other = tree_find(c->b->state.tree, bytes_slice(&path));
     if (!slice_equal(bytes_slice(&path), SLICE_OF("/zookeeper/config")) && (!other || !c->second)) {
         json_t *row = json_object();
-        json_object_set_new(row, "path", text_json(bytes_slice(&path)));
+        FIELD_SET(row, diff_znode, path, text_json(bytes_slice(&path)));
         if (!other) {
-            json_object_set_new(row, "only", json_string(c->a->name));
-            json_object_set_new(row, "value", value_json(znode_data(n)));
+            FIELD_SET(row, diff_znode, only, c->a->name);
+            FIELD_SET(row, diff_znode, value, value_json(znode_data(n)));
         } else {
             struct vector x = znode_acl(c->a->state.tree, n), y = znode_acl(c->b->state.tree, other);
             if (!slice_equal(znode_data(n), znode_data(other)))
@@ -112,11 +112,10 @@ static void only_in(json_t *rows, const struct side *a, const struct side *b, bo
     for (size_t at = 0; tree_session_next(a->state.tree, &at, &session, &timeout);) {
         int32_t other = tree_session_timeout(b->state.tree, session);
         if (other < 0)
-            json_array_append_new(
-                rows, json_pack("{s:o, s:s, s:i}", "session", hex_json(session), "only", a->name, "timeout", timeout));
+            json_array_append_new(rows, OBJECT(diff_session, (session, session), (only, a->name), (timeout, timeout)));
         else if (both && other != timeout)
             json_array_append_new(
-                rows, json_pack("{s:o, s:[i, i]}", "session", hex_json(session), "timeouts", timeout, other));
+                rows, OBJECT(diff_session, (session, session), (timeouts, json_pack("[i, i]", timeout, other))));
     }
 }
 
@@ -163,10 +162,10 @@ static json_t *record_at(const struct side *s, int64_t zxid)
 static void missing(json_t *history, const char *in, const struct marks *m, size_t from)
 {
     if (from == m->n) return;
-    if (!json_object_get(history, "missing")) json_object_set_new(history, "missing", json_array());
+    if (!json_object_get(history, "missing")) FIELD_SET(history, diff_history, missing, json_array());
     json_array_append_new(json_object_get(history, "missing"),
-                          json_pack("{s:s, s:o, s:o, s:I}", "in", in, "first", hex_json(m->list[from].zxid), "last",
-                                    hex_json(m->list[m->n - 1].zxid), "count", (json_int_t)(m->n - from)));
+                          OBJECT(diff_missing, (in, in), (first, m->list[from].zxid), (last, m->list[m->n - 1].zxid),
+                                 (count, m->n - from)));
 }
 
 /* Compares the logs in the range that both contain, and finds the first different transaction. */
@@ -184,9 +183,10 @@ static json_t *compare_histories(const struct side *a, const struct side *b, cha
     } else {
         while (at < x.n && at < y.n && x.list[at].zxid == y.list[at].zxid && x.list[at].hash == y.list[at].hash) at++;
         if (at < x.n && at < y.n) {
-            json_object_set_new(history, "parts_at",
-                                json_pack("{s:o, s:[o, o]}", "zxid", hex_json(x.list[at].zxid), "transactions",
-                                          record_at(a, x.list[at].zxid), record_at(b, y.list[at].zxid)));
+            FIELD_SET(history, diff_history, parts_at,
+                      OBJECT(diff_parting, (zxid, x.list[at].zxid),
+                             (transactions,
+                              json_pack("[o, o]", record_at(a, x.list[at].zxid), record_at(b, y.list[at].zxid)))));
         }
         missing(history, b->name, &x, at);
         missing(history, a->name, &y, at);
@@ -277,6 +277,5 @@ json_t *differences(const struct side *a, const struct side *b, char **why)
     }
     bool equal = !json_array_size(c.znodes) && !json_array_size(sessions) && !json_object_size(history) &&
                  (told || a->state.zxid == b->state.zxid);
-    return json_pack("{s:b, s:o, s:o, s:o}", "equal", equal, "znodes", c.znodes, "sessions", sessions, "history",
-                     history);
+    return OBJECT(diff_object, (equal, equal), (znodes, c.znodes), (sessions, sessions), (history, history));
 }

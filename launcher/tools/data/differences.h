@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "base/bytes.h"
+#include "control/field_types.h"
 #include "launcher/znodes/state.h"
 
 /* A state with the name that the output uses for it. */
@@ -26,5 +27,46 @@ json_t *differences(const struct side *a, const struct side *b, char **why);
 
 /* Appends the differences as text; nothing if there are none. */
 void differences_put(struct bytes *out, const json_t *all, const char *a, const char *b);
+
+/* The output of `diff --json`. */
+struct diff_object {
+    bool equal;
+    json_t *znodes, *sessions, *history;
+    int64_t settled;
+    json_t *unreadable, *zxids, *behind;
+};
+
+/* An element of `znodes`. */
+struct diff_znode {
+    json_t *differs, *values, *path;
+    const char *only;
+    json_t *value;
+};
+
+/* An element of `sessions`. */
+struct diff_session {
+    struct hex session;
+    const char *only;
+    int64_t timeout;
+    json_t *timeouts;
+};
+
+/* The field `history`. */
+struct diff_history {
+    json_t *missing, *parts_at;
+};
+
+/* The field `missing` of the history. */
+struct diff_missing {
+    const char *in;
+    struct hex first, last;
+    int64_t count;
+};
+
+/* The field `parts_at` of the history. */
+struct diff_parting {
+    struct hex zxid;
+    json_t *transactions;
+};
 
 #endif

@@ -28,8 +28,8 @@ static int reset_result(const struct reset *r, char **why)
 
 int reset_cluster(struct reset *r, char **why)
 {
-    json_t *request = json_pack("{s:s, s:s, s:I, s:b, s:I}", "cmd", "reset", "name", r->name, "epoch",
-                                (json_int_t)r->epoch, "unseen", r->unseen, "timeout_ms", (json_int_t)r->timeout_ms);
+    json_t *request = OBJECT(reset_request, (cmd, "reset"), (name, r->name), (epoch, r->epoch), (unseen, r->unseen),
+                             (timeout_ms, r->timeout_ms));
     int reached = cluster_request_if_running(r->cluster, request, &r->end, why);
     if (reached == 0) return reset_result(r, why);
     if (reached != EXIT_NO_CLUSTER) return reached; /* a server may be using its files */
@@ -47,17 +47,25 @@ static void put_what(struct bytes *b, const char *name)
     bytes_printf(b, *name ? "%s" : "the empty state", name);
 }
 
+/* The output of --json. */
+struct reset_result {
+    const char *name;
+    bool running;
+    int64_t took_us, leader, epoch;
+    const char *connect;
+};
+
 int reset_print(const struct globals *g, const struct reset *r)
 {
     const struct cluster_status cluster = cluster_status_in(r->end);
     struct bytes b = {0};
     if (g->json) {
-        json_t *line = json_pack("{s:s, s:b}", "name", r->name, "running", r->end != NULL);
+        json_t *line = OBJECT(reset_result, (name, r->name), (running, r->end != NULL));
         if (r->end) {
-            json_object_set_new(line, "took_us", json_integer(clock_us() - g->started_us));
-            json_object_set_new(line, "leader", json_integer(cluster.leader));
-            json_object_set_new(line, "epoch", json_integer(cluster.epoch));
-            json_object_set_new(line, "connect", json_string(cluster.connect));
+            FIELD_SET(line, reset_result, took_us, clock_us() - g->started_us);
+            FIELD_SET(line, reset_result, leader, cluster.leader);
+            FIELD_SET(line, reset_result, epoch, cluster.epoch);
+            FIELD_SET(line, reset_result, connect, cluster.connect);
         }
         talk_json(line);
         json_decref(line);

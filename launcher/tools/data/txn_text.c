@@ -144,32 +144,45 @@ static void what_put(struct bytes *b, const struct what *w)
     }
 }
 
+/* A transaction, or an operation of a multi, in the output of `log --json`. */
+struct txn_object {
+    json_t *path, *acl;
+    bool ephemeral;
+    int64_t ttl, version, timeout, error;
+    json_t *paths;
+    struct hex zxid;
+    int64_t epoch, time;
+    struct hex session;
+    int64_t cxid;
+    const char *type;
+    json_t *ops;
+};
+
 static void what_json(json_t *o, const struct what *w)
 {
-    if (!slice_is_null(w->path)) json_object_set_new(o, "path", text_json(w->path));
+    if (!slice_is_null(w->path)) FIELD_SET(o, txn_object, path, text_json(w->path));
     switch (w->type) {
     case OP_CREATE:
     case OP_CREATE2:
     case OP_CREATE_CONTAINER:
     case OP_CREATE_TTL:
         data_json(o, w->data);
-        json_object_set_new(o, "acl", acl_json(w->acl));
-        if (w->type == OP_CREATE || w->type == OP_CREATE2)
-            json_object_set_new(o, "ephemeral", json_boolean(w->ephemeral));
-        if (w->type == OP_CREATE_TTL) json_object_set_new(o, "ttl", json_integer(w->ttl));
+        FIELD_SET(o, txn_object, acl, acl_json(w->acl));
+        if (w->type == OP_CREATE || w->type == OP_CREATE2) FIELD_SET(o, txn_object, ephemeral, w->ephemeral);
+        if (w->type == OP_CREATE_TTL) FIELD_SET(o, txn_object, ttl, w->ttl);
         break;
     case OP_SET_DATA:
     case OP_RECONFIG:
         data_json(o, w->data);
-        json_object_set_new(o, "version", json_integer(w->version));
+        FIELD_SET(o, txn_object, version, w->version);
         break;
     case OP_SET_ACL:
-        json_object_set_new(o, "acl", acl_json(w->acl));
-        json_object_set_new(o, "version", json_integer(w->version));
+        FIELD_SET(o, txn_object, acl, acl_json(w->acl));
+        FIELD_SET(o, txn_object, version, w->version);
         break;
-    case OP_CHECK: json_object_set_new(o, "version", json_integer(w->version)); break;
-    case OP_CREATE_SESSION: json_object_set_new(o, "timeout", json_integer(w->version)); break;
-    case OP_ERROR: json_object_set_new(o, "error", json_integer(w->version)); break;
+    case OP_CHECK: FIELD_SET(o, txn_object, version, w->version); break;
+    case OP_CREATE_SESSION: FIELD_SET(o, txn_object, timeout, w->version); break;
+    case OP_ERROR: FIELD_SET(o, txn_object, error, w->version); break;
     case OP_CLOSE_SESSION: {
         json_t *paths = json_array();
         struct cursor at = vector_elements(w->paths);
@@ -178,7 +191,7 @@ static void what_json(json_t *o, const struct what *w)
             jute_get_string(&at, &gone);
             json_array_append_new(paths, text_json(gone));
         }
-        json_object_set_new(o, "paths", paths);
+        FIELD_SET(o, txn_object, paths, paths);
         break;
     }
     default: break;
@@ -231,22 +244,22 @@ json_t *txn_json(struct slice txn)
     struct what w, part;
     json_t *o = json_object();
     if (!txn_header_get(&c, &h)) return o;
-    json_object_set_new(o, "zxid", hex_json(h.zxid));
-    json_object_set_new(o, "epoch", json_integer(zxid_epoch(h.zxid)));
-    json_object_set_new(o, "time", json_integer(h.time));
-    json_object_set_new(o, "session", hex_json(h.session));
-    json_object_set_new(o, "cxid", json_integer(h.cxid));
-    json_object_set_new(o, "type", json_string(opcode_name(h.type)));
+    FIELD_SET(o, txn_object, zxid, h.zxid);
+    FIELD_SET(o, txn_object, epoch, zxid_epoch(h.zxid));
+    FIELD_SET(o, txn_object, time, h.time);
+    FIELD_SET(o, txn_object, session, h.session);
+    FIELD_SET(o, txn_object, cxid, h.cxid);
+    FIELD_SET(o, txn_object, type, opcode_name(h.type));
     if (!what_get(&c, h.type, &w)) return o;
     what_json(o, &w);
     if (h.type != OP_MULTI) return o;
     json_t *ops = json_array();
     struct cursor at = vector_elements(w.ops);
     for (int32_t i = 0; i < w.ops.count && part_next(&at, &part); i++) {
-        json_t *one = json_pack("{s:s}", "type", opcode_name(part.type));
+        json_t *one = OBJECT(txn_object, (type, opcode_name(part.type)));
         what_json(one, &part);
         json_array_append_new(ops, one);
     }
-    json_object_set_new(o, "ops", ops);
+    FIELD_SET(o, txn_object, ops, ops);
     return o;
 }

@@ -253,7 +253,7 @@ static int restart_leader(struct recording *r)
     assert(r->plan->restart && r->way->crashed_at);
     char *target = xasprintf("%d", r->way->leader), *line = xasprintf("restart %d", r->way->leader);
     int exit = talk_end(cluster_handle_request(
-        &r->requests, json_pack("{s:s, s:s, s:s}", "cmd", "restart", "target", target, "line", line), NULL));
+        &r->requests, OBJECT(restart_request, (cmd, "restart"), (target, target), (line, line)), NULL));
     free(line);
     free(target);
     return exit ? exit : await_recovery(r);
@@ -279,10 +279,10 @@ static int start_recording(struct recording *r)
 {
     const struct recording_plan *p = r->plan;
     bool writes = p->own.op == OP_CREATE || p->own.op == OP_SET_DATA || p->own.op == OP_DELETE;
-    json_t *request = json_pack(
-        "{s:s, s:o, s:I, s:b, s:s, s:b, s:i, s:s}", "cmd", "follow", "path", word_json(p->path ? p->path : ""),
-        "session", (json_int_t)(r->zk ? zk_session_id(r->zk) : p->session), "reads", r->zk ? !writes : p->reads,
-        "kill_at", p->kill_at ? p->kill_at : "", "unsent", p->unsent, "timeout_ms", 0, "call", r->lines.cluster.call);
+    json_t *request = OBJECT(follow_request, (cmd, "follow"), (path, p->path ? p->path : ""),
+                             (session, r->zk ? zk_session_id(r->zk) : p->session), (reads, r->zk ? !writes : p->reads),
+                             (kill_at, p->kill_at ? p->kill_at : ""), (unsent, p->unsent), (timeout_ms, 0),
+                             (call, r->lines.cluster.call));
     if (!cluster_handle_send(&r->lines, request)) return talk_end(NULL);
     return lines_take_until(r, servers_record, r->deadline_us);
 }

@@ -2,26 +2,21 @@
 #ifndef LAUNCHER_WAY_FIELDS_H
 #define LAUNCHER_WAY_FIELDS_H
 
+#include "control/waypoint.h"
 #include "launcher/terminal/fields.h"
-
-/* A server's report that a request has reached a waypoint; see server/faults/follow.c. */
-struct waypoint_line {
-    const char *waypoint, *type, *path;
-    int64_t session, cxid, zxid, at_us, leader, code;
-    bool writes;
-};
 
 /* The result. */
 struct way_object {
-    const char *says;
-    int64_t took_us;
+    const char *request, *kind, *path, *killed_at, *fate, *says;
+    struct hex session, zxid;
+    int64_t cxid, through, leader, took_us;
     bool interrupted;
     json_t *steps, *members, *client, *spent, *notes;
 };
 
 /* An element of `steps`. */
 struct way_step_object {
-    const char *step, *says, *spent;
+    const char *step, *says, *spent, *kill_at;
     int64_t took_us;
     bool awaited;
     json_t *parts;
@@ -31,16 +26,23 @@ struct way_step_object {
 struct way_member_object {
     int64_t id;
     const char *role;
+    bool reports;
     json_t *before, *after;
 };
 
 /* The fields `client`, `before` and `after`. */
 struct way_remark_object {
-    const char *says, *got;
+    const char *says, *write, *got, *error;
 };
 
 struct way_spent_object {
     int64_t network_us, disk_us, waiting_us;
+};
+
+/* An element of `parts` in a step. */
+struct way_part_object {
+    int64_t from, to, took_us;
+    bool late;
 };
 
 #endif

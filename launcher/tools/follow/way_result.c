@@ -1,12 +1,13 @@
 /* Describes the result of a request: what its client knows, and what each server has. Pure. */
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
 #include "client/zk.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/follow/way.h"
+#include "launcher/tools/follow/way_fields.h"
 
 /* How far a write has come in one server. */
 enum copy { COPY_UNKNOWN, COPY_NONE, COPY_LOGGED, COPY_COMMITTED };
@@ -37,16 +38,6 @@ static json_t *text_json(char *text)
     return json;
 }
 
-static json_t *hex_or_null(int64_t n)
-{
-    return n ? text_json(xasprintf("0x%" PRIx64, (uint64_t)n)) : json_null();
-}
-
-static json_t *id_or_null(int id)
-{
-    return id ? json_integer(id) : json_null();
-}
-
 /* --- the servers --- */
 
 /* Returns the copy of a server before the next epoch. A server that has died has only what is on its disk. */
@@ -70,8 +61,10 @@ static enum copy copy_now(const struct way *w, const struct way_server *s)
 
 static json_t *copy_json(enum copy copy, const char *remark)
 {
-    return json_pack("{s:s, s:o}", "write", copies[copy].name, "says",
-                     text_json(xasprintf("%s%s", copies[copy].says, remark)));
+    char *says = xasprintf("%s%s", copies[copy].says, remark);
+    json_t *object = OBJECT(way_remark_object, (write, copies[copy].name), (says, says));
+    free(says);
+    return object;
 }
 
 static json_t *way_server_json(const struct way *w, const struct way_server *s)
@@ -80,12 +73,12 @@ static json_t *way_server_json(const struct way *w, const struct way_server *s)
                        : !s->serving      ? "not serving"
                        : s->observer      ? "observer"
                                           : "follower";
-    json_t *row =
-        json_pack("{s:i, s:s, s:b, s:n, s:n}", "id", s->id, "role", role, "reports", !s->silent, "before", "after");
+    json_t *row = OBJECT(way_member_object, (id, s->id), (role, role), (reports, !s->silent), (before, json_null()),
+                         (after, json_null()));
     if (w->kind != WAY_WRITE || !w->zxid || w->code) return row;
     const char *remark = s->died_us && !s->rejoined_us ? " (down)" : s->id == w->next_leader ? " (new leader)" : "";
-    if (way_is_interrupted(w)) json_object_set_new(row, "before", copy_json(copy_before(w, s), ""));
-    json_object_set_new(row, "after", copy_json(copy_now(w, s), remark));
+    if (way_is_interrupted(w)) FIELD_SET(row, way_member_object, before, copy_json(copy_before(w, s), ""));
+    FIELD_SET(row, way_member_object, after, copy_json(copy_now(w, s), remark));
     return row;
 }
 
@@ -106,7 +99,7 @@ static void put_interrupted(struct bytes *b, const struct way *w)
     fate_put(b, &f);
 }
 
-static json_t *summary_json(const struct way *w)
+static char *summary_text(const struct way *w)
 {
     struct bytes b = {0};
     char *request = way_request_text(w);
@@ -121,7 +114,7 @@ static json_t *summary_json(const struct way *w)
     else
         bytes_printf(&b, "%s %s", request, w->kind == WAY_WRITE ? "was committed" : "was answered");
     free(request);
-    return text_json(bytes_text(&b));
+    return bytes_text(&b);
 }
 
 static const char *client_sentence(const struct way *w)
@@ -158,15 +151,21 @@ json_t *way_json(const struct way *w)
     way_check(w);
     json_t *servers = json_array();
     for (size_t i = 0; i < w->n; i++) json_array_append_new(servers, way_server_json(w, &w->servers[i]));
-    json_t *all =
-        json_pack("{s:o, s:s, s:o, s:o, s:i, s:o, s:o, s:o, s:b, s:s?, s:s?, s:o, s:{s:s, s:s?, s:s}, s:o, s:o}",
-                  "request", text_json(way_request_text(w)), "kind", kinds[w->kind], "path", word_json(w->path),
-                  "session", hex_or_null(w->session), "cxid", (int)w->cxid, "zxid", hex_or_null(w->zxid), "through",
-                  id_or_null(w->entry), "leader", id_or_null(w->leader), "interrupted", way_is_interrupted(w),
-                  "killed_at", w->crashed_at && w->crashed_at < CRASH_STEPS ? crash_point_name(w->crashed_at) : NULL,
-                  "fate", w->kind == WAY_WRITE ? fate_name(way_fate(w)) : NULL, "says", summary_json(w), "client",
-                  "got", fate_reply_name(way_reply(w)), "error", w->code ? zk_error_text(w->code) : NULL, "says",
-                  client_sentence(w), "members", servers, "notes", notes_json(w));
+
+    char *request = way_request_text(w), *summary = summary_text(w);
+    bool has_crash_point = w->crashed_at && w->crashed_at < CRASH_STEPS;
+    json_t *all = OBJECT(way_object, (request, request), (kind, kinds[w->kind]), (path, w->path),
+                         (session, NULL_UNLESS(w->session, w->session)), (cxid, w->cxid),
+                         (zxid, NULL_UNLESS(w->zxid, w->zxid)), (through, NULL_UNLESS(w->entry, w->entry)),
+                         (leader, NULL_UNLESS(w->leader, w->leader)), (interrupted, way_is_interrupted(w)),
+                         (killed_at, NULL_UNLESS(has_crash_point, crash_point_name(w->crashed_at))),
+                         (fate, NULL_UNLESS(w->kind == WAY_WRITE, fate_name(way_fate(w)))), (says, summary));
+    free(request);
+    free(summary);
+
+    json_t *client = OBJECT(way_remark_object, (got, fate_reply_name(way_reply(w))),
+                            (error, NULL_UNLESS(w->code, zk_error_text(w->code))), (says, client_sentence(w)));
+    FIELDS_SET(all, way_object, (client, client), (members, servers), (notes, notes_json(w)));
     way_put_steps(all, w);
     return all;
 }

@@ -11,6 +11,7 @@
 #include "base/xalloc.h"
 #include "client/zk.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/follow/way.h"
 #include "launcher/tools/follow/way_fields.h"
 
@@ -46,37 +47,38 @@ static void step_end(struct story *s)
 {
     if (!s->step) return;
     assert(s->says.len > 0 && s->says.data[s->says.len - 1] == '.');
-    json_object_set_new(s->step, "says", word_json(bytes_text(&s->says)));
+    FIELD_SET(s->step, way_step_object, says, bytes_text(&s->says));
     bytes_clear(&s->says);
 }
 
 static void step_begin(struct story *s, const char *name)
 {
     step_end(s);
-    s->step = json_pack("{s:s, s:n, s:n, s:n, s:b, s:n, s:[]}", "step", name, "says", "took_us", "spent", "awaited",
-                        false, "kill_at", "parts");
+    /* The fields are null until the functions below set them. */
+    s->step = OBJECT(way_step_object, (step, name), (says, NULL_UNLESS(false, "")), (took_us, NULL_UNLESS(false, 0)),
+                     (spent, NULL_UNLESS(false, "")), (awaited, false), (kill_at, NULL_UNLESS(false, "")),
+                     (parts, json_array()));
     json_array_append_new(s->steps, s->step);
 }
 
-static json_t *duration_json(int64_t from_us, int64_t until_us)
+static int64_t duration_us(int64_t from_us, int64_t until_us)
 {
-    if (!from_us || !until_us) return json_null();
-    return json_integer(until_us > from_us ? until_us - from_us : 0);
+    return until_us > from_us ? until_us - from_us : 0;
 }
 
 /* Sets the time of a step for which the client does not wait. */
 static void step_time(struct story *s, enum spent_on on, int64_t from_us, int64_t until_us)
 {
     if (!from_us || !until_us) return;
-    json_object_set_new(s->step, "took_us", duration_json(from_us, until_us));
-    json_object_set_new(s->step, "spent", json_string(spent_names[on]));
+    FIELD_SET(s->step, way_step_object, took_us, duration_us(from_us, until_us));
+    FIELD_SET(s->step, way_step_object, spent, spent_names[on]);
 }
 
 /* Makes the step the next link of the chain. A time that includes steps without a time counts as waiting. */
 static void step_awaited(struct story *s, enum spent_on on, int64_t until_us)
 {
     assert(json_is_false(FIELD_JSON(s->step, way_step_object, awaited))); /* a step is one link of the chain */
-    json_object_set_new(s->step, "awaited", json_true());
+    FIELD_SET(s->step, way_step_object, awaited, true);
     if (s->has_gap) on = ON_WAITING;
     s->has_gap = !until_us;
     step_time(s, on, s->chain_us, until_us);
@@ -89,15 +91,16 @@ static void step_awaited(struct story *s, enum spent_on on, int64_t until_us)
 static void step_part(struct story *s, int from, int to, int64_t from_us, int64_t until_us, bool late)
 {
     json_array_append_new(FIELD(s->step, way_step_object, parts),
-                          json_pack("{s:i, s:i, s:o, s:b}", "from", from, "to", to, "took_us",
-                                    duration_json(from_us, until_us), "late", late));
+                          OBJECT(way_part_object, (from, from), (to, to),
+                                 (took_us, NULL_UNLESS(from_us && until_us, duration_us(from_us, until_us))),
+                                 (late, late)));
 }
 
 /* Notes that `--kill-at` ends the leader after this step. */
 static void step_crash_point(struct story *s, enum crash_point point)
 {
     if (s->w->n > 1 && s->w->recorded && !s->leader->silent && !s->w->code)
-        json_object_set_new(s->step, "kill_at", json_string(crash_point_name(point)));
+        FIELD_SET(s->step, way_step_object, kill_at, crash_point_name(point));
 }
 
 /* Appends "zoo1", "zoo1 and zoo2", "zoo1, zoo2 and zoo4", or "24 servers". */
@@ -464,7 +467,7 @@ void way_put_steps(json_t *object, const struct way *w)
     }
     /* The awaited steps cover the time from the request to the end of the chain, without a gap or an overlap. */
     assert(!w->sent_us || total_us == s.chain_us - w->sent_us);
-    json_object_set_new(object, "took_us", w->recorded ? json_integer(total_us) : json_null());
-    json_object_set_new(object, "spent", spent);
-    json_object_set_new(object, "steps", s.steps);
+    FIELD_SET(object, way_object, took_us, NULL_UNLESS(w->recorded, total_us));
+    FIELD_SET(object, way_object, spent, spent);
+    FIELD_SET(object, way_object, steps, s.steps);
 }

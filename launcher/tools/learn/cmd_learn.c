@@ -16,6 +16,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/reflow.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
@@ -88,9 +89,15 @@ static void print_step(void *arg, const char *command, const char *output, int e
     (void)arg;
 }
 
+/* An element of `steps` in the result of a lesson. */
+struct lesson_step_object {
+    const char *command, *output;
+    int64_t exit;
+};
+
 static void keep_step(void *arg, const char *command, const char *output, int exit)
 {
-    json_array_append_new(arg, json_pack("{s:s, s:s, s:i}", "command", command, "output", output, "exit", exit));
+    json_array_append_new(arg, OBJECT(lesson_step_object, (command, command), (output, output), (exit, exit)));
 }
 
 /* Prints the table. The row that decided is marked. */
@@ -231,10 +238,10 @@ static void teach_json(const json_t *lesson, size_t number, bool *as_described)
     json_t *steps = json_array();
     bool ready = lesson_prepare(lesson, keep_step, steps);
     json_t *result = lesson_act(lesson, true, keep_step, steps);
-    json_object_set_new(result, "lesson", json_integer((json_int_t)number));
-    json_object_set(result, "title", json_object_get(lesson, "title"));
-    json_object_set_new(result, "steps", steps);
-    if (!ready) json_object_set_new(result, "as_described", json_false());
+    FIELD_SET(result, lesson_result, lesson, number);
+    FIELD_SET(result, lesson_result, title, json_incref(json_object_get(lesson, "title")));
+    FIELD_SET(result, lesson_result, steps, steps);
+    if (!ready) FIELD_SET(result, lesson_result, as_described, false);
     *as_described &= json_is_true(json_object_get(result, "as_described"));
     talk_json(result);
     json_decref(result);
@@ -286,7 +293,7 @@ static int stay_with_page(const struct globals *g, struct cluster_handle *ensemb
     for (bool visited = false; alone_s < (visited ? CLOSED_FOR_S : FIRST_WITHIN_S);) {
         int64_t visitors = -1;
         const struct event_listener listener = {count_visitors, NULL, &visitors};
-        json_decref(cluster_handle_request(ensemble, json_pack("{s:s}", "cmd", "ui"), &listener));
+        json_decref(cluster_handle_request(ensemble, OBJECT(ui_request, (cmd, "ui")), &listener));
         if (visitors < 0) return EXIT_FAILED; /* the supervisor has exited */
         visited = visited || visitors > 0;
         alone_s = visitors > 0 ? 0 : alone_s + 1;
@@ -312,8 +319,8 @@ static int run_part(const struct globals *g, long number, const char *part)
     const json_t *lesson = json_array_get(all, (size_t)number - 1);
     json_t *result = strcmp(part, "act") == 0
                          ? lesson_act(lesson, true, keep_step, steps)
-                         : json_pack("{s:b}", "as_described", (int)lesson_prepare(lesson, keep_step, steps));
-    json_object_set_new(result, "steps", steps);
+                         : OBJECT(lesson_result, (as_described, lesson_prepare(lesson, keep_step, steps)));
+    FIELD_SET(result, lesson_result, steps, steps);
     talk_json(result);
     json_decref(result);
     json_decref(all);

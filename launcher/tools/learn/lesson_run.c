@@ -304,6 +304,12 @@ static json_t *own_votes(void)
     return votes;
 }
 
+/* The field `table` in the result of a lesson. */
+struct lesson_table {
+    json_t *head, *rows;
+    int64_t decides;
+};
+
 /* Returns a table of what counts in an election, the most important row first. candidates: the ids of two servers. */
 static json_t *table_of_votes(const json_t *candidates)
 {
@@ -323,7 +329,7 @@ static json_t *table_of_votes(const json_t *candidates)
     int decides = 0;
     while (json_equal(json_array_get(rows[decides], 1), json_array_get(rows[decides], 2))) decides++;
     json_decref(votes);
-    return json_pack("{s:o, s:[o, o, o], s:i}", "head", head, "rows", epochs, zxids, ids, "decides", decides);
+    return OBJECT(lesson_table, (head, head), (rows, json_pack("[o, o, o]", epochs, zxids, ids)), (decides, decides));
 }
 
 static json_t *table_of_writes(json_t *writes)
@@ -335,7 +341,8 @@ static json_t *table_of_writes(json_t *writes)
         bool stored = is_stored(json_string_value(json_array_get(row, 0)));
         json_array_append_new(row, json_string(stored ? "stored" : "not there"));
     }
-    return json_pack("{s:[s, s, s], s:O}", "head", "write", "reply to the client", "afterwards", "rows", writes);
+    return OBJECT(lesson_table, (head, json_pack("[s, s, s]", "write", "reply to the client", "afterwards")),
+                  (rows, json_incref(writes)));
 }
 
 json_t *lesson_act(const json_t *lesson, bool for_programs, lesson_heard *heard, void *arg)
@@ -351,9 +358,9 @@ json_t *lesson_act(const json_t *lesson, bool for_programs, lesson_heard *heard,
     }
     bool votes = strcmp(field_string(lesson, "table"), "votes") == 0;
     json_t *result =
-        json_pack("{s:b, s:o}", "as_described", (int)as_described, "table",
-                  votes ? table_of_votes(json_object_get(lesson, "candidates")) : table_of_writes(r.writes));
-    if (r.way) json_object_set_new(result, "way", r.way);
+        OBJECT(lesson_result, (as_described, as_described),
+               (table, votes ? table_of_votes(json_object_get(lesson, "candidates")) : table_of_writes(r.writes)));
+    if (r.way) FIELD_SET(result, lesson_result, way, r.way);
     json_decref(r.writes);
     return result;
 }

@@ -18,4 +18,12 @@ bool lesson_prepare(const json_t *lesson, lesson_heard *heard, void *arg);
  * step `follow` adds "way", the object of its --json, instead of printing its own table. */
 json_t *lesson_act(const json_t *lesson, bool for_programs, lesson_heard *heard, void *arg);
 
+/* The result of a lesson or of one of its parts, in JSON. */
+struct lesson_result {
+    int64_t lesson;
+    json_t *title, *steps;
+    bool as_described;
+    json_t *table, *way;
+};
+
 #endif

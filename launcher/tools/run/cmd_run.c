@@ -19,6 +19,7 @@
 #include "launcher/system/sandbox.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/testing/scenario/scenario.h"
@@ -348,7 +349,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
         bytes_free(&took);
     }
     if (given.report.html || (given.scenario && given.command))
-        json_decref(cluster_handle_request(&ensemble, json_pack("{s:s}", "cmd", "record"), NULL));
+        json_decref(cluster_handle_request(&ensemble, OBJECT(any_request, (cmd, "record")), NULL));
     run_both(&given, ensemble.cluster.dir);
     exit = report(&given, &ensemble);
     ensemble.keep = given.keep && exit != EXIT_DONE;

@@ -60,7 +60,7 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
 
     /* A test that has passed without a fault needs no event log. Creating one would take a quarter of a short run. */
     bool only_for_faults = !test->script && !r->options->html && run_outcome_exit(r->outcome) == EXIT_DONE;
-    json_t *request = json_pack("{s:s, s:b}", "cmd", "flush", "if_disturbed", only_for_faults);
+    json_t *request = OBJECT(flush_request, (cmd, "flush"), (if_disturbed, only_for_faults));
     json_t *flushed = cluster_handle_request(ensemble, request, NULL);
     if (FIELD(flushed, result_line, undisturbed)) {
         json_decref(flushed);

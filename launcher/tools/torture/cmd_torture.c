@@ -19,6 +19,7 @@
 #include "launcher/system/capacity.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/torture/recovery/recovery_run.h"
 #include "launcher/tools/torture/torture_faults.h"
@@ -234,14 +235,21 @@ static int open_ensemble(struct torture *t, struct globals *g)
 
 /* --- rounds --- */
 
+/* The line of --json after each round. */
+struct torture_round_line {
+    const char *fact;
+    int64_t round, of, seed, operations, faults;
+    const char *verdict;
+};
+
 static void print_round(const struct torture *t, size_t of)
 {
     const struct round *r = &t->round;
     const char *verdict = !r->judged ? "none" : r->verdict.count ? "violated" : "clean";
     if (t->g->json) {
-        json_t *line = json_pack("{s:s, s:i, s:i, s:I, s:i, s:i, s:s}", "fact", "torture-round", "round",
-                                 (int)t->tally.rounds, "of", (int)of, "seed", (json_int_t)t->last_seed, "operations",
-                                 (int)r->history.n_ops, "faults", (int)r->history.n_faults, "verdict", verdict);
+        json_t *line = OBJECT(torture_round_line, (fact, "torture-round"), (round, t->tally.rounds), (of, of),
+                              (seed, t->last_seed), (operations, r->history.n_ops), (faults, r->history.n_faults),
+                              (verdict, verdict));
         talk_json(line);
         json_decref(line);
         return;

@@ -191,7 +191,7 @@ static bool ask_verb(struct random_faults *f, struct active *a)
     json_t *request = verb_parse(line, &why);
     assert(request);
     free(line);
-    json_object_set_new(request, "timeout_ms", json_integer(VERB_TIMEOUT_MS));
+    FIELD_SET(request, any_request, timeout_ms, VERB_TIMEOUT_MS);
     if (a->how->details) a->how->details(&f->rnd, request);
     return active_request(f, a, request);
 }
@@ -224,9 +224,9 @@ static bool ask_undo(struct random_faults *f, struct active *a)
 {
     int64_t lasted_us = clock_us() - f->history->faults[a->record].begun_us;
     return active_request(f, a,
-                          json_pack("{s:s, s:i, s:s, s:s, s:I}", "cmd", a->fault->verb.reverts_by, "timeout_ms",
-                                    VERB_TIMEOUT_MS, "target", a->id > 0 ? a->target : "all", "only",
-                                    a->fault->verb.name, "after_us", (json_int_t)lasted_us));
+                          OBJECT(heal_request, (cmd, a->fault->verb.reverts_by), (timeout_ms, VERB_TIMEOUT_MS),
+                                 (target, a->id > 0 ? a->target : "all"), (only, a->fault->verb.name),
+                                 (after_us, lasted_us)));
 }
 
 static void undo(struct random_faults *f, struct active *a)
@@ -247,7 +247,7 @@ static void heal_all(struct random_faults *f, struct active *a)
 {
     a->fault = NULL;
     a->id = 0;
-    json_t *request = json_pack("{s:s, s:i}", "cmd", "up", "timeout_ms", VERB_TIMEOUT_MS);
+    json_t *request = OBJECT(any_request, (cmd, "up"), (timeout_ms, VERB_TIMEOUT_MS));
     a->phase = active_request(f, a, request) ? PHASE_UNDOING : PHASE_NONE;
     if (a->phase == PHASE_NONE) f->healed = true;
 }
@@ -418,7 +418,7 @@ void faults_iterate(struct random_faults *f, const struct pollfd *fds)
         f->next_us = INT64_MAX;
     } else if (now >= f->next_us) {
         f->next_us = now + between_ms(f, GAP_LEAST_MS, rnd_below(&f->rnd, 8) ? GAP_MOST_MS : REST_MS) * 1000;
-        if (spare && !asking && active_request(f, spare, json_pack("{s:s}", "cmd", "status")))
+        if (spare && !asking && active_request(f, spare, OBJECT(any_request, (cmd, "status"))))
             spare->phase = PHASE_ASKING;
     }
 }

@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 
 /* An interval without acknowledged writes is an outage from this length on, in microseconds. */
 enum { OUTAGE_US = 200000 };
@@ -179,34 +180,57 @@ void report_put(struct bytes *b, const struct torture_report *r)
     if (r->verdict && r->verdict->count) verdict_put(b, r->verdict, r->history);
 }
 
+/* The last line of --json. */
+struct torture_line {
+    const char *fact;
+    int64_t servers, seed, last_seed, rounds, lasted_us, operations;
+    int64_t sessions, acknowledged, refused, unknown;
+    json_t *faults, *outages, *judged;
+    const char *verdict, *why;
+    json_t *violations;
+    int64_t deposed_syncs;
+    const char *file, *kept;
+};
+
+/* Its field `outages`. */
+struct torture_outages {
+    int64_t count, longest_us, median_us;
+};
+
+/* Its field `judged`. */
+struct torture_judged {
+    int64_t writes, reads, watches, trees;
+};
+
+/* An element of its `violations`. */
+struct torture_violation {
+    const char *rule, *text;
+};
+
 json_t *report_json(const struct torture_report *r)
 {
     const struct tally *t = r->tally;
     const struct verdict *v = r->verdict;
-    json_t *out = json_pack("{s:s, s:i, s:I, s:I, s:i, s:I, s:I, s:I}", "fact", "torture", "servers", (int)r->servers,
-                            "seed", (json_int_t)r->seed, "last_seed", (json_int_t)r->last_seed, "rounds",
-                            (int)t->rounds, "lasted_us", (json_int_t)t->faulty_us, "operations",
-                            (json_int_t)t->operations, "sessions", (json_int_t)t->sessions);
-    json_object_set_new(out, "acknowledged", json_integer((json_int_t)t->acknowledged));
-    json_object_set_new(out, "refused", json_integer((json_int_t)t->refused));
-    json_object_set_new(out, "unknown", json_integer((json_int_t)t->unknown));
-    json_object_set_new(out, "faults", faults_json(t));
-    json_object_set_new(out, "outages",
-                        json_pack("{s:I, s:I, s:I}", "count", (json_int_t)t->n_outages, "longest_us",
-                                  (json_int_t)(t->n_outages ? t->outages[t->n_outages - 1] : 0), "median_us",
-                                  (json_int_t)median(t)));
-    json_object_set_new(out, "judged",
-                        json_pack("{s:I, s:I, s:I, s:I}", "writes", (json_int_t)t->writes, "reads",
-                                  (json_int_t)t->reads, "watches", (json_int_t)t->watches, "trees",
-                                  (json_int_t)t->trees));
-    json_object_set_new(out, "verdict", json_string(t->violations ? "violated" : v ? "clean" : "none"));
-    if (!v) json_object_set_new(out, "why", json_string(r->no_verdict));
+    json_t *out =
+        OBJECT(torture_line, (fact, "torture"), (servers, r->servers), (seed, r->seed), (last_seed, r->last_seed),
+               (rounds, t->rounds), (lasted_us, t->faulty_us), (operations, t->operations), (sessions, t->sessions));
+    FIELD_SET(out, torture_line, acknowledged, t->acknowledged);
+    FIELD_SET(out, torture_line, refused, t->refused);
+    FIELD_SET(out, torture_line, unknown, t->unknown);
+    FIELD_SET(out, torture_line, faults, faults_json(t));
+    FIELD_SET(out, torture_line, outages,
+              OBJECT(torture_outages, (count, t->n_outages),
+                     (longest_us, t->n_outages ? t->outages[t->n_outages - 1] : 0), (median_us, median(t))));
+    FIELD_SET(out, torture_line, judged,
+              OBJECT(torture_judged, (writes, t->writes), (reads, t->reads), (watches, t->watches), (trees, t->trees)));
+    FIELD_SET(out, torture_line, verdict, t->violations ? "violated" : v ? "clean" : "none");
+    if (!v) FIELD_SET(out, torture_line, why, r->no_verdict);
     json_t *list = json_array();
     for (size_t i = 0; v && i < v->kept; i++)
-        json_array_append_new(list, json_pack("{s:s, s:s}", "rule", v->list[i].rule, "text", v->list[i].text));
-    json_object_set_new(out, "violations", list);
-    json_object_set_new(out, "deposed_syncs", json_integer((json_int_t)t->deposed_syncs));
-    if (r->file) json_object_set_new(out, "file", word_json(r->file));
-    if (r->kept) json_object_set_new(out, "kept", json_string(r->kept));
+        json_array_append_new(list, OBJECT(torture_violation, (rule, v->list[i].rule), (text, v->list[i].text)));
+    FIELD_SET(out, torture_line, violations, list);
+    FIELD_SET(out, torture_line, deposed_syncs, t->deposed_syncs);
+    if (r->file) FIELD_SET(out, torture_line, file, r->file);
+    if (r->kept) FIELD_SET(out, torture_line, kept, r->kept);
     return out;
 }

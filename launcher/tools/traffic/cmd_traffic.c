@@ -17,6 +17,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/awake.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/workload/traffic_options.h"
@@ -206,12 +207,24 @@ static void take_last_sample(struct traffic_report *r)
 
 /* --- the summary --- */
 
+/* The longest outage of a client or of the ensemble. */
+struct traffic_outage {
+    int64_t since, lasted_us;
+    bool over;
+    const char *cause;
+};
+
 static json_t *outage_json(int64_t since_us, int64_t lasted_us, bool over)
 {
-    return lasted_us ? json_pack("{s:I, s:I, s:b}", "since", (json_int_t)since_us, "lasted_us", (json_int_t)lasted_us,
-                                 "over", over)
-                     : json_null();
+    return lasted_us ? OBJECT(traffic_outage, (since, since_us), (lasted_us, lasted_us), (over, over)) : json_null();
 }
+
+/* The fields that the last line of --json adds to a sample. */
+struct traffic_summary {
+    const char *fact;
+    json_t *client_outage, *ensemble_outage;
+    int64_t slept_us;
+};
 
 static void print_summary_json(const struct traffic_report *r, struct client_outage client, bool client_over,
                                const struct ensemble_outage *e, bool over)
@@ -219,13 +232,13 @@ static void print_summary_json(const struct traffic_report *r, struct client_out
     json_t *line = sample_json(&r->total, getpid());
     static const char *const omitted[] = {"sid", "waiting_us", "outage_since", "outage_until"};
     for (size_t i = 0; i < sizeof omitted / sizeof *omitted; i++) json_object_del(line, omitted[i]);
-    json_object_set_new(line, "fact", json_string("traffic"));
-    json_object_set_new(line, "client_outage",
-                        outage_json(client.since_us, client.until_us - client.since_us, client_over));
+    FIELD_SET(line, traffic_summary, fact, "traffic");
+    FIELD_SET(line, traffic_summary, client_outage,
+              outage_json(client.since_us, client.until_us - client.since_us, client_over));
     json_t *ensemble = outage_json(e->since_us, e->lasted_us, over);
-    if (e->lasted_us) json_object_set_new(ensemble, "cause", json_string(outage_cause_name(e->cause)));
-    json_object_set_new(line, "ensemble_outage", ensemble);
-    json_object_set_new(line, "slept_us", json_integer((json_int_t)r->slept_us));
+    if (e->lasted_us) FIELD_SET(ensemble, traffic_outage, cause, outage_cause_name(e->cause));
+    FIELD_SET(line, traffic_summary, ensemble_outage, ensemble);
+    FIELD_SET(line, traffic_summary, slept_us, r->slept_us);
     talk_json(line);
     json_decref(line);
 }
@@ -302,7 +315,7 @@ static bool take_options(const struct command *self, struct globals *g, int argc
 static int begin(struct traffic_report *r, char **connect)
 {
     bool timed_out = false;
-    json_t *line = cluster_handle_send(&r->target, json_pack("{s:s}", "cmd", "traffic"))
+    json_t *line = cluster_handle_send(&r->target, OBJECT(traffic_request, (cmd, "traffic")))
                        ? cluster_handle_next(&r->target, -1, &timed_out)
                        : NULL;
     if (!line || FIELD_HAS(line, result_line, end)) return talk_end(line);

@@ -3,6 +3,7 @@
 
 #include "client/zk.h"
 #include "control/trace_event.h"
+#include "launcher/terminal/fields.h"
 
 static void add_errors(struct sample *s, int32_t err, int64_t n)
 {
@@ -62,26 +63,19 @@ static json_t *sample_errors_json(const struct sample *s)
     return errors;
 }
 
-static json_t *us_json(int64_t us)
-{
-    return us < 0 ? json_null() : json_integer((json_int_t)us);
-}
-
 json_t *sample_json(const struct sample *s, int64_t client)
 {
     const struct latencies *l = &s->latencies;
     bool outage = s->outage.until_us > 0;
-    json_t *line = json_pack("{s:I, s:i, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "t", (json_int_t)s->at_us, "sid", 0,
-                             "fact", trace_name(TRACE_SAMPLE), "client", (json_int_t)client, "span_us",
-                             (json_int_t)(s->at_us - s->since_us), "operations", (json_int_t)sample_operations(s),
-                             "reads", (json_int_t)s->reads, "writes", (json_int_t)s->writes, "locks",
-                             (json_int_t)s->locks, "notifications", (json_int_t)s->notifications);
-    json_object_set_new(line, "median_us", us_json(latencies_quantile(l, 500)));
-    json_object_set_new(line, "p99_us", us_json(latencies_quantile(l, 990)));
-    json_object_set_new(line, "max_us", us_json(l->n ? l->max_us : -1));
-    json_object_set_new(line, "waiting_us", us_json(s->waiting_us));
-    json_object_set_new(line, "errors", sample_errors_json(s));
-    json_object_set_new(line, "outage_since", outage ? us_json(s->outage.since_us) : json_null());
-    json_object_set_new(line, "outage_until", outage ? us_json(s->outage.until_us) : json_null());
+    json_t *line = OBJECT(TRACE_SAMPLE, (t, s->at_us), (sid, 0), (fact, trace_name(TRACE_SAMPLE)), (client, client),
+                          (span_us, s->at_us - s->since_us), (operations, sample_operations(s)), (reads, s->reads),
+                          (writes, s->writes), (locks, s->locks), (notifications, s->notifications));
+    FIELD_SET(line, TRACE_SAMPLE, median_us, NULL_UNLESS(l->n, latencies_quantile(l, 500)));
+    FIELD_SET(line, TRACE_SAMPLE, p99_us, NULL_UNLESS(l->n, latencies_quantile(l, 990)));
+    FIELD_SET(line, TRACE_SAMPLE, max_us, NULL_UNLESS(l->n, l->max_us));
+    FIELD_SET(line, TRACE_SAMPLE, waiting_us, s->waiting_us);
+    FIELD_SET(line, TRACE_SAMPLE, errors, sample_errors_json(s));
+    FIELD_SET(line, TRACE_SAMPLE, outage_since, NULL_UNLESS(outage, s->outage.since_us));
+    FIELD_SET(line, TRACE_SAMPLE, outage_until, NULL_UNLESS(outage, s->outage.until_us));
     return line;
 }

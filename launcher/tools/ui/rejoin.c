@@ -15,6 +15,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
 enum { SIGNATURE = 32 }; /* bytes of an HMAC-SHA256 */
@@ -69,6 +70,11 @@ static void put_hex(char *to, const unsigned char *bytes, size_t n)
     for (size_t i = 0; i < n; i++) snprintf(to + 2 * i, 3, "%02x", bytes[i]);
 }
 
+/* The reply to a page that reconnects. */
+struct rejoin_reply {
+    const char *token, *proof;
+};
+
 json_t *rejoin_answer(const struct rejoin *r, const char *nonce, const char *token)
 {
     unsigned char signature[SIGNATURE], hidden[REJOIN_BYTES];
@@ -86,5 +92,5 @@ json_t *rejoin_answer(const struct rejoin *r, const char *nonce, const char *tok
     sign(r, text, signature);
     free(text);
     put_hex(proof, signature, sizeof signature);
-    return json_pack("{s:s, s:s}", "token", hidden_hex, "proof", proof);
+    return OBJECT(rejoin_reply, (token, hidden_hex), (proof, proof));
 }

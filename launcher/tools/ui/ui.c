@@ -127,7 +127,7 @@ static void run_command(struct ui *ui, struct evhttp_request *req, enum visit_ki
         answer_text(req, HTTP_SERVUNAVAIL, "Service Unavailable", strerror(errno));
         return;
     }
-    json_object_set_new(request, "call", json_string(ui->call));
+    FIELD_SET(request, any_request, call, ui->call);
     evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Type", type);
     visit_begin(ui->host.base, req, kind, fd, request, &ui->visits);
 }
@@ -135,9 +135,8 @@ static void run_command(struct ui *ui, struct evhttp_request *req, enum visit_ki
 static void answer_events(struct ui *ui, struct evhttp_request *req)
 {
     enum { EVERY_MS = 400 };
-    run_command(
-        ui, req, VISIT_EVENTS, "text/event-stream",
-        json_pack("{s:s, s:b, s:b, s:i}", "cmd", "watch", "sessions", true, "samples", true, "every_ms", EVERY_MS));
+    run_command(ui, req, VISIT_EVENTS, "text/event-stream",
+                OBJECT(watch_request, (cmd, "watch"), (sessions, true), (samples, true), (every_ms, EVERY_MS)));
 }
 
 static void answer_read(struct ui *ui, struct evhttp_request *req)
@@ -247,9 +246,9 @@ static void answer_traffic(struct ui *ui, struct evhttp_request *req)
     json_t *body = body_of(req), *request = NULL;
     const char *options = json_string_value(json_object_get(body, "start"));
     if (options && options[strspn(options, "abcdefghijklmnopqrstuvwxyz0123456789-=,")] == '\0')
-        request = json_pack("{s:s, s:s}", "cmd", "traffic", "start", options);
+        request = OBJECT(traffic_request, (cmd, "traffic"), (start, options));
     else if (json_is_true(json_object_get(body, "stop")))
-        request = json_pack("{s:s, s:b}", "cmd", "traffic", "stop", true);
+        request = OBJECT(traffic_request, (cmd, "traffic"), (stop, true));
     json_decref(body);
     if (request)
         run_command(ui, req, VISIT_ASK, "application/json", request);
@@ -259,10 +258,16 @@ static void answer_traffic(struct ui *ui, struct evhttp_request *req)
                     "or the field `stop`");
 }
 
+/* The reply that lists the lessons. */
+struct lessons_reply {
+    bool here;
+    json_t *lessons;
+};
+
 /* Answers with the lessons, and whether this cluster is for them. */
 static void answer_lessons(struct ui *ui, struct evhttp_request *req)
 {
-    json_t *answer = json_pack("{s:b, s:o}", "here", (int)lessons_are_for(ui->host.dir), "lessons", lessons());
+    json_t *answer = OBJECT(lessons_reply, (here, lessons_are_for(ui->host.dir)), (lessons, lessons()));
     answer_json(req, answer);
     json_decref(answer);
 }
@@ -292,8 +297,8 @@ static void answer_verb(struct ui *ui, struct evhttp_request *req)
     json_t *request = verb_parse(field_string(body, "words"), &why);
     const struct verb *v = request ? verb_find(FIELD(request, any_request, cmd)) : NULL;
     bool later = *field_string(body, "ticket") != '\0';
-    if (request && later) json_object_set(request, "ticket", json_object_get(body, "ticket"));
-    if (request) json_object_set(request, "line", json_object_get(body, "words"));
+    if (request && later) FIELD_SET(request, any_request, ticket, field_string(body, "ticket"));
+    if (request) FIELD_SET(request, any_request, line, field_string(body, "words"));
     json_decref(body);
     if (v && !(v->not_in & IN_PAGE)) {
         run_command(ui, req, later ? VISIT_LATER : VISIT_ASK, "application/json", request);
@@ -473,14 +478,21 @@ static void serve_again(const struct extension_host *host)
     free(why);
 }
 
+/* The fields of the last line after the request `ui`. */
+struct address_reply {
+    const char *address;
+    int64_t visitors;
+    const char *file;
+};
+
 static json_t *answer_address(const struct extension_host *host, const json_t *request, char **why)
 {
     if (!serve(host, why)) return NULL;
-    json_t *answer = json_pack("{s:s, s:i}", "address", served->address, "visitors", (int)ui_visitors(served));
+    json_t *answer = OBJECT(address_reply, (address, served->address), (visitors, ui_visitors(served)));
     const char *folder = FIELD(request, ui_request, folder), *file = NULL;
     if (*folder == '/') file = ui_redirect(served, folder);
     if (*folder && !file) file = ui_redirect(served, host->dir);
-    if (file) json_object_set_new(answer, "file", word_json(file));
+    if (file) FIELD_SET(answer, address_reply, file, file);
     return answer;
 }
 

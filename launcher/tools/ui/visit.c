@@ -58,11 +58,16 @@ static void visit_free(struct visit *v)
     free(v);
 }
 
+/* The fields that turn the last line of a request into an event for the page. */
+struct late_answer {
+    const char *fact, *ticket;
+};
+
 /* Sends the response as an event to all streams, and frees the visit. */
 static void answer_later(struct visit *v, json_t *line)
 {
-    json_object_set_new(line, "fact", json_string("answer"));
-    json_object_set_new(line, "ticket", json_string(v->ticket));
+    FIELD_SET(line, late_answer, fact, "answer");
+    FIELD_SET(line, late_answer, ticket, v->ticket);
     list_each_safe(l, &v->all->streams) send_event(list_entry(l, struct visit, link), line);
     visit_free(v);
 }
@@ -134,7 +139,7 @@ static void on_end(struct bufferevent *wire, short what, void *arg)
     struct evhttp_request *req = v->req;
     bool started = v->kind != VISIT_ASK;
     if (v->kind == VISIT_LATER) {
-        json_t *line = json_pack("{s:s}", "error", "the supervisor ended");
+        json_t *line = OBJECT(result_line, (error, "the supervisor ended"));
         answer_later(v, line);
         json_decref(line);
         return;

@@ -64,7 +64,7 @@ static int watch_as_lines(const struct globals *g, struct cluster_handle *ensemb
 {
     struct seen_leaders watcher = {{false}};
     struct event_listener listener = {g->json ? receive_json : receive_text, NULL, &watcher};
-    json_t *request = json_pack("{s:s, s:b, s:b}", "cmd", "watch", "sessions", g->json, "samples", g->json);
+    json_t *request = OBJECT(watch_request, (cmd, "watch"), (sessions, g->json), (samples, g->json));
     json_t *end = cluster_handle_request(ensemble, request, &listener);
     return end ? talk_end(end) : EXIT_DONE;
 }
@@ -73,8 +73,7 @@ static int watch_whole_screen(struct cluster_handle *ensemble)
 {
     enum { EVERY_MS = 200 };
     char *why = NULL;
-    if (!cluster_handle_send(ensemble,
-                             json_pack("{s:s, s:b, s:i}", "cmd", "watch", "samples", true, "every_ms", EVERY_MS)))
+    if (!cluster_handle_send(ensemble, OBJECT(watch_request, (cmd, "watch"), (samples, true), (every_ms, EVERY_MS))))
         return talk_end(NULL);
     int exit = watch_screen(ensemble, &why);
     if (why && exit) return talk_fail(exit, why);

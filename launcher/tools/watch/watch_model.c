@@ -13,6 +13,7 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/timeline.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/watch/watch.h"
 
 /* --- servers --- */
@@ -303,14 +304,11 @@ void watch_model_take(struct watch_model *m, const json_t *line)
     if (event.kind != TRACE_WRITE || us <= 0) return;
     struct bytes text = {0};
     put_unavailable_for(&text, us);
-    bytes_u8(&text, 0);
-    keep(m, json_pack("{s:I, s:i, s:s, s:s}", "t", (json_int_t)event.at_us, "sid", 0, "fact", trace_name(TRACE_NOTE),
-                      "text", text.data));
+    keep(m, OBJECT(TRACE_NOTE, (t, event.at_us), (sid, 0), (fact, trace_name(TRACE_NOTE)), (text, bytes_text(&text))));
     bytes_free(&text);
 }
 
 void watch_model_note(struct watch_model *m, const char *text)
 {
-    keep(m, json_pack("{s:I, s:i, s:s, s:s, s:b}", "t", (json_int_t)m->now_us, "sid", 0, "fact", trace_name(TRACE_NOTE),
-                      "text", text, "begins", true));
+    keep(m, OBJECT(TRACE_NOTE, (t, m->now_us), (sid, 0), (fact, trace_name(TRACE_NOTE)), (text, text), (begins, true)));
 }

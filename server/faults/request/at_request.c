@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "control/event_fields.h"
 #include "faults/messages.h"
 #include "faults/network.h"
 #include "faults/request/requests.h"
@@ -70,9 +71,9 @@ static void report_hit(void *arg, struct slice name)
     char id[24];
     snprintf(id, sizeof id, "%" PRId64, o->losing.id);
     struct json_writer *w = message_answer(o, slice_str(id));
-    json_put_slice(w, "lost", name);
-    json_put_text(w, "fault", fault_name(o->losing.fault));
-    json_put_int(w, "op", o->losing.op);
+    json_put_slice(w, FIELD_KEY(TRACE_ANSWER, lost), name);
+    FIELD_PUT(w, TRACE_ANSWER, fault, fault_name(o->losing.fault));
+    FIELD_PUT(w, TRACE_ANSWER, op, o->losing.op);
     control_end(w);
     control_flush(o->control);
 }

@@ -28,20 +28,27 @@ void at_request_put_aim(struct bytes *b, const struct fault *f, const json_t *op
     if (*session) bytes_printf(b, " of session %s", session);
 }
 
+/* The control message `lose`; see server/faults/request/at_request.c. */
+struct lose_message {
+    const char *fault;
+    json_t *path, *session;
+    int64_t op;
+};
+
 void at_request_aim(json_t *message, const struct fault *f, const json_t *options)
 {
-    json_object_set_new(message, "fault", json_string(f ? f->at_request : ""));
+    FIELD_SET(message, lose_message, fault, f ? f->at_request : "");
     if (!f) return;
-    json_object_set_new(message, "path", text_hex_json(FIELD(options, armed_request, path)));
-    json_object_set_new(message, "session", text_hex_json(FIELD_TEXT(options, armed_request, session)));
-    json_object_set_new(message, "op", json_integer(FIELD(options, armed_request, op)));
+    FIELD_SET(message, lose_message, path, text_hex_json(FIELD(options, armed_request, path)));
+    FIELD_SET(message, lose_message, session, text_hex_json(FIELD_TEXT(options, armed_request, session)));
+    FIELD_SET(message, lose_message, op, FIELD(options, armed_request, op));
 }
 
 void at_request_store(json_t *faults, const json_t *request)
 {
     json_t *options = fault_options_of(at_request_params, request);
     json_object_del(options, "no_wait");
-    json_object_set(options, "op", FIELD_JSON(request, armed_request, op));
+    if (FIELD_HAS(request, armed_request, op)) FIELD_SET(options, armed_request, op, FIELD(request, armed_request, op));
     json_object_set_new(faults, FIELD(request, any_request, cmd), options);
 }
 

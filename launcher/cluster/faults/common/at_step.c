@@ -4,8 +4,9 @@
 #include <string.h>
 
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 
-#define STORED_AS "at_step"
+#define STORED_AS FIELD_KEY(status_faults, at_step)
 
 /* --- requests --- */
 
@@ -50,8 +51,8 @@ const char *at_step_check(json_t *request)
 
 json_t *at_step_json(struct step_trap trap)
 {
-    return json_pack("{s:s, s:s, s:s, s:b}", "at", recovery_step_name(trap.step), "fault", step_fault_name(trap.fault),
-                     "as", recovery_side_name(trap.side), "after_vote", trap.after_vote);
+    return OBJECT(status_at_step, (at, recovery_step_name(trap.step)), (fault, step_fault_name(trap.fault)),
+                  (as, recovery_side_name(trap.side)), (after_vote, trap.after_vote));
 }
 
 struct step_trap at_step_of(const json_t *fields)
@@ -99,8 +100,7 @@ static void describe(json_t *lines, const json_t *faults)
     if (trap.side == SIDE_LEARNER) bytes_printf(&b, " if it is the first follower to reach this step");
     fault_line_take(lines, "at-step", &b);
     fault_brief(lines, "%s at %s", step_fault_name(trap.fault), recovery_step_name(trap.step));
-    json_object_set_new(json_array_get(lines, json_array_size(lines) - 1), "verb",
-                        json_string(step_fault_verb(trap.fault)));
+    FIELD_SET(json_array_get(lines, json_array_size(lines) - 1), status_broken, verb, step_fault_verb(trap.fault));
 }
 
 const struct fault fault_at_step = {.verb = {.name = "at-step", .examples = ""},

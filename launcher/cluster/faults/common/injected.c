@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 
 static void replace(json_t **old, json_t *new)
 {
@@ -55,14 +57,14 @@ static void put(const struct fault *f, json_t *message, const json_t *faults)
         return;
     }
     json_t *options = json_object_get(faults, f->verb.name);
-    json_object_set_new(message, "on", json_boolean(options));
+    FIELD_SET(message, control_message, on, options != NULL);
     json_object_update(message, options);
 }
 
 /* Returns the message for a server with these faults; NULL: none. */
 static json_t *message_for(const struct fault *f, const json_t *faults)
 {
-    json_t *message = json_pack("{s:s}", "cmd", message_of(f));
+    json_t *message = OBJECT(control_message, (cmd, message_of(f)));
     for (size_t i = 0; fault_list[i]; i++)
         if (fault_lasts(fault_list[i]) && strcmp(message_of(fault_list[i]), message_of(f)) == 0)
             put(fault_list[i], message, faults);
@@ -120,11 +122,11 @@ static void add_lines(json_t *report, const struct fault *f, json_t *lines, json
     json_t *line;
     json_array_foreach(lines, i, line)
     {
-        const json_t *verb = json_object_get(line, "verb");
-        json_t *at = json_object_get(line, "servers");
-        json_array_append_new(report, json_pack("{s:s, s:s, s:O, s:s}", "cause", field_string(line, "cause"), "verb",
-                                                verb ? json_string_value(verb) : f->verb.name, "servers",
-                                                at ? at : servers, "what", field_string(line, "what")));
+        const char *verb = FIELD_OR(line, status_broken, verb, f->verb.name);
+        json_t *at = FIELD(line, status_broken, servers);
+        json_array_append_new(report, OBJECT(status_broken, (cause, FIELD(line, status_broken, cause)), (verb, verb),
+                                             (servers, json_incref(at ? at : servers)),
+                                             (what, FIELD(line, status_broken, what))));
     }
     json_decref(lines);
     json_decref(servers);

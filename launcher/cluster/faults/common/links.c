@@ -6,6 +6,7 @@
 #include "base/share.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 struct client_pace client_pace_of(const json_t *options)
 {
@@ -109,8 +110,8 @@ void links_status(const struct links *l, size_t self, const int *ids, json_t *fa
         if (ids[i] && links_cut(l, i, self)) json_array_append_new(in, json_integer(ids[i]));
         if (ids[i] && links_cut(l, self, i)) json_array_append_new(out, json_integer(ids[i]));
     }
-    if (json_array_size(in)) json_object_set(faults, "cut_in", in);
-    if (json_array_size(out)) json_object_set(faults, "cut_out", out);
+    if (json_array_size(in)) FIELD_SET(faults, status_faults, cut_in, json_incref(in));
+    if (json_array_size(out)) FIELD_SET(faults, status_faults, cut_out, json_incref(out));
     json_decref(in);
     json_decref(out);
 }

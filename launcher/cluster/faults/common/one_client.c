@@ -8,6 +8,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static int count_names(const json_t *request)
@@ -43,10 +44,17 @@ static json_t *chosen_of(const json_t *request)
     const char *session = FIELD_TEXT(request, clients_request, session),
                *owner = FIELD(request, clients_request, owner);
     if (chosen) return json_copy(chosen);
-    return json_pack("{s:o}", "client",
-                     *session ? json_sprintf("session %s", session)
-                     : *owner ? json_sprintf("the owner of %s", owner)
-                              : json_sprintf("process %" PRId64, FIELD(request, clients_request, pid)));
+
+    struct bytes client = {0};
+    if (*session)
+        bytes_printf(&client, "session %s", session);
+    else if (*owner)
+        bytes_printf(&client, "the owner of %s", owner);
+    else
+        bytes_printf(&client, "process %" PRId64, FIELD(request, clients_request, pid));
+    chosen = OBJECT(status_client, (client, bytes_text(&client)));
+    bytes_free(&client);
+    return chosen;
 }
 
 void one_client_put(struct bytes *b, const json_t *request, const char *who)

@@ -20,10 +20,11 @@
 #include "launcher/testing/scenario/scenario.h"
 #include "os/clock.h"
 
-/* The fields of a trial in the output of --json, for FIELD(). */
+/* The fields of a trial in the output of --json. */
 struct trial_object {
-    const char *cell, *result, *violation, *text, *detail, *again, *kept;
-    int64_t took_us;
+    const char *fact, *cell, *kind, *result, *violation, *text, *detail, *again, *kept;
+    int64_t acknowledged, took_us;
+    json_t *faults;
 };
 
 static const struct {
@@ -67,10 +68,16 @@ static void put_finding(struct bytes *b, const struct cell *c, const struct tria
     bytes_printf(b, "%s", t->problem.text);
 }
 
+/* An element of `faults` in a trial. */
+struct trap_object {
+    const char *role, *step, *fault;
+    int64_t server;
+};
+
 static json_t *trap_json(const char *role, struct step_trap trap, int victim)
 {
-    return json_pack("{s:s, s:s, s:s, s:o}", "role", role, "step", recovery_step_name(trap.step), "fault",
-                     step_fault_name(trap.fault), "server", victim ? json_integer(victim) : json_null());
+    return OBJECT(trap_object, (role, role), (step, recovery_step_name(trap.step)),
+                  (fault, step_fault_name(trap.fault)), (server, NULL_UNLESS(victim, victim)));
 }
 
 json_t *trial_json(const struct cell *c, const struct trial *t, int64_t took_us, const char *kept)
@@ -83,12 +90,11 @@ json_t *trial_json(const struct cell *c, const struct trial *t, int64_t took_us,
     cell_put_name(&name, c);
     if (failed) put_finding(&text, c, t);
     if (t->result == TRIAL_NOT_REACHED) bytes_printf(&text, "%s", t->missed);
-    json_t *all =
-        json_pack("{s:s, s:s, s:s, s:o, s:s, s:s?, s:o, s:o, s:I, s:I, s:o*}", "fact", "recovery-cell", "cell",
-                  bytes_text(&name), "kind", kind_name(c->kind), "faults", faults, "result", results[t->result].name,
-                  "violation", failed ? violation_name(t->problem.kind) : NULL, "text", word_json(bytes_text(&text)),
-                  "detail", word_json(failed ? t->problem.detail : ""), "acknowledged", (json_int_t)t->acknowledged,
-                  "took_us", (json_int_t)took_us, "kept", kept ? word_json(kept) : NULL);
+    json_t *all = OBJECT(trial_object, (fact, "recovery-cell"), (cell, bytes_text(&name)), (kind, kind_name(c->kind)),
+                         (faults, faults), (result, results[t->result].name),
+                         (violation, NULL_UNLESS(failed, violation_name(t->problem.kind))), (text, bytes_text(&text)),
+                         (detail, failed ? t->problem.detail : ""), (acknowledged, t->acknowledged), (took_us, took_us),
+                         (kept, kept));
     bytes_free(&name);
     bytes_free(&text);
     return all;
@@ -101,8 +107,8 @@ static enum trial_result result_of(const json_t *cell)
     return r;
 }
 
-/* Returns the command line that tries one cell again; a new reference. */
-static json_t *again_json(const struct rig_options *o, const char *cell)
+/* Returns the command line that tries one cell again, which the caller frees. */
+static char *again_text(const struct rig_options *o, const char *cell)
 {
     struct bytes b = {0};
     char *sets = xasprintf("%.*s", SLICE_ARG(bytes_slice(&o->settings->sets))), *rest = sets;
@@ -114,10 +120,8 @@ static json_t *again_json(const struct rig_options *o, const char *cell)
         put_word(&b, line);
     }
     bytes_printf(&b, " --only '%s'", cell);
-    json_t *again = word_json(bytes_text(&b));
-    bytes_free(&b);
     free(sets);
-    return again;
+    return bytes_text(&b);
 }
 
 /* --- while the cells are tried --- */
@@ -197,7 +201,9 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
         json_decref(cell);
         return;
     }
-    json_object_set_new(cell, "again", again_json(&out->o->rig, FIELD(cell, trial_object, cell)));
+    char *again = again_text(&out->o->rig, FIELD(cell, trial_object, cell));
+    FIELD_SET(cell, trial_object, again, again);
+    free(again);
     out->cells[index] = cell;
     out->counts[result]++;
     out->n_done++;
@@ -354,15 +360,21 @@ static void print_summary(const struct recovery_output *out)
     talk_print(&b);
 }
 
+/* The last line of --json. */
+struct recovery_summary_line {
+    const char *fact, *engine;
+    int64_t servers, seed, passed, failed, not_reached, untried;
+    int64_t took_us;
+};
+
 static void print_summary_json(const struct recovery_output *out)
 {
     const struct recovery_options *o = out->o;
     json_t *all =
-        json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:I, s:I}", "fact", "recovery-summary", "engine",
-                  o->rig.engine ? o->rig.engine : "zkserver", "servers", o->rig.voters, "seed", (json_int_t)o->seed,
-                  "passed", (json_int_t)out->counts[TRIAL_PASSED], "failed", (json_int_t)out->counts[TRIAL_FAILED],
-                  "not_reached", (json_int_t)out->counts[TRIAL_NOT_REACHED], "untried",
-                  (json_int_t)(o->cells.n - out->n_done), "took_us", (json_int_t)(clock_us() - out->began_us));
+        OBJECT(recovery_summary_line, (fact, "recovery-summary"), (engine, o->rig.engine ? o->rig.engine : "zkserver"),
+               (servers, o->rig.voters), (seed, o->seed), (passed, out->counts[TRIAL_PASSED]),
+               (failed, out->counts[TRIAL_FAILED]), (not_reached, out->counts[TRIAL_NOT_REACHED]),
+               (untried, o->cells.n - out->n_done), (took_us, clock_us() - out->began_us));
     talk_json(all);
     json_decref(all);
 }
@@ -419,6 +431,11 @@ static json_t *verdict_json(const struct recovery_output *out, bool is_good, con
     return report_verdict_json(&v);
 }
 
+/* The field `recovery` in the data of a report. */
+struct page_recovery {
+    json_t *steps, *kinds, *cells;
+};
+
 static bool write_page(const struct recovery_output *out, bool is_good)
 {
     struct bytes b = {0}, counts = {0};
@@ -431,7 +448,7 @@ static bool write_page(const struct recovery_output *out, bool is_good)
     put_counts(&counts, out);
     char *title = xasprintf("Recovery of %s", out->o->rig.engine ? out->o->rig.engine : "zkserver");
     json_t *verdict = verdict_json(out, is_good, bytes_text(&counts));
-    json_t *recovery = json_pack("{s:o, s:o, s:o}", "steps", steps, "kinds", kinds, "cells", cells);
+    json_t *recovery = OBJECT(page_recovery, (steps, steps), (kinds, kinds), (cells, cells));
     report_page_put(&b, &(struct report){.name = title, .verdict = verdict, .recovery = recovery});
     json_decref(recovery);
     json_decref(verdict);

@@ -176,8 +176,8 @@ static json_t *request_of(const char *verb, const char *target, int id, int time
     char name[16];
     json_t *request = verb_request(verb_find(verb));
     snprintf(name, sizeof name, "%d", id);
-    json_object_set_new(request, "target", json_string(id ? name : target));
-    json_object_set_new(request, "timeout_ms", json_integer(timeout_ms));
+    FIELD_SET(request, target_request, target, id ? name : target);
+    FIELD_SET(request, target_request, timeout_ms, timeout_ms);
     return request;
 }
 
@@ -197,14 +197,14 @@ void rig_send(struct rig *r, const char *verb, int id)
 
 void rig_settle(struct rig *r)
 {
-    json_decref(ask(r, json_pack("{s:s}", "cmd", "status")));
+    json_decref(ask(r, OBJECT(any_request, (cmd, "status"))));
     take_events(r);
 }
 
 void rig_part(struct rig *r, int a, int b)
 {
     json_t *request = request_of("partition", "", 0, 1);
-    json_object_set_new(request, "groups", json_pack("[o, o]", json_sprintf("%d", a), json_sprintf("%d", b)));
+    FIELD_SET(request, partition_request, groups, json_pack("[o, o]", json_sprintf("%d", a), json_sprintf("%d", b)));
     json_decref(ask(r, request));
     rig_settle(r);
 }
@@ -244,8 +244,8 @@ char *rig_set_trap(struct rig *r, struct step_trap trap, int id)
 {
     const char *next = trap.side == SIDE_LEADER ? "next-leader" : "next-follower";
     json_t *request = request_of(step_fault_verb(trap.fault), next, id, (int)(r->patience_us / 1000));
-    json_object_set_new(request, "at", json_string(recovery_step_name(trap.step)));
-    if (trap.fault == STRIKE_POWER_LOSS) json_object_set_new(request, "power_loss", json_true());
+    FIELD_SET(request, kill_request, at, recovery_step_name(trap.step));
+    if (trap.fault == STRIKE_POWER_LOSS) FIELD_SET(request, kill_request, power_loss, true);
     json_decref(r->step);
     r->step = NULL;
     r->hurried = HURRIED_MOST;
@@ -333,8 +333,8 @@ bool rig_black_out(struct rig *r, int slow)
     int64_t slow_us = r->tick_us / 2;
     if (!r->o->has_jvm) {
         json_t *disk = request_of("disk", "all", slow, 1);
-        json_object_set_new(disk, "mode", json_string("slow"));
-        json_object_set_new(disk, "slow_us", json_integer(slow_us));
+        FIELD_SET(disk, disk_request, mode, "slow");
+        FIELD_SET(disk, disk_request, slow_us, slow_us);
         json_decref(ask(r, disk));
         rig_settle(r);
     }
@@ -354,7 +354,7 @@ bool rig_black_out(struct rig *r, int slow)
     if (!goes_on) return false;
 
     json_t *kill = request_of("kill", "all", 0, 1);
-    json_object_set_new(kill, "power_loss", json_boolean(!r->o->has_jvm));
+    FIELD_SET(kill, kill_request, power_loss, !r->o->has_jvm);
     json_decref(ask(r, kill));
     return rig_wait(r, all_are_down, 0);
 }
@@ -379,7 +379,7 @@ static bool watch(struct rig *r)
         free(why);
         return false;
     }
-    json_t *status = cluster_handle_send(&r->events, json_pack("{s:s}", "cmd", "watch"))
+    json_t *status = cluster_handle_send(&r->events, OBJECT(watch_request, (cmd, "watch")))
                          ? cluster_handle_next(&r->events, -1, &timed_out)
                          : NULL;
     const struct cluster_status cluster = cluster_status_of(status);

@@ -14,6 +14,7 @@
 #include "base/xalloc.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/system/capacity.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/torture/recovery/recovery_output.h"
 #include "launcher/tools/torture/recovery/recovery_trial.h"
@@ -43,7 +44,7 @@ static json_t *incidents_of(struct rig *r, const struct trial *t)
     struct events_log log;
     struct incidents in;
     char *why = NULL, *path = cluster_path(&r->ensemble.cluster, EVENTS_PATH);
-    json_decref(cluster_handle_request(&r->ensemble, json_pack("{s:s}", "cmd", "flush"), NULL));
+    json_decref(cluster_handle_request(&r->ensemble, OBJECT(flush_request, (cmd, "flush")), NULL));
     if (events_read(&log, path, false, 0, &why)) {
         incidents_find(&in, &log);
         for (const struct incident *i = in.all; i < in.all + in.n; i++) {
@@ -58,6 +59,11 @@ static json_t *incidents_of(struct rig *r, const struct trial *t)
     free(path);
     return all;
 }
+
+/* The field that a trial has only in a report. */
+struct trial_incidents {
+    json_t *incidents;
+};
 
 /* Returns the result of a cell, a new reference; NULL if the ensemble does not start. */
 static json_t *try_cell(struct rig *r, const struct recovery_options *o, const struct cell *c)
@@ -75,7 +81,7 @@ static json_t *try_cell(struct rig *r, const struct recovery_options *o, const s
     }
     bool keeps = o->keep && t.result == TRIAL_FAILED;
     json_t *result = trial_json(c, &t, clock_us() - began_us, keeps ? r->ensemble.cluster.dir : NULL);
-    if (o->html && t.result != TRIAL_UNTRIED) json_object_set_new(result, "incidents", incidents_of(r, &t));
+    if (o->html && t.result != TRIAL_UNTRIED) FIELD_SET(result, trial_incidents, incidents, incidents_of(r, &t));
     if (is_alone || t.result == TRIAL_FAILED) rig_close(r, keeps);
     trial_free(&t);
     return result;

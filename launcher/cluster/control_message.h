@@ -1,0 +1,39 @@
+/* The fields of the control messages that several files write or read (launcher/terminal/fields.h). server/faults
+ * describes each message. A message with only one writer is declared beside that writer. */
+#ifndef LAUNCHER_CONTROL_MESSAGE_H
+#define LAUNCHER_CONTROL_MESSAGE_H
+
+#include "launcher/terminal/fields.h"
+
+struct control_message {
+    const char *cmd;
+    int64_t id; /* the answer repeats it */
+    bool on;    /* for a message that switches something on or off */
+
+    /* certificate */
+    const char *file;
+    bool quorum;
+
+    /* clients */
+    bool refuse, cut, drop;
+    int64_t cut_share, drop_share;
+    json_t *blocked, *slowed;
+
+    /* clock */
+    int64_t shift_ms;
+
+    /* die */
+    const char *at;
+    bool power_loss;
+
+    /* expire, owner */
+    struct hex session;
+    const char *owner; /* a path, in hexadecimal */
+    bool all;
+
+    /* reconfig */
+    const char *members;
+    int64_t version;
+};
+
+#endif
