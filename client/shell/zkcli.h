@@ -145,6 +145,7 @@ int print_error(struct shell *sh, int status, const char *error, const char *for
 void json_field(struct shell *sh, const char *key, struct json_t *value);
 void json_text(struct shell *sh, const char *key, struct slice text);
 void json_number(struct shell *sh, const char *key, int64_t value);
+void json_flag(struct shell *sh, const char *key, bool value);
 /* Returns a JSON string. Invalid UTF-8 becomes U+FFFD. */
 struct json_t *json_text_of(struct slice text);
 /* Returns the value as one line for standard output, which the caller frees. */

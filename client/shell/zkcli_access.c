@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 #include "wire/acl_text.h"
 #include "wire/user_digest.h"
 
@@ -27,7 +28,7 @@ static void acl_print(struct shell *sh, struct vector acl)
         json_array_append_new(list, o);
     }
     say(sh, "%.*s", SLICE_ARG(bytes_slice(&text)));
-    json_field(sh, "acl", list);
+    RESULT_SET(sh, acl, list);
     bytes_free(&text);
     bytes_free(&perms);
 }
@@ -35,7 +36,7 @@ static void acl_print(struct shell *sh, struct vector acl)
 int cmd_getacl(struct shell *sh, const struct args *a)
 {
     if (!path_check(sh, a->words[0], false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(a->words[0]));
+    RESULT_SET(sh, path, slice_str(a->words[0]));
     struct zk_answer answer = {0};
     zk_get_acl(sh->zk, a->words[0], zk_answer_take, &answer);
     int status = shell_await(sh, &answer, a->words[0]);
@@ -72,7 +73,7 @@ static int set_tree(struct shell *sh, const char *path, struct vector acl, int32
         else
             status = shell_report(sh, err, p.paths[i]);
     }
-    json_number(sh, "changed", changed);
+    RESULT_SET(sh, changed, changed);
     zk_walk_free(&p);
     return status;
 }
@@ -92,7 +93,7 @@ int cmd_setacl(struct shell *sh, const struct args *a)
     if (wrong) {
         print_error(sh, STATUS_FAILED, "INVALIDACL", "%s", wrong);
     } else if (path_check(sh, path, false)) {
-        json_text(sh, "path", slice_str(path));
+        RESULT_SET(sh, path, slice_str(path));
         struct zk_stat stat;
         if (a->flag['R']) {
             status = set_tree(sh, path, acl, version);
@@ -108,7 +109,7 @@ int cmd_setacl(struct shell *sh, const struct args *a)
 
 int cmd_addauth(struct shell *sh, const struct args *a)
 {
-    json_text(sh, "scheme", slice_str(a->words[0]));
+    RESULT_SET(sh, scheme, slice_str(a->words[0]));
     struct zk_answer answer = {0};
     zk_auth(sh->zk, a->words[0], a->words[1] ? slice_str(a->words[1]) : SLICE_NULL, zk_answer_take, &answer);
     int status = shell_await(sh, &answer, a->words[0]);
@@ -129,7 +130,7 @@ int cmd_digest(struct shell *sh, const struct args *a)
                              algorithm ? algorithm : "SHA1", USER_DIGEST_ALGORITHMS);
     if (status == STATUS_OK) {
         say(sh, "%.*s\n", SLICE_ARG(bytes_slice(&id)));
-        json_text(sh, "id", bytes_slice(&id));
+        RESULT_SET(sh, id, bytes_slice(&id));
     }
     bytes_free(&id);
     return status;
@@ -149,7 +150,7 @@ static void identities_print(struct shell *sh, struct vector identities)
         json_object_set_new(o, "id", json_text_of(who.id));
         json_array_append_new(list, o);
     }
-    json_field(sh, "identities", list);
+    RESULT_SET(sh, identities, list);
 }
 
 int cmd_whoami(struct shell *sh, const struct args *a)

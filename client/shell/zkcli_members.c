@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 #include "os/files/text.h"
 #include "wire/membership.h"
 
@@ -51,8 +52,8 @@ int cmd_config(struct shell *sh, const struct args *a)
             say(sh, "%s\n", list);
         else
             say(sh, "%.*s\n", SLICE_ARG(answer.reply.data));
-        json_text(sh, "config", answer.reply.data);
-        json_text(sh, "clients", slice_str(strchr(clients, ' ') + 1));
+        RESULT_SET(sh, config, answer.reply.data);
+        RESULT_SET(sh, clients, slice_str(strchr(clients, ' ') + 1));
         print_stat(sh, &answer.reply.stat, a->flag['s']);
         free(list);
         free(clients);
@@ -146,7 +147,7 @@ int cmd_reconfig(struct shell *sh, const struct args *a)
     status = shell_report(sh, err, "");
     if (status == STATUS_OK) {
         say(sh, "Committed new configuration:\n%.*s\n", SLICE_ARG(answer.reply.data));
-        json_text(sh, "config", answer.reply.data);
+        RESULT_SET(sh, config, answer.reply.data);
         print_stat(sh, &answer.reply.stat, a->flag['s']);
     }
     zk_answer_free(&answer);

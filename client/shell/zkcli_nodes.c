@@ -8,18 +8,19 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 #include "wire/acl_text.h"
 
 static int ls_one(struct shell *sh, const char *path, bool watch, bool stat)
 {
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_children(sh->zk, path, shell_watcher(sh, watch), zk_answer_take, &answer);
     int status = shell_await(sh, &answer, path);
     if (status == STATUS_OK) {
         size_t count;
         char **names = names_of(answer.reply.names, true, &count);
-        print_names(sh, "children", names, count);
+        print_names(sh, FIELD_KEY(shell_result, children), names, count);
         print_stat(sh, &answer.reply.stat, stat);
         names_free(names, count);
     }
@@ -53,7 +54,7 @@ static int ls_below(struct shell *sh, const char *path, bool watch, json_t *list
 /* Reads the root of the subtree first, like Apache's shell: without read permission for it, nothing is listed. */
 static int ls_tree(struct shell *sh, const char *path, bool watch)
 {
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer there = {0};
     zk_get(sh->zk, path, shell_watcher(sh, watch), zk_answer_take, &there);
     int status = shell_await(sh, &there, path);
@@ -63,7 +64,7 @@ static int ls_tree(struct shell *sh, const char *path, bool watch)
     say(sh, "%s\n", path);
     json_array_append_new(list, json_text_of(slice_str(path)));
     status = ls_below(sh, path, watch, list);
-    json_field(sh, "paths", list);
+    RESULT_SET(sh, paths, list);
     return status;
 }
 
@@ -95,7 +96,7 @@ int cmd_get(struct shell *sh, const struct args *a)
     const char *path = a->words[0];
     bool watch = watch_requested(sh, a, "get [-s] [-w] path");
     if (!path_check(sh, path, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_get(sh->zk, path, shell_watcher(sh, watch), zk_answer_take, &answer);
     int status = shell_await(sh, &answer, path);
@@ -128,7 +129,7 @@ int cmd_set(struct shell *sh, const struct args *a)
     struct slice data;
     if (!data_take(sh, a, a->words[1], &held, &data)) return STATUS_FAILED;
     if (a->flag['b'] && !data_decode(sh, &held, &data)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_set(sh->zk, path, data, version, zk_answer_take, &answer);
     int status = shell_await(sh, &answer, path);
@@ -194,11 +195,11 @@ int cmd_create(struct shell *sh, const struct args *a)
             print_note(sh, "a TTL needs extendedTypesEnabled=true in the configuration of all servers");
         status = shell_report(sh, err, path);
         if (status == STATUS_OK) {
-            json_text(sh, "path", answer.reply.path);
+            RESULT_SET(sh, path, answer.reply.path);
             print_stat(sh, &answer.reply.stat, false);
             if (!sh->json) print_note(sh, "Created %.*s", SLICE_ARG(answer.reply.path));
         } else {
-            json_text(sh, "path", slice_str(path));
+            RESULT_SET(sh, path, slice_str(path));
         }
         zk_answer_free(&answer);
     }
@@ -216,7 +217,7 @@ int cmd_delete(struct shell *sh, const struct args *a)
         print_note(sh, "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.");
     if (a->count > 1 && !number_take(sh, a->words[1], INT32_MIN, INT32_MAX, &second)) return STATUS_FAILED;
     if (!version_take(sh, a, &version) || !path_check(sh, path, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_delete(sh->zk, path, a->flag['v'] ? version : (int32_t)second, zk_answer_take, &answer);
     int status = shell_await(sh, &answer, path);
@@ -229,7 +230,7 @@ int cmd_stat(struct shell *sh, const struct args *a)
     const char *path = a->words[0];
     bool watch = watch_requested(sh, a, "stat [-w] path");
     if (!path_check(sh, path, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_exists(sh->zk, path, shell_watcher(sh, watch), zk_answer_take, &answer);
     int status = shell_await(sh, &answer, path);
@@ -242,7 +243,7 @@ int cmd_sync(struct shell *sh, const struct args *a)
 {
     const char *path = a->words[0];
     if (!path_check(sh, path, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_sync(sh->zk, path, zk_answer_take, &answer);
     int32_t err = shell_answer(sh, &answer);
@@ -257,13 +258,13 @@ int cmd_all_children_number(struct shell *sh, const struct args *a)
 {
     const char *path = a->words[0];
     if (!path_check(sh, path, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_answer answer = {0};
     zk_all_children_number(sh->zk, path, zk_answer_take, &answer);
     int status = shell_await(sh, &answer, path);
     if (status == STATUS_OK) {
         say(sh, "%" PRId32 "\n", answer.reply.number);
-        json_number(sh, "number", answer.reply.number);
+        RESULT_SET(sh, number, answer.reply.number);
     }
     zk_answer_free(&answer);
     return status;
@@ -273,7 +274,7 @@ int cmd_ephemerals(struct shell *sh, const struct args *a)
 {
     const char *prefix = a->words[0] ? a->words[0] : "/";
     if (!path_check(sh, prefix, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(prefix));
+    RESULT_SET(sh, path, slice_str(prefix));
     struct zk_answer answer = {0};
     zk_ephemerals(sh->zk, prefix, zk_answer_take, &answer);
     int status = shell_await(sh, &answer, prefix);
@@ -285,7 +286,7 @@ int cmd_ephemerals(struct shell *sh, const struct args *a)
             names[i] = xasprintf("%.*s", SLICE_ARG(zk_path_strip(sh->zk, slice_str(whole))));
             free(whole);
         }
-        print_names(sh, "ephemerals", names, count);
+        print_names(sh, FIELD_KEY(shell_result, ephemerals), names, count);
         names_free(names, count);
     }
     zk_answer_free(&answer);

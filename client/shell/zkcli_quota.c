@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 
 #define QUOTA_ROOT  "/zookeeper/quota"
 #define LIMITS_NAME "zookeeper_limits"
@@ -118,7 +119,7 @@ static int quota_allowed(struct shell *sh, const char *path)
     int32_t err = shell_answer(sh, &answer);
     zk_answer_free(&answer);
     if (err == ZK_NO_NODE) {
-        json_number(sh, "code", err);
+        RESULT_SET(sh, code, err);
         return print_error(sh, STATUS_FAILED, zk_error_name(err), "%s does not exist.", path);
     }
     int status = shell_report(sh, err, path);
@@ -238,7 +239,7 @@ static int quota_set(struct shell *sh, const char *path, const struct quota_valu
         status = shell_report(sh, znode_set(sh, limits, text), limits);
         free(text);
     }
-    if (status == STATUS_OK) track_json(sh, "quota", &limit, true);
+    if (status == STATUS_OK) track_json(sh, FIELD_KEY(shell_result, quota), &limit, true);
     free(limits);
     free(stats);
     return status;
@@ -252,7 +253,7 @@ int cmd_setquota(struct shell *sh, const struct args *a)
         return print_error(sh, STATUS_FAILED, "BADPATH", "cannot set a quota under the path: %s", QUOTA_ROOT);
     if (!limit_take(sh, a, &t) || !path_check(sh, path, false)) return STATUS_FAILED;
     if (strcmp(path, "/") == 0) return print_error(sh, STATUS_FAILED, "BADPATH", "the root cannot have a quota");
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     int status = quota_allowed(sh, path);
     return status == STATUS_OK ? quota_set(sh, path, &t) : status;
 }
@@ -262,7 +263,7 @@ int cmd_listquota(struct shell *sh, const struct args *a)
     const char *path = a->words[0];
     char *limits = xasprintf("%s%s/%s", QUOTA_ROOT, path, LIMITS_NAME);
     char *stats = xasprintf("%s%s/%s", QUOTA_ROOT, path, STATS_NAME);
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     if (!sh->json) print_note(sh, "absolute path is %s", limits);
     int status = STATUS_FAILED;
     struct quota_values t;
@@ -271,14 +272,14 @@ int cmd_listquota(struct shell *sh, const struct args *a)
         if ((err = track_read(sh, limits, &t)) == ZK_OK) {
             char *text = track_text(&t);
             say(sh, "Output quota for %s %s\n", path, text);
-            track_json(sh, "quota", &t, true);
+            track_json(sh, FIELD_KEY(shell_result, quota), &t, true);
             free(text);
             err = track_read(sh, stats, &t);
         }
         if (err == ZK_OK) {
             char *text = track_text(&t);
             say(sh, "Output stat for %s %s\n", path, text);
-            track_json(sh, "usage", &t, false);
+            track_json(sh, FIELD_KEY(shell_result, usage), &t, false);
             free(text);
         }
         if (err == ZK_NO_NODE)
@@ -340,7 +341,7 @@ int cmd_delquota(struct shell *sh, const struct args *a)
 {
     const char *path = a->words[0];
     char *limits = xasprintf("%s%s/%s", QUOTA_ROOT, path, LIMITS_NAME);
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     int status = STATUS_FAILED;
     struct quota_values t;
     if (path_check(sh, limits, false)) {

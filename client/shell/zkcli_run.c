@@ -10,6 +10,7 @@
 #include "client/hosts.h"
 #include "client/shell/terminal.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 
 enum { CLOSE_WAIT = 2000, COMMANDS_MOST = 64 };
 
@@ -19,7 +20,7 @@ static json_t *result_begin(struct shell *sh, struct slice name)
     json_t *outer = sh->result;
     if (!sh->json) return NULL;
     sh->result = json_object();
-    json_field(sh, "command", json_text_of(name));
+    RESULT_SET(sh, command, name);
     return outer;
 }
 
@@ -29,7 +30,7 @@ static void result_end(struct shell *sh, json_t *outer)
     if (!sh->json) return;
     bool redone = json_object_get(sh->result, "redone") != NULL; /* the repeated command has printed its own result */
     if (!redone) {
-        json_number(sh, "status", sh->status);
+        RESULT_SET(sh, status, sh->status);
         char *text = json_line(sh->result);
         printf("%s\n", text);
         fflush(stdout);
@@ -126,7 +127,7 @@ void shell_usage(struct shell *sh)
             if (c->flags & COMMAND_OLD) continue;
             json_array_append_new(list, json_pack("{s:s, s:s}", "name", c->name, "usage", c->usage));
         }
-        json_field(sh, "commands", list);
+        RESULT_SET(sh, commands, list);
         return;
     }
     fflush(stdout);

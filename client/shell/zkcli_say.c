@@ -14,6 +14,7 @@
 #include "client/hosts.h"
 #include "client/shell/terminal.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 
 void say(struct shell *sh, const char *format, ...)
 {
@@ -31,8 +32,8 @@ void print_note(struct shell *sh, const char *format, ...)
     char *text = xvasprintf(format, ap);
     va_end(ap);
     if (sh->json && sh->result) {
-        json_t *notes = json_object_get(sh->result, "notes");
-        if (!notes) json_object_set_new(sh->result, "notes", notes = json_array());
+        json_t *notes = json_object_get(sh->result, FIELD_KEY(shell_result, notes));
+        if (!notes) json_object_set_new(sh->result, FIELD_KEY(shell_result, notes), notes = json_array());
         json_array_append_new(notes, json_text_of(slice_str(text)));
     } else {
         fflush(stdout);
@@ -44,8 +45,8 @@ void print_note(struct shell *sh, const char *format, ...)
 static bool error_fields(struct shell *sh, const char *error, const char *text)
 {
     if (!sh->json || !sh->result) return false;
-    json_field(sh, "error", json_string(error));
-    json_text(sh, "message", slice_of(text, strlen(text) - (*text && text[strlen(text) - 1] == '\n')));
+    RESULT_SET(sh, error, slice_str(error));
+    RESULT_SET(sh, message, slice_of(text, strlen(text) - (*text && text[strlen(text) - 1] == '\n')));
     return true;
 }
 
@@ -86,6 +87,11 @@ void json_text(struct shell *sh, const char *key, struct slice text)
 void json_number(struct shell *sh, const char *key, int64_t value)
 {
     if (sh->json) json_field(sh, key, json_integer(value));
+}
+
+void json_flag(struct shell *sh, const char *key, bool value)
+{
+    json_field(sh, key, json_boolean(value));
 }
 
 json_t *json_text_of(struct slice text)
@@ -138,7 +144,7 @@ static json_t *json_stat(const struct zk_stat *s)
 
 void print_stat(struct shell *sh, const struct zk_stat *s, bool plain)
 {
-    if (sh->json) json_field(sh, "stat", json_stat(s));
+    if (sh->json) RESULT_SET(sh, stat, json_stat(s));
     if (!plain) return;
     say(sh, "cZxid = 0x%" PRIx64 "\n", (uint64_t)s->czxid);
     print_date(sh, "ctime", s->ctime);
@@ -163,12 +169,12 @@ void print_data(struct shell *sh, struct slice data)
     }
     json_t *text = slice_is_null(data) ? json_null() : json_stringn((const char *)data.p, (size_t)data.len);
     if (text) {
-        json_field(sh, "data", text);
+        RESULT_SET(sh, data, text);
         return;
     }
     struct bytes b = {0};
     base64_put(&b, data);
-    json_text(sh, "data_base64", bytes_slice(&b));
+    RESULT_SET(sh, data_base64, bytes_slice(&b));
     bytes_free(&b);
 }
 
@@ -176,7 +182,7 @@ void print_base64(struct shell *sh, struct slice data)
 {
     struct bytes b = {0};
     base64_put(&b, data);
-    json_text(sh, "data_base64", bytes_slice(&b));
+    RESULT_SET(sh, data_base64, bytes_slice(&b));
     say(sh, "%.*s\n", SLICE_ARG(bytes_slice(&b)));
     bytes_free(&b);
 }

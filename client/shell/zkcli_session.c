@@ -9,6 +9,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 
 enum { HISTORY_SHOWN = 11 };
 
@@ -21,8 +22,8 @@ int cmd_addwatch(struct shell *sh, const struct args *a)
         return print_error(sh, STATUS_FAILED, "USAGE", "%s %s", c->name, c->usage);
     }
     if (!path_check(sh, a->words[0], false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(a->words[0]));
-    json_text(sh, "mode", slice_str(recursive ? "PERSISTENT_RECURSIVE" : "PERSISTENT"));
+    RESULT_SET(sh, path, slice_str(a->words[0]));
+    RESULT_SET(sh, mode, slice_str(recursive ? "PERSISTENT_RECURSIVE" : "PERSISTENT"));
     struct zk_answer answer = {0};
     zk_add_watch(sh->zk, a->words[0], recursive, shell_watcher(sh, true), zk_answer_take, &answer);
     int status = shell_await(sh, &answer, a->words[0]);
@@ -33,7 +34,7 @@ int cmd_addwatch(struct shell *sh, const struct args *a)
 int cmd_removewatches(struct shell *sh, const struct args *a)
 {
     if (!path_check(sh, a->words[0], false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(a->words[0]));
+    RESULT_SET(sh, path, slice_str(a->words[0]));
     int32_t type = a->flag['c'] ? 1 : a->flag['d'] ? 2 : a->flag['a'] ? 3 : a->flag['p'] ? 4 : a->flag['r'] ? 5 : 3;
     struct zk_answer answer = {0};
     zk_remove_watches(sh->zk, a->words[0], type, a->flag['l'], zk_answer_take, &answer);
@@ -48,7 +49,7 @@ int cmd_printwatches(struct shell *sh, const struct args *a)
         say(sh, "printwatches is %s\n", sh->print_watches ? "on" : "off");
     else
         sh->print_watches = strcmp(a->words[0], "on") == 0;
-    json_field(sh, "printwatches", json_boolean(sh->print_watches));
+    RESULT_SET(sh, printwatches, sh->print_watches);
     return STATUS_OK;
 }
 
@@ -59,7 +60,7 @@ int cmd_connect(struct shell *sh, const struct args *a)
         free(sh->hosts);
         sh->hosts = xstrdup(a->words[0]);
     }
-    json_text(sh, "hosts", slice_str(sh->hosts));
+    RESULT_SET(sh, hosts, slice_str(sh->hosts));
     return shell_connect(sh) ? STATUS_OK : STATUS_FAILED;
 }
 
@@ -89,7 +90,7 @@ int cmd_history(struct shell *sh, const struct args *a)
         json_object_set_new(o, "line", json_text_of(slice_str(sh->history[i])));
         json_array_append_new(lines, o);
     }
-    json_field(sh, "lines", lines);
+    RESULT_SET(sh, lines, lines);
     return STATUS_OK;
 }
 
@@ -110,7 +111,7 @@ int cmd_redo(struct shell *sh, const struct args *a)
         free(*last);
         *last = xstrdup(sh->history[n]);
         status = shell_run(sh, w.list);
-        json_field(sh, "redone", json_true());
+        RESULT_SET(sh, redone, true);
     }
     words_free(&w);
     return status;
@@ -120,7 +121,7 @@ int cmd_shell_version(struct shell *sh, const struct args *a)
 {
     (void)a;
     say(sh, "ZooKeeper CLI version: %s (pseudo-cluster)\n", PACKAGE_VERSION);
-    json_text(sh, "version", slice_str(PACKAGE_VERSION));
+    RESULT_SET(sh, version, slice_str(PACKAGE_VERSION));
     return STATUS_OK;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 
 static int delete_batch(struct shell *sh, const struct zk_walk *p, size_t from, size_t count)
 {
@@ -34,7 +35,7 @@ static int delete_batch(struct shell *sh, const struct zk_walk *p, size_t from, 
 static int tree_delete(struct shell *sh, const char *path, size_t batch)
 {
     if (!path_check(sh, path, false)) return STATUS_FAILED;
-    json_text(sh, "path", slice_str(path));
+    RESULT_SET(sh, path, slice_str(path));
     struct zk_walk p = {0};
     int status = tree_list(sh, path, &p);
     size_t left = p.n;
@@ -43,7 +44,7 @@ static int tree_delete(struct shell *sh, const char *path, size_t batch)
         status = delete_batch(sh, &p, left - n, n);
         if (status == STATUS_OK) left -= n;
     }
-    json_number(sh, "deleted", (int64_t)(p.n - left));
+    RESULT_SET(sh, deleted, (int64_t)(p.n - left));
     zk_walk_free(&p);
     return status;
 }

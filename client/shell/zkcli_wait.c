@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/shell/zkcli.h"
+#include "client/shell/zkcli_result.h"
 #include "os/clock.h"
 
 static volatile sig_atomic_t seen;
@@ -124,7 +125,7 @@ int shell_report(struct shell *sh, int32_t err, const char *path)
     if (seen != 0)
         return print_error(sh, STATUS_SIGNAL + seen, "INTERRUPTED",
                            "interrupted; the request may or may not have been applied");
-    json_number(sh, "code", err);
+    RESULT_SET(sh, code, err);
     const char *error = zk_error_name(err);
     if (err == ZK_NOT_READONLY)
         print_note(sh, "the write was not applied: %s has no quorum and is read-only", zk_server(sh->zk));

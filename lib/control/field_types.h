@@ -7,6 +7,7 @@
  *   struct hex     a zxid or a session id, which is a number in C and a string such as "0x1f" in JSON
  *   bool           true or false
  *   const char *   a string
+ *   struct slice   a string or null, only for RESULT_SET() of zkcli
  *   json_t *       a list, an object or any other value
  *
  * The server writes fields with FIELD_PUT(). The launcher reads and writes them with launcher/terminal/fields.h. */
@@ -15,6 +16,8 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "base/bytes.h"
 
 struct json_t;
 struct hex {
@@ -33,7 +36,7 @@ struct hex {
 #define MEMBER_OF_LINK      const char *
 #define MEMBER_OF_WEAK      const char *
 
-enum { FITS_NUMBER = 1, FITS_FLAG = 2, FITS_TEXT = 4, FITS_JSON = 8 };
+enum { FITS_NUMBER = 1, FITS_FLAG = 2, FITS_TEXT = 4, FITS_SLICE = 8, FITS_JSON = 16 };
 
 /* clang-format off */
 
@@ -47,7 +50,7 @@ enum { FITS_NUMBER = 1, FITS_FLAG = 2, FITS_TEXT = 4, FITS_JSON = 8 };
     _Generic(value, bool: FITS_FLAG, int: FITS_FLAG | FITS_NUMBER, unsigned: FITS_NUMBER, struct hex: FITS_NUMBER,     \
              signed char: FITS_NUMBER, unsigned char: FITS_NUMBER, short: FITS_NUMBER, unsigned short: FITS_NUMBER,    \
              long: FITS_NUMBER, unsigned long: FITS_NUMBER, long long: FITS_NUMBER, unsigned long long: FITS_NUMBER,   \
-             char *: FITS_TEXT, const char *: FITS_TEXT, struct json_t *: FITS_JSON)
+             char *: FITS_TEXT, const char *: FITS_TEXT, struct slice: FITS_SLICE, struct json_t *: FITS_JSON)
 
 /* Returns the value. If the compiler reports an array of negative size here, the value has the wrong type for its field.
  * A function's parameter would not do, because C converts a pointer to a bool, and with a warning to a number. */

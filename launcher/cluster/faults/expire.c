@@ -12,7 +12,7 @@ static char *take(json_t *request, size_t n, char *const *words)
     bool owner = FIELD_JSON(request, expire_request, owner), all = FIELD(request, expire_request, all);
     if (n + owner + all != 1) return xstrdup("specify exactly one of these: SESSION, --owner PATH or --all");
     if (n == 0) return NULL;
-    return take_session_id(request, "session", words[0]);
+    return take_session_id(request, FIELD_KEY(expire_request, session), words[0]);
 }
 
 const struct fault fault_expire = {
