@@ -98,6 +98,9 @@ struct trace_event {
 /* A pointer or a fraction must not compile as a value, whatever the flags of the build are. */
 #pragma GCC diagnostic error "-Wint-conversion"
 #pragma GCC diagnostic error "-Wfloat-conversion"
+#ifdef __clang__
+#pragma GCC diagnostic error "-Wliteral-conversion"
+#endif
 
 const char *trace_name(enum trace_kind kind);
 /* Returns TRACE_KINDS if no event has this name. */

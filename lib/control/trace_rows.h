@@ -176,10 +176,10 @@ EVENT(TRACE_FAULT, "fault", 'd', SUPERVISOR,
       KEY(TEXT, verb) KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as)
       KEY(FLAG, fatal),
       "a fault was injected or removed. Starting a server or sending it a signal is reported by other events, such as "
-      "`started` and `killed`. If the field `at` is present, the fault is scheduled for a step of a write or of a "
+      "`started` and `killed`. With `at`, the fault is scheduled for a step of a write or of a "
       "recovery, and `at` names that step. For a step of a recovery, `as` is the role in which the server must reach "
-      "the step. `cut` lists the links that are cut, each as [from, to]. If the fault applies to only one client, "
-      "`sessions` lists the sessions of that client. `fatal` is true if the targets exit at their next write")
+      "the step. `cut` lists the links that are cut, each as [from, to]. For a fault of one client, "
+      "`sessions` lists its sessions. `fatal` is true if the targets exit at their next write")
 EVENT(TRACE_HIT, "hit", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, fault) KEY(TEXT, request),
       "a command such as `drop-reply` has affected a request or a watch event. `request` describes that request or "
       "event, for example `set /visits`")
@@ -197,7 +197,7 @@ EVENT(TRACE_CLUSTER, "cluster", 'd', INTERNAL, KEY(JSON, servers),
       "the status of the cluster for `watch`, with the fields of `status --json`")
 EVENT(TRACE_SLEPT, "slept", 'd', SUPERVISOR, KEY(NUMBER, lasted_us) KEY(NUMBER, missed_us) KEY(NUMBER, wall_us),
       "the machine slept or was paused, so timeouts may have expired. `missed_us` is the time for which the monotonic "
-      "clock did not advance")
+      "clock did not advance. For `wall_us`, see `clock-set`")
 EVENT(TRACE_CLOCK_SET, "clock-set", 'd', SUPERVISOR, KEY(NUMBER, by_us) KEY(NUMBER, wall_us),
       "the wall clock of the machine was set forward by `by_us`, and now shows `wall_us`")
 EVENT(TRACE_ATTACHED, "attached", 'd', POLL, KEY(TEXT, to),

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""The tables of docs/events.md match the rows of trace_rows.h, request_rows.h declares each field that a verb sends, and FIELD() rejects a wrong key.
+"""Checks the declared fields of events and requests.
+
+The tables of docs/events.md and the placeholders of sentence.c match the rows of trace_rows.h, request_rows.h declares each field that a
+verb sends, and the compiler rejects a wrong key or type.
 
 UPDATE=1 writes the tables anew, between the lines "NAME: generated" and "NAME: end".
 """
@@ -18,11 +21,11 @@ CC = shlex.split(os.environ.get("CC", "cc"))
 
 # The preprocessor turns the rows into Python.
 AS_PYTHON = """
-#define VALUE(type, name) #name,
-#define KEY(type, name) #name,
+#define VALUE(type, name) #name: #type,
+#define KEY(type, name) #name: #type,
 #define UNPRINTED(name)
-#define EVENT(kind, name, level, source, fields, meaning) (name, #source, [fields], meaning),
-#define REQUEST(tag, names, fields) (names, [fields]),
+#define EVENT(kind, name, level, source, fields, meaning) (#kind, name, #source, {fields}, meaning),
+#define REQUEST(tag, names, fields) (names, {fields}),
 [
 #include "%s"
 ]
@@ -49,8 +52,8 @@ def table(head: str, lines: list[tuple[str, str]]) -> str:
 
 def event_tables() -> dict[str, str]:
     by_source: dict[str, list[tuple[str, str]]] = {}
-    for name, source, fields, meaning in rows("lib/control/trace_rows.h"):
-        by_source.setdefault(source.lower(), []).append((name, f"{quoted(fields)} | {meaning}"))
+    for _, name, source, fields, meaning in rows("lib/control/trace_rows.h"):
+        by_source.setdefault(source.lower(), []).append((name, f"{quoted(list(fields))} | {meaning}"))
     del by_source["internal"]
     return {source: table("event | fields | meaning", lines) for source, lines in by_source.items()}
 
@@ -86,20 +89,65 @@ def check_page(name: str, tables: dict[str, str]) -> list[str]:
     return []
 
 
-def check_compiler() -> list[str]:
-    """A declared key must compile, and a key of another kind of event must not."""
+def placeholder_fits(placeholder: str, types: dict[str, str]) -> bool:
+    """{name#} needs a number, {name~} a number of microseconds, and {name} a field that is a string in JSON."""
+    parts = re.fullmatch(r"\{(\w+)([#~]?)\}", placeholder)
+    if not parts or parts[1] not in types:
+        return False
+    key, form = parts.groups()
+    if not form:
+        return types[key] not in ("NUMBER", "FLAG", "JSON")
+    return types[key] == "NUMBER" and (form == "#" or key.endswith("_us"))
 
-    def compiles(key: str) -> bool:
-        source = f'#include "launcher/terminal/fields.h"\nint64_t f(const json_t *e) {{ return FIELD(e, TRACE_VOTE, {key}); }}\n'
-        flags = subprocess.run(["pkg-config", "--cflags", "jansson"], check=False, capture_output=True, text=True).stdout.split()
-        command = [*CC, "-fsyntax-only", f"-I{TOP}", f"-I{TOP}/lib", *flags, "-x", "c", "-"]
+
+def check_sentences() -> list[str]:
+    """Each placeholder in the table of sentences names a field of its own kind of event, in the form for its type."""
+    inferred = {"inferred": "TEXT"}  # of struct inferred_event
+    types_of = {kind: {**fields, **inferred} if source == "LOG" else fields for kind, _, source, fields, _ in rows("lib/control/trace_rows.h")}
+    source = (TOP / "launcher/history/events/sentence.c").read_text(encoding="utf8")
+
+    used = []
+    for kind, row in re.findall(r"(?s)\[(TRACE_\w+)\] =(.*?)(?=\n +\[TRACE_|\n};)", source):
+        text = "".join(re.findall(r'"((?:\\.|[^"\\])*)"', row))
+        used += [(kind, placeholder) for placeholder in re.findall(r"\{[^{}]*\}?", text)]
+    if not used:
+        return ["sentence.c has no table with placeholders"]
+    return [f"sentence.c: {text} does not match the row of {kind}" for kind, text in used if not placeholder_fits(text, types_of[kind])]
+
+
+# A statement, the text for its %s that must compile, and those that must not.
+STATEMENTS = [
+    ("FIELD(e, TRACE_VOTE, %s)", "round", ["votes"]),
+    ("FIELD_SET(e, TRACE_VOTE, %s)", "round, 1", ["votes, 1", 'round, "1"', "round, 1.5", "round, (bool)1", 'zxid, "0x1"']),
+    ("FIELD_SET(e, status_server, pid, NULL_UNLESS(e, %s))", "1", ["e"]),
+    ('OBJECT(kill_request, (cmd, "kill"), (%s))', "power_loss, true", ["rolling, true", 'power_loss, "no"', "at, 0", "at, e"]),
+    ("OBJECT(result_line, (targets, %s))", "e", ['"1"']),
+    ("FIELD_PUT(NULL, TRACE_READY, %s)", "pid, 1", ["pids, 1", "client, 1"]),
+    ("TRACE_EVENT(0, TRACE_SNAPSHOT, %s)", ".zxid = 1", [".epoch = 1", '.zxid = "1"', ".zxid = 1.5"]),
+    ("RESULT_SET(NULL, %s)", "code, 1", ["codes, 1", "stat, 1"]),
+]
+HEADERS = ["base/text/json_writer.h", "client/shell/zkcli_result.h", "launcher/cluster/status_fields.h"]
+
+
+def check_compiler() -> list[str]:
+    """A wrong key or type must be an error without any flag for warnings."""
+    flags = subprocess.run(["pkg-config", "--cflags", "jansson", "libevent"], check=False, capture_output=True, text=True).stdout.split()
+    command = [*CC, "-std=gnu11", "-fsyntax-only", f"-I{TOP}", f"-I{TOP}/lib", *flags, "-x", "c", "-"]
+
+    def compiles(statement: str) -> bool:
+        source = "".join(f'#include "{header}"\n' for header in HEADERS) + f"void f(json_t *e) {{ {statement}; }}\n"
         return subprocess.run(command, input=source, check=False, capture_output=True, text=True).returncode == 0
 
-    return [] if compiles("round") and not compiles("votes") else ["FIELD() does not check its key"]
+    problems = []
+    for statement, right, wrong in STATEMENTS:
+        if not compiles(statement % right):
+            problems.append(f"{statement % right} does not compile")
+        problems += [f"{statement % text} compiles" for text in wrong if compiles(statement % text)]
+    return problems
 
 
 def main() -> int:
-    checks = [check_page("docs/events.md", event_tables()), check_requests(), check_compiler()]
+    checks = [check_page("docs/events.md", event_tables()), check_requests(), check_sentences(), check_compiler()]
     for problems in checks:
         for problem in problems:
             print(problem)
