@@ -447,6 +447,7 @@ struct planned_setting {
 
 static void add_setting(void *settings, struct slice line, const char *reason)
 {
+    if (!reason) return;
     json_t *text = json_stringn((const char *)line.p, (size_t)line.len);
     if (text) json_array_append_new(settings, OBJECT(planned_setting, (line, text), (reason, reason)));
 }
