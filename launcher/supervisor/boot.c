@@ -33,35 +33,90 @@ static int lock_startup(const struct cluster *cluster)
     return fd;
 }
 
-static int launch(const struct boot *b, struct control *control)
+/* Decides the engines and the number of servers. Returns 0, or an exit code after printing the error. */
+static int choose_servers(const struct boot *b, size_t *n)
 {
-    char *why = NULL, *zkserver = NULL;
-    struct topology *t = &b->cluster->topology;
-    char *release = NULL;
-    if (b->engine && !engine_parse(b->engine, &b->cluster->apaches, &release, &why)) return talk_fail(EXIT_USAGE, why);
-    size_t n = cluster_choose(b->cluster, b->n, b->engine != NULL);
+    struct cluster *cluster = b->cluster;
+    struct topology *topology = &cluster->topology;
+    char *why = NULL, *release = NULL;
+    if (b->engine && !engine_parse(b->engine, &cluster->apaches, &release, &why)) return talk_fail(EXIT_USAGE, why);
+
+    /* The release of --engine replaces the one of the last start. */
+    *n = cluster_choose(cluster, b->n, b->engine != NULL);
     if (b->engine) {
-        free(t->release);
-        t->release = release;
+        free(topology->release);
+        topology->release = release;
     }
-    if (!members_prepare(b->cluster, &why)) return talk_fail(EXIT_FAILED, why);
-    if (!(zkserver = program_zkserver(&why))) return talk_fail(EXIT_FAILED, why);
-    if (n - (size_t)b->cluster->topology.observers == 1 && n > 1 && !b->cluster->topology.n_members) {
-        free(zkserver);
-        return talk_fail(EXIT_USAGE, xasprintf("observers need at least two voters; for example: %s up 2 --observers 1",
-                                               b->cluster->call));
-    }
-    if (n > MEMBERS_MOST) {
-        free(zkserver);
-        return talk_fail(EXIT_USAGE, xasprintf("%zu servers are too many; the limit is %d", n, MEMBERS_MOST));
-    }
-    struct supervisor_options o = {
+    if (!members_prepare(cluster, &why)) return talk_fail(EXIT_FAILED, why);
+
+    /* A single voter runs standalone, so an observer could not connect to it. */
+    size_t voters = *n - (size_t)topology->observers;
+    bool observes_standalone = voters == 1 && topology->observers > 0 && !topology->n_members;
+    if (observes_standalone)
+        why = xasprintf("observers need at least two voters; for example: %s up 2 --observers 1", cluster->call);
+    else if (*n > MEMBERS_MOST)
+        why = xasprintf("%zu servers are too many; the limit is %d", *n, MEMBERS_MOST);
+    return why ? talk_fail(EXIT_USAGE, why) : 0;
+}
+
+/* Launches a supervisor, and waits for the end of its boot (ops_boot.c). The result is that of boot_cluster(). */
+static int launch(const struct boot *b, struct control *control, json_t **end)
+{
+    size_t n = 0;
+    int exit_code = choose_servers(b, &n);
+    if (exit_code) return exit_code;
+
+    char *why = NULL;
+    char *zkserver = program_zkserver(&why);
+    if (!zkserver) return talk_fail(EXIT_FAILED, why);
+
+    struct supervisor_options options = {
         .cluster = b->cluster, .n = n, .zkserver = zkserver, .ephemeral = b->ephemeral, .timeout_ms = b->timeout_ms};
-    int fd = supervisor_launch(&o, &why);
+    int fd = supervisor_launch(&options, &why);
     free(zkserver);
     if (fd < 0) return talk_fail(EXIT_FAILED, why);
+
+    /* The supervisor stops its servers if this connection closes during the boot. */
     control_take_socket(control, fd);
-    return 0;
+    interrupt_report(xstrdup("interrupted; the servers that had already started were stopped"));
+    *end = control_await(control, NULL);
+    interrupt_release();
+    if (*end) return 0;
+
+    control_close(control);
+    return talk_end(NULL);
+}
+
+/* Sends `up` to a running supervisor (ops_up.c). Returns its last line, or NULL if the connection was closed. */
+static json_t *request_up(const struct boot *b, struct control *control)
+{
+    const struct topology *topology = &b->cluster->topology;
+    json_t *request =
+        OBJECT(up_request, (cmd, "up"), (n, (int64_t)b->n), (timeout_ms, b->timeout_ms), (engine, b->engine != NULL),
+               (topology, topology->said), (options, topology_options_json(topology)));
+
+    interrupt_report(
+        xasprintf("interrupted; servers continue to start; check their state: %s status", b->cluster->call));
+    json_t *end = control_run(control, request, NULL);
+    interrupt_release();
+    return end;
+}
+
+static int reach_or_launch(const struct boot *b, struct control *control, json_t **end)
+{
+    char *why = NULL;
+    int exit_code = control_reach(control, b->cluster, NULL, &why);
+    if (exit_code && exit_code != EXIT_NO_CLUSTER) return talk_fail(exit_code, why);
+    free(why);
+
+    if (exit_code == 0) {
+        *end = request_up(b, control);
+        if (*end) return 0;
+
+        /* The supervisor was killed, but its socket accepted the connection before the system closed it. */
+        control_close(control);
+    }
+    return launch(b, control, end);
 }
 
 int boot_cluster(const struct boot *b, struct control *control, json_t **end)
@@ -69,36 +124,12 @@ int boot_cluster(const struct boot *b, struct control *control, json_t **end)
     char *why = NULL;
     if (attached_is(b->cluster)) return talk_fail(EXIT_REFUSED, attached_refusal(b->cluster, "up"));
     if (cluster_make_dir(b->cluster, &why) != 0) return talk_fail(EXIT_FAILED, why);
-    int startup_lock = b->ephemeral ? -1 : lock_startup(b->cluster);
-    int reached = b->ephemeral ? EXIT_NO_CLUSTER : control_reach(control, b->cluster, NULL, &why);
-    bool found = reached == 0;
-    if (!found && reached != EXIT_NO_CLUSTER) {
-        if (startup_lock >= 0) close(startup_lock);
-        return talk_fail(reached, why);
-    }
-    if (found) {
-        json_t *request = OBJECT(up_request, (cmd, "up"), (n, b->n), (timeout_ms, b->timeout_ms),
-                                 (engine, b->engine != NULL), (topology, b->cluster->topology.said));
-        FIELD_SET(request, up_request, options, topology_options_json(&b->cluster->topology));
-        interrupt_report(
-            xasprintf("interrupted; servers continue to start; check their state: %s status", b->cluster->call));
-        *end = control_run(control, request, NULL);
-        interrupt_release();
-        /* The supervisor was killed, but its socket accepted the connection before the system closed it. */
-        found = *end != NULL;
-        if (!found) control_close(control);
-    }
-    if (!found) {
-        free(why);
-        int code = launch(b, control);
-        interrupt_report(xstrdup("interrupted; the servers that had already started were stopped"));
-        if (code == 0) *end = control_await(control, NULL);
-        interrupt_release();
-        if (code && startup_lock >= 0) close(startup_lock);
-        if (code) return code;
-    }
-    if (startup_lock >= 0) close(startup_lock);
-    if (*end) return 0;
-    control_close(control);
-    return talk_end(NULL);
+
+    /* A temporary ensemble has a new folder, in which no other command can start a supervisor. */
+    if (b->ephemeral) return launch(b, control, end);
+
+    int lock = lock_startup(b->cluster);
+    int exit_code = reach_or_launch(b, control, end);
+    if (lock >= 0) close(lock);
+    return exit_code;
 }

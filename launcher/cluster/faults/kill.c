@@ -1,9 +1,5 @@
-/* Kills servers: now, at a step of the next write or recovery, or with a longer outage.
- *
- * `--outage` closes the links between the surviving servers before it kills the leader. This does not affect writes,
- * because followers exchange packets with the leader only. The survivors detect the loss at once, but their votes wait
- * in the links until the end of the outage. This works for Apache members as well, because their links go through
- * relays. The supervisor reopens the links when the command ends for any reason. */
+/* Describes `kill`: its options, its help, and the faults that --at and --outage store for a server. The supervisor
+ * carries it out in ops_kill.c. */
 #include <string.h>
 
 #include "base/text/typed.h"

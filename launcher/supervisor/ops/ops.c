@@ -41,7 +41,7 @@ static const struct op_type of_fault = {NULL, op_begin_fault, op_fault_done, OP_
 
 /* --- begin and end of operations --- */
 
-/* request: NULL selects no variant. */
+/* Returns the type that carries out the request, or NULL. A variant takes precedence over its plain command. */
 static const struct op_type *verb_named(const char *name, const json_t *request)
 {
     op_types_each(t)
@@ -53,15 +53,18 @@ static const struct op_type *verb_named(const char *name, const json_t *request)
         if (strcmp(t->name, name) == 0 && !t->takes) return t;
     }
     const struct fault *f = fault_find(name);
-    return !f ? extension_op(name) : f->at_request ? &op_at_request : fault_lasts(f) ? &of_fault : NULL;
+    if (!f) return extension_op(name);
+    if (f->at_request) return &op_at_request;
+    return fault_lasts(f) ? &of_fault : NULL;
 }
 
-static struct op *op_new(struct command_client *c, const char *name, const json_t *request)
+static struct op *op_new(struct command_client *c, const char *name, const struct op_type *verb)
 {
     struct op *o = xcalloc(1, sizeof *o);
     o->client = c;
     o->supervisor = c->of;
-    o->verb = verb_named(name, request);
+    o->verb = verb;
+    o->fields = json_object();
     o->fault = fault_find(name);
     o->name = o->fault ? o->fault->verb.name : o->verb->name;
     if (o->verb->state_size) o->state = xcalloc(1, o->verb->state_size);
@@ -115,7 +118,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     struct op *o = arg;
     if (o->phase != PHASE_WAITING) return;
     char *missing = missing_text(o);
-    client_send(o->client, json_pack("{s:o, s:I}", "waiting", word_json(missing), "since_us", (json_int_t)o->since_us));
+    client_send(o->client, OBJECT(progress_line, (waiting, missing), (since_us, o->since_us)));
     free(missing);
 }
 
@@ -150,15 +153,6 @@ bool op_writes_known(const struct op *o)
     return !outage_ends_soon(s) && (s->measuring || s->write_us >= o->since_us);
 }
 
-static json_t *ids_of(const struct op *o)
-{
-    json_t *ids = json_array();
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        if (o->target[i]) json_array_append_new(ids, json_integer(o->supervisor->servers[i].member->id));
-    }
-    return ids;
-}
-
 static json_t *brief_servers(const struct supervisor *s)
 {
     json_t *all = json_array();
@@ -167,9 +161,28 @@ static json_t *brief_servers(const struct supervisor *s)
         if (v->member->membership == MEMBER_GONE) continue;
         const char *role = role_name(v->state == SERVER_UP ? v->view.role : ROLE_NONE);
         json_array_append_new(
-            all, json_pack("{s:i, s:s, s:s}", "id", v->member->id, "role", role, "state", server_state_name(v->state)));
+            all, OBJECT(result_server, (id, v->member->id), (role, role), (state, server_state_name(v->state))));
     }
     return all;
+}
+
+/* Adds the effect of the operation on the ensemble to the last line. */
+static void add_report(json_t *line, const struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    FIELDS_SET(line, result_line, (targets, op_target_ids(o)), (servers, brief_servers(s)),
+               (took_us, clock_us() - o->since_us), (joined, (int64_t)voters_joined(s)));
+    set_votes(s, line);
+
+    int64_t leader = leader_id(s);
+    FIELDS_SET(line, result_line, (leader, NULL_UNLESS(leader, leader)), (outcome, o->outcome), (note, o->note));
+
+    /* An outage that still lasts has no length yet. */
+    int64_t lasted_us = s->unavailable_us - o->unavailable_before_us;
+    if (!s->measuring && lasted_us > 0) FIELD_SET(line, result_line, unavailable_us, lasted_us);
+
+    const struct member *m = &s->cluster->members[0];
+    FIELD_SET(line, result_line, notice_ms, (int64_t)m->tick_ms * m->sync_limit);
 }
 
 /* Sends the last line and frees the operation. */
@@ -177,45 +190,31 @@ static void op_end(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct command_client *c = o->client;
-    json_t *line = json_pack("{s:s, s:i}", "end", o->name, "exit", o->exit_code);
-    if (o->error) json_object_set_new(line, "error", word_json(o->error));
-    if (o->fields) json_object_update(line, o->fields);
-    if ((o->verb->flags & VERB_REPORT) && !o->refused) {
-        int64_t leader = leader_id(s);
-        json_object_set_new(line, "targets", ids_of(o));
-        json_object_set_new(line, "servers", brief_servers(s));
-        json_object_set_new(line, "took_us", json_integer(clock_us() - o->since_us));
-        json_object_set_new(line, "joined", json_integer((json_int_t)voters_joined(s)));
-        set_votes(s, line);
-        json_object_set_new(line, "leader", leader ? json_integer(leader) : json_null());
-        if (o->outcome) json_object_set_new(line, "outcome", json_string(o->outcome));
-        if (o->note) json_object_set_new(line, "note", word_json(o->note));
-        if (o->checking) json_object_set(line, "checking", o->checking);
-        if (o->steps) json_object_set(line, "steps", o->steps);
-        if (o->sessions) json_object_set(line, "sessions", o->sessions);
-        if (o->messages.hit_what) json_object_set_new(line, o->messages.hit_what, json_integer(o->messages.hit));
-        int64_t lasted_us = s->unavailable_us - o->unavailable_before_us;
-        if (!s->measuring && lasted_us > 0) json_object_set_new(line, "unavailable_us", json_integer(lasted_us));
-        const struct member *m = &s->cluster->members[0];
-        json_object_set_new(line, "notice_ms", json_integer((json_int_t)m->tick_ms * m->sync_limit));
-    }
+    bool reports = o->verb->flags & VERB_REPORT;
+
+    json_t *line = OBJECT(result_line, (end, o->name), (exit, o->exit_code), (error, o->error));
+    json_object_update(line, o->fields);
+    if (reports && !o->refused) add_report(line, o);
     if (o->ends_with_status && o->exit_code != EXIT_REFUSED)
-        json_object_set_new(line, "cluster", cluster_json(s, o->status_id));
+        FIELD_SET(line, result_line, cluster, cluster_json(s, o->status_id));
+
     /* Writes the event log, because the user may read it after the command. This is not needed for an ephemeral
      * ensemble, which may be deleted before. */
     bool in_passing = c->owner && s->ephemeral;
-    if ((o->verb->flags & VERB_REPORT) && s->events && !in_passing) events_commit_now(s->events);
+    if (reports && s->events && !in_passing) events_commit_now(s->events);
+
     op_drop(o);
     client_send(c, line);
     client_leave(c);
 }
 
-void op_refuse(struct op *o, int exit_code, char *why)
+bool op_refuse(struct op *o, int exit_code, char *why)
 {
     o->refused = true;
     o->exit_code = exit_code;
     o->error = why;
     op_end(o);
+    return false;
 }
 
 void op_nothing(struct op *o, char *note)
@@ -228,7 +227,7 @@ void op_nothing(struct op *o, char *note)
 void op_missed(struct op *o, const char *reason)
 {
     o->supervisor->acting = o;
-    send_own(o->supervisor, TRACE_MISSED, clock_us(), 0, json_pack("{s:s}", "reason", reason));
+    SEND_EVENT(o->supervisor, TRACE_MISSED, clock_us(), 0, (reason, reason));
     o->supervisor->acting = NULL;
 }
 
@@ -298,75 +297,62 @@ static void make_current(const struct command_client *c)
     c->of->cluster->call = c->call ? c->call : c->of->boot_call;
 }
 
+/* Refuses the request and returns false if the state of the whole cluster does not allow it. */
+static bool check_cluster(struct op *o)
+{
+    const struct supervisor *s = o->supervisor;
+    bool is_always_allowed = o->verb->flags & VERB_ALWAYS;
+    if (s->resetting && !is_always_allowed)
+        return op_refuse(o, EXIT_REFUSED, xstrdup("a reset is in progress; try again when it is done"));
+    if (s->ending && !is_always_allowed)
+        return op_refuse(o, strcmp(o->name, "up") == 0 ? EXIT_FAILED : EXIT_REFUSED,
+                         xstrdup("the cluster is stopping"));
+    if (s->cluster->attached && !(o->verb->flags & VERB_FOREIGN))
+        return op_refuse(o, EXIT_REFUSED, attached_refusal(s->cluster, o->name));
+    return true;
+}
+
+/* Calls `begin`. The events that it causes get the id of the operation. Returns false if the operation has ended. */
+static bool call_begin(struct op *o, const json_t *request)
+{
+    struct supervisor *s = o->supervisor;
+    s->acting = o;
+    bool waits = o->verb->begin(o, request);
+    s->acting = NULL;
+    return waits;
+}
+
 void op_begin(struct command_client *c, const json_t *request)
 {
     const char *name = FIELD(request, any_request, cmd);
-    if (!verb_named(name, request)) {
-        client_send(c,
-                    json_pack("{s:s, s:i, s:s}", "end", name, "exit", EXIT_USAGE, "error", "there is no such command"));
+    const struct op_type *verb = verb_named(name, request);
+    if (!verb) {
+        client_send(c, OBJECT(result_line, (end, name), (exit, EXIT_USAGE), (error, "there is no such command")));
         client_leave(c);
         return;
     }
-    struct op *o = op_new(c, name, request);
-    const struct op_type *verb = o->verb;
-    o->line = xstrdup(FIELD(request, any_request, line));
+
     const char *call = FIELD(request, any_request, call);
     free(c->call);
     c->call = *call ? xstrdup(call) : NULL;
     make_current(c);
     c->listening = !(verb->flags & VERB_QUIET);
-    if (o->supervisor->resetting && !(verb->flags & VERB_ALWAYS)) {
-        op_refuse(o, EXIT_REFUSED, xstrdup("a reset is in progress; try again when it is done"));
-        return;
-    }
-    if (o->supervisor->ending && !(verb->flags & VERB_ALWAYS)) {
-        op_refuse(o, strcmp(name, "up") == 0 ? EXIT_FAILED : EXIT_REFUSED, xstrdup("the cluster is stopping"));
-        return;
-    }
-    if (o->supervisor->cluster->attached && !(verb->flags & VERB_FOREIGN)) {
-        op_refuse(o, EXIT_REFUSED, attached_refusal(o->supervisor->cluster, name));
-        return;
-    }
-    o->supervisor->acting = o;
-    bool waits = verb->begin(o, request);
-    c->of->acting = NULL;
-    if (!waits) return;
+
+    struct op *o = op_new(c, name, verb);
+    o->line = xstrdup(FIELD(request, any_request, line));
+    if (!check_cluster(o) || !call_begin(o, request)) return;
+
+    /* `done` must be called once even if no event follows. */
     if (!(verb->flags & VERB_REVERTS)) ending_plan(o, FIELD(request, any_request, for_ms), "");
     op_arm(o, (long)FIELD_OR(request, any_request, timeout_ms, TIMEOUT_MS));
     supervisor_end_iteration_soon(o->supervisor);
 }
 
-/* Replaces the status in the last line by the connect string. The owner of a temporary ensemble needs nothing else. */
-static void omit_status(struct op *o)
-{
-    char *connect = cluster_connect_string(o->supervisor->cluster);
-    o->ends_with_status = false;
-    json_object_set_new(o->fields, "cluster", json_pack("{s:s}", "connect", connect));
-    free(connect);
-}
-
 void op_begin_boot(struct command_client *c, long timeout_ms)
 {
-    struct op *o = op_new(c, c->of->cluster->attached ? "attach" : "up", NULL);
-    o->fields = json_object();
-    if (o->supervisor->cluster->notice)
-        json_object_set_new(o->fields, "notice", word_json(o->supervisor->cluster->notice));
-    if (o->supervisor->ephemeral) omit_status(o);
-    o->supervisor->acting = o;
-    usage_clear();
-    if (o->supervisor->cluster->attached) {
-        outage_begin(o->supervisor, 0); /* it is unknown whether writes were available before */
-        send_own(o->supervisor, TRACE_ATTACHED, o->since_us, 0,
-                 json_pack("{s:s}", "to", o->supervisor->cluster->attached));
-    }
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        const char *why;
-        o->target[i] = server_event(&o->supervisor->servers[i], SUPERVISE_START, &why);
-    }
-    forks_end(o->supervisor);
-    o->supervisor->acting = NULL;
-    if (!o->supervisor->cluster->attached) outage_begin(o->supervisor, o->since_us);
-    op_arm(o, timeout_ms > 0 ? timeout_ms : TIMEOUT_MS);
+    const struct op_type *verb = c->of->cluster->attached ? &op_boot_attached : &op_boot;
+    struct op *o = op_new(c, verb->name, verb);
+    if (call_begin(o, NULL)) op_arm(o, timeout_ms > 0 ? timeout_ms : TIMEOUT_MS);
 }
 
 void op_drop(struct op *o)
@@ -380,9 +366,6 @@ void op_drop(struct op *o)
     list_remove(&o->link);
     free(o->error);
     free(o->note);
-    json_decref(o->checking);
-    json_decref(o->sessions);
-    json_decref(o->steps);
     json_decref(o->fields);
     free(o->hint);
     free(o->line);

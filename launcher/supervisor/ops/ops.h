@@ -1,12 +1,21 @@
-/* Operations: the requests of commands while they are executed. ops.c runs them; each ops_*.c implements some verbs. */
+/* Operations: the requests of commands while they are executed.
+ *
+ * The supervisor has one thread, so an operation never blocks. ops.c calls its `begin` once, and then its `done` at the
+ * end of each loop iteration. When `done` returns true, ops.c sends the result. ops_kill.c is the example to read. */
 #ifndef LAUNCHER_OPS_H
 #define LAUNCHER_OPS_H
 
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 
-enum op_phase { PHASE_WAITING, PHASE_CLOSING_PROBE, PHASE_ASKING_STATUS };
+/* The phases that all operations pass. */
+enum op_phase {
+    PHASE_WAITING,       /* `done` has not returned true yet */
+    PHASE_CLOSING_PROBE, /* the session of the test write still exists */
+    PHASE_ASKING_STATUS, /* the servers have been asked for the status in the last line */
+};
 
+/* The data that all operations share. Data of one command belong in its `state`. */
 struct op {
     struct list link;
     struct command_client *client;
@@ -20,7 +29,6 @@ struct op {
     int64_t since_us;
     int64_t unavailable_before_us; /* supervisor.unavailable_us when it started */
     bool target[MEMBERS_MOST];     /* by index */
-    int side[MEMBERS_MOST];        /* of a partition, by index; 0: on no side */
     struct event *deadline, *tick, *again;
     bool ends_with_status; /* VERB_STATUS, except for the boot of a temporary ensemble */
     int64_t status_id;
@@ -28,19 +36,13 @@ struct op {
     struct {
         int64_t first, last; /* ids of the messages */
         bool answered;
-        int64_t hit;          /* number of dropped connections or expired sessions */
-        const char *hit_what; /* "dropped" or "expired"; NULL until an answer has a number */
-        int64_t code;         /* code of the last refusal (wire/proto.h), or 0 */
     } messages;
     /* The result. */
     bool refused;
     int exit_code;
     char *error;      /* error message if exit_code is not 0 */
     char *note;       /* lines shown at the end */
-    json_t *checking; /* certificate revoked: ids of the servers that check revocation; or NULL */
-    json_t *steps;    /* of a rolling restart; or NULL */
-    json_t *sessions; /* of the one client that its fault follows, as "0x1f"; or NULL */
-    json_t *fields;   /* further fields of the last line; or NULL */
+    json_t *fields;   /* the fields that only this command adds to the last line */
     const char *outcome;
     char *hint;  /* suggested command if it times out, or NULL */
     void *state; /* of its verb: op_type.state_size bytes, zero at first */
@@ -67,7 +69,6 @@ struct op_type {
     /* Whether the operation is complete; called at the end of loop iterations. NULL: it never is. */
     bool (*done)(struct op *o);
     int flags;                  /* VERB_* */
-    enum supervise_event event; /* which the servers get */
     size_t state_size;          /* of op.state */
     /* Receives each event of the servers; may be NULL. */
     void (*on_event)(struct op *o, const struct event_line *event);
@@ -116,8 +117,8 @@ bool ops_ending(const struct supervisor *s);
 
 /* --- for the verbs --- */
 
-/* Ends the operation with an error, and frees why. `begin` must then return false. */
-void op_refuse(struct op *o, int exit_code, char *why);
+/* Ends the operation with an error, and frees the operation and why. Returns false, as `begin` must then do. */
+bool op_refuse(struct op *o, int exit_code, char *why);
 
 /* Ends the operation with exit code 0 because there is nothing to do; takes ownership of note. `begin` must then return
  * false. */
@@ -133,33 +134,50 @@ bool op_past(struct op *o, int64_t at_us);
 json_t *cut_links(const struct supervisor *s);
 /* Records and sends a line that describes the fault. */
 void op_headline(struct op *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Does the same for a fault that follows one client. sessions: an array with its sessions, which is borrowed. */
+void op_headline_of_client(struct op *o, const char *text, json_t *sessions);
 /* Records that the fault has had no effect, and makes the command print a warning. reason: why it has had none. */
 void op_missed(struct op *o, const char *reason);
+
+/* --- op_targets.c: a function that selects or checks targets returns false if it has refused the request --- */
+
 /* Marks the targets. Returns 0, or an exit code with *why. running: `all` and `random` include running servers only. */
 int op_choose_members(struct op *o, const char *text, bool running, char **why);
-/* Marks the targets of a request, running or not, and the sides of a partition. False if it was refused. */
+/* Marks the targets of a request, running or not. */
 bool op_begin_targets(struct op *o, const json_t *request);
+/* Marks the targets of a request, all of which must run. */
+bool op_begin_running(struct op *o, const json_t *request);
+/* Marks the targets of a request, all of which must be in a state that allows the event. */
+bool op_choose_for_signal(struct op *o, const json_t *request, enum supervise_event event);
+/* Applies the event to each target whose state allows it. Starts to measure an outage if this causes one. */
+void op_signal_targets(struct op *o, enum supervise_event event);
+
+/* Checks that the engines of these servers, given by index, have the ability. For a fault of links, it also checks the
+ * servers at their other ends. */
+bool op_servers_able(struct op *o, const bool *servers, enum ability what);
+/* Checks the same for the targets. */
+bool op_able(struct op *o, enum ability what);
+/* Checks that each target is zkserver, for a fault that acts inside of it. */
+bool op_able_inside(struct op *o);
+
+/* Returns the first target if `after` is NULL, else the next one. Returns NULL after the last. */
+struct server *op_next_target(const struct op *o, const struct server *after);
+#define targets_each(v, o) for (struct server *v = op_next_target(o, NULL); v; v = op_next_target(o, v))
+
+bool op_targets_leader(const struct op *o);
+bool op_any_target_is(const struct op *o, enum server_state state);
+/* Returns true if all targets accept connections. */
+bool op_targets_listen(const struct op *o);
+/* Returns true when all targets have answered a status request, which it sends. A resumed server first sends old
+ * events, so its state is valid only then. */
+bool op_targets_reported(struct op *o);
+
+/* Returns the ids of the targets as a new array. */
+json_t *op_target_ids(const struct op *o);
 /* Appends the names of the targets: "zoo1, zoo3". */
 void op_put_targets(struct bytes *b, const struct op *o);
 /* Returns the same as a string, which the caller frees. */
 char *op_targets_text(const struct op *o);
-/* Marks the targets of a request, all of which must run. False if it was refused. */
-bool op_begin_running(struct op *o, const json_t *request);
-/* Refuses the request and returns false if the engine of a target does not support this. For a fault of links, the
- * same holds for the servers at their other ends. */
-bool op_able(struct op *o, enum ability what);
-
-/* The same if a target is not zkserver, for a fault that acts inside of it. */
-bool op_able_inside(struct op *o);
-
-/* Returns an error message if another command has stopped or paused a server for whose start an operation waits; else
- * NULL. The caller frees it. */
-char *op_overtaken(const struct server *v);
-/* Fails the operation and returns true if a target has crashed, or if another command has stopped or paused it. */
-bool op_targets_failed(struct op *o);
-/* Returns true when all targets have answered a status request, which it sends. A resumed server first sends old
- * events, so its state is valid only then. */
-bool op_targets_reported(struct op *o);
 
 /* --- endings.c --- */
 
@@ -168,10 +186,17 @@ void ending_plan(struct op *o, int64_t lasts_ms, const char *client);
 /* A new process ends the faults of the previous one, so this cancels their reversion. */
 void endings_server_starts(const struct server *v);
 
-/* --- ops_cluster.c: up, down, status, watch, wait --- */
+/* --- ops_boot.c --- */
 
-/* Whether all started servers serve, or some cannot. */
+extern const struct op_type op_boot;
+/* Starts all servers of a new supervisor, and marks them as targets. */
+void op_start_all(struct op *o);
+/* Returns true when all started servers serve, or fails the operation and returns true when some cannot. */
 bool op_boot_done(struct op *o);
+
+/* --- ops_cluster.c: attach, down, status, watch, wait --- */
+
+extern const struct op_type op_boot_attached;
 bool op_at_once(struct op *o); /* returns true */
 
 /* --- ops_requests.c: faults at one request of a client (struct fault.at_request) --- */

@@ -52,7 +52,7 @@ static void put_servers(struct op *o, struct bytes *b)
         const struct member *m = s->servers[i].member;
         if (m->membership == MEMBER_GONE || !meets_target(o, i)) continue;
         bool checks = checks_servers(m);
-        if (checks) json_array_append_new(o->checking, json_integer(m->id));
+        if (checks) json_array_append_new(FIELD(o->fields, result_line, checking), json_integer(m->id));
         ids[checks][n[checks]++] = m->id;
     }
     put_server_names(b, ids[true], n[true]);
@@ -69,7 +69,7 @@ static void put_servers(struct op *o, struct bytes *b)
 static void put_checking(struct op *o, enum certificate_use use)
 {
     struct bytes b = {0};
-    o->checking = json_array();
+    FIELD_SET(o->fields, result_line, checking, json_array());
     if (use == CERTIFICATE_FOR_SERVERS)
         put_servers(o, &b);
     else

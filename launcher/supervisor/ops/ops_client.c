@@ -223,8 +223,9 @@ static void reset_connections(struct op *o, json_t *chosen)
         relays_each_client(&o->supervisor->relays, i, is_chosen, &rule);
     }
     chosen_client_clear(&rule);
-    o->messages.hit_what = "dropped";
-    for (size_t i = 0; i < f->n; i++) o->messages.hit += o->target[f->all[i].server] && is_named(f, &f->all[i]);
+    int64_t dropped = 0;
+    for (size_t i = 0; i < f->n; i++) dropped += o->target[f->all[i].server] && is_named(f, &f->all[i]);
+    FIELD_SET(o->fields, result_line, dropped, dropped);
 }
 
 /* Returns what the user may not expect, or NULL. The caller frees the text. */
@@ -252,12 +253,13 @@ static void inject(struct op *o)
     json_t *chosen = FIELD(f->request, clients_request, chosen);
     char *who = op_targets_text(o);
     struct bytes headline = {0};
-    o->sessions = sessions_of(f, true, 0);
+    json_t *sessions = sessions_of(f, true, 0);
+    FIELD_SET(o->fields, result_line, sessions, sessions);
     o->note = note_text(f, chosen);
     op_inject(o, f->request);
     fault_headline(&headline, o->fault, who, f->request);
     o->supervisor->acting = o;
-    op_headline(o, "%s", bytes_text(&headline));
+    op_headline_of_client(o, bytes_text(&headline), sessions);
     o->supervisor->acting = NULL;
     o->messages.first = o->supervisor->message_id + 1;
     faults_apply(o->supervisor);

@@ -1,4 +1,4 @@
-/* Operations on the whole cluster: up, down, status, watch and wait. */
+/* Operations on the whole cluster: attach, down, status, watch and wait. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,11 +6,8 @@
 #include "base/xalloc.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/ops/ops.h"
-#include "launcher/supervisor/ops/ops_inject.h"
-#include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
-#include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -31,111 +28,15 @@ static struct waiting *waiting(const struct op *o)
 
 enum { WATCH_LEAST_MS = 20 };
 
-/* --- up, down, status, watch --- */
+/* --- attach, down, status, watch --- */
 
-/* Returns true if the servers run with exactly these options, so that a script can repeat its `up`. */
-static bool has_options(const struct cluster *c, const json_t *options)
+static bool begin_first_attach(struct op *o, const json_t *request)
 {
-    for (size_t i = 0; i < c->n; i++)
-        if (c->members[i].sets) return false;
-    json_t *own = topology_options_json(&c->topology);
-    bool same = json_equal(own, options);
-    json_decref(own);
-    return same;
-}
-
-static bool begin_up(struct op *o, const json_t *request)
-{
+    (void)request;
     struct supervisor *s = o->supervisor;
-    int64_t n = FIELD(request, up_request, n);
-    if (n && n != member_count(s->cluster->quorum.voters) && (size_t)n != servers_in(s)) {
-        op_refuse(o, EXIT_FAILED,
-                  xasprintf("the cluster is already running with %zu server%s, not %" PRId64
-                            "; use `add` or `remove`, or stop it first: %s down",
-                            servers_in(s), plural(servers_in(s)), n, s->cluster->call));
-        return false;
-    }
-    if (FIELD(request, up_request, engine)) {
-        op_refuse(o, EXIT_FAILED,
-                  xasprintf("`up --engine` cannot change a running cluster; use `restart all --rolling --engine "
-                            "ENGINE`, or stop the cluster first: %s down",
-                            s->cluster->call));
-        return false;
-    }
-    bool gives_options = FIELD(request, up_request, topology);
-    if (gives_options && !has_options(s->cluster, FIELD(request, up_request, options))) {
-        op_refuse(
-            o, EXIT_FAILED,
-            xasprintf(
-                "the options of `up` cannot change a running cluster; change a setting with `restart all --rolling "
-                "--set KEY=VALUE`, or stop the cluster first: %s down",
-                s->cluster->call));
-        return false;
-    }
-    bool any = false;
-    for (size_t i = 0; i < s->n; i++) {
-        const char *why;
-        if (s->servers[i].member->membership == MEMBER_IN && !supervise_alive(s->servers[i].state))
-            o->target[i] = server_event(&s->servers[i], SUPERVISE_START, &why);
-        any |= o->target[i];
-    }
-    kdc_start(s);
-    o->outcome = any ? "started" : "already-up";
-    if (op_change_is_pending(s)) op_begin_finish(o);
-    if (!o->hint) o->hint = xasprintf("find out why: %s why", s->cluster->call);
-    return true;
-}
-
-static bool up_done(struct op *o)
-{
-    return changing(o)->active ? op_change_done(o) : op_boot_done(o);
-}
-
-/* Deletes the stored settings if a server has rejected them. Otherwise the next `up` would reuse them, and no command
- * could change them while the cluster is down. */
-static void drop_rejected_settings(struct op *o)
-{
-    struct supervisor *s = o->supervisor;
-    struct topology *t = &s->cluster->topology;
-    bool rejected = false, has_settings = t->sets.len > 0;
-    for (size_t i = 0; i < s->n; i++) rejected |= server_rejected_settings(&s->servers[i]);
-    for (size_t i = 0; i < t->n_members; i++) has_settings |= t->members[i].sets != NULL;
-    if (!rejected || !has_settings) return;
-
-    bytes_free(&t->sets);
-    for (size_t i = 0; i < t->n_members; i++) {
-        free(t->members[i].sets);
-        t->members[i].sets = NULL;
-    }
-    char *why = NULL, *cause = o->error;
-    bool stored = topology_store(t, ".", &why);
-    o->error = xasprintf("%s; %s", cause, stored ? "the next `up` will not reuse these settings" : why);
-    free(cause);
-    free(why);
-}
-
-/* Returns true if the start is complete. If a server has crashed, it has failed, and ends when the other servers cannot
- * get any further. */
-bool op_boot_done(struct op *o)
-{
-    struct supervisor *s = o->supervisor;
-    bool crashed = false, possible = quorum_is_possible(s);
-    for (size_t i = 0; i < s->n; i++) crashed |= o->target[i] && s->servers[i].state == SERVER_CRASHED;
-    bool ready = all_running_serve(s) && leader_id(s) && !outage_ends_soon(s) && op_settled(o);
-    if (ready && !o->error && (o->error = kdc_problem(s))) o->exit_code = EXIT_FAILED;
-    if (!crashed) return ready;
-    if (possible && !ready) return false;
-
-    /* A server that is still starting may exit for the same reason. */
-    for (size_t i = 0; i < s->n; i++)
-        if (o->target[i] && s->servers[i].state == SERVER_STARTING) return false;
-    if (!o->error) o->error = not_serving_text(s);
-    o->exit_code = EXIT_FAILED;
-    bool any = false;
-    for (size_t i = 0; i < s->n; i++) any |= supervise_alive(s->servers[i].state);
-    if (any || !o->client->owner) return true;
-    drop_rejected_settings(o);
-    supervisor_end(s, "no server could be started");
+    outage_begin(s, 0); /* it is unknown whether writes were available before */
+    SEND_EVENT(s, TRACE_ATTACHED, o->since_us, 0, (to, s->cluster->attached));
+    op_start_all(o);
     return true;
 }
 
@@ -166,6 +67,8 @@ static bool attach_done(struct op *o)
         if (o->supervisor->servers[i].state == SERVER_STARTING) return false;
     return true;
 }
+
+const struct op_type op_boot_attached = {"attach", begin_first_attach, attach_done, .flags = VERB_STATUS | VERB_REPORT};
 
 static bool begin_nothing(struct op *o, const json_t *request)
 {
@@ -220,15 +123,14 @@ bool op_at_once(struct op *o)
 static bool begin_flush(struct op *o, const json_t *request)
 {
     if (FIELD(request, flush_request, if_disturbed) && !o->supervisor->is_disturbed) {
-        o->fields = json_pack("{s:b}", "undisturbed", true);
+        FIELD_SET(o->fields, result_line, undisturbed, true);
         return true;
     }
 
     for (size_t i = 0; i < o->supervisor->n; i++) unfinished_read(&o->supervisor->servers[i]);
     char *why = NULL;
     uint64_t unwritten = o->supervisor->events ? events_flush(o->supervisor->events, &why) : 0;
-    if (unwritten)
-        o->fields = json_pack("{s:I, s:o}", "unwritten", (json_int_t)unwritten, "write_error", word_json(why));
+    if (unwritten) FIELDS_SET(o->fields, result_line, (unwritten, (int64_t)unwritten), (write_error, why));
     free(why);
     return true;
 }
@@ -327,7 +229,6 @@ static char *wait_missing(const struct op *o)
 }
 
 const struct op_type cluster_ops[] = {
-    {"up", begin_up, up_done, OP_CHANGING(VERB_STATUS)},
     {"status", begin_nothing, op_at_once, .flags = VERB_STATUS | VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN},
     {"wait", begin_wait, wait_done, .flags = VERB_STATUS | VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN,
      .state_size = sizeof(struct waiting), .missing = wait_missing},

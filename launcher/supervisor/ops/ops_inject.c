@@ -9,6 +9,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
@@ -29,13 +30,7 @@ struct injecting *injecting(const struct op *o)
 bool op_inject(struct op *o, const json_t *request)
 {
     bool news = false;
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        uint64_t others = links_beyond(o->side, o->supervisor->n, i);
-        json_t *own = json_copy((json_t *)request);
-        json_object_set_new(own, "parted", json_integer((json_int_t)others)); /* for a partition */
-        if (o->target[i]) news |= injected_request(&o->supervisor->faults, o->fault, i, own);
-        json_decref(own);
-    }
+    targets_each(v, o) news |= injected_request(&o->supervisor->faults, o->fault, server_index(v), request);
     return news;
 }
 
@@ -159,7 +154,7 @@ bool op_fault_done(struct op *o)
     for (size_t i = 0; i < s->n && o->error; i++)
         if (o->target[i]) injected_heal(&s->faults, i, o->name); /* no target keeps a fault that one has refused */
     if (o->error) faults_apply(s);
-    bool has_hit_nobody = o->messages.hit_what && o->messages.hit == 0 && !injecting(o)->lasts;
+    bool has_hit_nobody = FIELD_OR(o->fields, result_line, dropped, -1) == 0 && !injecting(o)->lasts;
     if (has_hit_nobody && !o->error) op_missed(o, "no client connection was closed");
     if (injecting(o)->ways && !o->error) return op_cut_done(o, injecting(o)->ways);
     o->outcome = "done";

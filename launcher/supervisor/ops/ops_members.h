@@ -16,11 +16,13 @@ struct changing {
     /* If members change without restarts: the leader that was asked, its epoch, and when to ask again. */
     const struct server *asked;
     int64_t asked_epoch, again_us;
+    int64_t refusal; /* the code in its answer (wire/proto.h), or 0 */
 };
 
 /* The fields of an op_type with this state. */
 #define OP_CHANGING(more_flags)                                                                                        \
-    .flags = VERB_REPORT | VERB_CHANGES | (more_flags), .state_size = sizeof(struct changing)
+    .flags = VERB_REPORT | VERB_CHANGES | (more_flags), .state_size = sizeof(struct changing),                         \
+    .on_answer = op_reconfig_on_answer
 
 /* Returns the state of an operation with VERB_CHANGES. */
 struct changing *changing(const struct op *o);
@@ -43,5 +45,7 @@ const struct quorum *quorum_seen_by(const struct server *v);
 /* --- ops_reconfig.c: add and remove without restarts --- */
 
 bool op_reconfig_done(struct op *o);
+/* Like op_on_answer(), and stores the code of a refusal. */
+void op_reconfig_on_answer(struct op *o, const json_t *answer);
 
 #endif

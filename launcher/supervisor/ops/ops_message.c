@@ -51,37 +51,6 @@ static bool message_leader(struct op *o, json_t *message)
     return true;
 }
 
-bool op_able(struct op *o, enum ability what)
-{
-    /* The server that opens a connection redirects it, so a fault of such a link depends on its other end too. */
-    bool needs_peers = false;
-    for (size_t i = 0; i < o->supervisor->n && what == ABLE_TO_LOSE_LINKS; i++)
-        needs_peers |= o->target[i] && o->supervisor->servers[i].member->n_detours > 0;
-
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        const struct member *m = o->supervisor->servers[i].member;
-        const struct member_kind *kind = member_kind(m->engine);
-        bool is_needed = o->target[i] || (needs_peers && o->supervisor->servers[i].state == SERVER_UP);
-        const char *why = is_needed && kind->cannot ? kind->cannot(m, what) : NULL;
-        if (!why) continue;
-        op_refuse(o, EXIT_REFUSED, xasprintf("zoo%d runs %s: %s", m->id, kind->title, why));
-        return false;
-    }
-    return true;
-}
-
-bool op_able_inside(struct op *o)
-{
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        const struct member *m = o->supervisor->servers[i].member;
-        const struct member_kind *kind = member_kind(m->engine);
-        if (!o->target[i] || !kind->is_jvm || !o->fault->not_in_apache) continue;
-        op_refuse(o, EXIT_REFUSED, xasprintf("zoo%d runs %s: %s", m->id, kind->title, o->fault->not_in_apache));
-        return false;
-    }
-    return true;
-}
-
 /* --- expire --- */
 
 static bool begin_expire(struct op *o, const json_t *request)
@@ -221,7 +190,6 @@ void op_on_answer(struct op *o, const json_t *answer)
     int64_t id = FIELD_OR(answer, TRACE_ANSWER, id, -1), n;
     if (id < o->messages.first || id > o->messages.last) return;
     o->messages.answered = true;
-    o->messages.code = FIELD(answer, TRACE_ANSWER, code);
     const char *error = FIELD(answer, TRACE_ANSWER, error);
     if (*error && !o->error) {
         o->error = xasprintf("zoo%" PRId64 ": %s", FIELD(answer, any_event, sid), error);
@@ -234,16 +202,20 @@ void op_on_answer(struct op *o, const json_t *answer)
         return;
     if (drops && o->verb->begin == op_begin_fault && !o->fault->act)
         return; /* no connection was closed by this request */
-    o->messages.hit += n;
-    o->messages.hit_what = drops ? "dropped" : "expired";
+    if (drops) {
+        n += FIELD(o->fields, result_line, dropped);
+        FIELD_SET(o->fields, result_line, dropped, n);
+    } else {
+        FIELD_SET(o->fields, result_line, expired, n); /* only the leader answers */
+    }
     free(o->note);
-    if (o->messages.hit == 0 && !drops) {
+    if (n == 0 && !drops) {
         o->outcome = "nothing";
         o->note = xstrdup("nothing to expire: there is no session");
         op_missed(o, "there was no session");
         return;
     }
-    o->note = xasprintf("%" PRId64 " %s%s %s", o->messages.hit, what, plural(o->messages.hit), done);
+    o->note = xasprintf("%" PRId64 " %s%s %s", n, what, plural(n), done);
     if (!*FIELD(answer, TRACE_ANSWER, znode)) return;
     char *counted = o->note;
     o->note = xasprintf("%s: the owner of %s", counted, FIELD(answer, TRACE_ANSWER, znode));

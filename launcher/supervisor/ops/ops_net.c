@@ -1,4 +1,4 @@
-/* Operations on the links between servers, and the targets of operations. */
+/* Operations on the links between servers, and the line that describes a fault. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -29,6 +29,20 @@ json_t *cut_links(const struct supervisor *s)
     return all;
 }
 
+void op_headline_of_client(struct op *o, const char *text, json_t *sessions)
+{
+    struct supervisor *s = o->supervisor;
+    json_t *event = OBJECT(TRACE_FAULT, (verb, o->name), (text, text), (targets, op_target_ids(o)), (cut, cut_links(s)),
+                           (sessions, json_incref(sessions)));
+
+    bool can_be_fatal = o->fault && o->fault->fatal;
+    targets_each(v, o) {
+        if (can_be_fatal && o->fault->fatal(s->faults.faults[server_index(v)]))
+            FIELD_SET(event, TRACE_FAULT, fatal, true);
+    }
+    send_own(s, TRACE_FAULT, o->since_us, 0, event);
+}
+
 void op_headline(struct op *o, const char *format, ...)
 {
     char text[1024];
@@ -36,16 +50,7 @@ void op_headline(struct op *o, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    json_t *targets = json_array();
-    bool is_fatal = false;
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        if (!o->target[i]) continue;
-        json_array_append_new(targets, json_integer(o->supervisor->servers[i].member->id));
-        is_fatal |= o->fault && o->fault->fatal && o->fault->fatal(o->supervisor->faults.faults[i]);
-    }
-    send_own(o->supervisor, TRACE_FAULT, o->since_us, 0,
-             json_pack("{s:s, s:s, s:o, s:o*, s:O*, s:o*}", "verb", o->name, "text", text, "targets", targets, "cut",
-                       cut_links(o->supervisor), "sessions", o->sessions, "fatal", is_fatal ? json_true() : NULL));
+    op_headline_of_client(o, text, NULL);
 }
 
 /* --- cut links --- */
@@ -149,91 +154,6 @@ static bool links_done(struct op *o)
     if (!all_running_serve(s) || !leader_id(s) || outage_ends_soon(s)) return false;
     o->outcome = "done";
     return true;
-}
-
-/* --- common functions --- */
-
-/* Refuses a partition if a link would have to be cut that does not go through its relay. Selects all servers on a side
- * as targets. */
-static bool can_part(struct op *o)
-{
-    const struct supervisor *s = o->supervisor;
-    const int *side = o->side;
-    for (size_t i = 0; i < s->n; i++) {
-        o->target[i] = false;
-        for (size_t k = 0; k < s->n; k++)
-            o->target[i] |= s->servers[k].member->n_detours > 0 && side[i] && side[k] && side[i] != side[k];
-    }
-    if (!op_able(o, ABLE_TO_LOSE_LINKS)) return false;
-    for (size_t i = 0; i < s->n; i++) o->target[i] = side[i] != 0;
-    return true;
-}
-
-/* Determines the side of each server. Returns false if the request was refused. */
-static bool take_sides(struct op *o, const json_t *groups)
-{
-    int *side = o->side;
-    for (size_t g = 0; g < json_array_size(groups); g++) {
-        const char *target = json_string_value(json_array_get(groups, g));
-        char *why = NULL;
-        int refused = op_choose_members(o, target ? target : "", false, &why);
-        for (size_t i = 0; !refused && i < o->supervisor->n; i++) {
-            if (!o->target[i]) continue;
-            if (side[i] && !why) why = xasprintf("zoo%d is on two sides", o->supervisor->servers[i].member->id);
-            side[i] = (int)g + 1;
-        }
-        if (why) {
-            op_refuse(o, refused ? refused : EXIT_USAGE, why);
-            return false;
-        }
-    }
-    return can_part(o);
-}
-
-bool op_begin_targets(struct op *o, const json_t *request)
-{
-    const json_t *groups = FIELD(request, partition_request, groups);
-    if (groups) return take_sides(o, groups);
-    char *why = NULL;
-    int refused = op_choose_members(o, FIELD(request, target_request, target), false, &why);
-    if (refused) op_refuse(o, refused, why);
-    return refused == 0;
-}
-
-bool op_begin_running(struct op *o, const json_t *request)
-{
-    char *why = NULL;
-    int refused = op_choose_members(o, FIELD(request, target_request, target), true, &why);
-    for (size_t i = 0; !refused && i < o->supervisor->n; i++) {
-        const struct server *v = &o->supervisor->servers[i];
-        if (!o->target[i] || v->state == SERVER_UP) continue;
-        why = xasprintf("zoo%d is %s; this command needs a running server", v->member->id, server_state_name(v->state));
-        refused = EXIT_REFUSED;
-    }
-    if (refused) op_refuse(o, refused, why);
-    return refused == 0;
-}
-
-void op_put_targets(struct bytes *b, const struct op *o)
-{
-    const char *between = "";
-    for (int side = 0; side <= (int)o->supervisor->n; side++) {
-        int ids[MEMBERS_MOST];
-        size_t n = 0;
-        for (size_t i = 0; i < o->supervisor->n; i++)
-            if (o->target[i] && o->side[i] == side) ids[n++] = o->supervisor->servers[i].member->id;
-        if (n == 0) continue;
-        bytes_printf(b, "%s", between);
-        put_server_names(b, ids, n);
-        between = " | ";
-    }
-}
-
-char *op_targets_text(const struct op *o)
-{
-    struct bytes b = {0};
-    op_put_targets(&b, o);
-    return bytes_text(&b);
 }
 
 const struct op_type net_ops[] = {{"drop-links", begin_drop_links, links_done, OP_INJECTING}, {0}};

@@ -13,6 +13,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "wire/proto.h"
 
@@ -21,7 +22,7 @@
 static void hear(struct op *o, bool open)
 {
     enum { AGAIN_US = 50 * 1000 };
-    int64_t code = o->messages.code;
+    int64_t code = changing(o)->refusal;
     bool passes = code == ZK_RECONFIG_IN_PROGRESS || code == ZK_NEW_CONFIG_NO_QUORUM || code == ZK_BAD_VERSION ||
                   code == ZK_CONNECTION_LOSS;
     if (!o->error || (open && !passes)) return;
@@ -74,4 +75,11 @@ bool op_reconfig_done(struct op *o)
     /* A new observer reconnects to the leader when it receives the new list, so this is waited for. */
     bool knows = !v || changing(o)->leaves || v->members_version >= s->members_version;
     return knows && all_running_serve(s) && op_change_ends(o);
+}
+
+void op_reconfig_on_answer(struct op *o, const json_t *answer)
+{
+    if (FIELD_OR(answer, TRACE_ANSWER, id, -1) == o->messages.last)
+        changing(o)->refusal = FIELD(answer, TRACE_ANSWER, code);
+    op_on_answer(o, answer);
 }

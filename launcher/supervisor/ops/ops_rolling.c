@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/member_change.h"
+#include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
@@ -24,6 +25,7 @@ struct rolling {
     enum progress progress[MEMBERS_MOST];
     struct timeval timeout; /* of a step */
     struct bytes report;    /* a line for each complete step */
+    json_t *steps;          /* the same for the last line, which owns it; NULL until the request is accepted */
     /* The present step. */
     int64_t since_us, unavailable_before_us;
     enum role role[MEMBERS_MOST]; /* before the restart */
@@ -51,7 +53,7 @@ bool ops_are_rolling(const struct supervisor *s)
 {
     list_each(l, &s->ops) {
         const struct op *o = list_entry(l, struct op, link);
-        if (o->verb->takes == takes_rolling && o->steps) return true;
+        if (o->verb->takes == takes_rolling && rolling(o)->steps) return true;
     }
     return false;
 }
@@ -255,9 +257,10 @@ static void step_end(struct op *o)
         if (r->progress[i] != SERVER_STARTS) continue;
         r->progress[i] = SERVER_DONE;
         put_step(&r->report, o, i, took_us, unavailable_us);
-        json_array_append_new(o->steps, json_pack("{s:i, s:s, s:I, s:I}", "id", s->servers[i].member->id, "role",
-                                                  role_name(r->role[i]), "took_us", (json_int_t)took_us,
-                                                  "unavailable_us", (json_int_t)unavailable_us));
+        json_array_append_new(rolling(o)->steps,
+                              json_pack("{s:i, s:s, s:I, s:I}", "id", s->servers[i].member->id, "role",
+                                        role_name(r->role[i]), "took_us", (json_int_t)took_us, "unavailable_us",
+                                        (json_int_t)unavailable_us));
     }
 }
 
@@ -300,7 +303,8 @@ static bool begin_rolling(struct op *o, const json_t *request)
         if (r->report.len == 0) member_change_put_doubts(&r->report, o->supervisor->servers[i].member, &r->change);
     }
     r->description = describe_change(request);
-    o->steps = json_array();
+    r->steps = json_array();
+    FIELD_SET(o->fields, result_line, steps, r->steps);
     if (r->change.sets)
         o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s why",
                             o->supervisor->cluster->call);

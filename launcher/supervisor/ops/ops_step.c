@@ -51,9 +51,7 @@ static bool choose_targets(struct op *o, const json_t *request, struct step_trap
 static void announce(struct op *o, struct step_trap trap)
 {
     struct bytes b = {0};
-    json_t *targets = json_array();
-    for (size_t i = 0; i < o->supervisor->n; i++)
-        if (o->target[i]) json_array_append_new(targets, json_integer(o->supervisor->servers[i].member->id));
+    json_t *targets = op_target_ids(o);
     if (trap.side == SIDE_ANY) bytes_printf(&b, "%s", json_array_size(targets) > 1 ? "each of " : "");
     if (trap.side == SIDE_ANY) op_put_targets(&b, o);
     if (trap.side != SIDE_ANY) bytes_printf(&b, "the next %s", trap.side == SIDE_LEADER ? "leader" : "follower");

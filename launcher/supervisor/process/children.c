@@ -82,7 +82,6 @@ static void send_notice(const struct server *v, const char *notice)
     list_each(l, &s->ops) {
         struct op *o = list_entry(l, struct op, link);
         if (o != s->acting && !o->target[v - s->servers]) continue;
-        if (!o->fields) o->fields = json_object();
 
         char *all = xasprintf("%s%s", FIELD(o->fields, result_line, notice), notice);
         json_object_set_new(o->fields, FIELD_KEY(result_line, notice), word_json(all));

@@ -44,6 +44,12 @@ struct server {
     bool has_bad_source; /* member_reload() has failed for tried_source */
 };
 
+/* Returns the position of the server in supervisor.servers, and in each array "by index". */
+static inline size_t server_index(const struct server *v)
+{
+    return (size_t)(v - v->of->servers);
+}
+
 /* --- children.c --- */
 
 /* Applies an event to the state machine of a server (supervise.h). False if the event is refused in this state; *why is

@@ -1,0 +1,49 @@
+/* Detects that a server for which an operation waits will not serve. */
+#include "launcher/supervisor/ops/interruption.h"
+
+#include "base/xalloc.h"
+#include "launcher/supervisor/process/status.h"
+
+char *op_overtaken(const struct server *v)
+{
+    if (v->state != SERVER_DOWN && v->state != SERVER_PAUSED) return NULL;
+    const char *action = v->state == SERVER_DOWN ? "stopped" : "paused";
+    return xasprintf("another command has %s zoo%d in the meantime", action, v->member->id);
+}
+
+bool op_targets_failed(struct op *o)
+{
+    if (!o->error && op_any_target_is(o, SERVER_CRASHED)) o->error = not_serving_text(o->supervisor);
+    targets_each(v, o) {
+        if (!o->error) o->error = op_overtaken(v);
+    }
+
+    if (o->error) o->exit_code = EXIT_FAILED;
+    return o->error != NULL;
+}
+
+void interruption_take_event(struct interruption *at_step, const struct op *o, const struct event_line *event)
+{
+    if (event->kind != TRACE_STEP) return;
+    targets_each(v, o) {
+        if (v->member->id == event->sid) *at_step = (struct interruption){v->member->id, at_step_of(event->line)};
+    }
+}
+
+bool op_is_interrupted(struct op *o, const struct interruption *at_step)
+{
+    /* A requested fault does not excuse a crash. */
+    struct supervisor *s = o->supervisor;
+    if (!at_step->server_id || op_any_target_is(o, SERVER_CRASHED)) return op_targets_failed(o);
+
+    /* The user's next command must find a killed server down. */
+    if (op_any_target_is(o, SERVER_KILLING)) return false;
+
+    struct step_trap trap = at_step->trap;
+    const char *remedy = verb_find(step_fault_verb(trap.fault))->reverts_by;
+    o->outcome = "step";
+    o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s %s zoo%d", at_step->server_id,
+                        step_fault_done(trap.fault), recovery_step_name(trap.step), s->cluster->call, remedy,
+                        at_step->server_id);
+    return true;
+}

@@ -1,0 +1,122 @@
+/* The boot of `up`: starts all servers of a new supervisor, waits for an acknowledged write, and reports the status.
+ *
+ * `up` for a cluster that already runs is in ops_up.c. */
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/ops_inject.h"
+#include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
+
+enum boot_phase {
+    BOOT_STARTING, /* the servers load their data, vote or synchronise */
+    BOOT_SERVING,  /* all servers serve, and a write has been acknowledged */
+    BOOT_FAILED,   /* a server has crashed, and the others cannot get any further */
+};
+
+/* --- start --- */
+
+void op_start_all(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    usage_clear();
+    for (size_t i = 0; i < s->n; i++) {
+        const char *ignored;
+        o->target[i] = server_event(&s->servers[i], SUPERVISE_START, &ignored);
+    }
+    forks_end(s);
+}
+
+static bool begin(struct op *o, const json_t *request)
+{
+    (void)request;
+    struct supervisor *s = o->supervisor;
+    FIELD_SET(o->fields, result_line, notice, s->cluster->notice);
+
+    /* The status costs a round trip to each server. The owner of a temporary ensemble needs only the connect string. */
+    if (s->ephemeral) {
+        char *connect = cluster_connect_string(s->cluster);
+        FIELD_SET(o->fields, result_line, cluster, OBJECT(status_cluster, (connect, connect)));
+        o->ends_with_status = false;
+        free(connect);
+    }
+
+    op_start_all(o);
+
+    /* The boot is measured like an outage: outage.c sends a test write as soon as a server serves. */
+    outage_begin(s, o->since_us);
+    return true;
+}
+
+/* --- wait for a write --- */
+
+static enum boot_phase phase_now(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    bool accepts_writes = leader_id(s) && !outage_ends_soon(s);
+    bool is_ready = accepts_writes && all_running_serve(s) && op_settled(o);
+    if (!op_any_target_is(o, SERVER_CRASHED)) return is_ready ? BOOT_SERVING : BOOT_STARTING;
+
+    /* The report must show the final state. The others may still elect a leader, or exit for the same reason. */
+    bool may_elect = !is_ready && quorum_is_possible(s);
+    bool may_exit = op_any_target_is(o, SERVER_STARTING);
+    return may_elect || may_exit ? BOOT_STARTING : BOOT_FAILED;
+}
+
+/* --- report --- */
+
+/* Deletes the stored settings if a server has rejected them. Otherwise the next `up` would reuse them, and no command
+ * could change them while the cluster is down. */
+static void drop_rejected_settings(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    struct topology *t = &s->cluster->topology;
+    bool rejected = false, has_settings = t->sets.len > 0;
+    for (size_t i = 0; i < s->n; i++) rejected |= server_rejected_settings(&s->servers[i]);
+    for (size_t i = 0; i < t->n_members; i++) has_settings |= t->members[i].sets != NULL;
+    if (!rejected || !has_settings) return;
+
+    bytes_free(&t->sets);
+    for (size_t i = 0; i < t->n_members; i++) {
+        free(t->members[i].sets);
+        t->members[i].sets = NULL;
+    }
+
+    char *why = NULL, *cause = o->error;
+    bool stored = topology_store(t, ".", &why);
+    o->error = xasprintf("%s; %s", cause, stored ? "the next `up` will not reuse these settings" : why);
+    free(cause);
+    free(why);
+}
+
+bool op_boot_done(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    enum boot_phase phase = phase_now(o);
+    if (phase == BOOT_STARTING) return false;
+
+    /* Servers can serve without their Kerberos KDC, but no client could then log in. */
+    if (!o->error) o->error = phase == BOOT_FAILED ? not_serving_text(s) : kdc_problem(s);
+    if (o->error) o->exit_code = EXIT_FAILED;
+    return true;
+}
+
+static bool done(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    if (!op_boot_done(o)) return false;
+
+    /* After a failure, the other servers keep running. A supervisor without any server would only occupy the ports. */
+    bool any_runs = false;
+    for (size_t i = 0; i < s->n; i++) any_runs |= supervise_alive(s->servers[i].state);
+    if (!any_runs) {
+        drop_rejected_settings(o);
+        supervisor_end(s, "no server could be started");
+    }
+    return true;
+}
+
+const struct op_type op_boot = {"up", begin, done, .flags = VERB_REPORT | VERB_STATUS};

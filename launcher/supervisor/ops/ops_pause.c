@@ -1,0 +1,50 @@
+/* `pause` freezes servers with SIGSTOP. `resume` continues them with SIGCONT, and waits until they serve. */
+#include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/ops_restart.h"
+#include "launcher/supervisor/process/status.h"
+
+/* --- pause --- */
+
+static bool begin_pause(struct op *o, const json_t *request)
+{
+    if (!op_choose_for_signal(o, request, SUPERVISE_PAUSE)) return false;
+
+    bool pauses_leader = op_targets_leader(o);
+    op_signal_targets(o, SUPERVISE_PAUSE);
+
+    /* The connections stay open, so the others react only after syncLimit. The command does not wait for that. */
+    if (!quorum_is_possible(o->supervisor))
+        o->outcome = "no-quorum";
+    else
+        o->outcome = pauses_leader ? "pending" : "untouched";
+    return true;
+}
+
+/* --- resume --- */
+
+static bool begin_resume(struct op *o, const json_t *request)
+{
+    if (!op_choose_for_signal(o, request, SUPERVISE_RESUME)) return false;
+    op_signal_targets(o, SUPERVISE_RESUME);
+    return true;
+}
+
+static void resume_on_event(struct op *o, const struct event_line *event)
+{
+    interruption_take_event(o->state, o, event);
+}
+
+static bool resume_done(struct op *o)
+{
+    if (op_is_interrupted(o, o->state)) return true;
+
+    /* Until a server reports again, the supervisor has its role from before the pause. */
+    return op_targets_reported(o) && restart_await_service(o);
+}
+
+const struct op_type pause_ops[] = {
+    {"pause", begin_pause, op_at_once, .flags = VERB_REPORT},
+    {"resume", begin_resume, resume_done, .flags = VERB_REPORT, .state_size = sizeof(struct interruption),
+     .on_event = resume_on_event},
+    {0},
+};

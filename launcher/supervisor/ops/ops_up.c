@@ -1,0 +1,78 @@
+/* `up` for a cluster that already runs: starts the servers that are down, and completes an interrupted `add` or
+ * `remove`. It then waits like the boot (ops_boot.c). */
+#include <inttypes.h>
+
+#include "base/xalloc.h"
+#include "launcher/supervisor/ops/ops_members.h"
+#include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/status.h"
+#include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
+
+/* Returns true if the servers run with exactly these options, so that a script can repeat its `up`. */
+static bool has_options(const struct cluster *c, const json_t *options)
+{
+    for (size_t i = 0; i < c->n; i++)
+        if (c->members[i].sets) return false;
+
+    json_t *own = topology_options_json(&c->topology);
+    bool same = json_equal(own, options);
+    json_decref(own);
+    return same;
+}
+
+/* Returns how the request differs from the running cluster, or NULL if it does not. The caller frees the text. */
+static char *difference_text(const struct supervisor *s, const json_t *request)
+{
+    const char *call = s->cluster->call;
+
+    /* Users count the servers with or without the observers. */
+    int64_t wanted = FIELD(request, up_request, n);
+    size_t members = servers_in(s);
+    bool has_size = wanted == member_count(s->cluster->quorum.voters) || (size_t)wanted == members;
+    if (wanted && !has_size)
+        return xasprintf("the cluster is already running with %zu server%s, not %" PRId64
+                         "; use `add` or `remove`, or stop it first: %s down",
+                         members, plural(members), wanted, call);
+
+    if (FIELD(request, up_request, engine))
+        return xasprintf("`up --engine` cannot change a running cluster; use `restart all --rolling --engine ENGINE`, "
+                         "or stop the cluster first: %s down",
+                         call);
+
+    bool gives_options = FIELD(request, up_request, topology);
+    if (gives_options && !has_options(s->cluster, FIELD(request, up_request, options)))
+        return xasprintf("the options of `up` cannot change a running cluster; change a setting with "
+                         "`restart all --rolling --set KEY=VALUE`, or stop the cluster first: %s down",
+                         call);
+    return NULL;
+}
+
+static bool begin(struct op *o, const json_t *request)
+{
+    struct supervisor *s = o->supervisor;
+    char *difference = difference_text(s, request);
+    if (difference) return op_refuse(o, EXIT_FAILED, difference);
+
+    bool has_started = false;
+    for (size_t i = 0; i < s->n; i++) {
+        struct server *v = &s->servers[i];
+        const char *ignored;
+        bool is_missing = v->member->membership == MEMBER_IN && !supervise_alive(v->state);
+        if (is_missing) o->target[i] = server_event(v, SUPERVISE_START, &ignored);
+        has_started |= o->target[i];
+    }
+    kdc_start(s);
+    o->outcome = has_started ? "started" : "already-up";
+
+    if (op_change_is_pending(s)) op_begin_finish(o);
+    if (!o->hint) o->hint = xasprintf("find out why: %s why", s->cluster->call);
+    return true;
+}
+
+static bool done(struct op *o)
+{
+    return changing(o)->active ? op_change_done(o) : op_boot_done(o);
+}
+
+const struct op_type up_ops[] = {{"up", begin, done, OP_CHANGING(VERB_STATUS)}, {0}};
