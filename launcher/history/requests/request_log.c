@@ -154,7 +154,10 @@ static bool add_mark(struct request_log *l, struct slice word)
         l->test_ended_in_cut = l->is_cut;
     }
     l->phase = is_teardown ? PHASE_TEARDOWN : PHASE_SETUP;
-    if (is_test) l->phase = PHASE_TEST;
+    if (is_test) {
+        l->phase = PHASE_TEST;
+        l->test_ended_us = 0;
+    }
     return true;
 }
 
@@ -262,6 +265,7 @@ static struct logged *append(struct request_log *l, const struct traced_frame *f
     r->writes = !r->is_event && request_writes(f->frame);
     r->in_fixture = l->phase > PHASE_TEST && !is_of_service(l, r);
     r->tests_ended = l->tests_ended;
+    if (l->phase == PHASE_TEARDOWN && !l->test_ended_us) l->test_ended_us = f->at_us;
     bytes_put(&r->frame, f->frame.p, (size_t)f->frame.len);
     name_request(l, r);
     note_activity(l, r);

@@ -93,6 +93,7 @@ struct request_log {
     enum { PHASE_UNMARKED, PHASE_IGNORED, PHASE_TEST, PHASE_SETUP, PHASE_TEARDOWN } phase;
     size_t tests_ended;
     bool test_ended_in_cut; /* the last test has ended while clients could not connect */
+    int64_t test_ended_us;  /* the time of the first request after the last test; 0: there was none */
     /* Set by the reader of the record. */
     struct slice aliases; /* for the names; borrowed */
     int64_t nth_most;     /* 0: no limit */

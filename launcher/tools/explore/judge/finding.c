@@ -337,7 +337,7 @@ static bool fails_before_recovery(const struct evidence *e)
     if (l->is_cut || l->test_ended_in_cut) return true;
     for (const struct logged_session *s = l->sessions; s && s < l->sessions + l->n_sessions; s++)
         clients += !s->is_new && (s->closed_us == 0 || s->closed_us > evidence_hit(e)->at_us);
-    return clients > 1 && l->ended_us - l->healed_us < RECONNECT_US;
+    return clients > 1 && (l->test_ended_us ? l->test_ended_us : l->ended_us) - l->healed_us < RECONNECT_US;
 }
 
 static void judge_success(struct judgement *j, const struct evidence *e, const struct baseline *usual)
