@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "launcher/terminal/fields.h"
 #include "wire/proto.h"
 
 const struct client_cause_text client_causes[CLIENT_CAUSES] = {
@@ -181,5 +182,5 @@ void client_cause_put(struct bytes *b, enum client_cause c)
 json_t *client_cause_json(enum client_cause c)
 {
     const struct client_cause_text *t = &client_causes[c];
-    return json_pack("{s:s, s:s, s:s}", "key", t->key, "cause", t->cause, "remedy", t->remedy);
+    return OBJECT(client_cause_text, (key, t->key), (cause, t->cause), (remedy, t->remedy));
 }

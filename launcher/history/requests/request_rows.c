@@ -1,13 +1,24 @@
 /* Converts recorded requests to the rows of a report. */
 #include "launcher/history/requests/request_rows.h"
 
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/proto.h"
 
+struct request_row_fields {
+    const char *kind, *key, *fault, *broken;
+    json_t *text, *answer;
+    int64_t session;
+};
+
+struct request_table_fields {
+    const char *usual_title, *faulty_title;
+    json_t *usual, *faulty;
+};
+
 void rows_add_text(json_t *rows, const char *kind, const char *text)
 {
-    json_array_append_new(rows, json_pack("{s:s, s:o}", "kind", kind, "text", word_json(text)));
+    json_array_append_new(rows, OBJECT(request_row_fields, (kind, kind), (text, word_json(text))));
 }
 
 /* Returns "ok", "3", "NONODE" or "no reply"; a new reference. */
@@ -30,9 +41,9 @@ json_t *rows_add_logged(json_t *rows, const struct request_log *l, const struct 
 {
     struct bytes text = {0};
     logged_put(&text, r);
-    json_t *row = json_pack("{s:s, s:o, s:o, s:o}", "kind", r->is_event ? "event" : "request", "key",
-                            word_json(r->name), "text", text_json(bytes_slice(&text)), "answer", answer_json(r));
-    if (l->n_sessions > 1) json_object_set_new(row, "session", json_integer(r->session));
+    json_t *row = OBJECT(request_row_fields, (kind, r->is_event ? "event" : "request"), (key, r->name),
+                         (text, text_json(bytes_slice(&text))), (answer, answer_json(r)));
+    if (l->n_sessions > 1) FIELD_SET(row, request_row_fields, session, r->session);
     json_array_append_new(rows, row);
     bytes_free(&text);
     return row;
@@ -51,12 +62,11 @@ void rows_add_before(json_t *rows, const struct request_log *l, size_t end)
 
 void row_mark_hit(json_t *row, const char *fault, const char *broken)
 {
-    json_object_set_new(row, "fault", json_string(fault));
-    if (broken) json_object_set_new(row, "broken", json_string(broken));
+    FIELDS_SET(row, request_row_fields, (fault, fault), (broken, broken));
 }
 
 json_t *rows_side_by_side(const char *usual_title, json_t *usual, const char *faulty_title, json_t *faulty)
 {
-    return json_pack("{s:s, s:o, s:s, s:o}", "usual_title", usual_title, "usual", usual, "faulty_title", faulty_title,
-                     "faulty", faulty);
+    return OBJECT(request_table_fields, (usual_title, usual_title), (usual, usual), (faulty_title, faulty_title),
+                  (faulty, faulty));
 }

@@ -23,9 +23,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/explore/report/explore_output.h"
+
+struct step_fields {
+    const char *name, *connect, *dir, *lender, *hang;
+    int64_t run, faults, of;
+    json_t *env;
+};
 
 static void print(json_t *line)
 {
@@ -44,17 +50,14 @@ static void steps_begin(void *arg, struct run *r)
     struct steps *s = arg;
     const struct point *point = r->point ? r->point : r->checks;
     char *name = point ? point_text(point) : NULL;
-    json_t *env = json_object(), *line = json_pack("{s:I}", "run", (json_int_t)++s->runs);
-    r->number = (long)s->runs;
+    json_t *env = json_object(), *line = OBJECT(step_fields, (run, s->runs + 1));
+    r->number = (long)++s->runs;
     r->setup->environment(r->ensemble.dir, r->connect, set_variable, env);
     json_object_set_new(env, FAULT_VARIABLE, word_json(r->point ? name : ""));
     json_object_set_new(env, MARKS_VARIABLE, word_json(r->ensemble.record));
-    json_object_set_new(line, "name", name ? word_json(name) : json_null());
-    json_object_set_new(line, "connect", word_json(r->connect));
-    json_object_set_new(line, "dir", word_json(r->ensemble.dir));
-    if (point) json_object_set_new(line, "faults", json_integer((json_int_t)s->planned));
-    json_object_set_new(line, "lender", word_json(r->ensemble.lender));
-    json_object_set_new(line, "env", env);
+    FIELDS_SET(line, step_fields, (name, NULL_UNLESS(name, name)), (connect, r->connect), (dir, r->ensemble.dir));
+    if (point) FIELD_SET(line, step_fields, faults, s->planned);
+    FIELDS_SET(line, step_fields, (lender, r->ensemble.lender), (env, env));
     print(line);
     free(name);
 }
@@ -64,7 +67,7 @@ static void steps_hang(void *arg, struct run *r)
     (void)arg;
     struct bytes b = {0};
     finding_put_waiting(&b, &r->log);
-    print(json_pack("{s:o, s:I}", "hang", word_json(bytes_text(&b)), "of", (json_int_t)r->number));
+    print(OBJECT(step_fields, (hang, bytes_text(&b)), (of, r->number)));
     bytes_free(&b);
 }
 

@@ -5,7 +5,13 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
+
+struct gap_fields {
+    const char *reason;
+    int64_t count;
+    json_t *names;
+};
 
 #define GAP_ROW(id, ...) [GAP_##id] = {__VA_ARGS__},
 const struct gap_row gap_rows[GAP_COUNT] = {GAPS(GAP_ROW)};
@@ -38,8 +44,7 @@ json_t *gaps_json(const struct gaps *g)
         if (list->n == 0) continue;
         json_t *names = json_array();
         for (size_t i = 0; i < list->n_names; i++) json_array_append_new(names, word_json(list->names[i]));
-        json_array_append_new(all, json_pack("{s:s, s:I, s:o}", "reason", gap_rows[gap].key, "count",
-                                             (json_int_t)list->n, "names", names));
+        json_array_append_new(all, OBJECT(gap_fields, (reason, gap_rows[gap].key), (count, list->n), (names, names)));
     }
     return all;
 }

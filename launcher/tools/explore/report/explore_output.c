@@ -10,7 +10,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/program.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
@@ -21,6 +21,14 @@ enum {
     OTHERS_LISTED = 3,                /* symptoms and causes of one defect, besides those of its first fault */
     ANNOUNCE_AFTER_US = 30 * 1000000, /* a shorter exploration prints its defects only at the end */
     LOG_EVERY_US = 60 * 1000000,      /* without a terminal, the progress is printed as lines */
+};
+
+/* The result of one fault in --json and --steps. */
+struct explored_fields {
+    const char *name, *result, *reported, *reason, *error, *mistake, *rule, *text, *again;
+    int64_t took_us, defect, runs, failures;
+    bool finding, known;
+    json_t *cause;
 };
 
 /* --- printing --- */
@@ -293,8 +301,7 @@ static void end_steps(const struct explore_output *o, const struct explore_endin
     struct bytes end = {0};
     bytes_printf(&end, "%s", e->why ? e->why : e->counts);
     if (e->summary->faults > 0) summary_put_gaps(&end, e->summary);
-    json_object_set_new(line, "end", word_json(bytes_text(&end)));
-    json_object_set_new(line, "exit", json_integer(e->exit));
+    FIELDS_SET(line, explore_summary_fields, (end, bytes_text(&end)), (exit, e->exit));
     print_json(line);
     bytes_free(&end);
 }
@@ -319,22 +326,16 @@ static const struct format {
 static json_t *result_json(const struct explore_output *o, const struct explored *x, const struct defect *defect)
 {
     const struct judgement *j = x->finding.judgement;
-    json_t *line = json_pack("{s:o, s:s, s:b, s:I}", "name", word_json(x->name), "result", result_name(j->result),
-                             "finding", defect != NULL, "took_us", (json_int_t)x->took_us);
-    if (j->reported) json_object_set_new(line, "reported", json_string(j->reported));
-    if (j->gap != GAP_NONE) json_object_set_new(line, "reason", json_string(gap_rows[j->gap].key));
+    json_t *line = OBJECT(explored_fields, (name, x->name), (result, result_name(j->result)), (finding, defect != NULL),
+                          (took_us, x->took_us), (reported, j->reported), (reason, gap_rows[j->gap].key));
     if (!defect) return line;
     char *text = finding_text(x, formats[o->format].subject), *again = repeating_command(o, x);
     char *error = xasprintf("%.*s", SLICE_ARG(j->error.trace));
-    if (*error) json_object_set_new(line, "error", word_json(error));
-    json_object_set_new(line, "cause", client_cause_json(j->mistake.cause));
-    json_object_set_new(line, "mistake", json_string(mistakes[j->mistake.kind].key));
-    if (j->mistake.rule) json_object_set_new(line, "rule", json_string(j->mistake.rule));
-    json_object_set_new(line, "text", word_json(text));
-    json_object_set_new(line, "defect", json_integer(defect - o->defects.list + 1));
-    json_object_set_new(line, "runs", json_integer(x->finding.runs));
-    json_object_set_new(line, "failures", json_integer(x->finding.failures));
-    if (o->options->setup.command) json_object_set_new(line, "again", word_json(again));
+    if (*error) FIELD_SET(line, explored_fields, error, error);
+    FIELDS_SET(line, explored_fields, (cause, client_cause_json(j->mistake.cause)),
+               (mistake, mistakes[j->mistake.kind].key), (rule, j->mistake.rule), (text, text),
+               (defect, defect - o->defects.list + 1), (runs, x->finding.runs), (failures, x->finding.failures));
+    if (o->options->setup.command) FIELD_SET(line, explored_fields, again, again);
     free(text);
     free(again);
     free(error);
@@ -391,7 +392,7 @@ static bool on_result(void *arg, const struct explored *x)
     if (o->html) explore_report_result(&o->report, x, counts ? d->in_report : 0);
     if (formats[o->format].has_rows) {
         json_t *line = result_json(o, x, d);
-        if (d && !counts) json_object_set_new(line, "known", json_true());
+        if (d && !counts) FIELD_SET(line, explored_fields, known, true);
         print_json(line);
     }
     return counts;

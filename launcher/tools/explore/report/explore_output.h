@@ -23,6 +23,14 @@ struct test_runner steps_runner(struct steps *s);
 
 /* --- the summary (explore_summary.c) --- */
 
+/* The last line of --json. --steps adds `end` and `exit`. */
+struct explore_summary_fields {
+    int64_t requests, faults, handled, reported, findings, defects, known, not_judged, not_reached, not_tried;
+    int64_t runs, took_us, exit;
+    const char *no_kills, *end;
+    json_t *faults_us, *gaps;
+};
+
 /* Appends "35 faults in 3.1 s: 30 survived, 2 broken, 3 not checked". */
 void summary_put_counts(struct bytes *b, const struct explore_summary *s, enum search search);
 /* Appends the main reasons why faults or data were not checked, each with a line feed in front. */

@@ -6,8 +6,18 @@
 #include "base/xalloc.h"
 #include "launcher/history/requests/request_rows.h"
 #include "launcher/page/report.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/explore/report/explore_output.h"
+
+struct explore_page_fields {
+    const char *summary;
+    json_t *findings, *results, *gaps;
+};
+
+struct explore_row_fields {
+    const char *name, *result;
+    int64_t finding;
+};
 
 /* --- the requests --- */
 
@@ -125,8 +135,8 @@ void explore_report_result(struct explore_report *r, const struct explored *x, s
         bytes_printf(&result, "not checked: the fault %s", gap_rows[j->gap].words);
 
     report_begin(r);
-    json_array_append_new(r->results, json_pack("{s:o, s:o, s:I}", "name", word_json(x->name), "result",
-                                                word_json(bytes_text(&result)), "finding", (json_int_t)finding));
+    json_array_append_new(
+        r->results, OBJECT(explore_row_fields, (name, x->name), (result, bytes_text(&result)), (finding, finding)));
     bytes_free(&result);
 }
 
@@ -157,9 +167,8 @@ void explore_report_end(struct bytes *page, struct explore_report *r, const stru
 {
     report_begin(r);
     json_t *verdict = overall_verdict(e);
-    json_t *explored = json_pack("{s:o, s:o, s:o}", "summary", word_json(e->summary->faults > 0 ? e->counts : ""),
-                                 "findings", r->findings, "results", r->results);
-    json_object_set_new(explored, "gaps", gaps_json(&e->summary->gaps));
+    json_t *explored = OBJECT(explore_page_fields, (summary, e->summary->faults > 0 ? e->counts : ""),
+                              (findings, r->findings), (results, r->results), (gaps, gaps_json(&e->summary->gaps)));
     report_page_put(page, &(struct report){.name = e->command, .verdict = verdict, .explored = explored});
     json_decref(verdict);
     json_decref(explored);

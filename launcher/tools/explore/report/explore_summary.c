@@ -1,4 +1,5 @@
 /* The summary of an exploration, as text and as JSON. Pure. */
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/explore/report/explore_output.h"
 
 void estimate_put(struct bytes *b, int64_t us)
@@ -97,30 +98,15 @@ static const char *name_in_times(enum point_fault f)
 
 json_t *summary_json(const struct explore_summary *s, size_t defects)
 {
-    const struct {
-        const char *key;
-        size_t n;
-    } counts[] = {
-        {"requests", s->requests},
-        {"faults", s->faults},
-        {"handled", s->results[RESULT_HANDLED]},
-        {"reported", s->results[RESULT_REPORTED]},
-        {"findings", s->findings},
-        {"defects", defects},
-        {"known", s->accepted},
-        {"not_judged", s->results[RESULT_NOT_JUDGED]},
-        {"not_reached", s->results[RESULT_NOT_REACHED]},
-        {"not_tried", s->results[RESULT_NOT_TRIED]},
-        {"runs", s->runs},
-    };
-    json_t *line = json_object(), *times = json_object();
-    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
-        json_object_set_new(line, counts[i].key, json_integer((json_int_t)counts[i].n));
+    json_t *times = json_object();
     for (enum point_fault f = POINT_NONE; f < POINT_FAULT_COUNT; f++)
         if (s->fault_us[f] > 0) json_object_set_new(times, name_in_times(f), json_integer(s->fault_us[f]));
-    json_object_set_new(line, "took_us", json_integer(s->took_us));
-    json_object_set_new(line, "faults_us", times);
-    json_object_set_new(line, "gaps", gaps_json(&s->gaps));
-    if (s->no_kills) json_object_set_new(line, "no_kills", json_string(s->no_kills));
-    return line;
+
+    json_t *line =
+        OBJECT(explore_summary_fields, (requests, s->requests), (faults, s->faults),
+               (handled, s->results[RESULT_HANDLED]), (reported, s->results[RESULT_REPORTED]), (findings, s->findings),
+               (defects, defects), (known, s->accepted), (not_judged, s->results[RESULT_NOT_JUDGED]),
+               (not_reached, s->results[RESULT_NOT_REACHED]), (not_tried, s->results[RESULT_NOT_TRIED]));
+    return FIELDS_SET(line, explore_summary_fields, (runs, s->runs), (took_us, s->took_us), (faults_us, times),
+                      (gaps, gaps_json(&s->gaps)), (no_kills, s->no_kills));
 }
