@@ -49,7 +49,7 @@ enum gap_group {
       "If the znode is a lock, check that it is released: acquire the lock again at the end of the test.")             \
     G(NO_TIME, "no-time", GAPS_OF_RUN, "did not run, because the time limit expired",                                  \
       "Increase --for, or divide the faults with --shard.")                                                            \
-    G(UNMARKED, "unmarked", GAPS_OF_NOTE, "The setup and the teardown could not be identified", "")                    \
+    G(UNMARKED, "unmarked", GAPS_OF_NOTE, "The teardown may hide wrong data, because it could not be identified", "")  \
     G(OPEN_MARKS, "open-marks", GAPS_OF_NOTE, "A test without marks gets no faults beside a marked test",              \
       "Mark each test, and append `setup` after the last teardown.")                                                   \
     G(GO_MESSAGE, "go-message", GAPS_OF_NOTE,                                                                          \

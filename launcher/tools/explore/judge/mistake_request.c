@@ -412,25 +412,3 @@ bool rule_hidden_increment(const struct aftermath *a, struct mistake *m)
     m->damaging = last;
     return delete_of(a, last) != NULL;
 }
-
-/* After a failed read, the client deletes a znode that it keeps without a fault, and continues. If it creates the znode
- * again, the delete was a rollback. */
-bool rule_hidden_delete(const struct aftermath *a, struct mistake *m)
-{
-    const struct logged *write;
-    if (!drops_read(a, &write) || !write || !a->twin) return false;
-    if (write->op != OP_DELETE || !logged_succeeded(write)) return false;
-
-    /* Without a fault, this delete comes later. A client that skips the work before it has only begun its cleanup. */
-    const struct logged *usual = request_log_find(a->twin_log, write->name, write->nth);
-    const struct logged *work = session_next_write(a->twin_log, a->twin);
-    if (!usual || usual == work || omits(a, write, work)) return false;
-    for (const struct logged *r = write + 1; r < a->end; r++)
-        if (r->op == OP_CREATE && logged_concerns(r, logged_place(write))) return false;
-    if (is_release(a->log, write)) return false;
-
-    m->cause = CAUSE_FAILED_READ;
-    m->damage = DAMAGE_LOSS;
-    m->damaging = write;
-    return true;
-}
