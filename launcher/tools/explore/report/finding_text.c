@@ -404,11 +404,6 @@ void finding_put_notes(struct bytes *b, const struct finding *f, const char *bef
         bytes_printf(b,
                      "%sThe command's output does not show the error. Configure the test runner to print exceptions.",
                      before);
-    if (f->judgement->result == RESULT_FAILED && f->judgement->stall.after && f->failures < f->runs)
-        bytes_printf(b,
-                     "%sThe test may have timed out while the client was waiting for a timer. In that case, increase "
-                     "the test's timeouts.",
-                     before);
     if (f->judgement->is_unfinished) {
         bytes_printf(b,
                      "%sThe client ended without closing its session. If the client works in the background, start it "

@@ -2,7 +2,6 @@
  * that the others continue meanwhile. An ensemble ends with this program, however that ends. */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -254,9 +253,8 @@ void own_ensemble_name_session(const struct own_ensemble *e, const struct logged
 
 void own_ensemble_expire(const struct own_ensemble *e, int64_t session)
 {
-    char id[24], *why = NULL;
-    snprintf(id, sizeof id, "0x%" PRIx64, (uint64_t)session);
-    request(e, json_pack("{s:s, s:s}", "cmd", "expire", "session", id), &why); /* it may have expired already */
+    char *why = NULL;
+    request(e, OBJECT(expire_request, (cmd, "expire"), (session, session)), &why); /* it may have expired already */
     free(why);
 }
 
