@@ -26,10 +26,9 @@ struct control_message {
     const char *at;
     bool power_loss;
 
-    /* expire, owner */
+    /* expire */
     struct hex session;
     const char *owner; /* a path, in hexadecimal */
-    bool all;
 
     /* reconfig */
     const char *members;

@@ -136,13 +136,24 @@ static void put_states(struct bytes *b)
     bytes_printf(b, "  %-16s %s\n", "CONDITION", "a condition of `assert` is true");
 }
 
+/* The field that `wait` adds to its object in `help --json`. */
+struct wait_help {
+    json_t *states;
+};
+
+/* An element of `states`. */
+struct wait_state_object {
+    const char *name, *help;
+    json_t *operands;
+};
+
 static void describe_states(json_t *command)
 {
     json_t *states = json_array();
     for (const struct state_row *r = state_rows; r->name; r++)
-        json_array_append_new(states, json_pack("{s:s, s:s, s:o}", "name", r->name, "help", r->help, "operands",
-                                                options_json(r->operands)));
-    json_object_set_new(command, "states", states);
+        json_array_append_new(
+            states, OBJECT(wait_state_object, (name, r->name), (help, r->help), (operands, options_json(r->operands))));
+    FIELD_SET(command, wait_help, states, states);
     conditions_describe(command);
 }
 

@@ -16,6 +16,7 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/terminal/option_fields.h"
 
 /* ROW_FIRST: getopt_long() returns the sum of this and the index of the row. LEFT_MOST: longer names do not move the
  * texts of the others to the right. */
@@ -85,15 +86,6 @@ static json_t *choices_json(const char *choices)
     }
     return words;
 }
-
-/* An option or an operand in the output of `help --json`. */
-struct option_object {
-    const char *name, *type;
-    bool needed, repeats;
-    const char *help, *unit;
-    json_t *words;
-    bool value_is_optional;
-};
 
 static json_t *row_json(const struct option_row *r)
 {

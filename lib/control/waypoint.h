@@ -26,6 +26,11 @@ struct waypoint_line {
     bool writes;
 };
 
+/* The lines in which the supervisor reports the progress of `follow`. */
+struct follow_progress {
+    bool recording, focused;
+};
+
 static inline const char *waypoint_name(enum waypoint_kind kind)
 {
 #define WAYPOINT_NAME(kind, name) name,

@@ -82,8 +82,8 @@ void adapter_status(struct bufferevent *channel, const struct apache_status *now
     const struct {
         const char *key;
         int64_t value;
-    } counters[] = {{"zxid", now->zxid},
-                    {"epoch", now->zxid < 0 ? -1 : now->zxid >> 32},
+    } counters[] = {{FIELD_KEY(TRACE_STATUS, zxid), now->zxid},
+                    {FIELD_KEY(TRACE_STATUS, epoch), now->zxid < 0 ? -1 : now->zxid >> 32},
                     {"znodes", now->znodes},
                     {"connections", now->connections},
                     {"outstanding", now->outstanding},

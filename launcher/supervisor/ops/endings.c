@@ -9,6 +9,7 @@
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 struct ending {
@@ -91,9 +92,9 @@ static void on_due(evutil_socket_t fd, short what, void *arg)
         evutil_make_socket_nonblocking(ends[1]);
         evutil_make_socket_closeonexec(ends[1]);
         struct bufferevent *b = bufferevent_socket_new(s->base, ends[1], BEV_OPT_CLOSE_ON_FREE);
-        json_t *request = json_pack("{s:s, s:s, s:s, s:I}", "cmd", e->fault->verb.reverts_by, "target", who, "only",
-                                    e->fault->verb.name, "after_us", (json_int_t)e->lasts_us);
-        if (*e->client) json_object_set_new(request, "client", json_string(e->client));
+        json_t *request = OBJECT(heal_request, (cmd, e->fault->verb.reverts_by), (target, who),
+                                 (only, e->fault->verb.name), (after_us, e->lasts_us));
+        if (*e->client) FIELD_SET(request, heal_request, client, e->client);
         bufferevent_setcb(b, on_bytes, NULL, on_end, NULL);
         bufferevent_enable(b, EV_READ | EV_WRITE);
 

@@ -376,9 +376,9 @@ void op_drop(struct op *o)
 void ops_sign(const struct supervisor *s, json_t *event)
 {
     if (!s->acting) return;
-    json_object_set_new(event, "op", json_integer((json_int_t)s->acting->serial));
-    json_object_set_new(event, "verb", json_string(s->acting->name));
-    if (s->acting->line && *s->acting->line) json_object_set_new(event, "command", json_string(s->acting->line));
+    FIELD_SET(event, any_event, op, s->acting->serial);
+    FIELD_SET(event, any_event, verb, s->acting->name);
+    if (s->acting->line && *s->acting->line) FIELD_SET(event, any_event, command, s->acting->line);
 }
 
 void ops_on_event(struct supervisor *s, const struct event_line *event)

@@ -4,6 +4,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
@@ -92,8 +93,8 @@ static json_t *message_for(struct server *v, enum certificate_use use)
 {
     v->told_certificate[use] = certificate_of(v, use);
     char *file = security_fault_file(v->member, use, v->told_certificate[use]);
-    json_t *message = json_pack("{s:s, s:s, s:b}", "cmd", "certificate", "file", file, "quorum",
-                                (int)(use == CERTIFICATE_FOR_SERVERS));
+    json_t *message =
+        OBJECT(control_message, (cmd, "certificate"), (file, file), (quorum, use == CERTIFICATE_FOR_SERVERS));
     free(file);
     return message;
 }
@@ -125,7 +126,7 @@ static bool refuse_without_tls(struct op *o, enum certificate_use use)
 static void disconnect(struct server *v, enum certificate_use use)
 {
     if (v->channel && use == CERTIFICATE_FOR_CLIENTS) server_reset_clients(v);
-    if (v->channel && use == CERTIFICATE_FOR_SERVERS) server_message(v, json_pack("{s:s}", "cmd", "links"));
+    if (v->channel && use == CERTIFICATE_FOR_SERVERS) server_message(v, OBJECT(control_message, (cmd, "links")));
 }
 
 static bool begin_certificate(struct op *o, const json_t *request)

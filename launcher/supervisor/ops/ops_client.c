@@ -9,6 +9,7 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
@@ -136,14 +137,18 @@ static json_t *chosen_json(const struct following *f, const struct tcp_client *t
     const char *program = json_string_value(name);
     uint64_t session = (uint64_t)f->session;
     long pid = (long)tcp->pid;
-    json_object_set_new(chosen, "client",
-                        !session ? json_sprintf("process %ld (%s)", pid, program)
-                        : pid    ? json_sprintf("session 0x%" PRIx64 " (%s, pid %ld)", session, program, pid)
-                                 : json_sprintf("session 0x%" PRIx64, session));
-    if (session) json_object_set_new(chosen, "session", hex_json(f->session));
+
+    struct bytes client = {0};
+    if (session) bytes_printf(&client, "session 0x%" PRIx64, session);
+    if (session && pid) bytes_printf(&client, " (%s, pid %ld)", program, pid);
+    if (!session) bytes_printf(&client, "process %ld (%s)", pid, program);
+    FIELD_SET(chosen, status_client, client, bytes_text(&client));
+    bytes_free(&client);
+
+    if (session) FIELD_SET(chosen, status_client, session, f->session);
     if (pid && json_array_size(spared) <= SPARED_MOST) {
-        json_object_set_new(chosen, "pid", json_integer(pid));
-        json_object_set(chosen, "spared", spared);
+        FIELD_SET(chosen, status_client, pid, pid);
+        FIELD_SET(chosen, status_client, spared, json_incref(spared));
     }
     json_decref(spared);
     json_decref(name);
@@ -169,7 +174,8 @@ static json_t *followed_already(const struct op *o)
 /* Adds "chosen" to the request. Returns false if there is no such client. */
 static bool choose(struct op *o)
 {
-    static const char *const keys[] = {"client", "session", "pid", "spared"};
+    static const char *const keys[] = {FIELD_KEY(status_client, client), FIELD_KEY(status_client, session),
+                                       FIELD_KEY(status_client, pid), FIELD_KEY(status_client, spared)};
     struct following *f = following(o);
     const struct connected *c = find_named(f);
     const json_t *former = followed_already(o);
@@ -177,7 +183,7 @@ static bool choose(struct op *o)
     json_t *chosen = former ? json_object() : chosen_json(f, &c->tcp);
     for (size_t i = 0; former && i < sizeof keys / sizeof *keys; i++)
         json_object_set(chosen, keys[i], json_object_get(former, keys[i]));
-    json_object_set_new(f->request, "chosen", chosen);
+    FIELD_SET(f->request, clients_request, chosen, chosen);
     return true;
 }
 
@@ -217,7 +223,7 @@ static void reset_connections(struct op *o, json_t *chosen)
     struct chosen_client rule = one_client_rule(chosen);
     for (size_t i = 0; i < o->supervisor->n; i++) {
         if (!o->target[i] || !o->supervisor->servers[i].channel) continue;
-        json_t *message = json_pack("{s:s}", "cmd", "reset-client");
+        json_t *message = OBJECT(control_message, (cmd, "reset-client"));
         json_object_update(message, chosen);
         server_message(&o->supervisor->servers[i], message);
         relays_each_client(&o->supervisor->relays, i, is_chosen, &rule);
@@ -272,6 +278,12 @@ static void inject(struct op *o)
 
 /* --- the operation --- */
 
+/* The control message that asks for the owner of a znode. */
+struct owner_message {
+    const char *cmd;
+    json_t *owner;
+};
+
 static bool begin_following(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
@@ -290,8 +302,9 @@ static bool begin_following(struct op *o, const json_t *request)
     if (!parse_session(FIELD_TEXT(request, clients_request, session), &f->session)) f->session = 0;
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].state == SERVER_UP) server_message(&s->servers[i], json_pack("{s:s}", "cmd", "sessions"));
-    if (*owner) server_message(leader, json_pack("{s:s, s:o}", "cmd", "owner", "owner", text_hex_json(owner)));
+        if (s->servers[i].state == SERVER_UP)
+            server_message(&s->servers[i], OBJECT(control_message, (cmd, "sessions")));
+    if (*owner) server_message(leader, OBJECT(owner_message, (cmd, "owner"), (owner, text_hex_json(owner))));
     o->messages.last = s->message_id;
     return true;
 }

@@ -85,8 +85,8 @@ static void on_watch_tick(evutil_socket_t fd, short what, void *arg)
     struct op *o = arg;
     struct supervisor *s = o->supervisor;
     json_t *now = cluster_json(s, o->status_id);
-    json_object_set_new(now, "t", json_integer((json_int_t)clock_us()));
-    json_object_set_new(now, "fact", json_string("cluster"));
+    FIELD_SET(now, any_event, t, clock_us());
+    FIELD_SET(now, any_event, fact, trace_name(TRACE_CLUSTER));
     client_send(o->client, now);
     o->status_id = ++s->status_id;
     for (size_t i = 0; i < s->n; i++)
@@ -97,8 +97,8 @@ static void on_watch_tick(evutil_socket_t fd, short what, void *arg)
 static bool begin_watch(struct op *o, const json_t *request)
 {
     json_t *now = cluster_json(o->supervisor, 0);
-    json_object_set_new(now, "t", json_integer(o->since_us));
-    json_object_set_new(now, "fact", json_string("cluster"));
+    FIELD_SET(now, any_event, t, o->since_us);
+    FIELD_SET(now, any_event, fact, trace_name(TRACE_CLUSTER));
     client_send(o->client, now);
     o->client->hears_now = true;
     o->client->hears_all = FIELD(request, watch_request, sessions);

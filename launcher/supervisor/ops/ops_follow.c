@@ -10,6 +10,7 @@
 
 #include "base/xalloc.h"
 #include "control/crash_point.h"
+#include "control/waypoint.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
@@ -45,6 +46,17 @@ static void message_recorders(struct op *o, json_t *message)
     json_decref(message);
 }
 
+/* The control messages of server/faults/follow.c. */
+struct follow_message {
+    const char *cmd;
+    json_t *path;
+    int64_t session;
+    bool reads;
+    int64_t kill_at;
+    bool unsent;
+    int64_t cxid, since_us;
+};
+
 /* Starts the recording in the servers that have started since the last call. */
 static void start_recorders(struct op *o)
 {
@@ -54,15 +66,14 @@ static void start_recorders(struct op *o)
         if (!can_record(v) || v->pid == f->pids[i]) continue;
         f->pids[i] = v->pid;
         server_message(v, json_copy(f->record));
-        if (f->stage != FOLLOW_RECORD && !f->killed) server_message(v, json_pack("{s:s}", "cmd", "follow-choose"));
+        if (f->stage != FOLLOW_RECORD && !f->killed) server_message(v, OBJECT(follow_message, (cmd, "follow-choose")));
     }
 }
 
 static json_t *record_message(const json_t *request)
 {
-    return json_pack(
-        "{s:s, s:o, s:I, s:b}", "cmd", "follow-record", "path", text_hex_json(FIELD(request, follow_request, path)),
-        "session", (json_int_t)FIELD(request, follow_request, session), "reads", FIELD(request, follow_request, reads));
+    return OBJECT(follow_message, (cmd, "follow-record"), (path, text_hex_json(FIELD(request, follow_request, path))),
+                  (session, FIELD(request, follow_request, session)), (reads, FIELD(request, follow_request, reads)));
 }
 
 static bool begin_follow(struct op *o, const json_t *request)
@@ -86,8 +97,8 @@ static bool begin_follow(struct op *o, const json_t *request)
     f->killed = killed;
     if (killed) {
         json_t *message = json_copy(f->record);
-        json_object_set_new(message, "kill_at", json_integer(kill_at));
-        json_object_set_new(message, "unsent", json_boolean(FIELD(request, follow_request, unsent)));
+        FIELD_SET(message, follow_message, kill_at, kill_at);
+        FIELD_SET(message, follow_message, unsent, FIELD(request, follow_request, unsent));
         server_message(killed, message);
         f->pids[killed - s->servers] = killed->pid;
     }
@@ -100,7 +111,7 @@ static void report_recording(struct op *o)
 {
     struct following *f = o->state;
     f->stage = FOLLOW_WAIT;
-    client_send(o->client, json_pack("{s:b}", "recording", true));
+    client_send(o->client, OBJECT(follow_progress, (recording, true)));
 }
 
 /* Begins the next stage when the servers have answered. The operation is never complete. */
@@ -109,7 +120,7 @@ static bool advance_follow(struct op *o)
     struct following *f = o->state;
     if (f->stage == FOLLOW_FOCUS && messages_answered(o->supervisor)) {
         f->stage = FOLLOW_REPORT;
-        client_send(o->client, json_pack("{s:b}", "focused", true));
+        client_send(o->client, OBJECT(follow_progress, (focused, true)));
     }
     if (f->stage >= FOLLOW_FOCUS) return false;
     start_recorders(o);
@@ -121,9 +132,9 @@ static bool advance_follow(struct op *o)
     }
     f->stage = FOLLOW_CHOOSE;
     if (f->killed)
-        server_message(f->killed, json_pack("{s:s}", "cmd", "follow-choose"));
+        server_message(f->killed, OBJECT(follow_message, (cmd, "follow-choose")));
     else
-        message_recorders(o, json_pack("{s:s}", "cmd", "follow-choose"));
+        message_recorders(o, OBJECT(follow_message, (cmd, "follow-choose")));
     supervisor_end_iteration_soon(o->supervisor);
     return false;
 }
@@ -143,9 +154,8 @@ static void take_waypoint(struct op *o, const json_t *answer)
         f->stage = FOLLOW_FOCUS;
         f->session = session;
         f->cxid = cxid;
-        message_recorders(o, json_pack("{s:s, s:I, s:I, s:I}", "cmd", "follow-focus", "session", (json_int_t)session,
-                                       "cxid", (json_int_t)cxid, "since_us",
-                                       (json_int_t)field_number(answer, "since_us", 0)));
+        message_recorders(o, OBJECT(follow_message, (cmd, "follow-focus"), (session, session), (cxid, cxid),
+                                    (since_us, field_number(answer, "since_us", 0))));
     }
     if (session == f->session && cxid == f->cxid) client_send(o->client, json_deep_copy(answer));
 }
@@ -153,7 +163,7 @@ static void take_waypoint(struct op *o, const json_t *answer)
 static void end_follow(struct op *o)
 {
     struct following *f = o->state;
-    message_recorders(o, json_pack("{s:s}", "cmd", "follow-end"));
+    message_recorders(o, OBJECT(follow_message, (cmd, "follow-end")));
     json_decref(f->record);
 }
 

@@ -53,12 +53,19 @@ static bool message_leader(struct op *o, json_t *message)
 
 /* --- expire --- */
 
+/* The control message `expire`. It passes the session on as text, which the server checks. */
+struct expire_message {
+    const char *cmd, *session;
+    bool all;
+    json_t *owner;
+};
+
 static bool begin_expire(struct op *o, const json_t *request)
 {
     const char *session = FIELD_TEXT(request, expire_request, session), *owner = FIELD(request, expire_request, owner);
-    if (*session) return message_leader(o, json_pack("{s:s, s:s}", "cmd", "expire", "session", session));
-    if (!*owner) return message_leader(o, json_pack("{s:s, s:b}", "cmd", "expire", "all", true));
-    return message_leader(o, json_pack("{s:s, s:o}", "cmd", "expire", "owner", text_hex_json(owner)));
+    if (*session) return message_leader(o, OBJECT(expire_message, (cmd, "expire"), (session, session)));
+    if (!*owner) return message_leader(o, OBJECT(expire_message, (cmd, "expire"), (all, true)));
+    return message_leader(o, OBJECT(expire_message, (cmd, "expire"), (owner, text_hex_json(owner))));
 }
 
 /* Returns true if the server has answered or exited. */
@@ -90,6 +97,12 @@ static char *cannot_lead(struct supervisor *s, const struct server *v)
                : NULL;
 }
 
+/* The control messages `prefer` and `stepdown`. */
+struct stepdown_message {
+    const char *cmd;
+    int64_t sid, to;
+};
+
 /* Handles --to: all servers prefer this one in the next election. Returns false if it was refused. */
 static bool name_successor(struct op *o, const char *text)
 {
@@ -114,7 +127,7 @@ static bool name_successor(struct op *o, const char *text)
     stepping_down(o)->to = to->member->id;
     for (size_t i = 0; i < s->n; i++) {
         if (o->target[i])
-            server_message(&s->servers[i], json_pack("{s:s, s:i}", "cmd", "prefer", "sid", to->member->id));
+            server_message(&s->servers[i], OBJECT(stepdown_message, (cmd, "prefer"), (sid, to->member->id)));
         o->target[i] = false;
     }
     return true;
@@ -131,7 +144,7 @@ static bool begin_stepdown(struct op *o, const json_t *request)
     if (leader && *to && !name_successor(o, to)) return false;
     if (leader) o->target[leader - o->supervisor->servers] = true;
     if (!op_able(o, ABLE_TO_LOSE_LINKS)) return false;
-    if (!stepping_down(o)->to && !message_leader(o, json_pack("{s:s}", "cmd", "stepdown"))) return false;
+    if (!stepping_down(o)->to && !message_leader(o, OBJECT(stepdown_message, (cmd, "stepdown")))) return false;
     char *next = stepping_down(o)->to ? xasprintf("; zoo%" PRId64 " will be the next leader", stepping_down(o)->to)
                                       : xstrdup("");
     op_headline(o, "zoo%d (leader, epoch %" PRId64 ") steps down%s", leader->member->id, leader->view.epoch, next);
@@ -148,7 +161,7 @@ static bool follow_successor(struct op *o)
     stepping_down(o)->is_to_lead = true;
     if (leader)
         o->messages.first = o->messages.last =
-            server_message(leader, json_pack("{s:s, s:I}", "cmd", "stepdown", "to", (json_int_t)stepping_down(o)->to));
+            server_message(leader, OBJECT(stepdown_message, (cmd, "stepdown"), (to, (int64_t)stepping_down(o)->to)));
     return true;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
@@ -132,7 +133,7 @@ static bool begin_drop_links(struct op *o, const json_t *request)
     char *who = op_targets_text(o);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
-        if (o->target[i]) server_message(&s->servers[i], json_pack("{s:s}", "cmd", "links"));
+        if (o->target[i]) server_message(&s->servers[i], OBJECT(control_message, (cmd, "links")));
     o->messages.last = s->message_id;
     op_headline(o, "connections reset between %s and the other servers; the servers can reconnect", who);
     free(who);

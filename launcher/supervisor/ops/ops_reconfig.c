@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/setup/reconfig.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_members.h"
@@ -52,9 +53,8 @@ static void ask(struct op *o, bool joins)
     c->asked = leader;
     c->asked_epoch = leader->view.epoch;
     o->messages.answered = false;
-    o->messages.first = o->messages.last =
-        server_message(leader, json_pack("{s:s, s:s, s:I}", "cmd", "reconfig", "members", list, "version",
-                                         (json_int_t)(version ? version : -1)));
+    o->messages.first = o->messages.last = server_message(
+        leader, OBJECT(control_message, (cmd, "reconfig"), (members, list), (version, version ? version : -1)));
     free(list);
 }
 

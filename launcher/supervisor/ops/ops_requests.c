@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/at_request.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
@@ -20,7 +21,7 @@ static bool begin_requests(struct op *o, const json_t *request)
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++) {
         if (!o->target[i]) continue;
-        json_t *message = json_pack("{s:s}", "cmd", o->name);
+        json_t *message = OBJECT(control_message, (cmd, o->name));
         for (size_t f = 0; f < sizeof fields / sizeof *fields; f++)
             json_object_set(message, fields[f], json_object_get(request, fields[f]));
         server_message(&s->servers[i], message);
@@ -36,11 +37,18 @@ static bool can_record(const struct server *v)
     return !member_kind(v->member->engine)->is_jvm;
 }
 
+/* The control message that makes a server record the requests of its clients. */
+struct requests_message {
+    const char *cmd;
+    json_t *file;
+    int64_t most;
+};
+
 static json_t *record_message(const struct server *v)
 {
     enum { RECORD_MOST = 64 << 20 };
     char *path = xasprintf("%s/run/requests.%d", v->of->cluster->dir, v->member->id);
-    json_t *message = json_pack("{s:s, s:o, s:i}", "cmd", "requests", "file", text_hex_json(path), "most", RECORD_MOST);
+    json_t *message = OBJECT(requests_message, (cmd, "requests"), (file, text_hex_json(path)), (most, RECORD_MOST));
     free(path);
     return message;
 }
@@ -115,7 +123,7 @@ static bool targets_are_free(struct op *o, const json_t *request)
 
 static void send_aim(struct server *v, const struct fault *f, const json_t *request)
 {
-    json_t *message = json_pack("{s:s}", "cmd", "lose");
+    json_t *message = OBJECT(control_message, (cmd, "lose"));
     at_request_aim(message, f, request);
     server_message(v, message);
 }
@@ -127,7 +135,7 @@ static bool begin_at_request(struct op *o, const json_t *request)
     if (!op_begin_running(o, request) || !op_able_inside(o) || !targets_are_free(o, request)) return false;
 
     json_t *numbered = json_copy((json_t *)request);
-    json_object_set_new(numbered, "op", json_integer(o->serial));
+    FIELD_SET(numbered, armed_request, op, o->serial);
     o->messages.first = s->message_id + 1;
     if (aiming(o)->waits) {
         for (size_t i = 0; i < s->n; i++)
@@ -168,8 +176,8 @@ void at_request_take_answer(struct supervisor *s, const json_t *answer)
         if (FIELD_OR(json_object_get(s->faults.faults[i], f->verb.name), armed_request, op, -1) == op)
             injected_heal(&s->faults, i, f->verb.name);
     faults_apply(s);
-    send_own(s, TRACE_HIT, FIELD(answer, any_event, t), sid,
-             json_pack("{s:s, s:s, s:s}", "verb", f->verb.name, "fault", f->at_request, "request", lost));
+    SEND_EVENT(s, TRACE_HIT, FIELD(answer, any_event, t), sid, (verb, f->verb.name), (fault, f->at_request),
+               (request, lost));
 
     list_each(l, &s->ops) {
         struct op *o = list_entry(l, struct op, link);

@@ -126,8 +126,8 @@ static void announce(struct op *o, const struct server *v)
     struct bytes text = {0};
     bytes_printf(&text, "zoo%d restarts%s", v->member->id, r->description);
     if (r->one_by_one) bytes_printf(&text, " (%zu of %zu)", before + 1, all);
-    send_own(o->supervisor, TRACE_FAULT, r->since_us, 0,
-             json_pack("{s:s, s:s, s:[i]}", "verb", o->name, "text", bytes_text(&text), "targets", v->member->id));
+    SEND_EVENT(o->supervisor, TRACE_FAULT, r->since_us, 0, (verb, o->name), (text, bytes_text(&text)),
+               (targets, json_pack("[i]", v->member->id)));
     bytes_free(&text);
 }
 
@@ -248,6 +248,13 @@ static void put_step(struct bytes *b, const struct op *o, size_t at, int64_t too
     bytes_u8(b, '\n');
 }
 
+/* An element of `steps` in the last line. */
+struct rolling_step_object {
+    int64_t id;
+    const char *role;
+    int64_t took_us, unavailable_us;
+};
+
 static void step_end(struct op *o)
 {
     struct supervisor *s = o->supervisor;
@@ -258,9 +265,8 @@ static void step_end(struct op *o)
         r->progress[i] = SERVER_DONE;
         put_step(&r->report, o, i, took_us, unavailable_us);
         json_array_append_new(rolling(o)->steps,
-                              json_pack("{s:i, s:s, s:I, s:I}", "id", s->servers[i].member->id, "role",
-                                        role_name(r->role[i]), "took_us", (json_int_t)took_us, "unavailable_us",
-                                        (json_int_t)unavailable_us));
+                              OBJECT(rolling_step_object, (id, s->servers[i].member->id), (role, role_name(r->role[i])),
+                                     (took_us, took_us), (unavailable_us, unavailable_us)));
     }
 }
 

@@ -57,10 +57,9 @@ static void announce(struct op *o, struct step_trap trap)
     if (trap.side != SIDE_ANY) bytes_printf(&b, "the next %s", trap.side == SIDE_LEADER ? "leader" : "follower");
     bytes_printf(&b, " will be %s at step `%s`: %s", step_fault_done(trap.fault), recovery_step_name(trap.step),
                  recovery_step_text(trap.step));
-    send_own(o->supervisor, TRACE_FAULT, o->since_us, 0,
-             json_pack("{s:s, s:s, s:s, s:s, s:o, s:o*}", "verb", o->name, "text", bytes_text(&b), "at",
-                       recovery_step_name(trap.step), "as", recovery_side_name(trap.side), "targets", targets, "cut",
-                       cut_links(o->supervisor)));
+    SEND_EVENT(o->supervisor, TRACE_FAULT, o->since_us, 0, (verb, o->name), (text, bytes_text(&b)),
+               (at, recovery_step_name(trap.step)), (as, recovery_side_name(trap.side)), (targets, targets),
+               (cut, cut_links(o->supervisor)));
     bytes_free(&b);
 }
 
@@ -135,8 +134,8 @@ static void kill_now(struct server *v, const struct event_line *event, enum step
     const char *why;
     char *how =
         xasprintf("%s, at step %s", fault == STRIKE_KILL ? "SIGKILL" : "a loss of power", FIELD(event, TRACE_STEP, at));
-    send_own(v->of, TRACE_KILLED, event->at_us, v->member->id,
-             json_pack("{s:s, s:s, s:i}", "signal", how, "role", role_name(v->view.role), "pid", (int)v->pid));
+    SEND_EVENT(v->of, TRACE_KILLED, event->at_us, v->member->id, (signal, how), (role, role_name(v->view.role)),
+               (pid, v->pid));
     free(how);
     server_event(v, SUPERVISE_DYING, &why);
     kill(v->pid, SIGKILL);
@@ -152,9 +151,8 @@ static void isolate_now(struct server *v, const struct event_line *event)
     injected_request(&s->faults, isolate, (size_t)(v - s->servers), request);
     faults_apply(s);
     fault_headline(&text, isolate, who, request);
-    send_own(s, TRACE_FAULT, event->at_us, 0,
-             json_pack("{s:s, s:s, s:[i], s:o*}", "verb", "isolate", "text", bytes_text(&text), "targets",
-                       v->member->id, "cut", cut_links(s)));
+    SEND_EVENT(s, TRACE_FAULT, event->at_us, 0, (verb, "isolate"), (text, bytes_text(&text)),
+               (targets, json_pack("[i]", v->member->id)), (cut, cut_links(s)));
     bytes_free(&text);
     free(who);
     json_decref(request);

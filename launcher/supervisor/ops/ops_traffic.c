@@ -65,8 +65,8 @@ static bool begin_traffic(struct op *o, const json_t *request)
         return false;
     }
     json_t *now = cluster_json(o->supervisor, 0);
-    json_object_set_new(now, "t", json_integer(o->since_us));
-    json_object_set_new(now, "fact", json_string("cluster"));
+    FIELD_SET(now, any_event, t, o->since_us);
+    FIELD_SET(now, any_event, fact, trace_name(TRACE_CLUSTER));
     client_send(o->client, now);
     o->client->samples = true;
     return true;

@@ -5,6 +5,7 @@
 
 #include "base/xalloc.h"
 #include "control/usage_record.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/terminal/fields.h"
@@ -20,13 +21,19 @@ void usage_clear(void)
     remove_tree(USAGE_FOLDER);
 }
 
+/* The control message that makes a server count requests. */
+struct count_message {
+    const char *cmd;
+    json_t *prefix;
+};
+
 /* Makes a new process count its requests, or records that it cannot. */
 static void put_count_message(struct bytes *b, struct server *v, bool starts)
 {
     if (!starts) return;
     char *prefix = xasprintf("%s/" USAGE_FOLDER "/%d", v->of->cluster->dir, v->member->id);
     if (can_count(v)) {
-        server_put_message(b, v, json_pack("{s:s, s:o}", "cmd", "count", "prefix", text_hex_json(prefix)));
+        server_put_message(b, v, OBJECT(count_message, (cmd, "count"), (prefix, text_hex_json(prefix))));
     } else {
         char *path = xasprintf("%s" USAGE_UNCOUNTED, prefix);
         folder_create(USAGE_FOLDER);
@@ -48,7 +55,7 @@ static bool begin_usage(struct op *o, const json_t *request)
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))
-            server_message(&s->servers[i], json_pack("{s:s}", "cmd", o->name));
+            server_message(&s->servers[i], OBJECT(control_message, (cmd, o->name)));
     o->messages.last = s->message_id;
     return true;
 }

@@ -5,6 +5,8 @@
 
 #include "control/request_trace.h"
 #include "launcher/cluster/members/usage.h"
+#include "launcher/terminal/fields.h"
+#include "launcher/terminal/option_fields.h"
 #include "wire/proto.h"
 
 const struct condition_row condition_rows[CONDITIONS] = {
@@ -164,8 +166,8 @@ void conditions_put_help(struct bytes *b)
 /* Returns a new object with the same fields as an element of options_json(). */
 static json_t *parameter_json(const char *name, const char *type, bool is_needed, const char *help)
 {
-    return json_pack("{s:s, s:s, s:b, s:b, s:s?}", "name", name, "type", type, "needed", is_needed, "repeats", false,
-                     "help", help);
+    return OBJECT(option_object, (name, name), (type, type), (needed, is_needed), (repeats, false),
+                  (help, NULL_UNLESS(help, help)));
 }
 
 static json_t *subject_json(enum condition_subject subject)
@@ -184,12 +186,12 @@ static json_t *value_json(enum value_type type)
         [VALUE_LEADER] = {"leader", "leader"}, [VALUE_STATE] = {"state", "word"},   [VALUE_ROLE] = {"role", "word"},
         [VALUE_DATA] = {"data", "data"}};
     json_t *value = parameter_json(values[type].name, values[type].type, type != VALUE_DATA, NULL);
-    if (type == VALUE_DURATION) json_object_set_new(value, "unit", json_string("ms"));
+    if (type == VALUE_DURATION) FIELD_SET(value, option_object, unit, "ms");
 
     json_t *words = json_array();
     for (int number = 0; number < VALUE_WORDS_MOST; number++)
         if (value_word(type, number)) json_array_append_new(words, json_string(value_word(type, number)));
-    if (json_array_size(words) > 0) json_object_set(value, "words", words);
+    if (json_array_size(words) > 0) FIELD_SET(value, option_object, words, json_incref(words));
     json_decref(words);
     return value;
 }
@@ -202,10 +204,17 @@ static json_t *filter_json(const struct filter_row *f)
     json_t *words = json_array();
     for (size_t i = 0; filter_type_at(f->only, i).name; i++)
         json_array_append_new(words, json_string(filter_type_at(f->only, i).name));
-    json_object_set_new(filter, "words", words);
-    json_object_set_new(filter, "repeats", json_true());
+    FIELD_SET(filter, option_object, words, words);
+    FIELD_SET(filter, option_object, repeats, true);
     return filter;
 }
+
+/* An element of `conditions` in the output of `help --json`. */
+struct condition_object {
+    const char *name, *help;
+    json_t *subject, *value, *relations, *filters;
+    bool can_be_unknown;
+};
 
 static json_t *row_json(const struct condition_row *row)
 {
@@ -215,14 +224,19 @@ static json_t *row_json(const struct condition_row *row)
     for (const struct filter_row *f = filter_rows; f->name; f++)
         if (filter_applies(f, row->counts)) json_array_append_new(filters, filter_json(f));
 
-    return json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:b}", "name", row->name, "help", row->help, "subject",
-                     subject_json(row->subject), "value", value_json(row->type), "relations", relations, "filters",
-                     filters, "can_be_unknown", !row->is_always_known);
+    return OBJECT(condition_object, (name, row->name), (help, row->help), (subject, subject_json(row->subject)),
+                  (value, value_json(row->type)), (relations, relations), (filters, filters),
+                  (can_be_unknown, !row->is_always_known));
 }
+
+/* The field that `assert` and `wait` add to their objects in `help --json`. */
+struct conditions_help {
+    json_t *conditions;
+};
 
 void conditions_describe(json_t *command)
 {
     json_t *rows = json_array();
     for (size_t i = 0; i < CONDITIONS; i++) json_array_append_new(rows, row_json(&condition_rows[i]));
-    json_object_set_new(command, "conditions", rows);
+    FIELD_SET(command, conditions_help, conditions, rows);
 }

@@ -182,8 +182,8 @@ static int line_take(struct recording *r, bool *idle)
         progress_end();
         return talk_end(line);
     }
-    r->ready |= json_object_get(line, "recording") != NULL;
-    r->focused |= json_object_get(line, "focused") != NULL;
+    r->ready |= FIELD(line, follow_progress, recording);
+    r->focused |= FIELD(line, follow_progress, focused);
     way_take(r->way, line);
     json_decref(line);
     return EXIT_DONE;

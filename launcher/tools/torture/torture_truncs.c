@@ -18,7 +18,7 @@ static json_t *ask(const struct cluster *cluster, const char *command)
 {
     json_t *end = NULL;
     char *why = NULL;
-    cluster_request_if_running(cluster, json_pack("{s:s}", "cmd", command), &end, &why);
+    cluster_request_if_running(cluster, OBJECT(any_request, (cmd, command)), &end, &why);
     free(why);
     return end;
 }
