@@ -166,7 +166,7 @@ static json_t *brief_servers(const struct supervisor *s)
     return all;
 }
 
-/* Adds the effect of the operation on the ensemble to the last line. */
+/* Adds the effect of the operation on the ensemble, and the fields of its command, to the last line. */
 static void add_report(json_t *line, const struct op *o)
 {
     struct supervisor *s = o->supervisor;
@@ -176,6 +176,7 @@ static void add_report(json_t *line, const struct op *o)
 
     int64_t leader = leader_id(s);
     FIELDS_SET(line, result_line, (leader, NULL_UNLESS(leader, leader)), (outcome, o->outcome), (note, o->note));
+    json_object_update(line, o->fields);
 
     /* An outage that still lasts has no length yet. */
     int64_t lasted_us = s->unavailable_us - o->unavailable_before_us;
@@ -192,8 +193,10 @@ static void op_end(struct op *o)
     struct command_client *c = o->client;
     bool reports = o->verb->flags & VERB_REPORT;
 
+    /* Released versions fix the order of the keys: a notice precedes the report. */
     json_t *line = OBJECT(result_line, (end, o->name), (exit, o->exit_code), (error, o->error));
-    json_object_update(line, o->fields);
+    FIELD_SET(line, result_line, notice, FIELD_OR(o->fields, result_line, notice, NULL));
+    if (!reports) json_object_update(line, o->fields);
     if (reports && !o->refused) add_report(line, o);
     if (o->ends_with_status && o->exit_code != EXIT_REFUSED)
         FIELD_SET(line, result_line, cluster, cluster_json(s, o->status_id));
