@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,6 +13,7 @@
 
 #include "base/xalloc.h"
 #include "os/files/folder.h"
+#include "os/files/permissions.h"
 
 enum { LINKS_MOST = 40, DRAFT_NAMES = 100 };
 
@@ -118,22 +120,72 @@ static FILE *open_replacement(struct output_file *f, const struct stat *old)
         return unnamed;
     }
 
-    if (fchown(fd, old->st_uid, old->st_gid) != 0 || fchmod(fd, old->st_mode & 0777) != 0) remove_draft(f);
+    bool has_owner = fchown(fd, old->st_uid, old->st_gid) == 0;
+    bool is_alike = has_owner && permissions_copy_extended(f->target, fd) && fchmod(fd, old->st_mode & 07777) == 0;
+    if (!is_alike) remove_draft(f);
     return fdopen(fd, "w+");
 }
 
-/* Overwrites the file with the complete draft. Returns 0 or errno. */
+/* Copies the bytes from `at` up to `end` to the same place in another file. Returns 0 or errno. */
+static int copy_range(int from, int to, off_t at, off_t end)
+{
+    char chunk[64 * 1024];
+    while (at < end) {
+        size_t wanted = end - at < (off_t)sizeof chunk ? (size_t)(end - at) : sizeof chunk;
+        ssize_t n = pread(from, chunk, wanted, at);
+        if (n > 0) n = pwrite(to, chunk, (size_t)n, at);
+        if (n <= 0) return n < 0 ? errno : EIO;
+        at += n;
+    }
+    return 0;
+}
+
+/* Returns 0 or errno. A network file system may report a full disk only here. */
+static int sync_file(int fd)
+{
+    return fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
+}
+
+/* Copies the draft over the content of a file, and restores that content after an error. backup: an empty file, or -1
+ * if the old content cannot be saved. Returns 0 or errno. */
+static int overwrite(int draft, int to, int backup)
+{
+    struct stat old, new;
+    if (fstat(to, &old) != 0 || fstat(draft, &new) != 0) return errno;
+    off_t common = old.st_size < new.st_size ? old.st_size : new.st_size;
+    int error = backup >= 0 ? copy_range(to, backup, 0, common) : 0;
+    if (error) return error;
+
+    /* The end needs new space, so it is written before any old byte changes. */
+    error = copy_range(draft, to, common, new.st_size);
+    if (!error) error = sync_file(to);
+
+    /* The rest can still fail in a sparse file, and on a file system that copies on write. */
+    bool has_changed = !error;
+    if (!error) error = copy_range(draft, to, 0, common);
+    if (!error) error = sync_file(to);
+
+    if (ftruncate(to, error ? old.st_size : new.st_size) != 0 && !error) error = errno;
+    if (error && has_changed && backup >= 0) copy_range(backup, to, 0, common);
+    return error;
+}
+
+/* Gives an existing file the content of the complete draft without a rename. Returns 0 or errno. */
 static int copy_draft(const struct output_file *f)
 {
-    int to = open(f->name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666), error = 0;
+    bool is_readable = access(f->name, R_OK) == 0;
+    int to = open(f->name, (is_readable ? O_RDWR : O_WRONLY) | O_CLOEXEC);
     if (to < 0) return errno;
+    FILE *backup = is_readable ? tmpfile() : NULL;
 
-    char chunk[64 * 1024];
-    off_t at = 0;
-    for (ssize_t n; !error && (n = pread(fileno(f->stream), chunk, sizeof chunk, at)) != 0; at += n) {
-        if (n > 0) errno = ENOSPC; /* a short write sets no errno */
-        if (n < 0 || write(to, chunk, (size_t)n) != n) error = errno;
-    }
+    /* Ctrl-C would leave a mix of both contents. */
+    sigset_t all, former;
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, &former);
+    int error = overwrite(fileno(f->stream), to, backup ? fileno(backup) : -1);
+    sigprocmask(SIG_SETMASK, &former, NULL);
+
+    if (backup) fclose(backup);
     return close(to) != 0 && !error ? errno : error;
 }
 
@@ -142,10 +194,11 @@ static int place_draft(struct output_file *f)
 {
     /* Without the sync, a power failure could leave an empty file instead of the old one. */
     bool needs_sync = f->draft && !f->is_new;
-    if (needs_sync && fsync(fileno(f->stream)) != 0 && errno != EINVAL) return errno;
+    int error = needs_sync ? sync_file(fileno(f->stream)) : 0;
+    if (error) return error;
 
     /* The rename fails if the target is a mount point, such as a single file that a container shares with its host. */
-    if (!f->draft || rename(f->draft, f->target) != 0) return copy_draft(f);
+    if (!f->draft || rename(f->draft, f->target) != 0) return f->is_new ? errno : copy_draft(f);
     free(f->draft);
     f->draft = NULL;
     return 0;

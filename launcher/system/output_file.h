@@ -4,7 +4,10 @@
  *   "-"                  the text goes to the standard output
  *   a symbolic link      its target is written, and the link stays
  *   a pipe or a device   the text goes into it
- *   a regular file       it changes only when the new text is complete, and keeps its mode, owner and hard links
+ *   a regular file       it changes only when the new text is complete, and keeps its mode, owner, ACL and hard links
+ *
+ * If a rename would lose one of these, the file is overwritten in place. An error then restores the old content, but
+ * SIGKILL or a power failure during the copy does not.
  *
  * The functions return 0, or -1 with a message in *why. */
 #ifndef LAUNCHER_OUTPUT_FILE_H

@@ -5,6 +5,7 @@ import os
 import shutil
 import socket
 import stat
+import struct
 import subprocess
 
 import launcher_case
@@ -63,6 +64,37 @@ class Output(Case):
             self.assertTrue(os.path.islink(self.path("link")) and os.path.islink(self.path("dangling")))
             self.assertEqual(read(self.path("private.new")), "former")
             self.assertEqual(set(os.listdir(self.out)), names | {"made"})
+
+    def test_acls_stay(self):
+        entries = [(1, 6, -1), (2, 6, os.getuid()), (4, 0, -1), (16, 6, -1), (32, 0, -1)]  # u::rw,u:ID:rw,g::-,m::rw,o::-
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
+        for name in ("shared", "plain"):
+            write(self.path(name), "former")
+        try:
+            os.setxattr(self.path("shared"), "system.posix_acl_access", acl)
+            os.setxattr(self.out, "system.posix_acl_default", acl)
+        except (AttributeError, OSError):
+            self.skipTest("the file system has no POSIX ACLs")
+
+        folder = self.filled()
+        for name in ("shared", "plain"):
+            self.ok(folder, "export", self.path(name))
+        self.assertEqual(os.getxattr(self.path("shared"), "system.posix_acl_access"), acl)
+        self.assertNotIn("system.posix_acl_access", os.listxattr(self.path("plain")))
+
+    def test_a_linked_file_on_a_full_disk(self):
+        mount = ["unshare", "--map-root-user", "--mount", "sh", "-ec", 'mount -t tmpfs -o size=64k small out; eval "$0"']
+        if not shutil.which("unshare") or subprocess.run([*mount, "true"], cwd=self.folder, capture_output=True).returncode:
+            self.skipTest("cannot mount a small file system")
+        folder = self.filled()
+        self.ok(folder, "cli", "create", "/big", "x" * 100000)
+        for size in (7, 1000000):  # the larger file is sparse, so the disk becomes full inside its old content
+            script = f"""echo former >out/a; truncate -s {size} out/a; ln out/a out/b; cp out/a before
+                         "$1" -C "$2" export out/a || cmp before out/b"""
+            done = subprocess.run([*mount, script, program("pseudo-cluster"), folder], cwd=self.folder, env=self.env, capture_output=True,
+                                  text=True, timeout=self.limit)
+            self.assertEqual(done.returncode, 0, done.stdout)
+            self.assertIn("No space left", done.stderr)
 
     def test_a_pipe_gets_the_whole_report(self):
         os.mkfifo(self.path("pipe"))

@@ -14,6 +14,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "os/files/file.h"
+#include "os/files/permissions.h"
 #include "os/files/real_path.h"
 
 /* Returns the size of a buffer for the file and a terminating zero. */
@@ -103,6 +104,7 @@ static int replace(const char *path, const char *draft, struct slice text, const
     int fd = draft_open(draft, known ? 0600 : 0644), error = 0;
     if (fd < 0) return errno;
     if (known && fchown(fd, st.st_uid, st.st_gid) != 0 && errno != EPERM) error = errno;
+    if (error == 0 && known) permissions_copy_extended(like, fd); /* like the owner, only as far as permitted */
     if (error == 0 && known && fchmod(fd, st.st_mode & 0777) != 0) error = errno;
     if (error == 0) error = write_all(fd, text.p, (size_t)text.len);
     if (error == 0 && fsync(fd) != 0) error = errno;
