@@ -116,6 +116,11 @@ bool server_has_role(const struct server_status *server)
     return server->serving || server->state == SERVER_CLIENTS_BLOCKED;
 }
 
+bool server_is_down(const struct server_status *server)
+{
+    return server->state == SERVER_DOWN || server->state == SERVER_CRASHED;
+}
+
 bool server_is_gone(const struct server_status *server)
 {
     switch (server->state) {

@@ -92,6 +92,8 @@ const struct server_status *cluster_status_server(const struct cluster_status *s
 
 /* Returns true if the server leads, follows or observes, even if its clients are blocked. */
 bool server_has_role(const struct server_status *server);
+/* Returns true if the server has no process. The target `down` selects these servers. */
+bool server_is_down(const struct server_status *server);
 /* Returns true if the server has no running process, or a paused one. */
 bool server_is_gone(const struct server_status *server);
 /* Returns true if the ensemble is attached, and its leader is not one of the attached servers. */

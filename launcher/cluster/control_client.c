@@ -274,7 +274,7 @@ void control_roles(const struct cluster *c, struct candidate *all, size_t n)
     const struct cluster_status cluster = cluster_status_of(status);
     for (size_t k = 0; k < n; k++) {
         const struct server_status *server = cluster_status_server(&cluster, all[k].id);
-        all[k].down = server ? server->state == SERVER_DOWN && server->exit <= 0 : !status;
+        all[k].down = server ? server_is_down(server) : !status;
         if (server) all[k].role = server->role;
     }
     json_decref(status);

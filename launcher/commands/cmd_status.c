@@ -48,7 +48,7 @@ static int select_servers(struct cluster_status *status, json_t *object, const c
     struct candidate all[MEMBERS_MOST];
     size_t n = 0;
     servers_each(server, status) {
-        bool is_down = server->state == SERVER_DOWN || server->state == SERVER_CRASHED;
+        bool is_down = server_is_down(server);
         all[n++] = (struct candidate){.id = (int)server->id, .role = server->role, .able = true, .down = is_down};
     }
 
