@@ -165,9 +165,8 @@ static int run_why(const struct command *self, struct globals *g, int argc, char
     char *why = NULL;
     if (cluster_locate(&cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
     json_t *status = control_status(&cluster);
-    /* Without a session, -1 excludes the events of all sessions; 0 would include them. */
     struct cluster_handle same;
-    exit = recorded_open(g, &same, &log, a.session ? a.session : -1);
+    exit = recorded_open(g, &same, &log, a.session ? a.session : EVENTS_REFUSALS);
     if (exit == EXIT_FAILED && !status) exit = EXIT_NO_CLUSTER;
     if (exit == EXIT_DONE) {
         char *zkserver = program_beside("zkserver"), *up = status ? NULL : cluster_restart_words(&cluster);

@@ -62,6 +62,17 @@ enum sync_mode { SYNC_DIFF, SYNC_TRUNC, SYNC_SNAP };
     R(REASON_SASL_FAILED, "SASL authentication failed")                                                                \
     R(REASON_SASL_MISSING, "no SASL authentication, which the other server requires")                                  \
     R(REASON_SASL_UNKNOWN, "the other server does not support SASL authentication")                                    \
+    R(REASON_CLIENT_AHEAD, "the client has seen a higher zxid than the server")                                        \
+    R(REASON_NOT_SERVING, "the server is not serving")                                                                 \
+    R(REASON_READ_ONLY, "the server is read-only")                                                                     \
+    R(REASON_THROTTLED, "connection_throttle_tokens exceeded")                                                         \
+    R(REASON_HOST_LIMIT, "maxClientCnxns exceeded")                                                                    \
+    R(REASON_CLIENT_LIMIT, "maxCnxns exceeded")                                                                        \
+    R(REASON_HANDSHAKE_LIMIT, "too many TLS handshakes")                                                               \
+    R(REASON_TLS_FAILED, "TLS handshake failed")                                                                       \
+    R(REASON_TLS_UNEXPECTED, "TLS on a port without TLS")                                                              \
+    R(REASON_AUTH_FAILED, "authentication failed")                                                                     \
+    R(REASON_AUTH_MISSING, "authentication is required")                                                               \
     R(REASON_SESSION_FULL, "too many ephemeral znodes; Apache ZooKeeper could not close the session (ZOOKEEPER-4306)")
 
 #define REASON_ENUM(reason, text) reason,

@@ -84,6 +84,10 @@ EVENT(TRACE_SESSION_RESUMED, "session-resumed", 'd', SERVER, VALUE(HEX, session)
       "a client reconnected to its session at this server")
 EVENT(TRACE_SESSION_REFUSED, "session-refused", 'd', SERVER, VALUE(HEX, session) VALUE(REASON, reason),
       "a client tried to reconnect to a session that does not exist")
+EVENT(TRACE_CLIENT_REFUSED, "client-refused", 'd', SERVER,
+      VALUE(HEX, session) VALUE(REASON, reason) VALUE(HEX, seen) VALUE(HEX, zxid),
+      "the server refused a client. If the client is ahead, `seen` exceeds the server's `zxid`. Limit: 100 events per "
+      "second and reason")
 EVENT(TRACE_SESSION_LEFT, "session-left", 'd', SERVER, VALUE(HEX, session) VALUE(REASON, reason),
       "the session's connection to this server was closed")
 EVENT(TRACE_SESSION_CLOSED, "session-closed", 'd', SERVER, VALUE(HEX, session),
@@ -143,6 +147,8 @@ EVENT(TRACE_STEP, "step", 'd', SERVER,
       "describe a simulated power failure, and have the same meaning as in the event `dying`")
 EVENT(TRACE_DROPPED, "dropped", 'd', SERVER, KEY(NUMBER, lines),
       "events were lost, because the supervisor or its disk was too slow. `lines` is the number of lost events")
+EVENT(TRACE_WARNING, "warning", 'd', INTERNAL, KEY(TEXT, text),
+      "the server has logged a warning during its start")
 EVENT(TRACE_ANSWER, "answer", 'd', INTERNAL,
       KEY(NUMBER, id) KEY(NUMBER, code) KEY(TEXT, error) KEY(HEX, session) KEY(JSON, sessions) KEY(TEXT, znode)
       KEY(NUMBER, dropped) KEY(NUMBER, expired) KEY(NUMBER, links) KEY(TEXT, lost) KEY(TEXT, fault) KEY(NUMBER, op),
@@ -161,8 +167,8 @@ EVENT(TRACE_STARTED, "started", 'd', SUPERVISOR, KEY(NUMBER, pid),
       "the supervisor started a server process")
 EVENT(TRACE_KILLED, "killed", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal) KEY(TEXT, role),
       "the supervisor sent a signal to a server process")
-EVENT(TRACE_STOPPED, "stopped", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal) KEY(TEXT, role),
-      "the supervisor sent a signal to a server process")
+EVENT(TRACE_STOPPED, "stopped", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal) KEY(TEXT, role) KEY(FLAG, outside),
+      "a server was asked to stop; with `outside`, by another program")
 EVENT(TRACE_PAUSED, "paused", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal) KEY(TEXT, role),
       "the supervisor sent a signal to a server process")
 EVENT(TRACE_RESUMED, "resumed", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal) KEY(TEXT, role),

@@ -25,6 +25,7 @@ static bool begin_tls(struct conn *c)
             n,
             "closing a client connection: %d TLS handshakes are in progress (netty.server.outstandingHandshake.limit)",
             n->conf->handshakes_max);
+        clients_report_refusal(n, REASON_HANDSHAKE_LIMIT);
         core_metrics(n->config.core)->tls_handshake_exceeded++;
         conn_kill(c);
         return false;
@@ -84,6 +85,7 @@ void secure_failed(struct conn *c)
         conn_lost(c, REASON_MALFORMED);
         return;
     }
+    if (c->kind == LINK_CLIENT) clients_report_refusal(c->net, REASON_TLS_FAILED);
     if (waits_for_timeout(c)) {
         waiter_off(c->readable);
         return;

@@ -30,7 +30,7 @@ bool identity_is_allowed(struct core *c, struct client *cl, int32_t xid)
     for (const char *const *scheme = c->config->enforced; *scheme; scheme++)
         if (auth_has(vector_trusted(buf_slice(cl->ids)), slice_str(*scheme))) return true;
     reply_header_only(c, cl, xid, 0, ZK_SESSION_CLOSED_REQUIRE_SASL);
-    client_close(c, cl);
+    client_close_refused(c, cl, REASON_AUTH_MISSING);
     return false;
 }
 
@@ -45,7 +45,7 @@ void identity_auth(struct core *c, struct client *cl, const struct request_heade
     int32_t err = auth_add(&c->config->auth, &ids, p.scheme, p.auth);
     identity_replace(cl, &ids);
     reply_header_only(c, cl, h->xid, 0, err);
-    if (err != 0) client_close(c, cl);
+    if (err != 0) client_close_refused(c, cl, REASON_AUTH_FAILED);
 }
 
 /* This is the only reply that has a body in spite of an error. */
@@ -94,6 +94,6 @@ void identity_verified(struct core *c, struct client *cl, const struct event *e)
     } else {
         int32_t err = sasl_is_enforced(c) ? ZK_SESSION_CLOSED_REQUIRE_SASL : ZK_AUTH_FAILED;
         sasl_answer(c, cl, cl->sasl_xid, err, SLICE_NULL);
-        client_close(c, cl);
+        client_close_refused(c, cl, REASON_SASL_FAILED);
     }
 }

@@ -50,8 +50,11 @@ static void peer_rejected(void *arg, enum link_kind kind, int64_t id, enum reaso
 
 static void pass_event(void *arg, const struct trace_event *e)
 {
-    const struct zkserver *s = arg;
-    if (s->supervision) s->supervision->event(s->supervision, e);
+    struct zkserver *s = arg;
+    if (e->kind == TRACE_CLIENT_REFUSED)
+        refusal_report(s, e);
+    else if (s->supervision)
+        s->supervision->event(s->supervision, e);
 }
 
 static void trouble(void *arg, const char *text)

@@ -14,6 +14,10 @@
 
 static void show_event(struct zkserver *s, const struct trace_event *f)
 {
+    if (f->kind == TRACE_CLIENT_REFUSED) {
+        refusal_report(s, f);
+        return;
+    }
     if (s->supervision) s->supervision->event(s->supervision, f);
     metrics_event(&s->clock, core_metrics(s->core), f);
     if (trace_level(f->kind) == 'd') return;

@@ -46,7 +46,17 @@ struct zkserver {
     struct bytes text; /* reusable buffer for log lines */
     int64_t offended_us;
     int64_t offences; /* rejected peers since offended_us, including those that were not logged */
+    struct refusal_count {
+        int64_t since_us, n;
+    } refusals[REASON_COUNT]; /* the refused clients of the present second */
+    size_t n_start_warnings;
 };
+
+/* Logs an event of the kind TRACE_CLIENT_REFUSED, and sends it to the supervisor (refusals.c). */
+void refusal_report(struct zkserver *s, const struct trace_event *e);
+
+/* Sends a warning to the process that has started the server (start_warnings.c). It fits log_copy_warnings(). */
+void start_warning_send(void *server, const char *text);
 
 /* Logs and reports why the server ends, and stops the loop. Always returns -1. */
 int server_fail(struct zkserver *s, int exit_code, const char *format, ...) __attribute__((format(printf, 3, 4)));

@@ -482,6 +482,7 @@ bool trace_is_traffic(enum trace_kind kind)
     case TRACE_SESSION_OPENED:
     case TRACE_SESSION_RESUMED:
     case TRACE_SESSION_REFUSED:
+    case TRACE_CLIENT_REFUSED:
     case TRACE_SESSION_LEFT:
     case TRACE_SESSION_CLOSED:
     case TRACE_SESSION_EXPIRED:

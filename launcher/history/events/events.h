@@ -105,6 +105,8 @@ struct events_log {
  * only those of this session. Returns false with *why if the file does not exist or has a later version; the caller
  * frees *why. */
 bool events_read(struct events_log *log, const char *path, bool traffic, int64_t session, char **why);
+/* As the session, this value selects only the refusals of clients. */
+enum { EVENTS_REFUSALS = -1 };
 /* Adds the samples to a log that has been read. There are none in a file that was last written before `traffic`
  * existed. Returns false with *why on failure. */
 bool events_read_samples(struct events_log *log, const char *path, char **why);

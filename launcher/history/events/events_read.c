@@ -46,14 +46,15 @@ static bool read_events(struct events_log *log, sqlite3 *db, bool traffic, int64
 {
     static const char events[] = "select run, t, server, kind, more, 0 as class, id from fact";
     static const char more[] = "select run, t, server, kind, more, 1 as class, id from traffic";
+    const char *filter = session == EVENTS_REFUSALS ? " where kind = 'client-refused'" : " where session = ?1";
     char *sql = xasprintf("%s%s%s%s%s order by run, t, class, id", events, traffic ? " union all " : "",
-                          traffic ? more : "", traffic && session ? " where session = ?1" : "", "");
+                          traffic ? more : "", traffic && session ? filter : "", "");
     sqlite3_stmt *st;
     int rc = sqlite3_prepare_v2(db, sql, -1, &st, NULL);
     size_t room = 0;
     free(sql);
     if (rc != SQLITE_OK) return false;
-    if (session) sqlite3_bind_int64(st, 1, session);
+    if (sqlite3_bind_parameter_count(st)) sqlite3_bind_int64(st, 1, session);
     while ((rc = sqlite3_step(st)) == SQLITE_ROW) add_event(log, &room, st);
     sqlite3_finalize(st);
     return rc == SQLITE_DONE;

@@ -281,6 +281,7 @@ void why_ensemble(struct why *w, const struct why_scene *s)
     else
         why_leaderless(w, s);
     why_delays(w, s, 0);
+    why_refusals(w, s, 0);
 }
 
 /* Returns a text such as "there is no leader: 1 of 3 voters run, and 2 are needed". The caller frees it. */

@@ -141,6 +141,10 @@ bool why_logged_session(struct why *w, const struct why_scene *s, int64_t sessio
 void why_delays(struct why *w, const struct why_scene *s, int64_t server);
 void why_add_delay(struct why *w, const struct why_scene *s, const struct event_line *event);
 
+/* Implemented in why_refusals.c. Adds the recent reasons for which a server, or any server (0), has refused clients.
+ * Does not change w->well, because the servers work as they should. */
+void why_refusals(struct why *w, const struct why_scene *s, int64_t server);
+
 /* Implemented in why_advice.c. Adds the advice for a cause and the reason in its event, unless it is there already. */
 void why_advise(struct why *w, const char *cause, const char *reason);
 /* Adds a text to w->unknown or w->advice, unless it is there already. */

@@ -129,6 +129,7 @@ bool why_server(struct why *w, const struct why_scene *s, int64_t id)
     if (server_has_role(row) && !gone && row->state != SERVER_SILENT) {
         explain_service(w, s, row);
         why_delays(w, s, id);
+        why_refusals(w, s, id);
         return true;
     }
     if (!leader && !server_is_gone(row) && row->state != SERVER_SILENT) {
@@ -289,6 +290,8 @@ static void add_end(struct why *w, const struct why_scene *s, const struct serve
     else if (by_kill)
         why_add(w, "killed", id, why_time(s, killed),
                 xasprintf("killed with `kill` (%s)", FIELD(&s->log->events[killed], TRACE_KILLED, signal)));
+    else if (by_stop && FIELD(&s->log->events[stopped], TRACE_STOPPED, outside))
+        why_add(w, "stopped", id, why_time(s, stopped), xstrdup("stopped by another program, such as `zkserver stop`"));
     else if (by_stop)
         why_add(w, "stopped", id, why_time(s, stopped), xstrdup("stopped with `stop` (SIGTERM)"));
     else

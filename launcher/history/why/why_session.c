@@ -292,7 +292,11 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
     if (why_logs_event(s->log)) return why_logged_session(w, s, session);
     struct life l = {session, 0, SIZE_MAX, SIZE_MAX, SIZE_MAX, SIZE_MAX};
     follow_life(&l, s->log);
-    if (l.attached == SIZE_MAX && l.end == SIZE_MAX && l.left == SIZE_MAX && l.refused == SIZE_MAX) return false;
+    if (l.attached == SIZE_MAX && l.end == SIZE_MAX && l.left == SIZE_MAX && l.refused == SIZE_MAX) {
+        why_refusals(w, s, 0);
+        if (w->n) why_print(w, false, xasprintf("the client of session 0x%" PRIx64 " was refused", (uint64_t)session));
+        return w->n > 0;
+    }
     if (l.end == SIZE_MAX && l.refused != SIZE_MAX) {
         why_print(w, false,
                   xasprintf("session 0x%" PRIx64 " does not exist: it ended before the oldest recorded event",
@@ -311,5 +315,6 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
         explain_expired(w, s, &l);
     }
     add_weak(w, s, session);
+    why_refusals(w, s, 0);
     return true;
 }
