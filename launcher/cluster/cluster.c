@@ -17,6 +17,7 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan.h"
+#include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
@@ -134,6 +135,7 @@ void cluster_free(struct cluster *c)
     topology_free(&c->topology);
     free(c->attached);
     free(c->notice);
+    start_records_free(c);
     free(c->dir);
     free(c->name);
     free(c->call);

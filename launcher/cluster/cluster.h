@@ -54,6 +54,7 @@ struct cluster {
     /* Voters that a client has added and another program runs. They are assumed to run. They use the highest indexes.
      */
     member_set unlisted;
+    struct start_record *records; /* by id (setup/start_record.h); NULL before cluster_prepare() */
 };
 
 /* Environment variable for commands that another command starts: the command line prefix for suggested commands. */

@@ -13,10 +13,12 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "cli/supervised.h"
 #include "conf/conf.h"
 #include "control/exit_code.h"
 #include "os/files/deployment.h"
 #include "os/files/folder.h"
+#include "os/files/text.h"
 #include "os/process/child.h"
 #include "os/process/platform.h"
 #include "runtime/call.h"
@@ -83,20 +85,26 @@ static int daemon_run(struct conf *c, int ready_fd)
     return code;
 }
 
+/* Prints the outcome of the start, followed by the server's warnings and its error. Returns the exit code. */
 static int await_ready(int fd, pid_t child)
 {
-    char text[1024];
-    size_t len = 0;
-    ssize_t n;
-    while ((n = read(fd, text + len, sizeof text - 1 - len)) > 0 || (n < 0 && errno == EINTR))
-        if (n > 0) len += (size_t)n;
-    text[len] = '\0';
-    if (strcmp(text, SERVER_READY) == 0) {
-        printf("STARTED\n");
-        return EXIT_FINISHED;
+    enum { CHUNK = 4096 };
+    struct bytes answer = {0}, messages = {0};
+    for (ssize_t n; (n = read(fd, bytes_room(&answer, CHUNK), CHUNK)) > 0 || (n < 0 && errno == EINTR);)
+        if (n > 0) bytes_grew(&answer, (size_t)n);
+
+    bool is_ready = false;
+    for (struct slice rest = bytes_slice(&answer), line; text_line(&rest, &line);) {
+        is_ready = slice_equal(line, slice_str(SERVER_READY));
+        if (!is_ready) bytes_printf(&messages, "%.*s\n", SLICE_ARG(line));
     }
-    printf("FAILED TO START\n");
-    if (len > 0) fprintf(stderr, "%s\n", text);
+    puts(is_ready ? "STARTED" : "FAILED TO START");
+    fflush(stdout);
+    fputs(bytes_text(&messages), stderr);
+    bytes_free(&answer);
+    bytes_free(&messages);
+    if (is_ready) return EXIT_FINISHED;
+
     int status = child_wait(child);
     if (!WIFEXITED(status) || WEXITSTATUS(status) == 0) return EXIT_UNEXPECTED;
     return WEXITSTATUS(status);
@@ -128,6 +136,7 @@ static int start(struct conf *c)
         code = await_ready(ready[0], child);
         close(ready[0]);
     }
+    if (code != EXIT_FINISHED && holder == 0) supervised_print_hint(c);
     free(why);
     return code;
 }
@@ -293,6 +302,7 @@ int verb_start_foreground(const char *path)
     if (conf_read(&c, path, &why) == 0 && conf_take_myid(&c, &why) == 0) {
         suggest_fix(&c);
         code = server_run(&c, -1);
+        if (code == EXIT_CLIENT_PORT || code == EXIT_PEER_PORT) supervised_print_hint(&c);
     } else {
         fprintf(stderr, "%s\n", why);
     }
@@ -332,7 +342,7 @@ int verb_restart(const char *path)
     struct conf c;
     int code = EXIT_CONF;
     if (read_conf(&c, path)) {
-        code = stop(&c);
+        code = supervised_refuse_restart(&c) ? EXIT_UNEXPECTED : stop(&c);
         if (code == EXIT_FINISHED) code = start(&c);
     }
     conf_free(&c);

@@ -49,3 +49,17 @@ char *call_text(const char *verb, const struct conf *conf)
     }
     return bytes_text(&b);
 }
+
+char *call_launcher_restart(const char *folder, long id)
+{
+    const char *slash = program ? strrchr(program, '/') : NULL;
+    char *beside = slash ? xasprintf("%.*s/pseudo-cluster", (int)(slash - program), program) : NULL;
+
+    struct bytes b = {0};
+    put_word(&b, beside && access(beside, X_OK) == 0 ? beside : "pseudo-cluster");
+    bytes_printf(&b, " -C ");
+    put_word(&b, folder);
+    bytes_printf(&b, " restart zoo%ld", id);
+    free(beside);
+    return bytes_text(&b);
+}

@@ -11,4 +11,7 @@ void call_begin(const char *argv0);
  * relative folders, the command first changes to the current folder. conf may be NULL. */
 char *call_text(const char *verb, const struct conf *conf);
 
+/* Returns "pseudo-cluster -C FOLDER restart zooID", quoted for a shell. The caller frees it. */
+char *call_launcher_restart(const char *folder, long id);
+
 #endif

@@ -14,6 +14,14 @@
 static int64_t id = -1;
 static int output = STDERR_FILENO;
 static bool as_script;
+static void (*copy_warning)(void *arg, const char *text);
+static void *copy_arg;
+
+void log_copy_warnings(void (*copy)(void *arg, const char *text), void *arg)
+{
+    copy_warning = copy;
+    copy_arg = arg;
+}
 
 void log_to_stdout(void)
 {
@@ -75,6 +83,8 @@ void log_line(enum log_level level, const char *format, ...)
     if (len > sizeof line - 2) len = sizeof line - 2;
     for (size_t i = (size_t)n; i < len; i++)
         if ((unsigned char)line[i] < ' ') line[i] = ' '; /* text from clients must not start a new line */
+    line[len] = '\0';
+    if (level == LOG_WARN_LINE && copy_warning) copy_warning(copy_arg, line + n);
     line[len++] = '\n';
     if (write(getenv(LOG_IMAGE_VARIABLE) ? STDOUT_FILENO : output, line, len) < 0)
         return; /* there is no other place for an error message */

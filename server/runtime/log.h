@@ -20,6 +20,8 @@ void log_note_script(void);
 bool log_is_awaited(void);
 /* Sets the id in all further lines. Before this, they contain none. */
 void log_set_id(int64_t myid);
+/* Passes the text of each further warning to copy(), in addition to the log. NULL ends this. */
+void log_copy_warnings(void (*copy)(void *arg, const char *text), void *arg);
 /* Writes one line with a single write(). Control characters in the text become blanks. */
 void log_line(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

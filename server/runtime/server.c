@@ -254,7 +254,10 @@ int server_open(struct zkserver *s, uint64_t seed, struct store_epochs *epochs)
 
 int server_start(struct zkserver *s, const struct store_epochs *epochs)
 {
+    s->mutes_warnings = true; /* the user has injected the faults that are logged here */
     if (s->supervision) s->supervision->begin(s->supervision, s->net, &s->security, s->conf);
+    s->mutes_warnings = false;
+
     struct event e = {.type = EV_START, .accepted_epoch = epochs->accepted, .current_epoch = epochs->current};
     net_step(s->net, &e);
     iteration_end(s);
@@ -278,7 +281,9 @@ static int begin(struct zkserver *s, const struct store_epochs *epochs)
     /* Logged only after a successful start, so that a server that cannot start prints a single line with the reason. */
     log_line(LOG_INFO_LINE, "zkserver %s", version_text());
     log_folders(s->conf);
+    s->mutes_warnings = true; /* server_run() has sent these */
     for (size_t i = 0; i < s->conf->n_warnings; i++) log_line(LOG_WARN_LINE, "%s", s->conf->warnings[i]);
+    s->mutes_warnings = false;
     for (size_t i = 0; i < s->conf->n_notes; i++) log_line(LOG_DEBUG_LINE, "%s", s->conf->notes[i]);
     jvm_log_ignored();
     if (s->security.tls_doubt) log_line(LOG_WARN_LINE, "%s", s->security.tls_doubt);
@@ -437,11 +442,17 @@ int server_run(struct conf *conf, int ready_fd)
     if (getentropy(&seed, sizeof seed) != 0)
         log_line(LOG_WARN_LINE, "cannot get random numbers from the system: %s", strerror(errno));
     prepare(&s);
-    if (open_security(&s) == 0 && open_disk(&s) == 0) {
-        struct store_epochs epochs;
-        if (server_open(&s, seed, &epochs) == 0 && begin(&s, &epochs) == 0) announce(&s);
-        iteration_repeat(&s);
-    }
+
+    /* A misspelt key can be the cause of a failed start, so these warnings are sent first. */
+    for (size_t i = 0; i < conf->n_warnings; i++) start_warning_send(&s, conf->warnings[i]);
+    log_copy_warnings(start_warning_send, &s);
+    struct store_epochs epochs;
+    bool has_disk = open_security(&s) == 0 && open_disk(&s) == 0;
+    bool has_begun = has_disk && server_open(&s, seed, &epochs) == 0 && begin(&s, &epochs) == 0;
+    log_copy_warnings(NULL, NULL);
+
+    if (has_begun) announce(&s);
+    if (has_disk) iteration_repeat(&s);
     clean_up(&s);
     return s.exit_code;
 }

@@ -18,5 +18,7 @@ int server_run(struct conf *conf, int ready_fd);
 void server_supervise_by(supervision_open *open);
 
 #define SERVER_READY "READY"
+/* Lines with this prefix can precede SERVER_READY or the error. */
+#define SERVER_WARNING "warning: "
 
 #endif

@@ -50,6 +50,7 @@ struct zkserver {
         int64_t since_us, n;
     } refusals[REASON_COUNT]; /* the refused clients of the present second */
     size_t n_start_warnings;
+    bool mutes_warnings; /* start_warning_send() drops the present warnings */
 };
 
 /* Logs an event of the kind TRACE_CLIENT_REFUSED, and sends it to the supervisor (refusals.c). */

@@ -23,6 +23,8 @@ struct supervision {
     /* Called after an update was carried out. */
     void (*carried_out)(struct supervision *s);
     void (*end_iteration)(struct supervision *s);
+    /* Reports a warning of the start. */
+    void (*warning)(struct supervision *s, const char *text);
     /* Reports why the server ends. */
     void (*exiting)(struct supervision *s, int exit_code, const char *text);
     void (*close)(struct supervision *s);

@@ -4,11 +4,12 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 
 import harness
 import launcher_case
-from ensemble import DEADLINE, ports
+from ensemble import DEADLINE, ports, wait_for
 from zkserver_case import zkserver
 
 
@@ -51,6 +52,7 @@ class Edits(Case):
         self.edit("clientPort", port)
         self.edit("maxClientCnxns", 7)
         self.edit("dataDir", "data/other")
+        self.assertRegex(self.notice("restart", "2"), r"clientPort .*maxClientCnxns \(not set -> 7\).*\n.*warning: .*data/zoo2.*data/other\n$")
         self.assertEqual(self.notice("restart", "2"), "")
         conf = self.conf()
         self.assertEqual((conf["clientPort"], conf["maxClientCnxns"]), (str(port), "7"))
@@ -111,6 +113,88 @@ class Edits(Case):
         self.assertEqual(self.conf("zoo3")["maxClientCnxns"], "7")
 
 
+class Record(Case):
+    def test_up_reports_edits(self):
+        self.own()
+        self.edit("tickTime", "2000  \n# the same value")
+        self.assertEqual(self.notice("up"), "")
+        self.edit("tickTime", 500)
+        self.edit("ssl.keyStore.password", "hidden")
+        for _ in range(2):
+            self.assertRegex(self.notice("up"), r"^.*zoo2.cfg: tickTime \(2000 -> 500\), ssl.keyStore.password; .* restart zoo2\n$")
+        self.edit("dataDir", "data/zoo1", sid=3)
+        self.assertIn("zoo1 has the same dataDir", self.notice("up"))
+
+    def test_it_outlasts_the_cluster(self):
+        self.own()
+        self.ok(self.dir, "down")
+        self.edit("dataDir", "data/other")
+        self.edit("dataDir", "./data/zoo1/", sid=1)
+        shutil.rmtree(self.dir + "/data/zoo3")
+        notice = self.notice("up")
+        self.assertEqual(re.findall(r"warning: (\w+) .* (data/\w+), ", notice), [("zoo2", "data/zoo2")])
+        self.assertIn("zoo3 starts empty", notice)
+
+    def test_own_changes_are_no_edits(self):
+        for options in ([], ["--reconfig"]):
+            self.dir = self.cluster("".join(["c", *options]))
+            up = ["up", "2", "--fast", *options]
+            for words in (up, ["restart", "2", "--set", "maxClientCnxns=7"], ["add"], ["up"], ["restart", "all"], ["lose-data", "3"], ["reset"]):
+                self.assertEqual(self.notice(*words), "", words)
+
+    def test_a_file_that_was_taken_over_stays(self):
+        self.dir = self.up(1)
+        with open(self.dir + "/confs/zoo1.cfg") as f:
+            text = "".join(f.readlines()[1:])
+        with open(self.dir + "/confs/zoo1.cfg", "w") as f:
+            f.write(text)
+        self.ok(self.dir, "restart", "1", "--set", "maxClientCnxns=7")
+        with open(self.dir + "/confs/zoo1.cfg") as f:
+            self.assertEqual((f.read(), self.conf("zoo1")["maxClientCnxns"]), (text, "7"))
+
+
+class Warnings(Case):
+    def test_each_is_printed_once_with_its_origin(self):
+        self.assertEqual(self.own("--set", "snapCont=5").count("--set snapCont"), 1)
+        self.edit("tickTme", 5)
+        notice = self.done(self.dir, "restart", "all", "--set", "maxClientCnxn=1")["notice"]
+        self.assertCountEqual(re.findall(r"warning: (.*): unknown", notice), ["--set snapCont", "--set maxClientCnxn", "confs/zoo2.cfg:12: tickTme"])
+
+        self.ok(self.dir, "down")
+        self.assertIn("confs/zoo2.cfg:12: tickTme", self.notice("up", "--defaults"))
+
+    def test_of_zkserver_start(self):
+        with socket.create_server(("127.0.0.1", 0)) as busy:
+            with open(self.folder + "/zoo.cfg", "w") as f:
+                f.write(f"dataDir=data\nclientPort=0\ntickTme=5\nadmin.serverPort={busy.getsockname()[1]}\n")
+            self.addCleanup(zkserver, "stop", "zoo.cfg", cwd=self.folder)
+            status, _, err = zkserver("start", "zoo.cfg", cwd=self.folder)
+        self.assertEqual(status, 0)
+        self.assertRegex(err, r"\nwarning: zoo.cfg:3: tickTme.*\nwarning: the admin pages.*\n$")
+
+
+class Refusals(Case):
+    def test_why_names_each_reason(self):
+        self.dir = self.cluster()
+        self.ok(self.dir, "up", "1", "--fast", "--set", "maxClientCnxns=3")
+        host, port = self.status(self.dir)["connect"].rsplit(":", 1)
+
+        def connect():
+            s = socket.create_connection((host, int(port)), timeout=DEADLINE)
+            self.addCleanup(s.close)
+            return s
+
+        ahead = connect()
+        ahead.sendall(struct.pack(">iiqiqi", 45, 0, 0x4711, 10000, 0x123456, 16) + bytes(17))
+        self.assertEqual(ahead.recv(1), b"")
+        self.assertEqual([connect() for _ in range(4)][-1].recv(1), b"")
+
+        wait_for("both refusals", lambda: [c["cause"] for c in self.objects(self.dir, "why")[0]["causes"]] == ["client-refused"] * 2)
+        self.assertRegex(self.ok(self.dir, "why", "1"), "(?s)0x4711.*maxClientCnxns")
+        self.assertIn("0x4711", self.ok(self.dir, "why", "0x123456"))
+        self.assertIn("0x4711", self.ok(self.dir, "logs"))
+
+
 class Options(Case):
     def again(self, *words):
         self.ok(self.dir, "down")
@@ -169,6 +253,46 @@ class Remedies(Case):
 
     def test_a_bad_setting_after_an_option(self):
         self.bad_setting("--tick", "200ms")
+
+    def test_a_resource_of_another_member(self):
+        self.own()
+        first = self.servers(self.dir)["zoo1"]
+        os.symlink("zoo1", self.dir + "/data/link")
+        shutil.copy(self.dir + "/confs/zoo2.cfg", self.dir + "/good")
+        for key, value in (("dataDir", "./data/zoo1/"), ("dataLogDir", "data/link"), ("clientPort", first["client"].rsplit(":", 1)[1])):
+            shutil.copy(self.dir + "/good", self.dir + "/confs/zoo2.cfg")
+            self.edit(key, value)
+            self.fails("settings")
+            why = self.why()
+            self.assertEqual(why["remedies"], [])
+            self.assertIn("zoo1 has the same", why["causes"][0]["text"])
+            self.assertIn("zoo1 has the same", self.pc(self.dir, "up", "--dry-run")[2])
+        self.assertIn("[myid:2]", self.ok(self.dir, "logs", "down"))
+        shutil.copy(self.dir + "/good", self.dir + "/confs/zoo2.cfg")
+        self.repair()
+        self.assertEqual(self.servers(self.dir)["zoo1"]["pid"], first["pid"])
+
+    def test_another_identity(self):
+        self.own()
+        with open(self.dir + "/data/zoo2/myid", "w") as f:
+            f.write("1\n")
+        self.fails("folder")
+        with open(self.dir + "/confs/zoo2.cfg", "w") as f:
+            f.write(f"dataDir=data/alone\nclientPort={ports.take()}\n")
+        self.fails("settings")
+
+    def test_the_verbs_of_zkserver(self):
+        self.own()
+        pid = self.servers(self.dir)["zoo2"]["pid"]
+        status, _, err = zkserver("restart", "confs/zoo2.cfg", cwd=self.dir)
+        self.assertEqual((status, self.servers(self.dir)["zoo2"]["pid"]), (1, pid))
+        self.assertRegex(err, "pseudo-cluster -C .* restart zoo2")
+
+        self.assertEqual(zkserver("stop", "confs/zoo2.cfg", cwd=self.dir)[0], 0)
+        wait_for("the exit", lambda: self.servers(self.dir)["zoo2"]["state"] == "down")
+        self.assertEqual([c["cause"] for c in self.why()["causes"]], ["stopped"])
+        self.assertRegex(zkserver("start", "confs/zoo2.cfg", cwd=self.dir)[2], "pseudo-cluster -C .* restart zoo2")
+        self.repair()
 
     def test_a_damaged_log(self):
         self.own()

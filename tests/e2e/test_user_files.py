@@ -83,9 +83,9 @@ class Output(Case):
         self.assertNotIn("system.posix_acl_access", os.listxattr(self.path("plain")))
 
     def test_a_linked_file_on_a_full_disk(self):
-        mount = ["unshare", "--map-root-user", "--mount", "sh", "-ec", 'mount -t tmpfs -o size=64k small out; eval "$0"']
+        mount = ["unshare", "-rm" if os.getuid() else "-m", "sh", "-ec", 'mount -t tmpfs -o size=64k small out; eval "$0"']
         if not shutil.which("unshare") or subprocess.run([*mount, "true"], cwd=self.folder, capture_output=True).returncode:
-            self.skipTest("cannot mount a small file system")
+            self.skipTest("a small disk is to be mounted, which needs a mount namespace")
         folder = self.filled()
         self.ok(folder, "cli", "create", "/big", "x" * 100000)
         for size in (7, 1000000):  # the larger file is sparse, so the disk becomes full inside its old content

@@ -444,24 +444,6 @@ char *conf_undo(struct slice text, const char *sets)
     return bytes_text(&undo);
 }
 
-void conf_put_differing(struct bytes *b, struct slice text, struct slice other)
-{
-    for (struct slice rest = text, line; text_line(&rest, &line);) {
-        struct slice key = key_of(line);
-        if (key.len == 0 || strchr("#!", *key.p)) continue;
-        struct slice theirs = value_in(other, line);
-        if (!theirs.p || !slice_equal(value_in(text, line), theirs)) bytes_printf(b, "%.*s\n", SLICE_ARG(line));
-    }
-}
-
-void conf_put_keys(struct bytes *b, struct slice text)
-{
-    for (struct slice rest = text, line; text_line(&rest, &line);) {
-        struct slice earlier = slice_of(text.p, (size_t)(line.p - text.p));
-        if (!value_in(earlier, line).p) bytes_printf(b, "%s%.*s", earlier.len ? ", " : "", SLICE_ARG(key_of(line)));
-    }
-}
-
 static bool is_of_list(struct slice line)
 {
     static const char *const servers[] = {"server.", "group.", "weight.", "dynamicConfigFile"};

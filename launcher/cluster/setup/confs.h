@@ -57,10 +57,6 @@ char *conf_undo(struct slice text, const char *sets);
 /* Appends the lines that list the servers, or all others. */
 enum conf_part { PART_SERVERS, PART_SETTINGS };
 void conf_put_part(struct bytes *b, struct slice text, enum conf_part part);
-/* Appends the lines of `text` whose key has another value in `other`, or none. */
-void conf_put_differing(struct bytes *b, struct slice text, struct slice other);
-/* Appends each key of these lines once: "tickTime, clientPort". */
-void conf_put_keys(struct bytes *b, struct slice text);
 /* Returns the text of a configuration, which the caller frees; "" if it cannot be read. */
 char *conf_text(const char *path);
 

@@ -14,6 +14,7 @@
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/setup/start_record.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 
@@ -124,15 +125,6 @@ char *member_change_undo(const struct member *m, const struct member_change *cha
     return undo;
 }
 
-void member_change_put_doubts(struct bytes *b, const struct member *m, const struct member_change *change)
-{
-    struct topology t = {0};
-    if (!change->sets || (change->has_engine ? change->engine : m->engine) != ENGINE_ZKSERVER) return;
-    conf_change(&t.sets, change->sets);
-    topology_put_doubts(b, &t);
-    topology_free(&t);
-}
-
 /* --- settings --- */
 
 /* Changes lines of a file, and writes the result to `to`. The rest stays as it is, because a server writes the name of
@@ -150,7 +142,11 @@ static bool change_file(const char *from, const char *to, const char *sets, char
 /* Gives the member a copy of its configuration if the user has written it. */
 static bool use_copy(struct member *m, char **why)
 {
-    if (m->conf != PLAN_CONF_KEEP) return true;
+    /* The user may have taken over a generated file by removing its first line. */
+    bool is_ours = m->conf != PLAN_CONF_KEEP;
+    if (is_ours && strncmp(m->cfg, OWN_CONFS, strlen(OWN_CONFS)) == 0) conf_exists(OWN_CONFS, m->id, &is_ours);
+    if (is_ours) return true;
+
     char *copy = xasprintf(COPIED_CONFS "/zoo%d.cfg", m->id);
     if (!folder_make(COPIED_CONFS, why) || !change_file(m->cfg, copy, "", why)) {
         free(copy);
@@ -180,6 +176,7 @@ static bool change_settings(const struct cluster *c, struct member *m, const cha
 
     char *changes = bytes_text(&lines);
     ok = ok && change_file(m->cfg, m->cfg, changes, why);
+    if (ok) start_record_changed(c, m, changes);
     ok = ok && (!m->run_cfg || change_file(m->run_cfg, m->run_cfg, changes, why));
     bytes_free(&stores);
     free(changes);
@@ -203,6 +200,7 @@ static bool change_engine(struct cluster *c, size_t at, enum engine engine, stru
 {
     struct member *m = &c->members[at];
     if (!member_move_data_aside(m, why)) return false;
+    start_record_emptied(c, m->id);
     if (m->run_cfg) end_relay(c, at, ports);
     m->engine = engine;
     return plan_apply_engine(c, at, ports, why);
@@ -243,6 +241,7 @@ static bool change_address(struct cluster *c, size_t at, struct ports *ports, ch
     char *line = xasprintf("%sAddress=%s\n", port, m->client_host);
     bool ok = change_file(m->cfg, m->cfg, line, why) &&
               (!c->topology.tls || security_issue(m, CERTIFICATE_FOR_CLIENTS, CERTIFICATE_RENEWED, why));
+    if (ok) start_record_changed(c, m, line);
     free(line);
     return ok;
 }

@@ -32,8 +32,6 @@ bool member_change_empties(const struct member *m, const struct member_change *c
 /* Returns the lines "key=value" that restore the present settings after the change, which the caller frees. Returns
  * NULL if it changes no setting. */
 char *member_change_undo(const struct member *m, const struct member_change *change);
-/* Appends a line for each setting that has no effect in zkserver, if the member runs zkserver after the change. */
-void member_change_put_doubts(struct bytes *b, const struct member *m, const struct member_change *change);
 
 /* Changes the files, ports and relays of a member without a process. The current directory must be the cluster's
  * folder. Returns false with *why on failure. */

@@ -12,21 +12,11 @@
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/plan_apply.h"
+#include "launcher/cluster/setup/start_check.h"
+#include "launcher/cluster/setup/start_record.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "store/reader.h"
-
-#define PORT_KEYS "clientPort=\nclientPortAddress=\n"
-
-static const char *source_path(const struct member *m)
-{
-    return m->own ? m->own : m->cfg;
-}
-
-char *member_source(const struct member *m)
-{
-    return conf_text(source_path(m));
-}
 
 /* --- the member in memory --- */
 
@@ -81,18 +71,12 @@ static bool read_back(const struct cluster *c, struct member *m, struct ports *p
 
 /* --- its configuration --- */
 
-/* Returns true if the client port of a copy comes from the user's file, and can change while the cluster runs. */
-static bool follows_users_port(const struct cluster *c, const struct member *m)
-{
-    return m->ports == PLAN_PORTS_CONF && !m->run_cfg && !c->reconfigures && !c->topology.hostnames;
-}
-
 /* Checks the user's file, and takes the client port for the copy from it. */
 static bool take_users_port(const struct cluster *c, struct member *m, struct ports *ports, char **why)
 {
     struct member own;
     bool ok = member_read(&own, OWN_CONFS, m->id, why) == 0;
-    if (ok && follows_users_port(c, m))
+    if (ok && member_follows_port(c, m))
         ok = move_client_port(c, m, c->topology.listen ? m->client_host : own.client_host, own.client_port, ports, why);
     member_free(&own);
     return ok;
@@ -109,6 +93,7 @@ static bool write_again(const struct cluster *c, size_t at, char **why)
     conf_put_part(&text, bytes_slice(&planned), PART_SETTINGS);
     conf_put_part(&text, c->reconfigures && *present ? slice_str(present) : bytes_slice(&planned), PART_SERVERS);
     ok = ok && folder_make(folder, why) && file_write(m->cfg, &text, why);
+    if (ok) start_record_generated(c, m, bytes_slice(&text));
 
     text_free(&planned);
     text_free(&text);
@@ -117,68 +102,13 @@ static bool write_again(const struct cluster *c, size_t at, char **why)
     return ok;
 }
 
-/* Appends the edited settings that the server does not get. */
-static void put_ignored(struct bytes *ignored, const struct cluster *c, const struct member *m, struct slice edited)
-{
-    struct bytes others = {0};
-    conf_put_without(&others, edited, PORT_KEYS);
-
-    /* Apache ZooKeeper writes its list of members into the file that would have to be replaced. */
-    char *effective = m->run_cfg && c->reconfigures ? xstrdup("") : conf_text(m->cfg);
-    conf_put_differing(ignored, bytes_slice(&others), slice_str(effective));
-    if (m->run_cfg || (m->own && !follows_users_port(c, m))) conf_put_differing(ignored, edited, bytes_slice(&others));
-    text_free(&others);
-    free(effective);
-}
-
-static bool have_same_list(struct slice a, struct slice b)
-{
-    struct bytes lists[2] = {0}, differing = {0};
-    conf_put_part(&lists[0], a, PART_SERVERS);
-    conf_put_part(&lists[1], b, PART_SERVERS);
-    for (int i = 0; i < 2; i++) conf_put_differing(&differing, bytes_slice(&lists[i]), bytes_slice(&lists[1 - i]));
-    bool same = differing.len == 0;
-    bytes_free(&lists[0]);
-    bytes_free(&lists[1]);
-    bytes_free(&differing);
-    return same;
-}
-
-static void put_notice(struct bytes *b, const struct cluster *c, const struct member *m, struct slice before,
-                       struct slice now)
-{
-    struct bytes settings = {0}, edited = {0}, ignored = {0}, keys = {0};
-    conf_put_part(&settings, now, PART_SETTINGS);
-    conf_put_differing(&edited, bytes_slice(&settings), before);
-    put_ignored(&ignored, c, m, bytes_slice(&edited));
-    conf_put_keys(&keys, bytes_slice(&ignored));
-
-    /* The launcher and the servers edit the other files themselves. */
-    bool is_users = m->own || (m->conf == PLAN_CONF_KEEP && !c->reconfigures);
-    if (is_users && keys.len)
-        bytes_printf(b,
-                     "zoo%d does not take %s from %s, because an option overrides the value or it cannot change while "
-                     "the cluster runs; to apply it: %s down && %s up --defaults\n",
-                     m->id, bytes_text(&keys), source_path(m), c->call, c->call);
-    if (is_users && !have_same_list(before, now))
-        bytes_printf(b,
-                     "the list of servers in %s has changed, but %s the previous list; to apply it: %s down && %s up\n",
-                     source_path(m), m->own ? "the server keeps" : "`status` and `why` use", c->call, c->call);
-
-    text_free(&settings);
-    text_free(&edited);
-    text_free(&ignored);
-    bytes_free(&keys);
-}
-
-bool member_reload(struct cluster *c, size_t at, const char *before, struct ports *ports, struct bytes *notice,
-                   char **why)
+bool member_reload(struct cluster *c, size_t at, bool is_edited, struct ports *ports, char **why)
 {
     struct member *m = &c->members[at];
     if (m->membership != MEMBER_IN) return true;
+    *why = start_check_edits(c, m);
+    if (*why) return false;
 
-    char *now = member_source(m);
-    bool is_edited = strcmp(before, now) != 0;
     bool is_deleted = m->conf != PLAN_CONF_KEEP && access(m->cfg, F_OK) != 0;
     bool ok = true;
     if (m->own && is_edited) ok = take_users_port(c, m, ports, why);
@@ -186,8 +116,6 @@ bool member_reload(struct cluster *c, size_t at, const char *before, struct port
     ok = ok && read_back(c, m, ports, why);
 
     if (ok && is_edited && m->run_cfg && !c->reconfigures) ok = apache_conf_again(m, why);
-    if (ok && is_edited && *now) put_notice(notice, c, m, slice_str(before), slice_str(now));
-    free(now);
     return ok;
 }
 
@@ -207,10 +135,7 @@ bool member_restore_folders(const struct member *m, char **why)
         return false;
     }
 
-    char *myid = xasprintf("%s/myid", m->data_dir);
-    bool is_deleted = access(myid, F_OK) != 0 && errno == ENOENT;
-    free(myid);
-    return folder_make("logs", why) && (!is_deleted || member_make(m, why) == 0);
+    return folder_make("logs", why) && member_make(m, why) == 0;
 }
 
 static bool is_writable_or_missing(const char *path)

@@ -5,16 +5,13 @@
 
 #include "launcher/cluster/cluster.h"
 
-/* Returns the text of the member's configuration in confs/, which the caller frees; "" if it cannot be read. */
-char *member_source(const struct member *m);
+/* Brings the configuration of c->members[at] up to date with conf_put(), and reads it back into the member. is_edited:
+ * its source has changed since the last successful call. Returns false with *why if the member cannot start with this
+ * configuration. */
+bool member_reload(struct cluster *c, size_t at, bool is_edited, struct ports *ports, char **why);
 
-/* Brings the configuration of c->members[at] up to date with conf_put(), and reads it back into the member. Appends a
- * line to the notice for an edit that has no effect. before: member_source() at the last start. Returns false with *why
- * if the member cannot start with this configuration. */
-bool member_reload(struct cluster *c, size_t at, const char *before, struct ports *ports, struct bytes *notice,
-                   char **why);
-
-/* Creates a deleted dataDir and its myid again. Returns false with *why on failure, or if another server uses it. */
+/* Creates a deleted dataDir and its myid again. Returns false with *why on failure, or if the folder belongs to another
+ * server. */
 bool member_restore_folders(const struct member *m, char **why);
 
 /* Returns the process id of a server that uses the member's folders, as data_folder_user() does. */

@@ -67,24 +67,6 @@ static char *list_problem(const struct site *s, int id, int usual)
                      id, usual, sid, how);
 }
 
-/* Checks that a server does not share a resource with one of a lower id. */
-static char *sharing_problem(const struct site *s, int id)
-{
-    const struct member *m = &s->own[id];
-    for (int other = 1; other < id; other++) {
-        const struct member *o = &s->own[other];
-        if (!is_comparable(s, other)) continue;
-        if (m->client_port == o->client_port && strcmp(m->client_host, o->client_host) == 0)
-            return xasprintf(CONF_NAME " and " CONF_NAME
-                                       " have the same client port, %u; give each server its own port",
-                             other, id, m->client_port);
-        if (strcmp(m->data_dir, o->data_dir) == 0)
-            return xasprintf(CONF_NAME " and " CONF_NAME " have the same dataDir, %s; give each server its own dataDir",
-                             other, id, m->data_dir);
-    }
-    return NULL;
-}
-
 /* Checks that each server in the list of this configuration has one itself, and that the ids have no gaps. */
 static char *ids_problem(const struct site *s, int id)
 {
@@ -110,10 +92,8 @@ static char *ensemble_problem(const struct site *s, int last)
                        "/ lists other servers, so each server would run standalone with its own data; add the same "
                        "server.N=127.0.0.1:PORT:PORT lines to every file");
     char *problem = NULL;
-    for (int id = 1; id <= last && !problem; id++) {
+    for (int id = 1; id <= last && !problem; id++)
         if (is_comparable(s, id)) problem = list_problem(s, id, usual);
-        if (is_comparable(s, id) && !problem) problem = sharing_problem(s, id);
-    }
     return problem ? problem : ids_problem(s, usual);
 }
 

@@ -27,6 +27,8 @@
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_notice.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/setup/start_check.h"
+#include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "os/files/real_path.h"
@@ -347,6 +349,7 @@ static bool write_conf(const struct cluster *c, size_t at, char **why)
     char *dir = xasprintf("%.*s", (int)(strrchr(m->cfg, '/') - m->cfg), m->cfg);
     bool ok = folder_make(dir, why) && conf_put(&text, c, at, why) && file_write(m->cfg, &text, why);
     if (ok) conf_drop_lists(m->cfg);
+    if (ok) start_record_generated(c, m, bytes_slice(&text));
     bytes_free(&text);
     free(dir);
     return ok;
@@ -382,6 +385,7 @@ bool member_drop_data(const struct cluster *c, const struct member *m, char **wh
 
     char *data = cluster_path(c, m->data_dir), *log = cluster_path(c, m->log_dir);
     bool ok = data_folders_delete((const char *[]){data, log}, 2, why) == 0;
+    if (ok) start_record_emptied(c, m->id);
     free(data);
     free(log);
     return ok;
@@ -414,7 +418,8 @@ bool note_members(const char *dir, size_t n, char **why)
 /* Reserves the ports of the new members and checks them. A failure has changed no file. */
 static bool check_members(struct cluster *c, const struct plan *p, struct ports *ports, char **why, int *exit)
 {
-    if (!reserve_all(c, p, ports, why, exit)) return false;
+    *why = start_check_plan(c, p->first);
+    if (*why || !reserve_all(c, p, ports, why, exit)) return false;
     for (size_t i = p->first; i < c->n; i++)
         if (!check_member(c, i, why)) return false;
     return true;
@@ -475,6 +480,7 @@ int cluster_prepare(struct cluster *c, size_t n, struct ports *ports, char **why
     struct site site;
     char *client_host = plan_client_host(c);
     site_read(&site, ".");
+    start_records_new(c);
     struct plan p = {.site = &site, .client_host = client_host};
     bool ok = plan_cluster(&p, c, n, why, exit) && start_members(c, &p, ports, why, exit);
     plan_free(&p);
@@ -519,7 +525,9 @@ json_t *cluster_plan(struct cluster *c, size_t n, char **why, int *exit)
     site_read(&site, c->dir);
     struct plan p = {.site = &site, .client_host = client_host};
     c->relays = &relays;
-    json_t *plan = plan_cluster(&p, c, n, why, exit) ? plan_json(&p, c) : NULL;
+    bool is_planned = plan_cluster(&p, c, n, why, exit);
+    if (is_planned) *why = start_check_plan(c, 0);
+    json_t *plan = is_planned && !*why ? plan_json(&p, c) : NULL;
     c->relays = NULL;
     plan_free(&p);
     site_free(&site);

@@ -3,16 +3,13 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/settings.h"
+#include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/text.h"
 #include "os/files/text.h"
-
-#ifdef __APPLE__
-#define st_mtim st_mtimespec
-#endif
 
 /* A twin can have dozens of settings. */
 enum { OPTIONS_SHOWN = 8 };
@@ -93,55 +90,55 @@ static size_t put_options(struct bytes *b, const char *words, const char *previo
 
 /* --- confs/ --- */
 
-/* Returns true if a generated file was changed after the launcher had last written it. */
-static bool is_edited(const char *cfg)
+/* Adds the keys that the user has set in the member's source, and that have another value in the plan. generated: the
+ * settings that the launcher has written into that file, or NULL. */
+static void add_unused(json_t *keys, const struct cluster *c, size_t at, json_t *generated)
 {
-    struct stat file, note;
-    if (stat(cfg, &file) != 0 || stat(TOPOLOGY_NOTE, &note) != 0) return false;
-    return file.st_mtim.tv_sec != note.st_mtim.tv_sec ? file.st_mtim.tv_sec > note.st_mtim.tv_sec
-                                                      : file.st_mtim.tv_nsec > note.st_mtim.tv_nsec;
-}
+    json_t *file = settings_read(member_source(&c->members[at]));
+    json_t *edited = json_object_size(file) ? settings_edited(generated, file, PART_SETTINGS) : NULL;
 
-/* Appends the settings in this file that the planned configuration of the member lacks. */
-static void put_unused(struct bytes *lines, const struct cluster *c, size_t at, const char *path)
-{
-    struct bytes planned = {0}, settings = {0};
-    char *text = conf_text(path), *why = NULL;
-    conf_put_part(&settings, slice_str(text), PART_SETTINGS);
-    if (conf_put(&planned, c, at, &why)) conf_put_differing(lines, bytes_slice(&settings), bytes_slice(&planned));
-    text_free(&planned);
-    text_free(&settings);
-    free(text);
+    struct bytes text = {0};
+    char *why = NULL;
+    if (json_object_size(edited) && conf_put(&text, c, at, &why)) {
+        json_t *planned = settings_parse(bytes_slice(&text));
+        settings_each_key(key, edited)
+            if (!settings_agree(file, planned, key)) json_object_set_new(keys, key, json_true());
+        json_decref(planned);
+    }
+
+    text_free(&text);
+    json_decref(edited);
+    json_decref(file);
     free(why);
 }
 
-static void put_keys(struct bytes *b, const char *words, struct bytes *lines)
+/* Frees the keys. */
+static void put_keys(struct bytes *b, const char *words, json_t *keys)
 {
-    if (lines->len) begin_clause(b, words);
-    conf_put_keys(b, bytes_slice(lines));
-    text_free(lines);
+    if (json_object_size(keys)) begin_clause(b, words);
+    settings_put_keys(b, keys);
+    json_decref(keys);
 }
 
-static void put_confs(struct bytes *b, const struct cluster *c, const struct plan *p, const struct topology *former)
+static void put_confs(struct bytes *b, const struct cluster *c, const struct plan *p)
 {
-    /* With these options, the generated files change while the cluster runs. */
-    bool changes_itself = topology_reconfigures(former) || former->hostnames;
-    struct bytes overridden = {0}, overwritten = {0};
+    json_t *overridden = json_object(), *overwritten = json_object();
     bool takes_users = false;
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];
         takes_users |= m->conf != PLAN_CONF_WRITE;
-        if (m->conf == PLAN_CONF_COPY) put_unused(&overridden, c, i, m->own);
-        if (m->conf == PLAN_CONF_WRITE && !changes_itself && is_edited(m->cfg)) put_unused(&overwritten, c, i, m->cfg);
+        json_t *generated = start_record_settings(c, m) ? start_record_of(c, m->id)->generated : NULL;
+        if (m->conf == PLAN_CONF_COPY) add_unused(overridden, c, i, NULL);
+        if (m->conf == PLAN_CONF_WRITE && generated) add_unused(overwritten, c, i, generated);
     }
 
     if (!takes_users && site_is_users(p->site, 1)) {
         begin_clause(b, OWN_CONFS "/ is not used, because it describes ");
         bytes_printf(b, "%zu server%s", p->site->listed, plural(p->site->listed));
     }
-    put_keys(b, "the options override these settings in " OWN_CONFS "/: ", &overridden);
+    put_keys(b, "the options override these settings in " OWN_CONFS "/: ", overridden);
     put_keys(b, "your edits of generated files are overwritten (remove the first line of a file to keep them): ",
-             &overwritten);
+             overwritten);
 }
 
 void plan_add_notice(struct cluster *c, const struct plan *p)
@@ -153,7 +150,7 @@ void plan_add_notice(struct cluster *c, const struct plan *p)
     struct bytes b = {0};
     size_t kept = c->topology.said ? 0 : put_options(&b, "kept from the previous `up`: ", previous, present, true);
     put_options(&b, "dropped from the previous `up`: ", previous, present, false);
-    put_confs(&b, c, p, &former);
+    put_confs(&b, c, p);
     if (kept) bytes_printf(&b, "; `up --defaults` starts without the kept options");
     if (b.len) cluster_add_notice(c, bytes_text(&b));
 

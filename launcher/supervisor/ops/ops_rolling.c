@@ -303,11 +303,8 @@ static bool begin_rolling(struct op *o, const json_t *request)
         op_refuse(o, EXIT_REFUSED, why);
         return false;
     }
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        if (!o->target[i]) continue;
-        r->progress[i] = SERVER_WAITS;
-        if (r->report.len == 0) member_change_put_doubts(&r->report, o->supervisor->servers[i].member, &r->change);
-    }
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if (o->target[i]) r->progress[i] = SERVER_WAITS;
     r->description = describe_change(request);
     r->steps = json_array();
     FIELD_SET(o->fields, result_line, steps, r->steps);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "control/exit_code.h"
 #include "launcher/cluster/setup/reconfig.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_step.h"
@@ -13,6 +14,7 @@
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -32,6 +34,18 @@ static void take_last_words(struct server *v, const json_t *event)
         free(how);
     }
     server_event(v, SUPERVISE_DYING, &why);
+}
+
+/* Processes a clean shutdown that the supervisor has not requested, for example after `zkserver stop`. */
+static void take_outside_stop(struct server *v, int64_t at_us)
+{
+    const char *why;
+    bool led = leader_now(v->of) == v;
+    server_event(v, SUPERVISE_QUITS, &why);
+    if (led) outage_begin(v->of, at_us);
+    send_own(v->of, TRACE_STOPPED, at_us, v->member->id,
+             json_pack("{s:s, s:s, s:i, s:b}", "signal", "a signal of another program", "role", role_name(v->view.role),
+                       "pid", (int)v->pid, "outside", true));
 }
 
 /* Processes the event that a server cannot be reached. */
@@ -73,12 +87,16 @@ static void take_event(struct server *v, const struct event_line *event)
     case TRACE_READY:
         if (v->state == SERVER_UP) faults_resend(v); /* it has restored a snapshot */
         server_event(v, SUPERVISE_READY, &why);
+        start_succeeded(v);
         relays_watch(&s->relays, (size_t)(v - s->servers), true);
         break;
     case TRACE_REACHABLE: server_event(v, SUPERVISE_READY, &why); break;
     case TRACE_UNREACHABLE: take_loss(v, event->line); break;
     case TRACE_DYING: take_last_words(v, event->line); break;
+    case TRACE_WARNING: start_take_warning(v, FIELD(event, TRACE_WARNING, text)); break;
     case TRACE_EXITING:
+        if (FIELD_OR(event, TRACE_EXITING, exit, -1) == EXIT_FINISHED && supervise_running(v->state))
+            take_outside_stop(v, event->at_us);
         if (!*FIELD(event, TRACE_EXITING, text)) break;
         free(v->last_words);
         v->last_words = xstrdup(FIELD(event, TRACE_EXITING, text));
@@ -116,7 +134,7 @@ static void take_line(struct server *v, const char *text, size_t len)
     supervisor_end_iteration_soon(s);
     if (event.kind == TRACE_ANSWER)
         ops_on_answer(s, line);
-    else if (event.kind != TRACE_STATUS) /* responses are not recorded as events */
+    else if (event.kind != TRACE_STATUS && event.kind != TRACE_WARNING) /* these are not recorded as events */
         tell(s, &event);
     if (event.kind == TRACE_STEP) step_strike(v, &event);
     json_decref(line);

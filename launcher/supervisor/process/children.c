@@ -16,11 +16,13 @@
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/member_start.h"
+#include "launcher/cluster/setup/start_check.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/signal_name.h"
@@ -74,46 +76,6 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
-/* Adds lines to the result of each command that starts the server, and to the log of the supervisor. */
-static void send_notice(const struct server *v, const char *notice)
-{
-    struct supervisor *s = v->of;
-    fputs(notice, stderr);
-    list_each(l, &s->ops) {
-        struct op *o = list_entry(l, struct op, link);
-        if (o != s->acting && !o->target[v - s->servers]) continue;
-
-        char *all = xasprintf("%s%s", FIELD(o->fields, result_line, notice), notice);
-        json_object_set_new(o->fields, FIELD_KEY(result_line, notice), word_json(all));
-        free(all);
-    }
-}
-
-/* Applies the edits and deletions since the server's last start. Returns NULL, or why it cannot start. */
-static char *follow_files(struct server *v)
-{
-    struct supervisor *s = v->of;
-    if (s->cluster->attached) return NULL;
-
-    free(v->tried_source);
-    v->tried_source = member_source(v->member);
-    if (!v->source) { /* the plan has just been carried out */
-        v->source = xstrdup(v->tried_source);
-        return NULL;
-    }
-
-    char *why = NULL;
-    struct bytes notice = {0};
-    v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), v->source, &s->ports, &notice, &why);
-    if (notice.len) send_notice(v, bytes_text(&notice));
-    bytes_free(&notice);
-    if (v->has_bad_source) return why;
-    free(v->source);
-    v->source = xstrdup(v->tried_source);
-    member_restore_folders(v->member, &why);
-    return why;
-}
-
 /* Starts the process of a server, or the monitoring of an attached one. */
 static void start(struct server *v)
 {
@@ -122,7 +84,7 @@ static void start(struct server *v)
     const struct member_kind *kind = member_kind(v->member->engine);
     int pair[2] = {-1, -1};
     unfinished_read(v);
-    char *why = follow_files(v);
+    char *why = start_prepare(v);
     endings_server_starts(v);
     hostnames_publish(s);
     v->begun_us = clock_us();
@@ -232,6 +194,7 @@ static void ended(struct server *v, int status)
     if (WIFEXITED(status)) FIELD_SET(event, TRACE_EXITED, exit, WEXITSTATUS(status));
     if (now == SERVER_CRASHED && v->last_words) FIELD_SET(event, TRACE_EXITED, last, v->last_words);
     if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
+    if (now == SERVER_CRASHED) start_keep_record(v); /* the user may now edit a generated file */
     unfinished_exited(v, now_us, event);
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_event(v, SUPERVISE_EXITED, &why);
@@ -345,15 +308,18 @@ bool server_rejected_settings(const struct server *v)
 enum obstacle server_obstacle(const struct server *v)
 {
     const struct member *m = v->member;
-    if (supervise_alive(v->state) || !v->tried_source) return OBSTACLE_NONE;
-    if (member_folder_user(m)) return OBSTACLE_LOCKED;
+    if (supervise_alive(v->state) || !v->tried_settings) return OBSTACLE_NONE;
+
+    /* If two members share a folder, its lock belongs to the healthy one, which must not be stopped. */
+    bool is_locked = member_folder_user(m) != 0;
+    char *conflict = is_locked ? start_check_edits(v->of->cluster, m) : NULL;
+    bool has_conflict = conflict != NULL;
+    free(conflict);
+    if (is_locked && !has_conflict) return OBSTACLE_LOCKED;
     if (v->state != SERVER_CRASHED) return OBSTACLE_NONE;
 
     /* The user may have removed the cause since the failure, so the files decide. */
-    char *source = member_source(m);
-    bool is_unchanged = strcmp(source, v->tried_source) == 0;
-    free(source);
-    if (!is_unchanged) return OBSTACLE_NONE;
+    if (start_is_edited(v)) return OBSTACLE_NONE;
     if (!v->has_bad_source && !member_has_usable_folders(m)) return OBSTACLE_FOLDER;
     if (v->has_bad_source || server_rejected_settings(v)) return OBSTACLE_SETTINGS;
 

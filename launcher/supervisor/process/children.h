@@ -39,9 +39,9 @@ struct server {
     char *undo;              /* lines that revert a `restart --set`, until the server serves with it; or NULL */
     bool stale;              /* its process was started with a previous list of members */
     int64_t members_version; /* version of its list of members, as last reported; from its files until then */
-    /* The text of its configuration in confs/ that is in effect, and the text at the last attempt to start it */
-    char *source, *tried_source;
-    bool has_bad_source; /* member_reload() has failed for tried_source */
+
+    json_t *tried_settings; /* of its source at the last attempt to start it (setup/settings.h); NULL before */
+    bool has_bad_source;    /* member_reload() has failed for tried_settings */
 };
 
 /* Returns the position of the server in supervisor.servers, and in each array "by index". */

@@ -30,6 +30,7 @@ enum supervise_event {
     SUPERVISE_RESTART,
     SUPERVISE_EXITED,
     SUPERVISE_DYING, /* the server reports that it exits because of a control message */
+    SUPERVISE_QUITS, /* the server reports a clean shutdown, which another program may have requested */
     SUPERVISE_LATE,  /* it has not exited within the timeout */
     SUPERVISE_LOST,  /* an attached server cannot be reached */
     SUPERVISE_EVENTS

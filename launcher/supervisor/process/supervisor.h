@@ -112,6 +112,8 @@ struct supervisor {
     const char *end_why;   /* the reason for the exit */
     char *hosts;           /* the content of HOSTNAMES_FILE, or NULL */
     char *boot_call;       /* command line prefix of the boot */
+
+    struct bytes boot_warnings; /* of the servers of a temporary ensemble, one on each line */
 };
 
 /* Starts a supervisor, which boots the servers. Returns the connection on which it answers `up`; -1 with *why. */

@@ -21,6 +21,7 @@ static int reset_result(const struct reset *r, char **why)
         *why = xstrdup("the supervisor exited before it answered; its log is logs/supervisor.log");
         return EXIT_FAILED;
     }
+    talk_notice(r->end);
     int exit = (int)FIELD_OR(r->end, result_line, exit, EXIT_FAILED);
     if (exit) *why = xstrdup(*FIELD(r->end, result_line, error) ? FIELD(r->end, result_line, error) : "failed");
     return exit;

@@ -1,0 +1,140 @@
+/* Connects the starts of servers with their records, and with the commands that print the notices. */
+#include "launcher/supervisor/process/starts.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/setup/member_start.h"
+#include "launcher/cluster/setup/settings.h"
+#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/start_report.h"
+#include "launcher/supervisor/ops/ops.h"
+#include "launcher/terminal/fields.h"
+#include "os/files/text.h"
+
+static bool has_line(struct slice lines, struct slice wanted)
+{
+    for (struct slice line; text_line(&lines, &line);)
+        if (slice_equal(line, wanted)) return true;
+    return false;
+}
+
+/* Adds lines to the result of a command. A line that several servers cause appears once. */
+static void add_notice(struct op *o, struct slice lines)
+{
+    struct bytes all = {0};
+    bytes_printf(&all, "%s", FIELD(o->fields, result_line, notice));
+    for (struct slice line; text_line(&lines, &line);)
+        if (!has_line(bytes_slice(&all), line)) bytes_printf(&all, "%.*s\n", SLICE_ARG(line));
+
+    if (!o->fields) o->fields = json_object();
+    json_object_set_new(o->fields, FIELD_KEY(result_line, notice), word_json(bytes_text(&all)));
+    bytes_free(&all);
+}
+
+/* Sends lines to each command that starts the server, and to the log of the supervisor. Frees the lines. */
+static void send_notice(const struct server *v, struct bytes *notice)
+{
+    if (notice->len == 0) return;
+
+    struct supervisor *s = v->of;
+    fwrite(notice->data, 1, notice->len, stderr);
+    list_each(l, &s->ops) {
+        struct op *o = list_entry(l, struct op, link);
+        if (o == s->acting || o->target[v - s->servers]) add_notice(o, bytes_slice(notice));
+    }
+    bytes_free(notice);
+}
+
+static bool is_booting(const struct supervisor *s)
+{
+    return !list_empty(&s->ops) && list_first(&s->ops, struct op, link)->serial == 1;
+}
+
+/* Returns true if the command has printed this warning when it read its options. */
+static bool is_of_options(const struct topology *t, const char *warning)
+{
+    static const char option[] = "--set ";
+    if (!t->said || strncmp(warning, option, strlen(option)) != 0) return false;
+
+    struct bytes doubts = {0};
+    topology_put_doubts(&doubts, t);
+    bool is_printed = has_line(bytes_slice(&doubts), slice_str(warning + strlen(option)));
+    bytes_free(&doubts);
+    return is_printed;
+}
+
+bool start_is_edited(const struct server *v)
+{
+    json_t *now = settings_read(member_source(v->member));
+    bool is_edited = !json_equal(now, v->tried_settings);
+    json_decref(now);
+    return is_edited;
+}
+
+char *start_prepare(struct server *v)
+{
+    struct supervisor *s = v->of;
+    const struct member *m = v->member;
+    if (s->cluster->attached) return NULL;
+
+    /* Before the first start, the plan has checked and written the files. */
+    char *why = NULL;
+    bool is_planned = !v->tried_settings;
+    if (!is_planned) {
+        bool is_edited = v->has_bad_source || start_is_edited(v);
+        v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), is_edited, &s->ports, &why);
+        if (!why) member_restore_folders(m, &why);
+    }
+
+    json_t *generated = is_planned && m->conf == PLAN_CONF_WRITE ? start_record_settings(s->cluster, m) : NULL;
+    json_decref(v->tried_settings);
+    v->tried_settings = generated ? json_copy(generated) : settings_read(member_source(m));
+    if (why) return why;
+
+    struct bytes notice = {0};
+    start_report_changes(&notice, s->cluster, m, v->tried_settings, is_planned);
+    send_notice(v, &notice);
+    return NULL;
+}
+
+void start_take_warning(struct server *v, const char *warning)
+{
+    struct supervisor *s = v->of;
+    char *text = start_report_warning(s->cluster, v->member, warning);
+
+    /* A warning can fail a test. So a temporary ensemble reports only the warnings that are new since its boot. */
+    bool is_known = is_booting(s) && is_of_options(&s->cluster->topology, text);
+    if (s->ephemeral) {
+        if (is_booting(s)) bytes_printf(&s->boot_warnings, "%s\n", text);
+        is_known = has_line(bytes_slice(&s->boot_warnings), slice_str(text));
+    }
+
+    struct bytes notice = {0};
+    if (!is_known) bytes_printf(&notice, "warning: %s\n", text);
+    send_notice(v, &notice);
+    free(text);
+}
+
+void start_keep_record(const struct server *v)
+{
+    if (v->tried_settings && !v->of->ephemeral) start_record_store(v->of->cluster, v->member->id);
+}
+
+void start_succeeded(struct server *v)
+{
+    if (v->tried_settings) start_record_started(v->of->cluster, v->member, v->tried_settings);
+    start_keep_record(v);
+}
+
+void starts_report_pending(struct supervisor *s)
+{
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        bool has_started = v->state == SERVER_UP || v->state == SERVER_PAUSED;
+        struct bytes notice = {0};
+        if (has_started && v->member->membership == MEMBER_IN) start_report_pending(&notice, s->cluster, v->member);
+        send_notice(v, &notice);
+    }
+}

@@ -1,0 +1,80 @@
+/* Finds the running cluster to which a configuration belongs. */
+#include "cli/supervised.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "os/files/real_path.h"
+#include "os/files/text.h"
+#include "runtime/call.h"
+#include "runtime/pidfile.h"
+
+/* A configuration is in confs/ or in run/confs/, so the cluster's folder is at most this far above its folder. */
+enum { LEVELS_MOST = 2 };
+
+struct owner {
+    pid_t supervisor; /* 0: the configuration belongs to no running cluster */
+    char *restart;    /* the command that restarts the server, or NULL */
+};
+
+/* Returns the supervisor of the cluster in this folder, or 0. A supervisor empties its pid file when it exits. */
+static pid_t supervisor_in(const char *folder)
+{
+    char *path = xasprintf("%s/run/supervisor.pid", folder);
+    struct bytes text;
+    long pid = text_read(&text, path, "pid file", NULL) == 0 ? strtol((char *)text.data + text.head, NULL, 10) : 0;
+    text_free(&text);
+    free(path);
+    return pid > 0 && kill((pid_t)pid, 0) == 0 ? (pid_t)pid : 0;
+}
+
+/* The caller frees `restart` in the result. */
+static struct owner find_owner(const struct conf *c)
+{
+    struct owner owner = {0};
+    const char *slash = strrchr(c->path, '/'), *name = slash ? slash + 1 : c->path;
+    long id = strncmp(name, "zoo", strlen("zoo")) == 0 ? strtol(name + strlen("zoo"), NULL, 10) : 0;
+    if (id <= 0) return owner;
+
+    for (int level = 1; level <= LEVELS_MOST && !owner.supervisor; level++) {
+        char *above = xasprintf("%.*s%s", (int)(name - c->path), c->path, level == 1 ? ".." : "../..");
+        char *folder = path_real(above);
+        owner.supervisor = folder ? supervisor_in(folder) : 0;
+        if (owner.supervisor) owner.restart = call_launcher_restart(folder, id);
+        free(folder);
+        free(above);
+    }
+    return owner;
+}
+
+void supervised_print_hint(const struct conf *c)
+{
+    /* A supervisor leads the session of its servers, which need no hint. */
+    struct owner owner = find_owner(c);
+    if (owner.supervisor && getsid(0) != owner.supervisor) {
+        fflush(stdout);
+        fprintf(stderr, "pseudo-cluster runs this ensemble and reserves its ports; to start the server: %s\n",
+                owner.restart);
+    }
+    free(owner.restart);
+}
+
+bool supervised_refuse_restart(const struct conf *c)
+{
+    struct owner owner = find_owner(c);
+    char *pid_path = pidfile_path(c->data_dir);
+    pid_t server = owner.supervisor ? pidfile_holder(pid_path) : 0;
+
+    bool is_supervised = server > 0 && getsid(server) == owner.supervisor;
+    if (is_supervised)
+        fprintf(stderr, "nothing was stopped, because pseudo-cluster runs this server; to restart it: %s\n",
+                owner.restart);
+
+    free(pid_path);
+    free(owner.restart);
+    return is_supervised;
+}
