@@ -85,8 +85,8 @@ static void end_iteration(struct supervision *s)
 
 static void warning(struct supervision *s, const char *text)
 {
-    struct json_writer *line = control_begin(faults_of(s)->control, trace_name(TRACE_WARNING));
-    json_put_text(line, "text", text);
+    struct json_writer *line = control_begin(faults_of(s)->control, TRACE_WARNING);
+    FIELD_PUT(line, TRACE_WARNING, text, text);
     control_end(line);
 }
 
@@ -122,8 +122,8 @@ static void supervisor_gone(void *arg)
 struct supervision *faults_open(struct loop *l, int fd, int64_t sid)
 {
     struct faults *f = xcalloc(1, sizeof *f);
-    f->of_server =
-        (struct supervision){begin, suspend, ready, event, stepped, carried_out, end_iteration, warning, exiting, close_all};
+    f->of_server = (struct supervision){begin,       suspend,       ready,   event,   stepped,
+                                        carried_out, end_iteration, warning, exiting, close_all};
     f->control = control_new(l, fd, sid, &(struct control_user){f, take, supervisor_gone});
     fault_install();
     power_watch();

@@ -26,8 +26,8 @@ void settings_put_keys(struct bytes *b, json_t *keys);
 /* Appends the keys with both values: "tickTime (2000 -> 500)". Omits each value that could be a password. */
 void settings_put_edits(struct bytes *b, json_t *keys, const json_t *before, const json_t *now);
 
-#define settings_each_key(key, settings) \
-    for (const char *key = json_object_iter_key(json_object_iter(settings)); key; \
+#define settings_each_key(key, settings)                                                                               \
+    for (const char *key = json_object_iter_key(json_object_iter(settings)); key;                                      \
          key = json_object_iter_key(json_object_iter_next(settings, json_object_key_to_iter(key))))
 
 #endif

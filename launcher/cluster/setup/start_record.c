@@ -103,10 +103,9 @@ json_t *start_record_settings(const struct cluster *c, const struct member *m)
 void start_record_store(const struct cluster *c, int id)
 {
     struct start_record *r = start_record_of(c, id);
-    json_t *file = json_pack("{s:i, s:i, s:o*, s:o*, s:o*, s:o*, s:o*}", "format", RECORD_FORMAT, "id", id, "data_dir",
-                             json_string(r->data_dir), "log_dir", json_string(r->log_dir), "source",
-                             json_string(r->source), "settings", json_copy(r->settings), "generated",
-                             json_copy(r->generated));
+    json_t *file =
+        OBJECT(record_file, (format, RECORD_FORMAT), (id, id), (data_dir, r->data_dir), (log_dir, r->log_dir),
+               (source, r->source), (settings, json_copy(r->settings)), (generated, json_copy(r->generated)));
     char *text = json_equal(file, r->stored) ? NULL : json_dumps(file, JSON_COMPACT);
     json_decref(r->stored);
     r->stored = file;

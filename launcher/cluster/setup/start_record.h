@@ -22,7 +22,8 @@ const char *member_source(const struct member *m);
 void start_records_new(struct cluster *c);
 void start_records_free(struct cluster *c);
 
-/* Returns the record of the server with this id, which the cluster owns. A missing or damaged file gives an empty one. */
+/* Returns the record of the server with this id, which the cluster owns. A missing or damaged file gives an empty one.
+ */
 struct start_record *start_record_of(const struct cluster *c, int id);
 /* Returns the recorded settings, which are borrowed. Returns NULL if the member has not started from its source. */
 json_t *start_record_settings(const struct cluster *c, const struct member *m);

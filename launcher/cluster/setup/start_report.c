@@ -114,8 +114,8 @@ static void put_folders(struct bytes *b, const struct cluster *c, const struct m
         bytes_printf(b, "warning: zoo%d does not use its data in %s, because its dataDir is now %s\n", m->id,
                      r->data_dir, m->data_dir);
     else if (!same_log && has_data(r->log_dir, r->log_dir))
-        bytes_printf(b, "warning: zoo%d does not use a transaction log in %s, because its dataLogDir is now %s\n", m->id,
-                     r->log_dir, m->log_dir);
+        bytes_printf(b, "warning: zoo%d does not use a transaction log in %s, because its dataLogDir is now %s\n",
+                     m->id, r->log_dir, m->log_dir);
     else if (!has_data(m->data_dir, m->log_dir))
         bytes_printf(b, "zoo%d starts empty, because the data of its last start are not in %s\n", m->id, m->log_dir);
 
@@ -158,11 +158,13 @@ static char *with_origin(const struct cluster *c, const struct member *m, const 
 
 /* --- public functions --- */
 
-void start_report_changes(struct bytes *b, const struct cluster *c, const struct member *m, json_t *now, bool is_planned)
+void start_report_changes(struct bytes *b, const struct cluster *c, const struct member *m, json_t *now,
+                          bool is_planned)
 {
     json_t *before = start_record_settings(c, m);
     if (before && json_object_size(now) > 0) {
-        json_t *edited = settings_edited(before, now, PART_SETTINGS), *list = settings_edited(before, now, PART_SERVERS);
+        json_t *edited = settings_edited(before, now, PART_SETTINGS),
+               *list = settings_edited(before, now, PART_SERVERS);
         if (is_planned) {
             json_object_update(edited, list);
         } else {
@@ -190,7 +192,8 @@ void start_report_pending(struct bytes *b, const struct cluster *c, const struct
 
     char *problem = start_check_files(c, m);
     if (problem) {
-        bytes_printf(b, "warning: zoo%d still runs, but could not restart with its changed files: %s\n", m->id, problem);
+        bytes_printf(b, "warning: zoo%d still runs, but could not restart with its changed files: %s\n", m->id,
+                     problem);
         free(problem);
         return;
     }

@@ -7,7 +7,8 @@
 
 /* Reports the changed settings and folders of a member that starts. now: the settings of its source. is_planned: the
  * plan has just applied this source, including its ports and its list of servers. */
-void start_report_changes(struct bytes *b, const struct cluster *c, const struct member *m, json_t *now, bool is_planned);
+void start_report_changes(struct bytes *b, const struct cluster *c, const struct member *m, json_t *now,
+                          bool is_planned);
 
 /* Reports the edits that a running member does not have, and why it could not start with them. */
 void start_report_pending(struct bytes *b, const struct cluster *c, const struct member *m);

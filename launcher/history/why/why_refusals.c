@@ -45,7 +45,8 @@ static const struct event_line *find_last(const struct why_scene *s, int64_t ser
         if (s->now_us - event->at_us > RECENT_US) break;
         if (strcmp(FIELD(event, TRACE_CLIENT_REFUSED, reason), reason_text(reason)) != 0) continue;
 
-        bool is_over = reason == REASON_CLIENT_AHEAD && is_reached(s->cluster, FIELD(event, TRACE_CLIENT_REFUSED, seen));
+        bool is_over =
+            reason == REASON_CLIENT_AHEAD && is_reached(s->cluster, FIELD(event, TRACE_CLIENT_REFUSED, seen));
         if (!is_over) return event;
     }
     return NULL;

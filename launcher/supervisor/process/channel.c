@@ -43,9 +43,8 @@ static void take_outside_stop(struct server *v, int64_t at_us)
     bool led = leader_now(v->of) == v;
     server_event(v, SUPERVISE_QUITS, &why);
     if (led) outage_begin(v->of, at_us);
-    send_own(v->of, TRACE_STOPPED, at_us, v->member->id,
-             json_pack("{s:s, s:s, s:i, s:b}", "signal", "a signal of another program", "role", role_name(v->view.role),
-                       "pid", (int)v->pid, "outside", true));
+    SEND_EVENT(v->of, TRACE_STOPPED, at_us, v->member->id, (signal, "a signal of another program"),
+               (role, role_name(v->view.role)), (pid, v->pid), (outside, true));
 }
 
 /* Processes the event that a server cannot be reached. */

@@ -30,7 +30,7 @@ static void add_notice(struct op *o, struct slice lines)
         if (!has_line(bytes_slice(&all), line)) bytes_printf(&all, "%.*s\n", SLICE_ARG(line));
 
     if (!o->fields) o->fields = json_object();
-    json_object_set_new(o->fields, FIELD_KEY(result_line, notice), word_json(bytes_text(&all)));
+    FIELD_SET(o->fields, result_line, notice, bytes_text(&all));
     bytes_free(&all);
 }
 
