@@ -300,7 +300,7 @@ const struct command cmd_up = {
     .summary = "Start N servers and return when the ensemble accepts writes.",
     .help = "Without N, `up` starts the servers that are configured in confs/, or 3 servers if there are none. If the "
             "cluster is already running, `up` starts the servers that are down, and rejects options that would change "
-            "the cluster.\n",
+            "the cluster. It reports edits in confs/ that the running servers lack; `restart` applies them.\n",
     .options = option_rows,
     .notes =
         "Examples\n"

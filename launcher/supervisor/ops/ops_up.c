@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -53,6 +54,9 @@ static bool begin(struct op *o, const json_t *request)
     struct supervisor *s = o->supervisor;
     char *difference = difference_text(s, request);
     if (difference) return op_refuse(o, EXIT_FAILED, difference);
+
+    /* `up` restarts no running server, so it names the edits that these servers lack. */
+    starts_report_pending(s);
 
     bool has_started = false;
     for (size_t i = 0; i < s->n; i++) {

@@ -29,7 +29,6 @@ static void add_notice(struct op *o, struct slice lines)
     for (struct slice line; text_line(&lines, &line);)
         if (!has_line(bytes_slice(&all), line)) bytes_printf(&all, "%.*s\n", SLICE_ARG(line));
 
-    if (!o->fields) o->fields = json_object();
     FIELD_SET(o->fields, result_line, notice, bytes_text(&all));
     bytes_free(&all);
 }
