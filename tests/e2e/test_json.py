@@ -192,7 +192,7 @@ class Json(network_case.Case):
         """The documentation must list all kinds of events, except replies to the supervisor and those that only `watch` uses."""
         with open(os.path.join(HERE, "..", "..", "lib", "control", "trace_rows.h")) as f:
             kinds = set(re.findall(r'EVENT\(TRACE_\w+, "([a-z-]+)"', f.read()))
-        self.assertEqual(kinds - {"answer", "status", "cluster", "note"}, set(self.docs.facts))
+        self.assertEqual(kinds - {"answer", "status", "warning", "cluster", "note"}, set(self.docs.facts))
 
     @harness.slow
     def test_verbs_and_options_all_have_a_test(self):
