@@ -24,6 +24,7 @@
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
 #include "store/image.h"
+#include "store/layout.h"
 
 #define SAVES "saves"
 #define NOTE  "save.json"
@@ -116,7 +117,7 @@ struct replacement {
     /* For each server. The readers keep deleted files open, so that the reset does not wait until the file system has
      * freed them. */
     struct {
-        char *data_dir, *log_dir;
+        char *data_dir, *log_dir, *data_version_2, *log_version_2;
         struct store_reader *reader;
     } * of;
 };
@@ -146,7 +147,10 @@ static void find_members(struct replacement *r)
     for (size_t i = 0; i < c->n; i++) {
         if (c->members[i].membership == MEMBER_GONE) continue;
         r->of[r->n].data_dir = cluster_path(c, c->members[i].data_dir);
-        r->of[r->n++].log_dir = cluster_path(c, c->members[i].log_dir);
+        r->of[r->n].log_dir = cluster_path(c, c->members[i].log_dir);
+        r->of[r->n].data_version_2 = layout_folder(r->of[r->n].data_dir);
+        r->of[r->n].log_version_2 = layout_folder(r->of[r->n].log_dir);
+        r->n++;
     }
 }
 
@@ -286,14 +290,17 @@ struct replacement *replacement_begin(const struct cluster *c, const char *name,
 static int place(struct replacement *r, char **why)
 {
     char *problem = NULL;
-    struct image_part *parts = xcalloc(2 * r->n + 1, sizeof *parts);
+    struct image_part *parts = xcalloc(4 * r->n + 1, sizeof *parts);
     int rc = 0;
     size_t n = 0;
     for (size_t i = 0; i < r->n && rc == 0; i++) {
         const char *data_dir = r->of[i].data_dir, *log_dir = r->of[i].log_dir;
         rc = image_place(&r->image, data_dir, log_dir, &problem);
         parts[n++] = (struct image_part){data_dir, -1};
-        if (strcmp(data_dir, log_dir) != 0) parts[n++] = (struct image_part){log_dir, -1};
+        parts[n++] = (struct image_part){r->of[i].data_version_2, -1};
+        if (strcmp(data_dir, log_dir) == 0) continue;
+        parts[n++] = (struct image_part){log_dir, -1};
+        parts[n++] = (struct image_part){r->of[i].log_version_2, -1};
     }
     if (rc == 0 && !r->image.relaxed) rc = image_force(parts, n, &problem);
     if (rc) *why = xasprintf("%s; the reset is not complete; to complete it, run: %s up", problem, r->c->call);
@@ -329,6 +336,8 @@ static void delete_members(struct replacement *r)
         reader_close(r->of[i].reader);
         free(r->of[i].data_dir);
         free(r->of[i].log_dir);
+        free(r->of[i].data_version_2);
+        free(r->of[i].log_version_2);
     }
     free(r->of);
 }

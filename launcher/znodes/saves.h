@@ -4,7 +4,7 @@
  * client that has seen higher zxids than that of the snapshot would refuse to connect. So the new logs begin with a
  * transaction that changes nothing, in a higher epoch than any server has accepted.
  *
- * A reset kills the servers and writes log.db.new next to each old log. After the last server has exited, it deletes
+ * A reset kills the servers and writes a new log next to each old log. After the last server has exited, it deletes
  * the logs and snapshots, links the snapshot of the save into each dataDir, and renames the new logs. Meanwhile
  * run/reset contains the name of the save and the epoch, so that the next `up` can repeat an interrupted reset. */
 #ifndef LAUNCHER_SAVES_H

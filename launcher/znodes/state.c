@@ -20,6 +20,7 @@
 #include "launcher/znodes/apache.h"
 #include "launcher/znodes/remote.h"
 #include "store/apache/apache_files.h"
+#include "store/layout.h"
 
 /* --- sources --- */
 
@@ -67,7 +68,7 @@ int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
                                         .log_dir = cluster_path(cluster, m->log_dir),
                                         .observer = m->observer};
         struct source *made = &s->list[s->n];
-        made->apache = store_has_apache(made->data_dir, made->log_dir) && !is_folder(made->log_dir, "log.db");
+        made->apache = store_has_apache(made->data_dir, made->log_dir) && !layout_has_log(made->log_dir);
     }
     return 0;
 }
@@ -104,8 +105,8 @@ int sources_authenticate(struct sources *s, struct remote_auth *auth, char **why
 int source_of_folder(struct source *s, const char *path, char **why)
 {
     /* The log may be in another folder. A folder version-2 can be given itself. */
-    char *log_dir = is_folder(path, "log.db") ? xstrdup(path) : apache_log_dir(path);
-    bool ours = store_has_own(path, log_dir);
+    char *log_dir = layout_has_log(path) ? xstrdup(path) : apache_log_dir(path);
+    bool ours = layout_has_log(log_dir) || store_has_own(path, log_dir);
     if (!ours && !apache_dir_has_data(path, log_dir)) {
         *why = access(path, R_OK | X_OK) != 0
                    ? xasprintf("cannot read %s: %s", path, strerror(errno))
@@ -317,7 +318,7 @@ static int read_files(struct state *s, const struct source *from, int64_t at, ch
         *why = xasprintf("%s: the stored data at zxid 0x%" PRIx64 " is invalid", from->name, (uint64_t)l.zxid);
     } else if (loaded) {
         s->zxid = tree_zxid(s->tree);
-        bool whole = from->id || is_folder(from->log_dir, "log.db") || is_folder(from->data_dir, "save.json");
+        bool whole = from->id || layout_has_log(from->log_dir) || is_folder(from->data_dir, "save.json");
         if (!whole)
             terminal_line(stderr,
                           "pseudo-cluster: there is no log.db in %s: transactions after the snapshot (zxid 0x%" PRIx64

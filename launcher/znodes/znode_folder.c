@@ -10,6 +10,7 @@
 #include "launcher/znodes/znode_file_private.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
+#include "store/server_files.h"
 
 /* A folder that is being read, and those above it. */
 struct open_folder {
@@ -52,10 +53,11 @@ static bool read_level(struct znode_file_reader *r, const char *path, const stru
  */
 static const char *servers_file(const char *path)
 {
+    if (fnmatch("*/snapshot.*.db", path, 0) == 0 || fnmatch("*/" LOG_LINK, path, 0) == 0 ||
+        fnmatch("*/" LOG_FILE, path, 0) == 0)
+        return "this is the data folder of zkserver; use `up --like SOURCE --data-from DIR`";
     if (fnmatch("*/version-2/snapshot.*", path, 0) == 0 || fnmatch("*/version-2/log.*", path, 0) == 0)
         return "this is the data folder of Apache ZooKeeper; use `import --apache DIR`";
-    if (fnmatch("*/snapshot.*.db", path, 0) == 0 || fnmatch("*/log.db", path, 0) == 0)
-        return "this is the data folder of zkserver; use `up --like SOURCE --data-from DIR`";
     return NULL;
 }
 

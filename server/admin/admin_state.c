@@ -17,21 +17,31 @@
 #include "base/xalloc.h"
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
+#include "store/layout.h"
 #include "wire/proto.h"
 
 /* --- machine and process --- */
 
-int64_t dir_size(const char *path)
+/* A link is not counted, because its file is. */
+static int64_t files_size(const char *path)
 {
     int64_t size = 0;
     struct folder_list files = folder_list(path);
     for (size_t i = 0; i < files.n; i++) {
         struct stat st;
         char *file = xasprintf("%s/%s", path, files.names[i]);
-        if (stat(file, &st) == 0 && S_ISREG(st.st_mode)) size += st.st_size;
+        if (lstat(file, &st) == 0 && S_ISREG(st.st_mode)) size += st.st_size;
         free(file);
     }
     folder_list_free(&files);
+    return size;
+}
+
+int64_t dir_size(const char *path)
+{
+    char *inner = layout_folder(path);
+    int64_t size = files_size(path) + files_size(inner);
+    free(inner);
     return size;
 }
 

@@ -38,12 +38,7 @@ static int import(const struct conf *c, bool no_logs)
         return EXIT_DATA_DIR;
     }
 
-    const struct store_config config = {.data_dir = c->data_dir, .data_log_dir = c->data_log_dir};
-    char *notice;
-    bool ok = store_follow_version_2(&config, &notice, &why) == 0;
-    if (notice) remark(notice);
-    free(notice);
-    if (!ok || store_take_over(&t, &why) != 0) {
+    if (store_take_over(&t, &why) != 0) {
         fprintf(stderr, "%s\n", why);
         free(why);
         if (t.unlogged && !no_logs)
@@ -53,12 +48,12 @@ static int import(const struct conf *c, bool no_logs)
     }
     char *start = call_text("start", c);
     if (t.znodes > 0)
-        printf(
-            "imported %zu znodes and %zu sessions from %s/version-2 (the folder was not changed); last zxid 0x%" PRIx64
-            "\n",
-            t.znodes, t.sessions, c->data_dir, (uint64_t)t.zxid);
+        printf("imported %zu znodes and %zu sessions from %s/version-2 (Apache's files were not changed); last zxid "
+               "0x%" PRIx64 "\n",
+               t.znodes, t.sessions, c->data_dir, (uint64_t)t.zxid);
     else
         printf("completed an import that was interrupted\n");
+    printf("The new files are in version-2: keep that folder, and do not run Apache's zkCleanup.sh on it\n");
     printf("Start the server: %s\n", start);
     free(start);
     return EXIT_FINISHED;

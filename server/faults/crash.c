@@ -4,13 +4,17 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "control/event_fields.h"
+#include "base/xalloc.h"
 #include "faults/disk/power.h"
 #include "faults/messages.h"
 #include "os/clock.h"
 #include "runtime/log.h"
+#include "store/server_files.h"
 #include "wire/membership.h"
 #include "wire/proto.h"
 #include "wire/txn_records.h"
@@ -19,13 +23,19 @@ void crash_lose_power(struct json_writer *line)
 {
     struct power_loss loss = {0};
     power_lose((uint64_t)clock_us(), &loss);
+
+    /* The event has the name under which users open the log. */
+    bool is_log = file_name_matches(LOG_FILE "*", loss.torn);
+    char *torn = is_log ? xasprintf(LOG_LINK "%s", loss.torn + strlen(LOG_FILE)) : xstrdup(loss.torn);
+
     FIELD_PUT(line, TRACE_DYING, power_loss, true);
     FIELD_PUT(line, TRACE_DYING, writes, (int64_t)loss.writes);
     FIELD_PUT(line, TRACE_DYING, bytes, (int64_t)loss.bytes);
     FIELD_PUT(line, TRACE_DYING, names, (int64_t)loss.names);
-    FIELD_PUT(line, TRACE_DYING, torn, loss.torn);
+    FIELD_PUT(line, TRACE_DYING, torn, torn);
     FIELD_PUT(line, TRACE_DYING, kept, (int64_t)loss.kept);
     FIELD_PUT(line, TRACE_DYING, of, (int64_t)loss.of);
+    free(torn);
 }
 
 /* Uses SIGKILL, which cannot be handled, so the end cannot be mistaken for a regular exit. */

@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "runtime/pidfile.h"
 #include "runtime/server_private.h"
+#include "store/server_files.h"
 
 enum { LOOK_UP_EVERY = 1024 }; /* number of records between two calls of look_up() */
 
@@ -44,7 +45,8 @@ static void load_record(void *arg, int64_t zxid, int64_t committed, struct slice
 static int64_t snapshot_made(const struct zkserver *s)
 {
     struct stat st;
-    char *path = xasprintf("%s/snapshot.%" PRIx64 ".db", s->conf->data_dir, (uint64_t)s->admin_state.snapshot_zxid);
+    char *path = xasprintf("%s/" VERSION_2 "/snapshot.%" PRIx64 ".db", s->conf->data_dir,
+                           (uint64_t)s->admin_state.snapshot_zxid);
     bool there = s->admin_state.snapshot_zxid >= 0 && stat(path, &st) == 0;
     free(path);
     return there ? (int64_t)st.st_mtime : -1;

@@ -10,6 +10,7 @@
 #include "runtime/log.h"
 #include "runtime/server_private.h"
 #include "store/image.h"
+#include "store/layout.h"
 #include "tree/tree.h"
 
 /* Callbacks of store_load() that find the highest zxid. */
@@ -51,7 +52,9 @@ static int install(struct store *store, const char *data_dir, struct tree *t, ch
     if (store_load(store, &sink, &epochs, why) != 0) return -1;
     int64_t zxid = zxid_for(tree_zxid(t), newest, &epochs);
     struct tree_snapshot *snap = tree_snapshot_begin(t);
-    int rc = image_write(data_dir, zxid, more_of_tree, snap, why);
+    char *folder = layout_folder(data_dir);
+    int rc = image_write(folder, zxid, more_of_tree, snap, why);
+    free(folder);
     tree_snapshot_end(snap);
     if (rc != 0) return -1;
     int64_t epoch = zxid_epoch(zxid);

@@ -156,7 +156,7 @@ static int open_security(struct zkserver *s)
 static bool refuse_apache(struct zkserver *s)
 {
     const char *data_dir = s->conf->data_dir, *log_dir = s->conf->data_log_dir;
-    if (store_has_own(data_dir, log_dir) || !store_has_apache(data_dir, log_dir)) return false;
+    if (!store_has_apache(data_dir, log_dir) || store_has_own(data_dir, log_dir)) return false;
     char *import = call_text("import", s->conf), *rebuild = call_text("rebuild", s->conf);
     char *instead = s->conf->core.standalone
                         ? xstrdup("")
@@ -176,17 +176,12 @@ static int open_disk(struct zkserver *s)
     char *why = NULL;
     const struct store_config config = {
         .data_dir = s->conf->data_dir, .data_log_dir = s->conf->data_log_dir, .relaxed = !s->conf->force_sync};
-    char *notice;
-    bool ok = store_follow_version_2(&config, &notice, &why) == 0;
-    if (notice) log_line(LOG_WARN_LINE, "%s", notice);
-    free(notice);
-    if (ok && refuse_apache(s)) return -1;
+    if (refuse_apache(s)) return -1;
 
-    s->store = ok ? store_open(&config, &why) : NULL;
+    s->store = store_open(&config, &why);
     if (!s->store) server_fail(s, EXIT_DATA_DIR, "%s", why);
     free(why);
     if (!s->store) return -1;
-    store_watch_version_2(&config);
 
     s->pid_path = pidfile_path(s->conf->data_dir);
     s->pid_fd = pidfile_take(s->pid_path);
@@ -237,8 +232,11 @@ static int bind_ports(struct zkserver *s)
 static void warn_of_apache(struct zkserver *s)
 {
     if (store_has_apache(s->conf->data_dir, s->conf->data_log_dir))
-        log_line(LOG_WARN_LINE, "%s/version-2 contains data of Apache ZooKeeper, which this server ignores",
-                 s->conf->data_dir);
+        log_line(
+            LOG_WARN_LINE,
+            "%s/version-2 contains data of Apache ZooKeeper, which this server ignores. Its own data are in the same "
+            "folder: delete only the files log.<zxid> and snapshot.<zxid>, and do not run Apache's zkCleanup.sh",
+            s->conf->data_dir);
 }
 
 int server_open(struct zkserver *s, uint64_t seed, struct store_epochs *epochs)
@@ -289,6 +287,7 @@ static int begin(struct zkserver *s, const struct store_epochs *epochs)
     if (s->security.tls_doubt) log_line(LOG_WARN_LINE, "%s", s->security.tls_doubt);
     if (s->security.sasl_doubt) log_line(LOG_WARN_LINE, "%s", s->security.sasl_doubt);
     warn_of_apache(s);
+    if (store_warning(s->store)) log_line(LOG_WARN_LINE, "%s", store_warning(s->store));
     members_open(s);
     s->certs = certs_watch(s->loop, &s->security, s->conf);
     s->admin = admin_new(s->loop, &s->admin_state, s->net);

@@ -12,11 +12,12 @@
 
 #include "base/xalloc.h"
 #include "store/dir.h"
+#include "store/links.h"
 #include "store/server_files.h"
 #include "store/store_private.h"
 
 /* The name of the new log until it replaces log.db. */
-#define DRAFT "log.db.new"
+#define DRAFT VERSION_2 "/" LOG_FILE ".new"
 
 struct forced {
     const struct image_part *part;
@@ -81,6 +82,7 @@ static char *draft_path(const char *log_dir)
 int image_draft(const struct image *image, const char *data_dir, const char *log_dir, int *file, char **why)
 {
     if (dir_make("dataDir", data_dir, why) != 0 || dir_make("dataLogDir", log_dir, why) != 0) return -1;
+    if (layout_make("dataDir", data_dir, why) != 0 || layout_make("dataLogDir", log_dir, why) != 0) return -1;
     char *path = draft_path(log_dir);
     *file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     ssize_t n = *file >= 0 ? write(*file, image->log.data, image->log.len) : 0;
@@ -136,7 +138,7 @@ static int remove_snapshots(const char *dir, char **why)
 
 static int place_log(const char *log_dir, char **why)
 {
-    char *from = draft_path(log_dir), *to = xasprintf("%s/log.db", log_dir);
+    char *from = draft_path(log_dir), *to = xasprintf("%s/" VERSION_2 "/" LOG_FILE, log_dir);
     int rc = dir_move(from, to, why);
     free(from);
     free(to);
@@ -145,18 +147,19 @@ static int place_log(const char *log_dir, char **why)
 
 int image_place(const struct image *image, const char *data_dir, const char *log_dir, char **why)
 {
-    bool one = dir_same(data_dir, log_dir);
-    int data_lock = dir_lock("dataDir", data_dir, why), log_lock = -1;
-    int rc = data_lock < 0 ? -1 : 0;
-    if (rc == 0 && !one && (log_lock = dir_lock("dataLogDir", log_dir, why)) < 0) rc = -1;
-    if (rc == 0) rc = remove_snapshots(data_dir, why);
-    if (rc == 0) rc = server_files_delete(data_dir, FILES_DATA | FILES_SCRATCH, why);
-    if (rc == 0 && !one) rc = server_files_delete(log_dir, FILES_DATA | FILES_SCRATCH, why);
-    if (rc == 0) version_2_ignore_deletion(data_dir);
-    if (rc == 0 && image->dir) rc = snapshot_give(image->dir, image->zxid, data_dir, why);
+    const unsigned former = FILES_DATA | FILES_SCRATCH | FILES_MARKER;
+    char *snapshots = layout_folder(data_dir);
+    struct layout_locks locks;
+    int rc = layout_lock(&locks, data_dir, log_dir, why);
+    if (rc == 0) rc = remove_snapshots(snapshots, why);
+    if (rc == 0) rc = server_files_delete(data_dir, former, why);
+    if (rc == 0 && locks.log >= 0) rc = server_files_delete(log_dir, former, why);
+
+    if (rc == 0 && image->dir) rc = snapshot_give(image->dir, image->zxid, snapshots, why);
     if (rc == 0) rc = place_log(log_dir, why);
-    if (data_lock >= 0) close(data_lock);
-    if (log_lock >= 0) close(log_lock);
+    if (rc == 0) links_close_log(log_dir);
+    layout_unlock(&locks);
+    free(snapshots);
     return rc;
 }
 
@@ -195,6 +198,7 @@ int snapshot_give(const char *dir, int64_t zxid, const char *to_dir, char **why)
 {
     char *from = snapshot_path(dir, zxid, ""), *to = snapshot_path(to_dir, zxid, "");
     int rc = link(from, to) == 0 ? 0 : dir_copy(from, to, why);
+    if (rc == 0) links_add_snapshot(to);
     free(from);
     free(to);
     return rc;

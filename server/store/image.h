@@ -31,7 +31,7 @@ int image_draft(const struct image *image, const char *data_dir, const char *log
 void image_drop_draft(const char *log_dir);
 /* Deletes a server's log and snapshots and installs the image with its draft. Files of other programs stay in the
  * folders. Fails while a server has the folders open. Returns 0, or -1 with a line in *why: the folders may then have
- * files of both states, and both calls must be repeated. */
+ * files of both states, and both calls must be repeated. The caller syncs each folder and its version-2. */
 int image_place(const struct image *image, const char *data_dir, const char *log_dir, char **why);
 
 /* A file or folder to sync. */

@@ -16,7 +16,8 @@
 #include "store/store_private.h"
 
 struct store_reader {
-    char *data_dir, *log_dir, *path;
+    char *data_dir, *log_dir;
+    char *snapshot_dir, *path; /* the present places of the snapshots and of the log */
     bool shared; /* a server uses log.db, so SQLite's locks are needed */
     sqlite3 *db; /* NULL: there is no log.db */
     struct store_extent extent;
@@ -48,15 +49,31 @@ static bool is_shareable(const char *log_dir)
     return is;
 }
 
-/* Returns whether a server has the folder open. */
+/* Returns whether a server has the folder open. If log_dir is a version-2, the server has locked that folder itself. */
 static bool is_used(const char *log_dir)
 {
     char *lock = xasprintf("%s/lock", log_dir);
     int fd = open(lock, O_RDONLY | O_CLOEXEC);
     bool used = fd >= 0 ? flock(fd, LOCK_SH | LOCK_NB) != 0 : errno == EACCES;
+    if (fd < 0 && !used) {
+        fd = open(log_dir, O_RDONLY | O_CLOEXEC);
+        used = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    }
     if (fd >= 0) close(fd);
     free(lock);
     return used;
+}
+
+/* Finds the files, which the start of a server may have moved. Returns 0, or -1 with a line in *why. */
+static int locate(struct store_reader *r, char **why)
+{
+    char *path = layout_find_log(r->log_dir, why);
+    if (!path) return -1;
+    free(r->path);
+    free(r->snapshot_dir);
+    r->path = path;
+    r->snapshot_dir = layout_find_snapshots(r->data_dir);
+    return 0;
 }
 
 /* Opens log.db. The folder of a server that is not running stays unchanged: with the option `immutable`, SQLite creates
@@ -107,7 +124,7 @@ static int look_at_snapshots(struct store_reader *r, char **why)
     struct store_extent *e = &r->extent;
     int64_t *zxids;
     size_t n;
-    if (snapshot_list(r->data_dir, &zxids, &n, why) != 0) return -1;
+    if (snapshot_list(r->snapshot_dir, &zxids, &n, why) != 0) return -1;
     if (!r->db && n > 0) e->base = zxids[n - 1]; /* a save: snapshots without a log */
     e->oldest = e->base;
     if (e->last < e->base) e->last = e->base;
@@ -162,6 +179,7 @@ static int look_at_present(struct store_reader *r, char **why)
         if (current && rc != 0) fail_with(why, "%s", problem);
         free(problem);
         if (current) return rc;
+        if (locate(r, why) != 0) return -1;
         sqlite3_close(r->db);
         r->db = open_log(r, why);
         if (!r->db) return -1;
@@ -176,10 +194,10 @@ static int choose(struct store_reader *r, int64_t at, int64_t *zxid, char **why)
     size_t n;
     char *damage = NULL;
     *zxid = -1;
-    if (snapshot_list(r->data_dir, &zxids, &n, why) != 0) return -1;
+    if (snapshot_list(r->snapshot_dir, &zxids, &n, why) != 0) return -1;
     for (size_t i = 0; i < n && *zxid < 0; i++) {
         if (zxids[i] > at || !usable(r, zxids[i])) continue;
-        if (snapshot_check(r->data_dir, zxids[i], &damage) == 0) *zxid = zxids[i];
+        if (snapshot_check(r->snapshot_dir, zxids[i], &damage) == 0) *zxid = zxids[i];
     }
     int rc = *zxid >= 0 || r->extent.base == 0 ? 0 : -1;
     if (rc != 0 && damage)
@@ -203,9 +221,9 @@ struct store_reader *reader_open(const char *data_dir, const char *log_dir, char
     int64_t size = 0;
     r->data_dir = xstrdup(data_dir);
     r->log_dir = xstrdup(log_dir);
-    r->path = xasprintf("%s/log.db", log_dir);
     int rc = stat(data_dir, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : -1;
     if (rc != 0) fail_with(why, "there is no folder %s; a server creates its dataDir at its first start", data_dir);
+    if (rc == 0) rc = locate(r, why);
     if (rc == 0 && access(r->path, R_OK) != 0 && errno == EACCES)
         rc = fail_with(why,
                        "%s: user %d has no read permission; change the permissions, or run the command as the owner",
@@ -227,6 +245,7 @@ void reader_close(struct store_reader *r)
     sqlite3_close(r->db);
     free(r->data_dir);
     free(r->log_dir);
+    free(r->snapshot_dir);
     free(r->path);
     free(r);
 }
@@ -242,7 +261,7 @@ int reader_refresh(struct store_reader *r, char **why)
 
     /* Without locks, SQLite does not detect changes. A server may have created or written the log meanwhile. */
     int64_t size = 0;
-    if (!r->shared && dir_file_size(r->path, &size, why) != 0) return -1;
+    if (!r->shared && (locate(r, why) != 0 || dir_file_size(r->path, &size, why) != 0)) return -1;
     if (size > 0) {
         sqlite3_close(r->db);
         r->db = open_log(r, why);
@@ -272,8 +291,8 @@ int reader_load(struct store_reader *r, int64_t at, const struct store_sink *sin
     struct to_sink to = {sink, r->extent.committed};
     int64_t from;
     if (choose(r, at, &from, why) != 0) return -1;
-    snapshot_announce(r->data_dir, from, r->path, sink);
-    if (from >= 0 && snapshot_load(r->data_dir, from, sink, why) != 0) return -1;
+    snapshot_announce(r->snapshot_dir, from, r->path, sink);
+    if (from >= 0 && snapshot_load(r->snapshot_dir, from, sink, why) != 0) return -1;
     return reader_records(r, from >= 0 ? from : 0, at, give_record, &to, why);
 }
 

@@ -38,13 +38,14 @@ size_t store_make_room(const struct store_config *config, int keep)
     assert(keep > 0); /* the newest snapshot stays */
     int64_t *zxids = NULL;
     size_t n = 0, removed = 0;
+    char *dir = layout_find_snapshots(config->data_dir);
     /* The lock is taken last, because the reader treats a locked folder as that of a running server and opens it
      * differently. */
-    bool good = snapshot_list(config->data_dir, &zxids, &n, NULL) == 0 && n > (size_t)keep &&
-                newest_is_enough(config, zxids[0]);
+    bool good = snapshot_list(dir, &zxids, &n, NULL) == 0 && n > (size_t)keep && newest_is_enough(config, zxids[0]);
     int lock = good ? dir_lock("dataDir", config->data_dir, NULL) : -1;
-    if (lock >= 0 && snapshot_remove(config->data_dir, INT64_MIN, zxids[keep], NULL) == 0) removed = n - (size_t)keep;
+    if (lock >= 0 && snapshot_remove(dir, INT64_MIN, zxids[keep], NULL) == 0) removed = n - (size_t)keep;
     if (lock >= 0) close(lock);
     free(zxids);
+    free(dir);
     return removed;
 }

@@ -27,6 +27,8 @@ static const struct known_name {
 
     {LOG_FILE, IN_VERSION_2, FILES_LOG, 0},
     {LOG_FILE "-wal", IN_VERSION_2, FILES_WAL, 0},
+    {LOG_FILE ".moving", IN_VERSION_2, FILES_LOG, 0},
+    {LOG_FILE "-wal.moving", IN_VERSION_2, FILES_WAL, 0},
     {LOG_FILE "-shm", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE "-synced", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE "-wal.tmp", IN_VERSION_2, FILES_SCRATCH, 0},

@@ -12,7 +12,7 @@
 #define VERSION_2 "version-2"
 /* The log in version-2. The name matches the `log.*` of scripts, but Apache ZooKeeper finds no zxid in it. */
 #define LOG_FILE "log.sqlite"
-/* The name of the log in dataLogDir itself. */
+/* The name of the log in dataLogDir itself (layout.h). */
 #define LOG_LINK "log.db"
 #define PID_FILE "zookeeper_server.pid"
 

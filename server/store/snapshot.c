@@ -9,6 +9,7 @@
 #include "base/cursor.h"
 #include "base/xalloc.h"
 #include "store/dir.h"
+#include "store/links.h"
 #include "store/server_files.h"
 #include "store/store_private.h"
 #include "wire/snap_stream.h"
@@ -75,6 +76,7 @@ int snapshot_remove(const char *dir, int64_t above, int64_t upto, char **why)
             removed++;
         else
             rc = dir_failed(why, errno, "%s cannot be removed", path);
+        if (rc == 0) links_drop_snapshot(path);
         free(path);
     }
     free(zxids);

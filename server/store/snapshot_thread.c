@@ -60,7 +60,7 @@ static int carry_out(struct store *s, struct snapshot_writer **w, const struct s
     switch (op->type) {
     case SNAPOP_BEGIN:
         snapshot_abandon(*w);
-        *w = snapshot_begin(s->data_dir, op->zxid, why);
+        *w = snapshot_begin(s->snapshot_dir, op->zxid, why);
         if (!*w) return -1;
         request_more(s);
         return 0;

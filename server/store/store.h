@@ -1,8 +1,10 @@
 /* The store keeps the transaction log and the snapshots in SQLite. One thread writes the log with group commit; a
  * second thread runs while a snapshot is written.
  *
- *   dataLogDir/log.db        tables log(zxid, session, cxid, time, type, path, record, sum) and meta(key, value)
- *   dataDir/snapshot.<zxid in hex>.db   tables session, acl, znode and meta; renamed into place when complete
+ *   log.db                      tables log(zxid, session, cxid, time, type, path, record, sum) and meta(key, value)
+ *   snapshot.<zxid in hex>.db   tables session, acl, znode and meta; renamed into place when complete
+ *
+ * layout.h has their places. Comments call the log by the name that users open, which is a link to log.sqlite.
  *
  * docs/storage.md describes the tables. The sqlite3 shell can read them while the server runs.
  *
@@ -60,6 +62,8 @@ void store_warm_up(void);
 /* Opens the store, or creates it if it is missing. Returns NULL on failure, with one line in *why that gives the
  * cause, the place and the fix. The folders are locked: a second store_open() for them fails until store_close(). */
 struct store *store_open(const struct store_config *config, char **why);
+/* Returns a line about files that store_open() has found missing, or NULL. The store owns it. */
+const char *store_warning(const struct store *s);
 
 /* Receives the stored data from store_load(), in this order: the newest complete snapshot in chunks of whole elements,
  * then every record with a higher zxid. */
@@ -133,13 +137,6 @@ size_t store_make_room(const struct store_config *config, int keep);
  * dataLogDir. A server that starts afterwards is empty. No store may have the folders open. *folder is the new folder
  * in dataDir, which the caller frees; *moved is the number of files. Returns 0, or -1 with a line in *why. */
 int store_quarantine(const struct store_config *config, char **folder, size_t *moved, char **why);
-
-/* Creates dataDir/version-2, so that the next function detects its deletion. A failure only prevents the detection. */
-void store_watch_version_2(const struct store_config *config);
-/* Moves the log and the snapshots to the folder removed-N if version-2 has been deleted or emptied. *notice is then a
- * line for the user, which the caller frees; otherwise NULL. No store may have the folders open. Returns 0, or -1 with
- * a line in *why. */
-int store_follow_version_2(const struct store_config *config, char **notice, char **why);
 
 /* Waits until all submitted ops are on disk, stops the threads and frees the store. s may be NULL. */
 void store_close(struct store *s);

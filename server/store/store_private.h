@@ -7,6 +7,7 @@
 #include <sqlite3.h>
 
 #include "base/rnd.h"
+#include "store/layout.h"
 #include "store/sqlite/db.h"
 #include "store/store.h"
 #include "wire/txn_records.h"
@@ -80,8 +81,8 @@ struct log {
     int renewed_at;          /* wal_pages after the last portion of the rebuild */
 };
 
-/* Opens log.db, or creates it if it is missing. Returns 0, or -1 with a line in *why. */
-int log_open(struct log *l, const struct store_config *config, char **why);
+/* Opens the log in the folder dir, or creates it if it is missing. Returns 0, or -1 with a line in *why. */
+int log_open(struct log *l, const char *dir, const struct store_config *config, char **why);
 /* Closes the log after a last checkpoint. After a failure the files stay as they are. */
 void log_close(struct log *l);
 /* Closes the log. Returns 0 if log.db alone contains all of it and is synced, or -1 with a line in *why. */
@@ -245,18 +246,11 @@ void relay_put(struct piece_relay *r);
 
 /* --- quarantine: a copy of all stored data (quarantine.c) --- */
 
-/* Copies the log and the snapshots to a new folder in dataDir and one in dataLogDir, which have the layout of
- * store_quarantine(). The copy is durable on return. To be called on the log thread. *folder is the new folder in
+/* Copies the log and the snapshots to a new folder in dataDir and one in dataLogDir, without subfolders
+ * (layout 1). The copy is durable on return. To be called on the log thread. *folder is the new folder in
  * dataDir, which the caller frees. Returns 0, or -1 with a line in *why. */
 struct store;
 int quarantine_copy(struct store *s, char **folder, char **why);
-/* Does the work of store_quarantine(). QUARANTINE_REMOVED leaves the files of Apache ZooKeeper where they are. */
-enum quarantine_reason { QUARANTINE_DAMAGED, QUARANTINE_REMOVED };
-int quarantine_move(const struct store_config *config, enum quarantine_reason reason, char **folder, size_t *moved,
-                    char **why);
-
-/* Ignores an earlier deletion of version-2. For code that puts new data into the dataDir. */
-void version_2_ignore_deletion(const char *data_dir);
 
 /* --- a VFS that writes the write-ahead log in a few large pieces (vfs_gather.c) --- */
 
@@ -280,7 +274,9 @@ struct snap_queue {
 
 struct store {
     char *data_dir, *log_dir;
-    int data_lock, log_lock; /* locked file descriptors; log_lock is -1 if both folders are the same */
+    char *snapshot_dir; /* dataDir/version-2 */
+    char *warning;      /* for store_warning() */
+    struct layout_locks locks;
     struct log log;
 
     pthread_mutex_t mutex; /* guards everything below */

@@ -15,6 +15,8 @@
 #include "launcher/system/text.h"
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
+#include "store/layout.h"
+#include "store/links.h"
 #include "store/reader.h"
 #include "store/server_files.h"
 #include "store/store.h"
@@ -37,7 +39,9 @@ static const struct member *find_by_data(const struct cluster *c, const struct m
 
 static bool has_data(const struct member *m)
 {
-    return store_has_own(m->data_dir, m->log_dir) || store_has_apache(m->data_dir, m->log_dir);
+    /* After an edit of the configuration, the log and the snapshots can be in each other's folder. */
+    return server_files_exist(m->data_dir, FILES_DATA) || server_files_exist(m->log_dir, FILES_DATA) ||
+           store_has_apache(m->data_dir, m->log_dir);
 }
 
 static bool votes_alike(const struct member *a, const struct member *b)
@@ -138,6 +142,10 @@ static bool copy_data(const struct cluster *c, const struct member *source, cons
 {
     if (has_data(m) && !member_move_data_aside(m, why)) return false;
     bool ok = folder_make(m->data_dir, why) && folder_make(m->log_dir, why);
+    ok = ok && layout_make("dataDir", m->data_dir, why) == 0 && dir_sync(m->data_dir, why) == 0;
+
+    /* Links and indexes can remain from data that the user has deleted. */
+    ok = ok && server_files_delete(m->log_dir, FILES_DATA | FILES_SCRATCH, why) == 0;
     ok = ok && server_files_copy(source->data_dir, FILES_SNAPSHOT, m->data_dir, why) == 0;
 
     /* After an interruption, a log without its write-ahead log would look complete. */
@@ -196,6 +204,24 @@ static bool hand_over(struct cluster *c, member_set receivers, const struct memb
     return ok;
 }
 
+/* Does what the start of each previous voter would do with its folders. A log that cannot be found may be the newest,
+ * so the result is false with *why if that start would fail. */
+static bool open_layouts(const struct cluster *before, char **why)
+{
+    bool ok = true;
+    for (const struct member *m = before->members; m < before->members + before->n && ok; m++) {
+        if (m->observer || !has_data(m)) continue;
+        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .relaxed = true};
+        struct layout_locks locks;
+        char *warning;
+        ok = layout_open(&config, &locks, &warning, why) == 0;
+        if (ok) links_close_log(m->log_dir);
+        layout_unlock(&locks);
+        free(warning);
+    }
+    return ok;
+}
+
 /* Does the work of handover_data() if the voters differ from the previous ones. */
 static bool follow_change(struct cluster *c, const struct cluster *before, char **why)
 {
@@ -220,22 +246,11 @@ static bool follow_change(struct cluster *c, const struct cluster *before, char 
         return true;
     }
 
+    if (!open_layouts(before, why)) return false;
     struct history_end end;
     const struct member *source = find_newest(before, &end);
     member_set receivers = source ? choose_receivers(c, before, end) : 0;
     return !receivers || hand_over(c, receivers, source, end.zxid, why);
-}
-
-/* Empties the members of `of` whose version-2 was deleted. They would do that at their start, which is too late. */
-static bool follow_deletions(struct cluster *c, const struct cluster *of, char **why)
-{
-    for (const struct member *m = of->members; m < of->members + of->n; m++) {
-        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir};
-        char *notice;
-        if (store_follow_version_2(&config, &notice, why) != 0) return false;
-        if (notice) cluster_add_notice(c, notice);
-    }
-    return true;
 }
 
 bool handover_data(struct cluster *c, char **why)
@@ -243,8 +258,7 @@ bool handover_data(struct cluster *c, char **why)
     struct cluster before = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)};
     char *unknown = NULL; /* this is the first start, or the user has deleted the configurations */
     bool changed = cluster_read_members(&before, &unknown) == 0 && !is_unchanged(c, &before);
-    bool ok = follow_deletions(c, c, why);
-    if (ok && changed) ok = follow_deletions(c, &before, why) && follow_change(c, &before, why);
+    bool ok = !changed || follow_change(c, &before, why);
     cluster_free(&before);
     free(unknown);
     return ok;

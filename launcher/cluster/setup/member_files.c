@@ -37,8 +37,9 @@ static char *import_command(const struct member *m)
 static bool is_own_data(const struct member *m, char **why)
 {
     bool apache = m->engine == ENGINE_APACHE;
-    char *ours = xasprintf("%s/log.db", m->data_dir), *theirs = xasprintf("%s/version-2", m->data_dir);
-    bool has_ours = access(ours, F_OK) == 0, has_theirs = store_has_apache(m->data_dir, m->log_dir);
+    char *ours = xasprintf("%s/log.db", m->log_dir), *theirs = xasprintf("%s/version-2", m->data_dir);
+    bool has_theirs = store_has_apache(m->data_dir, m->log_dir);
+    bool has_ours = (apache || has_theirs) && store_has_own(m->data_dir, m->log_dir);
     bool own = apache ? has_theirs || !has_ours : has_ours || !has_theirs;
     char *import = !own && !apache ? import_command(m) : xstrdup("");
     if (!own)

@@ -19,6 +19,7 @@
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
 #include "store/apache/apache_dir.h"
+#include "store/layout.h"
 
 struct log_options {
     struct txn_filter filter;
@@ -129,7 +130,9 @@ static void wait_for_more(int watch, int *looks)
 
 static int follow(struct store_reader *r, struct log_printing *p, const struct source *from, int64_t shown, char **why)
 {
-    int watch = platform_folder_watch(from->log_dir), looks = 0;
+    char *inner = layout_folder(from->log_dir);
+    int watch = platform_folder_watch(access(inner, F_OK) == 0 ? inner : from->log_dir), looks = 0;
+    free(inner);
     for (;;) {
         int64_t last = reader_extent(r)->last;
         if (last < shown) print_rolled_back(p, last);

@@ -13,6 +13,7 @@
 #include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
+#include "store/layout.h"
 
 /* --- znodes as `import` reads them --- */
 
@@ -57,9 +58,7 @@ static void look(struct data_folders *f, const char *path, int depth)
     }
     folder_list_free(&files);
     free(inner);
-    inner = xasprintf("%s/log.db", path);
-    at.own = access(inner, R_OK) == 0;
-    free(inner);
+    at.own = access(path, R_OK | X_OK) == 0 && layout_has_log(path);
     if ((at.snapshots || at.logs || at.own) && f->n < FOUND_MOST) {
         at.path = xstrdup(path);
         f->list = xrealloc(f->list, (f->n + 1) * sizeof *f->list);

@@ -18,7 +18,7 @@
 #include "faults/disk/power_private.h"
 #include "os/files/real_path.h"
 
-enum { SECTOR = 512, PIECE = 64 * 1024, FOLDERS = 4 };
+enum { SECTOR = 512, PIECE = 64 * 1024, FOLDERS = 6 };
 
 /* Bytes that a write has replaced. */
 struct replaced_bytes {

@@ -8,7 +8,7 @@
 
 #include "base/xalloc.h"
 #include "store/dir.h"
-#include "store/store_private.h"
+#include "store/server_files.h"
 
 char *apache_folder(const char *dir)
 {
@@ -74,28 +74,11 @@ bool apache_dir_has_data(const char *data_dir, const char *log_dir)
     return has;
 }
 
-/* A file that cannot be examined counts as present, so that an import does not replace it. */
-static bool has_file(const char *dir, const char *name)
-{
-    int64_t size;
-    char *path = xasprintf("%s/%s", dir, name);
-    bool there = dir_file_size(path, &size, NULL) != 0 || size > 0;
-    free(path);
-    return there;
-}
-
-static bool has_snapshots(const char *dir)
-{
-    int64_t *zxids;
-    size_t n;
-    if (snapshot_list(dir, &zxids, &n, NULL) != 0) return false;
-    free(zxids);
-    return n > 0;
-}
-
+/* A folder that cannot be examined counts as data, so that an import replaces nothing. */
 bool store_has_own(const char *data_dir, const char *log_dir)
 {
-    return has_file(log_dir, "log.db") || has_file(log_dir, "log.db-wal") || has_snapshots(data_dir);
+    if (strcmp(data_dir, log_dir) == 0) return server_files_exist(data_dir, FILES_DATA);
+    return server_files_exist(log_dir, FILES_LOG | FILES_WAL) || server_files_exist(data_dir, FILES_SNAPSHOT);
 }
 
 /* Returns true for an existing folder that cannot be listed, such as the private folder of Apache's user. */

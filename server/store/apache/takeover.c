@@ -14,6 +14,8 @@
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
 #include "store/image.h"
+#include "store/links.h"
+#include "store/server_files.h"
 #include "store/store.h"
 #include "store/store_private.h"
 
@@ -23,6 +25,7 @@ enum { BATCH_BYTES = 8 << 20 };
 struct takeover_work {
     struct takeover *t;
     struct apache_state state;
+    char *data_folder, *log_folder; /* version-2 */
     char *data_drafts, *log_drafts; /* the same folder if dataDir and dataLogDir are the same */
     struct log log;
     struct disk_op *ops;
@@ -36,20 +39,11 @@ struct takeover_work {
 
 /* --- drafts --- */
 
-/* Deletes a folder of drafts with its files, if it exists. Returns 0, or -1 with a line in *why. */
-static int remove_drafts(const char *dir, char **why)
+/* Returns 0, or -1 with a line in *why. */
+static int remove_drafts(const struct takeover *t, char **why)
 {
-    struct folder_list list;
-    if (access(dir, F_OK) != 0 && errno == ENOENT) return 0;
-    int rc = dir_list(dir, &list, why);
-    for (size_t i = 0; i < list.n && rc == 0; i++) {
-        char *path = xasprintf("%s/%s", dir, list.names[i]);
-        rc = dir_remove(path, why);
-        free(path);
-    }
-    folder_list_free(&list);
-    rmdir(dir); /* an empty folder does no harm */
-    return rc;
+    if (server_files_delete(t->data_dir, FILES_DRAFT, why) != 0) return -1;
+    return server_files_delete(t->log_dir, FILES_DRAFT, why);
 }
 
 /* --- writing the log --- */
@@ -172,11 +166,11 @@ static void apply_record(void *arg, int64_t zxid, int64_t committed, struct slic
 
 static int make_drafts(struct takeover_work *w)
 {
-    const struct store_config config = {.data_dir = w->data_drafts, .data_log_dir = w->log_drafts};
-    if (remove_drafts(w->data_drafts, w->why) != 0 || remove_drafts(w->log_drafts, w->why) != 0) return -1;
+    const struct store_config config = {.relaxed = false};
+    if (remove_drafts(w->t, w->why) != 0) return -1;
     if (dir_make("dataDir", w->data_drafts, w->why) != 0 || dir_make("dataLogDir", w->log_drafts, w->why) != 0)
         return -1;
-    if (log_open(&w->log, &config, w->why) != 0 || read_apache(w) != 0) return -1;
+    if (log_open(&w->log, w->log_drafts, &config, w->why) != 0 || read_apache(w) != 0) return -1;
 
     struct tree *tree = w->state.tree;
     struct tree_snapshot *snap = tree_snapshot_begin(tree);
@@ -206,13 +200,13 @@ static int place(const char *from_dir, const char *to_dir, const char *name, cha
 }
 
 /* Returns 0; 1 if there is no snapshot; or -1 with a line in *why. */
-static int place_snapshot(const struct takeover_work *w)
+static int place_snapshot(const char *drafts, const char *to, char **why)
 {
     int64_t *zxids;
     size_t n;
-    if (snapshot_list(w->data_drafts, &zxids, &n, w->why) != 0) return -1;
+    if (snapshot_list(drafts, &zxids, &n, why) != 0) return -1;
     char *path = n > 0 ? snapshot_path("", zxids[0], "") : NULL;
-    int rc = path ? place(w->data_drafts, w->t->data_dir, path + 1, w->why) : 1;
+    int rc = path ? place(drafts, to, path + 1, why) : 1;
     free(path);
     free(zxids);
     return rc;
@@ -222,40 +216,50 @@ static int place_snapshot(const struct takeover_work *w)
  * snapshot is renamed now. */
 static int finish_former(const struct takeover_work *w)
 {
-    int64_t *zxids;
-    size_t n;
-    if (snapshot_list(w->t->data_dir, &zxids, &n, w->why) != 0) return -1;
-    free(zxids);
-    bool interrupted = n == 0 && access(w->data_drafts, F_OK) == 0;
-    int rc = interrupted ? place_snapshot(w) : 1;
+    /* Layouts 1 and 2 have their drafts in dataDir itself. */
+    const char *folders[] = {w->data_folder, w->t->data_dir};
+    bool has_snapshot = server_files_exist(w->t->data_dir, FILES_SNAPSHOT);
+    int rc = 1;
+    for (size_t i = 0; i < 2 && rc > 0 && !has_snapshot; i++) {
+        char *drafts = xasprintf("%s/" DRAFTS, folders[i]);
+        if (access(drafts, F_OK) == 0) rc = place_snapshot(drafts, folders[i], w->why);
+        free(drafts);
+    }
     return rc <= 0 ? rc : fail_with(w->why, "%s already contains data of zkserver", w->t->data_dir);
 }
 
 int store_take_over(struct takeover *t, char **why)
 {
     struct takeover_work w = {.t = t,
-                              .data_drafts = xasprintf("%s/" DRAFTS, t->data_dir),
-                              .log_drafts = xasprintf("%s/" DRAFTS, t->log_dir),
+                              .data_folder = layout_folder(t->data_dir),
+                              .log_folder = layout_folder(t->log_dir),
+                              .data_drafts = xasprintf("%s/" VERSION_2 "/" DRAFTS, t->data_dir),
+                              .log_drafts = xasprintf("%s/" VERSION_2 "/" DRAFTS, t->log_dir),
                               .why = why};
-    bool one = dir_same(t->data_dir, t->log_dir);
-    int data_lock = dir_lock("dataDir", t->data_dir, why);
-    int log_lock = data_lock >= 0 && !one ? dir_lock("dataLogDir", t->log_dir, why) : -1;
-    int rc = data_lock < 0 || (log_lock < 0 && !one) ? -1 : 0;
+    struct layout_locks locks;
+    int rc = layout_lock(&locks, t->data_dir, t->log_dir, why);
+    bool is_locked = rc == 0;
+    if (rc == 0) rc = layout_make("dataDir", t->data_dir, why);
+    if (rc == 0) rc = layout_make("dataLogDir", t->log_dir, why);
+    if (rc == 0) rc = dir_sync(t->data_dir, why);
+    if (rc == 0) rc = dir_sync(t->log_dir, why);
+
     if (rc == 0 && store_has_own(t->data_dir, t->log_dir)) {
         rc = finish_former(&w);
     } else if (rc == 0) {
         rc = make_drafts(&w);
         w.log.sound = false; /* it is still open only after a failure */
         log_close(&w.log);
-        if (rc == 0) rc = place(w.log_drafts, t->log_dir, "log.db", why);
-        if (rc == 0) rc = place_snapshot(&w);
+        if (rc == 0) rc = place(w.log_drafts, w.log_folder, LOG_FILE, why);
+        if (rc == 0) links_close_log(t->log_dir);
+        if (rc == 0) rc = place_snapshot(w.data_drafts, w.data_folder, why);
     }
-    if (data_lock >= 0 && (rc == 0 || !store_has_own(t->data_dir, t->log_dir))) {
-        remove_drafts(w.data_drafts, NULL);
-        remove_drafts(w.log_drafts, NULL);
-    }
-    if (data_lock >= 0) close(data_lock);
-    if (log_lock >= 0) close(log_lock);
+    if (rc == 0) links_renew_snapshots(t->data_dir);
+    if (is_locked && (rc == 0 || !store_has_own(t->data_dir, t->log_dir))) remove_drafts(t, NULL);
+
+    layout_unlock(&locks);
+    free(w.data_folder);
+    free(w.log_folder);
     apache_state_free(&w.state);
     apply_result_free(&w.result);
     drop_ops(&w);

@@ -35,6 +35,7 @@ struct inode {
     uint64_t number;
     int references;
     bool is_folder;
+    char *target; /* of a symbolic link */
 
     /* a file */
     struct content cached, stored;
@@ -83,6 +84,7 @@ void inode_close(struct inode *i)
     names_clear(&i->names);
     names_clear(&i->changes);
     i->fs->free_number = i->number;
+    free(i->target);
     free(i->names.at);
     free(i->changes.at);
     free(i->cached.p);
@@ -99,6 +101,11 @@ uint64_t inode_number(const struct inode *i)
 bool inode_is_folder(const struct inode *i)
 {
     return i->is_folder;
+}
+
+const char *inode_target(const struct inode *i)
+{
+    return i->target;
 }
 
 const char *inode_name(const struct inode *folder, size_t index)
@@ -276,6 +283,13 @@ int fs_link(struct fs *fs, const char *from, const char *to)
     if (fs_find(fs, to)) return EEXIST;
     folder_change(folder, to, inode_open(file));
     return 0;
+}
+
+int fs_symlink(struct fs *fs, const char *target, const char *path)
+{
+    int error = fs_create(fs, path, false);
+    if (error == 0) fs_find(fs, path)->target = xstrdup(target);
+    return error;
 }
 
 int fs_rename(struct fs *fs, const char *from, const char *to)

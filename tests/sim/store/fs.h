@@ -35,6 +35,8 @@ struct inode *fs_find(const struct fs *fs, const char *path);
 struct inode *fs_parent(const struct fs *fs, const char *path);
 int fs_create(struct fs *fs, const char *path, bool is_folder);
 int fs_link(struct fs *fs, const char *from, const char *to);
+/* Creates a symbolic link. No function here follows one. */
+int fs_symlink(struct fs *fs, const char *target, const char *path);
 /* Both paths must be in the same folder. */
 int fs_rename(struct fs *fs, const char *from, const char *to);
 int fs_unlink(struct fs *fs, const char *path);
@@ -49,6 +51,8 @@ void inode_close(struct inode *i);
 /* Returns the number of the inode. The number of a deleted one is used again. */
 uint64_t inode_number(const struct inode *i);
 bool inode_is_folder(const struct inode *i);
+/* Returns the text of a symbolic link, or NULL for another inode. */
+const char *inode_target(const struct inode *i);
 /* Returns the name with this index in a folder, or NULL after the last one. */
 const char *inode_name(const struct inode *folder, size_t index);
 

@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "store/image.h"
+#include "store/layout.h"
 #include "tests/sim/sim_fault.h"
 
 /* --- settings --- */
@@ -53,7 +54,9 @@ static struct machine *machine_of(struct sim_server *s)
     m->process = (struct process){.server = s, .fs = fs_new(), .on_death = restart_after_death};
     list_init(&m->process.threads);
     m->durable = durable_new(s);
-    m->data_dir = "/zoo/data";
+    m->data_dir = MACHINE_DATA;
+    m->process.lacks_hard_links = world_once_in(w, 3);
+    m->process.lacks_symlinks = world_once_in(w, 4);
     m->log_dir = world_once_in(w, 2) ? "/log" : m->data_dir;
     m->habit = world_once_in(w, 4) ? (enum sync_habit)between(w, SYNCS_NEVER, SYNCS_SOMETIMES) : SYNCS_ALWAYS;
     m->purge_keep = between(w, 1, 3);
@@ -132,15 +135,45 @@ static void plan_start_fault(struct sim_server *s)
     struct world *w = s->world;
     if (w->now >= w->plan.fault_to_us || !world_once_in(w, 3)) return;
     if (world_once_in(w, 2) && (w->plan.faults & 1u << FAULT_CRASH))
-        s->crash_in = between(w, 1, 24);
+        s->crash_in = between(w, 1, 30);
     else if (w->plan.faults & 1u << FAULT_BAD_DISK)
-        current->fail_in = between(w, 1, 120);
+        current->fail_in = between(w, 1, 150);
+}
+
+/* Gives the server an older layout, and interrupts several attempts to migrate it. The next start must have all data.
+ */
+static void interrupt_migration(struct machine *m)
+{
+    struct sim_server *s = m->process.server;
+    struct world *w = s->world;
+    trace_server(s, "has an older layout");
+    outer_arrange(m);
+
+    for (int attempts = between(w, 0, 6); attempts > 0; attempts--) {
+        struct process *outer = process_begin(m);
+        if (world_once_in(w, 4))
+            current->fail_in = between(w, 1, 120);
+        else
+            s->crash_in = between(w, 1, 60);
+
+        const struct store_config config = {m->data_dir, m->log_dir, &m->tuning, world_once_in(w, 2)};
+        struct layout_locks locks;
+        char *warning;
+        layout_open(&config, &locks, &warning, NULL);
+        layout_unlock(&locks);
+        free(warning);
+        s->crash_in = 0;
+        current = outer;
+        process_ended(m);
+    }
 }
 
 static bool machine_boot(struct sim_server *s)
 {
     struct world *w = s->world;
     struct machine *m = machine_of(s);
+    if (m->has_started && world_once_in(w, 4)) interrupt_migration(m);
+
     struct process *outer = process_begin(m), *p = current;
     bool relaxed = m->habit == SYNCS_NEVER || (m->habit == SYNCS_SOMETIMES && world_once_in(w, 2));
     const struct store_config config = {m->data_dir, m->log_dir, &m->tuning, relaxed};
@@ -154,6 +187,7 @@ static bool machine_boot(struct sim_server *s)
     struct store *store = store_open(&config, &why);
     bool started = store && store_load(store, &sink, &l.epochs, &why) == 0 && !p->dead;
     s->crash_in = p->fail_in = 0;
+    m->has_started = started;
 
     if (started) {
         m->unforced = relaxed;
@@ -190,7 +224,7 @@ static void write_files(struct machine *m, struct disk *d)
     int64_t base = d->n_images > 0 ? d->images[0].zxid : 0;
     struct store *store = store_open(&config, NULL);
     assert(store);
-    int rc = d->n_images > 0 ? image_write(m->data_dir, base, whole_snapshot, &d->images[0], NULL) : 0;
+    int rc = d->n_images > 0 ? image_write(MACHINE_SNAPSHOTS, base, whole_snapshot, &d->images[0], NULL) : 0;
     assert(rc == 0);
 
     const struct disk_op first[] = {
@@ -215,7 +249,7 @@ static void machine_rewrite(struct sim_server *s)
     m->durable = durable_new(s);
     fs_free(m->process.fs);
     m->process.fs = fs_new();
-    m->unforced = false;
+    m->unforced = m->has_started = false;
     if (d->n_images == 0 && d->log.n == 0 && d->accepted_epoch < 0) return;
 
     struct process *outer = process_begin(m);

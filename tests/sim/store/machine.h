@@ -10,6 +10,7 @@
  *   vfs.c        the calls of SQLite
  *   durable.c    the check that the store keeps what it has reported
  *   runtime.c    the network and the event loop that iteration.c expects
+ *   outer.c      the files in an older layout
  *   machine.c    starts and crashes
  *
  * No other program opens the files, so readers of log.db are left to the unit tests. */
@@ -18,6 +19,9 @@
 
 #include "tests/sim/store/durable.h"
 #include "tests/sim/store/process.h"
+
+#define MACHINE_DATA      "/zoo/data"
+#define MACHINE_SNAPSHOTS MACHINE_DATA "/version-2"
 
 struct runtime;
 
@@ -35,7 +39,13 @@ struct machine {
     int purge_keep;
 
     bool unforced; /* a relaxed store has written the files, so a power failure may damage them */
+    bool has_started; /* the last start has succeeded, so all files are in version-2 */
 };
+
+/* --- outer.c --- */
+
+/* Rearranges the files of a server that is down into layout 1 or 2. Their unsynced content stays unsynced. */
+void outer_arrange(struct machine *m);
 
 /* --- runtime.c --- */
 

@@ -30,6 +30,8 @@ struct process {
     struct timer woken;                  /* the event loop's next iteration; set by process_wake() */
     void (*on_death)(struct process *p); /* called by the world after the process has died on one of its threads */
 
+    bool lacks_hard_links, lacks_symlinks; /* properties of the file system */
+
     /* faults */
     bool dead;
     bool faultless;          /* no call fails or stalls */

@@ -20,6 +20,10 @@
 #define access                 sim_access
 #define mkdir                  sim_mkdir
 #define link                   sim_link
+#define symlink                sim_symlink
+#define readlink               sim_readlink
+#define lstat                  sim_lstat
+#define rmdir                  sim_rmdir
 #define rename                 sim_rename
 #define unlink                 sim_unlink
 #define clock_gettime          sim_clock_gettime

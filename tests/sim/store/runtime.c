@@ -39,7 +39,7 @@ static struct machine *current_machine(void)
 static void expect_snapshot(const struct machine *m)
 {
     struct sim_server *s = m->process.server;
-    const struct inode *folder = fs_find(m->process.fs, m->data_dir);
+    const struct inode *folder = fs_find(m->process.fs, MACHINE_SNAPSHOTS);
     int64_t needed = durable_snapshot(m->durable);
     if (needed < 0) return;
 

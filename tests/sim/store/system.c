@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "os/files/folder.h"
@@ -36,6 +37,7 @@ int sim_open(const char *path, int flags, ...)
     if (flags & O_CREAT) fs_create(current->fs, path, false);
     struct inode *inode = fs_find(current->fs, path);
     if (!inode) return result_of(ENOENT);
+    assert(!inode_target(inode)); /* the store does not depend on its links */
     if (flags & O_TRUNC) inode_truncate(inode, 0);
 
     int fd = 0;
@@ -109,6 +111,7 @@ static int describe(const struct inode *inode, struct stat *st)
     *st = (struct stat){.st_ino = inode_number(inode),
                         .st_mode = inode_is_folder(inode) ? S_IFDIR : S_IFREG,
                         .st_size = (off_t)inode_size(inode)};
+    if (inode_target(inode)) st->st_mode = S_IFLNK;
     return 0;
 }
 
@@ -145,9 +148,40 @@ int sim_pipe(int fds[2])
 
 /* --- names --- */
 
-int sim_stat(const char *path, struct stat *st)
+int sim_lstat(const char *path, struct stat *st)
 {
     return process_call(CALL_READ) == 0 ? describe(fs_find(current->fs, path), st) : -1;
+}
+
+int sim_stat(const char *path, struct stat *st)
+{
+    const struct inode *inode = fs_find(current->fs, path);
+    if (!inode || !inode_target(inode)) return sim_lstat(path, st);
+
+    char *target = xasprintf("%.*s/%s", (int)(strrchr(path, '/') - path), path, inode_target(inode));
+    int error = sim_lstat(target, st) == 0 ? 0 : errno;
+    free(target);
+    return result_of(error);
+}
+
+int sim_symlink(const char *target, const char *path)
+{
+    if (current->lacks_symlinks) return result_of(EPERM);
+    return process_call(CALL_NAME) == 0 ? result_of(fs_symlink(current->fs, target, path)) : -1;
+}
+
+ssize_t sim_readlink(const char *path, char *to, size_t size)
+{
+    if (process_call(CALL_READ) != 0) return -1;
+    const struct inode *inode = fs_find(current->fs, path);
+    if (!inode || !inode_target(inode)) return result_of(inode ? EINVAL : ENOENT);
+    return snprintf(to, size, "%s", inode_target(inode));
+}
+
+int sim_rmdir(const char *path)
+{
+    const struct inode *folder = fs_find(current->fs, path);
+    return folder && inode_name(folder, 0) ? result_of(ENOTEMPTY) : sim_unlink(path);
 }
 
 int sim_access(const char *path, int mode)
@@ -165,6 +199,7 @@ int sim_mkdir(const char *path, mode_t mode)
 
 int sim_link(const char *from, const char *to)
 {
+    if (current->lacks_hard_links) return result_of(EXDEV);
     return process_call(CALL_NAME) == 0 ? result_of(fs_link(current->fs, from, to)) : -1;
 }
 

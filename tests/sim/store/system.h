@@ -31,6 +31,10 @@ int sim_stat(const char *path, struct stat *st);
 int sim_access(const char *path, int mode);
 int sim_mkdir(const char *path, mode_t mode);
 int sim_link(const char *from, const char *to);
+int sim_symlink(const char *target, const char *path);
+ssize_t sim_readlink(const char *path, char *to, size_t size);
+int sim_lstat(const char *path, struct stat *st);
+int sim_rmdir(const char *path);
 int sim_rename(const char *from, const char *to);
 int sim_unlink(const char *path);
 
