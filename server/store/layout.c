@@ -99,7 +99,7 @@ int layout_lock(struct layout_locks *locks, const char *data_dir, const char *lo
     *locks = (struct layout_locks){.data = dir_lock("dataDir", data_dir, why), .log = -1, .version_2 = -1};
     if (locks->data < 0) return -1;
 
-    if (!dir_same(data_dir, log_dir)) {
+    if (strcmp(data_dir, log_dir) != 0 && !dir_same(data_dir, log_dir)) {
         locks->log = dir_lock("dataLogDir", log_dir, why);
         if (locks->log < 0) return -1;
     }
@@ -241,4 +241,20 @@ int layout_open(const struct store_config *config, struct layout_locks *locks, c
     if (config->relaxed) return 0;
     if (dir_sync(data_dir, why) != 0) return -1;
     return are_separate ? dir_sync(log_dir, why) : 0;
+}
+
+/* A copy of version-2 may later be written over the files of a killed server, whose write-ahead log would damage the
+ * older database. An empty write-ahead log in the copy replaces it. */
+void layout_close(const char *log_dir)
+{
+    links_close_log(log_dir);
+
+    /* A file of another user, such as root, would prevent the next start. */
+    struct stat st;
+    char *db = xasprintf("%s/" VERSION_2 "/" LOG_FILE, log_dir), *wal = xasprintf("%s-wal", db);
+    bool is_owner = stat(db, &st) == 0 && st.st_uid == geteuid();
+    int fd = is_owner ? open(wal, O_WRONLY | O_CREAT | O_CLOEXEC, st.st_mode & 0666) : -1;
+    if (fd >= 0) close(fd);
+    free(db);
+    free(wal);
 }

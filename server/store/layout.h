@@ -34,6 +34,8 @@ int layout_make(const char *what, const char *dir, char **why);
  * Fails if the start would ignore data. *warning is NULL, or a line about missing files that the caller frees. The
  * caller calls layout_unlock(), also after a failure. */
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why);
+/* Prepares the folder of a log that has been closed for the copies that users make. */
+void layout_close(const char *log_dir);
 
 /* These functions find the data in any layout, and change nothing. The folder can also be a version-2 or a save. The
  * caller frees the result. */

@@ -94,7 +94,9 @@ void links_close_log(const char *log_dir)
 {
     links_open_log(log_dir);
     char *wal = xasprintf("%s/" LOG_LINK "-wal", log_dir);
-    if (is_missing(log_dir, LOG_FILE "-wal") && links_examine(wal, LOG_FILE "-wal") == OUTER_LINK) replace(wal, NULL);
+    int64_t size;
+    bool is_empty = dir_file_size(wal, &size, NULL) == 0 && size == 0;
+    if (is_empty && links_examine(wal, LOG_FILE "-wal") == OUTER_LINK) replace(wal, NULL);
     free(wal);
 }
 

@@ -2,8 +2,9 @@
  * server never opens a link, and runs without links where it cannot create them. So no function here can fail.
  *
  * SQLite follows the link log.db, and finds the write-ahead log by itself. The link log.db-wal is for scripts that copy
- * `log.db*`. While no write-ahead log exists, that name is an empty file, because such a copy would fail at a link
- * without a target. So the link log.db never exists without the name log.db-wal, unless the user has deleted that. */
+ * `log.db*`. After a clean stop, that name is an empty file, because the sqlite3 shell deletes the write-ahead log, and
+ * such a copy would fail at a link without a target. So the link log.db never exists without the name log.db-wal,
+ * unless the user has deleted that. */
 #ifndef STORE_LINKS_H
 #define STORE_LINKS_H
 

@@ -62,7 +62,7 @@ void store_warm_up(void);
 /* Opens the store, or creates it if it is missing. Returns NULL on failure, with one line in *why that gives the
  * cause, the place and the fix. The folders are locked: a second store_open() for them fails until store_close(). */
 struct store *store_open(const struct store_config *config, char **why);
-/* Returns a line about files that store_open() has found missing, or NULL. The store owns it. */
+/* Returns a line about files that store_open() or store_load() has found missing, or NULL. The store owns it. */
 const char *store_warning(const struct store *s);
 
 /* Receives the stored data from store_load(), in this order: the newest complete snapshot in chunks of whole elements,

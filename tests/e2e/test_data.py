@@ -464,9 +464,9 @@ class SaveAndReset(Case):
         self.ok(folder, "down")
         with open(os.path.join(folder, "run", "reset"), "w") as f:
             f.write("s\n")
-        for name in os.listdir(os.path.join(folder, "data", "zoo2")):
-            if name.startswith("log.db"):
-                os.unlink(os.path.join(folder, "data", "zoo2", name))
+        for name in os.listdir(os.path.join(folder, "data", "zoo2", "version-2")):
+            if name.startswith("log."):
+                os.unlink(os.path.join(folder, "data", "zoo2", "version-2", name))
         self.ok(folder, "up")
         self.assertEqual(set(self.everything(folder)), {"/"})
         self.assertFalse(os.path.exists(os.path.join(folder, "run", "reset")))
@@ -491,7 +491,7 @@ class SaveAndReset(Case):
     def test_a_kill_at_any_moment_leaves_the_old_state_or_the_saved_one(self):
         folder = self.up(3)
         self.ok(folder, "save", "s")
-        for sign in (("run", "reset"), ("data", "zoo1", "log.db.new"), ("data", "zoo3", "log.db.new"), ("data", "zoo3", "snapshot")):
+        for sign in (("run", "reset"), ("data", "zoo1", "version-2", "log.sqlite.new"), ("data", "zoo3", "version-2", "log.sqlite.new"), ("data", "zoo3", "snapshot")):
             zk = self.zk(folder)
             zk.create("/after", b"")
             zk.stop()

@@ -106,7 +106,7 @@ class FailingDisk(DiskCase):
             c.create("%s/after-%d" % (root, n), b"x")
         exiting = supervised[victim].wait("exiting")
         self.assertEqual(exiting["exit"], EXIT_DISK)
-        self.assertIn("log.db", exiting["text"])
+        self.assertIn("log.sqlite", exiting["text"])
         self.assertEqual(victim.process.wait(DEADLINE), EXIT_DISK)
         victim.process = None
         c.create(root + "/last", b"x")

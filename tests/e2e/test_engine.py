@@ -173,7 +173,7 @@ class Apache(Case):
         folder = super().up(n, name)
         self.ok(folder, "down")
         for i in range(1, n + 1):
-            os.remove(os.path.join(folder, "data", "zoo%d" % i, "log.db"))
+            os.remove(os.path.join(folder, "data", "zoo%d" % i, "version-2", "log.sqlite"))
         self.ok(folder, "up", str(n), "--engine", engine)
         return folder
 
@@ -325,7 +325,7 @@ class Faults(Case):
         """The port has its own line in the configuration, so clients use a relay. The configuration also sets the whitelist."""
         folder = network_case.Case.up(self, 1)
         self.ok(folder, "down")
-        os.remove(os.path.join(folder, "data", "zoo1", "log.db"))
+        os.remove(os.path.join(folder, "data", "zoo1", "version-2", "log.sqlite"))
         with open(os.path.join(folder, "confs", "zoo1.cfg"), "a") as f:
             f.write("4lw.commands.whitelist=srvr\n")
         self.ok(folder, "up", "1", "--engine", "apache")

@@ -143,7 +143,7 @@ class Replace(Case):
         znodes = self.many()
         file = self.file(znodes)
         new = {"/"} | {z["path"] for z in znodes}
-        for sign in (("saves", ".new-.import"), ("saves", ".import"), ("run", "reset"), ("data", "zoo3", "log.db.new")):
+        for sign in (("saves", ".new-.import"), ("saves", ".import"), ("run", "reset"), ("data", "zoo3", "version-2", "log.sqlite.new")):
             process = self.start(folder, "import", file, "--replace", stderr=subprocess.PIPE, stdin=subprocess.DEVNULL)
             self.addCleanup(process.stderr.close)
             path = os.path.join(folder, *sign)

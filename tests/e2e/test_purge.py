@@ -93,7 +93,7 @@ class Purge(Case):
         value = c.get("/x")[0]
         m.stop()
         kept = len(self.snapshots(m))
-        in_the_way = os.path.join(m.folder, "log.db.tmp")  # the path of the copy
+        in_the_way = os.path.join(m.folder, "version-2", "log.sqlite.tmp")  # the path of the copy
         os.makedirs(os.path.join(in_the_way, "x"))
         status, out, err = self.purge(m, "-n", "1")
         self.assertEqual(status, EXIT_DATA_DIR, out + err)

@@ -45,7 +45,7 @@ class Stop(harness.Case):
         return c
 
     def snapshots(self, m):
-        return [n for n in os.listdir(m.folder) if n.startswith("snapshot.")]
+        return [n for n in os.listdir(m.folder + "/version-2") if n.startswith("snapshot.")]
 
     @harness.slow
     def test_during_a_snapshot(self):

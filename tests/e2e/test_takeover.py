@@ -34,7 +34,7 @@ class Case(remedies_case.Case):
         return wire.read_tree(m.address, "/", ("/zookeeper",))
 
     def assert_no_leftovers(self, m, folder=None):
-        self.assertEqual([n for n in os.listdir(folder or m.folder) if "tmp" in n], [])
+        self.assertEqual([n for _, dirs, files in os.walk(folder or m.folder) for n in dirs + files if "tmp" in n], [])
 
 
 class Exported(Case):
@@ -143,10 +143,10 @@ class Exported(Case):
         # The state after an interruption between the last two steps: the log is installed, and the snapshot is not.
         command = self.import_command(m)
         self.paste(command)
-        drafts = os.path.join(m.folder, "takeover.tmp")
+        drafts = os.path.join(m.folder, "version-2", "takeover.tmp")
         os.mkdir(drafts)
         snapshot, = [n for n in os.listdir(m.folder) if n.startswith("snapshot.")]
-        os.rename(os.path.join(m.folder, snapshot), os.path.join(drafts, snapshot))
+        os.rename(os.path.join(m.folder, "version-2", snapshot), os.path.join(drafts, snapshot))
         self.assertEqual(zkserver("start", m.cfg)[0], EXIT_DATA_DIR)
         self.paste(command)
         self.assert_no_leftovers(m)

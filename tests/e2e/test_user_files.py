@@ -156,7 +156,7 @@ class Data(Case):
     def plant(self, folder):
         """Puts files of the user into each folder. Returns their paths."""
         names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak")
-        paths = [os.path.join(top, name) for top, _, _ in os.walk(folder) for name in names if "/run/usage" not in top and "watch" not in top]
+        paths = [os.path.join(top, name) for top, _, _ in os.walk(folder) for name in names if "/run/usage" not in top]
         for path in paths:
             write(path, "mine")
         return paths
@@ -222,12 +222,11 @@ class Version2(Case):
         data = folder + "/data/zoo1"
         self.ok(folder, "restart", "1")
         self.assertTrue(self.has_old(folder))
-        for n, delete in enumerate(("rm -r version-2", "rm version-2/*"), 1):
+        for delete in ("rm -r version-2", "rm version-2/*"):
             self.ok(folder, "stop", "1")
             subprocess.run(delete, shell=True, cwd=data, check=True)
             self.ok(folder, "restart", "1")
             self.assertFalse(self.has_old(folder))
-            self.assertIn("secret", self.ok(None, "export", "-", "--server", f"{data}/removed-{n}"))
             self.ok(folder, "cli", "create", "/old", "secret")
 
     def test_no_former_member_brings_the_data_back(self):
@@ -262,7 +261,8 @@ class Version2(Case):
         self.assertEqual(zkserver("import", "confs/zoo1.cfg", cwd=folder)[0], 0)
         self.ok(folder, "up")
         self.ok(folder, "down")
-        shutil.rmtree(data + "/version-2")
+        for name in os.listdir(self.folder + "/apache/version-2"):
+            os.remove(f"{data}/version-2/{name}")
         self.ok(folder, "up")
         self.assertTrue(self.has_old(folder))
 

@@ -1,7 +1,6 @@
 /* A failed sync must not lose acknowledged transactions. After an error in any sync, the store is restarted and
  * continues, and then there is a power failure. The tests also check that long-running readers of log.db do not make it
  * grow without limit, and keep their data. */
-#include <dirent.h>
 #include <poll.h>
 #include <signal.h>
 #include <sqlite3.h>
@@ -14,6 +13,7 @@
 #include "base/xalloc.h"
 #include "disk_model.h"
 #include "faults/disk/disk.h"
+#include "os/files/folder.h"
 #include "store/faults.h"
 #include "store/reader.h"
 #include "store/store.h"
@@ -27,7 +27,7 @@ static const struct store_tuning tuning = {.checkpoint_idle = 40,
                                            .wal_most = 100,
                                            .idle_ms = 1,
                                            .prefill = 64 * 1024};
-static char folder[64], *why, *remark;
+static char data_dir[64], folder[80] /* its version-2 */, *why, *remark;
 static struct journal journal;
 static struct store *store;
 static int wakes[2];
@@ -46,8 +46,9 @@ static void plan(const char *only, int64_t nth_sync)
 
 static void make_folder(void)
 {
-    strcpy(folder, access("/dev/shm", W_OK) == 0 ? "/dev/shm/disk_error.XXXXXX" : "/tmp/disk_error.XXXXXX");
-    ck_assert_ptr_nonnull(mkdtemp(folder));
+    strcpy(data_dir, access("/dev/shm", W_OK) == 0 ? "/dev/shm/disk_error.XXXXXX" : "/tmp/disk_error.XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(data_dir));
+    snprintf(folder, sizeof folder, "%s/version-2", data_dir);
     ck_assert(fault_install());
     ck_assert_int_eq(pipe(wakes), 0);
     next_ticket = 1;
@@ -59,11 +60,7 @@ static void remove_folder(void)
 {
     store_close(store);
     store = NULL;
-    DIR *d = opendir(folder);
-    for (const struct dirent *e; (e = readdir(d));)
-        if (e->d_name[0] != '.') unlinkat(dirfd(d), e->d_name, 0);
-    closedir(d);
-    rmdir(folder);
+    remove_tree(data_dir);
     journal_free(&journal);
 }
 
@@ -88,7 +85,7 @@ static void start(void)
     const struct store_sink sink = {.record = on_record};
     struct store_epochs epochs;
     store = store_open(
-        &(struct store_config){.data_dir = folder, .data_log_dir = folder, .tuning = &tuning, .relaxed = relaxed},
+        &(struct store_config){.data_dir = data_dir, .data_log_dir = data_dir, .tuning = &tuning, .relaxed = relaxed},
         &why);
     ck_assert_msg(store, "%s", why);
     loaded = 0;
@@ -174,9 +171,9 @@ TEST(in_a_commit)
 {
     start();
     ck_assert(append(5));
-    plan("log.db-wal", 1);
+    plan("log.sqlite-wal", 1);
     ck_assert(!append(1));
-    ck_assert_ptr_nonnull(strstr(why, "log.db"));
+    ck_assert_ptr_nonnull(strstr(why, "log.sqlite"));
     go_on_and_lose_power(3);
 }
 
@@ -184,17 +181,17 @@ TEST(while_the_log_is_made_larger)
 {
     start();
     /* The first two syncs belong to the commit: header and frames. */
-    plan("log.db-wal", 3);
+    plan("log.sqlite-wal", 3);
     bool went_well = append(1) && persisted(UINT64_MAX);
     ck_assert(!went_well);
-    ck_assert_ptr_nonnull(strstr(why, "log.db"));
+    ck_assert_ptr_nonnull(strstr(why, "log.sqlite"));
     go_on_and_lose_power(22);
 }
 
 TEST_LOOP(in_a_checkpoint, 0, 50)
 {
     start();
-    plan("log.db", 1);
+    plan("log.sqlite", 1);
     while (append(1)) continue;
     ck_assert_ptr_nonnull(strstr(why, "cannot checkpoint"));
     /* The result must be the same after any further operations and restarts. */
@@ -212,9 +209,9 @@ TEST_LOOP(at_the_close, 0, 3)
 {
     start();
     ck_assert(append(10));
-    plan("log.db", 1);
+    plan("log.sqlite", 1);
     stop();
-    ck_assert_int_gt(size_of("log.db-wal"), 0);
+    ck_assert_int_gt(size_of("log.sqlite-wal"), 0);
     start();
     ck_assert(append(_i));
     lose_power();
@@ -227,7 +224,7 @@ TEST_LOOP(of_a_store_that_forgoes_most_syncs, 0, 40)
 {
     relaxed = true;
     start();
-    plan("log.db-wal", 1 + _i);
+    plan("log.sqlite-wal", 1 + _i);
     while (append(1)) continue;
     go_on_and_lose_power(3);
 }
@@ -236,12 +233,12 @@ TEST(and_then_the_disk_is_full)
 {
     start();
     ck_assert(append(20));
-    plan("log.db-wal", 1);
+    plan("log.sqlite-wal", 1);
     ck_assert(!append(1));
     stop();
     fault_set(&(struct fault_plan){.room = PAGE, .no_sync = true, .observe = journal_observe, .arg = &journal});
     ck_assert_ptr_null(
-        store_open(&(struct store_config){.data_dir = folder, .data_log_dir = folder, .tuning = &tuning}, &why));
+        store_open(&(struct store_config){.data_dir = data_dir, .data_log_dir = data_dir, .tuning = &tuning}, &why));
     ck_assert_msg(strstr(why, "the disk is full: free space"), "%s", why);
     plan(NULL, 0);
     start();
@@ -254,7 +251,7 @@ TEST(and_then_the_disk_is_full)
 static sqlite3 *open_shell(void)
 {
     sqlite3 *db;
-    char *path = xasprintf("%s/log.db", folder);
+    char *path = xasprintf("%s/log.sqlite", folder);
     ck_assert_int_eq(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, disk_vfs()), SQLITE_OK);
     free(path);
     return db;
@@ -274,13 +271,13 @@ static int count(sqlite3 *db)
 TEST_LOOP(and_then_someone_looks, 0, 2)
 {
     start();
-    plan(_i == 0 ? "log.db" : "log.db-wal", _i == 0 ? 1 : 9);
+    plan(_i == 0 ? "log.sqlite" : "log.sqlite-wal", _i == 0 ? 1 : 9);
     while (append(1)) continue;
     stop();
     sqlite3 *shell = open_shell();
     ck_assert_int_ge(count(shell), (int)last);
     sqlite3_close(shell);
-    ck_assert_int_eq(size_of("log.db-wal"), -1);
+    ck_assert_int_eq(size_of("log.sqlite-wal"), -1);
     start();
     ck_assert(append(3));
     lose_power();
@@ -298,13 +295,13 @@ TEST(a_reader_that_stays_does_not_let_the_log_grow)
     sqlite3 *shell = open_shell();
     ck_assert_int_eq(sqlite3_exec(shell, "BEGIN", NULL, NULL, NULL), SQLITE_OK);
     ck_assert_int_eq(count(shell), 10);
-    struct store_reader *follower = reader_open(folder, folder, &why);
+    struct store_reader *follower = reader_open(data_dir, data_dir, &why);
     ck_assert_msg(follower, "%s", why);
     reader_rest(follower);
     int64_t most = 0;
     for (int i = 0; i < ROWS; i++) {
         ck_assert(append(1));
-        if (size_of("log.db-wal") > most) most = size_of("log.db-wal");
+        if (size_of("log.sqlite-wal") > most) most = size_of("log.sqlite-wal");
     }
     ck_assert_msg(strstr(remark, "long-running read"), "%s", remark);
     ck_assert_int_lt(most, 400 * PAGE);

@@ -88,7 +88,7 @@ struct found_content {
 static const struct store_tuning tuning = {
     .checkpoint_idle = 12, .checkpoint_now = 16, .checkpoint_retry = 8, .idle_ms = 1, .prefill = 64 * 1024};
 
-static char folder[64];
+static char data_dir[64], folder[80] /* its version-2 */;
 static char *why;
 static struct journal journal;
 static struct rnd rnd;
@@ -407,7 +407,7 @@ static const char *open_and_load(const struct store_tuning *t)
 {
     const struct store_sink sink = {.arg = &loaded, .snapshot = on_snapshot, .record = on_record};
     store = store_open(
-        &(struct store_config){.data_dir = folder, .data_log_dir = folder, .tuning = t, .relaxed = relaxed}, &why);
+        &(struct store_config){.data_dir = data_dir, .data_log_dir = data_dir, .tuning = t, .relaxed = relaxed}, &why);
     relaxed = false;
     bytes_clear(&loaded.elements);
     loaded.snapshot = -1;
@@ -446,7 +446,7 @@ static void restart(void)
 /* Lets one of the next syncs fail: of any file, of the write-ahead log, or of log.db, which only a checkpoint syncs. */
 static void arm(void)
 {
-    static const char *const files[] = {NULL, "log.db-wal", "log.db"};
+    static const char *const files[] = {NULL, "log.sqlite-wal", "log.sqlite"};
     struct fault_plan plan = {.room = -1, .no_sync = true, .observe = journal_observe, .arg = &journal};
     plan.only = files[rnd_below(&rnd, 3)];
     plan.fail_at[FAULT_SYNC] = 1 + (int64_t)rnd_below(&rnd, 2);
@@ -458,7 +458,7 @@ static void arm(void)
 static void learn(struct knowledge *k, const struct journal_step *step)
 {
     if (!step->note) {
-        bool of_log = strcmp(step->name, "log.db") == 0 || strcmp(step->name, "log.db.tmp") == 0;
+        bool of_log = strcmp(step->name, "log.sqlite") == 0 || strcmp(step->name, "log.sqlite.tmp") == 0;
         if (step->what == FAULT_SYNC && of_log && !step->failed && !step->forgone) k->founded = true;
         return;
     }
@@ -728,7 +728,7 @@ static bool survives_twice(size_t *points)
 static void keep_inode(void)
 {
     struct stat st;
-    char *wal = xasprintf("%s/log.db-wal", folder), *synced = xasprintf("%s/log.db-synced", folder);
+    char *wal = xasprintf("%s/log.sqlite-wal", folder), *synced = xasprintf("%s/log.sqlite-synced", folder);
     int fd = open(synced, O_RDWR);
     uint64_t was = 0, inode = stat(wal, &st) == 0 ? st.st_ino : 0;
     if (fd >= 0 && pread(fd, &was, sizeof was, 0) == sizeof was && was > INT64_MAX) inode = ~inode;
@@ -774,7 +774,7 @@ static bool notices_a_lie(void)
     struct knowledge k = {0};
     for (size_t i = 0; i < journal.n; i++) {
         learn(&k, &journal.steps[i]);
-        bool of_log = !journal.steps[i].note && strncmp(journal.steps[i].name, "log.db", 6) == 0;
+        bool of_log = !journal.steps[i].note && strncmp(journal.steps[i].name, "log.sqlite", 10) == 0;
         if (!of_log || journal.steps[i].what != FAULT_SYNC) disk_model_apply(m, &journal.steps[i]);
         if (i + 1 < journal.n && k.reported < 20) continue;
         break;
@@ -789,8 +789,9 @@ static bool notices_a_lie(void)
 static int check(uint64_t seed, size_t points)
 {
     size_t at = 0, lost = 0, kinds[FAULT_OPS] = {0}, in_snapshot = 0, in_install = 0, twice = 0;
-    strcpy(folder, access("/dev/shm", W_OK) == 0 ? "/dev/shm/powerloss.XXXXXX" : "/tmp/powerloss.XXXXXX");
-    if (!mkdtemp(folder) || !fault_install()) fail("no folder or no disk to fail");
+    strcpy(data_dir, access("/dev/shm", W_OK) == 0 ? "/dev/shm/powerloss.XXXXXX" : "/tmp/powerloss.XXXXXX");
+    if (!mkdtemp(data_dir) || !fault_install()) fail("no folder or no disk to fail");
+    snprintf(folder, sizeof folder, "%s/version-2", data_dir);
     rnd = (struct rnd){seed};
     record_workload(points * 2);
     struct disk_model *m = disk_model_new(), *machine = disk_model_new();
@@ -828,7 +829,7 @@ static int check(uint64_t seed, size_t points)
     disk_model_free(machine);
     journal_free(&journal);
     bytes_free(&loaded.elements);
-    char *clean = xasprintf("rm -r %s", folder);
+    char *clean = xasprintf("rm -r %s", data_dir);
     int rc = system(clean);
     free(clean);
     return lost > 0 || at < points || in_snapshot == 0 || in_install == 0 || twice == 0 || d.errors == 0 ||

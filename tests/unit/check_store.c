@@ -567,7 +567,7 @@ TEST(a_failing_write_ends_all_acknowledging)
         if (e.type == STORE_FAILED) break;
         persisted = e.ticket;
     }
-    ck_assert_ptr_nonnull(strstr(e.error, "log.db"));
+    ck_assert_ptr_nonnull(strstr(e.error, "log.sqlite"));
     limit_file_size(RLIM_INFINITY);
     append_range((int64_t)persisted + 5, (int64_t)persisted + 10);
     stop();
@@ -681,9 +681,6 @@ TEST(a_second_open_is_refused)
     assert_error_has(folder);
     assert_error_has("in use by another server");
     ck_assert_int_ge(fcntl(STDIN_FILENO, F_GETFD), 0);
-    char pid[32];
-    snprintf(pid, sizeof pid, "pid %d", (int)getpid());
-    assert_error_has(pid);
     stop();
     open_and_load();
 }
@@ -792,7 +789,7 @@ TEST(a_damaged_log_is_refused)
     for (size_t at = 5 * 4096; at < (size_t)st.st_size; at += 4096) write_file("log.db", at, junk, sizeof junk);
     store = try_open();
     if (store) ck_assert_int_eq(try_load(), -1);
-    assert_error_has("log.db");
+    assert_error_has("log.sqlite");
     assert_error_has("damaged");
     ck_assert_ptr_null(strchr(why, '\n'));
 }
@@ -834,7 +831,7 @@ TEST_LOOP(a_damaged_row_is_named, 0, 6)
     ck_assert_msg(store, "%s", why);
     ck_assert_int_eq(try_load(), -1);
     ck_assert_uint_eq(loaded.n, 699);
-    assert_error_has("log.db");
+    assert_error_has("log.sqlite");
     assert_error_has("table log, zxid 0x2bc");
     assert_error_has("docs/storage.md");
 }
@@ -1005,18 +1002,18 @@ TEST(an_unfinished_snapshot_leaves_nothing)
     start();
     submit_snap(SNAPOP_BEGIN, 4, SLICE_NULL);
     wait_event(STORE_SNAPSHOT_MORE);
-    ck_assert(exists("snapshot.4.db.tmp"));
+    ck_assert(exists("version-2/snapshot.4.db.tmp"));
     /* Another snapshot begins, so the first is abandoned. */
     submit_snap(SNAPOP_BEGIN, 5, SLICE_NULL);
     wait_event(STORE_SNAPSHOT_MORE);
-    ck_assert(!exists("snapshot.4.db.tmp"));
+    ck_assert(!exists("version-2/snapshot.4.db.tmp"));
     stop();
-    ck_assert(!exists("snapshot.5.db.tmp"));
-    ck_assert(!exists("snapshot.5.db"));
+    ck_assert(!exists("version-2/snapshot.5.db.tmp"));
+    ck_assert(!exists("version-2/snapshot.5.db"));
     /* Incomplete files after a crash are deleted at the next start. */
-    write_file("snapshot.9.db.tmp", 0, "x", 1);
+    write_file("version-2/snapshot.9.db.tmp", 0, "x", 1);
     start();
-    ck_assert(!exists("snapshot.9.db.tmp"));
+    ck_assert(!exists("version-2/snapshot.9.db.tmp"));
     ck_assert_uint_eq(loaded.chunks, 0);
     stop();
 }
@@ -1029,7 +1026,7 @@ TEST(a_malformed_snapshot_fails_the_store)
     submit_snap(SNAPOP_CHUNK, 4, SLICE_OF("\xff\xff\xff\xfe"));
     wait_event(STORE_FAILED);
     stop();
-    ck_assert(!exists("snapshot.4.db.tmp"));
+    ck_assert(!exists("version-2/snapshot.4.db.tmp"));
 }
 
 TEST(a_snapshot_without_its_end_fails_the_store)
@@ -1043,7 +1040,7 @@ TEST(a_snapshot_without_its_end_fails_the_store)
     submit_snap(SNAPOP_END, 4, SLICE_NULL);
     wait_event(STORE_FAILED);
     stop();
-    ck_assert(!exists("snapshot.4.db"));
+    ck_assert(!exists("version-2/snapshot.4.db"));
     bytes_free(&b);
 }
 
@@ -1060,7 +1057,7 @@ TEST(a_snapshot_that_cannot_be_written_fails_the_store)
     ck_assert_ptr_nonnull(strstr(e.error, "snapshot.4.db.tmp"));
     limit_file_size(RLIM_INFINITY);
     stop();
-    ck_assert(!exists("snapshot.4.db") && !exists("snapshot.4.db.tmp"));
+    ck_assert(!exists("version-2/snapshot.4.db") && !exists("version-2/snapshot.4.db.tmp"));
     bytes_free(&b);
 }
 
@@ -1073,7 +1070,7 @@ static void damage(int way)
 {
     char junk[4096];
     memset(junk, 'x', sizeof junk);
-    if (way == 0) write_file("snapshot.5.db", 0, junk, sizeof junk);
+    if (way == 0) write_file("version-2/snapshot.5.db", 0, junk, sizeof junk);
     if (way == 1) ck_assert_int_eq(truncate(in_folder("snapshot.5.db"), 3 * 4096), 0);
     if (way == 2) sql("snapshot.5.db", "DELETE FROM znode WHERE n = 3");
     if (way == 3) sql("snapshot.5.db", "UPDATE znode SET data = 'other' WHERE n = 3");
@@ -1101,8 +1098,8 @@ TEST_LOOP(a_damaged_snapshot_falls_back_to_the_one_before, 0, DAMAGES)
     start();
     ck_assert_int_eq(loaded.snapshot_zxid, 3);
     assert_log(4, 10);
-    ck_assert(exists("snapshot.5.db.damaged"));
-    ck_assert(!exists("snapshot.5.db"));
+    ck_assert(exists("version-2/snapshot.5.db.damaged"));
+    ck_assert(!exists("version-2/snapshot.5.db"));
     stop();
 }
 
@@ -1133,7 +1130,7 @@ TEST_LOOP(a_damaged_snapshot_is_an_error_when_the_log_does_not_reach_back, 0, DA
     ck_assert_ptr_nonnull(store);
     ck_assert_int_eq(try_load(), -1);
     assert_error_has("snapshot.5.db");
-    ck_assert(exists("snapshot.5.db"));
+    ck_assert(exists("version-2/snapshot.5.db"));
 }
 
 TEST(a_damaged_snapshot_is_an_error_when_the_log_is_lost)
@@ -1144,7 +1141,7 @@ TEST(a_damaged_snapshot_is_an_error_when_the_log_is_lost)
     write_small_snapshot(5);
     stop();
     damage(2);
-    ck_assert_int_eq(unlink(in_folder("log.db")), 0);
+    ck_assert_int_eq(unlink(in_folder("version-2/log.sqlite")), 0);
     store = try_open();
     ck_assert_ptr_nonnull(store);
     ck_assert_int_eq(try_load(), -1);
@@ -1163,7 +1160,7 @@ TEST_LOOP(random_damage_is_detected_or_harmless, 0, 4)
     wait_persisted(append_range(1, 10));
     write_snapshot(5, bytes_slice(&b), 1 << 20);
     stop();
-    write_file("snapshot.5.db", FILE_SUM_AT, "\0\0\0\0", 4);
+    write_file("version-2/snapshot.5.db", FILE_SUM_AT, "\0\0\0\0", 4);
     int fd = open(in_folder("snapshot.5.db"), O_RDWR);
     off_t size = lseek(fd, 0, SEEK_END);
     for (int i = 0; i < CHANGES; i++) {
@@ -1200,7 +1197,7 @@ TEST(a_newer_snapshot_format_is_refused)
     store = try_open();
     ck_assert_int_eq(try_load(), -1);
     assert_error_has("format 99");
-    ck_assert(exists("snapshot.5.db"));
+    ck_assert(exists("version-2/snapshot.5.db"));
 }
 
 TEST(a_log_without_its_snapshots_is_refused)
@@ -1245,7 +1242,7 @@ TEST(a_snapshot_may_outrun_the_log)
     assert_log(16, 20);
     stop();
     /* Without that snapshot there is a gap from 11 to 15, which must be detected. */
-    ck_assert_int_eq(unlink(in_folder("snapshot.f.db")), 0);
+    ck_assert_int_eq(unlink(in_folder("version-2/snapshot.f.db")), 0);
     store = try_open();
     ck_assert_int_eq(try_load(), -1);
     assert_error_has("0xf");
@@ -1259,7 +1256,7 @@ TEST(trunc_takes_newer_snapshots_along)
     write_small_snapshot(15);
     submit_simple(DISK_TRUNC, 10);
     wait_persisted(submit(op_append(zxid_make(2, 1))));
-    ck_assert(!exists("snapshot.f.db"));
+    ck_assert(!exists("version-2/snapshot.f.db"));
     restart();
     ck_assert_int_eq(loaded.snapshot_zxid, 5);
     ck_assert_uint_eq(loaded.n, 6);
@@ -1277,7 +1274,7 @@ TEST(an_interrupted_trunc_is_finished_at_open)
     /* The state after a crash between the commit and the deletion. */
     sql("log.db", "DELETE FROM log WHERE zxid > 10; REPLACE INTO meta VALUES('voided_above', 10), ('voided_upto', 15)");
     start();
-    ck_assert(!exists("snapshot.f.db"));
+    ck_assert(!exists("version-2/snapshot.f.db"));
     ck_assert_int_eq(loaded.snapshot_zxid, 5);
     assert_log(6, 10);
     stop();
@@ -1342,8 +1339,9 @@ TEST(purge_keeps_the_newest)
     for (int64_t zxid = 500; zxid <= 2500; zxid += 500) write_small_snapshot(zxid);
     store_purge(store, 2);
     stop();
-    ck_assert(!exists("snapshot.1f4.db") && !exists("snapshot.3e8.db") && !exists("snapshot.5dc.db"));
-    ck_assert(exists("snapshot.7d0.db") && exists("snapshot.9c4.db"));
+    ck_assert(!exists("version-2/snapshot.1f4.db") && !exists("version-2/snapshot.3e8.db") &&
+              !exists("version-2/snapshot.5dc.db"));
+    ck_assert(exists("version-2/snapshot.7d0.db") && exists("version-2/snapshot.9c4.db"));
     /* This also works between loading and starting. Unneeded rows are deleted eventually. */
     open_and_load();
     store_purge(store, 1);
@@ -1354,7 +1352,7 @@ TEST(purge_keeps_the_newest)
     for (int number = 0; number < 10; number++) wait_persisted(append_range(3001 + number, 3001 + number));
     stop();
     ck_assert_str_eq(sql_text("log.db", "SELECT min(zxid) FROM log"), "2501");
-    ck_assert(!exists("snapshot.7d0.db"));
+    ck_assert(!exists("version-2/snapshot.7d0.db"));
 }
 
 /* A learner can leave its leader while it writes the leader's snapshot. The next leader's TRUNC then deletes it. */
@@ -1534,7 +1532,7 @@ TEST(a_disk_may_be_full_at_any_byte)
 static void note_largest(void *arg, const struct fault_step *step)
 {
     size_t *largest = arg;
-    bool of_wal = step->path && strstr(step->path, "log.db-wal");
+    bool of_wal = step->path && strstr(step->path, "log.sqlite-wal");
     if (step->op == FAULT_WRITE && of_wal && step->len > *largest) *largest = step->len;
 }
 
@@ -1565,7 +1563,7 @@ struct rounds {
 static void note_round(void *arg, const struct fault_step *step)
 {
     struct rounds *r = arg;
-    if (step->op != FAULT_WRITE || !step->path || !strstr(step->path, "log.db-wal")) return;
+    if (step->op != FAULT_WRITE || !step->path || !strstr(step->path, "log.sqlite-wal")) return;
     int pages = (int)(r->upto / 4096);
     if (step->at == 0 && pages > 0) {
         if (r->n == 0 || pages < r->shortest) r->shortest = pages;

@@ -248,14 +248,15 @@ TEST_LOOP(an_import_keeps_the_history_and_the_epochs, 0, sizeof epochs / sizeof 
     put_apache("s2-3 s4-4! l1-5");
     if (epochs[_i].accepted) put_file("data/version-2", "acceptedEpoch", slice_str(epochs[_i].accepted));
     if (epochs[_i].current) put_file("data/version-2", "currentEpoch", slice_str(epochs[_i].current));
-    put_file("data/takeover.tmp", "snapshot.1ffffffff.db", SLICE_OF("from an interrupted attempt"));
+    put_file("data/version-2/takeover.tmp", "snapshot.1ffffffff.db", SLICE_OF("from an interrupted attempt"));
     takeover.member = epochs[_i].member;
     ck_works(take_over());
     ck_assert_str_eq(take_said(), "(older)");
     ck_assert(takeover.zxid == in_epoch_1(5) && takeover.znodes == 9 && takeover.sessions == 0 && !takeover.unlogged);
     if (_i % 2 == 1)
-        ck_assert_str_eq(steps_from("rename to log/log.db"),
-                         "rename to log/log.db, sync log/., rename to data/snapshot.100000003.db, sync data/.");
+        ck_assert_str_eq(steps_from("rename to log/version-2/log.sqlite"),
+                         "rename to log/version-2/log.sqlite, sync log/version-2/., rename to "
+                         "data/version-2/snapshot.100000003.db, sync data/version-2/.");
     ck_assert_ptr_null(strstr(files(), "takeover"));
     char *expected = xasprintf("snapshot 100000003 100000004? 100000005? epochs %s", epochs[_i].expected);
     ck_assert_str_eq(stored(), expected);
@@ -270,7 +271,7 @@ TEST(an_import_without_logs_needs_a_permission)
 {
     put_apache("s4-4");
     ck_fails(take_over() == -1 && takeover.unlogged, "0x100000004");
-    ck_assert_str_eq(files(), "data/version-2/snapshot.100000004");
+    ck_assert_str_eq(files(), "data/version-2/snapshot.100000004 log/version-2");
     takeover.no_logs = true;
     ck_works(take_over());
     ck_assert_str_eq(stored(), "snapshot 100000004 epochs -1/-1");
@@ -283,7 +284,7 @@ static void put_usual_apache(void)
 
 static void is_imported_again(void)
 {
-    if (access("data/snapshot.100000002.db", F_OK) != 0) ck_works(take_over());
+    if (access("data/version-2/snapshot.100000002.db", F_OK) != 0) ck_works(take_over());
     ck_assert_str_eq(stored(), "snapshot 100000002 100000003? epochs -1/-1");
 }
 

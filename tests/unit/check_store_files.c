@@ -59,8 +59,9 @@ TEST(a_lock_names_its_process)
     ck_assert_int_gt(pread(lock, found, sizeof found - 1, 0), 0);
     snprintf(pid, sizeof pid, "%ld\n", (long)getpid());
     ck_assert_str_eq(found, pid);
-    snprintf(pid, sizeof pid, "%ld)", (long)getpid());
-    ck_fails(dir_lock("dataDir", data, &why) == -1, pid);
+
+    /* The number in the file could come from another PID namespace. */
+    ck_fails(dir_lock("dataDir", data, &why) == -1, "another server;");
     close(lock);
 }
 
@@ -115,7 +116,7 @@ TEST_LOOP(a_new_log_is_complete_before_it_has_its_name, 0, 4)
     for (int first = 1; first >= 0; first--) {
         record_steps();
         struct store *s = open_store();
-        ck_assert_int_eq(*steps_from("sync log/log.db.tmp, rename") != '\0', first && (_i & 1));
+        ck_assert_int_eq(*steps_from("sync log/version-2/log.sqlite.tmp, rename") != '\0', first && (_i & 1));
         store_close(s);
     }
 }
@@ -151,7 +152,8 @@ TEST_LOOP(a_start_makes_the_names_in_both_folders_durable, 0, 2)
     config.relaxed = _i;
     record_steps();
     struct store *s = open_store();
-    ck_assert_str_eq(steps_from("s"), _i ? "skip log/., skip data/." : "sync log/., sync data/.");
+    ck_assert_str_eq(steps_from("s"), _i ? "skip log/version-2/., skip data/version-2/."
+                                         : "sync data/., sync log/., sync log/version-2/., sync data/version-2/.");
     store_close(s);
 }
 
@@ -159,7 +161,8 @@ TEST_LOOP(a_start_makes_the_names_in_both_folders_durable, 0, 2)
 TEST(the_name_of_a_new_log_is_durable_before_its_first_commit)
 {
     struct store *s = open_store();
-    ck_assert_str_eq(steps_from("rename to log/log.db"), "rename to log/log.db, sync log/., sync data/.");
+    ck_assert_str_eq(steps_from("rename to log/version-2/log.sqlite"),
+                     "rename to log/version-2/log.sqlite, sync log/version-2/., sync data/version-2/.");
     store_close(s);
 }
 

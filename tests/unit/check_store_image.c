@@ -4,10 +4,10 @@
 CASE("image", setup, teardown)
 
 static const char *const installed[] = {
-    "data/damaged-1/earlier data/log.db data/myid data/other.db data/snapshot.4.db data/snapshot.9 "
-    "data/version-2/log.1 data/version-2/snapshot.1 snapshot.4.db",
-    "data/damaged-1/earlier data/myid data/other.db data/snapshot.4.db data/snapshot.9 data/version-2/snapshot.1 "
-    "log/log.db log/version-2/log.1 snapshot.4.db",
+    "data/damaged-1/earlier data/myid data/other.db data/snapshot.9 data/version-2/log.1 data/version-2/log.sqlite "
+    "data/version-2/snapshot.1 data/version-2/snapshot.4.db snapshot.4.db",
+    "data/damaged-1/earlier data/myid data/other.db data/snapshot.9 data/version-2/snapshot.1 "
+    "data/version-2/snapshot.4.db log/version-2/log.1 log/version-2/log.sqlite snapshot.4.db",
 };
 
 TEST_LOOP(an_image_replaces_all_data_and_nothing_else, 0, 2)
@@ -42,13 +42,13 @@ TEST(a_failed_installation_can_be_repeated)
 {
     fail_each(FAULT_RENAME, fill, install_without_snapshot, can_be_repeated);
     fail_each(FAULT_SYNC_DIR, nothing, install_without_snapshot, can_be_repeated);
-    fault_set(&(struct fault_plan){.room = -1, .no_sync = true, .only = "log.db", .fail_at[FAULT_DELETE] = 1});
-    ck_fails(install(NULL) == -1, "log/log.db ");
+    fault_set(&(struct fault_plan){.room = -1, .no_sync = true, .only = "log.sqlite", .fail_at[FAULT_DELETE] = 1});
+    ck_fails(install(NULL) == -1, "log/version-2/log.sqlite ");
     record_steps();
     ck_fails(install("missing") == -1, "missing/snapshot.4.db");
     image_drop_draft(logs);
-    ck_assert_ptr_null(strstr(files(), "log.db"));
-    ck_assert_int_eq(mkdir("log/log.db.new", 0755), 0);
+    ck_assert_ptr_null(strstr(files(), "log.sqlite"));
+    ck_assert_int_eq(mkdir("log/version-2/log.sqlite.new", 0755), 0);
     ck_fails(install(NULL) == -1, "directory");
 }
 
@@ -69,7 +69,7 @@ TEST(a_relaxed_image_is_rebuilt_by_the_first_server_that_syncs)
         put_file(logs, "log.db", bytes_slice(&image.log));
         record_steps();
         struct store *s = open_store();
-        ck_assert_int_eq(*steps_from("sync log/log.db.tmp, rename") != '\0', relaxed);
+        ck_assert_int_eq(*steps_from("sync log/version-2/log.sqlite.tmp, rename") != '\0', relaxed);
         store_close(s);
         bytes_free(&image.log);
     }

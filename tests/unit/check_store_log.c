@@ -7,7 +7,7 @@ CASE("log", setup, teardown)
 
 static int write_op(struct store *s, enum disk_op_type type, int64_t zxid, int64_t committed)
 {
-    return log_write(&s->log, data, &(struct disk_op){.type = type, .zxid = zxid, .committed = committed}, 1, &why);
+    return log_write(&s->log, data_2, &(struct disk_op){.type = type, .zxid = zxid, .committed = committed}, 1, &why);
 }
 
 /* Closes the store like a process that is killed. */
@@ -67,15 +67,16 @@ TEST(a_relaxed_log_is_synced_before_it_deletes_snapshots)
     struct store *s = open_store();
     record_steps();
     ck_works(write_op(s, DISK_TRUNC, 5, 0));
-    ck_assert_ptr_nonnull(strstr(steps_from("sync log/log.db-wal"), "sync data/."));
+    ck_assert_ptr_nonnull(strstr(steps_from("sync log/version-2/log.sqlite-wal"), "sync data/version-2/."));
     plan(FAULT_SYNC, 1);
     ck_fails(wal_sync(&s->log, &why) == -1, "sync");
     record_steps();
     ck_works(log_force(&s->log, &why));
-    ck_assert_str_eq(steps_from("sync"), "sync log/log.db, sync log/log.db-wal, sync log/.");
+    ck_assert_str_eq(steps_from("sync"),
+                     "sync log/version-2/log.sqlite, sync log/version-2/log.sqlite-wal, sync log/version-2/.");
     for (int n = 1; n <= 2; n++) {
         plan(FAULT_SYNC, n);
-        ck_fails(log_force(&s->log, &why) == -1, n == 1 ? "log.db:" : "log.db-wal:");
+        ck_fails(log_force(&s->log, &why) == -1, n == 1 ? "log.sqlite:" : "log.sqlite-wal:");
     }
     crash(s);
 }
@@ -108,21 +109,23 @@ TEST_LOOP(a_write_ahead_log_is_copied_unless_it_is_known_to_be_synced, 0, 2 * CR
     if (state != NOT_NOTED) synced_note(&s->log);
     if (state == WRITTEN_SINCE) append_now(s, 10);
     if (state == GROWN_SINCE) ck_works(log_prefill(&s->log, &why));
-    ck_assert_int_eq(size_of("log/log.db-wal") >= small.prefill, !config.relaxed);
-    ck_assert_int_lt(size_of("log/log.db-wal"), 2 * small.prefill);
-    if (state == SHORT_NOTE) ck_assert_int_eq(truncate("log/log.db-synced", 8), 0);
-    if (state == OTHER_FILE) put_file(logs, "log.db-synced", SLICE_OF("This is the note about some other file..."));
+    ck_assert_int_eq(size_of("log/version-2/log.sqlite-wal") >= small.prefill, !config.relaxed);
+    ck_assert_int_lt(size_of("log/version-2/log.sqlite-wal"), 2 * small.prefill);
+    if (state == SHORT_NOTE) ck_assert_int_eq(truncate("log/version-2/log.sqlite-synced", 8), 0);
+    if (state == OTHER_FILE)
+        put_file(logs_2, "log.sqlite-synced", SLICE_OF("This is the note about some other file..."));
     bool known = config.relaxed ? state != NOT_NOTED && state < OTHER_FILE : state == NOTED;
-    ck_assert_int_eq(synced_to_end(&s->log, "log/log.db-wal"), known);
+    ck_assert_int_eq(synced_to_end(&s->log, "log/version-2/log.sqlite-wal"), known);
     known &= !config.relaxed; /* it deletes its note after a failure */
     crash(s);
     record_steps();
     s = open_store();
-    ck_assert_int_eq(*steps_from("sync log/log.db-wal.tmp, rename to log/log.db-wal") == '\0', known);
-    ck_assert_int_eq(access("log/log.db-synced", F_OK) == 0, known);
+    ck_assert_int_eq(
+        *steps_from("sync log/version-2/log.sqlite-wal.tmp, rename to log/version-2/log.sqlite-wal") == '\0', known);
+    ck_assert_int_eq(access("log/version-2/log.sqlite-synced", F_OK) == 0, known);
     ck_assert_int_eq(s->log.last, state == WRITTEN_SINCE ? 10 : 9);
     /* The copy has no zeros. */
-    ck_assert_int_eq(size_of("log/log.db-wal") >= small.prefill, known);
+    ck_assert_int_eq(size_of("log/version-2/log.sqlite-wal") >= small.prefill, known);
     store_close(s);
 }
 
@@ -151,7 +154,7 @@ TEST_LOOP(a_write_ahead_log_without_frames_is_harmless, 0, 3)
 {
     static const char zeros[WAL_HEADER + 1];
     fill();
-    put_file(logs, "log.db-wal", slice_of(zeros, WAL_HEADER - 1 + (size_t)_i));
+    put_file(logs_2, "log.sqlite-wal", slice_of(zeros, WAL_HEADER - 1 + (size_t)_i));
     is_filled();
 }
 
@@ -162,7 +165,7 @@ static void open_filled(void)
     fill();
     rebuilt = open_store();
     append_now(rebuilt, 9);
-    put_file(logs, "log.db.tmp", SLICE_OF("from an interrupted attempt"));
+    put_file(logs_2, "log.sqlite.tmp", SLICE_OF("from an interrupted attempt"));
 }
 
 static int rebuild_in_steps(void)
@@ -170,9 +173,9 @@ static int rebuild_in_steps(void)
     struct log *l = &rebuilt->log;
     int rc = log_rebuild_begin(l, &why);
     while (rc == 0 && l->renewal) rc = log_rebuild_step(l, 1, &why);
-    ck_assert(!l->renewal && (access("log/log.db.tmp", F_OK) != 0 || !l->sound));
+    ck_assert(!l->renewal && (access("log/version-2/log.sqlite.tmp", F_OK) != 0 || !l->sound));
     /* Only the old log.db is safe to use after a failure. */
-    ck_assert_int_eq(l->sound, rc == 0 || strstr(why, "log.db.tmp:") != NULL);
+    ck_assert_int_eq(l->sound, rc == 0 || strstr(why, "log.sqlite.tmp:") != NULL);
     return rc;
 }
 
@@ -192,11 +195,11 @@ TEST(a_rebuild_ends_with_the_store)
 {
     open_filled();
     plan(FAULT_CREATE, 1);
-    ck_fails(log_rebuild(&rebuilt->log, &why) == -1 && !rebuilt->log.renewal, "log.db.tmp");
+    ck_fails(log_rebuild(&rebuilt->log, &why) == -1 && !rebuilt->log.renewal, "log.sqlite.tmp");
     ck_works(log_rebuild_begin(&rebuilt->log, &why));
     ck_works(log_rebuild_step(&rebuilt->log, 1, &why));
     close_rebuilt();
-    ck_assert_int_ne(access("log/log.db.tmp", F_OK), 0);
+    ck_assert_int_ne(access("log/version-2/log.sqlite.tmp", F_OK), 0);
 }
 
 /* Each row: the mark of a checkpoint, whether its write-ahead log still exists, and whether log.db is rebuilt at the
@@ -217,15 +220,15 @@ TEST_LOOP(a_log_is_rebuilt_after_an_interrupted_checkpoint, 0, sizeof marks / si
     append_now(s, 9);
     ck_works(log_note_checkpoint(&s->log, marks[_i].mark, &why));
     crash(s);
-    if (!marks[_i].crashed) sql("log/log.db", "SELECT * FROM meta");
+    if (!marks[_i].crashed) sql("log/version-2/log.sqlite", "SELECT * FROM meta");
     record_steps();
     s = open_store();
-    ck_assert_int_eq(*steps_from("rename to log/log.db,") != '\0', marks[_i].at_start);
+    ck_assert_int_eq(*steps_from("rename to log/version-2/log.sqlite,") != '\0', marks[_i].at_start);
     append_now(s, 10);
     ck_assert_int_eq(query(s, META("checkpoint")) > 0, marks[_i].at_end);
     record_steps();
     store_close(s);
-    ck_assert_int_eq(*steps_from("rename to log/log.db,") != '\0', marks[_i].at_end);
+    ck_assert_int_eq(*steps_from("rename to log/version-2/log.sqlite,") != '\0', marks[_i].at_end);
 }
 
 TEST(a_checkpoint_is_complete_only_without_readers)
@@ -241,7 +244,7 @@ TEST(a_checkpoint_is_complete_only_without_readers)
         append_now(s, zxid);
         ck_works(log_checkpoint(l, &why));
         ck_assert(!l->folded && l->checkpoint_at == l->wal_pages + 7);
-        ck_assert_int_eq(log_is_held_up(l), l->wal_pages >= size_of("log/log.db") / LOG_PAGE);
+        ck_assert_int_eq(log_is_held_up(l), l->wal_pages >= size_of("log/version-2/log.sqlite") / LOG_PAGE);
     }
     l->tuning.wal_most = l->wal_pages;
     ck_assert(log_is_held_up(l));
@@ -270,9 +273,9 @@ TEST_LOOP(the_columns_describe_the_record, 1, 6)
             ops[i] = (struct disk_op){DISK_APPEND, .zxid = zxid, .record = buf_new(txn.p, (size_t)txn.len),
                                       .committed = zxid};
         }
-        ck_works(log_write(&s->log, data, ops, (size_t)_i, &why));
+        ck_works(log_write(&s->log, data_2, ops, (size_t)_i, &why));
         ck_assert_int_eq(s->log.committed, (round + 1) * _i);
-        ck_fails(log_write(&s->log, data, ops + _i - 1, 1, &why) == -1, "after");
+        ck_fails(log_write(&s->log, data_2, ops + _i - 1, 1, &why) == -1, "after");
         ck_works(db_exec(s->log.db, "ROLLBACK", "", &why));
         for (int i = 0; i < _i; i++) buf_unref(ops[i].record);
     }
@@ -306,7 +309,8 @@ TEST(the_gathering_vfs_keeps_the_order_of_accesses)
     io->xWrite(f, large, sizeof large, size);
     ck_assert_int_eq(counted[FAULT_WRITE], 3);
     io->xWrite(f, "d", 1, size);
-    ck_assert(io->xTruncate(f, size) == SQLITE_OK && size_of("log/log.db-wal") == size && counted[FAULT_WRITE] == 4);
+    ck_assert(io->xTruncate(f, size) == SQLITE_OK && size_of("log/version-2/log.sqlite-wal") == size &&
+              counted[FAULT_WRITE] == 4);
     plan(FAULT_WRITE, 1);
     io->xWrite(f, "e", 1, size);
     ck_assert_int_ne(io->xWrite(f, "f", 1, size + 2), SQLITE_OK);
@@ -328,7 +332,10 @@ TEST_LOOP(a_snapshot_of_a_relaxed_store_waits_for_the_log, 0, 2)
     record_steps();
     store_snapshot(s, ops, 3);
     crash(s);
-    ck_assert_int_eq(*steps_from("sync log/log.db-wal, sync log/., sync data/snapshot.1.db.tmp") != '\0', _i);
+    ck_assert_int_eq(
+        *steps_from("sync log/version-2/log.sqlite-wal, sync log/version-2/., sync data/version-2/snapshot.1.db.tmp") !=
+            '\0',
+        _i);
     ck_assert_str_eq(stored(), "snapshot 1 epochs -1/-1");
     tree_snapshot_end(from);
     tree_free(t);
@@ -340,9 +347,9 @@ TEST(a_damaged_snapshot_is_renamed_durably)
     bool seen = false;
     struct store_epochs epochs;
     fill();
-    put_file(data, "snapshot.8.db", SLICE_OF("This file is not a database at all."));
-    put_file(data, "snapshot.6.db", SLICE_OF("This file is not a database at all."));
-    sql("log/log.db", "REPLACE INTO meta VALUES('base', 4)");
+    put_file(data_2, "snapshot.8.db", SLICE_OF("This file is not a database at all."));
+    put_file(data_2, "snapshot.6.db", SLICE_OF("This file is not a database at all."));
+    sql("log/version-2/log.sqlite", "REPLACE INTO meta VALUES('base', 4)");
     struct store *s = store_open(&config, &why);
     plan(FAULT_RENAME, 1);
     ck_fails(store_load(s, &(struct store_sink){&seen, see_snapshot, see_record, NULL}, &epochs, &why) == -1,
@@ -350,7 +357,8 @@ TEST(a_damaged_snapshot_is_renamed_durably)
     store_close(s);
     record_steps();
     ck_assert_str_eq(stored(), "snapshot 4 5 6 7 8? epochs 3/2");
-    ck_assert(*steps_from("rename to data/snapshot.8.db.damaged, rename to data/snapshot.6.db.damaged, sync data/."));
+    ck_assert(*steps_from("rename to data/version-2/snapshot.8.db.damaged, rename to "
+                          "data/version-2/snapshot.6.db.damaged, sync data/version-2/."));
 }
 
 UNIT("store_log")

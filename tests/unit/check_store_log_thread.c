@@ -58,7 +58,7 @@ TEST(a_purge_keeps_at_least_one_snapshot_and_a_failed_store_purges_nothing)
         if (failed) store_notify(s, &(struct store_event){.type = STORE_FAILED, .error = ""});
         store_purge(s, 0);
         store_close(s);
-        ck_assert_int_eq(access("data/snapshot.4.db", F_OK) == 0, failed);
+        ck_assert_int_eq(access("data/version-2/snapshot.4.db", F_OK) == 0, failed);
     }
     is_filled();
 }
@@ -69,14 +69,14 @@ TEST(a_failure_of_the_last_ops_is_reported)
     struct store *s = open_store();
     submit(s, (struct disk_op){.type = DISK_APPEND, .zxid = 9});
     plan(FAULT_SYNC, 1);
-    ck_fails(store_finish(s, &why) == -1, "log.db");
+    ck_fails(store_finish(s, &why) == -1, "log.sqlite");
 }
 
 /* A link to itself makes stat() fail without ENOENT, like a disk error. */
 TEST_LOOP(a_file_that_cannot_be_examined_is_not_taken_for_missing, 0, 2)
 {
-    const char *name = _i ? "log.db-wal" : "log.db";
-    char *path = xasprintf("log/%s", name), target[32] = "";
+    const char *name = _i ? "log.sqlite-wal" : "log.sqlite";
+    char *path = xasprintf("log/version-2/%s", name), target[32] = "";
     fill();
     unlink(path);
     ck_assert_int_eq(symlink(name, path), 0);
@@ -120,14 +120,14 @@ TEST_LOOP(the_caller_writes_only_small_batches_of_an_idle_relaxed_log, 0, sizeof
     ck_assert_int_eq(store_is_ready(s, ops, n), batches[_i].ready);
     if (batches[_i].ready) {
         ck_assert_uint_eq(store_write_now(s, ops, n), n);
-        ck_assert(!s->log_lent && s->log.staying && access("log/log.db-synced", F_OK) == 0);
+        ck_assert(!s->log_lent && s->log.staying && access("log/version-2/log.sqlite-synced", F_OK) == 0);
         for (int forget = 0; forget < 3; forget++) {
             store_figures(s, &commits, &sizes, forget == 1);
             ck_assert(commits.count == (forget < 2) && sizes.sum == (forget < 2 ? (int64_t)n : 0));
         }
         ck_assert(store_is_ready(s, ops, 0));
         ck_assert_uint_eq(store_write_now(s, &(struct disk_op){DISK_APPEND, 10, 1, .record = buf_new("", 0)}, 1), 0);
-        ck_assert(strstr(events(s), "failed") && access("log/log.db-synced", F_OK) != 0);
+        ck_assert(strstr(events(s), "failed") && access("log/version-2/log.sqlite-synced", F_OK) != 0);
     } else {
         store_submit(s, ops, n);
         ck_assert(!store_is_ready(s, ops, 1));
@@ -179,9 +179,10 @@ TEST_LOOP(an_idle_log_completes_its_work_and_then_rests, 0, 2)
         submit(s, (struct disk_op){.type = DISK_APPEND, .zxid = zxid});
         lock_when_idle(s, zxid, false);
         ck_assert(s->log.hinted == zxid - 1 && s->log.synced.frames == s->log.wal_pages && !s->log.staying);
-        ck_assert_int_ge(size_of("log/log.db-wal"), tuning.prefill);
+        ck_assert_int_ge(size_of("log/version-2/log.sqlite-wal"), tuning.prefill);
         ck_assert_int_eq(s->log.checkpoint, CHECKPOINT_NONE);
-        sqlite3 *file = db_open("file:log/log.db?immutable=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, &why);
+        sqlite3 *file =
+            db_open("file:log/version-2/log.sqlite?immutable=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, &why);
         int64_t last;
         ck_works(db_number(file, "SELECT max(zxid) FROM log", 0, &last, "", &why));
         ck_assert_int_eq(last, _i ? zxid : 8);
@@ -236,7 +237,8 @@ TEST_LOOP(a_log_that_a_reader_holds_up_is_rebuilt, 0, 2)
     fill();
     struct store *s = started(&tuning);
     if (_i == 1)
-        fault_set(&(struct fault_plan){.room = -1, .no_sync = true, .only = "log.db.tmp", .fail_at[FAULT_SYNC] = 1});
+        fault_set(
+            &(struct fault_plan){.room = -1, .no_sync = true, .only = "log.sqlite.tmp", .fail_at[FAULT_SYNC] = 1});
     submit(s, (struct disk_op){.type = DISK_APPEND, .zxid = 9});
     lock_when_idle(s, 9, false);
     pthread_mutex_unlock(&s->mutex);
@@ -280,7 +282,8 @@ TEST(a_relaxed_log_syncs_around_a_checkpoint)
         ck_assert_str_eq(steps_from("sync"), "");
         if (!closes) ck_works(log_checkpoint(&s->log, &why));
         if (closes) store_close(s);
-        ck_assert_ptr_nonnull(strstr(steps_from("sync log/log.db-wal") + 1, "sync log/log.db"));
+        ck_assert_ptr_nonnull(
+            strstr(steps_from("sync log/version-2/log.sqlite-wal") + 1, "sync log/version-2/log.sqlite"));
         if (!closes) store_close(s);
     }
 }

@@ -3,28 +3,29 @@
 
 CASE("quarantine", setup, teardown)
 
-static const struct {
-    const char *files, *steps;
-} moves[] = {
-    {"4 to data/damaged-2: data/damaged-1/earlier data/damaged-2/log.db data/damaged-2/log.db-wal "
-     "data/damaged-2/snapshot.6.db data/damaged-2/version-2/log.1 data/damaged-2/version-2/snapshot.1 data/myid",
-     "rename to data/damaged-2/snapshot.6.db, rename to data/damaged-2/log.db, rename to data/damaged-2/log.db-wal, "
-     "rename to data/damaged-2/version-2, sync data/damaged-2/., sync data/."},
-    {"5 to data/damaged-2: data/damaged-1/earlier data/damaged-2/snapshot.6.db data/damaged-2/version-2/snapshot.1 "
-     "data/myid log/damaged-1/log.db log/damaged-1/log.db-wal log/damaged-1/version-2/log.1",
-     "rename to data/damaged-2/snapshot.6.db, rename to log/damaged-1/log.db, rename to log/damaged-1/log.db-wal, "
-     "rename to data/damaged-2/version-2, rename to log/damaged-1/version-2, sync data/damaged-2/., "
-     "sync log/damaged-1/., sync log/., sync data/."},
+static const char *const moved[] = {
+    "data/damaged-1/earlier data/damaged-2/version-2/log.1 data/damaged-2/version-2/log.sqlite "
+    "data/damaged-2/version-2/log.sqlite-wal data/damaged-2/version-2/snapshot.1 "
+    "data/damaged-2/version-2/snapshot.6.db data/myid data/version-2/snapshot.png",
+    "data/damaged-1/earlier data/damaged-2/version-2/snapshot.1 data/damaged-2/version-2/snapshot.6.db data/myid "
+    "data/version-2/snapshot.png log/damaged-1/version-2/log.1 log/damaged-1/version-2/log.sqlite "
+    "log/damaged-1/version-2/log.sqlite-wal",
 };
 
 TEST_LOOP(quarantine_moves_all_data_and_nothing_else, 0, 2)
 {
     use_folders(_i);
     fill_with_other_files();
+    put_file(data_2, "snapshot.png", SLICE_OF("mine"));
     record_steps();
     ck_works(quarantine());
-    ck_assert_str_eq(files(), moves[_i].files);
-    ck_assert_str_eq(steps_from("rename"), moves[_i].steps);
+    ck_assert_str_eq(take_said(), "10 to data/damaged-2:");
+    ck_assert_str_eq(files(), moved[_i]);
+
+    /* A new name is durable before the old one is gone. The snapshots move first, and the write-ahead log last. */
+    const char *log =
+        strstr(steps_from("snapshot.6.db, sync data/damaged-2/version-2/., sync data/version-2/."), "log.sqlite,");
+    ck_assert(log && strstr(log, "log.sqlite-wal,"));
 }
 
 TEST(quarantine_of_nothing_leaves_no_folder)

@@ -29,7 +29,7 @@ static const struct {
     {"", NULL, NULL, "base 0 oldest 0 last 8 committed 7 epochs 3/2; 1; snapshot 4; snapshot 4 5; snapshot 6 7 8?"},
     {"", NULL, "snapshot.4.db",
      "base 0 oldest 0 last 8 committed 7 epochs 3/2; 1; snapshot 2 3 4; snapshot 2 3 4 5; snapshot 6 7 8?"},
-    {"", "log/log.db", NULL,
+    {"", "log/version-2/log.sqlite", NULL,
      "base 2 oldest 2 last 6 committed 2 epochs -1/-1; purged; snapshot 4; snapshot 4; snapshot 6"},
     {"REPLACE INTO meta VALUES('base', 3)", NULL, NULL,
      "base 3 oldest 4 last 8 committed 7 epochs 3/2; purged; snapshot 4; snapshot 4 5; snapshot 6 7 8?"},
@@ -54,9 +54,9 @@ static const struct {
 TEST_LOOP(each_state_in_the_files_can_be_read, 0, sizeof readings / sizeof *readings)
 {
     fill();
-    sql("log/log.db", readings[_i].change);
+    sql("log/version-2/log.sqlite", readings[_i].change);
     if (readings[_i].deleted) unlink(readings[_i].deleted);
-    if (readings[_i].damaged) put_file(data, readings[_i].damaged, SLICE_OF("This file is not a database at all."));
+    if (readings[_i].damaged) put_file(data_2, readings[_i].damaged, SLICE_OF("This file is not a database at all."));
     char *before = xstrdup(files());
     struct store_reader *r = reader_open(data, logs, &why);
     ck_assert_str_eq(read_states(r, (int64_t[]){1, 4, 5, 8, 0}), readings[_i].expected);
@@ -68,7 +68,7 @@ TEST_LOOP(each_state_in_the_files_can_be_read, 0, sizeof readings / sizeof *read
 TEST(records_up_to_the_base_are_not_read)
 {
     fill();
-    sql("log/log.db", "REPLACE INTO meta VALUES('base', 4)");
+    sql("log/version-2/log.sqlite", "REPLACE INTO meta VALUES('base', 4)");
     ck_assert_int_eq(rename("log", "l?#%41"), 0); /* these characters have a meaning in a URI */
     struct store_reader *r = reader_open(data, "l?#%41", &why);
     ck_works(reader_records(r, 0, 7, see_txn, NULL, &why));
@@ -78,9 +78,9 @@ TEST(records_up_to_the_base_are_not_read)
 
 TEST(a_server_that_never_ran_has_an_empty_extent)
 {
-    put_file(logs, "log.db", SLICE_OF(""));
+    put_file(logs_2, "log.sqlite", SLICE_OF(""));
     ck_fails(!reader_open(data, logs, &why), "dataDir");
-    ck_fails(!reader_open("log/log.db", logs, &why), "dataDir");
+    ck_fails(!reader_open("log/version-2/log.sqlite", logs, &why), "dataDir");
     struct store_reader *r = reader_open(logs, logs, &why);
     ck_assert_str_eq(read_states(r, (int64_t[]){1, 0}), "base 0 oldest 0 last 0 committed 0 epochs -1/-1;");
     ck_works(reader_refresh(r, &why));
@@ -99,7 +99,7 @@ static const struct {
 TEST_LOOP(an_unknown_log_is_not_read, 0, sizeof unreadable / sizeof *unreadable)
 {
     fill();
-    sql("log/log.db", unreadable[_i].change);
+    sql("log/version-2/log.sqlite", unreadable[_i].change);
     ck_fails(!reader_open(data, logs, &why), unreadable[_i].word);
     ck_fails(!store_open(&config, &why), unreadable[_i].word);
 }
@@ -151,21 +151,22 @@ TEST(the_log_of_a_failed_server_is_read_without_new_files)
     append_now(s, 9);
     s->log.sound = false;
     store_close(s);
-    unlink("log/log.db-shm");
+    unlink("log/version-2/log.sqlite-shm");
     bytes_clear(&said);
     struct store_reader *r = reader_open(data, logs, &why);
     ck_assert_int_eq(reader_extent(r)->last, 9);
-    ck_assert_str_eq(files(), "data/snapshot.2.db data/snapshot.4.db data/snapshot.6.db log/log.db log/log.db-wal");
+    ck_assert_str_eq(files(), "data/version-2/snapshot.2.db data/version-2/snapshot.4.db data/version-2/snapshot.6.db "
+                              "log/version-2/log.sqlite log/version-2/log.sqlite-wal");
     reader_close(r);
 }
 
 /* stat() fails for a link to itself, as it does on a failing disk. */
 TEST_LOOP(a_log_that_cannot_be_examined_is_an_error, 0, 2)
 {
-    const char *path = _i ? "log/log.db-wal" : "log/log.db";
+    const char *path = _i ? "log/version-2/log.sqlite-wal" : "log/version-2/log.sqlite";
     fill();
     unlink(path);
-    ck_assert_int_eq(symlink(path + strlen("log/"), path), 0);
+    ck_assert_int_eq(symlink(path + strlen("log/version-2/"), path), 0);
     ck_fails(!reader_open(data, logs, &why), "cannot be examined");
 }
 

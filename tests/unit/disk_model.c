@@ -252,6 +252,12 @@ static void read_file(const char *folder, struct model_file *f)
 
 void journal_observe(void *arg, const struct fault_step *step)
 {
+    /* The model is one folder. For a store, that is version-2, so a sync of its parent has no effect. */
+    char *inner = xasprintf("%s/version-2", step->path);
+    bool is_of_parent = step->op == FAULT_SYNC_DIR && access(inner, F_OK) == 0;
+    free(inner);
+    if (is_of_parent) return;
+
     const char *slash = strrchr(step->path, '/'), *to = step->to ? strrchr(step->to, '/') : NULL;
     struct journal_step kept = {
         .what = (int)step->op, .failed = step->failed, .forgone = step->forgone, .len = step->len, .at = step->at};

@@ -23,6 +23,7 @@
 
 __attribute__((unused)) static char folder[64], *why;
 __attribute__((unused)) static const char *data, *logs; /* dataDir and dataLogDir */
+__attribute__((unused)) static const char *data_2, *logs_2; /* their folders version-2 */
 __attribute__((unused)) static struct store_config config;
 __attribute__((unused)) static struct bytes said, steps;
 __attribute__((unused)) static int descriptors, counted[FAULT_OPS];
@@ -65,7 +66,8 @@ static inline void delete_one(const char *path, bool is_empty_folder)
 static inline void list_one(const char *path, bool is_empty_folder)
 {
     struct stat st;
-    bool is_file = stat(path, &st) == 0 && S_ISREG(st.st_mode);
+    bool is_file = lstat(path, &st) == 0 && S_ISREG(st.st_mode);
+    if (is_file && st.st_size == 0 && strstr(path, "-wal")) return;
     if ((is_file || is_empty_folder) && !strstr(path, "/lock")) bytes_printf(&said, " %s", path + 2);
 }
 
@@ -78,7 +80,7 @@ static inline const char *take_said(void)
     return text;
 }
 
-/* Returns all files except the locks, and all empty folders. */
+/* Returns all files except locks, links and empty write-ahead logs, and all empty folders. */
 static inline const char *files(void)
 {
     walk(".", list_one);
@@ -157,6 +159,8 @@ static inline void use_folders(bool two)
     walk(".", delete_one);
     data = "data";
     logs = two ? "log" : "data";
+    data_2 = "data/version-2";
+    logs_2 = two ? "log/version-2" : data_2;
     config = (struct store_config){.data_dir = data, .data_log_dir = logs};
 }
 
@@ -286,7 +290,7 @@ static inline void fill(void)
     submit(s, (struct disk_op){.type = DISK_EPOCHS, .accepted_epoch = 3, .current_epoch = 2});
     for (int64_t zxid = 1; zxid <= 8; zxid++) submit(s, (struct disk_op){.type = DISK_APPEND, .zxid = zxid});
     store_close(s);
-    for (int64_t zxid = 2; zxid <= 6; zxid += 2) ck_works(write_snapshot(data, zxid));
+    for (int64_t zxid = 2; zxid <= 6; zxid += 2) ck_works(write_snapshot(data_2, zxid));
     bytes_clear(&said);
 }
 
@@ -313,7 +317,7 @@ static inline void append_now(struct store *s, int64_t zxid)
 {
     struct slice txn = txn_at(zxid);
     struct disk_op op = {.type = DISK_APPEND, .zxid = zxid, .record = buf_new(txn.p, (size_t)txn.len)};
-    ck_works(log_write(&s->log, data, &op, 1, &why));
+    ck_works(log_write(&s->log, data_2, &op, 1, &why));
     buf_unref(op.record);
 }
 
@@ -345,15 +349,13 @@ static inline int quarantine(void)
 static inline void fill_with_other_files(void)
 {
     fill();
-    char *below = xasprintf("%s/version-2", logs);
     put_file("data/version-2", "snapshot.1", SLICE_OF(""));
-    put_file(below, "log.1", SLICE_OF(""));
-    put_file(logs, "log.db-wal", SLICE_OF(""));
+    put_file(logs_2, "log.1", SLICE_OF(""));
+    put_file(logs_2, "log.sqlite-wal", SLICE_OF("x"));
     put_file("data/damaged-1", "earlier", SLICE_OF(""));
     put_file(data, "myid", SLICE_OF("1"));
-    unlink("data/snapshot.2.db");
-    unlink("data/snapshot.4.db");
-    free(below);
+    unlink("data/version-2/snapshot.2.db");
+    unlink("data/version-2/snapshot.4.db");
 }
 
 /* Installs the transaction 5 in epoch 9, after the snapshot at 4 in this folder unless it is NULL. */

@@ -109,6 +109,7 @@ static int describe(const struct inode *inode, struct stat *st)
 {
     if (!inode) return result_of(ENOENT);
     *st = (struct stat){.st_ino = inode_number(inode),
+                        .st_uid = geteuid(),
                         .st_mode = inode_is_folder(inode) ? S_IFDIR : S_IFREG,
                         .st_size = (off_t)inode_size(inode)};
     if (inode_target(inode)) st->st_mode = S_IFLNK;
