@@ -253,7 +253,7 @@ void layout_close(const char *log_dir)
     struct stat st;
     char *db = xasprintf("%s/" VERSION_2 "/" LOG_FILE, log_dir), *wal = xasprintf("%s-wal", db);
     bool is_owner = stat(db, &st) == 0 && st.st_uid == geteuid();
-    int fd = is_owner ? open(wal, O_WRONLY | O_CREAT | O_CLOEXEC, st.st_mode & 0666) : -1;
+    int fd = is_owner ? open(wal, O_WRONLY | O_CREAT | O_CLOEXEC, (st.st_mode & 0666) | S_IRUSR | S_IWUSR) : -1;
     if (fd >= 0) close(fd);
     free(db);
     free(wal);

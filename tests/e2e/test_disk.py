@@ -71,7 +71,7 @@ class DiskCase(harness.Case):
         return done.returncode, done.stdout, done.stderr
 
     def snapshots(self, m):
-        return sorted((f for f in glob.glob(m.folder + "/snapshot.*.db")), key=lambda f: int(f.split(".")[-2], 16))
+        return sorted((f for f in glob.glob(m.folder + "/version-2/snapshot.*.db")), key=lambda f: int(f.split(".")[-2], 16))
 
     def fill(self, m, count, root=None):
         c = self.conn(m.address)
@@ -217,7 +217,7 @@ class DamagedFiles(DiskCase):
         db.commit()
         db.close()
         line = self.refused(m)
-        self.assertRegex(line, r"log\.db\b.*\b0x%x\b.*docs/storage\.md" % zxid)
+        self.assertRegex(line, r"log\.sqlite\b.*\b0x%x\b.*docs/storage\.md" % zxid)
         for command in self.documented_commands():
             status, out, err = self.zkserver(*[m.cfg if word == "zoo.cfg" else word for word in command])
             self.assertEqual(status, 0, out + err)
