@@ -139,7 +139,7 @@ check_raw_calls() {
 check_user_files() {
     banned_except "$1" 'fopen\(.*, "[wa]|freopen\(|[^_a-z]creat\(|O_TRUNC|json_dump_file\(|[^_a-z]rename(at)?\(|file_replace\(' \
         'output_file|wallclock_steps|attached|cluster|running|topology|member_files|release|security|ops_name|sandbox_linux|test_report|phases|apache|saves|usage'
-    banned_except "$1" 'remove_tree(_leaving)?\(' 'running|release|cluster_handle|supervisor|original_data|ops_usage'
+    banned_except "$1" 'remove_tree(_leaving)?\(' 'running|release|cluster_handle|supervisor|original_data'
 }
 
 # banned_except FOLDER CALLS NAMES: prints the calls in the launcher's files, except in those with these names

@@ -3,6 +3,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
@@ -27,10 +28,12 @@ static bool begin(struct op *o, const json_t *request)
     /* A folder elsewhere may belong to a real installation. */
     targets_each(v, o) {
         if (member_has_data_inside(v->member)) continue;
-        char *why =
-            xasprintf("the data of zoo%d is in %s, but this command deletes data only inside the cluster's "
-                      "folder; instead, stop the server, move its data away yourself, and start the server again",
-                      v->member->id, v->member->data_dir);
+        const struct member *m = v->member;
+        const char *outside = data_folder_is_inside(".", m->data_dir) ? m->log_dir : m->data_dir;
+        char *why = xasprintf(
+            "zoo%d has data in %s, but this command deletes data only inside the cluster's folder, and follows no link "
+            "out of it; instead, stop the server, move its data away yourself, and start the server again",
+            m->id, outside);
         return op_refuse(o, EXIT_REFUSED, why);
     }
 

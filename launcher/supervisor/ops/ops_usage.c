@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "control/usage_record.h"
 #include "launcher/cluster/control_message.h"
+#include "launcher/cluster/setup/own_files.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/terminal/fields.h"
@@ -18,7 +19,7 @@ static bool can_count(const struct server *v)
 
 void usage_clear(void)
 {
-    remove_tree(USAGE_FOLDER);
+    own_files_delete(".", USAGE_FOLDER, NULL);
 }
 
 /* The control message that makes a server count requests. */
