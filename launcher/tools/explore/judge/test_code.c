@@ -118,8 +118,7 @@ enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, c
         return origin >= ORIGIN_TEST ? GAP_TEST_CODE : GAP_NONE;
 
     if (e->log.restart && !e->has_service && is_due_to_repetition(e, usual, j, crash)) return GAP_TEST_KILLED;
-    bool has_wrong_data = j->differences.n > 0 && e->exit != 0; /* before the teardown that has failed */
-    if (crash == ORIGIN_APPLICATION || has_wrong_data) return GAP_NONE;
+    if (crash == ORIGIN_APPLICATION) return GAP_NONE;
 
     if (m->kind == MISTAKE_OWN_WRITE && needs_no_faults(usual, crash)) return GAP_TEST_CODE;
     if (is_mistake_of_test(m, usual)) return GAP_TEST_CODE;
