@@ -10,12 +10,14 @@
 #include "base/text/typed.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/cli/fault_verdict.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/members/sessions.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/history/events/sentence.h"
 #include "launcher/history/events/timeline.h"
 #include "launcher/history/why/return.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -340,13 +342,19 @@ static void print_fault(const struct event_line *event)
     bytes_free(&line);
 }
 
+static void warn_of_miss(const struct event_line *event)
+{
+    struct bytes sentence = {0};
+    trace_sentence(&sentence, event, false, DETAIL_ALL);
+    fprintf(stderr, "pseudo-cluster: warning: %s\n", bytes_text(&sentence));
+    bytes_free(&sentence);
+}
+
 static void hear(void *arg, const json_t *line)
 {
     struct show *show = arg;
     const struct event_line event = event_line_of(line);
-    if (event.kind == TRACE_MISSED && strcmp(FIELD(&event, TRACE_MISSED, verb), show->verb) == 0)
-        fprintf(stderr, "pseudo-cluster: warning: `%s` had no effect, because %s\n", show->verb,
-                FIELD(&event, TRACE_MISSED, reason));
+    if (event.kind == TRACE_MISSED && strcmp(FIELD(&event, TRACE_MISSED, verb), show->verb) == 0) warn_of_miss(&event);
     if (show->g->json) {
         talk_json(line);
         return;
@@ -378,11 +386,14 @@ int fault_request(const struct command *self, const struct globals *g, json_t *r
         cluster_handle_close(&ensemble);
         return talk_fail(EXIT_FAILED, why);
     }
+    bool is_judged = FIELD(request, heal_request, armed), allows_missed = FIELD(request, heal_request, allow_missed);
     struct show show = {.g = g, .verb = self->name};
     struct event_listener listener = {hear, g->json ? NULL : quiet_time, &show};
     command_interruptible(self, g, ensemble.cluster.call);
     json_t *end = cluster_handle_request(&ensemble, request, &listener);
     interrupt_release();
+    if (is_judged && FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE)
+        fault_verdict_add(end, g, allows_missed);
     if (g->json && end) talk_json(end);
     if (!g->json && end) print_outcome(&show, end, &ensemble.cluster);
     if (show.timeline) timeline_free(show.timeline);

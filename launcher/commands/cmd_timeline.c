@@ -9,6 +9,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
+#include "launcher/history/incidents/incident_brief.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/page/report.h"
 #include "launcher/system/output_file.h"
@@ -20,18 +21,27 @@
 struct wish {
     long last, incident;
     const char *html;
+    bool brief;
     int64_t since_us;   /* Unix time; 0: not given */
     int64_t samples_us; /* the same for the samples of `traffic` */
 };
 
 static struct wish given;
 
-/* Parses the value of --since: a duration, a date, or a time of day, which means the last such time in the past. */
+/* Parses the value of --since: a duration, @ and a Unix time, a date, or a time of day, which means the last such time
+ * in the past. */
 static bool parse_since(const char *text, int64_t *since_us)
 {
     enum { DAY_S = 86400 };
     int64_t ago_us;
     time_t now = time(NULL);
+    if (*text == '@') {
+        char *end;
+        double seconds = strtod(text + 1, &end);
+        bool is_valid = !*end && seconds > 0 && seconds <= UINT32_MAX;
+        if (is_valid) *since_us = (int64_t)(seconds * US_PER_S);
+        return is_valid;
+    }
     if (parse_duration(text, US_PER_S, &ago_us)) {
         *since_us = (int64_t)now * 1000000 - ago_us;
         return true;
@@ -72,8 +82,11 @@ static const struct option_row option_rows[] = {
     OPT_NUMBER("last", "N", &given.last, 1, 1000000, "print the details of the last N incidents"),
     OPT_NUMBER("incident", "N", &given.incident, 1, 1000000, "the same as INCIDENT"),
     {"since", NULL, PARAM_TIME, "TIME",
-     "print the incidents since this time: 10m (ago), 14:30 or '2026-01-31 14:30:05'", .bare_is_seconds = true,
-     .take = take_since, .to = &given.since_us},
+     "print the incidents since this time: 10m (ago), 14:30, '2026-01-31 14:30:05' or @UNIX_TIME",
+     .bare_is_seconds = true, .take = take_since, .to = &given.since_us},
+    OPT_FLAG(
+        "brief", &given.brief,
+        "print one line for each incident, triggered fault and expired session, and then the state of the servers"),
     OPT_FILE("html", "FILE", &given.html,
              "write a web page that replays each incident; if FILE is -, write it to standard output"),
     OPT_FILE("report", "FILE", &given.html, NULL), /* another name of --html */
@@ -91,6 +104,8 @@ static bool check_options(const struct command *self, const struct globals *g)
     const char *wrong = NULL;
     if ((w->last != 0) + (w->incident != 0) + (w->since_us != 0) + (w->samples_us != 0) > 1)
         wrong = "--last, --incident, --since and --samples cannot be combined";
+    else if (w->brief && (w->last || w->incident || w->html || g->json))
+        wrong = "--brief can be combined only with --since";
     else if (w->samples_us && !g->json)
         wrong = "--samples needs --json";
     else if (w->html && g->json)
@@ -200,6 +215,19 @@ static int show_incidents(const struct wish *w, const struct globals *g, const s
     return exit;
 }
 
+static void print_brief(const struct events_log *log, const struct cluster *cluster, int64_t since_us)
+{
+    struct bytes b = {0};
+    struct incidents in;
+    json_t *status = control_status(cluster);
+    const struct cluster_status now = cluster_status_of(status);
+    incidents_find(&in, log);
+    incidents_put_brief(&b, &in, log, since_us, &now);
+    talk_print(&b);
+    incidents_free(&in);
+    json_decref(status);
+}
+
 /* Prints the samples since this Unix time as events, one object per line. */
 static void print_samples(const struct events_log *log, int64_t since_us)
 {
@@ -241,6 +269,8 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     if (given.html || given.samples_us) exit = read_samples(&log, &ensemble.cluster);
     if (!exit && given.samples_us)
         print_samples(&log, given.samples_us);
+    else if (given.brief)
+        print_brief(&log, &ensemble.cluster, given.since_us);
     else if (!exit)
         exit = show_incidents(&given, g, &log, &ensemble.cluster);
     events_log_free(&log);

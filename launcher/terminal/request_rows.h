@@ -10,7 +10,7 @@
 /* clang-format off */
 
 /* Each request can have these fields. ticket: chosen by the web page, which receives it with the answer. */
-REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(TEXT, ticket))
+REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(FLAG, no_wait) KEY(TEXT, ticket))
 
 /* --- verbs --- */
 
@@ -40,7 +40,8 @@ REQUEST(kerberos_request, "kerberos", KEY(TEXT, mode) KEY(NUMBER, shift_ms) KEY(
 REQUEST(expire_request, "expire", KEY(HEX, session) KEY(TEXT, owner) KEY(FLAG, all))
 REQUEST(stepdown_request, "stepdown", KEY(TEXT, to))
 REQUEST(heal_request, "heal",
-        KEY(TEXT, target) KEY(FLAG, all) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes))
+        KEY(TEXT, target) KEY(FLAG, all) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes)
+        KEY(FLAG, armed) KEY(FLAG, allow_missed))
 
 /* --- other commands --- */
 

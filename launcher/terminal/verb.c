@@ -51,8 +51,12 @@ static void fill_rows(const struct verb *v, struct option_row *r, const char *ti
                                               .bare_is_seconds = true,
                                               .key_is_ms = true,
                                               .help = "revert the fault after this time, such as 500ms, 5s or 2m"};
+    static const struct option_row no_wait = {
+        "no-wait", "no_wait", PARAM_FLAG,
+        .help = "return when the fault has begun, and do not wait for the reaction of the ensemble"};
     for (const struct option_row *p = params_of(v); p->name; p++) *r++ = *p;
     if (v->reverts_by) *r++ = reverts;
+    if (v->blocks) *r++ = no_wait;
     *r++ = (struct option_row){
         "timeout",         "timeout_ms",        PARAM_TIME, .value = "TIME", .bare_is_seconds = true,
         .key_is_ms = true, .help = timeout_help};
@@ -61,7 +65,7 @@ static void fill_rows(const struct verb *v, struct option_row *r, const char *ti
 
 const struct option_row *verb_rows(const struct verb *v)
 {
-    size_t n = 3; /* --for, --timeout, and the end */
+    size_t n = 4; /* --for, --no-wait, --timeout, and the end */
     for (const struct option_row *p = params_of(v); p->name; p++) n++;
 
     struct option_row *rows = xcalloc(n, sizeof *rows);

@@ -81,6 +81,7 @@ struct verb {
     const struct option_row *params;   /* NULL if there are none */
     int timeout_s;                     /* default of --timeout; 0: 30 */
     const char *reverts_by;            /* the verb that reverts it after --for; NULL: it has no --for */
+    bool blocks;                       /* it waits for the reaction of the ensemble, so it has --no-wait */
     int not_in;                        /* the interfaces that do not offer it, enum interface */
     const struct page_button *buttons; /* NULL if there are none */
     const struct watch_key *keys;      /* the same */
@@ -111,7 +112,7 @@ const struct verb *verb_find(const char *name); /* returns NULL if there is none
 
 /* --- parsing --- */
 
-/* Returns all its options: `params`, --for and --timeout. The rows are never freed. */
+/* Returns all its options: `params`, --for, --no-wait and --timeout. The rows are never freed. */
 const struct option_row *verb_rows(const struct verb *v);
 
 /* Returns the rows of its operands. */

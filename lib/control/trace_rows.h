@@ -189,8 +189,8 @@ EVENT(TRACE_FAULT, "fault", 'd', SUPERVISOR,
 EVENT(TRACE_HIT, "hit", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, fault) KEY(TEXT, request),
       "a command such as `drop-reply` has affected a request or a watch event. `request` describes that request or "
       "event, for example `set /visits`")
-EVENT(TRACE_MISSED, "missed", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, reason),
-      "`expire` or `drop-clients` found no client")
+EVENT(TRACE_MISSED, "missed", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, reason) KEY(FLAG, undetected) KEY(FLAG, failed),
+      "a fault found no client, ended `undetected`, or `failed` after `--no-wait`")
 EVENT(TRACE_UNAVAILABLE, "unavailable", 'd', SUPERVISOR, KEY(TEXT, cause) KEY(TEXT, text) KEY(NUMBER, since),
       "an [outage](#availability) began. If the cause of the outage changes, the event is sent again, and `since` is "
       "the time at which the outage began")

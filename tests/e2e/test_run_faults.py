@@ -123,7 +123,7 @@ class Modes(Case):
             f.write(f"timeline\n({sys.executable} lock.py &) | read -r locked\nkill leader\nassert leader-changes = 0\n")
         status, tap, err = self.pc(None, "run", "--tap", "--faults", "faults.sh")
         self.assertEqual(status, 1, err)
-        self.assertRegex(tap, r"not ok 1 - faults.sh\n(  .*\n)*ok 2 - event log # SKIP .*events.db")
+        self.assertRegex(tap, r"not ok 1 - leader-changes = 0\n(  .*\n)*not ok 2 - faults.sh\n(  .*\n)*ok 3 - event log # SKIP .*events.db")
 
     def test_a_report_that_cannot_be_written(self):
         path = os.path.join(self.folder, "faults.sh")

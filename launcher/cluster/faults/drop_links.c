@@ -9,5 +9,6 @@ const struct fault fault_drop_links = {
              .examples = "drop-links follower           # it reconnects to the leader\n"
                          "drop-links leader             # an election follows\n",
              .buttons = PAGE_BUTTONS({"Network", "Reset connections", "$", WHEN_PEERS}),
+             .blocks = true,
              .left = LEFT_RUNNING},
 };

@@ -1,4 +1,6 @@
 /* Removes the faults. */
+#include <string.h>
+
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
@@ -6,6 +8,12 @@
 /* Tools that keep servers down on purpose build their requests without this field. */
 static const char *check(json_t *request)
 {
+    const char *target = FIELD(request, heal_request, target);
+    bool is_armed = FIELD(request, heal_request, armed), has_target = *target && strcmp(target, "all") != 0;
+    if (is_armed && (has_target || FIELD(request, heal_request, all)))
+        return "--armed cannot be combined with TARGET or --all";
+    if (!is_armed && FIELD(request, heal_request, allow_missed)) return "--allow-missed-faults needs --armed";
+
     FIELD_SET(request, heal_request, processes, true);
     return NULL;
 }
@@ -24,9 +32,14 @@ const struct fault fault_heal = {
          .examples = "heal         # all faults\n"
                      "heal --all   # all faults, and all stopped servers\n"
                      "heal 2       # only the faults of zoo2\n",
-         .params =
-             PARAMS({"all", "all", PARAM_FLAG,
-                     .help = "remove the faults, and then resume paused servers and start servers that are down"}),
+         .params = PARAMS(
+             {"all", "all", PARAM_FLAG,
+              .help = "remove the faults, and then resume paused servers and start servers that are down"},
+             {"armed", "armed", PARAM_FLAG, .preset = PARAM_ABSENT,
+              .help = "cancel only the faults that wait for a step or a request. Fail if a fault since the previous "
+                      "`heal --armed` was never triggered. Use this between tests that share an ensemble"},
+             {"allow-missed-faults", "allow_missed", PARAM_FLAG, .preset = PARAM_ABSENT,
+              .help = "with --armed, print a warning instead of failing"}),
          .check = check,
          .timeout_s = 60,
          .buttons = PAGE_BUTTONS({"Repair", "Heal", "$", WHEN_FAULTS},

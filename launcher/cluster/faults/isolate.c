@@ -74,6 +74,7 @@ const struct fault fault_isolate = {
                               AT_STEP_PARAM),
              .check = at_step_check,
              .timeout_s = 60,
+             .blocks = true,
              VERB_UNTIL_HEAL,
              .buttons = PAGE_BUTTONS({"Network", "Isolate", "$", WHEN_PEERS},
                                      {"Network", "Drop incoming traffic", "$ --one-way in", WHEN_PEERS},

@@ -134,6 +134,7 @@ const struct fault fault_kill = {
                                  {"", "Kill the leader", "leader", WHEN_ENSEMBLE}),
          .keys = WATCH_KEYS({'k', "leader", .help = "kill the leader", .brief = "kill leader"},
                             {'f', "follower", .help = "kill a follower"}),
+         .blocks = true,
          .left = LEFT_DOWN},
     .fields = "dies_at dies_powerless leaderless",
     .process_fields = "dies_at dies_powerless",

@@ -10,5 +10,6 @@ const struct fault fault_lose_data = {
              .timeout_s = 60,
              .buttons = PAGE_BUTTONS({"Disk and clock", "Replace disk", "$", 0}),
              .asks = "Delete all data of this server? It starts again with an empty disk.",
+             .blocks = true,
              .left = LEFT_DOWN},
 };

@@ -175,6 +175,7 @@ const struct fault fault_partition = {
              .examples = "partition 1 / 2,3             # cut zoo1 off from the others\n"
                          "partition leader / follower   # cut only one link\n",
              .timeout_s = 60,
+             .blocks = true,
              VERB_UNTIL_HEAL,
              .buttons = PAGE_BUTTONS({"", "Partition", "$ / $", WHEN_LINK | WHEN_JOINED})},
     .fields = "parted",

@@ -31,6 +31,7 @@ const struct fault fault_restart = {
                                  {"Process", "Restart at another address", "$ --new-address", WHEN_HOSTNAMES},
                                  {"", "Rolling restart", "all --rolling", WHEN_ENSEMBLE}),
          .keys = WATCH_KEYS({'r', "$", .help = "restart stopped servers", .brief = "restart", .when = WHEN_GONE}),
+         .blocks = true,
          .left = LEFT_RUNNING},
     .shows = SHOWS_ROLES,
     .at_random = RANDOM_FAULTS({"restart-all", "restarting", .hits = HITS_ALL}),

@@ -12,6 +12,7 @@ const struct fault fault_resume = {
              .examples = "resume                        # all that are paused\n",
              .buttons = PAGE_BUTTONS({"Process", "Resume", "$", WHEN_PAUSED}),
              .keys = WATCH_KEYS({'p', "$", .when = WHEN_PAUSED}),
+             .blocks = true,
              .left = LEFT_RUNNING},
     .shows = SHOWS_ROLES,
 };

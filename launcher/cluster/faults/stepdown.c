@@ -25,6 +25,7 @@ const struct fault fault_stepdown = {
                                  {"Process", "Make leader", "--to $", WHEN_FOLLOWER}),
          .keys = WATCH_KEYS({'s', "", .help = "force a leader stepdown"}),
          .gentle = true,
+         .blocks = true,
          .left = "the request was sent and cannot be undone; `timeline` shows its result",
          .undo = "status"},
     .at_random = RANDOM_FAULTS({"stepdown", "stepping down", .hits = HITS_LEADER, .deposes = true}),

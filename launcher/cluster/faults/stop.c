@@ -17,6 +17,7 @@ const struct fault fault_stop = {
              .examples = "stop follower                 # for example during an upgrade\n",
              .reverts_by = "restart",
              .buttons = PAGE_BUTTONS({"Process", "Stop", "$", WHEN_ALIVE}),
+             .blocks = true,
              .left = LEFT_DOWN},
     .shows = SHOWS_WRITES,
     .at_random = RANDOM_FAULTS({"stop", "stopped", .least_ms = 100, .most_ms = 2000}),

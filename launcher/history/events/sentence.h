@@ -24,6 +24,9 @@ bool trace_changes_members(const struct event_line *event);
  * Returns false and appends nothing if the event is not shown at this detail. */
 bool trace_sentence(struct bytes *b, const struct event_line *event, bool leading, enum detail detail);
 
+/* Appends the sentence of the event `missed` without its subject: "had no effect, because ...". */
+void put_missed(struct bytes *b, const json_t *event);
+
 /* Append the sentences of the events weak and session-full (weak_text.c). */
 void put_weak(struct bytes *b, const json_t *event);
 void put_session_full(struct bytes *b, const json_t *event);

@@ -1,10 +1,8 @@
 /* Reverts faults after the duration of --for. The supervisor then sends itself the request that a user would send
  * (`heal`, `restart` or `resume`) with a connection of its own, so that it is logged and recorded like any other
  * request. */
-#include <event2/buffer.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/ops.h"
@@ -46,20 +44,6 @@ static void forget(struct op *o, const char *client)
     }
 }
 
-/* Ignores the response, because the supervisor's log and the event log contain everything. */
-static void on_bytes(struct bufferevent *b, void *arg)
-{
-    (void)arg;
-    struct evbuffer *in = bufferevent_get_input(b);
-    evbuffer_drain(in, evbuffer_get_length(in));
-}
-
-static void on_end(struct bufferevent *b, short what, void *arg)
-{
-    (void)arg;
-    if (what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) bufferevent_free(b);
-}
-
 /* Returns true if the server still has the fault, which another command may have ended. The request for several servers
  * would be refused as a whole because of one of them. */
 static bool lasts(const struct ending *e, const struct server *v)
@@ -78,7 +62,6 @@ static void on_due(evutil_socket_t fd, short what, void *arg)
     struct ending *e = arg;
     struct supervisor *s = e->of;
     struct bytes targets = {0};
-    int ends[2];
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (e->target[i] && lasts(e, v)) bytes_printf(&targets, "%s%d", targets.len ? "," : "", v->member->id);
@@ -87,16 +70,11 @@ static void on_due(evutil_socket_t fd, short what, void *arg)
     /* A fault that belongs to no server has no targets. */
     char *who = bytes_text(&targets);
     bool is_needed = *who || !memchr(e->target, true, sizeof e->target);
-    if (is_needed && socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0) {
-        struct command_client *c = client_add(s, ends[0], false);
-        evutil_make_socket_nonblocking(ends[1]);
-        evutil_make_socket_closeonexec(ends[1]);
-        struct bufferevent *b = bufferevent_socket_new(s->base, ends[1], BEV_OPT_CLOSE_ON_FREE);
+    struct command_client *c = is_needed ? client_add_own(s) : NULL;
+    if (c) {
         json_t *request = OBJECT(heal_request, (cmd, e->fault->verb.reverts_by), (target, who),
                                  (only, e->fault->verb.name), (after_us, e->lasts_us));
         if (*e->client) FIELD_SET(request, heal_request, client, e->client);
-        bufferevent_setcb(b, on_bytes, NULL, on_end, NULL);
-        bufferevent_enable(b, EV_READ | EV_WRITE);
 
         /* The operation begins at once, because another command could otherwise change a target in between. It may
          * cancel endings, so this one leaves the list first. */

@@ -23,6 +23,7 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/ops/ops_inject.h"
+#include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
@@ -186,12 +187,23 @@ static void add_report(json_t *line, const struct op *o)
     FIELD_SET(line, result_line, notice_ms, (int64_t)m->tick_ms * m->sync_limit);
 }
 
+enum miss { MISS_NO_EFFECT, MISS_UNDETECTED, MISS_FAILED };
+
+static void record_miss(struct op *o, enum miss miss, const char *reason)
+{
+    o->supervisor->acting = o;
+    SEND_EVENT(o->supervisor, TRACE_MISSED, clock_us(), 0, (reason, reason), (undetected, miss == MISS_UNDETECTED),
+               (failed, miss == MISS_FAILED));
+    o->supervisor->acting = NULL;
+}
+
 /* Sends the last line and frees the operation. */
 static void op_end(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct command_client *c = o->client;
     bool reports = o->verb->flags & VERB_REPORT;
+    if (o->caller == CALLER_HAS_LEFT && o->error) record_miss(o, MISS_FAILED, o->error);
 
     /* Released versions fix the order of the keys: a notice precedes the report. */
     json_t *line = OBJECT(result_line, (end, o->name), (exit, o->exit_code), (error, o->error));
@@ -229,9 +241,39 @@ void op_nothing(struct op *o, char *note)
 
 void op_missed(struct op *o, const char *reason)
 {
-    o->supervisor->acting = o;
-    SEND_EVENT(o->supervisor, TRACE_MISSED, clock_us(), 0, (reason, reason));
-    o->supervisor->acting = NULL;
+    record_miss(o, MISS_NO_EFFECT, reason);
+}
+
+void op_undetected(struct op *o, const char *reason)
+{
+    record_miss(o, MISS_UNDETECTED, reason);
+}
+
+/* Returns true when the servers have applied the control messages, and the signalled processes have exited. */
+static bool has_begun(const struct op *o)
+{
+    targets_each(v, o) {
+        if (v->state == SERVER_KILLING || v->state == SERVER_STOPPING || v->state == SERVER_RESTARTING) return false;
+    }
+    return messages_answered(o->supervisor);
+}
+
+/* Answers a command with --no-wait. The operation gets another connection, because it may have further steps. */
+static void release_caller(struct op *o)
+{
+    struct command_client *caller = o->client, *own = client_add_own(o->supervisor);
+    if (!own) return;
+
+    json_t *line = OBJECT(result_line, (end, o->name), (exit, EXIT_DONE));
+    add_report(line, o);
+    FIELDS_SET(line, result_line, (outcome, "pending"), (note, "the operation continues in the background"));
+
+    o->caller = CALLER_HAS_LEFT;
+    o->client = own;
+    own->op = o;
+    caller->op = NULL;
+    client_send(caller, line);
+    client_leave(caller);
 }
 
 static void op_request_status(struct op *o)
@@ -343,6 +385,7 @@ void op_begin(struct command_client *c, const json_t *request)
 
     struct op *o = op_new(c, name, verb);
     o->line = xstrdup(FIELD(request, any_request, line));
+    if (o->fault && o->fault->verb.blocks && FIELD(request, any_request, no_wait)) o->caller = CALLER_WILL_LEAVE;
     if (!check_cluster(o) || !call_begin(o, request)) return;
 
     /* `done` must be called once even if no event follows. */
@@ -412,6 +455,8 @@ void ops_end_iteration(struct supervisor *s)
             if (!s->probe_is_closing) op_request_status(o);
         } else if (o->verb->done && o->verb->done(o)) {
             op_complete(o);
+        } else if (o->caller == CALLER_WILL_LEAVE && has_begun(o)) {
+            release_caller(o);
         }
     }
 }

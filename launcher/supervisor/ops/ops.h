@@ -15,6 +15,13 @@ enum op_phase {
     PHASE_ASKING_STATUS, /* the servers have been asked for the status in the last line */
 };
 
+/* The receiver of an operation's result. */
+enum op_caller {
+    CALLER_WAITS,
+    CALLER_WILL_LEAVE, /* --no-wait: it gets its answer when the fault has begun */
+    CALLER_HAS_LEFT,   /* the operation continues, and a failure goes to the event log */
+};
+
 /* The data that all operations share. Data of one command belong in its `state`. */
 struct op {
     struct list link;
@@ -26,6 +33,7 @@ struct op {
     const struct fault *fault; /* with this name, or NULL */
     char *line;                /* its command line without the program's name, or "" */
     enum op_phase phase;
+    enum op_caller caller;
     int64_t since_us;
     int64_t unavailable_before_us; /* supervisor.unavailable_us when it started */
     bool target[MEMBERS_MOST];     /* by index */
@@ -138,6 +146,8 @@ void op_headline(struct op *o, const char *format, ...) __attribute__((format(pr
 void op_headline_of_client(struct op *o, const char *text, json_t *sessions);
 /* Records that the fault has had no effect, and makes the command print a warning. reason: why it has had none. */
 void op_missed(struct op *o, const char *reason);
+/* Does the same for a fault that has ended before any server detected it. */
+void op_undetected(struct op *o, const char *reason);
 
 /* --- op_targets.c: a function that selects or checks targets returns false if it has refused the request --- */
 

@@ -122,6 +122,7 @@ bool op_at_once(struct op *o)
  * `if_disturbed`, the last line only has `undisturbed` if no command has acted on the ensemble. */
 static bool begin_flush(struct op *o, const json_t *request)
 {
+    FIELD_SET(o->fields, result_line, judged_us, o->supervisor->judged_us);
     if (FIELD(request, flush_request, if_disturbed) && !o->supervisor->is_disturbed) {
         FIELD_SET(o->fields, result_line, undisturbed, true);
         return true;

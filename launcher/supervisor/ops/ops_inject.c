@@ -38,7 +38,9 @@ void op_injected(struct op *o, const char *who, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     struct bytes line = {0};
+    const struct server *leader = leader_now(s);
     injected_affect(&s->faults, &s->links);
+    if (o->fault->cuts && leader && server_reach(leader) < voters_needed(s)) injecting(o)->epoch = leader->view.epoch;
     if (!o->messages.first) o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n && o->fault->act; i++)
         if (o->target[i]) server_message_fault(&s->servers[i], o->fault, request);

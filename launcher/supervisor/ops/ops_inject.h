@@ -8,6 +8,7 @@ struct injecting {
     int ways;                   /* it cuts links, see fault.cuts; 0: it does not */
     bool lasts;                 /* the request leaves a fault behind */
     bool begun;                 /* all servers have cut their links */
+    int64_t epoch;              /* of the leader that the fault separates from its quorum, or 0 */
     bool repairs;               /* the request removes a fault that ends servers */
     bool revives[MEMBERS_MOST]; /* restart it if it exited because of its disk */
     bool returns;               /* `heal` has started or resumed its targets */

@@ -111,12 +111,28 @@ static bool cut_begins(struct op *o, int ways)
     return true;
 }
 
+/* If the leader that was cut off has its quorum again, the fault was too short for an election. */
+static void warn_if_undetected(struct op *o)
+{
+    const struct server *leader = leader_now(o->supervisor);
+    bool has_quorum = leader && server_reach(leader) >= voters_needed(o->supervisor);
+    if (!has_quorum || leader->view.epoch != injecting(o)->epoch) return;
+
+    char *limit = limit_text(o);
+    char *reason =
+        xasprintf("zoo%d is still the leader. Servers detect the fault %s. Let it last longer, or use a shorter --tick",
+                  leader->member->id, limit);
+    op_undetected(o, reason);
+    free(reason);
+    free(limit);
+}
+
 bool op_cut_done(struct op *o, int ways)
 {
-    if (!injecting(o)->begun && cut_begins(o, ways)) return true;
-    if (o->outcome) return true;
-    if (!op_writes_known(o)) return false;
-    o->outcome = "write";
+    bool has_outcome = injecting(o)->begun ? o->outcome != NULL : cut_begins(o, ways);
+    if (!has_outcome && !op_writes_known(o)) return false;
+    if (!has_outcome) o->outcome = "write";
+    warn_if_undetected(o);
     return true;
 }
 

@@ -130,6 +130,33 @@ struct command_client *client_add(struct supervisor *s, int fd, bool owner)
     return c;
 }
 
+/* Ignores the response, because the supervisor's log and the event log contain everything. */
+static void discard_response(struct bufferevent *b, void *arg)
+{
+    (void)arg;
+    struct evbuffer *in = bufferevent_get_input(b);
+    evbuffer_drain(in, evbuffer_get_length(in));
+}
+
+static void on_own_end(struct bufferevent *b, short what, void *arg)
+{
+    (void)arg;
+    if (what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) bufferevent_free(b);
+}
+
+struct command_client *client_add_own(struct supervisor *s)
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0) return NULL;
+
+    evutil_make_socket_nonblocking(ends[1]);
+    evutil_make_socket_closeonexec(ends[1]);
+    struct bufferevent *b = bufferevent_socket_new(s->base, ends[1], BEV_OPT_CLOSE_ON_FREE);
+    bufferevent_setcb(b, discard_response, NULL, on_own_end, NULL);
+    bufferevent_enable(b, EV_READ | EV_WRITE);
+    return client_add(s, ends[0], false);
+}
+
 void client_send(struct command_client *c, json_t *line)
 {
     struct evbuffer *out = bufferevent_get_output(c->wire);

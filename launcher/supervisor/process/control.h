@@ -25,6 +25,8 @@ struct command_client {
 
 /* Takes ownership of a connection. The result is freed when the connection ends. */
 struct command_client *client_add(struct supervisor *s, int fd, bool owner);
+/* Adds a connection for an operation that no command waits for. Returns NULL if there are no free descriptors. */
+struct command_client *client_add_own(struct supervisor *s);
 /* Sends a line and steals the reference. */
 void client_send(struct command_client *c, json_t *line);
 /* Ends the connection after its last line. */

@@ -107,7 +107,8 @@ struct supervisor {
     int64_t message_id;      /* id of the last control message */
     const struct op *acting; /* the operation being started, or NULL; its events contain its id */
     int64_t op_serial;
-    bool is_disturbed;     /* a command has caused an event since the boot */
+    bool is_disturbed;     /* a command has caused an event since the boot, or since `heal --armed` */
+    int64_t judged_us;     /* the time of the last `heal --armed`, or 0 */
     struct events *events; /* the event log; NULL before and after the loop */
     const char *end_why;   /* the reason for the exit */
     char *hosts;           /* the content of HOSTNAMES_FILE, or NULL */

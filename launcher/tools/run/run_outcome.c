@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/history/incidents/missed_faults.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/fields.h"
-#include "launcher/tools/run/waiting_faults.h"
 
 void run_outcome_add(struct run_outcome *o, enum check_kind kind, enum check_result result, const char *name,
                      char *reason)
@@ -72,33 +72,6 @@ void run_outcome_begin(struct run_outcome *o, const struct test_result *test, in
 
 /* --- faults --- */
 
-/* Returns the cause and the remedy for a fault that has not struck, which the caller frees. */
-static char *missed_reason(const struct waiting_fault *f, bool is_covered)
-{
-    static const char *const remedies[] = {
-        [WAITS_FOR_RECOVERY] =
-            "Change the test so that an election or a synchronisation reaches this step (docs/recovery.md)",
-        [WAITS_FOR_WRITE] = "Send a write from a client after the fault is set up",
-        [WAITS_FOR_REQUEST] = "Set up the fault earlier, or check that its options match the intended request or event",
-        [WAITS_FOR_DISK] = "Send a write from a client after the fault is set up"};
-    struct bytes b = {0};
-    bytes_printf(&b, "the fault %s, because ", is_covered ? "was not triggered each time" : "was never triggered");
-
-    if (f->waits_for == WAITS_FOR_REQUEST) {
-        bytes_printf(&b, "no matching request or event occurred%s",
-                     f->state == FAULT_CANCELLED ? " before it was cancelled" : "");
-    } else if (f->waits_for == WAITS_FOR_DISK) {
-        bytes_printf(&b, "no server wrote to the faulty disk");
-    } else {
-        bytes_printf(&b, "%s before ", f->state == FAULT_CANCELLED ? "it was cancelled" : "the test ended");
-        if (f->server) bytes_printf(&b, "zoo%" PRId64, f->server);
-        bytes_printf(&b, "%s reached the step `%s`", f->server ? "" : "a server", FIELD(f->request, TRACE_FAULT, at));
-    }
-
-    if (!is_covered) bytes_printf(&b, ". %s", remedies[f->waits_for]);
-    return bytes_text(&b);
-}
-
 /* Returns true if nothing was tested after the first fault, because the command had exited and no assertion follows. */
 static bool are_faults_late(const struct test_result *test, int64_t first_strike_us)
 {
@@ -107,36 +80,19 @@ static bool are_faults_late(const struct test_result *test, int64_t first_strike
     return field_number(last, "t", 0) < first_strike_us;
 }
 
-void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, bool allows_missed)
+void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us, bool allows_missed)
 {
-    struct waiting_faults faults;
-    waiting_faults_find(&faults, log);
-
-    for (const struct waiting_fault *f = faults.all; f && f < faults.all + faults.n; f++) {
-        if (f->state == FAULT_STRUCK) continue;
-        const char *command = FIELD(f->request, any_event, command);
-        const char *name = *command ? command : FIELD(f->request, TRACE_FAULT, text);
-        bool is_covered = waiting_fault_is_covered(&faults, f);
-
-        /* A broken disk is a state, which a test may want without a write. So its command gets at most one warning. */
-        bool is_disk = f->waits_for == WAITS_FOR_DISK;
-        if (is_disk && (is_covered || (f > faults.all && f[-1].request == f->request))) continue;
-        run_outcome_add(o, CHECK_FAULT, is_covered || is_disk || allows_missed ? CHECK_SKIPPED : CHECK_FAILED, name,
-                        missed_reason(f, is_covered));
-    }
-
-    for (const struct event_line *event = log->events; event && event < log->events + log->n_events; event++) {
-        if (event->kind != TRACE_MISSED) continue;
-        const char *command = FIELD(event, any_event, command);
-        run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, *command ? command : FIELD(event, any_event, verb),
-                        xasprintf("the fault had no effect, because %s. Wait until a client has connected",
-                                  FIELD(event, TRACE_MISSED, reason)));
+    struct missed_faults faults = missed_faults_find(log, since_us);
+    for (size_t i = 0; i < faults.n; i++) {
+        const struct missed_fault *f = &faults.all[i];
+        run_outcome_add(o, CHECK_FAULT, f->fails && !allows_missed ? CHECK_FAILED : CHECK_SKIPPED, f->name,
+                        xstrdup(f->reason));
     }
 
     if (are_faults_late(o->test, faults.first_strike_us))
         run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, "faults during the command",
                         xstrdup("the command exited before the first fault was injected, so no fault was tested"));
-    waiting_faults_free(&faults);
+    missed_faults_free(&faults);
 }
 
 /* --- results --- */

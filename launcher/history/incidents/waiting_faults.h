@@ -28,8 +28,8 @@ struct waiting_faults {
     int64_t first_strike_us; /* when the first fault of any kind has acted; 0: none has */
 };
 
-/* Fills *w from the log, which must outlive it. */
-void waiting_faults_find(struct waiting_faults *w, const struct events_log *log);
+/* Fills *w from the events after since_us. The log must outlive it. */
+void waiting_faults_find(struct waiting_faults *w, const struct events_log *log, int64_t since_us);
 void waiting_faults_free(struct waiting_faults *w);
 
 /* Returns true if the test has had this fault, although this instance has not struck. That is the case if it has struck

@@ -1,5 +1,5 @@
 /* Matches the requests for waiting faults with the events of their strikes. */
-#include "launcher/tools/run/waiting_faults.h"
+#include "launcher/history/incidents/waiting_faults.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -143,10 +143,11 @@ static bool take_event(struct waiting_faults *w, const struct event_line *event)
     }
 }
 
-void waiting_faults_find(struct waiting_faults *w, const struct events_log *log)
+void waiting_faults_find(struct waiting_faults *w, const struct events_log *log, int64_t since_us)
 {
     *w = (struct waiting_faults){0};
     for (size_t i = 0; i < log->n_events; i++) {
+        if (log->events[i].at_us <= since_us) continue;
         bool has_struck = take_event(w, &log->events[i]);
         if (has_struck && !w->first_strike_us) w->first_strike_us = log->events[i].at_us;
     }

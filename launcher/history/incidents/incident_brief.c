@@ -1,0 +1,88 @@
+/* Merges the incidents with the events that affect a single client. */
+#include "launcher/history/incidents/incident_brief.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text/utf8.h"
+#include "launcher/history/events/sentence.h"
+#include "launcher/history/incidents/incident_show.h"
+#include "launcher/history/incidents/incident_writes.h"
+#include "launcher/system/text.h"
+
+/* Thousands of sessions can expire together, and would hide the failure of the test. */
+enum { EXPIRIES_SHOWN = 20 };
+
+/* Appends the time with milliseconds, as the logs of clients have it. */
+static void put_time(struct bytes *b, int64_t wall_us)
+{
+    put_clock(b, wall_us);
+    b->len -= strlen("000");
+    bytes_u8(b, ' ');
+}
+
+static void put_write(void *b, const char *sentence)
+{
+    bytes_printf(b, "%*s", (int)strlen("00:00:00.000   "), "");
+    line_put(b, sentence, strlen(sentence));
+    bytes_u8(b, '\n');
+}
+
+static void put_incident(struct bytes *b, const struct incident *incident, const struct events_log *log)
+{
+    line_put(b, incident->what, strlen(incident->what));
+    if (incident_outage_us(incident) > 0) {
+        bytes_printf(b, "; no writes for ");
+        put_duration(b, incident_outage_us(incident));
+    } else if (incident->open_us) {
+        bytes_printf(b, "; no writes since then");
+    }
+    bytes_u8(b, '\n');
+
+    const struct incident_writes writes = incident_writes(incident, log);
+    incident_writes_say(&writes, put_write, b);
+}
+
+static void put_event(struct bytes *b, const struct event_line *event)
+{
+    struct bytes sentence = {0};
+    if (event->sid) bytes_printf(&sentence, "zoo%" PRId64 ": ", event->sid);
+    trace_sentence(&sentence, event, false, DETAIL_SESSIONS);
+    line_put(b, sentence.data, sentence.len);
+    bytes_u8(b, '\n');
+    bytes_free(&sentence);
+}
+
+static void put_servers(struct bytes *b, const struct cluster_status *now)
+{
+    servers_each(server, now)
+        bytes_printf(b, "%s %s %s", server == now->servers ? "now:" : ",", server->name,
+                     server->serving ? role_name(server->role) : server->state_text);
+    if (now->n > 0) bytes_u8(b, '\n');
+}
+
+void incidents_put_brief(struct bytes *b, const struct incidents *in, const struct events_log *log, int64_t since_us,
+                         const struct cluster_status *now)
+{
+    size_t next = 0, n_expiries = 0;
+    for (size_t at = 0; at < log->n_events; at++) {
+        for (; next < in->n && in->all[next].first <= at; next++) {
+            int64_t began_us = events_wall_us(in->all[next].run, in->all[next].at_us);
+            if (began_us < since_us) continue;
+            put_time(b, began_us);
+            put_incident(b, &in->all[next], log);
+        }
+
+        const struct event_line *event = &log->events[at];
+        int64_t wall_us = events_wall_us(events_run_of(log, event), event->at_us);
+        bool is_expiry = event->kind == TRACE_SESSION_EXPIRED;
+        bool is_listed = is_expiry || event->kind == TRACE_HIT || event->kind == TRACE_MISSED;
+        if (!is_listed || wall_us < since_us) continue;
+        if (is_expiry && ++n_expiries > EXPIRIES_SHOWN) continue;
+        put_time(b, wall_us);
+        put_event(b, event);
+    }
+
+    if (n_expiries > EXPIRIES_SHOWN) bytes_printf(b, "%zu sessions expired in total\n", n_expiries);
+    put_servers(b, now);
+}

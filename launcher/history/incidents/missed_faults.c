@@ -1,0 +1,93 @@
+/* Decides which faults fail a test, and explains each one. */
+#include "launcher/history/incidents/missed_faults.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "launcher/history/events/sentence.h"
+#include "launcher/history/incidents/waiting_faults.h"
+#include "launcher/terminal/fields.h"
+
+static void add(struct missed_faults *m, struct missed_fault fault)
+{
+    m->all = xrealloc(m->all, (m->n + 1) * sizeof *m->all);
+    m->all[m->n++] = fault;
+}
+
+/* Returns the cause and the remedy for a fault that has not struck, which the caller frees. */
+static char *missed_reason(const struct waiting_fault *f, bool is_covered)
+{
+    static const char *const remedies[] = {
+        [WAITS_FOR_RECOVERY] =
+            "Change the test so that an election or a synchronisation reaches this step (docs/recovery.md)",
+        [WAITS_FOR_WRITE] = "Send a write from a client after the fault is set up",
+        [WAITS_FOR_REQUEST] = "Set up the fault earlier, or check that its options match the intended request or event",
+        [WAITS_FOR_DISK] = "Send a write from a client after the fault is set up"};
+    struct bytes b = {0};
+    bytes_printf(&b, "the fault %s, because ", is_covered ? "was not triggered each time" : "was never triggered");
+
+    if (f->waits_for == WAITS_FOR_REQUEST) {
+        bytes_printf(&b, "no matching request or event occurred%s",
+                     f->state == FAULT_CANCELLED ? " before it was cancelled" : "");
+    } else if (f->waits_for == WAITS_FOR_DISK) {
+        bytes_printf(&b, "no server wrote to the faulty disk");
+    } else {
+        bytes_printf(&b, "%s before ", f->state == FAULT_CANCELLED ? "it was cancelled" : "the test ended");
+        if (f->server) bytes_printf(&b, "zoo%" PRId64, f->server);
+        bytes_printf(&b, "%s reached the step `%s`", f->server ? "" : "a server", FIELD(f->request, TRACE_FAULT, at));
+    }
+
+    if (!is_covered) bytes_printf(&b, ". %s", remedies[f->waits_for]);
+    return bytes_text(&b);
+}
+
+static void add_waiting(struct missed_faults *m, const struct waiting_faults *faults)
+{
+    for (size_t i = 0; i < faults->n; i++) {
+        const struct waiting_fault *f = &faults->all[i];
+        if (f->state == FAULT_STRUCK) continue;
+        bool is_covered = waiting_fault_is_covered(faults, f);
+
+        /* A broken disk is a state, which a test may want without a write. So its command gets at most one warning. */
+        bool is_disk = f->waits_for == WAITS_FOR_DISK;
+        bool is_further_target = i > 0 && f[-1].request == f->request;
+        if (is_disk && (is_covered || is_further_target)) continue;
+
+        const char *name = FIELD_OR(f->request, any_event, command, FIELD(f->request, TRACE_FAULT, text));
+        add(m, (struct missed_fault){name, missed_reason(f, is_covered), .fails = !is_covered && !is_disk});
+    }
+}
+
+/* Adds a fault that the supervisor has reported with the event `missed`. */
+static void add_reported(struct missed_faults *m, const struct event_line *event)
+{
+    bool has_failed = FIELD(event, TRACE_MISSED, failed);
+    struct bytes reason = {0};
+    bytes_printf(&reason, "the fault ");
+    put_missed(&reason, event->line);
+    if (!has_failed && !FIELD(event, TRACE_MISSED, undetected))
+        bytes_printf(&reason, ". Wait until a client has connected");
+
+    const char *name = FIELD_OR(event, any_event, command, FIELD(event, any_event, verb));
+    add(m, (struct missed_fault){name, bytes_text(&reason), .fails = has_failed});
+}
+
+struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us)
+{
+    struct waiting_faults waiting;
+    waiting_faults_find(&waiting, log, since_us);
+    struct missed_faults m = {.first_strike_us = waiting.first_strike_us};
+    add_waiting(&m, &waiting);
+    waiting_faults_free(&waiting);
+
+    for (size_t i = 0; i < log->n_events; i++)
+        if (log->events[i].kind == TRACE_MISSED && log->events[i].at_us > since_us) add_reported(&m, &log->events[i]);
+    return m;
+}
+
+void missed_faults_free(struct missed_faults *m)
+{
+    for (size_t i = 0; i < m->n; i++) free(m->all[i].reason);
+    free(m->all);
+}

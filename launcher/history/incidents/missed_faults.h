@@ -1,0 +1,24 @@
+/* The verdict about the faults of a test: those that have not had the effect for which the test has asked. Pure. */
+#ifndef LAUNCHER_MISSED_FAULTS_H
+#define LAUNCHER_MISSED_FAULTS_H
+
+#include "launcher/history/events/events.h"
+
+struct missed_fault {
+    const char *name; /* its command line; borrowed from the log */
+    char *reason;
+    bool fails; /* false: it is only worth a warning */
+};
+
+struct missed_faults {
+    struct missed_fault *all;
+    size_t n;
+    int64_t first_strike_us; /* when the first fault of any kind has acted; 0: none has */
+};
+
+/* Judges the faults that were requested after since_us, by the clock of events. The caller calls missed_faults_free().
+ */
+struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us);
+void missed_faults_free(struct missed_faults *m);
+
+#endif

@@ -1,0 +1,119 @@
+"""Tests the commands that give each test its own faults, verdict and report: --no-wait, `heal --armed` and `timeline --brief`."""
+
+import time
+
+import harness
+import launcher_case
+from ensemble import program, wait_for
+
+
+class Verdict(launcher_case.Case):
+    def test_an_armed_fault_fails_its_own_test_and_spares_the_next(self):
+        at = self.up(3)
+        self.ok(at, "slow", "1", "--delay", "1ms")
+        lasting = self.status(at)["faults"]
+        for fault in "drop-reply --no-wait", "kill leader --at propose", "pause next-leader --at elected":
+            self.ok(at, *fault.split())
+            self.assertIn(fault.split()[-1], self.done(at, "heal", "--armed", code=1)["error"])
+            self.assertEqual(self.status(at)["faults"], lasting)
+        self.write_and_read(at)
+        self.ok(at, "stepdown")
+        self.ok(at, "wait", "serving", "3")
+        self.ok(at, "heal", "--armed")
+
+    def test_a_strike_in_an_earlier_test_excuses_nothing(self):
+        at = self.up(1)
+        self.ok(at, "drop-reply", "--no-wait")
+        self.pc(at, "cli", "create", "/a")
+        self.assertEqual(self.pc(at, "heal", "--armed")[::2], (0, ""))
+        self.ok(at, "drop-reply", "--no-wait")
+        self.done(at, "heal", "--armed", code=1)
+
+    def test_run_judges_only_the_later_faults(self):
+        first = '"$0" drop-reply --no-wait && "$0" heal --armed --allow-missed-faults'
+        for later, code in ("slow-clients all --delay 1ms", 0), ("drop-request --no-wait", 1):
+            script = f'{first} && "$0" {later}'
+            status, _, err = self.pc(None, "run", "-q", "-n", "1", "--", "sh", "-c", script, program("pseudo-cluster"))
+            self.assertEqual((status, err.count("drop-reply")), (code, 1), err)
+
+
+class NoWait(launcher_case.Case):
+    def test_a_partition_that_ends_undetected(self):
+        at = self.cluster()
+        self.ok(at, "up", "3", "--tick", "60s")
+        self.assertEqual(self.done(at, "isolate", "leader", "--no-wait")["outcome"], "pending")
+        self.ok(at, "assert", "writes", "unavailable")
+        self.ok(at, "heal")
+        status, _, err = self.pc(at, "heal", "--armed")
+        self.assertEqual((status, err.count("warning: isolate")), (0, 1), err)
+        self.assertIn("warning: ", self.pc(at, "isolate", "leader", "--for", "1ms")[2])
+
+    @harness.slow
+    def test_a_detected_partition_gives_no_warning(self):
+        at = self.cluster()
+        self.ok(at, "up", "3", "--tick", "200ms")
+        self.assertNotIn("missed", self.done(at, "isolate", "leader")["facts"])
+
+    def test_an_outage_outlasts_its_command(self):
+        at = self.up(3)
+        self.ok(at, "kill", "leader", "--outage", "1h", "--no-wait")
+        self.ok(at, "assert", "running", "2")
+        self.ok(at, "assert", "writes", "unavailable")
+        self.assertNotEqual(self.status(at)["faults"], [])
+        self.ok(at, "heal")
+        self.ok(at, "heal", "--armed")
+
+    @harness.slow
+    def test_each_operation_is_completed_in_the_background(self):
+        at = self.up(3)
+        for command, restarted in ("lose-data 1", 1), ("restart all", 3), ("restart all --rolling", 3):
+            old = {server["pid"] for server in self.status(at)["servers"]}
+            self.ok(at, *command.split(), "--no-wait")
+
+            def has_new_processes(old=old, restarted=restarted):
+                return sum(server["serving"] and server["pid"] not in old for server in self.status(at)["servers"]) == restarted
+
+            wait_for(command, has_new_processes)
+            self.ok(at, "wait", "serving")
+        self.ok(at, "heal", "--armed")
+
+    @harness.slow
+    def test_the_fault_has_begun_when_the_command_returns(self):
+        at = self.up(3)
+        self.ok(at, "pause", "1")
+        for command, condition in ("resume 1", "running 3"), ("stop 1", "running 2"), ("partition 1 / 2 / 3", "writes unavailable"):
+            self.ok(at, *command.split(), "--no-wait")
+            self.ok(at, "assert", *condition.split())
+            self.ok(at, "heal", "--all")
+            self.ok(at, "wait", "serving")
+        for command in "drop-links leader", "stepdown --to follower":
+            epoch = self.status(at)["epoch"]
+            self.ok(at, *command.split(), "--no-wait")
+            self.ok(at, "wait", "epoch", ">", str(epoch))
+            self.ok(at, "wait", "serving")
+
+    @harness.slow
+    def test_a_failure_in_the_background_fails_the_test(self):
+        at = self.cluster()
+        self.ok(at, "up", "3", "--tick", "60s")
+        self.ok(at, "isolate", "leader", "--no-wait", "--timeout", "3s")
+        wait_for("the timeout", lambda: self.pc(at, "heal", "--armed")[0] == 1)
+
+
+class Report(launcher_case.Case):
+    def test_times_and_expired_sessions_of_one_test(self):
+        at = self.cluster()
+        self.ok(at, "up", "1", "--tick", "100ms")
+        began = time.time()
+        zk = self.kazoo(self.status(at)["connect"])
+        zk.create("/worker", ephemeral=True)
+        session = hex(zk.client_id[0])
+        self.ok(at, "drop-clients", "--cut", "--owner", "/worker")
+        self.ok(at, "wait", "ephemerals", "0")
+
+        report = self.ok(at, "timeline", "--brief", "--since", f"@{began}")
+        self.ok(at, "heal")
+        self.assertRegex(report, rf"(?m)^\d\d:\d\d:\d\d\.\d\d\d .*expired session {session}")
+        self.assertRegex(report, r"\nnow: zoo1 .*\n$")
+        self.assertNotIn("boot", report)
+        self.assertIn("boot", self.ok(at, "timeline", "--brief"))
