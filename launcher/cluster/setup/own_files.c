@@ -37,7 +37,7 @@ static const struct {
     {"security/kdc", "kdc.conf setup.log stash acl principal principal.ok principal.kadm5 principal.kadm5.lock"},
 };
 
-/* file_replace() leaves NAME.new if it is interrupted. */
+/* An interrupted write leaves NAME.new. */
 static bool is_among(const char *patterns, const char *name)
 {
     bool is = false;
