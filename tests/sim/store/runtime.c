@@ -229,6 +229,12 @@ void log_line(enum log_level level, const char *format, ...)
     (void)format;
 }
 
+void refusal_report(struct zkserver *s, const struct trace_event *e)
+{
+    (void)s;
+    (void)e;
+}
+
 void metrics_event(struct metrics_clock *c, struct metrics *m, const struct trace_event *f)
 {
     (void)c;
