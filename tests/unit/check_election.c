@@ -875,6 +875,29 @@ TEST(each_failure_adds_a_step_to_the_wait)
     }
 }
 
+TEST(the_wait_grows_although_the_leader_has_served)
+{
+    start_with_five(3);
+    fail_to_lead(1);
+    expect_to_stand(STEP_US, 2);
+
+    for (int64_t sid = 1; sid <= 2; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 1, 2);
+    driver_time(&d, 200 * 1000);
+    for (int64_t sid = 1; sid <= 2; sid++) learner_comes(&d, sid, 1, false);
+    for (int64_t sid = 1; sid <= 2; sid++) learner_acks_epoch(&d, sid, 1, 0);
+    for (int64_t sid = 1; sid <= 2; sid++) learner_acks(&d, sid, Z(2, 0));
+    ck_assert_int_eq(driver_status(&d).service, SERVICE_FULL);
+
+    /* No follower acknowledges the first proposal. */
+    learner_forwards(&d, 1, 7, 0, OP_CREATE_SESSION, TIMEOUT_BODY);
+    driver_forget(&d);
+    driver_time(&d, DRIVER_SYNC_LIMIT * DRIVER_TICK_US);
+    driver_time(&d, 2 * STEP_US - 1);
+    ck_event(&d, TRACE_VOTE, "");
+    driver_time(&d, 1);
+    ck_event(&d, TRACE_VOTE, "vote leader=3 epoch=2 zxid=0x200000001 round=3");
+}
+
 TEST(a_waiting_server_votes_for_an_equal_history_but_not_for_an_older_one)
 {
     start_with_five(3);

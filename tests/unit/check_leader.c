@@ -504,23 +504,36 @@ static void lead_without_1(void)
     driver_up(&d, LINK_ELECTION, 1);
 }
 
-enum sign_of_1 { SILENT, VOTES_HERE, VOTES_AT_2, SIGNS };
-
-TEST_LOOP(a_slow_leader_steps_down_early_only_for_a_responsive_voter, 0, SIGNS)
+/* Server 1 may be frozen, or behind a cut link. _i: it refuses connections, so no server can replace the leader. */
+TEST_LOOP(a_silent_voter_replaces_a_leader_only_if_the_disk_hangs, 0, 2)
 {
+    enum { TICKS_MOST = 100 };
     lead_without_1();
-    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 1); /* too old to count */
+    if (_i) driver_down(&d, LINK_ELECTION, 1, REASON_REFUSED);
     d.holds_disk = true;
     client_connects(&d, 0);
     learner_acks(&d, 2, Z(1, 1));
 
     int half_ticks = 0;
-    for (; serving() && half_ticks < 1000; half_ticks++) {
-        hear(&d, LINK_LEARNER, link_of(2), PKT_PING, _i == VOTES_AT_2 ? INT64_MIN + 1 : Z(1, 1));
-        if (_i == VOTES_HERE) hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 1);
+    for (; serving() && half_ticks < 2 * TICKS_MOST; half_ticks++) {
+        hear(&d, LINK_LEARNER, link_of(2), PKT_PING, Z(1, 1));
+        learner_acks(&d, 2, driver_status(&d).logged);
         driver_time(&d, DRIVER_TICK_US / 2);
     }
-    ck_assert_int_eq(half_ticks / 2, DRIVER_SYNC_LIMIT + (_i == SILENT ? DRIVER_INIT_LIMIT : 0));
+    ck_assert_int_eq(half_ticks / 2, _i ? TICKS_MOST : DRIVER_SYNC_LIMIT + DRIVER_INIT_LIMIT);
+}
+
+TEST(followers_that_are_a_quorum_replace_a_slow_leader_after_sync_limit)
+{
+    lead_without_1();
+    d.holds_disk = true;
+    client_connects(&d, 0);
+    for (int half_ticks = 0; half_ticks <= 2 * DRIVER_SYNC_LIMIT; half_ticks++) {
+        ck_assert(serving());
+        learner_acks(&d, 2, Z(1, 1));
+        if (half_ticks == DRIVER_SYNC_LIMIT) learner_joins(&d, 1, 1, 0);
+        driver_time(&d, DRIVER_TICK_US / 2);
+    }
     ck_event(&d, TRACE_NOT_SERVING, "not-serving reason='own disk exceeded syncLimit'");
 }
 

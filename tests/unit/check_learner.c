@@ -890,18 +890,6 @@ TEST(the_session_of_a_paused_client_is_reported)
     ck_assert_int_eq((int64_t)be64_get(ping.data.p), session);
 }
 
-TEST(a_looking_voter_is_reported_to_the_leader)
-{
-    learner();
-    follow_active(&d, 1);
-    driver_up(&d, LINK_ELECTION, 2);
-    hear_vote(&d, 2, PEER_LOOKING, 2, 0, 1, 2);
-    struct quorum_packet ping = take_packet();
-    ck_assert_int_eq(ping.type, PKT_PING);
-    ck_assert_int_eq(ping.zxid, INT64_MIN + 2);
-    ck_assert_int_eq(ping.data.len, 0); /* an Apache leader cannot read null data */
-}
-
 /* On a slow link, the leader's pings wait behind its proposals. */
 TEST(sessions_are_reported_while_only_proposals_arrive)
 {

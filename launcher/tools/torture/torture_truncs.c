@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/engine.h"
+#include "launcher/cluster/members/kind.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/fields.h"
@@ -44,7 +45,7 @@ static void add_first(struct verdict *v, const struct events_log *log, const jso
         if (sender == 0) continue;
 
         const struct server_status *leader = cluster_status_server(&members, sender);
-        if (leader && engine_named(leader->engine) == ENGINE_APACHE) continue;
+        if (leader && member_kind(engine_named(leader->engine))->is_jvm) continue;
         verdict_add(v, RULE_PROTOCOL, no_operations,
                     "zoo%" PRId64 " sent a TRUNC of transactions that zoo%" PRId64 " had applied", sender, event->sid);
         return;
