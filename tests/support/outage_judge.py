@@ -1,0 +1,221 @@
+"""Compares the answer of `postmortem --json` with the truth that outage_recorder.py has measured. Times are Unix times in seconds."""
+from __future__ import annotations
+
+import dataclasses
+import datetime
+import itertools
+import json
+import math
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from recordings import logs_in, read
+
+Json = dict[str, Any]
+
+SHORTEST_OUTAGE_S = 2
+TOLERANCE_S = 1
+# A server logs the effect of a fault within this time.
+REACTION_S = 2
+# The actions that end each kind of fault.
+ENDS = {"kill": ("start",), "pause": ("resume", "kill"), "partition": ("heal",)}
+# These causes only repeat a message, which the cited entry of the log must contain.
+QUOTATIONS = {
+    "elected": "Have quorum of supporters|Follower sid", "error": "ERROR|Exception", "init-limit": "[Ww]aiting for .*quorum",
+    "lagging": "transaction timeout", "no-channel": "Cannot open channel", "no-leader-port": "connecting to",
+    "no-quorum": "Not sufficient followers", "not-serving": "not running|ZK down",
+    "old-epoch": "is less than", "reset": "Connection reset", "sessions": "session",
+    "sync-failed": "syncWithLeader|registerWithLeader",
+}
+# The recorder passes the complete log of each server, and damages no data.
+ASKS_FOR_SERVER_LOG = re.compile(r"\badd (?!the system log|the logs? of the client)[^.]*\blog|\b(is|are) missing|lack lines")
+HARMS_DATA = re.compile(r"\b(move|(?<!an )(?<!is )empty|delete|remove)\b[^.]*\b(folders?|files?)\b|trust\.empty")
+
+
+@dataclasses.dataclass(frozen=True)
+class Span:
+    since: float
+    until: float
+
+    @property
+    def length(self) -> float:
+        return self.until - self.since
+
+    def widened(self, seconds: float) -> Span:
+        return Span(self.since - seconds, self.until + seconds)
+
+    def overlaps(self, other: Span) -> bool:
+        return self.since <= other.until and other.since <= self.until
+
+    def contains(self, other: Span) -> bool:
+        return self.since <= other.since and other.until <= self.until
+
+    def __str__(self) -> str:
+        begin = datetime.datetime.fromtimestamp(self.since, datetime.timezone.utc)
+        return f"{self.length:.1f} s from {begin.time().isoformat('milliseconds')}"
+
+
+@dataclasses.dataclass
+class Gap:
+    """The time between two commits. Late writers and slow replies move its two bounds apart."""
+
+    shortest: Span
+    longest: Span
+    has_new_epoch: bool
+
+
+@dataclasses.dataclass
+class Fault:
+    kind: str  # a key of ENDS, or "reconfig"
+    servers: list[int]
+    span: Span
+
+
+def faults_of(actions: list[Json]) -> Iterator[Fault]:
+    for index, action in enumerate(actions):
+        kind = action["action"]
+        if kind == "reconfig":
+            yield Fault(kind, action["servers"], Span(action["began"], action["ended"]))
+        if kind not in ENDS:
+            continue
+        for servers in [action["servers"]] if kind == "partition" else [[server] for server in action["servers"]]:
+            ends = (later["ended"] for later in actions[index + 1:] if later["action"] in ENDS[kind] and set(servers) <= set(later["servers"]))
+            yield Fault(kind, servers, Span(action["began"], next(ends, math.inf)))
+
+
+class Truth:
+    """The faults and the commits of one recording."""
+
+    def __init__(self, folder: str) -> None:
+        recorded = json.loads(read(*logs_in(folder, "truth.json*")))
+        self.ended: float = recorded["ended"]
+        self.faults = list(faults_of(recorded["actions"]))
+        self.attempts = [(server, Span(began, ended), zxid) for server, began, ended, zxid in recorded["attempts"]]
+
+        # Writes commit in the order of their zxids. That bounds the commit of a write whose reply was delayed.
+        writes = sorted((zxid, span.since, span.until) for _, span, zxid in self.attempts if zxid)
+        earliest = itertools.accumulate((since for _, since, _ in writes), max)
+        latest = reversed(list(itertools.accumulate((until for _, _, until in reversed(writes)), min)))
+        self.commits = list(map(Span, earliest, latest))
+        self.epochs = [zxid >> 32 for zxid, _, _ in writes]
+
+    def gaps(self) -> Iterator[Gap]:
+        """Yields each time without commits in which writers were rejected or waited."""
+        commits = zip([*self.commits, Span(self.ended, self.ended)], [*self.epochs, self.epochs[-1]])
+        for (before, old_epoch), (after, new_epoch) in itertools.pairwise(commits):
+            if after.until - before.until < TOLERANCE_S and old_epoch == new_epoch:
+                continue
+
+            # A writer that was not scheduled proves nothing, so only attempts count.
+            tried = [(span, zxid) for _, span, zxid in self.attempts if before.until < span.since < after.until]
+            since = min((span.since for span, _ in tried), default=after.until)
+            rejected = [span.since for span, zxid in tried if not zxid and span.since < after.since]
+            until = max(rejected, default=since) if old_epoch != new_epoch else after.until
+            yield Gap(Span(since, until), Span(before.since, after.until), old_epoch != new_epoch)
+
+    def outages(self) -> list[Gap]:
+        """Returns the gaps that the answer must report. A gap without a fault or an election is a delay of the machine."""
+        return [gap for gap in self.gaps() if gap.shortest.length > SHORTEST_OUTAGE_S and (gap.has_new_epoch or self.during(gap.longest))]
+
+    def during(self, span: Span, kind: str | None = None, server: int | None = None) -> list[Fault]:
+        """Returns the faults that overlap a span. None selects all kinds or all servers."""
+        return [fault for fault in self.faults if fault.span.overlaps(span) and kind in (None, fault.kind) and server in (None, *fault.servers)]
+
+    def has_served(self, server: int | None, span: Span) -> bool:
+        return any(zxid and server in (None, through) and span.contains(attempt) for through, attempt, zxid in self.attempts)
+
+
+def time_of(text: str) -> float:
+    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+
+
+def span_of(outage: Json, truth: Truth) -> Span:
+    return Span(time_of(outage["since"]), time_of(outage["until"]) if outage["until"] else truth.ended)
+
+
+def wrong_lengths(answer: Json, truth: Truth) -> Iterator[str]:
+    """A leader can lose its quorum before its first write, so one measured outage can be several in the answer."""
+    for gap in truth.outages():
+        parts = [outage for outage in answer["outages"] if span_of(outage, truth).overlaps(gap.shortest)]
+        if not parts:
+            yield f"missed: the outage of {gap.shortest}"
+            continue
+
+        stated = sum(span_of(outage, truth).length for outage in parts)
+        too_short = stated < gap.shortest.length - TOLERANCE_S and not any(outage["may_be_longer"] for outage in parts)
+        too_long = stated > gap.longest.length + TOLERANCE_S and not any(outage["may_be_shorter"] for outage in parts)
+        if too_short or too_long:
+            yield f"length: the outage of {gap.shortest} (at most {gap.longest.length:.1f} s) is reported as {stated:.1f} s"
+
+
+def false_outages(answer: Json, truth: Truth) -> Iterator[str]:
+    """An outage of "at most" some length claims only that writes failed somewhere in its span."""
+    for outage in answer["outages"]:
+        span = span_of(outage, truth)
+        has_writes = any(span.widened(-TOLERANCE_S).contains(commit) for commit in truth.commits)
+        is_bound = outage["may_be_shorter"] and any(span.overlaps(gap.longest) for gap in truth.gaps())
+        if has_writes and not is_bound:
+            yield f"writes: they were acknowledged during the reported outage of {span}"
+
+
+def claimed_span(cause: Json) -> Span:
+    """Returns the span from the begin of a cause to the last time in its first sentence."""
+    since = time_of(cause["since"])
+    clocks = re.findall(r"\d\d:\d\d:\d\d\.\d+", cause["text"].split(". ")[0])
+    offsets = [math.remainder(time_of(f"{cause['since'][:11]}{clock}Z") - since, 86400) for clock in clocks]
+    return Span(since, since + max([0, *offsets]))
+
+
+def cited_entries(cause: Json) -> Iterator[str]:
+    """Yields each cited line with the stack trace that follows it."""
+    for place in cause["lines"]:
+        first, *rest = read(place["file"]).split("\n")[place["line"] - 1:]
+        yield "\n".join([first, *itertools.takewhile(lambda line: not line[:1].isdigit(), rest)])
+
+
+def has_happened(cause: Json, truth: Truth) -> bool:
+    """Returns False for a cause that the recorder cannot produce, and for an unknown one."""
+    code, server = cause["cause"], cause["server"]
+    if code in QUOTATIONS:
+        return any(re.search(QUOTATIONS[code], entry) for entry in cited_entries(cause))
+
+    span = claimed_span(cause)
+    near = span.widened(REACTION_S)
+    stops = truth.during(near, "kill", server) + truth.during(near, "pause", server)
+    kept_running = not any(fault.span.contains(Span(span.since, span.since + REACTION_S)) for fault in stops)
+    is_in_gap = any(gap.longest.overlaps(near) for gap in truth.gaps())
+    has_failed_write = any(not zxid and server in (None, through) and near.overlaps(attempt) for through, attempt, zxid in truth.attempts)
+    return bool({
+        "died": any(near.since <= fault.span.since for fault in truth.during(near, "kill", server)),
+        "frozen": any(fault.span.widened(REACTION_S).contains(span) for fault in truth.during(near, "pause", server)),
+        "cut": truth.during(near, "partition") and kept_running and has_failed_write,
+        "partition": truth.during(near, "partition") and not stops,
+        "no-votes": truth.during(near) and is_in_gap,
+        "stepdown": truth.during(near, "reconfig") and is_in_gap,
+        "away": not truth.has_served(server, Span(span.since - REACTION_S, span.since)),
+        "closed": kept_running and has_failed_write,
+        "silent": truth.during(near) and has_failed_write,
+        "gone": has_failed_write,
+        "unknown": is_in_gap,
+    }.get(code))
+
+
+def failures(answer: Json, truth: Truth) -> Iterator[str]:
+    """Yields each wrong or missing statement. Its first word is the kind of failure."""
+    yield from wrong_lengths(answer, truth)
+    yield from false_outages(answer, truth)
+
+    parts = [*answer["outages"], answer["rest"]]
+    for cause in (cause for part in parts for cause in part["causes"]):
+        if not has_happened(cause, truth):
+            yield f"cause: {cause['cause']} of server {cause['server']}: {cause['text']}"
+
+    texts = answer["limits"] + [text for part in parts for text in part["unknown"] + part["advice"]]
+    texts += [entry["text"] for entry in answer["undecided"] + answer["notes"] + answer["sessions"]]
+    texts += [group["meaning"]["check"] or "" for group in answer["explained"] + answer["unexplained"] if group["meaning"]]
+    for text in dict.fromkeys(texts):
+        if ASKS_FOR_SERVER_LOG.search(text):
+            yield f"request: {text}"
+        if HARMS_DATA.search(text):
+            yield f"advice: {text}"
