@@ -235,11 +235,14 @@ class Answers(Case):
         lines += "%s INFO Processing ruok command\n" % STAMP.findall(shifted(example(2), 70))[-1]
         return [self.logs[0], self.write("secret-name.log", example(2) + lines), self.logs[2]]
 
-    def test_without_the_log_of_the_lost_server_all_causes_are_named(self):
+    def test_without_the_log_of_the_lost_server_the_merged_lines_replace_a_cause(self):
         for logs in (self.logs[:2], self.logs[:1]):
             outage, = self.answer(*logs)["outages"]
             self.assertEqual(causes(outage)[0], ("silent", 3))
-            self.assertRegex(outage["causes"][0]["text"], "frozen.*network")
+            self.assertNotRegex(outage["causes"][0]["text"], "frozen|network")
+            steps = self.answer(*logs)["timeline"]
+            self.assertIn("Read timed out", steps[0]["text"])
+            self.assertEqual(steps, sorted(steps, key=lambda step: step["first"]))
             self.assertIn("zoo3", outage["unknown"][0])
 
     def test_an_unproven_outage_gets_a_timeline_and_the_log_that_would_decide_it(self):

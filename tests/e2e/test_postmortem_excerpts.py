@@ -77,6 +77,23 @@ class ExpectedAnswers(Case):
         text = self.ok(None, "postmortem", *write_logs(self.folder, written_logs(script)))
         self.assertEqual(re.findall(r"(?m)zoo3 \(leader\) .*?(\w+)$", text), ["contact"] * 2)
 
+    def test_a_text_that_is_cut_keeps_the_longest_delay_of_each_kind(self):
+        script = ["1 %d fsync %d; pause %d" % (600 * n, 25000 if n == 27 else 1100, 31000 if n == 29 else 1200) for n in range(30)]
+        text = " ".join(self.ok(None, "postmortem", *write_logs(self.folder, written_logs(script))).split())
+        self.assertRegex(text, "took 25 s.*paused for 31 s.*omits details")
+
+    def test_no_heading_denies_an_outage_at_the_time_of_a_problem(self):
+        answer = self.answer_to(written_logs(["1 0 alone", "c 1 connects 0x11 6000", "c 900 fails 0x11 EOF", "1 1800 alone"]))
+        self.assertEqual((len(answer["outages"]), answer["rest"]["summary"]), (1, "other problems"))
+
+    def test_two_words_and_a_colon_after_the_time_of_a_collector_are_no_host(self):
+        reason = "Caused by: java.lang.IllegalArgumentException: myid file is missing"
+        log, = written_logs(["1 0 starts; ERROR Invalid config, exiting abnormally // java.io.IOException: odd\n" + reason])
+        for time, first in (("00.123456789Z", ["Using config: zoo.cfg"]), ("00.123+00:00", [])):
+            answer = self.answer_to([["2026-03-02T10:00:%s %s\n" % (time, line) for line in first + "".join(log).splitlines()]])
+            self.assertEqual((len(answer["logs"]), answer["notes"]), (1, []))
+            self.assertIn("myid file is missing", answer["rest"]["causes"][0]["text"])
+
     def test_an_outage_within_one_timestamp_is_reported(self):
         logs = written_logs(["boot", "1,2 60 loses EOF; looks", "2 60.3 wins; admits 1; leads 1,2 2", "1 60.3 follows; serves",
                              "3 90 starts; looks; follows; serves", "2 90 admits 3"])

@@ -24,8 +24,8 @@ def codes_of(groups):
 
 
 def steps_of(answer):
-    """Returns the line of each step of the timeline, and the servers and zxids that it names."""
-    return [(step["lines"][0]["line"], re.findall(r"zoo\d|0x\w+", step["text"])) for step in answer["timeline"]]
+    """Returns the line of each step of the timeline, and the sender that it names."""
+    return [(step["lines"][0]["line"], re.findall(r"\d(?= \(n.sid)|(?<=sid: )\d", step["text"])) for step in answer["timeline"]]
 
 
 class Case(launcher_case.Case):
@@ -222,14 +222,14 @@ class Messages(Case):
 
     def test_the_timeline_names_the_senders_of_votes_and_separates_distant_ones(self):
         vote = "Notification: 3 (n.leader), 0x0 (n.zxid), 0x1 (n.round), LOOKING (n.state), %d (n.sid), 0x0 (n.peerEpoch)"
-        steps = ((0, "New election. My id = 1, proposed zxid=0x0"), (0, vote % 1), (1, vote % 2), (30, vote % 3))
+        steps = ((0, "New election. My id = 1, proposed zxid=0x0"), (0, vote % 1), (1, vote % 2), (1, vote % 1), (30, vote % 1))
         answer = self.answer(self.write("x.log", "".join(LINE % (minute, "INFO", message) for minute, message in steps)))
-        self.assertEqual(steps_of(answer), [(1, ["0x0"]), (2, ["zoo1", "zoo2", "zoo3"]), (4, ["zoo3", "zoo3"])])
+        self.assertEqual(steps_of(answer), [(1, []), (2, ["1"]), (3, ["2"]), (5, ["1"])])
 
     def test_the_timeline_has_an_election_of_which_only_the_result_is_logged(self):
         for lines, steps in ((["FOLLOWING - LEADER ELECTION TOOK - 9"], [(1, [])]),
                              (["LEADING", "Follower sid: 2 : info : a", "LEADING - LEADER ELECTION TOOK - 9", "Follower sid: 3 : info : b"],
-                              [(1, []), (2, ["zoo2", "zoo3"])])):
+                              [(1, []), (2, ["2"]), (3, []), (4, ["3"])])):
             answer = self.answer(self.write("x.log", "".join(LINE % (0, "INFO", line) for line in lines)))
             self.assertEqual(steps_of(answer), steps)
 

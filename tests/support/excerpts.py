@@ -20,7 +20,7 @@ PART_OF = {"cut": {"partition"}, "crashed": {"error"}, "frozen": {"jvm-pause"}, 
 HEDGES = re.compile(r"(?i)\b(probably|possibly|likely cause|guess)\b")
 # These quote a line, or tell what a client has logged about itself.
 QUOTING = {"disk", "error", "tls", "sasl", "oversize", "too-many", "digest-mismatch", "client-ahead", "init-limit", "sync-failed", "old-epoch",
-           "no-leader-port", "no-channel", "not-serving", "reset", "lagging", "jvm-pause", "client", "no-connection", "sessions", "unknown", "elected"}
+           "no-quorum", "no-leader-port", "no-channel", "not-serving", "reset", "lagging", "jvm-pause", "client", "no-connection", "sessions", "unknown", "elected"}
 
 
 def entries_of(text):

@@ -21,6 +21,7 @@ struct why_cause {
     char *text;                   /* does not contain the server's name */
     bool is_guess;                /* the logs of an ensemble that has not run here allow other explanations */
     const json_t *lines;          /* the lines of logs that prove it, borrowed from its event; or NULL */
+    const struct event_line *event; /* the conclusion of `postmortem` that it repeats, or NULL */
 };
 
 struct why {

@@ -50,6 +50,7 @@ static struct why_cause *add_conclusion(struct why *w, const struct why_scene *s
     struct why_cause *c =
         why_add(w, code, server, FIELD(why_logs_event(s->log), TRACE_LOGS, timeless) ? 0 : event->at_us, text);
     c->lines = FIELD(event, inferred_event, lines);
+    c->event = event;
     return c;
 }
 
@@ -270,7 +271,7 @@ static void add_all_sessions(struct outage_search *x, const struct why_scene *s)
 /* Returns the heading of the problems that belong to no outage. */
 static const char *heading_of_rest(const struct why_outages *o, const struct event_line *logs, bool is_partial)
 {
-    if (o->n) return "other problems, at times when these logs show no outage";
+    if (o->n) return "other problems";
 
     bool may_deny = !is_partial && !FIELD(logs, TRACE_LOGS, standalone) && FIELD(logs, TRACE_LOGS, shows_leader);
     return may_deny ? "the logs show no loss of the leader or its quorum, but:" : "the logs show:";

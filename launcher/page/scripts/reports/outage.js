@@ -170,12 +170,12 @@ function drawLogMessages(title, groups, {logs, zone})
                                                : null;
 }
 
-/** Draws the changes of role that each log states. @param {{logs: object, zone: number}} data */
+/** Draws the lines about roles and connections. @param {{logs: object, zone: number}} data */
 function drawLogSteps({logs, zone})
 {
     const drawOne = (step) => drawLogClaim(
         `${logs.timeless ? "" : `${logTime(step.first, zone)} `}${authorOfLog(step, logs)} ${step.text}`, step.lines);
-    return logs.timeline.length ? html("section", {class : "log-steps"}, html("h2", {}, "Changes of role in each log"),
+    return logs.timeline.length ? html("section", {class : "log-steps"}, html("h2", {}, "Merged lines of the servers"),
                                        ...logs.timeline.map(drawOne))
                                 : null;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/xalloc.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/tools/postmortem/answer/answer.h"
@@ -127,22 +128,53 @@ static void put_remedies(struct screen *x, const char *label, const json_t *text
     }
 }
 
-/* Appends the summary with its causes and its remedies. The first cause of each kind outranks the repeated ones. */
+/* Returns the longest delay that a cause states, or else its duration. */
+static int64_t weight_of(const struct why_cause *c)
+{
+    if (!c->event || !FIELD_HAS(c->event, inferred_event, until)) return 0;
+    int64_t lasted_us = FIELD_OR(c->event, inferred_event, until, FOREVER) - c->event->at_us;
+    return field_number(c->event->line, "lasted_us", lasted_us);
+}
+
+struct weighed_cause {
+    size_t index;
+    int64_t weight;
+};
+
+static int compare_weights(const void *a, const void *b)
+{
+    const struct weighed_cause *x = a, *y = b;
+    if (x->weight != y->weight) return x->weight < y->weight ? 1 : -1;
+    return (x->index > y->index) - (x->index < y->index);
+}
+
+/* Appends the summary with its causes and its remedies. The longest cause of each kind outranks the repeated ones. */
 static void put_why(struct screen *x, const struct why *w, size_t rank)
 {
     x->heading = w->summary;
     if (!begin_entry(x, rank)) return;
     why_put_lines(&x->text, w->lines, 2);
 
-    struct map counts = {0}; /* by code */
-    for (const struct why_cause *c = w->causes; c && c < w->causes + w->n; c++) {
-        uint64_t key = hash_bytes(0, c->code, strlen(c->code));
-        size_t earlier = (size_t)(uintptr_t)map_get(&counts, key);
-        size_t own = earlier ? 1 + earlier * RANK_NEXT : counts.count;
-        map_put(&counts, key, (void *)(uintptr_t)(earlier + 1));
-        if (begin_entry(x, rank + own)) why_put_cause(&x->text, c, &x->scene);
+    struct weighed_cause *order = xcalloc(w->n + 1, sizeof *order);
+    for (size_t i = 0; i < w->n; i++) order[i] = (struct weighed_cause){i, weight_of(&w->causes[i])};
+    qsort(order, w->n, sizeof *order, compare_weights);
+
+    size_t *ranks = xcalloc(w->n + 1, sizeof *ranks);
+    struct map counts = {0}; /* by code and failure */
+    for (size_t i = 0; i < w->n; i++) {
+        const struct why_cause *c = &w->causes[order[i].index];
+        const char *failure = c->event ? field_string(c->event->line, "detail") : "";
+        uint64_t key = hash_bytes(hash_bytes(0, c->code, strlen(c->code)), failure, strlen(failure));
+        size_t longer = (size_t)(uintptr_t)map_get(&counts, key);
+        ranks[order[i].index] = rank + (longer ? 1 + longer * RANK_NEXT : counts.count);
+        map_put(&counts, key, (void *)(uintptr_t)(longer + 1));
     }
+
+    for (size_t i = 0; i < w->n; i++)
+        if (begin_entry(x, ranks[i])) why_put_cause(&x->text, &w->causes[i], &x->scene);
     map_free(&counts);
+    free(ranks);
+    free(order);
 
     put_remedies(x, "not known: ", w->unknown, rank + RANK_UNKNOWN);
     put_remedies(x, "advice: ", w->advice, rank + RANK_ADVICE);
@@ -198,16 +230,16 @@ static void put_messages(struct screen *x, bool is_explained, size_t rank)
 
 static void put_timeline(struct screen *x)
 {
-    x->heading = "changes of role in each log";
-    for (size_t i = 0, first = 0; i < x->timeline.n; i++) {
+    x->heading = "merged lines of the servers, shortened";
+    for (size_t i = 0, shown = 0; i < x->timeline.n; i++) {
         const struct timeline_step *step = &x->timeline.steps[i];
-        if (step->first->author != x->timeline.steps[first].first->author) first = i;
-        if (!begin_entry(x, RANK_TIMELINE + (i - first) * RANK_NEXT)) continue;
+        size_t rank = RANK_TIMELINE + (step->first->line.kind == LINE_VOTE ? RANK_SIMILAR + i : shown++);
+        if (!begin_entry(x, rank)) continue;
 
         struct bytes text = {0};
         bool has_times = !x->story->logs->is_timeless;
         int64_t lasted_us = step->last->at_us - step->first->at_us;
-        if (has_times) bytes_printf(&text, "%s ", DATE(step->first->at_us));
+        if (has_times) bytes_printf(&text, "%s ", CLOCK(step->first->at_us));
         bytes_printf(&text, "%s", step->text);
         if (has_times && lasted_us > JVM_START_US) bytes_printf(&text, ", repeatedly for %s", SPAN(lasted_us));
         bytes_printf(&text, " (");

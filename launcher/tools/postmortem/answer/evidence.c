@@ -58,11 +58,13 @@ json_t *undecided_json(const struct story *s, bool quotes)
     for (size_t i = 0; i < s->n_undecided && json_array_size(all) < UNDECIDED_MOST; i++) {
         const struct undecided *u = &s->undecided[i];
         if (!is_asked(s, u)) continue;
-        json_t *text = json_sprintf("%s. To find out, add %s", u->rule->reason, u->rule->decides);
+        struct bytes text = {0};
+        claim_put_reason(&text, s, u->rule, u->at_us);
         json_t *lines = evidence_json(s, &(struct evidence){{u->line}, u->line != NULL}, quotes);
-        json_array_append_new(all, json_pack("{s:s, s:s, s:i, s:I, s:o, s:o}", "question", kinds[u->kind], "rule",
+        json_array_append_new(all, json_pack("{s:s, s:s, s:i, s:I, s:s, s:o}", "question", kinds[u->kind], "rule",
                                              u->rule->name, "server", u->server, "at", (json_int_t)u->at_us, "text",
-                                             text, "lines", lines));
+                                             bytes_text(&text), "lines", lines));
+        bytes_free(&text);
     }
     return all;
 }
@@ -82,7 +84,8 @@ static void add_unproven_outages(json_t *limits, const struct story *s)
     bytes_printf(&text, "whether and for how long writes were unavailable around %s",
                  CLOCK(first->line ? first->line->at_us : first->at_us));
     if (n > 1) bytes_printf(&text, " (and at %zu later time%s)", n - 1, plural(n - 1));
-    bytes_printf(&text, ", because %s. To find out, add %s", first->rule->reason, first->rule->decides);
+    bytes_printf(&text, ", because ");
+    claim_put_reason(&text, s, first->rule, first->at_us);
     json_array_append_new(limits, json_string(bytes_text(&text)));
     bytes_free(&text);
 }

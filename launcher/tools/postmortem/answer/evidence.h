@@ -5,7 +5,7 @@
 
 #include "launcher/tools/postmortem/infer/story.h"
 
-/* The changes of role in the log of each server, by server and then by time. */
+/* The lines about roles and connections of all servers, in the order of time. */
 struct log_timeline {
     struct timeline_step {
         const struct log_record *first, *last;
@@ -14,7 +14,7 @@ struct log_timeline {
     size_t n;
 };
 
-/* Returns the timeline, which is empty unless the logs leave open whether there was an outage. */
+/* Returns the timeline, which is empty unless the logs leave open whether there was an outage, or why. */
 struct log_timeline log_timeline_find(const struct story *s);
 void log_timeline_free(struct log_timeline *t);
 

@@ -60,7 +60,7 @@ static bool has_begun_outage(const struct story *s, const struct finding *f)
 {
     const struct outage *o = f->outage ? &s->outages[f->outage - 1] : NULL;
     bool is_of_absence = cause_row(f->cause)->absence || f->cause == CAUSE_AWAY || f->was_leader;
-    return o && is_of_absence && f->since_us <= o->since_us + REACTION_US && f->until_us >= o->since_us &&
+    return o && is_of_absence && f->since_us <= o->sure_us + REACTION_US && f->until_us >= o->since_us &&
            f->cause != CAUSE_JVM_PAUSE && is_repeatable(s, f);
 }
 

@@ -97,6 +97,7 @@ struct cause_row {
     bool is_of_clients;    /* the logs of clients are searched, in addition to those of servers */
     bool follows_any_loss; /* its lines are only an effect while a server is lost or starts */
     bool rests_on_absence; /* it is concluded from lines that are not in the logs, so it needs complete logs */
+    bool is_symptom;       /* it names no cause, so the answer adds the lines of all servers from that time */
     const char *brief;     /* for the list of outages, if the server is absent */
     enum absence absence;
     bool is_own_fault; /* the server has failed by itself, and not because it has lost others */

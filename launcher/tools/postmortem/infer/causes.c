@@ -3,7 +3,7 @@
  * Apache ZooKeeper logs nothing when it is killed, so the end of its lines is the only sign. A server that is cut off
  * logs its own timeout when the others log theirs. A frozen one logs nothing until later, and then processes votes that
  * have waited for it. If the rules in claims.c reject such a cause, the finding states only the lost connection, and
- * names all causes that fit. */
+ * the answer shows the lines around it. */
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -186,7 +186,7 @@ static bool find_drop(const struct suspect *x, struct finding *f)
     return conclude(
         f, CAUSE_LAGGING,
         xasprintf("was dropped by the leader at %s, because the leader had processed no acknowledgement of a write "
-                  "within syncLimit. Possible causes: the follower, the leader or the network was slow or frozen",
+                  "within syncLimit",
                   CLOCK(f->since_us)));
 }
 
@@ -203,17 +203,6 @@ static bool find_own_exception(const struct suspect *x, struct finding *f)
         xasprintf("left the leader at %s with \"%s\"", CLOCK(own->at_us), QUOTE(x->story, QUOTE_FAILURE, own)));
 }
 
-/* Returns true if no server has a line from the time in which a timeout of this loss was running. Servers that share a
- * suspended machine log their timeouts together when it resumes, as they do after a failure of the network. */
-static bool may_all_be_paused(const struct story *s, const struct loss *l)
-{
-    for (int id = 1; id < APACHE_SIDS; id++)
-        if (times_overlap(&s->logs->authors[id].activity, l->since_us + s->tick_ms * 500 + ONE_ACTION_US,
-                          l->seen_us - REACTION_US))
-            return false;
-    return l->is_silent;
-}
-
 /* A server that logs while the others wait for it is neither frozen nor dead. */
 static bool find_network_failure(const struct suspect *x, struct finding *f)
 {
@@ -224,8 +213,8 @@ static bool find_network_failure(const struct suspect *x, struct finding *f)
 
     cite(&f->evidence, sign);
     const char *peers = story_leader_at(s, f->since_us) == x->id ? "its followers" : "the leader";
-    f->may_be_paused = may_all_be_paused(s, &x->loss);
-    if (f->may_be_paused)
+    if (x->loss.is_silent && story_was_quiet(s, x->id, x->loss.since_us, x->loss.seen_us) &&
+        story_was_quiet(s, x->loss.line->author, x->loss.since_us, x->loss.seen_us))
         return conclude(
             f, CAUSE_CUT,
             xasprintf("lost contact with %s at about %s or earlier. Possible causes: the network between it and %s "
@@ -236,48 +225,28 @@ static bool find_network_failure(const struct suspect *x, struct finding *f)
                         xasprintf("kept running, but the network between it and %s delivered no packets from about %s",
                                   peers, CLOCK(f->since_us)));
 
-    f->unknown =
-        xasprintf("whether the connections of zoo%d were closed by the other server, or by a firewall or proxy",
-                  story_id(s, x->id));
     return conclude(
         f, CAUSE_CLOSED,
         xasprintf("kept running, but its connections were closed %s", MOMENT(f->since_us, x->loss.seen_us)));
 }
 
-/* States only the lost connection, with all causes that fit it. */
+/* States only the lost connection. */
 static void state_lost_connection(const struct suspect *x, struct finding *f)
 {
     /* By timeout, and by whether the server itself has logged the loss. */
-    static const struct {
-        const char *event, *causes;
-    } texts[2][2] = {
-        {{"was disconnected at or before", "the server exited or gave up its role, the server or its peer was frozen "
-                                           "or timed out, or the network reset the connection"},
-         {"found its connection closed at", "the other server exited or gave up its role, this server had been frozen, "
-                                            "or the network reset the connection"}},
-        {{"stopped answering at about", "the server exited, the server or its peer was frozen or overloaded, a machine "
-                                        "failed or was suspended, or the network failed"},
-         {"received nothing on its connection after about",
-          "the other server exited, one of the two servers was frozen or overloaded, a machine failed or was "
-          "suspended, or the network failed"}}};
+    static const char *const texts[2][2] = {
+        {"was disconnected at or before", "found its connection closed at"},
+        {"stopped answering at about", "received nothing on its connection after about"}};
     bool is_silent = x->loss.is_silent, is_own = x->loss.line && x->loss.line->author == x->id;
-
-    /* A server that was paused together with its peer takes part in the next election. */
-    bool is_running = is_own || story_about(x->story, LINE_VOTE, x->id, x->loss.seen_us, x->loss.seen_us + ELECTION_US);
-    f->may_be_paused = is_running && may_all_be_paused(x->story, &x->loss);
     conclude(f, is_silent ? CAUSE_SILENT : CAUSE_GONE,
-             xasprintf("%s %s. Possible causes: %s", texts[is_silent][is_own].event,
-                       CLOCK(is_silent ? f->since_us : later_us(f->since_us, x->loss.seen_us)),
-                       texts[is_silent][is_own].causes));
+             xasprintf("%s %s", texts[is_silent][is_own],
+                       CLOCK(is_silent ? f->since_us : later_us(f->since_us, x->loss.seen_us))));
 
     if (x->id && !story_has_log(x->story, x->id))
         f->unknown = xasprintf(
             "why the connection to zoo%d was lost. To find out, add that server's log for the period %.5s to %.5s",
             story_id(x->story, x->id), CLOCK(x->loss.since_us - ASKED_BEFORE_US),
             CLOCK(x->loss.seen_us + ASKED_AFTER_US));
-    else
-        f->unknown = xasprintf("why the connection was lost at %s. To find out, add %s", CLOCK(f->since_us),
-                               f->rejected ? f->rejected->decides : "the complete logs of both ends");
 }
 
 /* Returns the most specific cause of a loss that passes the rules. id: the lost server, or 0 if it is unknown. */
@@ -314,10 +283,6 @@ static struct finding cause_of_loss(const struct story *s, int id, struct loss l
 /* Adds a finding with the server's role before its text. */
 static void add_with_role(struct story *s, struct finding f, size_t outage)
 {
-    /* A timeout that ends after a pause does not show when that pause began. */
-    if (f.was_leader && f.may_be_paused)
-        s->outages[outage - 1].may_be_longer = s->outages[outage - 1].may_begin_earlier = true;
-
     char *text = f.text;
     f.outage = outage;
     if (!f.server)
@@ -420,7 +385,7 @@ static void collect_losses(struct story *s, const struct outage *o, struct outag
             l->of_leader.line = x->line;
         else if (!l->of_leader.other_end)
             l->of_leader.other_end = x->line;
-        l->of_leader.is_silent |= x->is_silent;
+        l->of_leader.is_silent |= x->is_silent && x->since_us > o->since_us - REACTION_US;
         l->of_leader.seen_us = earlier_us(l->of_leader.seen_us, x->seen_us);
     }
     l->has_recent = l->of_leader.line != NULL;
@@ -438,20 +403,22 @@ static void collect_losses(struct story *s, const struct outage *o, struct outag
 static bool add_followers(struct story *s, size_t number, const struct outage_losses *l, const struct finding *leader)
 {
     bool leader_ran = leader->cause == CAUSE_CLOSED;
-    int failed = 0;
+    bool has_lost_follower = false;
     for (size_t i = 0; i < l->n; i++) {
         struct loss *loss = l->all[i];
         struct finding f = cause_of_loss(s, loss->server, *loss);
         bool is_earlier = loss->seen_us < s->outages[number - 1].since_us - REACTION_US;
         bool has_failed = cause_row(f.cause)->is_own_fault || is_earlier || (leader_ran && f.cause != CAUSE_CLOSED);
-        failed += has_failed;
+        has_lost_follower |= has_failed && !is_earlier;
         if (has_failed && !loss->is_explained)
             add_with_role(s, f, number);
         else
             finding_free(&f);
         loss->is_explained = true;
     }
-    return leader_ran && s->voters - failed < s->quorum;
+
+    bool has_logged_loss = leader->loss.line && leader->loss.line->author == leader->server;
+    return has_lost_follower && (leader_ran || (has_logged_loss && cause_row(leader->cause)->is_symptom));
 }
 
 static void explain_term_end(struct story *s, size_t number)
@@ -473,8 +440,12 @@ static void explain_term_end(struct story *s, size_t number)
         return;
     }
 
-    if (add_followers(s, number, &losses, &f)) {
+    /* "Lost its quorum" repeats the leader's own line. */
+    bool has_starved = term_has_starved(&s->terms[o->term]) && o->until_us == story_next_term_us(s, o->term);
+    bool has_only_that_line = has_starved && !losses.has_recent && cause_row(f.cause)->is_symptom;
+    if (add_followers(s, number, &losses, &f) || has_only_that_line) {
         finding_free(&f);
+        if (!has_starved) return;
         f = (struct finding){CAUSE_NO_QUORUM, f.server,           o->since_us,
                              o->until_us,     .was_leader = true, .text = xstrdup("lost its quorum")};
         cite(&f.evidence, s->terms[o->term].stop);

@@ -28,12 +28,6 @@ static bool follows_unproven_outage(const struct story *s, const struct claim *c
 
 /* --- outages --- */
 
-/* Returns the time by which all servers have detected a loss of the quorum, and have begun an election. */
-static int64_t detected_us(const struct story *s, const struct claim *c)
-{
-    return c->since_us + s->timeout_us + s->tick_ms * 1000 + REACTION_US;
-}
-
 /* A cause rests on the steps of its own server. The lines at both ends of an outage prove it, unless the state of a
  * server between them is unknown for long enough to hide an election. */
 static bool has_unknown_order(const struct story *s, const struct claim *c)
@@ -41,39 +35,23 @@ static bool has_unknown_order(const struct story *s, const struct claim *c)
     if (!c->outage) return times_overlap(&s->doubts[c->server], c->since_us - s->timeout_us, c->until_us);
     for (int id = 1; id < APACHE_SIDS; id++)
         for (const struct log_span *d = s->doubts[id].spans; d && d < s->doubts[id].spans + s->doubts[id].n; d++)
-            if (earlier_us(d->until_us, c->until_us) - later_us(d->from_us, detected_us(s, c)) > ELECTION_US)
+            if (earlier_us(d->until_us, c->until_us) - later_us(d->from_us, story_detected_us(s, c->since_us)) >
+                ELECTION_US)
                 return true;
     return false;
 }
 
-/* A server sends votes with the state LOOKING only while it has no leader. */
 static bool lacks_witnesses(const struct story *s, const struct claim *c)
 {
-    if (c->outage->has_lost_quorum) return false;
-    /* After a start, all connections for elections are new, and each begins with an old vote. */
-    if (c->outage->term == NO_TERM) return true;
-    /* Two servers in an election may belong to an ensemble of any size. */
-    if (s->voters < 3) return true;
-
-    /* A new connection for elections begins with the last vote of the previous election, which has an older epoch. */
-    int32_t epochs[APACHE_SIDS], newest = 0;
-    for (int id = 0; id < APACHE_SIDS; id++) epochs[id] = -1;
-    struct record_list votes = story_lines(s, LINE_VOTE, ANY_AUTHOR, c->since_us - REACTION_US, detected_us(s, c));
-    for (size_t i = 0; i < record_list_head(votes); i++) {
-        const struct apache_line *vote = &votes.all[i]->line;
-        if (vote->state != LOGGED_LOOKING || vote->epoch < newest) continue;
-        epochs[vote->peer] = newest = vote->epoch;
-    }
-
-    int looking = 0;
-    for (int id = 1; id < APACHE_SIDS; id++) looking += epochs[id] == newest && !s->is_observer[id];
-    return s->voters - looking >= s->quorum;
+    (void)s;
+    return !c->outage->has_lost_quorum;
 }
 
 /* A leader that has a log shows there whether it had a quorum. Of any other leader, only its votes are known. */
 static bool votes_name_leader(const struct story *s, const struct claim *c)
 {
-    struct record_list votes = story_lines(s, LINE_VOTE, ANY_AUTHOR, detected_us(s, c), c->until_us - ELECTION_US);
+    struct record_list votes =
+        story_lines(s, LINE_VOTE, ANY_AUTHOR, story_detected_us(s, c->since_us), c->until_us - ELECTION_US);
     for (size_t i = 0; i < record_list_head(votes); i++) {
         const struct log_record *r = votes.all[i];
         if (r->line.state != LOGGED_LOOKING && !story_log_covers(s, r->line.leader, r->at_us)) return true;
@@ -85,7 +63,7 @@ static bool votes_name_leader(const struct story *s, const struct claim *c)
 static bool serves_clients(const struct story *s, const struct claim *c)
 {
     int64_t until_us = c->until_us - FIRST_QUORUM_US;
-    return story_first(s, LINE_ESTABLISHED, ANY_AUTHOR, detected_us(s, c), until_us) ||
+    return story_first(s, LINE_ESTABLISHED, ANY_AUTHOR, story_detected_us(s, c->since_us), until_us) ||
            story_first(s, LINE_SERVING, ANY_AUTHOR, c->since_us + ONE_ACTION_US, until_us);
 }
 
@@ -110,7 +88,7 @@ static bool has_no_bound(const struct story *s, const struct claim *c)
 }
 
 /* A leader that continues after a pause finds its connections closed, and logs the same as if its followers had just
- * ended. A follower confirms the time with its own line about the loss, or with its next start. */
+ * ended. A follower confirms the time with its own line, with its next start, or with a closed port. */
 static bool leader_may_have_been_frozen(const struct story *s, const struct claim *c)
 {
     const struct log_activity *lines = &s->logs->authors[c->server].activity;
@@ -121,27 +99,11 @@ static bool leader_may_have_been_frozen(const struct story *s, const struct clai
         const struct loss *l = &s->losses[i];
         if (llabs(l->since_us - c->since_us) >= REACTION_US) continue;
         bool has_restarted = story_first(s, LINE_START, l->server, l->seen_us - CLOCK_ERROR_US, FOREVER) != NULL;
-        if (l->is_silent || l->line->author != c->server || l->other_end || has_restarted) return false;
+        bool has_exited = story_refusal(s, l->server, l->seen_us, story_detected_us(s, l->seen_us)) != NULL;
+        if (l->is_silent || l->line->author != c->server || l->other_end || has_restarted || has_exited) return false;
         is_logged_by_leader = true;
     }
     return is_logged_by_leader;
-}
-
-/* A leader that has lost its quorum gives up its role within one tick after it has detected that. */
-static bool leader_keeps_role(const struct story *s, const struct claim *c)
-{
-    int64_t due_us = detected_us(s, c) + EXIT_US;
-    if (c->until_us <= due_us || !story_log_covers(s, c->server, due_us)) return false;
-
-    /* A leader that is killed cannot log the end of its role. */
-    bool has_restarted = c->until_us < FOREVER && story_first(s, LINE_START, c->server, c->since_us, FOREVER);
-    return !has_restarted && !s->terms[c->outage->term].stop;
-}
-
-/* A leader may time out on an old connection of a follower that has reconnected since. Only its log shows that. */
-static bool loss_precedes_log(const struct story *s, const struct claim *c)
-{
-    return c->line && c->line->author == c->server && !story_log_begins_by(s, c->server, c->since_us);
 }
 
 /* An elected server has connections to followers before it has a quorum. */
@@ -189,7 +151,7 @@ static bool lacks_proof_of_end(const struct story *s, const struct claim *c)
     if (c->until_us < FOREVER || story_refusal(s, c->server, from_us, FOREVER)) return false;
 
     bool is_replaced = story_leader_at(s, c->since_us) == c->server && story_leader_at(s, s->end_us) != c->server;
-    bool stays_away = is_replaced || s->end_us >= detected_us(s, c);
+    bool stays_away = is_replaced || s->end_us >= story_detected_us(s, c->since_us);
     return !stays_away || !story_about(s, LINE_BROKEN, c->server, from_us, c->since_us + REACTION_US);
 }
 
@@ -197,9 +159,13 @@ static bool lacks_proof_of_end(const struct story *s, const struct claim *c)
 static bool lacks_other_end(const struct story *s, const struct claim *c)
 {
     int leader = story_leader_at(s, c->since_us);
-    int64_t from_us = c->since_us + s->timeout_us / 2, until_us = detected_us(s, c);
-    if (leader == c->server) return !story_first(s, LINE_LOST_LEADER, ANY_AUTHOR, from_us, until_us);
-    return !times_overlap(&s->logs->authors[leader].activity, from_us, until_us);
+    int64_t from_us = c->since_us + s->timeout_us / 2, until_us = story_detected_us(s, c->since_us);
+    if (leader != c->server) return !times_overlap(&s->logs->authors[leader].activity, from_us, until_us);
+
+    struct record_list lost = story_lines(s, LINE_LOST_LEADER, ANY_AUTHOR, from_us, until_us);
+    for (size_t i = 0; i < lost.n; i++)
+        if (lost.all[i]->line.failure == FAILURE_TIMEOUT) return false;
+    return true;
 }
 
 /* A follower that continues after a pause finds its connection closed. */
@@ -287,24 +253,19 @@ static const struct claim_rule rules[] = {
 
     {"too-few-witnesses", CLAIM_OUTAGE, 0, lacks_witnesses,
      "the other servers may have had a quorum", "the logs of the other servers"},
-    {"votes-name-a-leader", CLAIM_OUTAGE, 0, votes_name_leader,
+    {"votes-name-a-leader", CLAIM_NO_LEADER, 0, votes_name_leader,
      "later votes of other servers show that a leader existed", "the log of that leader"},
-    {"clients-were-served", CLAIM_OUTAGE, 0, serves_clients,
+    {"clients-were-served", CLAIM_NO_LEADER, 0, serves_clients,
      "a server served clients during that time", "the logs of all servers"},
-    {"follower-synchronised", CLAIM_OUTAGE, 0, joins_unlogged_leader,
+    {"follower-synchronised", CLAIM_NO_LEADER, 0, joins_unlogged_leader,
      "a server began to synchronise with a leader during that time", "the complete logs of all servers"},
-    {"leader-kept-its-role", CLAIM_OUTAGE, 0, leader_keeps_role,
-     "the leader did not step down, so it may still have had enough followers", "the leader's log since its election"},
     {"leader-may-have-been-frozen", CLAIM_OUTAGE, 0, leader_may_have_been_frozen,
      "the leader may have been frozen: it logged nothing for some time, and no other log shows a lost connection to "
      "the leader",
      "the log of a follower"},
     {"leader-had-no-quorum", CLAIM_OUTAGE, 0, leader_had_no_quorum,
      "the elected server never had a quorum, so the outage began before that election", "the previous log files"},
-    {"loss-precedes-log", CLAIM_OUTAGE, 0, loss_precedes_log,
-     "a follower timed out, but the leader's log begins too late to show whether that follower reconnected",
-     "the earlier part of the leader's log"},
-    {"first-quorum-not-logged", CLAIM_OUTAGE, 0, loses_unlogged_leader,
+    {"first-quorum-not-logged", CLAIM_NO_LEADER, 0, loses_unlogged_leader,
      "a follower later reported the loss of a leader, but the logs do not show whether that leader ever had a quorum",
      "the complete log of that leader"},
     {"no-bound", CLAIM_OUTAGE, 0, has_no_bound,
@@ -362,6 +323,12 @@ const struct claim_rule *claim_check(const struct story *s, const struct claim *
     return NULL;
 }
 
+void claim_put_reason(struct bytes *b, const struct story *s, const struct claim_rule *rule, int64_t at_us)
+{
+    bytes_printf(b, "%s", rule->reason);
+    if (at_us < s->complete_us) bytes_printf(b, ". To find out, add %s", rule->decides);
+}
+
 struct claim claim_of_finding(const struct finding *f)
 {
     bool is_inferred = cause_row(f->cause)->rests_on_absence && !f->is_stated;
@@ -376,7 +343,8 @@ struct claim claim_of_finding(const struct finding *f)
 
 void story_add_undecided(struct story *s, const struct claim *c, const struct claim_rule *rule)
 {
-    enum question_kind kind = c->type == CLAIM_OUTAGE ? ABOUT_OUTAGE : c->loss ? ABOUT_CAUSE : ABOUT_SESSION;
+    enum question_kind kind = c->loss ? ABOUT_CAUSE : ABOUT_SESSION;
+    if (c->outage) kind = ABOUT_OUTAGE;
     s->undecided = array_room(s->undecided, s->n_undecided, sizeof *s->undecided);
     s->undecided[s->n_undecided++] = (struct undecided){kind, c->server, c->since_us, c->line, rule};
 }

@@ -8,13 +8,14 @@
 /* The values are bits. */
 enum claim_type {
     CLAIM_OUTAGE = 1 << 0,
-    CLAIM_CAUSE = 1 << 1, /* a cause that is inferred from several lines, or from the absence of lines */
-    CLAIM_BLAME = 1 << 2, /* likewise, for the end of a session */
-    CLAIM_STATED = 1 << 3 /* the cited lines state it */
+    CLAIM_CAUSE = 1 << 1,    /* a cause that is inferred from several lines, or from the absence of lines */
+    CLAIM_BLAME = 1 << 2,    /* likewise, for the end of a session */
+    CLAIM_STATED = 1 << 3,   /* the cited lines state it */
+    CLAIM_NO_LEADER = 1 << 4 /* in addition to CLAIM_OUTAGE, if the logs may lack a leader of that time */
 };
 
 struct claim {
-    enum claim_type type;
+    unsigned type;    /* bits of enum claim_type */
     enum cause cause; /* not for an outage */
     int server;       /* the subject: the leader of an outage, or the server of a session; 0: unknown */
     int64_t since_us, until_us;
@@ -35,6 +36,8 @@ struct claim_rule {
 
 /* Returns the first rule that rejects the claim, or NULL if the logs prove it. */
 const struct claim_rule *claim_check(const struct story *s, const struct claim *c);
+/* Appends the reason of a rule. Asks for the log that would decide, unless all logs are complete at that time. */
+void claim_put_reason(struct bytes *b, const struct story *s, const struct claim_rule *rule, int64_t at_us);
 /* Returns the claim that a finding makes. */
 struct claim claim_of_finding(const struct finding *f);
 /* Records that a rule has rejected a claim, so that the answer names the open question. */

@@ -1,4 +1,4 @@
-/* Describes a disconnection of a client, and names all causes that fit it. */
+/* Describes a disconnection of a client. */
 #include "launcher/tools/postmortem/infer/disconnection.h"
 #include "base/xalloc.h"
 
@@ -93,27 +93,20 @@ static void put_end(struct bytes *b, const struct story *s, const struct disconn
     bytes_free(&session);
 }
 
-/* The causes that fit each failure, if no log of a server explains it. The last row matches all. */
+/* The meaning of each failure, if no log of a server explains it. The last row matches all. */
 static const struct {
     enum line_failure failure;
     bool is_of_attempt;
-    const char *causes, *unknown;
+    const char *meaning, *unknown;
 } sides[] = {
-    {FAILURE_REFUSED, true,
-     "Possible causes: the server was down or did not listen on that address, the address is wrong, or a firewall "
-     "rejected the connection",
-     NULL},
+    {FAILURE_REFUSED, true, NULL, NULL},
     {FAILURE_UNKNOWN_HOST, true, NULL, NULL},
-    {FAILURE_NO_ROUTE, true,
-     "Possible causes: the machine was down, the address is wrong, or the network or a firewall blocked the connection",
-     NULL},
+    {FAILURE_NO_ROUTE, true, NULL, NULL},
     {FAILURE_CLOSED, true, "The other end closed the connection before a session began",
      "why the connection was closed. To find out, add the server's log. Check whether the server had a leader, had "
      "reached maxClientCnxns, expected TLS, or had older data than the client, and whether the port belongs to "
      "ZooKeeper"},
-    {FAILURE_TIMEOUT, true,
-     "Possible causes: the address is wrong, the network dropped packets, the server was down, frozen or overloaded, "
-     "or the client was paused",
+    {FAILURE_TIMEOUT, true, NULL,
      "whether the server received the connection attempts. To find out, add the server's log"},
     {FAILURE_NO_TIME, true, "The client's timeout had already expired before the client sent its first packet", NULL},
     {FAILURE_CLOSED, false, "The server, a proxy or the network closed the connection",
@@ -140,16 +133,13 @@ static void put_side(struct bytes *b, const struct story *s, const struct discon
     }
 
     if (failure == FAILURE_TIMEOUT && d->was_accepted) {
-        bytes_printf(b, ". The other end accepted the TCP connection, but the client processed no reply. Possible "
-                        "causes: the server was "
-                        "frozen or overloaded, the port belongs to a proxy or to another program, the network failed, "
-                        "or the client was paused");
+        bytes_printf(b, ". The other end accepted the TCP connection, but the client processed no reply");
         return;
     }
 
     size_t i = 0;
     while (sides[i].failure && (sides[i].failure != failure || sides[i].is_of_attempt != (d->attempt != NULL))) i++;
-    if (sides[i].causes) bytes_printf(b, ". %s", sides[i].causes);
+    if (sides[i].meaning) bytes_printf(b, ". %s", sides[i].meaning);
     if (sides[i].unknown && !s->has_servers) f->unknown = xstrdup(sides[i].unknown);
     /* The advice for a closed connection is about attempts. */
     if (failure == FAILURE_CLOSED && !d->attempt) f->failure = FAILURE_NONE;

@@ -24,7 +24,7 @@ static inline int64_t silence_before_us(const struct disconnection *d)
     return d->loss && d->loss->line.kind == LINE_CLIENT_SILENCE ? d->loss->line.number * 1000 : 0;
 }
 
-/* Returns the finding: what the client has experienced, and the causes that fit. */
+/* Returns the finding: what the client has experienced. */
 struct finding disconnection_finding(const struct story *s, const struct disconnection *d);
 
 #endif

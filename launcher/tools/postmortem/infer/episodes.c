@@ -110,8 +110,7 @@ static enum episode_meaning judge_episode(const struct story *s, const struct ep
                    : EPISODE_FINDING;
     case CAUSE_RESET:
         if (e->n < 2 || times_overlap(&s->disturbed, f->since_us, f->until_us)) return EPISODE_UNCLEAR;
-        f->unknown = xstrdup("what reset the connections: the network, a proxy, or clients that exited. To find out, "
-                             "add the logs of the clients");
+        f->unknown = xstrdup("what reset the connections. To find out, add the logs of the clients");
         return EPISODE_FINDING;
     default: return EPISODE_FINDING;
     }

@@ -119,6 +119,26 @@ static void merge_losses(struct story *s, size_t first)
     s->n_losses = n;
 }
 
+bool story_was_quiet(const struct story *s, int server, int64_t since_us, int64_t seen_us)
+{
+    /* The last packet may precede a pause by half a tick. */
+    int64_t from_us = since_us + s->tick_ms * 500 + ONE_ACTION_US;
+    return !times_overlap(&s->logs->authors[server].activity, from_us, seen_us - REACTION_US);
+}
+
+bool loss_may_follow_pause(const struct story *s, const struct loss *l)
+{
+    const struct log_record *other = l->other_end ? l->other_end : l->line;
+    if (!l->is_silent || llabs(other->at_us - l->line->at_us) > s->tick_ms * 1000) return false;
+
+    /* A leader that was paused together with its follower takes part in the next election. */
+    int leader = s->terms[l->term].leader;
+    bool has_logged = l->line->author == leader || other->author == leader;
+    if (!has_logged && !story_about(s, LINE_VOTE, leader, l->seen_us, l->seen_us + ELECTION_US)) return false;
+    return story_was_quiet(s, l->line->author, l->since_us, l->seen_us) &&
+           story_was_quiet(s, other->author, l->since_us, l->seen_us);
+}
+
 void story_find_losses(struct story *s, size_t term)
 {
     const struct term *t = &s->terms[term];

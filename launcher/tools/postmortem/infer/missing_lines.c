@@ -115,14 +115,6 @@ static void take_first_vote(struct hole_search *x, const struct log_record *r)
     x->last_us = r->at_us;
 }
 
-/* A server sends no vote between its start and its first election. */
-static void check_start(struct hole_search *x, const struct log_record *r)
-{
-    if (x->phase != STARTED || r->line.kind != LINE_STATE) return;
-    if (story_about(x->story, LINE_VOTE, r->author, x->last_us + STALE_VOTE_US, r->at_us - STALE_VOTE_US))
-        add_hole(x, false, r, x->last_us);
-}
-
 static void find_holes(struct story *s, int id)
 {
     /* With fewer steps for each gap, the log is a sample, and may lack lines anywhere. */
@@ -133,7 +125,6 @@ static void find_holes(struct story *s, int id)
     for (size_t i = 0; i < lines.n; i++) {
         const struct log_record *r = lines.all[i];
         const struct step *step = step_of(&r->line);
-        check_start(&x, r);
         if (step) take_step(&x, r, step);
         if (!x.phase && r->line.kind == LINE_VOTE && r->line.peer == id) take_first_vote(&x, r);
         if (lacks_exception(&r->line)) add_hole(&x, true, r, r->at_us - s->timeout_us);
@@ -152,4 +143,9 @@ void story_find_holes(struct story *s)
     if (s->logs->has_conflict) activity_add(&s->gaps, 0, FOREVER - 1);
     for (int id = 1; id < APACHE_SIDS; id++) find_holes(s, id);
     activity_sort(&s->gaps);
+
+    s->complete_us = s->voters >= 3 && s->gaps.n == 0 ? 0 : FOREVER;
+    for (int id = 1; id < APACHE_SIDS; id++)
+        if (s->is_member[id])
+            s->complete_us = later_us(s->complete_us, activity_next(&s->logs->authors[id].activity, 0));
 }

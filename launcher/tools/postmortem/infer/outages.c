@@ -1,62 +1,25 @@
-/* Finds the outages. Writes stop when fewer servers than a quorum are connected to the leader. They work again when a
- * leader has a quorum. */
+/* Finds the outages. An outage lies between the end of one leader's quorum and the start of the next. Leaders log both,
+ * and each new epoch proves one. The lost connections only show how long before that end the writes have stopped. */
 #include "base/xalloc.h"
 #include "launcher/tools/postmortem/infer/claims.h"
 
-/* The losses of a term, and who is connected to its leader. */
-struct quorum_watch {
-    size_t first; /* the index of the first loss; the others follow up to the last one of the story */
-    int needed;
-    bool is_known;                 /* the log of the leader shows all its followers */
-    int64_t since_us[APACHE_SIDS]; /* by server: from when on it is connected; FOREVER: never */
-    int64_t lost_us[APACHE_SIDS];  /* by server: its last loss, or 0 */
-};
-
-static void watch_begin(const struct story *s, const struct term *t, struct quorum_watch *w)
+/* Returns true if the leaders have logged that no other quorum existed during the outage. */
+static bool is_between_quorums(const struct story *s, const struct outage *o)
 {
-    /* Only the leader's log since its election shows which servers have not joined. */
-    bool is_known = t->supporters && *t->supporters && story_first(s, LINE_ELECTED, t->leader, 0, t->since_us);
-    int supporters = 0;
-    w->is_known = is_known;
-    for (int id = 0; id < APACHE_SIDS; id++) {
-        bool votes = s->is_member[id] && !s->is_observer[id];
-        w->since_us[id] = !votes ? FOREVER : is_known ? activity_next(&s->joins[id], t->since_us - FIRST_QUORUM_US) : 0;
-    }
-    for (char *rest = (char *)(is_known ? t->supporters : ""); *rest;) {
-        long id = strtol(rest, &rest, 10);
-        supporters += w->since_us[id] != 0;
-        w->since_us[id] = 0;
-    }
-    /* The first quorum is a smallest one. Voters that the logs do not mention count as connected. */
-    w->needed = is_known ? supporters : s->quorum - (story_voters(s) - s->voters);
+    if (o->term == NO_TERM || o->term + 1 == s->n_terms) return false;
+    const struct term *t = &s->terms[o->term], *next = t + 1;
+    bool has_all_logs = s->complete_us <= o->since_us && (t->stop || o->may_be_shorter);
+    return next->supporters && (next->epoch == t->epoch + 1 || has_all_logs);
 }
 
-/* Returns the time at which the leader has a quorum, from this time on; FOREVER if it has none again. */
-static int64_t quorum_from(const struct quorum_watch *w, int64_t at_us)
+/* Returns a loss whose timeout was running at the begin of the outage, or NULL. */
+static const struct loss *first_timeout(const struct story *s, const struct outage *o)
 {
-    while (at_us < FOREVER) {
-        int connected = 0;
-        int64_t next_us = FOREVER;
-        for (int id = 1; id < APACHE_SIDS; id++) {
-            connected += w->since_us[id] <= at_us;
-            if (w->since_us[id] > at_us) next_us = earlier_us(next_us, w->since_us[id]);
-        }
-        if (connected >= w->needed) break;
-        at_us = next_us;
+    for (size_t i = s->n_losses; i-- > o->first_loss;) {
+        const struct loss *l = &s->losses[i];
+        if (l->is_silent && l->since_us <= o->since_us && l->seen_us > o->since_us) return l;
     }
-    return at_us;
-}
-
-/* Counts a voter as connected if it may have joined the leader after the logs of both have ended. */
-static void assume_unseen_joins(const struct story *s, const struct term *t, struct quorum_watch *w, int64_t at_us)
-{
-    if (story_log_covers(s, t->leader, at_us)) return;
-
-    for (int id = 1; id < APACHE_SIDS; id++) {
-        bool is_voter = s->is_member[id] && !s->is_observer[id];
-        bool is_seen = w->lost_us[id] > at_us - QUORUM_CHECK_US || story_log_covers(s, id, at_us);
-        if (is_voter && !is_seen) w->since_us[id] = earlier_us(w->since_us[id], at_us);
-    }
+    return NULL;
 }
 
 /* Adds the outage if its claim passes the rules, and else an open question. */
@@ -66,7 +29,13 @@ static void add_outage(struct story *s, struct outage o)
     if (o.since_us >= o.until_us) return;
     o.sure_us = later_us(o.sure_us, o.since_us);
 
-    struct claim claim = {.type = CLAIM_OUTAGE,
+    /* A timeout that ends after a pause does not show when that pause began. */
+    const struct loss *timeout = first_timeout(s, &o);
+    o.assumes_timeout = timeout && !s->has_sync_limit;
+    o.may_begin_earlier |= timeout && loss_may_follow_pause(s, timeout);
+    o.may_be_longer |= o.may_begin_earlier;
+
+    struct claim claim = {.type = CLAIM_OUTAGE | (is_between_quorums(s, &o) ? 0 : CLAIM_NO_LEADER),
                           .server = o.term == NO_TERM ? 0 : s->terms[o.term].leader,
                           .since_us = o.since_us,
                           .until_us = o.until_us,
@@ -82,88 +51,171 @@ static void add_outage(struct story *s, struct outage o)
     s->outages[s->n_outages++] = o;
 }
 
-/* Adds the outages that have ended within the term. Returns when the leader has lost its quorum for good, or FOREVER.
- */
-static int64_t watch_quorum(struct story *s, size_t term, struct quorum_watch *w)
+/* A `reconfig` may have made an observer a voter. */
+static bool may_vote(const struct story *s, int server, int64_t at_us)
+{
+    return !s->is_observer[server] || story_first(s, LINE_RECONFIG, ANY_AUTHOR, 0, at_us);
+}
+
+/* Returns the first time from at_us on at which `needed` servers are connected, or FOREVER. */
+static int64_t quorum_from(const int64_t *connected_us, int needed, int64_t at_us)
+{
+    while (at_us < FOREVER) {
+        int connected = 0;
+        int64_t next_us = FOREVER;
+        for (int id = 1; id < APACHE_SIDS; id++) {
+            connected += connected_us[id] <= at_us;
+            if (connected_us[id] > at_us) next_us = earlier_us(next_us, connected_us[id]);
+        }
+        if (connected >= needed) break;
+        at_us = next_us;
+    }
+    return at_us;
+}
+
+/* Returns the line with which the leader admits a follower at this time, or NULL. A follower that connects in the last
+ * tick before the leader gives up has not restored the quorum. */
+static const struct log_record *admission_at(const struct story *s, size_t term, int64_t at_us)
 {
     const struct term *t = &s->terms[term];
-    /* A follower joins the next leader shortly before that one has its quorum. */
-    int64_t end_us = earlier_us(story_next_term_us(s, term) - ELECTION_US, t->stop ? t->stop->at_us : FOREVER);
-    for (size_t i = w->first; i < s->n_losses; i++) {
-        const struct loss *l = &s->losses[i];
-        if (s->is_observer[l->server]) continue;
-        w->since_us[l->server] = l->has_left ? FOREVER : l->back_us;
-        w->lost_us[l->server] = l->since_us;
-        assume_unseen_joins(s, t, w, l->since_us);
-        int64_t again_us = quorum_from(w, l->since_us);
-        if (again_us == l->since_us) continue;
-        if (again_us >= end_us) return l->since_us;
+    int64_t end_us = t->stop ? t->stop->at_us : FOREVER;
+    if (term_has_starved(t)) end_us -= s->tick_ms * 1000;
+    if (!t->leader || at_us >= earlier_us(end_us, story_next_term_us(s, term))) return NULL;
+    return story_first(s, LINE_LEARNER, t->leader, at_us, earlier_us(end_us, at_us + REACTION_US));
+}
 
-        /* Only the leader's log shows that its quorum has returned, and that it had no further follower. */
-        const struct log_record *back = story_first(s, LINE_LEARNER, t->leader, again_us, again_us + REACTION_US);
-        struct outage o = {l->since_us,
-                           again_us,
-                           term,
-                           w->first,
-                           .is_unbounded = !back,
-                           .has_lost_quorum = w->is_known,
-                           .assumes_timeout = l->is_silent && !s->has_sync_limit};
-        cite(&o.evidence, l->line);
-        cite(&o.evidence, back);
-        add_outage(s, o);
+/* Returns true if a follower has logged the loss, and the leader has not within a tick. It was dead or frozen then. */
+static bool is_unanswered(const struct story *s, const struct loss *l)
+{
+    bool is_answered = l->other_end && l->other_end->at_us < l->seen_us + s->tick_ms * 1000;
+    return l->line->author != s->terms[l->term].leader && !is_answered;
+}
+
+/* A leader logs no end of its quorum if a follower returns before the leader has detected the loss. Adds these outages,
+ * in which it had fewer supporters than it logged for its first quorum. Returns the begin of the one that has not
+ * ended, or FOREVER. After a `reconfig`, that number is unknown, and only a frozen leader is found. */
+static int64_t find_stalls(struct story *s, size_t term, size_t first_loss)
+{
+    const struct term *t = &s->terms[term];
+    const struct log_record *elected = story_last(s, LINE_ELECTED, t->leader, 0, t->since_us);
+    int needed = elected ? t->quorum : 0;
+
+    int64_t connected_us[APACHE_SIDS];
+    for (int id = 1; id < APACHE_SIDS; id++)
+        connected_us[id] =
+            needed && may_vote(s, id, t->since_us) ? activity_next(&s->joins[id], elected->at_us) : FOREVER;
+    connected_us[t->leader] = 0;
+
+    for (size_t i = first_loss; i < s->n_losses; i++) {
+        const struct loss *l = &s->losses[i];
+        if (story_first(s, LINE_RECONFIG, t->leader, t->since_us, l->since_us)) needed = 0;
+        if (!may_vote(s, l->server, t->since_us)) continue;
+        connected_us[l->server] = l->has_left ? FOREVER : l->back_us;
+
+        /* A frozen leader commits nothing until it continues, even if enough followers are connected. */
+        bool was_frozen = l->is_silent && l->other_end && is_unanswered(s, l) &&
+                          story_was_quiet(s, t->leader, l->since_us, l->other_end->at_us);
+        int64_t running_us = was_frozen ? l->other_end->at_us : l->since_us;
+        int64_t again_us = quorum_from(connected_us, needed, running_us);
+        if (again_us == l->since_us) continue;
+        const struct log_record *back = admission_at(s, term, again_us);
+        if (!back) return l->since_us;
+
+        /* A leader that has kept its role for longer had a quorum. */
+        if (again_us > story_detected_us(s, running_us)) continue;
+        add_outage(s, (struct outage){l->since_us, again_us, term, first_loss, .has_lost_quorum = true,
+                                      .evidence = {{l->line, back}, 2}});
     }
     return FOREVER;
 }
 
-/* Returns the last loss after which the follower has not returned to this leader, or NULL. */
-static const struct loss *last_open_loss(const struct story *s, const struct outage *o)
+/* Returns true if the follower is a voter, and has not returned to the leader before the outage. */
+static bool is_open(const struct story *s, const struct outage *o, const struct loss *l)
 {
-    for (size_t i = s->n_losses; i-- > o->first_loss;) {
-        const struct loss *l = &s->losses[i];
-        bool is_open = l->has_left || l->back_us >= o->until_us - ELECTION_US;
-        if (is_open && !s->is_observer[l->server]) return l;
-    }
-    return NULL;
+    /* A follower joins the next leader shortly before that one has its quorum. */
+    const struct term *t = &s->terms[o->term];
+    int64_t end_us = earlier_us(o->until_us, t->stop ? t->stop->at_us : FOREVER) - ELECTION_US;
+    bool is_back = !l->has_left && (l->back_us < end_us || admission_at(s, o->term, l->back_us));
+    return !is_back && may_vote(s, l->server, l->since_us);
 }
 
-/* Sets the begin of the outage at the end of a term whose followers have not all logged it. Leaves it at FOREVER if no
- * line suggests an outage. */
-static void find_begin(const struct story *s, struct outage *o)
+/* A leader that is dead or frozen cannot log the end of its quorum. Returns when a follower has logged a loss that the
+ * leader has not, or FOREVER. The first such loss is enough only if the leader's log names its followers. */
+static int64_t leader_missed_us(const struct story *s, const struct outage *o, int64_t until_us)
 {
     const struct term *t = &s->terms[o->term];
-    const struct log_record *stop = t->stop && t->stop->at_us <= o->until_us ? t->stop : NULL;
-    const struct loss *lost = last_open_loss(s, o);
-    o->has_lost_quorum = stop != NULL;
+    int64_t alive_us = story_last_line_us(s, t->leader, until_us - s->timeout_us - ELECTION_US), missed_us = FOREVER;
+    for (size_t i = o->first_loss; i < s->n_losses; i++) {
+        const struct loss *l = &s->losses[i];
+        if (!is_open(s, o, l) || !is_unanswered(s, l)) continue;
+        if (l->seen_us > until_us || l->seen_us < alive_us - EXIT_US) continue;
+        missed_us = t->supporters ? earlier_us(missed_us, l->seen_us) : l->seen_us;
+    }
+    return missed_us;
+}
 
-    /* A leader with too few followers gives up at most one tick after it has detected the last loss. */
-    if (stop && stop->line.kind == LINE_LEADER_STOP) {
-        bool has_loss = lost && lost->seen_us > stop->at_us - s->tick_ms * 1000 - REACTION_US;
-        o->since_us = has_loss ? lost->since_us : stop->at_us;
-        o->is_unbounded = !has_loss && term_has_starved(t);
-        return;
+/* Bounds the begin of an outage that no server has logged, as after a power failure. led_us: the last time at which the
+ * leader is known to have had its quorum, or 0. */
+static void bound_begin(const struct story *s, struct outage *o, int64_t led_us, int64_t sure_us)
+{
+    /* A new session is a write. It may be one of the next leader, unless that leader has logged its quorum. */
+    int64_t from_us = later_us(led_us, s->terms[o->term].since_us), until_us = sure_us - FIRST_QUORUM_US;
+    const struct log_record *write = story_last(s, LINE_COMMITTED, ANY_AUTHOR, from_us, until_us);
+    if (!write) write = story_last(s, LINE_ESTABLISHED, ANY_AUTHOR, from_us, until_us);
+    if (o->until_us == FOREVER || !s->terms[o->term + 1].supporters) write = NULL;
+
+    o->since_us = write ? write->at_us : later_us(from_us, s->begin_us);
+    o->sure_us = sure_us;
+    o->may_be_shorter = o->has_lost_quorum = true;
+    o->is_unbounded = !write && !led_us;
+}
+
+/* Sets the begin of the outage at the end of a term, or leaves it at FOREVER if no line shows that end. stalled_us: the
+ * result of find_stalls(). */
+static void find_begin(const struct story *s, struct outage *o, int64_t stalled_us)
+{
+    const struct term *t = &s->terms[o->term];
+    int64_t ended_us = earlier_us(o->until_us, t->stop ? t->stop->at_us : FOREVER);
+    int64_t missed_us = leader_missed_us(s, o, ended_us);
+    bool has_stepped_down = t->stop && t->stop->line.kind != LINE_START;
+    bool is_logged = has_stepped_down || missed_us < FOREVER;
+    int64_t detected_us = earlier_us(missed_us, ended_us);
+    if (!is_logged) detected_us = story_last_line_us(s, t->leader, ended_us - JVM_START_US);
+
+    /* A leader checks its quorum in each tick. So the outage has begun with a loss that was detected after the last
+     * check, or with a later one. */
+    int64_t earliest_us = detected_us, latest_us = 0;
+    int lost = 0;
+    for (size_t i = o->first_loss; i < s->n_losses; i++) {
+        const struct loss *l = &s->losses[i];
+        if (!is_open(s, o, l) || l->since_us > ended_us || l->since_us > missed_us + CLOCK_ERROR_US) continue;
+        latest_us = l->since_us;
+        if (l->seen_us <= detected_us - s->tick_ms * 1000 - REACTION_US) continue;
+        earliest_us = earlier_us(earliest_us, l->since_us);
+        lost++;
     }
 
-    /* The lines of a leader that was frozen or cut off may continue until after the next election. */
-    int64_t before_us = lost ? lost->since_us : o->until_us - s->timeout_us;
-    if (stop) before_us = stop->at_us - JVM_START_US;
-    int64_t sign_us = later_us(later_us(t->since_us, s->begin_us), story_last_line_us(s, t->leader, before_us));
-    bool has_ended = stop || o->until_us < FOREVER;
-    /* A closed connection that only the leader has logged does not show when that leader has ended. */
-    bool is_last_act = lost && !lost->is_silent && !lost->other_end && lost->line->author == t->leader && stop &&
-                       stop->line.kind == LINE_START;
-    if (lost && !is_last_act && lost->seen_us >= sign_us - REACTION_US) {
-        /* If the log of the leader continues with its role, only the follower was lost. */
-        bool has_kept_role =
-            story_log_covers(s, t->leader, lost->since_us + s->timeout_us / 2) ||
-            (t->leader && story_first(s, LINE_LOST_LEARNER, t->leader, lost->since_us - REACTION_US, FOREVER));
-        if (has_ended || !has_kept_role) o->since_us = lost->since_us;
-    } else if (has_ended) {
-        o->since_us = sign_us;
-        o->sure_us = stop ? stop->at_us : o->until_us;
-        o->may_be_shorter = true;
+    /* One follower may have been lost long before the end of a leader whose log is missing. */
+    bool has_ended_soon = ended_us < story_detected_us(s, detected_us);
+    bool has_own_log = ended_us < FOREVER && (s->complete_us <= detected_us || (t->stop && t->supporters));
+    bool has_exited = story_refusal(s, t->leader, detected_us, story_detected_us(s, detected_us)) != NULL;
+    bool has_lost_all = lost > 0 && lost + 1 >= story_voters(s);
+    o->has_lost_quorum = has_ended_soon || has_own_log || has_exited || has_lost_all;
+
+    bool has_own_reason = !term_has_starved(t) && missed_us == FOREVER;
+    if (stalled_us >= earliest_us && stalled_us <= latest_us) {
+        o->since_us = stalled_us;
+        o->has_lost_quorum |= story_log_covers(s, t->leader, stalled_us);
+    } else if (is_logged && (has_own_reason || latest_us < earliest_us)) {
+        o->since_us = earlier_us(detected_us, o->until_us - 1);
+        o->may_begin_earlier = !has_own_reason || earlier_us(earliest_us, stalled_us) < detected_us - REACTION_US;
+        o->is_unbounded = detected_us == o->until_us;
+    } else if (is_logged || (has_lost_all && ended_us == FOREVER)) {
+        o->since_us = latest_us;
+        o->may_begin_earlier = earliest_us < latest_us - REACTION_US;
+    } else if (ended_us < FOREVER) {
         /* The lines of a server prove that it was the leader only if its log shows its election. */
-        bool has_restarted = stop && stop->line.kind == LINE_START;
-        o->is_unbounded = s->quorum > 1 && !(has_restarted && t->supporters);
+        bound_begin(s, o, t->supporters || s->quorum == 1 ? later_us(earliest_us, t->since_us) : 0, ended_us);
     }
 }
 
@@ -180,17 +232,13 @@ static bool is_end_of_logs(const struct story *s, int64_t seen_us)
 static void find_outages_of_term(struct story *s, size_t term)
 {
     const struct term *t = &s->terms[term], *next = term + 1 < s->n_terms ? t + 1 : NULL;
-    struct quorum_watch w = {.first = s->n_losses};
+    struct outage o = {FOREVER, story_next_term_us(s, term), term, .first_loss = s->n_losses};
     story_find_losses(s, term);
-    watch_begin(s, t, &w);
-
-    struct outage o = {watch_quorum(s, term, &w), story_next_term_us(s, term), term, w.first, .has_lost_quorum = true};
-    if (o.since_us == FOREVER) find_begin(s, &o);
+    find_begin(s, &o, find_stalls(s, term, o.first_loss));
     if (o.since_us == FOREVER) return;
-    if (t->stop) o.since_us = earlier_us(o.since_us, t->stop->at_us);
     o.since_us = later_us(o.since_us, t->since_us + 1);
 
-    const struct loss *lost = last_open_loss(s, &o);
+    const struct loss *lost = s->n_losses > o.first_loss ? &s->losses[s->n_losses - 1] : NULL;
     if (!next && lost && !lost->is_silent && is_end_of_logs(s, lost->seen_us)) {
         s->was_stopped = true;
         logs_note(
@@ -204,26 +252,18 @@ static void find_outages_of_term(struct story *s, size_t term)
         return;
     }
 
-    /* A leader that is still running may close its connections up to one timeout after it has lost its quorum. */
-    bool is_timed_out = lost && lost->is_silent;
     /* A log that begins with the end of the role does not show whether the leader had a quorum until then. */
     bool shows_role = story_log_begins_by(s, t->leader, o.since_us - ONE_ACTION_US);
-    bool has_unseen_begin = !is_timed_out && s->quorum > 1 && !shows_role &&
+    bool has_unseen_begin = !first_timeout(s, &o) && !o.may_be_shorter && !shows_role &&
                             !story_refusal(s, t->leader, o.since_us, o.since_us + REACTION_US);
     /* A follower logs the begin of a snapshot, whose transfer may take much longer. */
     bool has_unseen_end = !next || (!next->is_late && next->begun->line.number == SYNC_SNAP);
-    o.may_begin_earlier = has_unseen_begin;
-    o.may_be_longer |= has_unseen_begin || has_unseen_end;
+    o.may_begin_earlier |= has_unseen_begin;
+    o.may_be_longer = has_unseen_end;
     o.may_be_shorter |= next && next->is_late;
-    o.is_unbounded |= o.may_be_shorter && has_unseen_begin;
+    o.is_unbounded |= o.may_be_shorter && o.may_begin_earlier;
 
-    /* The begin depends on syncLimit if the timeout of any follower was running then. */
-    for (size_t i = w.first; i < s->n_losses; i++)
-        is_timed_out |=
-            s->losses[i].is_silent && s->losses[i].since_us <= o.since_us && s->losses[i].seen_us > o.since_us;
-    o.assumes_timeout = is_timed_out && !s->has_sync_limit;
-
-    for (size_t i = w.first; i < s->n_losses && !o.evidence.n; i++)
+    for (size_t i = o.first_loss; i < s->n_losses && !o.evidence.n; i++)
         if (s->losses[i].since_us >= o.since_us) cite(&o.evidence, s->losses[i].line);
     if (!o.evidence.n) cite(&o.evidence, t->stop);
     if (next) cite(&o.evidence, next->begun);
@@ -271,7 +311,6 @@ static void find_first_outage(struct story *s)
     struct outage o = {earlier_us(looks->at_us, until_us - 1),
                        until_us,
                        NO_TERM,
-                       .may_be_longer = true,
                        .may_begin_earlier = true,
                        .is_unbounded = s->n_terms && s->terms[0].is_late,
                        .has_lost_quorum = knows_voters && s->voters - looking < s->quorum};

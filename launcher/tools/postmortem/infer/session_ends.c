@@ -76,9 +76,10 @@ static void check_verdict(struct story *s, struct session_verdict *f, int server
     const char *stated = f->end->line.kind == LINE_EXPIRED
                              ? "the server processed no request or ping of the client within the session timeout. The"
                              : "the";
-    give_verdict(
-        f, CAUSE_UNKNOWN, BLAME_UNKNOWN,
-        xasprintf("%s cause is not known, because %s. To find out, add %s", stated, rule->reason, rule->decides));
+    struct bytes text = {0};
+    bytes_printf(&text, "%s cause is not known, because ", stated);
+    claim_put_reason(&text, s, rule, f->end->at_us);
+    give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN, bytes_text(&text));
 }
 
 /* --- expired sessions --- */
@@ -149,27 +150,6 @@ static bool blames_ensemble(const struct story *s, struct session_verdict *f, co
     return false;
 }
 
-/* A server that continues after a pause expires its sessions at once, and then finds that their clients are active. */
-static bool suspects_pause(const struct story *s, struct session_verdict *f, const struct expiry *e)
-{
-    static const enum line_kind signs[] = {LINE_INVALID, LINE_RENEWED, LINE_LEFT, LINE_CONNECTION_ERROR};
-    int server = f->end->author;
-    int64_t from_us = f->end->at_us - REACTION_US;
-    if (story_lines(s, LINE_EXPIRED, server, from_us, f->end->at_us + REACTION_US).n < 2) return false;
-
-    const struct log_record *sign = NULL;
-    for (size_t k = 0; !sign && k < sizeof signs / sizeof *signs; k++)
-        sign = story_first(s, signs[k], server, e->late_us, f->end->at_us + WAKING_US);
-    if (!sign) return false;
-
-    cite(&f->evidence, sign);
-    return give_verdict(f, CAUSE_SERVER_SLOW, BLAME_UNKNOWN,
-                        xasprintf("zoo%d expired several sessions at once. "
-                                  "Possible causes: the server was paused, or the clients "
-                                  "of these sessions were paused or disconnected at the same time",
-                                  story_id(s, server)));
-}
-
 /* A server without jvm.pause.monitor logs no pause. It has run if it has lines during the silence, or if its followers
  * would have left it during a pause of this length. */
 static bool has_run_during(const struct story *s, int server, const struct expiry *e)
@@ -178,14 +158,10 @@ static bool has_run_during(const struct story *s, int server, const struct expir
     return times_overlap(&s->logs->authors[server].activity, e->silence.from_us + e->timeout_us / 3, e->late_us);
 }
 
+/* Gives no verdict unless a line shows the cause. */
 static void judge_expiry(const struct story *s, struct session_verdict *f, const struct expiry *e)
 {
-    if (s->logs->is_timeless) {
-        give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN,
-                     xstrdup("the server processed no request or ping of the client within the session timeout"));
-        return;
-    }
-    if (blames_own_log(s, f, e) || blames_ensemble(s, f, e)) return;
+    if (s->logs->is_timeless || blames_own_log(s, f, e) || blames_ensemble(s, f, e)) return;
 
     struct log_span since_connected = {later_us(e->connected_us, e->silence.from_us - e->timeout_us), e->late_us};
     const struct log_record *error = last_line_of(s, f, LINE_CONNECTION_ERROR, since_connected, false);
@@ -197,18 +173,10 @@ static void judge_expiry(const struct story *s, struct session_verdict *f, const
             xstrdup("the client or a proxy closed the connection without closing the session, which then timed out"));
     else if (error && error->line.failure == FAILURE_RESET)
         give_verdict(f, CAUSE_CLIENT_GONE, BLAME_UNKNOWN,
-                     xstrdup("the client's connection was reset, and the session then timed out. Possible causes: "
-                             "the client exited, or a proxy or the network reset the connection"));
+                     xstrdup("the client's connection was reset, and the session then timed out"));
     else if (has_run_during(s, f->end->author, e))
         give_verdict(f, CAUSE_CLIENT_SILENT, BLAME_CLIENT,
-                     xstrdup("the server that expired the session was running, but received nothing from the client. "
-                             "Possible causes: the "
-                             "client exited, it was frozen, or its network failed"));
-    else if (!suspects_pause(s, f, e))
-        give_verdict(f, CAUSE_CLIENT_SILENT, BLAME_UNKNOWN,
-                     xstrdup("the server processed no request or ping of the client within the session timeout. "
-                             "Possible causes: the client exited, it was "
-                             "frozen, its network failed, or the server had a pause that it did not log"));
+                     xstrdup("the server that expired the session was running, but received nothing from the client"));
 }
 
 static void explain_expiry(struct story *s, struct session_verdict *f)
@@ -228,6 +196,9 @@ static void explain_expiry(struct story *s, struct session_verdict *f)
     /* The expiry may be the last line before the next outage, and then is the bound of its begin. */
     f->outage = story_outage_in(s, e.silence.from_us - s->tick_ms * 1000 - REACTION_US, e.silence.until_us - 1);
     judge_expiry(s, f, &e);
+    if (!f->text)
+        give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN,
+                     xstrdup("the server processed no request or ping of the client within the session timeout"));
     check_verdict(s, f, e.server, e.silence.from_us);
 }
 

@@ -140,6 +140,11 @@ int64_t story_next_term_us(const struct story *s, size_t term)
     return term + 1 < s->n_terms ? s->terms[term + 1].since_us : FOREVER;
 }
 
+int64_t story_detected_us(const struct story *s, int64_t lost_us)
+{
+    return lost_us + s->timeout_us + s->tick_ms * 1000 + REACTION_US;
+}
+
 int story_leader_at(const struct story *s, int64_t at_us)
 {
     size_t low = 0, high = s->n_terms;
@@ -346,6 +351,13 @@ static bool has_stale_phase(const struct story *s, const struct log_record *r)
     return role && role > r && role->line.state == r->line.state;
 }
 
+/* A thread logs an "unrecoverable error" if it finds the connection to the leader closed. The server continues. */
+static bool is_closed_connection(const struct story *s, const struct log_record *r)
+{
+    (void)s;
+    return r->line.writer == BY_ANY && (r->line.failure == FAILURE_CLOSED || r->line.failure == FAILURE_RESET);
+}
+
 /* Changes the kind of lines whose wording misleads, so that no step has to exclude them. */
 static void change_kind(struct story *s, enum line_kind from, enum line_kind to,
                         bool (*applies)(const struct story *, const struct log_record *))
@@ -384,6 +396,7 @@ void story_find(struct story *s, struct logs *logs, const struct story_options *
     s->interval = (struct log_span){0, FOREVER};
     change_kind(s, LINE_START, LINE_BLOCKED_START, is_blocked_start);
     change_kind(s, LINE_SERVING, LINE_STALE_PHASE, has_stale_phase);
+    change_kind(s, LINE_FATAL, LINE_WARNING, is_closed_connection);
     find_members(s);
     find_settings(s, o);
     story_find_holes(s);

@@ -50,6 +50,7 @@ struct term {
     bool is_first_known;            /* it began before the logs */
     bool is_late;                   /* it may have begun before since_us */
     const char *supporters;         /* the first quorum, as in LINE_QUORUM; NULL if the leader's log lacks it */
+    int quorum;                     /* the number of these supporters, or 0 */
     const struct log_record *begun; /* the line that shows its begin, or NULL */
     const struct log_record *stop;  /* the line that shows its end in the leader's log, or NULL */
 };
@@ -74,7 +75,7 @@ struct outage {
     bool may_begin_earlier; /* since_us is only its first sign in these logs */
     bool is_unbounded;      /* the lines give neither an upper nor a lower bound of its length */
     bool assumes_timeout;   /* its begin is computed from the default of syncLimit */
-    bool has_lost_quorum;   /* the leader has stopped, or the logged losses leave it too few followers */
+    bool has_lost_quorum;   /* the leader was lost, and not only the connection of one follower */
     struct evidence evidence;
 };
 
@@ -97,7 +98,6 @@ struct finding {
     bool was_leader;
     bool is_stated;      /* its lines state it, although its cause usually rests on absent lines */
     bool may_be_shorter; /* since_us is only the last sign that the server ran */
-    bool may_be_paused;  /* it rests on a timeout, during which no server has logged a line */
     bool is_effect;      /* of a client: another finding is its cause */
     bool has_expired;    /* of a client: it has lost its session */
     struct evidence evidence;
@@ -140,6 +140,7 @@ struct story {
     int voters, quorum;
     int release;      /* such as 30508 for 3.5.8; 0: unknown */
     bool has_servers; /* there is a log of a server */
+    int64_t complete_us; /* from this time on, each server of an ensemble has a log without gaps; or FOREVER */
     bool has_fractions; /* the timestamps of all servers are finer than seconds */
     bool was_stopped; /* all logs end with the loss of the leader, which is not reported as an outage */
     int64_t tick_ms, sync_limit;
@@ -256,11 +257,18 @@ const struct log_record *story_refusal(const struct story *s, int server, int64_
 int story_voters(const struct story *s);
 /* Returns the begin of the term after this one, or FOREVER. */
 int64_t story_next_term_us(const struct story *s, size_t term);
+/* Returns the time by which all servers have detected a loss, and a leader without a quorum has stepped down. */
+int64_t story_detected_us(const struct story *s, int64_t lost_us);
 /* Returns the leader at a time, or 0. */
 int story_leader_at(const struct story *s, int64_t at_us);
 /* Returns the number of the last outage that overlaps an interval, from 1; 0 if there is none. If the begin of an
  * outage is only bounded, the time long before its latest begin does not count. */
 size_t story_outage_in(const struct story *s, int64_t since_us, int64_t until_us);
+/* Returns true if a server has logged nothing between the last packet of a connection and a line about its loss. */
+bool story_was_quiet(const struct story *s, int server, int64_t since_us, int64_t seen_us);
+/* Returns true if both ends may have been paused. Servers that share a suspended machine log their timeouts together
+ * when it resumes, as they do after a failure of the network. */
+bool loss_may_follow_pause(const struct story *s, const struct loss *l);
 /* Returns true if the leader has logged that it has too few followers. */
 bool term_has_starved(const struct term *t);
 /* Returns true if a line about a synchronisation is the only sign that its server has joined a leader. */

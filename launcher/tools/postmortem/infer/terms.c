@@ -49,10 +49,14 @@ static void take_quorum(struct story *s, const struct log_record *r)
         !story_first(s, LINE_ELECTION, last->begun->author, last->since_us + 1, r->at_us) &&
         !story_first(s, LINE_LOST_LEADER, last->begun->author, last->since_us, r->at_us))
         s->n_terms--;
+
+    int quorum = 0;
+    for (char *rest = (char *)record_text(r); strtol(rest, &rest, 10) > 0;) quorum++;
     add_term(s, (struct term){.leader = r->author,
                               .epoch = (int32_t)(r->line.zxid >> 32 & INT32_MAX),
                               .since_us = serves ? serves->at_us : r->at_us,
                               .supporters = record_text(r),
+                              .quorum = quorum,
                               .begun = r});
 }
 
@@ -84,6 +88,14 @@ static void take_join(struct term_search *x, const struct log_record *r)
     if (j->has_joined) return;
     j->has_joined = true;
     activity_add(&s->joins[r->author], r->at_us, r->at_us);
+
+    /* A leader that admits a server without another election is still in its term, whatever the votes suggest. */
+    const struct log_record *election = story_last(s, LINE_ELECTION, r->author, 0, r->at_us);
+    const struct log_record *admitted =
+        election ? story_about(s, LINE_LEARNER, r->author, election->at_us, r->at_us) : NULL;
+    bool is_by_last = admitted && last && last->supporters && admitted->author == last->leader;
+    if (is_by_last && !story_first(s, LINE_ELECTION, last->leader, last->since_us, r->at_us)) return;
+
     bool is_new = joined_term(s, j, r, &t);
     if (t.leader == r->author) t.leader = 0; /* its later votes are not in the log */
     if (is_new && (!last || (last->epoch ? t.epoch > last->epoch : last->since_us < j->alone_us))) {
@@ -197,27 +209,10 @@ static int leader_by_own_lines(const struct story *s, size_t term)
     return first ? first->author : 0;
 }
 
-/* Returns the only voter that has not lost the leader, if all others have. */
-static int leader_by_exclusion(const struct story *s, const struct log_record *lost)
-{
-    int leader = 0, others = 0;
-    for (int id = 1; id < APACHE_SIDS; id++) {
-        if (!s->is_member[id] || s->is_observer[id]) continue;
-        if (story_first(s, LINE_LOST_LEADER, id, lost->at_us - s->timeout_us, lost->at_us + s->timeout_us))
-            others++;
-        else
-            leader = id;
-    }
-    return others == story_voters(s) - 1 ? leader : 0;
-}
-
 static void complete_term(struct story *s, size_t term)
 {
     struct term *t = &s->terms[term];
-    const struct log_record *lost =
-        story_last(s, LINE_LOST_LEADER, ANY_AUTHOR, t->since_us, story_next_term_us(s, term));
     if (!t->leader) t->leader = leader_by_own_lines(s, term);
-    if (!t->leader && lost) t->leader = leader_by_exclusion(s, lost);
     if (!t->leader) return;
     t->stop =
         record_earlier(story_first(s, LINE_LEADER_STOP, t->leader, t->since_us + 1, FOREVER),

@@ -33,8 +33,7 @@ static void add_restarts(struct story *s, int id, const struct line_run *e)
     cite(&f.evidence, e->last);
     /* The error before the start is the finding that has the advice. */
     f.is_effect = story_last(s, LINE_FATAL, id, f.since_us - EXIT_US, f.until_us) != NULL;
-    f.outage = story_outage_in(s, f.until_us, f.until_us);
-    if (f.outage) f.since_us = later_us(f.since_us, s->outages[f.outage - 1].since_us);
+    f.outage = story_outage_in(s, earlier_us(f.since_us + REACTION_US, f.until_us), f.until_us);
     f.was_leader = story_leader_at(s, f.since_us) == id;
     story_add(s, f);
 }
@@ -76,8 +75,7 @@ static void find_lost_data(struct story *s, int id)
         story_add_trouble(
             s, (struct finding){
                    CAUSE_NO_DATA, id, r->at_us, r->at_us, .evidence = {{before, r}, 2},
-                   .text = xstrdup("started without data. Possible causes: its data folder was emptied, dataDir was "
-                                   "changed, or its log file contains lines from two different ensembles")});
+                   .text = xstrdup("began an election with zxid 0x0, although earlier lines of its log show data")});
     }
 }
 
@@ -102,13 +100,9 @@ static void add_absences(struct story *s, struct finding cause, int64_t next_us)
                                                                    activity_next(&s->serves[cause.server], after_us)));
     for (size_t n = story_outage_in(s, cause.since_us, back_us - 1); n > cause.outage; n--) {
         const struct outage *o = &s->outages[n - 1];
-        if (o->until_us <= cause.since_us) break;
-        struct finding f = {CAUSE_AWAY,
-                            cause.server,
-                            later_us(o->since_us, cause.since_us),
-                            earlier_us(back_us, o->until_us),
-                            n,
-                            .evidence = cause.evidence};
+        if (o->since_us < cause.since_us) break;
+        struct finding f = {
+            CAUSE_AWAY, cause.server, o->since_us, earlier_us(back_us, o->until_us), n, .evidence = cause.evidence};
         f.text = xasprintf(
             "had been out of the ensemble since %s (%s), and the logs do not show that it rejoined before this outage",
             CLOCK(cause.since_us), cause_row(cause.cause)->brief);
@@ -143,10 +137,8 @@ static void add_moves(struct story *s, const struct line_run *e, size_t sessions
     struct finding f = {CAUSE_SLOW, .since_us = e->first->at_us, .until_us = e->last->at_us};
     cite(&f.evidence, e->first);
     cite(&f.evidence, e->last);
-    f.text = xasprintf(
-        "%zu client%s reconnected repeatedly until %s, although the logs show no server failure. Possible causes: the "
-        "servers replied too slowly, or the connections were closed by the clients, a proxy or the network",
-        sessions, plural(sessions), CLOCK(f.until_us));
+    f.text = xasprintf("%zu client%s reconnected repeatedly until %s, although the logs show no server failure",
+                       sessions, plural(sessions), CLOCK(f.until_us));
     f.unknown = xstrdup("whether a server, a link or a disk was slow. To find out, check the latencies in `mntr`");
     story_add_trouble(s, f);
 }

@@ -51,8 +51,6 @@
 #define FIRST_QUORUM_US (3 * SECOND_US)
 /* Servers that are stopped together end their logs within this time. */
 #define STOPPED_TOGETHER_US (3 * SECOND_US)
-/* Clients that have waited for a paused server reach it within this time after the pause. */
-#define WAKING_US (3 * SECOND_US)
 /* An election with its synchronisation takes less than this, unless something disturbs it. */
 #define ELECTION_US (5 * SECOND_US)
 /* After the first leader, the other servers of a new ensemble may start this much later. */

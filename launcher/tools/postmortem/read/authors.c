@@ -279,10 +279,12 @@ static int32_t number_of(const struct identification *x, int64_t id)
 static void number_supporters(struct identification *x, struct apache_line *line)
 {
     struct bytes text = {0};
+    bool is_listed[APACHE_SIDS] = {true};
     for (const char *p = (const char *)line->text.p; *p;) {
         char *end = NULL;
         int32_t number = isdigit((uint8_t)*p) ? number_of(x, strtoll(p, &end, 10)) : 0;
-        if (number) bytes_printf(&text, "%d ", number);
+        if (!is_listed[number]) bytes_printf(&text, "%d ", number);
+        is_listed[number] = true;
         p = end ? end : p + 1;
     }
     line->text = logs_text(x->logs, bytes_slice(&text));

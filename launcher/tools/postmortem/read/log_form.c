@@ -234,6 +234,7 @@ static void cut_after_time(struct log_form *f, bool is_syslog)
     if (slice_begins(f->text, " stdout F ") || slice_begins(f->text, " stderr F ")) f->text = slice_from(f->text, 9);
     if (!slice_begins(f->text, " ")) return;
     f->text = slice_from(f->text, 1);
+    if (slice_begins(f->text, "Caused by: ")) return;
     int32_t host = name_length(f->text);
     if (host == 0 || !isalnum(f->text.p[0]) || !slice_begins(slice_from(f->text, host), " ") ||
         begins_with_level(f->text))
@@ -303,8 +304,12 @@ static void cut_leading_time(struct log_form *f)
     } else if (log_time_find_as(f->text, TIME_WITHIN / 8, f->dates, &t) && t.from <= SYSLOG_DATE &&
                (t.from == 0 || !t.has_date || begins_with_weekday(f->text))) {
         offer_time(f, &t);
+
+        /* Docker and kubectl print nanoseconds and no host. The time of syslog has at most microseconds. */
+        enum { SEVENTH_DECIMAL = sizeof "2026-01-31T12:00:00.123456" - 1 };
+        bool has_nanoseconds = t.end > SEVENTH_DECIMAL + 3 && isdigit(f->text.p[SEVENTH_DECIMAL]);
         f->text = slice_from(f->text, t.end);
-        cut_after_time(f, t.from > 1 || t.has_zone);
+        cut_after_time(f, t.from > 1 || (t.has_zone && !has_nanoseconds));
     }
 }
 

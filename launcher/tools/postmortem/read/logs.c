@@ -39,6 +39,8 @@ void record_put(struct bytes *b, const struct logs *logs, const struct log_recor
     struct apache_line line = r->line;
     line.peer = logs->ids[line.peer];
     line.leader = logs->ids[line.leader];
+    bool is_renumbered = logs->ids[APACHE_SIDS - 1] != APACHE_SIDS - 1;
+    if (line.kind == LINE_QUORUM && is_renumbered) line.text = SLICE_OF("...");
     apache_line_put(b, &line);
 }
 
