@@ -1,9 +1,8 @@
 /* Derives events from the lines of one server. */
 #include "launcher/logs/apache_events.h"
 
-#include <inttypes.h>
-
 #include "control/trace_event.h"
+#include "launcher/terminal/fields.h"
 
 static bool is_sid(int32_t id)
 {
@@ -24,8 +23,7 @@ static json_t *event_of_vote(struct apache_events *e, const struct apache_line *
     if (l->state != LOGGED_LOOKING || (own->leader == l->leader && own->round == l->round && own->zxid == l->zxid))
         return NULL;
     e->own_vote = *l;
-    return json_pack("{s:s, s:i, s:i, s:o, s:i}", "fact", trace_name(TRACE_VOTE), "leader", l->leader, "epoch",
-                     l->epoch, "zxid", json_sprintf("0x%" PRIx64, (uint64_t)l->zxid), "round", l->round);
+    return EVENT_OBJECT(TRACE_VOTE, (leader, l->leader), (epoch, l->epoch), (zxid, l->zxid), (round, l->round));
 }
 
 static json_t *event_of_result(struct apache_events *e, const struct apache_line *l)
@@ -34,21 +32,20 @@ static json_t *event_of_result(struct apache_events *e, const struct apache_line
     if (!is_sid(leader) || (leader == e->id && l->state != LOGGED_LEADING)) return NULL;
     for (int id = 1; id < APACHE_SIDS; id++) votes += e->votes[id] == leader;
     if (votes == 0) return NULL; /* the log does not contain the election */
-    return json_pack("{s:s, s:i, s:i, s:i, s:i}", "fact", trace_name(TRACE_ELECTED), "leader", leader, "votes", votes,
-                     "voters", e->voters > votes ? e->voters : votes, "round", e->own_vote.round);
+    return EVENT_OBJECT(TRACE_ELECTED, (leader, leader), (votes, votes),
+                        (voters, e->voters > votes ? e->voters : votes), (round, e->own_vote.round));
 }
 
 static json_t *event_of_no_channel(struct apache_events *e, const struct apache_line *l)
 {
     if (!is_sid(l->peer) || e->failure[l->peer] == l->failure + 1) return NULL;
     e->failure[l->peer] = l->failure + 1;
-    return json_pack("{s:s, s:i, s:s}", "fact", trace_name(TRACE_NO_CHANNEL), "peer", l->peer, "reason",
-                     line_failure_text(l->failure));
+    return EVENT_OBJECT(TRACE_NO_CHANNEL, (peer, l->peer), (reason, line_failure_text(l->failure)));
 }
 
 static json_t *event_of_delay(enum trace_kind kind, const struct apache_line *l)
 {
-    return json_pack("{s:s, s:I}", "fact", trace_name(kind), "lasted_us", (json_int_t)l->number * 1000);
+    return FIELD_SET(OBJECT(any_event, (fact, trace_name(kind))), inferred_event, lasted_us, l->number * 1000);
 }
 
 json_t *apache_events_take(struct apache_events *e, const struct apache_line *line)

@@ -84,15 +84,6 @@ static json_t *source_json(struct slice output)
     return all;
 }
 
-/* The verdict at the top of a report. */
-struct page_verdict {
-    bool good;
-    const char *headline;
-    json_t *text, *remedy, *error, *details, *source, *again;
-    json_t *requests;
-    int64_t incident;
-};
-
 json_t *report_verdict_json(const struct report_verdict *v)
 {
     json_t *all = OBJECT(page_verdict, (good, v->is_good), (headline, v->headline), (text, optional_text(v->text)),

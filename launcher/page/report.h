@@ -45,4 +45,14 @@ void report_page_put(struct bytes *b, const struct report *r);
  * reference. converted: `t`, `outage_since` and `outage_until` are Unix times, else times by the clock of events. */
 json_t *report_samples(const struct events_log *log, int64_t since_us, int64_t until_us, bool converted);
 
+/* The verdict at the top of a report. */
+struct page_verdict {
+    bool good;
+    const char *headline;
+    json_t *text, *remedy, *error, *details, *source, *again;
+    json_t *requests;
+    int64_t incident;
+    json_t *outage; /* of `postmortem` */
+};
+
 #endif

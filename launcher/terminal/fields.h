@@ -130,12 +130,22 @@ struct inferred_event {
     int64_t client; /* the number of the client that it is about */
 
     /* An outage, or a finding that lasts. */
-    int64_t outage, until, leader, assumed_timeout_us;
+    int64_t outage, until, leader_before, leader, assumed_timeout_us;
     bool certain, guess, lacks_lines, may_be_shorter, may_be_longer, may_begin_earlier;
     json_t *leader_lines;
 
     /* The end of a session. */
     const char *blame, *cause, *text;
+
+    /* A finding. */
+    bool was_leader;
+    const char *detail;
+    int64_t lasted_us;
+
+    /* These have the same meaning as in the events of a running cluster. */
+    struct hex session;
+    const char *state, *verb;
+    int64_t epoch, timeout, unavailable_us;
 };
 
 /* --- the supervisor's answer to a request --- */

@@ -218,7 +218,9 @@ EVENT(TRACE_LED, "led", 'd', POLL, KEY(NUMBER, leaderless_us),
 EVENT(TRACE_LOGS, "logs", 'd', LOG,
       KEY(JSON, logs) KEY(JSON, notes) KEY(TEXT, version) KEY(JSON, limits) KEY(JSON, undecided) KEY(JSON, timeline)
       KEY(JSON, unexplained) KEY(FLAG, timeless) KEY(FLAG, was_stopped) KEY(FLAG, has_open_question)
-      KEY(FLAG, shows_leader) KEY(FLAG, standalone) KEY(FLAG, whole_seconds) KEY(JSON, ids),
+      KEY(FLAG, shows_leader) KEY(FLAG, standalone) KEY(FLAG, whole_seconds) KEY(JSON, ids) KEY(JSON, explained)
+      KEY(NUMBER, omitted_groups) KEY(FLAG, has_expiry) KEY(NUMBER, voters) KEY(NUMBER, observers) KEY(NUMBER, tick_ms)
+      KEY(NUMBER, sync_limit) KEY(NUMBER, begin),
       "the first event of `postmortem`. It lists the files that `postmortem` has read, and the questions that these "
       "files do not answer")
 EVENT(TRACE_FINDING, "finding", 'd', LOG,

@@ -6,15 +6,11 @@
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/tools/postmortem/answer/evidence.h"
 
 struct why_scene answer_scene(const struct events_log *log)
 {
     return (struct why_scene){.log = log, .call = "pseudo-cluster"};
-}
-
-static const json_t *logs_field(const struct events_log *log, const char *key)
-{
-    return json_object_get(why_logs_event(log)->line, key);
 }
 
 static bool has_verdict_in(const struct event_line *event, struct log_span interval)
@@ -72,49 +68,64 @@ static json_t *utc_json(int64_t at_us)
     return time;
 }
 
-static json_t *server_or_null(const struct story *s, int64_t server)
-{
-    return server ? json_integer(story_id(s, (int)server)) : json_null();
-}
+/* The fields of an outage in addition to those of why_json(). */
+struct outage_fields {
+    json_t *since, *until, *lines;
+    int64_t lasted_us, leader_before, leader, assumed_timeout_us;
+    bool certain, guess, may_be_shorter, may_be_longer;
+};
 
 static json_t *outage_json(const struct story *story, const struct outage *o, const struct why *w,
                            const struct why_scene *s)
 {
     bool has_end = o->until_us < FOREVER;
-    json_t *one = json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:o}", "since", utc_json(o->since_us),
-                            "until", utc_json(has_end ? o->until_us : 0), "lasted_us",
-                            has_end ? json_integer(o->until_us - o->since_us) : json_null(), "leader_before",
-                            server_or_null(story, o->term == NO_TERM ? 0 : story->terms[o->term].leader), "leader",
-                            server_or_null(story, has_end ? story_leader_at(story, o->until_us) : 0), "certain", true,
-                            "guess", false, "may_be_shorter", o->may_be_shorter, "may_be_longer", o->may_be_longer,
-                            "assumed_timeout_us", o->assumes_timeout ? json_integer(story->timeout_us) : json_null());
+    int before = o->term == NO_TERM ? 0 : story->terms[o->term].leader;
+    int after = has_end ? story_leader_at(story, o->until_us) : 0;
+    json_t *one = OBJECT(outage_fields, (since, utc_json(o->since_us)), (until, utc_json(has_end ? o->until_us : 0)),
+                         (lasted_us, NULL_UNLESS(has_end, o->until_us - o->since_us)),
+                         (leader_before, NULL_UNLESS(before, story_id(story, before))),
+                         (leader, NULL_UNLESS(after, story_id(story, after))), (certain, true), (guess, false),
+                         (may_be_shorter, o->may_be_shorter), (may_be_longer, o->may_be_longer),
+                         (assumed_timeout_us, NULL_UNLESS(o->assumes_timeout, story->timeout_us)));
     json_t *answer = why_json(w, s);
     json_object_update(one, answer);
-    json_object_set(one, "lines", (json_t *)w->lines);
+    FIELD_SET(one, outage_fields, lines, json_incref((json_t *)w->lines));
     json_decref(answer);
     return one;
 }
 
 /* Returns a copy of an array in the event `logs`, with times in UTC, the ids of the logs, and null for an unknown
  * author. */
-static json_t *list_json(const struct story *s, const struct events_log *log, const char *key)
+static json_t *list_json(const struct story *s, const json_t *list)
 {
     static const char *const times[] = {"first", "last", "at"};
-    json_t *all = json_deep_copy(logs_field(log, key));
+    json_t *all = json_deep_copy(list);
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *one = json_array_get(all, i);
         for (size_t k = 0; k < sizeof times / sizeof *times; k++)
             if (json_object_get(one, times[k]))
                 json_object_set_new(one, times[k], utc_json(s->logs->is_timeless ? 0 : field_number(one, times[k], 0)));
-        if (field_number(one, "client", -1) == 0) json_object_set_new(one, "client", json_null());
-        json_object_set_new(one, "server", server_or_null(s, field_number(one, "server", 0)));
+        if (FIELD_OR(one, listed_log, client, -1) == 0) FIELD_SET(one, listed_log, client, NULL_UNLESS(false, 0));
+        int server = (int)FIELD(one, listed_log, server);
+        FIELD_SET(one, listed_log, server, NULL_UNLESS(server, story_id(s, server)));
     }
     return all;
 }
 
+/* An element of `sessions`. */
+struct session_end_fields {
+    const char *session, *blame, *cause, *text;
+    json_t *at, *lines;
+};
+
+/* The answer, apart from the fields of the event `logs`. Only the answer about a session has `facts`. */
+struct postmortem_fields {
+    json_t *outages, *rest, *sessions, *facts, *notes;
+};
+
 json_t *answer_json(const struct story *s, const struct events_log *log)
 {
-    static const char *const copied[] = {"version", "voters", "observers", "tick_ms", "sync_limit", "notes", "limits"};
+    const struct event_line *logs = why_logs_event(log);
     const struct why_scene scene = answer_scene(log);
     struct why_outages all;
     json_t *outages = json_array(), *sessions = json_array();
@@ -124,20 +135,23 @@ json_t *answer_json(const struct story *s, const struct events_log *log)
         json_array_append_new(outages, outage_json(s, first + k, &all.all[k].why, &scene));
     for (const struct event_line *e = log->events; e < log->events + log->n_events; e++)
         if (has_verdict_in(e, s->interval))
-            json_array_append_new(
-                sessions, json_pack("{s:s, s:o, s:s, s:s, s:s, s:O}", "session", FIELD_TEXT(e, any_event, session),
-                                    "at", utc_json(s->logs->is_timeless ? 0 : e->at_us), "blame",
-                                    FIELD(e, inferred_event, blame), "cause", FIELD(e, inferred_event, cause), "text",
-                                    FIELD(e, inferred_event, text), "lines", FIELD(e, inferred_event, lines)));
-    json_t *answer = json_pack("{s:o, s:o, s:o, s:o}", "outages", outages, "rest", why_json(&all.rest, &scene),
-                               "sessions", sessions, "unexplained", list_json(s, log, "unexplained"));
-    json_object_set_new(answer, "explained", list_json(s, log, "explained"));
-    json_object_set(answer, "omitted_groups", (json_t *)logs_field(log, "omitted_groups"));
-    json_object_set_new(answer, "undecided", list_json(s, log, "undecided"));
-    json_object_set_new(answer, "timeline", list_json(s, log, "timeline"));
-    json_object_set_new(answer, "logs", list_json(s, log, "logs"));
-    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
-        json_object_set(answer, copied[i], (json_t *)logs_field(log, copied[i]));
+            json_array_append_new(sessions, OBJECT(session_end_fields, (session, FIELD_TEXT(e, any_event, session)),
+                                                   (at, utc_json(s->logs->is_timeless ? 0 : e->at_us)),
+                                                   (blame, FIELD(e, inferred_event, blame)),
+                                                   (cause, FIELD(e, inferred_event, cause)),
+                                                   (text, FIELD(e, inferred_event, text)),
+                                                   (lines, json_incref(FIELD(e, inferred_event, lines)))));
+    json_t *answer =
+        OBJECT(postmortem_fields, (outages, outages), (rest, why_json(&all.rest, &scene)), (sessions, sessions));
+    FIELDS_SET(answer, TRACE_LOGS, (unexplained, list_json(s, FIELD(logs, TRACE_LOGS, unexplained))),
+               (explained, list_json(s, FIELD(logs, TRACE_LOGS, explained))),
+               (omitted_groups, FIELD(logs, TRACE_LOGS, omitted_groups)),
+               (undecided, list_json(s, FIELD(logs, TRACE_LOGS, undecided))),
+               (timeline, list_json(s, FIELD(logs, TRACE_LOGS, timeline))),
+               (logs, list_json(s, FIELD(logs, TRACE_LOGS, logs))));
+    FIELDS_SET(answer, TRACE_LOGS, (version, FIELD(logs, TRACE_LOGS, version)), (voters, s->voters),
+               (observers, FIELD(logs, TRACE_LOGS, observers)), (tick_ms, s->tick_ms), (sync_limit, s->sync_limit),
+               (notes, json_incref(s->logs->notes)), (limits, json_incref(FIELD(logs, TRACE_LOGS, limits))));
     why_outages_free(&all);
     return answer;
 }
@@ -151,8 +165,8 @@ bool answer_session(struct bytes *b, const struct story *s, const struct events_
     if (!why_session(&w, &scene, session)) return false;
     if (json) {
         json_t *answer = why_json(&w, &scene);
-        json_object_set_new(answer, "facts", why_history_json(&scene, session));
-        json_object_set(answer, "notes", s->logs->notes);
+        FIELD_SET(answer, postmortem_fields, facts, why_history_json(&scene, session));
+        FIELD_SET(answer, postmortem_fields, notes, json_incref(s->logs->notes));
         char *line = json_dumps(answer, JSON_COMPACT);
         bytes_printf(b, "%s\n", line);
         free(line);

@@ -20,15 +20,29 @@ static const char *bound_of(const struct outage *o)
     return o->may_be_longer ? "at least" : "";
 }
 
+/* The fields of an outage or of the other problems, in addition to those of why_json(). */
+struct page_part {
+    int64_t more, from, until;
+    const char *bound;
+};
+
 static json_t *part_json(const struct why *w, const struct why_scene *s, struct log_span span)
 {
     json_t *part = why_json(w, s), *causes = json_object_get(part, "causes");
-    json_object_set_new(part, "more", json_integer(later_us(0, (int64_t)w->n - CAUSES_ON_PAGE)));
+    FIELD_SET(part, page_part, more, later_us(0, (int64_t)w->n - CAUSES_ON_PAGE));
     while (json_array_size(causes) > CAUSES_ON_PAGE) json_array_remove(causes, json_array_size(causes) - 1);
-    json_object_set_new(part, "from", json_integer(span.from_us));
-    json_object_set_new(part, "until", json_integer(span.until_us));
+    FIELD_SET(part, page_part, from, span.from_us);
+    FIELD_SET(part, page_part, until, span.until_us);
     return part;
 }
+
+/* A mark in the timeline. */
+struct page_mark {
+    int64_t server, client, from, until;
+    const char *state, *cause, *text;
+    json_t *lines;
+    bool absent;
+};
 
 /* Returns the mark in the timeline for a finding, a change of a server's state, or the end of a session; else NULL. */
 static json_t *mark_json(const struct event_line *e, int64_t end_us)
@@ -38,11 +52,10 @@ static json_t *mark_json(const struct event_line *e, int64_t end_us)
     bool is_open = json_is_null(FIELD_JSON(e, inferred_event, until));
     const char *state = e->kind == TRACE_STARTED ? "starting" : FIELD(e, TRACE_SERVING, state);
     const char *cause = FIELD_HAS(e, inferred_event, blame) ? "expired" : FIELD(e, inferred_event, finding);
-    return json_pack("{s:I, s:I, s:I, s:I, s:s, s:s, s:s, s:O, s:b}", "server", (json_int_t)e->sid, "client",
-                     (json_int_t)FIELD(e, inferred_event, client), "from", (json_int_t)e->at_us, "until",
-                     (json_int_t)(is_open ? end_us : FIELD_OR(e, inferred_event, until, e->at_us)), "state", state,
-                     "cause", cause, "text", FIELD(e, inferred_event, inferred), "lines", lines, "absent",
-                     FIELD_HAS(e, inferred_event, brief));
+    return OBJECT(page_mark, (server, e->sid), (client, FIELD(e, inferred_event, client)), (from, e->at_us),
+                  (until, is_open ? end_us : FIELD_OR(e, inferred_event, until, e->at_us)), (state, state),
+                  (cause, cause), (text, FIELD(e, inferred_event, inferred)), (lines, json_incref(lines)),
+                  (absent, FIELD_HAS(e, inferred_event, brief)));
 }
 
 /* near: the times to which the marks are limited if there are too many. */
@@ -87,6 +100,12 @@ static int64_t zone_seconds(int64_t at_us)
     return seconds - log_time_local(seconds);
 }
 
+/* The data of the page. */
+struct page_outages {
+    json_t *logs, *outages, *rest, *marks, *incident;
+    int64_t count, zone;
+};
+
 void answer_page(struct bytes *b, const struct story *s, const struct events_log *log, const struct question *q)
 {
     const struct why_scene scene = answer_scene(log);
@@ -101,7 +120,7 @@ void answer_page(struct bytes *b, const struct story *s, const struct events_log
         struct log_span span = {o->since_us, o->until_us < FOREVER ? o->until_us : s->end_us};
         activity_add(&near, span.from_us - MARGIN_US, span.until_us + MARGIN_US);
         json_t *part = part_json(&all.all[longest[i]].why, &scene, span);
-        json_object_set_new(part, "bound", json_string(bound_of(o)));
+        FIELD_SET(part, page_part, bound, bound_of(o));
         json_array_append_new(outages, part);
     }
     activity_sort(&near);
@@ -115,11 +134,10 @@ void answer_page(struct bytes *b, const struct story *s, const struct events_log
         .headline = n                                                                  ? all.all[longest[0]].why.summary
                     : all.rest.n || json_array_size(FIELD(logs, TRACE_LOGS, timeline)) ? "what the logs show"
                                                                                        : all.rest.summary});
-    json_object_set_new(verdict, "outage",
-                        json_pack("{s:O, s:o, s:I, s:o, s:o, s:I, s:O?}", "logs", logs, "outages", outages, "count",
-                                  (json_int_t)all.n, "rest", part_json(&all.rest, &scene, whole), "marks",
-                                  marks_json(log, &near), "zone", (json_int_t)zone_seconds(whole.from_us), "incident",
-                                  opened));
+    FIELD_SET(verdict, page_verdict, outage,
+              OBJECT(page_outages, (logs, json_incref((json_t *)logs)), (outages, outages), (count, all.n),
+                     (rest, part_json(&all.rest, &scene, whole)), (marks, marks_json(log, &near)),
+                     (zone, zone_seconds(whole.from_us)), (incident, NULL_UNLESS(opened, json_incref(opened)))));
     report_page_put(b, &(struct report){.name = "postmortem", .verdict = verdict, .incidents = incidents});
     json_decref(verdict);
     json_decref(incidents);

@@ -133,7 +133,7 @@ static int64_t weight_of(const struct why_cause *c)
 {
     if (!c->event || !FIELD_HAS(c->event, inferred_event, until)) return 0;
     int64_t lasted_us = FIELD_OR(c->event, inferred_event, until, FOREVER) - c->event->at_us;
-    return field_number(c->event->line, "lasted_us", lasted_us);
+    return FIELD_OR(c->event, inferred_event, lasted_us, lasted_us);
 }
 
 struct weighed_cause {
@@ -163,7 +163,7 @@ static void put_why(struct screen *x, const struct why *w, size_t rank)
     struct map counts = {0}; /* by code and failure */
     for (size_t i = 0; i < w->n; i++) {
         const struct why_cause *c = &w->causes[order[i].index];
-        const char *failure = c->event ? field_string(c->event->line, "detail") : "";
+        const char *failure = c->event ? FIELD(c->event, inferred_event, detail) : "";
         uint64_t key = hash_bytes(hash_bytes(0, c->code, strlen(c->code)), failure, strlen(failure));
         size_t longer = (size_t)(uintptr_t)map_get(&counts, key);
         ranks[order[i].index] = rank + (longer ? 1 + longer * RANK_NEXT : counts.count);
@@ -327,7 +327,7 @@ static size_t fill_screens(struct screen *x, const struct question *q, size_t ra
 void answer_put_note(struct bytes *b, const struct logs *logs, size_t index)
 {
     bytes_printf(b, "note: ");
-    put_wrapped(b, field_string(json_array_get(logs->notes, index), "text"), 6, 2);
+    put_wrapped(b, FIELD(json_array_get(logs->notes, index), note_fields, text), 6, 2);
 }
 
 void answer_text(struct bytes *b, const struct story *s, const struct events_log *log, const struct question *q)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/infer/claims.h"
 
 /* A line that is not kept, or must be hidden, is written again from its record. */
@@ -29,6 +30,13 @@ static int compare_cited(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+/* An element of `lines`. */
+struct cited_line {
+    const char *file;
+    int64_t line;
+    json_t *text;
+};
+
 json_t *evidence_json(const struct story *s, const struct evidence *e, bool quotes)
 {
     json_t *lines = json_array();
@@ -37,8 +45,8 @@ json_t *evidence_json(const struct story *s, const struct evidence *e, bool quot
     for (size_t i = 0; i < sorted.n; i++) {
         const struct log_record *r = sorted.lines[i];
         if (i > 0 && sorted.lines[i - 1]->file == r->file && sorted.lines[i - 1]->number == r->number) continue;
-        json_array_append_new(lines, json_pack("{s:s, s:I, s:o*}", "file", s->logs->files[r->file], "line",
-                                               (json_int_t)r->number, "text", quotes ? quote_json(s, r) : NULL));
+        json_array_append_new(lines, OBJECT(cited_line, (file, s->logs->files[r->file]), (line, r->number),
+                                            (text, quotes ? quote_json(s, r) : NULL)));
     }
     return lines;
 }
@@ -48,6 +56,13 @@ static bool is_asked(const struct story *s, const struct undecided *u)
     int64_t at_us = u->line ? u->line->at_us : u->at_us;
     return at_us >= s->interval.from_us && at_us <= s->interval.until_us;
 }
+
+/* An element of `undecided`. */
+struct undecided_fields {
+    const char *question, *rule, *text;
+    int64_t server, at;
+    json_t *lines;
+};
 
 json_t *undecided_json(const struct story *s, bool quotes)
 {
@@ -61,9 +76,9 @@ json_t *undecided_json(const struct story *s, bool quotes)
         struct bytes text = {0};
         claim_put_reason(&text, s, u->rule, u->at_us);
         json_t *lines = evidence_json(s, &(struct evidence){{u->line}, u->line != NULL}, quotes);
-        json_array_append_new(all, json_pack("{s:s, s:s, s:i, s:I, s:s, s:o}", "question", kinds[u->kind], "rule",
-                                             u->rule->name, "server", u->server, "at", (json_int_t)u->at_us, "text",
-                                             bytes_text(&text), "lines", lines));
+        json_array_append_new(all,
+                              OBJECT(undecided_fields, (question, kinds[u->kind]), (rule, u->rule->name),
+                                     (server, u->server), (at, u->at_us), (text, bytes_text(&text)), (lines, lines)));
         bytes_free(&text);
     }
     return all;

@@ -14,6 +14,12 @@ struct log_timeline {
     size_t n;
 };
 
+/* An element of `logs`. The elements of the other lists name their author in the same way. */
+struct listed_log {
+    int64_t server, client, from, until;
+    const char *files;
+};
+
 /* Returns the timeline, which is empty unless the logs leave open whether there was an outage, or why. */
 struct log_timeline log_timeline_find(const struct story *s);
 void log_timeline_free(struct log_timeline *t);

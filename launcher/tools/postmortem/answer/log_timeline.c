@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
 /* The steps of one server in an answer. */
@@ -88,15 +89,21 @@ void log_timeline_free(struct log_timeline *t)
     free(t->steps);
 }
 
+/* An element of `timeline`. */
+struct timeline_step_fields {
+    int64_t server, first, last;
+    const char *text;
+    json_t *lines;
+};
+
 json_t *timeline_json(const struct story *s, bool quotes)
 {
     struct log_timeline t = log_timeline_find(s);
     json_t *all = json_array();
     for (const struct timeline_step *step = t.steps; step && step < t.steps + t.n; step++)
-        json_array_append_new(all, json_pack("{s:i, s:I, s:I, s:s, s:o}", "server", step->first->author, "first",
-                                             (json_int_t)step->first->at_us, "last", (json_int_t)step->last->at_us,
-                                             "text", step->text, "lines",
-                                             evidence_json(s, &(struct evidence){{step->first}, 1}, quotes)));
+        json_array_append_new(all, OBJECT(timeline_step_fields, (server, step->first->author),
+                                          (first, step->first->at_us), (last, step->last->at_us), (text, step->text),
+                                          (lines, evidence_json(s, &(struct evidence){{step->first}, 1}, quotes))));
     log_timeline_free(&t);
     return all;
 }

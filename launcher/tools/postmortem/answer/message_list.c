@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
 /* The limit of each list. A group needs about 3 KB of memory. */
@@ -28,23 +29,35 @@ struct listed_message message_of_group(const struct story *s, const struct warni
                                    .last_us = has_time && g->last->time_source == TIME_OWN ? g->last->at_us : 0};
 }
 
+/* The explanation of a message. */
+struct meaning_fields {
+    const char *code, *severity, *text, *check;
+};
+
 static json_t *meaning_json(const struct meaning *m)
 {
     if (!m) return json_null();
-    return json_pack("{s:s, s:s, s:s, s:s?}", "code", m->code, "severity", meaning_severity_name(m->severity), "text",
-                     m->text, "check", m->check);
+    return OBJECT(meaning_fields, (code, m->code), (severity, meaning_severity_name(m->severity)), (text, m->text),
+                  (check, NULL_UNLESS(m->check, m->check)));
 }
+
+/* An element of `explained` or `unexplained`. */
+struct group_fields {
+    const char *level, *text, *caused_by;
+    int64_t count, first, last, server, client;
+    json_t *lines, *meaning;
+    bool is_level_assumed;
+};
 
 static json_t *group_json(const struct story *s, const struct warning_group *g, bool quotes)
 {
     struct listed_message m = message_of_group(s, g);
     int client = m.author >= FIRST_CLIENT ? m.author - FIRST_CLIENT + 1 : 0;
-    json_t *one =
-        json_pack("{s:s, s:s, s:s?, s:I, s:I, s:I, s:i, s:i, s:o, s:o, s:b}", "level", line_level_name(m.level), "text",
-                  m.text, "caused_by", g->first->reason, "count", (json_int_t)g->n, "first", (json_int_t)m.first_us,
-                  "last", (json_int_t)m.last_us, "server", client ? 0 : m.author, "client", client, "lines",
-                  evidence_json(s, &(struct evidence){{g->first, g->last}, 2}, quotes), "meaning",
-                  meaning_json(record_meaning(g->first)), "is_level_assumed", m.is_level_assumed);
+    json_t *one = OBJECT(group_fields, (level, line_level_name(m.level)), (text, m.text),
+                         (caused_by, NULL_UNLESS(g->first->reason, g->first->reason)), (count, g->n),
+                         (first, m.first_us), (last, m.last_us), (server, client ? 0 : m.author), (client, client),
+                         (lines, evidence_json(s, &(struct evidence){{g->first, g->last}, 2}, quotes)),
+                         (meaning, meaning_json(record_meaning(g->first))), (is_level_assumed, m.is_level_assumed));
     free(m.text);
     return one;
 }
@@ -61,7 +74,7 @@ void message_list_add(json_t *fields, const struct story *s, bool quotes)
             omitted++;
     }
 
-    json_object_set_new(fields, "unexplained", unexplained);
-    json_object_set_new(fields, "explained", explained);
-    json_object_set_new(fields, "omitted_groups", json_integer(omitted));
+    FIELD_SET(fields, TRACE_LOGS, unexplained, unexplained);
+    FIELD_SET(fields, TRACE_LOGS, explained, explained);
+    FIELD_SET(fields, TRACE_LOGS, omitted_groups, omitted);
 }

@@ -1,6 +1,7 @@
 /* Turns a story into events. An event that is a conclusion, or lacks fields of its kind, has its sentence in the field
  * `inferred`. docs/events.md lists the other fields. */
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -15,6 +16,7 @@ struct event_maker {
     const struct log_record *sync[APACHE_SIDS], *start[APACHE_SIDS]; /* by server: its last line of that kind */
     size_t terms_begun;
     bool quotes;
+    char text[128];                      /* the last result of format() */
     json_t *advice[CAUSES][FAILURES][2]; /* shared by the events; the last index: a log states the delay */
 };
 
@@ -22,30 +24,23 @@ struct event_maker {
 static void emit(struct event_maker *m, enum trace_kind kind, int64_t at_us, int server, json_t *fields)
 {
     struct events_log *log = m->log;
-    if (kind < TRACE_KINDS) json_object_set_new(fields, "fact", json_string(trace_name(kind)));
-    json_object_set_new(fields, "t", json_integer(at_us));
-    json_object_set_new(fields, "sid", json_integer(server));
+    if (kind < TRACE_KINDS) FIELD_SET(fields, any_event, fact, trace_name(kind));
+    FIELD_SET(fields, any_event, t, at_us);
+    FIELD_SET(fields, any_event, sid, server);
     log->events = array_room(log->events, log->n_events, sizeof *log->events);
     log->events[log->n_events] = event_line_of(fields);
     log->events[log->n_events].run = log->n_events;
     log->n_events++;
 }
 
-static json_t *inferred(const char *sentence)
+/* Returns a short text, which is valid until the next call. */
+__attribute__((format(printf, 2, 3))) static const char *format(struct event_maker *m, const char *pattern, ...)
 {
-    return json_pack("{s:s}", "inferred", sentence);
-}
-
-/* Steals the reference to `more`. */
-static void add_fields(json_t *fields, json_t *more)
-{
-    json_object_update(fields, more);
-    json_decref(more);
-}
-
-static json_t *time_or_null(int64_t at_us)
-{
-    return at_us < FOREVER ? json_integer(at_us) : json_null();
+    va_list values;
+    va_start(values, pattern);
+    vsnprintf(m->text, sizeof m->text, pattern, values);
+    va_end(values);
+    return m->text;
 }
 
 static json_t *line_json(const struct event_maker *m, const struct log_record *r)
@@ -56,7 +51,7 @@ static json_t *line_json(const struct event_maker *m, const struct log_record *r
 /* Adds the line of an event that is no conclusion. Only a page shows it. Returns the fields. */
 static json_t *with_line(const struct event_maker *m, json_t *fields, const struct log_record *r)
 {
-    if (m->quotes && r) json_object_set_new(fields, "lines", line_json(m, r));
+    if (m->quotes && r) FIELD_SET(fields, inferred_event, lines, line_json(m, r));
     return fields;
 }
 
@@ -67,7 +62,7 @@ static void add_advice(struct event_maker *m, json_t *fields, enum cause cause, 
     if (!*advice)
         *advice =
             cause_advice(cause, &(struct advice_case){failure, m->story->release, m->story->quorum == 1, is_measured});
-    json_object_set(fields, "advice", *advice);
+    FIELD_SET(fields, inferred_event, advice, json_incref(*advice));
 }
 
 /* --- the logs --- */
@@ -81,31 +76,29 @@ static void emit_logs(struct event_maker *m, int64_t at_us)
         const struct log_author *a = &s->logs->authors[id];
         if (!is_listed_author(s, id)) continue;
         observers += id < FIRST_CLIENT && s->is_observer[id];
-        json_array_append_new(files, json_pack("{s:o, s:o*, s:s?}", "server",
-                                               id < FIRST_CLIENT ? json_integer(id) : json_null(), "client",
-                                               id < FIRST_CLIENT ? NULL : json_integer(id - FIRST_CLIENT + 1), "files",
-                                               a->files));
+        json_t *one = OBJECT(listed_log, (server, NULL_UNLESS(id < FIRST_CLIENT, id)));
+        if (id >= FIRST_CLIENT) FIELD_SET(one, listed_log, client, id - FIRST_CLIENT + 1);
+        FIELD_SET(one, listed_log, files, NULL_UNLESS(a->files, a->files));
         if (m->quotes && a->files)
-            add_fields(json_array_get(files, json_array_size(files) - 1),
-                       json_pack("{s:I, s:I}", "from", (json_int_t)activity_next(&a->activity, 0), "until",
-                                 (json_int_t)activity_last(&a->activity, FOREVER)));
+            FIELDS_SET(one, listed_log, (from, activity_next(&a->activity, 0)),
+                       (until, activity_last(&a->activity, FOREVER)));
+        json_array_append_new(files, one);
     }
     for (int id = 0; id < APACHE_SIDS; id++)
         if (story_id(s, id) != id) json_array_append_new(ids, json_pack("[i, i]", id, story_id(s, id)));
     struct slice release = release_text(s);
-    json_t *fields =
-        json_pack("{s:s, s:s, s:s%, s:i, s:i, s:I, s:I, s:I, s:o, s:O}", "inferred", "the logs begin", "brief",
-                  "the logs begin", "version", (const char *)release.p, (size_t)release.len, "voters", s->voters,
-                  "observers", observers, "tick_ms", (json_int_t)s->tick_ms, "sync_limit", (json_int_t)s->sync_limit,
-                  "begin", (json_int_t)s->begin_us, "logs", files, "notes", s->logs->notes);
-    add_fields(fields, json_pack("{s:b, s:o, s:b, s:b}", "standalone", s->quorum == 1, "limits", limits_json(s),
-                                 "timeless", s->logs->is_timeless, "has_expiry", shows_expiry(s)));
-    json_object_set_new(fields, "was_stopped", json_boolean(s->was_stopped));
-    json_object_set_new(fields, "has_open_question", json_boolean(leaves_question_open(s)));
-    json_object_set_new(fields, "shows_leader", json_boolean(shows_leader_throughout(s)));
+    json_t *fields = OBJECT(inferred_event, (inferred, "the logs begin"), (brief, "the logs begin"));
+    FIELDS_SET(fields, TRACE_LOGS, (version, format(m, "%.*s", SLICE_ARG(release))), (voters, s->voters),
+               (observers, observers), (tick_ms, s->tick_ms), (sync_limit, s->sync_limit), (begin, s->begin_us),
+               (logs, files), (notes, json_incref(s->logs->notes)));
+    FIELDS_SET(fields, TRACE_LOGS, (standalone, s->quorum == 1), (limits, limits_json(s)),
+               (timeless, s->logs->is_timeless), (has_expiry, shows_expiry(s)));
+    FIELD_SET(fields, TRACE_LOGS, was_stopped, s->was_stopped);
+    FIELD_SET(fields, TRACE_LOGS, has_open_question, leaves_question_open(s));
+    FIELD_SET(fields, TRACE_LOGS, shows_leader, shows_leader_throughout(s));
     message_list_add(fields, s, m->quotes);
-    add_fields(fields, json_pack("{s:o, s:o, s:o, s:b}", "undecided", undecided_json(s, m->quotes), "timeline",
-                                 timeline_json(s, m->quotes), "ids", ids, "whole_seconds", !s->has_fractions));
+    FIELDS_SET(fields, TRACE_LOGS, (undecided, undecided_json(s, m->quotes)), (timeline, timeline_json(s, m->quotes)),
+               (ids, ids), (whole_seconds, !s->has_fractions));
     emit(m, TRACE_LOGS, at_us, 0, fields);
 }
 
@@ -116,11 +109,11 @@ static void emit_serving(struct event_maker *m, const struct term *t, int server
 {
     const char *state = server == t->leader ? "leading" : m->story->is_observer[server] ? "observing" : "following";
     json_t *fields =
-        json_pack("{s:s, s:i, s:o}", "state", state, "epoch", t->epoch, "inferred", json_sprintf("serves: %s", state));
+        OBJECT(inferred_event, (state, state), (epoch, t->epoch), (inferred, format(m, "serves: %s", state)));
     if (t->leader && server != t->leader && t->is_first_known)
         emit(m, TRACE_ELECTED, at_us, server,
-             json_pack("{s:i, s:o}", "leader", t->leader, "inferred",
-                       json_sprintf("follows zoo%d", story_id(m->story, t->leader))));
+             OBJECT(inferred_event, (leader, t->leader),
+                    (inferred, format(m, "follows zoo%d", story_id(m->story, t->leader)))));
     emit(m, TRACE_SERVING, at_us, server, with_line(m, fields, line));
 }
 
@@ -129,7 +122,7 @@ static void emit_term(struct event_maker *m, const struct term *t, int64_t first
     const struct story *s = m->story;
     int64_t at_us = later_us(t->since_us, first_us);
     if (t->leader && t->epoch && !t->supporters)
-        emit(m, TRACE_EPOCH, at_us, t->leader, json_pack("{s:i}", "epoch", t->epoch));
+        emit(m, TRACE_EPOCH, at_us, t->leader, OBJECT(TRACE_EPOCH, (epoch, t->epoch)));
     if (t->leader) emit_serving(m, t, t->leader, at_us, t->begun);
     for (int id = 1; t->is_first_known && id < APACHE_SIDS; id++) {
         bool begins_with_start =
@@ -145,7 +138,7 @@ static void emit_unavailable(struct event_maker *m, const struct outage *o, json
     bool leader_ran = t && ((t->stop && t->stop->line.kind == LINE_LEADER_STOP && t->stop->at_us < o->until_us) ||
                             o->until_us < story_next_term_us(s, o->term));
     enum outage_cause cause = leader_ran ? OUTAGE_NO_QUORUM : OUTAGE_NO_LEADER;
-    add_fields(fields, json_pack("{s:s, s:s}", "cause", outage_cause_name(cause), "text", outage_cause_text(cause)));
+    FIELDS_SET(fields, inferred_event, (cause, outage_cause_name(cause)), (text, outage_cause_text(cause)));
     emit(m, TRACE_UNAVAILABLE, o->since_us, 0, fields);
     struct events_log *log = m->log;
     log->outages = array_room(log->outages, log->n_outages, sizeof *log->outages);
@@ -153,8 +146,7 @@ static void emit_unavailable(struct event_maker *m, const struct outage *o, json
         (struct events_outage){0, o->since_us, o->until_us < FOREVER ? o->until_us : 0, cause};
     if (o->until_us == FOREVER) return;
     emit(m, TRACE_WRITE, o->until_us, story_leader_at(s, o->until_us),
-         json_pack("{s:I, s:s}", "unavailable_us", (json_int_t)(o->until_us - o->since_us), "inferred",
-                   "writes are available"));
+         OBJECT(inferred_event, (unavailable_us, o->until_us - o->since_us), (inferred, "writes are available")));
 }
 
 static void emit_outages(struct event_maker *m, int64_t first_us)
@@ -168,19 +160,19 @@ static void emit_outages(struct event_maker *m, int64_t first_us)
     for (size_t i = 0; i < s->n_outages; i++) {
         const struct outage *o = &s->outages[i];
         json_t *fields =
-            json_pack("{s:I, s:o, s:b, s:b, s:b, s:i, s:i}", "outage", (json_int_t)i + 1, "until",
-                      time_or_null(o->until_us), "certain", true, "may_be_shorter", o->may_be_shorter, "may_be_longer",
-                      o->may_be_longer, "leader_before", o->term == NO_TERM ? 0 : s->terms[o->term].leader, "leader",
-                      o->until_us < FOREVER ? story_leader_at(s, o->until_us) : 0);
-        json_object_set_new(fields, "may_begin_earlier", json_boolean(o->may_begin_earlier));
+            OBJECT(inferred_event, (outage, (int64_t)i + 1), (until, NULL_UNLESS(o->until_us < FOREVER, o->until_us)),
+                   (certain, true), (may_be_shorter, o->may_be_shorter), (may_be_longer, o->may_be_longer),
+                   (leader_before, o->term == NO_TERM ? 0 : s->terms[o->term].leader),
+                   (leader, o->until_us < FOREVER ? story_leader_at(s, o->until_us) : 0));
+        FIELD_SET(fields, inferred_event, may_begin_earlier, o->may_begin_earlier);
         size_t next = o->term == NO_TERM ? 0 : o->term + 1;
         bool has_next = next < s->n_terms && s->terms[next].since_us == o->until_us;
-        add_fields(fields, json_pack("{s:o, s:o}", "lines", evidence_json(s, &o->evidence, m->quotes), "leader_lines",
-                                     line_json(m, has_next        ? s->terms[next].begun
-                                                  : o->evidence.n ? o->evidence.lines[o->evidence.n - 1]
-                                                                  : NULL)));
-        add_fields(fields, json_pack("{s:b, s:o}", "guess", false, "assumed_timeout_us",
-                                     o->assumes_timeout ? json_integer(s->timeout_us) : json_null()));
+        FIELDS_SET(fields, inferred_event, (lines, evidence_json(s, &o->evidence, m->quotes)),
+                   (leader_lines, line_json(m, has_next        ? s->terms[next].begun
+                                               : o->evidence.n ? o->evidence.lines[o->evidence.n - 1]
+                                                               : NULL)));
+        FIELDS_SET(fields, inferred_event, (guess, false),
+                   (assumed_timeout_us, NULL_UNLESS(o->assumes_timeout, s->timeout_us)));
         emit_unavailable(m, o, fields);
     }
 }
@@ -213,24 +205,24 @@ static json_t *links_of(const struct story *s, int server)
 static json_t *finding_fields(struct event_maker *m, const struct finding *f)
 {
     const struct cause_row *row = cause_row(f->cause);
-    json_t *fields = json_pack("{s:s, s:s, s:o, s:I, s:b, s:b, s:s*, s:s*, s:o}", "inferred", f->text, "finding",
-                               row->code, "until", time_or_null(f->until_us), "outage", (json_int_t)f->outage,
-                               "was_leader", f->was_leader, "guess", false, "unknown", f->unknown, "detail",
-                               f->failure && !f->client ? line_failure_text(f->failure) : NULL, "lines",
-                               evidence_json(m->story, &f->evidence, m->quotes));
+    json_t *fields = OBJECT(inferred_event, (inferred, f->text), (finding, row->code),
+                            (until, NULL_UNLESS(f->until_us < FOREVER, f->until_us)), (outage, f->outage),
+                            (was_leader, f->was_leader), (guess, false), (unknown, f->unknown),
+                            (detail, f->failure && !f->client ? line_failure_text(f->failure) : NULL),
+                            (lines, evidence_json(m->story, &f->evidence, m->quotes)));
     if (!f->is_effect) add_advice(m, fields, f->cause, f->failure, f->amount_us != 0);
-    if (f->amount_us) json_object_set_new(fields, "lasted_us", json_integer(f->amount_us));
-    if (f->session) json_object_set_new(fields, "session", hex_json(f->session));
-    if (f->client) json_object_set_new(fields, "client", json_integer(f->client - FIRST_CLIENT + 1));
+    if (f->amount_us) FIELD_SET(fields, inferred_event, lasted_us, f->amount_us);
+    if (f->session) FIELD_SET(fields, any_event, session, f->session);
+    if (f->client) FIELD_SET(fields, inferred_event, client, f->client - FIRST_CLIENT + 1);
     if (!row->brief) return fields;
     const char *role = row->absence == IS_CUT_OFF ? "" : f->was_leader ? "leader " : "follower ";
     const char *mark = f->was_leader && m->story->quorum > 1 ? " (leader)" : "";
-    json_object_set_new(fields, "brief",
-                        f->server ? json_sprintf("zoo%d%s %s", story_id(m->story, f->server), mark, row->brief)
-                                  : json_sprintf("%s%s", role, row->brief));
+    FIELD_SET(fields, inferred_event, brief,
+              f->server ? format(m, "zoo%d%s %s", story_id(m->story, f->server), mark, row->brief)
+                        : format(m, "%s%s", role, row->brief));
     if (row->absence == IS_CUT_OFF)
-        add_fields(fields, json_pack("{s:s, s:o}", "verb", f->server ? "isolate" : "partition", "cut",
-                                     links_of(m->story, f->server)));
+        FIELDS_SET(fields, TRACE_FAULT, (verb, f->server ? "isolate" : "partition"),
+                   (cut, links_of(m->story, f->server)));
     return fields;
 }
 
@@ -244,9 +236,8 @@ static void emit_finding(struct event_maker *m, const struct finding *f, int64_t
     emit(m, e->begins, later_us(at_us, first_us), f->server, finding_fields(m, f));
     if (!e->end || f->until_us == FOREVER) return;
     const char *end = f->server ? e->end : e->end_of_all;
-    json_t *fields =
-        json_pack("{s:s, s:s*, s:o}", "inferred", end, "verb", e->ends == TRACE_FAULT ? "heal" : NULL, "brief",
-                  f->server ? json_sprintf("zoo%d %s", story_id(m->story, f->server), end) : json_string(end));
+    json_t *fields = OBJECT(inferred_event, (inferred, end), (verb, e->ends == TRACE_FAULT ? "heal" : NULL),
+                            (brief, f->server ? format(m, "zoo%d %s", story_id(m->story, f->server), end) : end));
     emit(m, e->ends, later_us(f->until_us - 1, at_us + 1), f->server, fields);
 }
 
@@ -263,8 +254,8 @@ static void emit_joined(struct event_maker *m, const struct log_record *r)
                   : m->terms_begun ? m->terms_begun - 1
                                    : 0;
     emit(m, TRACE_SYNCED, r->at_us, r->author,
-         json_pack("{s:i, s:s, s:o}", "leader", s->terms[term].leader, "mode",
-                   sync_mode_name((enum sync_mode)sync->line.number), "zxid", hex_json(sync->line.zxid)));
+         OBJECT(TRACE_SYNCED, (leader, s->terms[term].leader),
+                (mode, sync_mode_name((enum sync_mode)sync->line.number)), (zxid, sync->line.zxid)));
     emit_serving(m, &s->terms[term], r->author, r->at_us, r);
 }
 
@@ -282,24 +273,25 @@ static void emit_server_line(struct event_maker *m, const struct log_record *r)
     switch (l->kind) {
     case LINE_START:
         if (!m->start[id] || !story_is_same_start(s, m->start[id], r))
-            emit(m, TRACE_STARTED, r->at_us, id, with_line(m, inferred("started"), r));
+            emit(m, TRACE_STARTED, r->at_us, id, with_line(m, OBJECT(inferred_event, (inferred, "started")), r));
         m->start[id] = r;
         break;
     case LINE_STATE:
         emit(m, TRACE_STATE, r->at_us, id,
-             with_line(m, json_pack("{s:s}", "state", logged_state_name(l->state)),
+             with_line(m, OBJECT(TRACE_STATE, (state, logged_state_name(l->state))),
                        l->state == LOGGED_LOOKING ? r : NULL));
         break;
     case LINE_QUORUM:
-        emit(m, TRACE_EPOCH, r->at_us, id, json_pack("{s:I}", "epoch", (json_int_t)(l->zxid >> 32 & INT32_MAX)));
+        emit(m, TRACE_EPOCH, r->at_us, id, OBJECT(TRACE_EPOCH, (epoch, l->zxid >> 32 & INT32_MAX)));
         break;
     case LINE_LOST_LEADER:
-        emit(m, TRACE_LOST_LEADER, r->at_us, id, json_pack("{s:s}", "reason", line_failure_text(l->failure)));
+        emit(m, TRACE_LOST_LEADER, r->at_us, id, OBJECT(TRACE_LOST_LEADER, (reason, line_failure_text(l->failure))));
         break;
     case LINE_LEADER_STOP:
         if (l->text.len > 0 || l->number == STOP_NO_QUORUM)
             emit(m, TRACE_NOT_SERVING, r->at_us, id,
-                 json_pack("{s:s}", "reason", l->text.len > 0 ? record_text(r) : "Not sufficient followers synced"));
+                 OBJECT(TRACE_NOT_SERVING,
+                        (reason, l->text.len > 0 ? record_text(r) : "Not sufficient followers synced")));
         break;
     case LINE_SYNCED:
         m->sync[id] = r;
@@ -320,8 +312,8 @@ static void emit_losses(struct event_maker *m)
             leader ? story_first(s, LINE_LOST_LEARNER, leader, l->seen_us, l->seen_us + REACTION_US) : NULL;
         if (r && l->server)
             emit(m, TRACE_LOST_LEARNER, r->at_us, leader,
-                 json_pack("{s:i, s:s}", "peer", l->server, "reason",
-                           line_failure_text(l->is_silent ? FAILURE_TIMEOUT : FAILURE_CLOSED)));
+                 OBJECT(TRACE_LOST_LEARNER, (peer, l->server),
+                        (reason, line_failure_text(l->is_silent ? FAILURE_TIMEOUT : FAILURE_CLOSED))));
     }
 }
 
@@ -361,16 +353,15 @@ static void emit_session_line(struct event_maker *m, const struct log_record *r)
     const char *says = NULL;
     enum trace_kind kind = f ? session_event_of(m->story, f, r, &says) : TRACE_KINDS;
     if (kind == TRACE_KINDS) return;
-    json_t *fields = json_pack("{s:o, s:o}", "session", hex_json(f->id), "inferred",
-                               json_sprintf("%s session 0x%" PRIx64, says, (uint64_t)f->id));
+    json_t *fields =
+        OBJECT(inferred_event, (session, f->id), (inferred, format(m, "%s session 0x%" PRIx64, says, (uint64_t)f->id)));
     if (r->line.number && r->line.kind != LINE_CLIENT_GAVE_UP)
-        json_object_set_new(fields, "timeout", json_integer(r->line.number));
+        FIELD_SET(fields, inferred_event, timeout, r->line.number);
     if (r == f->end) {
         static const char *const blames[] = {
             [BLAME_UNKNOWN] = "unknown", [BLAME_CLIENT] = "client", [BLAME_ENSEMBLE] = "ensemble"};
-        add_fields(fields, json_pack("{s:s, s:s, s:s, s:I, s:o}", "cause", cause_row(f->cause)->code, "blame",
-                                     blames[f->blame], "text", f->text, "outage", (json_int_t)f->outage, "lines",
-                                     evidence_json(m->story, &f->evidence, m->quotes)));
+        FIELDS_SET(fields, inferred_event, (cause, cause_row(f->cause)->code), (blame, blames[f->blame]),
+                   (text, f->text), (outage, f->outage), (lines, evidence_json(m->story, &f->evidence, m->quotes)));
         add_advice(m, fields, f->cause, FAILURE_NONE, false);
     }
     emit(m, kind, r->at_us, is_of_client(r) ? 0 : r->author, fields);

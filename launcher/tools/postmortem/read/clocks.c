@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/read/logs.h"
 
 /* In microseconds. LOGGED_LATE_US: the sender may log an event this much later than it has sent it. AGREE_US: bounds
@@ -230,9 +231,8 @@ static void note_shift(struct logs *logs, int reference, int b, int64_t shift_us
                  "difference",
                  n, plural(n));
     json_array_append_new(logs->notes,
-                          json_pack("{s:s, s:s%, s:o, s:I}", "note", "clock", "text", (char *)text.data, text.len,
-                                    "server", b < FIRST_CLIENT ? json_integer(logs->ids[b]) : json_null(), "ahead_us",
-                                    (json_int_t)-shift_us));
+                          OBJECT(note_fields, (note, "clock"), (text, bytes_text(&text)),
+                                 (server, NULL_UNLESS(b < FIRST_CLIENT, logs->ids[b])), (ahead_us, -shift_us)));
     bytes_free(&text);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/read/logs_reader.h"
 
 /* STREAMS_MOST: prefixes in one file; lines with further ones are treated as lines without a prefix. SEARCHED_LINES:
@@ -16,7 +17,7 @@ enum { STREAMS_MOST = 1000, SEARCHED_LINES = 2000, MIXED_FROM = 20, OTHER_FILES_
 
 void logs_note(struct logs *logs, const char *code, char *text)
 {
-    json_array_append_new(logs->notes, json_pack("{s:s, s:s}", "note", code, "text", text));
+    json_array_append_new(logs->notes, OBJECT(note_fields, (note, code), (text, text)));
     free(text);
 }
 

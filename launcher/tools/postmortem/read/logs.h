@@ -217,4 +217,10 @@ struct short_text elapsed_text(const struct log_author *a, int64_t us);
 #define DATE(at_us)  (date_text(at_us).text)
 #define SPAN(us)     (span_text(us).text)
 
+/* An element of `notes`. Only a note about a clock has numbers. */
+struct note_fields {
+    const char *note, *text;
+    int64_t server, ahead_us;
+};
+
 #endif
