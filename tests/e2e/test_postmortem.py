@@ -485,13 +485,14 @@ class Excerpts(Case):
         self.assertIn("quorumListenOnAllIPs", rest["advice"][0])
 
     def test_a_client_is_not_blamed_for_a_session_from_before_the_start(self):
-        answer = self.answer_to((0, *self.START), (8, self.EXPIRING % "0x11"), (90, self.EXPIRING % "0x12"))
-        self.assertEqual([(s["cause"], s["blame"]) for s in answer["sessions"]], [("unknown", "unknown"), ("client-silent", "unknown")])
+        answer = self.answer_to((0, *self.START), (6, "INFO Processing ruok command"), (8, self.EXPIRING % "0x11"),
+                                (88, "INFO Processing ruok command"), (90, self.EXPIRING % "0x12"))
+        self.assertEqual([(s["cause"], s["blame"]) for s in answer["sessions"]], [("unknown", "unknown"), ("client-silent", "client")])
 
     def test_a_client_is_blamed_only_if_its_server_was_running(self):
         for lines, blame in (([], "unknown"), (["INFO Processing ruok command"], "client")):
             answer = self.answer_to((0, *self.START), (88, *lines), (90, self.EXPIRING % "0x12"))
-            self.assertEqual([(s["cause"], s["blame"]) for s in answer["sessions"]], [("client-silent", blame)])
+            self.assertEqual([(s["cause"], s["blame"]) for s in answer["sessions"]], [("client-silent" if blame == "client" else "unknown", blame)])
 
     def test_a_session_long_after_the_last_attempt_is_of_another_process(self):
         for seconds, cited in ((2, [1, 2]), (100, [1])):
@@ -534,7 +535,7 @@ class Excerpts(Case):
 
     def test_a_delay_that_ends_after_an_expiry_is_its_cause(self):
         fsync = "WARN fsync-ing the write ahead log in SyncThread:0 took %dms"
-        for took_ms, cause in ((30000, "server-slow"), (5000, "client-silent")):
+        for took_ms, cause in ((30000, "server-slow"), (5000, "unknown")):
             answer = self.answer_to((0, *self.START), (90, self.EXPIRING % SESSION), (110, fsync % took_ms))
             self.assertEqual([s["cause"] for s in answer["sessions"]], [cause])
 

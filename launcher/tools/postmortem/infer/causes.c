@@ -190,19 +190,6 @@ static bool find_drop(const struct suspect *x, struct finding *f)
                   CLOCK(f->since_us)));
 }
 
-static bool find_own_exception(const struct suspect *x, struct finding *f)
-{
-    const struct log_record *own =
-        story_first(x->story, LINE_LOST_LEADER, x->id, x->loss.seen_us - REACTION_US, x->loss.seen_us + REACTION_US);
-    if (!own || own->line.failure != FAILURE_OTHER) return false;
-
-    f->failure = FAILURE_OTHER;
-    cite(&f->evidence, own);
-    return conclude(
-        f, CAUSE_ERROR,
-        xasprintf("left the leader at %s with \"%s\"", CLOCK(own->at_us), QUOTE(x->story, QUOTE_FAILURE, own)));
-}
-
 /* A server that logs while the others wait for it is neither frozen nor dead. */
 static bool find_network_failure(const struct suspect *x, struct finding *f)
 {
@@ -253,7 +240,7 @@ static void state_lost_connection(const struct suspect *x, struct finding *f)
 static struct finding cause_of_loss(const struct story *s, int id, struct loss loss)
 {
     static bool (*const finders[])(const struct suspect *, struct finding *) = {
-        find_crash, find_death, find_logged_delay, find_freeze, find_drop, find_own_exception, find_network_failure};
+        find_crash, find_death, find_logged_delay, find_freeze, find_drop, find_network_failure};
     struct finding plain = {.server = id, .since_us = loss.since_us, .until_us = loss.back_us, .loss = loss};
     cite(&plain.evidence, loss.line);
     cite(&plain.evidence, loss.other_end);

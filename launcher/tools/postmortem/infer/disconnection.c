@@ -109,9 +109,7 @@ static const struct {
     {FAILURE_TIMEOUT, true, NULL,
      "whether the server received the connection attempts. To find out, add the server's log"},
     {FAILURE_NO_TIME, true, "The client's timeout had already expired before the client sent its first packet", NULL},
-    {FAILURE_CLOSED, false, "The server, a proxy or the network closed the connection",
-     "why the connection was closed. To find out, add the server's log. Check whether the server exited, lost its "
-     "leader, expired the session, or rejected a packet above jute.maxbuffer"},
+    {FAILURE_CLOSED, false, NULL, "why the connection was closed. To find out, add the server's log"},
     {FAILURE_TIMEOUT, false, NULL,
      "whether the client, the network or the server caused the timeout. To find out, check whether clients on other "
      "machines logged a timeout at the same time"},

@@ -87,8 +87,11 @@ static const struct log_record *admission_at(const struct story *s, size_t term,
 /* Returns true if a follower has logged the loss, and the leader has not within a tick. It was dead or frozen then. */
 static bool is_unanswered(const struct story *s, const struct loss *l)
 {
-    bool is_answered = l->other_end && l->other_end->at_us < l->seen_us + s->tick_ms * 1000;
-    return l->line->author != s->terms[l->term].leader && !is_answered;
+    const struct term *t = &s->terms[l->term];
+    const struct log_record *answer = l->other_end;
+    if (!answer && t->leader && !t->supporters) /* its log does not name the followers */
+        answer = story_first(s, LINE_LOST_LEARNER, t->leader, l->seen_us - CLOCK_ERROR_US, FOREVER);
+    return l->line->author != t->leader && (!answer || answer->at_us >= l->seen_us + s->tick_ms * 1000);
 }
 
 /* A leader logs no end of its quorum if a follower returns before the leader has detected the loss. Adds these outages,

@@ -211,11 +211,8 @@ static void explain_rejection(struct story *s, struct session_verdict *f, const 
     cite(&f->evidence, f->end);
     cite(&f->evidence, rejected);
     if (f->end == closed)
-        give_verdict(
-            f, CAUSE_CLOSED_BY_OTHER, BLAME_CLIENT,
-            xstrdup("a client closed the session, and later the same or another client tried to resume it. Either "
-                    "the application used the session after closing it, or another process had the session's id and "
-                    "password"));
+        give_verdict(f, CAUSE_CLOSED_BY_OTHER, BLAME_CLIENT,
+                     xstrdup("a client closed the session, and later the same or another client tried to resume it"));
     else if (!blames_frozen_client(s, f))
         give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN,
                      xstrdup("these logs do not show when or why the session ended. To find out, add the earlier part "

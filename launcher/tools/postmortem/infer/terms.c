@@ -67,11 +67,7 @@ static bool joined_term(const struct story *s, const struct joining *j, const st
     if (j->settled) {
         t->leader = j->is_disputed ? 0 : j->settled->leader;
         t->epoch = j->settled->epoch;
-        if (!j->first || t->epoch > j->first->epoch) return j->first != NULL;
-        /* Directly after an election, a notification still has the old epoch. */
-        bool is_same_election = j->settled->round == j->last->round && j->last->round > 1;
-        t->epoch += is_same_election;
-        return is_same_election;
+        return j->first && t->epoch > j->first->epoch;
     }
     if (j->last) {
         *t = (struct term){.leader = j->last->leader, .epoch = j->last->epoch + 1, .since_us = r->at_us, .begun = r};

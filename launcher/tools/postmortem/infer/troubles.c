@@ -139,7 +139,6 @@ static void add_moves(struct story *s, const struct line_run *e, size_t sessions
     cite(&f.evidence, e->last);
     f.text = xasprintf("%zu client%s reconnected repeatedly until %s, although the logs show no server failure",
                        sessions, plural(sessions), CLOCK(f.until_us));
-    f.unknown = xstrdup("whether a server, a link or a disk was slow. To find out, check the latencies in `mntr`");
     story_add_trouble(s, f);
 }
 

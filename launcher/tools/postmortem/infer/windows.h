@@ -10,8 +10,6 @@
 
 /* --- one process --- */
 
-/* A process that continues after a pause reads its queued messages in this time. */
-#define BURST_US (SECOND_US / 50)
 /* The lines about one action follow each other in this time. */
 #define ONE_ACTION_US (SECOND_US / 10)
 /* A process that runs may still log this much later than another one, because its threads wait for a processor. */
