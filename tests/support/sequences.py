@@ -4,7 +4,8 @@ The model contains the state of each server, the isolated servers, and the ackno
 
 - the exit code is the one that the model predicts, and a refused command has changed no file;
 - `status`, `why` and `timeline` agree with the model and with the real processes, and no other process was replaced;
-- each acknowledged write is there, unless `reset` or `down --clean` has removed it;
+- each acknowledged write is there, unless `reset` or `down --clean` has removed it, or `up` has reported that it uses other folders;
+- a file of the user lies in each folder, and never changes. Every fourth sequence begins with dataDir=. for one server;
 - the commands that `why` prints make the ensemble healthy;
 - the launcher never changes the user's files in confs/, and the user's edits take effect or are reported;
 - no command deletes the data of a server that was started by hand.
@@ -15,6 +16,7 @@ import glob
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -23,6 +25,7 @@ import tempfile
 from collections.abc import Callable, Collection, Sequence
 from typing import Any
 
+import user_files
 import wire
 from ensemble import DEADLINE, Timeout, ports, program, wait_for
 
@@ -32,7 +35,7 @@ DONE, FAILED, USAGE, NOT_RUNNING, REFUSED, TIMEOUT = 0, 1, 2, 3, 4, 5
 
 # A short tick lets the servers detect a silent leader within a second.
 PACE = ["--tick", "100ms", "--set", "syncLimit=8", "--set", "initLimit=50"]
-OWN_CONF = "tickTime=100\ninitLimit=50\nsyncLimit=8\ndataDir=data/zoo{id}\nclientPort={port}\n4lw.commands.whitelist=*\nadmin.serverPort=0\n"
+OWN_CONF = "tickTime=100\ninitLimit=50\nsyncLimit=8\ndataDir={data}\nclientPort={port}\n4lw.commands.whitelist=*\nadmin.serverPort=0\n"
 OPTIONS = [["--fast"], ["--fast"], ["--set", "maxClientCnxns=77"], ["--observers", "1"], ["--reconfig"], ["--ports", "auto"], ["--tls"], ["--sasl"],
            ["--hostnames"], ["--weights", "2,1"], ["--listen", "127.0.0.1"]]
 
@@ -81,6 +84,7 @@ class Model:
         self.pids: dict[int, int] = {}  # of the processes that must not be replaced
         self.isolated: set[int] = set()
         self.writes: set[str] = set()
+        self.has_other_data = False  # `up` has reported that the servers start without their previous znodes
         self.saved: set[str] | None = None
 
     def with_state(self, *states: str) -> list[int]:
@@ -118,9 +122,11 @@ class Run:
 
     def __init__(self, seed: int) -> None:
         self.random = random.Random(seed)
-        self.folder = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-sequence-")
+        self.home = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-sequence-")
+        self.folder = os.path.join(self.home, "c")
+        os.mkdir(self.folder)
         self.env = {k: v for k, v in os.environ.items() if not k.startswith(("PSEUDO_CLUSTER", "ZOOKEEPER_"))}
-        self.env.update(HOME=self.folder, XDG_STATE_HOME=self.folder, XDG_RUNTIME_DIR=self.folder, PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
+        self.env.update(HOME=self.home, XDG_STATE_HOME=self.home, XDG_RUNTIME_DIR=self.home, PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
         self.model = Model()
         self.story: list[str] = []
         self.status: Json = {}
@@ -128,6 +134,11 @@ class Run:
         self.by_hand: str | None = None  # the configuration of a server that was started by hand
         self.written = 0
         self.own_confs = self.write_own_confs() if seed % 2 else {}
+        self.user_files = user_files.UserFiles(self.folder, seed)
+        self.user_files.spread()
+        self.has_own_folders = False  # the user has chosen or created a dataDir
+        if seed % 4 == 3:
+            self.edit(self.random.randint(1, 3), "dataDir", ".")
 
     def write_own_confs(self) -> dict[str, str]:
         Run.own_ports = taken = Run.own_ports or [ports.take() for _ in range(12)]  # the last three are for edits
@@ -135,15 +146,16 @@ class Run:
         os.mkdir(os.path.join(self.folder, "confs"))
         for i in (1, 2, 3):
             with open(os.path.join(self.folder, "confs", f"zoo{i}.cfg"), "w") as f:
-                f.write(OWN_CONF.format(id=i, port=taken[i - 1]) + servers)
+                f.write(OWN_CONF.format(data=f"data/zoo{i}", port=taken[i - 1]) + servers)
         self.story.append("# confs/ describes three servers")
         return self.read_files("confs/*")
 
     def read_files(self, *patterns: str) -> dict[str, str]:
         texts = {}
         for path in (p for pattern in patterns for p in glob.glob(os.path.join(self.folder, pattern))):
-            with open(path) as f:
-                texts[path] = f.read()
+            if os.path.basename(path) not in user_files.NAMES:
+                with open(path) as f:
+                    texts[path] = f.read()
         return texts
 
     # -- commands --
@@ -172,6 +184,7 @@ class Run:
         self.story.append(" ".join(map(str, words)) + (f"  # {code}: {err.strip()}" if err else ""))
         require(code in expect, f"the exit code is {code}, not one of {list(expect)}:\n{out}")
         require(code == DONE or err, "the command has failed without a message")
+        self.model.has_other_data |= self.has_own_folders and "start without the znodes" in err
         if code not in (DONE, TIMEOUT) and not changes_files:
             require(self.read_files(*watched) == before, "a refused command has changed files")
         return code == DONE
@@ -247,7 +260,10 @@ class Run:
     def step_clean(self) -> None:
         self.do("down", "--clean")
         self.model = Model()
-        require(not glob.glob(os.path.join(self.folder, "data", "*")), "data remain")
+        remaining = {name for _, _, names in os.walk(os.path.join(self.folder, "data")) for name in names} - set(user_files.NAMES)
+        require(self.has_own_folders or not remaining, f"data remain: {remaining}")
+        if self.has_own_folders:  # `down --clean` keeps the data in a folder that it has not created
+            self.step_delete_all_version_2()
 
     def step_reset(self) -> None:
         m = self.model
@@ -422,6 +438,106 @@ class Run:
 
     # -- steps of the user, without the launcher --
 
+    def edit(self, i: int, key: str, value: object) -> None:
+        """Sets a key in the user's file of a server. None removes the key."""
+        path = os.path.join(self.folder, "confs", f"zoo{i}.cfg")
+        others = "".join(line for line in self.own_confs[path].splitlines(True) if not line.startswith(key + "="))
+        self.own_confs[path] = others + ("" if value is None else f"{key}={value}\n")
+        with open(path, "w") as f:
+            f.write(self.own_confs[path])
+        self.story.append(f"# {key}={value} in confs/zoo{i}.cfg")
+        self.has_own_folders |= key == "dataDir"
+
+    def conf_of(self, i: int) -> str:
+        """Returns the text of the configuration with which a member starts."""
+        return "".join(self.read_files(next(s["cfg"] for s in self.status["servers"] if s["id"] == i)).values())
+
+    def data_dir(self, i: int) -> str:
+        return str(re.findall(r"(?m)^dataDir=(.*)", self.conf_of(i))[-1])
+
+    def uses_own_conf(self, i: int) -> bool:
+        return not self.conf_of(i).startswith("# Written by")
+
+    def write_myid(self, folder: str, i: int) -> None:
+        with open(os.path.join(self.folder, folder, "myid"), "w") as f:
+            f.write(f"{i}\n")
+        self.story.append(f"# echo {i} >{folder}/myid")
+
+    def delete(self, path: str) -> None:
+        self.user_files.release(os.path.join(self.folder, path))
+        shutil.rmtree(os.path.join(self.folder, path))
+        self.story.append("# rm -r " + os.path.relpath(os.path.join(self.folder, path), self.folder))
+
+    def step_edit_folder(self) -> None:
+        """Gives one server a new dataDir, which is empty or has its moved data."""
+        i = self.some(1)[0]
+        if not self.can_do_without(i) or not self.uses_own_conf(i):
+            return
+        old, new = self.data_dir(i), f"disk{len(self.story)}"
+        self.edit(i, "dataDir", new)
+        self.do("up")
+        require(new in self.story[-1], "`up` ignores the edit silently")
+
+        if old != "." and self.random.random() < 0.5:
+            self.do("stop", i)
+            self.user_files.release(os.path.join(self.folder, old))
+            os.rename(os.path.join(self.folder, old), os.path.join(self.folder, new))
+            self.story.append(f"# mv {old} {new}")
+        self.do("restart", i)
+        require(f"{old} -> {new}" in self.story[-1], "`restart` does not report the new folder")
+        self.model.set([i], UP, new_process=True)
+
+    def step_wrong_edit(self) -> None:
+        """Gives a server the id or the folder of another one, or a dataLogDir without its log. Reverts that after the failed restart."""
+        m = self.model
+        if not m.is_healthy() or len(m.states) < 2:
+            return
+        i, other = self.random.sample(sorted(m.states), 2)
+        folder = self.data_dir(i)
+        key = self.random.choice(["myid", "dataDir", "dataLogDir"]) if self.uses_own_conf(i) else "myid"
+        if key == "myid":
+            self.write_myid(folder, other)
+        else:
+            self.edit(i, key, "./" + self.data_dir(other) if key == "dataDir" else f"txlog{len(self.story)}")
+        self.do("restart", i, expect={FAILED}, changes_files=True)
+        require(key in self.story[-1], "the message does not name the mistake")
+
+        if key == "myid":
+            self.write_myid(folder, i)
+        else:
+            self.edit(i, key, folder if key == "dataDir" else None)
+        self.do("restart", i)
+        m.set([i], UP, new_process=True)
+
+    def step_edit_all_folders(self) -> None:
+        """Stops the cluster. Then either two servers exchange their folders and ids, or all servers get empty folders."""
+        m = self.model
+        if not m.is_healthy() or set(m.states) != {1, 2, 3} or not all(map(self.uses_own_conf, m.states)):
+            return
+        old = {i: self.data_dir(i) for i in m.states}
+        self.step_down()
+
+        # The generated configuration of another `up N` needs the usual myid in data/zooN, so the exchange is reverted.
+        a, b = self.random.sample(sorted(old), 2)
+        exchanges = self.random.random() < 0.5
+        changes = [{a: old[b], b: old[a]}, {a: old[a], b: old[b]}] if exchanges else [{i: f"disk{len(self.story)}/{i}" for i in old}]
+        for folders in changes:
+            if m.running:
+                self.step_down()
+            for i, folder in folders.items():
+                self.edit(i, "dataDir", folder)
+            if exchanges:
+                self.do("up", expect={FAILED})
+                for i, folder in folders.items():
+                    self.write_myid(folder, i)
+
+            self.do("up")
+            require(all(f"warning: zoo{i} does not use its data" in self.story[-1] for i in folders), "`up` changes the folders silently")
+            m.writes = m.writes if exchanges else set()
+            m.set(m.states, UP)
+            self.adopt()
+            self.check()
+
     def step_edit_conf(self) -> None:
         """Gives a server another setting or another client port in confs/, and restarts it if it runs."""
         m = self.model
@@ -431,24 +547,19 @@ class Run:
             return
         key, value = self.random.choice([("maxSessionTimeout", self.random.randint(5000, 9000)),
                                          ("clientPort", Run.own_ports[self.random.choice([i - 1, i + 8])])])
-        before = self.own_confs[path]
-        if f"{key}={value}\n" in before:
+        if f"{key}={value}\n" in self.own_confs[path]:
             return
-        self.own_confs[path] = "".join(line for line in before.splitlines(True) if not line.startswith(key + "=")) + f"{key}={value}\n"
-        with open(path, "w") as f:
-            f.write(self.own_confs[path])
-        self.story.append(f"# {key}={value} in confs/zoo{i}.cfg")
+        self.edit(i, key, value)
         if not m.is_healthy() or i not in m.states:
             return
 
         self.do("restart", i)
-        is_reported = key in self.story[-1]
+        is_reported = re.search(f"does not take .*{key}", self.story[-1])
         m.set([i], UP, new_process=True)
         self.eventually(self.status_problem)
         server = next(s for s in self.status["servers"] if s["id"] == i)
-        is_generated = any(text.startswith("# Written by") for text in self.read_files(server["cfg"]).values())
         in_effect = f"{key}={value}\n" in self.word(server, "conf")
-        require(is_generated or in_effect or (key == "clientPort" and is_reported), "the edit is ignored silently")
+        require(not self.uses_own_conf(i) or in_effect or (key == "clientPort" and is_reported), "the edit is ignored silently")
 
     def can_do_without(self, i: int) -> bool:
         m = self.model
@@ -462,18 +573,14 @@ class Run:
         self.do("kill", i)
         self.model.set([i], DOWN)
         self.check()
-        path = self.random.choice([f"data/zoo{i}", f"data/zoo{i}/version-2"])
-        shutil.rmtree(os.path.join(self.folder, path))
-        self.story.append("# rm -r " + path)
+        folder = self.data_dir(i)
+        self.delete(folder if folder != "." and self.random.random() < 0.5 else folder + "/version-2")
         self.do(*self.random.choice([["restart", i], ["heal"], ["up"]]))
         self.model.set([i], UP)
 
     def step_delete_all_version_2(self) -> None:
-        paths = glob.glob(os.path.join(self.folder, "data", "*", "version-2"))
-        for path in paths:
-            shutil.rmtree(path)
-        if paths:
-            self.story.append("# rm -r data/*/version-2")
+        for path in sorted(glob.glob(os.path.join(self.folder, "**", "version-2"), recursive=True), reverse=True):
+            self.delete(path)
             self.model.writes = set()
 
     def zkserver(self, verb: str, cfg: str) -> int:
@@ -491,7 +598,7 @@ class Run:
         Run.ports_by_hand = taken = Run.ports_by_hand or [ports.take() for _ in range(6)]
         cfg = "by_hand.cfg"
         with open(os.path.join(self.folder, cfg), "w") as f:
-            f.write(OWN_CONF.format(id=i, port=0))
+            f.write(OWN_CONF.format(data=self.data_dir(i), port=0))
             f.writelines(f"server.{sid}=127.0.0.1:{taken[k]}:{taken[k + 3]}\n" for k, sid in enumerate((i, 98, 99)))
 
         goes_down = self.random.random() < 0.5
@@ -581,6 +688,8 @@ class Run:
                 c.connect()
                 c.sync()
                 found = set(c.children("/")) - {"zookeeper"}
+                if m.has_other_data:
+                    m.writes, m.has_other_data = found - {name}, False
                 require(found - {name} == m.writes, f"lost writes: {m.writes - found}; unexpected znodes: {found - m.writes - {name}}")
                 if name not in found:
                     c.create("/" + name)
@@ -599,6 +708,9 @@ class Run:
         if self.model.has_quorum():
             self.eventually(self.data_problem)
         require(not self.own_confs or self.read_files("confs/*") == self.own_confs, "the files in confs/ have changed")
+        changed = self.user_files.changed()
+        require(not changed, f"files of the user have changed: {changed}")
+        self.user_files.spread()
 
     # -- the sequence --
 
@@ -611,7 +723,8 @@ class Run:
             steps = {self.step_signal: 10, self.step_down: 7, self.step_two_at_once: 3, self.step_change_members: 3, self.step_repair: 2,
                      self.step_timed_fault: 2, self.step_heal: 2, self.step_up_again: 2, self.step_change_setting: 2, self.step_isolate: 1, self.step_other_fault: 2,
                      self.step_save: 1, self.step_reset: 1, self.step_lose_data: 1, self.step_kill_supervisor: 1, self.step_clean: 0.3,
-                     self.step_edit_conf: 5, self.step_delete_folder: 3, self.step_start_by_hand: 2}
+                     self.step_edit_conf: 5, self.step_delete_folder: 3, self.step_start_by_hand: 2,
+                     self.step_edit_folder: 5, self.step_wrong_edit: 4, self.step_edit_all_folders: 4}
         return self.random.choices(list(steps), list(steps.values()))[0]
 
     def play(self) -> None:
@@ -640,5 +753,5 @@ def run(seed: int, keep: bool = False) -> str | None:
         if sequence.by_hand:
             sequence.zkserver("stop", sequence.by_hand)
         if not (keep and report):
-            shutil.rmtree(sequence.folder, ignore_errors=True)
+            shutil.rmtree(sequence.home, ignore_errors=True)
     return report
