@@ -211,6 +211,7 @@ class Options(Case):
 
     def test_another_number_than_in_confs(self):
         self.assertIn("confs/", self.own("1", "--ports", "auto"))
+        self.assertIn("confs/", self.notice("up"))
         self.assertIn("`up 1`", self.again())
 
 

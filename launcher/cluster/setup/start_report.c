@@ -186,6 +186,11 @@ void start_report_changes(struct bytes *b, const struct cluster *c, const struct
 
 void start_report_pending(struct bytes *b, const struct cluster *c, const struct member *m)
 {
+    /* After `up` with another number of servers, no edit of the user's files has an effect. */
+    bool is_ours = true;
+    if (m->id == 1 && strncmp(member_source(m), OWN_CONFS, strlen(OWN_CONFS)) != 0) conf_exists(OWN_CONFS, 1, &is_ours);
+    if (!is_ours) bytes_printf(b, OWN_CONFS "/ is not used; the servers run with the files in " COPIED_CONFS "/\n");
+
     /* A restart writes a deleted file again if the launcher has generated it. */
     json_t *before = start_record_settings(c, m);
     if (!before || (m->conf == PLAN_CONF_WRITE && access(m->cfg, F_OK) != 0)) return;
