@@ -111,7 +111,7 @@ class Rolling(Case):
                                (2, "--engine", "etcd"), (2, "--engine", "apache:2"), (4, "--engine", "apache")):
             self.assertEqual(self.pc(folder, "restart", "all", "--rolling", *options)[0], code, options)
         self.assertEqual(self.pids(folder), before)
-        self.assertIn("tickTime", self.done(folder, "restart", "1", "--set", "tickTme=500")["note"])
+        self.assertIn("tickTime", self.done(folder, "restart", "1", "--set", "tickTme=500")["notice"])
 
 
 @harness.peers

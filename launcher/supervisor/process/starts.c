@@ -41,6 +41,7 @@ static void send_notice(const struct server *v, struct bytes *notice)
     struct supervisor *s = v->of;
     fwrite(notice->data, 1, notice->len, stderr);
     list_each(l, &s->ops) {
+        /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
         struct op *o = list_entry(l, struct op, link);
         if (o == s->acting || o->target[v - s->servers]) add_notice(o, bytes_slice(notice));
     }
@@ -49,6 +50,7 @@ static void send_notice(const struct server *v, struct bytes *notice)
 
 static bool is_booting(const struct supervisor *s)
 {
+    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
     return !list_empty(&s->ops) && list_first(&s->ops, struct op, link)->serial == 1;
 }
 
