@@ -259,7 +259,8 @@ TEST(every_kind_of_event_has_a_sentence)
                                  "at", "commit");
         if (k == TRACE_LOGS || k == TRACE_FINDING) json_object_set_new(line, "inferred", json_string("so"));
         const struct event_line event = event_line_of(line);
-        bool news = k != TRACE_ANSWER && k != TRACE_STATUS && k != TRACE_CLUSTER && k != TRACE_SAMPLE;
+        bool news =
+            k != TRACE_ANSWER && k != TRACE_STATUS && k != TRACE_WARNING && k != TRACE_CLUSTER && k != TRACE_SAMPLE;
         struct bytes b = {0};
         ck_assert_msg(trace_sentence(&b, &event, true, DETAIL_SESSIONS) == news, "%s", trace_name(k));
         ck_assert_msg((b.len > 0) == news, "%s", trace_name(k));
