@@ -352,6 +352,17 @@ static char *copy_field(const json_t *object, const char *key)
     return text ? xstrdup(text) : NULL;
 }
 
+/* An element of `members` in the stored topology. */
+struct topology_note_member {
+    int64_t id;
+    bool observer;
+    const char *engine;
+    int64_t group, weight;
+    bool standalone;
+    bool generated; /* it runs with a generated configuration, although the user has written one */
+    const char *set, *apache_home;
+};
+
 static void load_members(struct topology *t, const json_t *members)
 {
     size_t i;
@@ -365,6 +376,7 @@ static void load_members(struct topology *t, const json_t *members)
         t->members[t->n_members++] = (struct member){.id = (int)id,
                                                      .observer = json_is_true(json_object_get(m, "observer")),
                                                      .standalone = json_is_true(json_object_get(m, "standalone")),
+                                                     .ours = FIELD(m, topology_note_member, generated),
                                                      .sets = copy_field(m, "set"),
                                                      .home = copy_field(m, "apache_home"),
                                                      .engine = engine_named(engine ? engine : ""),
@@ -372,16 +384,6 @@ static void load_members(struct topology *t, const json_t *members)
                                                      .weight = json_integer_value(json_object_get(m, "weight"))};
     }
 }
-
-/* An element of `members` in the stored topology. */
-struct topology_note_member {
-    int64_t id;
-    bool observer;
-    const char *engine;
-    int64_t group, weight;
-    bool standalone;
-    const char *set, *apache_home;
-};
 
 static json_t *members_json(const struct topology *t)
 {
@@ -392,6 +394,7 @@ static json_t *members_json(const struct topology *t)
                                           (engine, engine_name(m->engine)), (group, m->group), (weight, m->weight)));
         json_t *row = json_array_get(all, i);
         if (m->standalone) FIELD_SET(row, topology_note_member, standalone, true);
+        if (m->ours) FIELD_SET(row, topology_note_member, generated, true);
         if (m->sets) FIELD_SET(row, topology_note_member, set, m->sets);
         if (m->home) FIELD_SET(row, topology_note_member, apache_home, m->home);
     }

@@ -87,6 +87,9 @@ class Edits(Case):
         self.edit("maxClientCnxns", 7)
         self.assertEqual(self.notice("restart", "2"), "")
         self.assertEqual(self.conf()["maxClientCnxns"], "60")
+        self.ok(self.dir, "down")
+        self.ok(self.dir, "up")
+        self.assertEqual(self.conf()["maxClientCnxns"], "60")
 
     def test_a_dynamic_list_stays(self):
         self.own("--reconfig")

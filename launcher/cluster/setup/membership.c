@@ -127,6 +127,14 @@ int cluster_read_members(struct cluster *c, char **why)
     return result;
 }
 
+/* Returns true if the member has a generated configuration in place of the user's, as after `up` with another number of
+ * servers. The next `up` must not switch to the user's file, whose dataDir can contain older data. */
+static bool replaces_users_conf(const struct member *m)
+{
+    bool is_generated = !m->own && strncmp(m->cfg, COPIED_CONFS, strlen(COPIED_CONFS)) == 0, is_ours = true;
+    return is_generated && conf_exists(OWN_CONFS, m->id, &is_ours) && !is_ours;
+}
+
 /* Copies the present members to the topology. */
 static void list_members(struct cluster *c)
 {
@@ -140,6 +148,7 @@ static void list_members(struct cluster *c)
         t->observers += m->observer;
         t->members[t->n_members] = (struct member){.id = m->id,
                                                    .standalone = m->standalone,
+                                                   .ours = replaces_users_conf(m),
                                                    .observer = m->observer,
                                                    .engine = m->engine,
                                                    .group = m->group,

@@ -271,6 +271,7 @@ static void plan_leaving(struct plan *p, struct topology *t)
     t->leaving = 0;
     if (id < 1 || id > MEMBERS_MOST) return;
     bool copied = p->site->has_copies && !site_is_users(p->site, id);
+    for (size_t i = 0; i < t->n_members; i++) copied |= t->members[i].ours; /* the user's files are not in use */
     const struct member *conf = copied ? &p->site->copies[id] : &p->site->own[id];
     if (!conf->problem) member_copy(&p->leaving, conf);
     p->leaving_keeps_data = t->leaving_keeps_data;
@@ -282,7 +283,7 @@ static bool user_allows_reconfig(const struct plan *p, const struct topology *t)
 {
     for (size_t i = 0; i < t->n_members; i++) {
         int id = t->members[i].id;
-        if (site_is_users(p->site, id) && p->site->own[id].reconfigures) return true;
+        if (site_is_users(p->site, id) && !t->members[i].ours && p->site->own[id].reconfigures) return true;
     }
     return false;
 }
@@ -291,7 +292,7 @@ static bool user_allows_reconfig(const struct plan *p, const struct topology *t)
 static bool plan_member(struct plan *p, struct cluster *c, const struct member *t, char **why)
 {
     struct member *m = &c->members[c->n];
-    if (site_is_users(p->site, t->id)) {
+    if (site_is_users(p->site, t->id) && !t->ours) {
         if (!take_users(p, m, t->id, why)) return false;
         use_copy(m, p->dir);
         m->standalone = t->standalone;
