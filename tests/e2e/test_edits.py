@@ -1,4 +1,5 @@
 """Tests clusters whose files the user edits, deletes or damages between two starts of a server."""
+import json
 import os
 import re
 import shutil
@@ -144,6 +145,19 @@ class Record(Case):
             up = ["up", "2", "--fast", *options]
             for words in (up, ["restart", "2", "--set", "maxClientCnxns=7"], ["add"], ["up"], ["restart", "all"], ["lose-data", "3"], ["reset"]):
                 self.assertEqual(self.notice(*words), "", words)
+
+    def test_an_interrupted_removal_spares_an_edited_folder(self):
+        self.own()
+        self.ok(self.dir, "remove", "3", "--keep-data")
+        self.ok(self.dir, "down")
+        with open(self.dir + "/run/topology.json") as f:
+            topology = json.load(f)
+        with open(self.dir + "/run/topology.json", "w") as f:
+            json.dump({**topology, "leaving": 3, "leaving_keeps_data": False}, f)
+        shutil.copytree(self.dir + "/data/zoo1", self.dir + "/backup", symlinks=True)
+        self.edit("dataDir", "backup", sid=3)
+        self.assertIn("zoo3 are kept", self.notice("up"))
+        self.assertTrue(os.path.exists(self.dir + "/backup/log.db"))
 
     def test_a_file_that_was_taken_over_stays(self):
         self.dir = self.up(1)

@@ -512,7 +512,11 @@ class Run:
     def step_edit_all_folders(self) -> None:
         """Stops the cluster. Then either two servers exchange their folders and ids, or all servers get empty folders."""
         m = self.model
-        if not m.is_healthy() or set(m.states) != {1, 2, 3} or not all(map(self.uses_own_conf, m.states)):
+        if not m.is_healthy() or not all(map(self.uses_own_conf, m.states)):
+            return
+        self.do("up")  # completes an interrupted change of the members
+        self.adopt()
+        if set(m.states) != {1, 2, 3}:
             return
         old = {i: self.data_dir(i) for i in m.states}
         self.step_down()

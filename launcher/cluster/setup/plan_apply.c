@@ -448,6 +448,18 @@ static bool note_headless(const struct cluster *c, char **why)
     return ok;
 }
 
+/* Completes an interrupted `remove`. After an edit, the folders can contain data that the command did not mean. */
+static bool drop_leaving(struct cluster *c, const struct plan *p, char **why)
+{
+    const struct member *m = &p->leaving;
+    bool is_doubtful = !p->leaving_keeps_data && !member_owns_folders(c, m);
+    if (is_doubtful)
+        cluster_add_notice(c, xasprintf("the data of the removed zoo%d are kept, because the folders in " OWN_CONFS
+                                        "/ have changed",
+                                        m->id));
+    return member_drop_files(c, m, p->leaving_keeps_data || is_doubtful, why);
+}
+
 static bool start_members(struct cluster *c, const struct plan *p, struct ports *ports, char **why, int *exit)
 {
     if (!folder_make("logs", why)) return false;
@@ -455,7 +467,7 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
         members_quorum(&c->quorum, c->members, c->n);
         return attached_store(c, why);
     }
-    if (p->leaving.id && !member_drop_files(c, &p->leaving, p->leaving_keeps_data, why)) return false;
+    if (p->leaving.id && !drop_leaving(c, p, why)) return false;
 
     if (!check_members(c, p, ports, why, exit)) return false;
     plan_add_notice(c, p);

@@ -129,6 +129,19 @@ bool member_follows_port(const struct cluster *c, const struct member *m)
     return m->ports == PLAN_PORTS_CONF && !c->reconfigures && !c->topology.hostnames;
 }
 
+bool member_owns_folders(const struct cluster *c, const struct member *m)
+{
+    const struct start_record *r = start_record_of(c, m->id);
+    if (r->data_dir && !cluster_same_folder(c, r->data_dir, m->data_dir)) return false;
+    if (r->log_dir && !cluster_same_folder(c, r->log_dir, m->log_dir)) return false;
+
+    for (const struct member *other = c->members; other < c->members + c->n; other++) {
+        bool shares = uses_folder(c, other, m->data_dir) || uses_folder(c, other, m->log_dir);
+        if (shares && other->id != m->id) return false;
+    }
+    return true;
+}
+
 char *start_check_plan(const struct cluster *c, size_t first)
 {
     char *problem = NULL;

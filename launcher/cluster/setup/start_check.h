@@ -17,6 +17,9 @@ char *start_check_files(const struct cluster *c, const struct member *m);
 /* Returns true if the member takes its client port from its source, even while the cluster runs. */
 bool member_follows_port(const struct cluster *c, const struct member *m);
 
+/* Returns false if the member last started with other folders, or if another member has one of its folders. */
+bool member_owns_folders(const struct cluster *c, const struct member *m);
+
 /* Returns true if two paths, relative to the cluster's folder, lead to one folder. It need not exist. */
 bool cluster_same_folder(const struct cluster *c, const char *a, const char *b);
 
