@@ -58,7 +58,8 @@ class Faults(Case):
 
     def test_faults_without_an_effect_are_warnings(self):
         faults = ["disk all full", "expire --all", "drop-clients all"]
-        script = "drop-clients all --cut\nheal\n" + "\n".join(faults[1:] + faults[:1]) + "\n"
+        # The server is stopped, because it would soon write to the full disk by itself.
+        script = "drop-clients all --cut\nheal\n" + "\n".join([*faults[1:], "stop 1", faults[0]]) + "\n"
         self.assertEqual(self.outcome(script, "-n", "1"), (0, ["skipped: " + fault for fault in faults]))
         self.assertEqual(self.outcome("disk follower full\n" + WRITE + "wait running 2\n"), (0, []))
 

@@ -231,7 +231,7 @@ static void explain_watch(struct counting *c, const struct usage_item *watch)
     if (map_get(&c->checked, watch_key(watch)))
         c->result->hint = "The client has sent checkWatches for a watched path. Java's removeWatches and Curator's "
                           "close() send only this request, which leaves the watch on the server. To count only real "
-                          "leaks, make the client reconnect first (`drop-clients`), or call removeAllWatches";
+                          "leaks, make the client reconnect first (`drop-clients all`), or call removeAllWatches";
     else if (!c->result->hint && slice_equal(watch->text, SLICE_OF("/zookeeper/config")))
         c->result->hint = "Each Curator client watches /zookeeper/config. To leave that watch out, add the path of "
                           "your znodes to the condition";

@@ -1,0 +1,55 @@
+"""Follows the README for Go."""
+
+import harness
+import user_project
+from examples import example
+from user_project import replaced
+
+ADDS_JOB = """
+if err != nil {
+    t.Fatal(err)
+}
+defer client.Close()
+for range [5]int{} {
+    if _, err = client.Create("/job", nil, zk.FlagSequence, zk.WorldACL(zk.PermAll)); err == nil {
+        break
+    }
+}
+ensemble.Expect().Children("/").IsEqualTo(2)
+"""
+
+
+@harness.peers
+class Go(user_project.Case):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.begin("go")
+        cls.env.update(GOFLAGS="", GOWORK="off", CGO_ENABLED="0")
+        cls.shell("go mod init example.test/service")
+        cls.follow_readme("go")
+
+        first = example("go", "go")
+        parallel = replaced(first[first.index("func Test") :], r"^func Test.*", "func TestParallelN(t *testing.T) {\nt.Parallel()")
+        explored = replaced(example("go", "go", "Every fault at every request"), r"^\s*\.\.\.$", ADDS_JOB)
+        cls.write("service_test.go", first + parallel + parallel.replace("ParallelN", "ParallelM") + explored)
+
+    def assert_passes(self, flags, tests=1):
+        self.assertEqual(self.shell(f"go test -v -count=1 -vet=off {flags}").count("--- PASS"), tests)
+
+    def test_alone(self):
+        self.assert_passes("-run Survives")
+
+    def test_in_parallel(self):
+        self.assert_passes("-run Parallel -parallel 2", tests=2)
+
+    def test_explored(self):
+        self.assertRegex(self.shell("go test -vet=off -run 'AddsOneJob/create_/job#:reply'", status=1), r"FAIL: .*create_/job#:reply")
+
+    def test_trimpath(self):
+        self.assert_passes("-run Survives -trimpath")
+
+    def test_vendor_with_a_relative_path(self):
+        self.addCleanup(self.shell, "rm -rf vendor")
+        self.shell("go mod edit -replace example.org/pseudocluster=../clone/fixtures/go; go mod vendor")
+        self.assert_passes("-run Survives -mod=vendor")

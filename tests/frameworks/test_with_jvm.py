@@ -1,0 +1,171 @@
+"""Follows the README for Java with Maven, Gradle, JUnit 4 and 5, TestNG, ScalaTest and Spring."""
+
+import os
+import re
+import shutil
+from pathlib import Path
+
+import ensemble
+import harness
+import maven
+import user_project
+from examples import example
+from user_project import NEWEST, TOP, replaced
+
+GRADLE = "9.3.1"
+FAST_START = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+PARALLEL = "junit.jupiter.execution.parallel"
+EXPLORES = "-Dpseudo-cluster.explore '-Dpseudo-cluster.explore.only=create /job#:reply lost'"
+
+# The recipe of the manual must pass for a closed cache, and fail for one that is still open.
+LEAK_TEST = """
+import static org.junit.jupiter.api.Assertions.*;
+import org.apache.curator.framework.*;
+import org.apache.curator.framework.recipes.cache.CuratorCache;
+import pseudocluster.Target;
+
+class LeakTest {
+    void recipe(pseudocluster.Ensemble zk, CuratorFramework client, AutoCloseable cache) throws Exception { %s }
+
+    @org.junit.jupiter.api.Test
+    void separatesTheCases() throws Exception {
+        try (var zk = pseudocluster.Ensemble.start(3);
+             var client = CuratorFrameworkFactory.newClient(zk.hosts(), new org.apache.curator.retry.RetryForever(100))) {
+            client.start();
+            CuratorCache closed = CuratorCache.build(client, "/jobs/closed"), open = CuratorCache.build(client, "/jobs/open");
+            closed.start();
+            zk.await().watches("/jobs").isEqualTo(1);
+            recipe(zk, client, closed);
+
+            open.start();
+            zk.await().watches("/jobs").isEqualTo(1);
+            assertTrue(assertThrows(AssertionError.class, () -> recipe(zk, client, () -> {})).getMessage().contains("/jobs/open"));
+        }
+    }
+}
+"""
+
+
+def copies(heading="", language="java"):
+    """Returns an example as two classes. They would fail on a shared ensemble."""
+    return {name: replaced(example("junit5", language, heading), "SurvivalTest", name) for name in ("FirstTest", "SecondTest")}
+
+
+@harness.peers
+class Jvm(user_project.Case):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.begin("mvn")
+
+        # Our jars must not get into the user's repository. The downloads of other groups are kept there.
+        cls.repository, shared = cls.root / "repository", Path.home() / ".m2/repository"
+        cls.repository.mkdir()
+        for group in "com", "io", "org":
+            (shared / group).mkdir(parents=True, exist_ok=True)
+            (cls.repository / group).symlink_to(shared / group)
+        cls.env.update(MAVEN_OPTS=f"-Dmaven.repo.local={cls.repository}", JAVA_TOOL_OPTIONS=FAST_START, XDG_CACHE_HOME=str(cls.root / "cache"))
+        cls.follow_readme("junit5")
+
+    def setUp(self):
+        shutil.rmtree(self.folder)
+        self.folder.mkdir()
+
+    # --- build tools, with JUnit 5 ---
+
+    def write_tests(self):
+        for name, text in copies().items():
+            self.write(f"src/test/java/{name}.java", text)
+        shutil.copy(TOP / "tests/frameworks/JobTest.java", self.folder / "src/test/java")
+
+    def write_pom(self, pom):
+        self.write("pom.xml", re.sub(r"<version>[1-9]\d*\.[\d.]+(?=</version>\s*(<scope>|</dependency>))", "<version>RELEASE", pom) if NEWEST else pom)
+
+    def test_maven(self):
+        self.write_tests()
+        self.write_pom(replaced(example("junit5", "xml"), "curator-framework", "curator-recipes"))
+        recipe = re.search(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1]
+        self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
+
+        passed = "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0\n"
+        self.assertIn(passed, self.shell("mvn -B test -Dtest=FirstTest,LeakTest"))
+        self.assertIn(passed, self.shell(f"mvn -B test -Dtest=FirstTest,SecondTest -D{PARALLEL}.enabled=true -D{PARALLEL}.mode.default=concurrent"))
+        for selection in "annotated", f"unchanged {EXPLORES}":
+            self.assertRegex(self.shell(f"mvn -B test -Dtest=JobTest#{selection}", status=1), "again: mvn .*" + user_project.FINDING)
+
+    def test_maven_with_the_replacement_of_curator_test(self):
+        self.follow_readme("junit5", "Replacing curator-test")
+        self.write_pom(replaced(example("junit5", "xml"), "<artifactId>pseudo-cluster", "<artifactId>pseudo-cluster-curator-test"))
+        test = replaced((TOP / "tests/frameworks/JobTest.java").read_text(), r"pseudocluster\.Testing", "org.apache.curator.test.Testing")
+        self.write("src/test/java/JobTest.java", replaced(test, r"^import pseudocluster.*|@Explore.*\n.*\n.*\n.*", ""))
+        self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", self.shell("mvn -B test"))
+
+    def find_gradle(self):
+        if shutil.which("micromamba"):
+            home = self.root / "gradle" if NEWEST else Path(ensemble.cache_folder(), f"gradle-{GRADLE}")
+            if not (home / "bin/gradle").exists():
+                self.shell(f"micromamba create -qy --no-deps -p '{home}' -c conda-forge gradle{'' if NEWEST else '=' + GRADLE}")
+            return home / "bin/gradle"
+        if not shutil.which("gradle") or int(re.search(r"Gradle (\d+)", self.shell("gradle --version"))[1]) < 8:
+            self.skipTest("no Gradle 8 or later, and no micromamba to install it")
+        return "gradle"
+
+    def test_gradle(self):
+        # The registry is private, so that --stop reaches no daemon of another build.
+        home = Path(ensemble.cache_folder(), "gradle-home")
+        gradle = f"'{self.find_gradle()}' -g '{home}' -Dorg.gradle.daemon.registry.base={self.root}/daemons -Dorg.gradle.daemon.idletimeout=60000"
+        self.addCleanup(self.shell, f"{gradle} --stop")
+        test = f"{gradle} -Dmaven.repo.local={self.repository} test"
+        self.write_tests()
+        self.write("build.gradle", example("junit5", "groovy", "Gradle") + "test { maxParallelForks = 2 }\n")
+
+        def results():
+            return "".join(path.read_text() for path in self.folder.glob("build/test-results/test/*.xml"))
+
+        for count, selection in enumerate(("FirstTest", "FirstTest --tests SecondTest"), 1):
+            self.shell(f"{test} --tests {selection}")
+            self.assertEqual(results().count('tests="1" skipped="0" failures="0" errors="0"'), count)
+        for selection in "annotated", f"unchanged {EXPLORES}":
+            out = self.shell(f"{test} --tests JobTest.{selection}", status=1)
+            self.assertRegex(out + results(), "again: gradle .*" + user_project.FINDING)
+
+    # --- other frameworks, with their own runners ---
+
+    def prepare(self, heading, *artifacts, language="java"):
+        """Writes the two copies of an example. Returns the option for the class path, which lacks JUnit 5 unless it is an artifact."""
+        name = "examples-" + "-".join(artifact.partition(":")[2].replace(":", "-") for artifact in artifacts)
+        if NEWEST:
+            name, artifacts = str(self.root / name), [artifact.rpartition(":")[0] + ":RELEASE" for artifact in artifacts]
+        for test, text in copies(heading, language).items():
+            self.write(f"{test}.{language}", text)
+        [jar] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*.jar")
+        return "-cp '" + os.pathsep.join([".", str(jar), *maven.jars(name, *artifacts)]) + "'"
+
+    def test_junit_4(self):
+        path = self.prepare("JUnit 4", "junit:junit:4.13.2")
+        self.write("Both.java", """class Both { public static void main(String[] words) {
+            var result = org.junit.runner.JUnitCore.runClasses(org.junit.experimental.ParallelComputer.classes(), FirstTest.class, SecondTest.class);
+            System.out.println(result.getRunCount() + " run, failures: " + result.getFailures());
+        } }""")
+        self.assertIn("OK (1 test)", self.shell(f"javac {path} *.java; java {path} org.junit.runner.JUnitCore FirstTest"))
+        self.assertIn("2 run, failures: []", self.shell(f"java {path} Both"))
+        self.assertIn("junit-vintage-engine", self.shell(f"java -Dpseudo-cluster.explore {path} org.junit.runner.JUnitCore FirstTest", status=1))
+
+    def test_testng(self):
+        path = self.prepare("TestNG", "org.testng:testng:7.5.1")
+        run = f"java {path} org.testng.TestNG -testclass FirstTest"
+        self.assertIn("run: 1, Passes: 1", self.shell(f"javac {path} *.java; {run}"))
+        self.assertIn("run: 2, Passes: 2", self.shell(f"{run},SecondTest -parallel classes"))
+
+    def test_scalatest(self):
+        path = self.prepare("ScalaTest", "org.scalatest:scalatest_2.13:3.2.19", "org.scala-lang:scala-compiler:2.13.10", language="scala")
+        run = f"java {path} org.scalatest.tools.Runner -R . -oW -s FirstTest"
+        self.assertIn("succeeded 1, failed 0", self.shell(f"java {path} scala.tools.nsc.Main -usejavacp *.scala; {run}"))
+        self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s SecondTest -P2"))
+
+    def test_spring(self):
+        spring = "org.springframework:spring-test:5.3.39", "org.springframework:spring-context:5.3.39"
+        path = self.prepare("Spring", *spring, "org.junit.platform:junit-platform-console-standalone:1.10.1")
+        run = f"java {path} org.junit.platform.console.ConsoleLauncher execute -c FirstTest"
+        self.assertIn(" 1 tests successful", self.shell(f"javac {path} *.java; {run}"))
+        self.assertIn(" 2 tests successful", self.shell(f"{run} -c SecondTest --config {PARALLEL}.enabled=true --config {PARALLEL}.mode.default=concurrent"))

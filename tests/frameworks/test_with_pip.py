@@ -1,0 +1,51 @@
+"""Follows the README for Python with pip, pytest, pytest-xdist and unittest."""
+
+import sys
+
+import harness
+import user_project
+from examples import example
+
+UNITTEST = """
+import unittest
+import test_first
+from pytest_pseudo_cluster import Ensemble
+
+class Survival(unittest.TestCase):
+    def setUp(self):
+        self.zookeeper = Ensemble(3)
+        self.addCleanup(self.zookeeper.close)
+
+    def test_example(self):
+        test_first.test_survives_its_leader(self.zookeeper)
+"""
+
+
+@harness.peers
+class Pip(user_project.Case):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.begin("python3")
+        cls.shell(f"{sys.executable} -m venv ../venv")
+        cls.write("constraints.txt", "" if user_project.NEWEST else "pytest==8.3.5\npytest-xdist==3.6.1\nkazoo==2.10.0\n")
+        cls.env.update(PATH=f"{cls.root}/venv/bin:{cls.env['PATH']}", PIP_CONSTRAINT=str(cls.folder / "constraints.txt"), PYTHONPATH="")
+        cls.follow_readme("pytest")
+        cls.shell("pip install pytest-xdist")
+        for name in "test_first.py", "test_second.py":
+            cls.write(name, example("pytest", "python"))
+
+    def test_alone(self):
+        self.assertIn("1 passed", self.shell("pytest test_first.py"))
+
+    def test_in_parallel(self):
+        self.assertIn("2 passed", self.shell("pytest -n 2 test_first.py test_second.py"))
+
+    def test_explored(self):
+        self.write("test_visits.py", example("pytest", "python") + example("pytest", "python", "Every fault at every request"))
+        out = self.shell("pytest -v 'test_visits.py::test_counts_visits[set /visits:reply lost]'", status=1)
+        self.assertIn("[set /visits:reply lost] FAILED", out)
+
+    def test_unittest(self):
+        self.write("survival.py", UNITTEST)
+        self.assertIn("Ran 1 test", self.shell("python -m unittest survival"))
