@@ -409,6 +409,9 @@ class Run:
         if change_timed_out and (self.model.with_state(PAUSED) or any(words[0] == "pause" for words in both)):
             self.complete_change()
         self.step_repair(keeps_members=not any(words[0] in ("add", "remove", "up") for words in both))
+        if change_timed_out:  # the message advises `up`, and further changes are refused until then
+            self.do("up")
+            self.adopt()
 
     def complete_change(self) -> None:
         """Follows the advice of an `add` or `remove` that a pause has interrupted. The paused server still has the old list of members, so
