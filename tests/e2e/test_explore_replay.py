@@ -102,7 +102,7 @@ class Files(Case):
         self.assertEqual(self.pc(None, "explore", "--replay", path)[0], 2)
         whole = "".join(lines)
         for text in ("", "{}\n", lines[0], whole[:-20], whole.replace('"format":2', '"format":3'), whole.replace('"restart":0', '"restart":999'),
-                     whole.replace('"record":"AAAA', '"record":"////'), "".join(line for line in lines if '"is":"run"' not in line)):
+                     whole.replace('"record":"', '"record":"////'), "".join(line for line in lines if '"is":"run"' not in line)):
             with open(path, "w", encoding="utf-8") as f:
                 f.write(text)
             status, _, err = self.pc(None, "explore", "--replay", path)
