@@ -21,7 +21,7 @@ async function addJob(hosts) {
     client.connect()
     try {
         await promisify(client.create.bind(client))('/job', zookeeper.CreateMode.PERSISTENT_SEQUENTIAL)
-        assert.equal((await promisify(client.getChildren.bind(client))('/')).length, 2, 'a second job')
+        assert.equal((await promisify(client.getChildren.bind(client))('/')).length, 2, 'duplicated')
     } finally {
         client.close()
     }
@@ -69,7 +69,7 @@ class Npm(user_project.Case):
         self.write(name, text)
         out = self.shell(f"pseudo-cluster explore --only 'create /job#:reply lost' -- {command} {name}", status=1)
         self.assertRegex(out, user_project.FINDING)
-        self.assertIn("a second job", out)
+        self.assertIn("duplicated", out)
 
     def test_node_test(self):
         has_option = "--test-concurrency" in self.shell("node --help")

@@ -8,8 +8,6 @@ from examples import example
 
 UNITTEST = """
 import unittest
-import test_first
-from pytest_pseudo_cluster import Ensemble
 
 class Survival(unittest.TestCase):
     def setUp(self):
@@ -17,7 +15,7 @@ class Survival(unittest.TestCase):
         self.addCleanup(self.zookeeper.close)
 
     def test_example(self):
-        test_first.test_survives_its_leader(self.zookeeper)
+        test_survives_its_leader(self.zookeeper)
 """
 
 
@@ -47,5 +45,5 @@ class Pip(user_project.Case):
         self.assertIn("[set /visits:reply lost] FAILED", out)
 
     def test_unittest(self):
-        self.write("survival.py", UNITTEST)
+        self.write("survival.py", example("pytest", "python") + UNITTEST)
         self.assertIn("Ran 1 test", self.shell("python -m unittest survival"))

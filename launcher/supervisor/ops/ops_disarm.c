@@ -1,5 +1,5 @@
-/* `heal --armed`: cancels the faults that wait for a step or a request, so that they cannot strike the next test. The
- * command then judges the faults from the event log (cli/fault_verdict.h). */
+/* Implements `heal --armed`: cancels the faults that wait for a step or a request, so that they cannot strike the next
+ * test. The command then judges the faults from the event log (cli/fault_verdict.h). */
 #include "launcher/cluster/faults/common/at_request.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
