@@ -158,7 +158,8 @@ class Jvm(user_project.Case):
         self.assertIn("run: 2, Passes: 2", self.shell(f"{run},SecondTest -parallel classes"))
 
     def test_scalatest(self):
-        path = self.prepare("ScalaTest", "org.scalatest:scalatest_2.13:3.2.19", "org.scala-lang:scala-compiler:2.13.10", language="scala")
+        # The compiler comes first, so that Maven takes its version of Scala's libraries.
+        path = self.prepare("ScalaTest", "org.scala-lang:scala-compiler:2.13.10", "org.scalatest:scalatest_2.13:3.2.19", language="scala")
         run = f"java {path} org.scalatest.tools.Runner -R . -oW -s FirstTest"
         self.assertIn("succeeded 1, failed 0", self.shell(f"java {path} scala.tools.nsc.Main -usejavacp *.scala; {run}"))
         self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s SecondTest -P2"))
