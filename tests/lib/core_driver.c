@@ -518,3 +518,27 @@ struct core_status driver_status(const struct driver *d)
     core_status(d->core, &s);
     return s;
 }
+
+/* Returns the length of " key=value" or " key='some words'" at the start of a text, or 0. */
+static size_t field_length(const char *text)
+{
+    if (*text != ' ') return 0;
+    size_t at = 1 + strspn(text + 1, "abcdefghijklmnopqrstuvwxyz0123456789_");
+    if (text[at++] != '=') return 0;
+    return text[at] == '\'' ? at + strcspn(text + at + 1, "'") + 2 : at + strcspn(text + at, " ,;\n");
+}
+
+const char *named_fields(const char *events, const char *expected)
+{
+    static struct bytes kept;
+    bytes_clear(&kept);
+    while (*events) {
+        if (field_length(events) && !field_length(expected)) {
+            events += field_length(events);
+            continue;
+        }
+        bytes_u8(&kept, (uint8_t)*events++);
+        if (*expected) expected++;
+    }
+    return bytes_text(&kept);
+}

@@ -108,9 +108,13 @@ struct core_status driver_status(const struct driver *d);
 #define ck_links(d, text)          ck_assert_str_eq(driver_links(d), text)
 #define ck_lists(d, text)          ck_assert_str_eq(driver_lists(d), text)
 #define ck_sent(d, kind, id, text) ck_assert_str_eq(driver_sent(d, kind, id), text)
-#define ck_events(d, text)         ck_assert_str_eq(driver_events(d), text)
-#define ck_writes(d, text)         ck_assert_str_eq(driver_writes(d), text)
-#define ck_event(d, kind, text)    ck_assert_str_eq(driver_event(d, kind), text)
+#define ck_events(d, text)         ck_assert_str_eq(named_fields(driver_events(d), text), text)
+#define ck_writes(d, text)         ck_assert_str_eq(named_fields(driver_writes(d), text), text)
+#define ck_event(d, kind, text)    ck_assert_str_eq(named_fields(driver_event(d, kind), text), text)
+
+/* Returns the text of events without the fields that follow the last expected field of each event. A new field at the
+ * end of a row thus outdates no test. The result is valid until the next call. */
+const char *named_fields(const char *events, const char *expected);
 
 /* --- ensembles (core_ensemble.c) --- */
 
