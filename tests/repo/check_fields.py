@@ -85,7 +85,7 @@ def check_page(name: str, tables: dict[str, str]) -> list[str]:
     if new != old and os.environ.get("UPDATE"):
         path.write_text(new, encoding="utf8")
     elif new != old:
-        return [f"{name} differs from the rows; run UPDATE=1 {sys.argv[0]}"]
+        return [f"{name} differs from the rows; run make update"]
     return []
 
 
@@ -117,13 +117,13 @@ def check_sentences() -> list[str]:
 
 # A statement, the text for its %s that must compile, and those that must not.
 STATEMENTS = [
-    ("FIELD(e, TRACE_VOTE, %s)", "round", ["votes"]),
-    ("FIELD_SET(e, TRACE_VOTE, %s)", "round, 1", ["votes, 1", 'round, "1"', "round, 1.5", "round, (bool)1", 'zxid, "0x1"']),
+    ("FIELD(e, TRACE_VOTE, %s)", "round", ["p99_us"]),
+    ("FIELD_SET(e, TRACE_VOTE, %s)", "round, 1", ["p99_us, 1", 'round, "1"', "round, 1.5", "round, (bool)1", 'zxid, "0x1"']),
     ("FIELD_SET(e, status_server, pid, NULL_UNLESS(e, %s))", "1", ["e"]),
-    ('OBJECT(kill_request, (cmd, "kill"), (%s))', "power_loss, true", ["rolling, true", 'power_loss, "no"', "at, 0", "at, e"]),
+    ('OBJECT(kill_request, (cmd, "kill"), (%s))', "power_loss, true", ["if_disturbed, true", 'power_loss, "no"', "at, 0", "at, e"]),
     ("OBJECT(result_line, (targets, %s))", "e", ['"1"']),
     ("FIELD_PUT(NULL, TRACE_READY, %s)", "pid, 1", ["pids, 1", "client, 1"]),
-    ("TRACE_EVENT(0, TRACE_SNAPSHOT, %s)", ".zxid = 1", [".epoch = 1", '.zxid = "1"', ".zxid = 1.5"]),
+    ("TRACE_EVENT(0, TRACE_SNAPSHOT, %s)", ".zxid = 1", [".behaviour = 1", '.zxid = "1"', ".zxid = 1.5"]),
     ("RESULT_SET(NULL, %s)", "code, 1", ["codes, 1", "stat, 1"]),
 ]
 HEADERS = ["base/text/json_writer.h", "client/shell/zkcli_result.h", "launcher/cluster/status_fields.h"]
