@@ -117,7 +117,7 @@ TEST(control_drops)
     struct control_channel *c =
         control_new(l, fds[0], 1, &(struct control_user){.arg = &is_gone, .take = nothing, .gone = gone});
     for (int i = 0; i < LINES; i++) {
-        struct json_writer *line = control_begin(c, "line");
+        struct json_writer *line = control_begin(c, TRACE_WARNING);
         json_put_int(line, "n", i);
         json_put_text(line, "filler", "..................................................");
         control_end(line);
@@ -133,7 +133,7 @@ TEST(control_drops)
         loop_iterate(l, false);
         control_flush(c);
         const char *found = strstr(got, "\"fact\":\"dropped\",\"lines\":");
-        if (n < 0 && !found) control_end(control_begin(c, "late"));
+        if (n < 0 && !found) control_end(control_begin(c, TRACE_WARNING));
         if (found) dropped = atol(found + strlen("\"fact\":\"dropped\",\"lines\":"));
     }
     for (const char *p = got; (p = strstr(p, "\"n\":")); p++) lines++;
