@@ -214,7 +214,7 @@ dnl Much of a program's start is the linking of libraries, OpenSSL's above all.
 AC_ARG_WITH([built-in-libs],
   [AS_HELP_STRING([--with-built-in-libs], [the programs contain OpenSSL, SQLite, libevent, Jansson, libyaml, ncurses and GNU SASL, and start in half the time:
                           yes, no, or auto for where their archives are there (auto)])], [], [with_built_in_libs=auto])
-BUILT_IN_LIBS=
+BUILT_IN_LIBS= INSTALLS_LICENCES=no
 AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
   AC_MSG_CHECKING([whether programs can contain their libraries])
   inside= outside=
@@ -228,17 +228,23 @@ AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
   AC_LINK_IFELSE([AC_LANG_PROGRAM([[char SSL_new(), event_base_new(), evhttp_new(), sqlite3_open(), inflate(), json_object();]],
     [[return SSL_new() + event_base_new() + evhttp_new() + sqlite3_open() + inflate() + json_object();]])],
     [built_in_libs=yes], [built_in_libs=no BUILT_IN_LIBS=])
-  dnl GNU SASL is added if its archives are there. Its file for pkg-config omits gssglue, which Debian's build needs.
+  dnl GNU SASL is added if its archives are there, and `make install` can install the notices that its LGPL demands.
+  dnl Its file for pkg-config omits gssglue, which Debian's build needs.
   AS_IF([test "x$built_in_libs$have_gsasl" = xyesyes], [
     for glue in "" -lgssglue; do
       with_gsasl="-Wl,-Bstatic `$PKG_CONFIG --static --libs libgsasl` $glue $BUILT_IN_LIBS"
       LIBS="$with_gsasl $former_libs"
-      AC_LINK_IFELSE([AC_LANG_PROGRAM([[char gsasl_init();]], [[return gsasl_init();]])], [BUILT_IN_LIBS=$with_gsasl; break])
+      AC_LINK_IFELSE([AC_LANG_PROGRAM([[char gsasl_init();]], [[return gsasl_init();]])], [
+        AS_IF([CC=$CC $SHELL "$srcdir/packaging/built_in_licences" conftest.licences $with_gsasl 2>&AS_MESSAGE_LOG_FD],
+          [BUILT_IN_LIBS=$with_gsasl INSTALLS_LICENCES=yes])
+        rm -rf conftest.licences
+        break])
     done])
   LIBS=$former_libs
   AC_MSG_RESULT([$built_in_libs])
   AS_IF([test "x$with_built_in_libs$built_in_libs" = xyesno], [AC_MSG_ERROR([--with-built-in-libs needs their archives, and GNU ld])])])
 AC_SUBST([BUILT_IN_LIBS])
+AC_SUBST([INSTALLS_LICENCES])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT

@@ -42,10 +42,13 @@ install-data-hook:
 	    script='$(DESTDIR)$(scriptsdir)'/$$name && rm -f "$$script" && \
 	    sed -e "s|%PROGRAM%|$$program|" -e "s|%FOLDER%|$$to|" $(srcdir)/packaging/script.sh >"$$script" && chmod 755 "$$script" || exit; \
 	done
+	test $(INSTALLS_LICENCES) = no || \
+	    (umask 022 && CC='$(CC)' $(SHELL) $(srcdir)/packaging/built_in_licences '$(DESTDIR)$(docdir)/licences' $(BUILT_IN_LIBS))
 
 # Folders that only this package uses are deleted with their content.
 uninstall-hook:
 	for name in $(server_scripts) $(shell_scripts); do rm -f '$(DESTDIR)$(scriptsdir)'/$$name; done
+	test $(INSTALLS_LICENCES) = no || rm -rf '$(DESTDIR)$(docdir)/licences'
 	for dir in '$(DESTDIR)$(docdir)' '$(DESTDIR)$(pkgdatadir)' '$(DESTDIR)$(pkglibexecdir)'; do \
 	    test ! -d "$$dir" || find "$$dir" -depth -type d -exec rmdir {} + 2>/dev/null || :; \
 	done
@@ -85,7 +88,7 @@ $(PORTABLE).tar.gz: portable/program portable/date $(COMPLETIONS) $(dist_man_MAN
 	$(SOURCE_DATE) && tar -C portable --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX \
 	    --mtime="@$$SOURCE_DATE_EPOCH" -cf - $(PORTABLE) | gzip -9n >$@.tmp && mv $@.tmp $@
 PORTABLE_PLACES = prefix= exec_prefix= datarootdir=/share datadir=/share mandir=/share/man docdir=/share/doc/$(PACKAGE) \
-	libexecdir=/libexec nobase_dist_pkgdata_DATA=
+	libexecdir=/libexec nobase_dist_pkgdata_DATA= INSTALLS_LICENCES=no
 
 # The date of the sources, which the server reports as its build date, so that the same sources produce the same bytes.
 SOURCE_DATE = SOURCE_DATE_EPOCH=`cat portable/date` && export SOURCE_DATE_EPOCH
