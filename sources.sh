@@ -23,7 +23,7 @@ list_all() {
             files[folder] = files[folder] " " $0
         } END { for (folder in files) print folder " =" files[folder] }' | sort
     echo "UI_PAGES =" launcher/page/*.html launcher/page/*.json launcher/page/*.svg launcher/page/styles/*.css launcher/page/scripts/*.js launcher/page/scripts/reports/*.js
-    echo "PAGES =" docs/*.md docs/apache/*.md docs/pictures/*.png
+    echo "PAGES =" docs/*.md docs/apache/*.md docs/pictures/*.png docs/pictures/*.svg
     for test in tests/unit/check_*.c; do
         name=$(basename "$test" .c)
         echo "UNIT_TESTS += $name"

@@ -4,9 +4,11 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import tempfile
+from pathlib import Path
 
 import machine
 
@@ -44,6 +46,25 @@ class Install(harness.Case):
         machine.make("uninstall", "DESTDIR=" + self.root, "prefix=" + PREFIX)
         self.assertEqual(files_under(self.root + PREFIX), [])
         self.assertEqual([at for at, _, _ in os.walk(self.root) if os.path.basename(at) == "pseudo-cluster"], [])
+
+    def test_each_link_of_the_installed_manual_has_a_target(self) -> None:
+        machine.make("install", "DESTDIR=" + self.root, "prefix=" + PREFIX)
+        links = []
+        for page in Path(self.root).rglob("*.md"):
+            text = re.sub(r"(?s)```.*?```|`[^`\n]*`", "x", page.read_text(encoding="utf-8"))
+            links += [page.parent / link for link in re.findall(r"\]\(([^)#:\s]+)(?:#[^)]*)?\)", text)]
+        self.assertGreater(len(links), 100)
+        self.assertEqual([link for link in links if not link.exists()], [])
+
+    def test_libraries_with_the_lgpl_are_shared_or_have_their_notices(self) -> None:
+        machine.make("install", "DESTDIR=" + self.root, "prefix=" + PREFIX)
+        symbols = subprocess.run(["nm", "--defined-only", self.root + PREFIX + "/bin/zkserver"], stdout=subprocess.PIPE, text=True, check=True)
+        licences = Path(self.root + PREFIX, "share/doc/pseudo-cluster/licences")
+        self.assertEqual(licences.exists(), "gsasl_init" in symbols.stdout.split())
+        if licences.exists():
+            with_lgpl = {line.split()[0] for line in (licences / "LIBRARIES").read_text().splitlines() if "LGPL" in line}
+            self.assertLessEqual({"gsasl", "libidn"}, with_lgpl)
+            self.assertIn("GNU LESSER GENERAL PUBLIC LICENSE", (licences / "LGPL-2.1").read_text())
 
     def test_the_scripts_run_in_any_shell_and_find_their_deployment(self) -> None:
         machine.make("install", "DESTDIR=" + self.root, "prefix=" + PREFIX)
