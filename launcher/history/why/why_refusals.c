@@ -15,18 +15,21 @@ enum { RECENT_US = 300 * US_PER_S };
 static const struct refusal {
     enum reason reason;
     const char *advice;
+    const char *fault; /* the code of an injected fault that causes such refusals, or NULL */
 } refusals[] = {
-    {REASON_CLIENT_AHEAD, "restart the refused application. Its client has seen data that were deleted or replaced, "
-                          "for example by `down --clean`, so its retries cannot succeed"},
-    {REASON_HOST_LIMIT, "close unused clients, or increase maxClientCnxns"},
-    {REASON_CLIENT_LIMIT, "close unused clients, or increase maxCnxns"},
-    {REASON_THROTTLED, "open fewer sessions at once, or increase connection_throttle_tokens"},
-    {REASON_HANDSHAKE_LIMIT, "increase netty.server.outstandingHandshake.limit"},
-    {REASON_TLS_FAILED, SEE_LOG},
-    {REASON_TLS_UNEXPECTED, SEE_LOG},
-    {REASON_SASL_FAILED, SEE_LOG},
-    {REASON_AUTH_FAILED, "check the scheme and the credentials of the refused client"},
-    {REASON_AUTH_MISSING, "make the refused client authenticate before its first request"},
+    {REASON_CLIENT_AHEAD,
+     .advice = "restart the refused application. Its client has seen data that were deleted or replaced, "
+               "for example by `down --clean`, so its retries cannot succeed"},
+    {REASON_HOST_LIMIT, .advice = "close unused clients, or increase maxClientCnxns"},
+    {REASON_CLIENT_LIMIT, .advice = "close unused clients, or increase maxCnxns"},
+    {REASON_THROTTLED, .advice = "open fewer sessions at once, or increase connection_throttle_tokens"},
+    {REASON_HANDSHAKE_LIMIT, .advice = "increase netty.server.outstandingHandshake.limit"},
+    {REASON_TLS_FAILED, .advice = SEE_LOG, .fault = "certificate"},
+    {REASON_TLS_UNEXPECTED, .advice = SEE_LOG},
+    {REASON_SASL_FAILED, .advice = SEE_LOG, .fault = "kerberos"},
+    {REASON_AUTH_FAILED, .advice = "check the scheme and the credentials of the refused client"},
+    {REASON_AUTH_MISSING, .advice = "make the refused client authenticate before its first request",
+     .fault = "kerberos"},
 };
 
 /* Returns true if a server has this zxid. The refusal then came from a server that was only behind the others. */
@@ -34,6 +37,14 @@ static bool is_reached(const struct cluster_status *cluster, int64_t zxid)
 {
     servers_each(row, cluster)
         if (row->zxid >= zxid) return true;
+    return false;
+}
+
+/* Returns true if the answer already names the injected fault. The refusal is then an effect, and no further cause. */
+static bool is_explained(const struct why *w, const struct refusal *r)
+{
+    for (size_t i = 0; r->fault && i < w->n; i++)
+        if (strcmp(w->causes[i].code, r->fault) == 0) return true;
     return false;
 }
 
@@ -58,7 +69,7 @@ void why_refusals(struct why *w, const struct why_scene *s, int64_t server)
 
     for (const struct refusal *r = refusals; r < refusals + sizeof refusals / sizeof *refusals; r++) {
         const struct event_line *event = find_last(s, server, r->reason);
-        if (!event) continue;
+        if (!event || is_explained(w, r)) continue;
 
         struct bytes text = {0};
         bytes_printf(&text, "refused a client: %s", reason_text(r->reason));
