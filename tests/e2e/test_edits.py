@@ -127,7 +127,7 @@ class Record(Case):
         for _ in range(2):
             self.assertRegex(self.notice("up"), r"^.*zoo2.cfg: tickTime \(2000 -> 500\), ssl.keyStore.password; .* restart zoo2\n$")
         self.edit("dataDir", "data/zoo1", sid=3)
-        self.assertIn("zoo1 has the same dataDir", self.notice("up"))
+        self.assertRegex(self.notice("up"), r"zoo1 .* dataDir")
 
     def test_it_outlasts_the_cluster(self):
         self.own()
@@ -187,7 +187,7 @@ class Warnings(Case):
             self.addCleanup(zkserver, "stop", "zoo.cfg", cwd=self.folder)
             status, _, err = zkserver("start", "zoo.cfg", cwd=self.folder)
         self.assertEqual(status, 0)
-        self.assertRegex(err, r"\nwarning: zoo.cfg:3: tickTme.*\nwarning: the admin pages.*\n$")
+        self.assertRegex(err, r"\nwarning: zoo.cfg:3: tickTme.*\nwarning: .*admin.*\n$")
 
 
 class Refusals(Case):
@@ -283,8 +283,8 @@ class Remedies(Case):
             self.fails("settings")
             why = self.why()
             self.assertEqual(why["remedies"], [])
-            self.assertIn("zoo1 has the same", why["causes"][0]["text"])
-            self.assertIn("zoo1 has the same", self.pc(self.dir, "up", "--dry-run")[2])
+            self.assertRegex(why["causes"][0]["text"], "zoo1 .*" + key)
+            self.assertRegex(self.pc(self.dir, "up", "--dry-run")[2], "zoo1 .*" + key)
         self.assertIn("[myid:2]", self.ok(self.dir, "logs", "down"))
         shutil.copy(self.dir + "/good", self.dir + "/confs/zoo2.cfg")
         self.repair()

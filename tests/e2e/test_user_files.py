@@ -1,6 +1,7 @@
 """Tests that commands do not damage the user's files: output files, saves, and the data of servers."""
 import glob
 import json
+import errno
 import os
 import shutil
 import socket
@@ -94,7 +95,7 @@ class Output(Case):
             done = subprocess.run([*mount, script, program("pseudo-cluster"), folder], cwd=self.folder, env=self.env, capture_output=True,
                                   text=True, timeout=self.limit)
             self.assertEqual(done.returncode, 0, done.stdout)
-            self.assertIn("No space left", done.stderr)
+            self.assertIn(os.strerror(errno.ENOSPC), done.stderr)
 
     def test_a_pipe_gets_the_whole_report(self):
         os.mkfifo(self.path("pipe"))

@@ -27,13 +27,14 @@ COMPARES = {"compile", "count", "encode", "endswith", "escape", "findall", "form
 # Texts of Apache ZooKeeper that clients and scripts parse: four-letter words, zkServer.sh, zkCli.sh, its tools and logs.
 APACHE = (
     "Client SSL: true", "Client address: localhost", "Client port found", "Connection refused", "EOF reached after", "Error contacting service",
-    "It is probably not running", "Node does not exist", "Not a read", "Welcome to ZooKeeper", "already running as process", "could not find",
+    "It is probably not running", "Node does not exist", "Not a read", "Read timed out", "Welcome to ZooKeeper", "already running as process", "could not find",
     "currently serving requests", "digest is", "has been deprecated", "highest zxid is", "is not executed because it is not in the whitelist",
-    "mode; serving only read", "no zookeeper to stop", "not in the whitelist", "server is not initialized", "version No is not valid",
+    "mode; serving only read", "myid file is missing", "no zookeeper to stop", "not in the whitelist", "server is not initialized", "version No is not valid",
 )
 # Texts that the tests themselves have written, or lists of names.
 OWN = {
     "check_follow.c": ("request propose", "request read reply", "logged", "none none none"),
+    "check_lint.py": ("the list of older files",),
     "check_pytest.py": ("explored: kill leader",),
     "check_rings.py": ("runs in",),
     "check_secure.c": ("B required", "D optional", "b o b"),
