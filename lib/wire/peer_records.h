@@ -27,6 +27,8 @@ enum { SNAP_DIFFERS = 0x44494646 };
 /* The data of DIFF, TRUNC or SNAP may be this int and the text of the leader's active configuration, which the learner
  * activates before it receives any transaction. This is an extension, too. */
 enum { SYNC_MEMBERS = 0x4d454d42 };
+/* The data of a SNAP that stands for a TRUNC may instead be this int and the zxid of that TRUNC. */
+enum { SNAP_TRUNCATES = 0x54524e43 };
 /* An int that may follow the LearnerInfo in FOLLOWERINFO: an operator has restored a snapshot on this learner, and its
  * data must replace the leader's. This is an extension, too. */
 enum { LEARNER_RESTORED = 0x52455354 };

@@ -1,13 +1,14 @@
 """Tests recoveries that need a decision: a majority has lost its data and a member returns with them, or the leader is killed while the
 voters change."""
 import glob
+import json
 import os
 import shutil
 import subprocess
 
 import harness
 import launcher_case
-from ensemble import DEADLINE, wait_for
+from ensemble import DEADLINE, program, wait_for
 
 
 class Case(launcher_case.Case):
@@ -77,6 +78,21 @@ class OldMember(Case):
         for why in self.why(folder, "zoo3"), self.objects(folder, "why")[0]:
             self.assertIn("applied-replaced", [c["cause"] for c in why["causes"]])
         self.assertRegex(self.pc(folder, "logs", "3", "-n", "200")[1], "WARN.*applied-replaced")
+
+    @harness.slow
+    def test_a_snapshot_that_stands_for_a_trunc_is_reported(self):
+        """The majority has reached its next epoch, so its leader sends no TRUNC."""
+        script = """for i in 1 2 3 4 5; do cli create /old$i; done
+                    stop 1; lose-data 2,3; cli create /new; restart leader; cli create /newer; restart 1
+                    pseudo-cluster why 1 --json >why; ls "$PSEUDO_CLUSTER_DIR/data/zoo1" >files"""
+        with open(os.path.join(self.folder, "faults"), "w") as f:
+            f.write(script)
+        done = subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "3", "--faults", "faults"], cwd=self.folder, env=self.env,
+                              capture_output=True, text=True, timeout=DEADLINE)
+        self.assertEqual((done.returncode, "warning: applied-replaced" in done.stderr), (0, True), done.stderr)
+        with open(os.path.join(self.folder, "why")) as why, open(os.path.join(self.folder, "files")) as files:
+            self.assertIn("applied-replaced", [c["cause"] for c in json.load(why)["causes"]])
+            self.assertIn("damaged-1", files.read().split())
 
     @harness.slow
     def test_data_that_differ_are_replaced_by_the_leaders(self):

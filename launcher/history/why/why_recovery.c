@@ -78,12 +78,12 @@ void why_add_replaced(struct why *w, const struct why_scene *s, int64_t id)
 
     const struct event_line *event = &s->log->events[at];
     why_add(w, "applied-replaced", id, why_time(s, at),
-            xasprintf("applied transactions were replaced with the leader's snapshot, because zoo%" PRId64
-                      " sent a TRUNC from zxid %s to %s",
+            xasprintf("its applied transactions had to be replaced with a snapshot, because zoo%" PRId64
+                      " truncated its history from zxid %s to %s",
                       FIELD(event, TRACE_APPLIED_REPLACED, leader), FIELD_TEXT(event, TRACE_APPLIED_REPLACED, applied),
                       FIELD_TEXT(event, TRACE_APPLIED_REPLACED, zxid)));
-    why_add_once(&w->advice, "acknowledged writes may be lost. The folder damaged-N in the server's dataDir contains "
-                             "its former data. An Apache leader can send such a TRUNC without having lost a write");
+    why_add_once(&w->advice, "acknowledged writes may be lost. The server first copies its data to damaged-N in its "
+                             "dataDir. An Apache leader can send such a TRUNC without having lost a write");
 }
 
 void why_add_mismatch(struct why *w, const struct why_scene *s, const struct server_status *row)

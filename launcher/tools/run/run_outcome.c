@@ -80,6 +80,20 @@ static bool are_faults_late(const struct test_result *test, int64_t first_strike
     return field_number(last, "t", 0) < first_strike_us;
 }
 
+/* A replacement is no failure, because the script may have deleted the data on purpose. */
+static void add_replacements(struct run_outcome *o, const struct events_log *log, int64_t since_us)
+{
+    for (size_t i = 0; i < log->n_events; i++) {
+        const struct event_line *event = &log->events[i];
+        bool is_of_this_test = event->run + 1 == log->n_runs && event->at_us >= since_us;
+        if (event->kind != TRACE_APPLIED_REPLACED || !is_of_this_test) continue;
+        run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, trace_name(event->kind),
+                        xasprintf("zoo%" PRId64 " had applied transactions that its leader lacked, so acknowledged "
+                                  "writes may be lost",
+                                  event->sid));
+    }
+}
+
 void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us, bool allows_missed)
 {
     struct missed_faults faults = missed_faults_find(log, since_us);
@@ -93,6 +107,7 @@ void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log
         run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, "faults during the command",
                         xstrdup("the command exited before the first fault was injected, so no fault was tested"));
     missed_faults_free(&faults);
+    add_replacements(o, log, since_us);
 }
 
 /* --- results --- */
