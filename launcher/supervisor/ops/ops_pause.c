@@ -39,7 +39,8 @@ static bool resume_done(struct op *o)
     if (op_is_interrupted(o, o->state)) return true;
 
     /* Until a server reports again, the supervisor has its role from before the pause. */
-    return op_targets_reported(o) && restart_await_service(o);
+    bool has_reported = op_targets_reported(o);
+    return restart_await_service(o) && has_reported;
 }
 
 const struct op_type pause_ops[] = {

@@ -47,15 +47,15 @@ bool restart_await_service(struct op *o)
         return op_targets_listen(o);
     }
 
+    /* The outcome is set before the wait, because a command that fails reports it too. */
+    bool has_ended_outage = s->write_us >= o->since_us;
+    o->outcome = has_ended_outage ? "write" : "untouched";
     targets_each(v, o) {
         if (!has_rejoined(s, v)) return false;
     }
 
     /* If the restart has replaced the leader or restored the quorum, only an acknowledged write ends the outage. */
-    if (outage_ends_soon(s)) return false;
-    bool has_ended_outage = s->write_us >= o->since_us;
-    o->outcome = has_ended_outage ? "write" : "untouched";
-    return true;
+    return !outage_ends_soon(s);
 }
 
 static bool done(struct op *o)
