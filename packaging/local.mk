@@ -18,16 +18,15 @@ packaging/completion/_pseudo-cluster: $(LAUNCHER)
 packaging/completion/pseudo-cluster.fish: $(LAUNCHER)
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(LAUNCHER) completion fish >$@
 
-# The libraries for tests, as sources that can be copied.
+# The libraries for tests, as sources that can be copied. Their READMEs are installed with the manual, to which they link.
 nobase_dist_pkgdata_DATA = \
-	fixtures/README.md \
-	fixtures/go/README.md fixtures/go/explore.go fixtures/go/pseudocluster.go fixtures/go/go.mod \
+	fixtures/go/explore.go fixtures/go/pseudocluster.go fixtures/go/go.mod \
 	fixtures/go/zktest/conditions.go fixtures/go/zktest/generated.go fixtures/go/zktest/words.go fixtures/go/zktest/zktest.go \
-	fixtures/junit5/README.md fixtures/junit5/PseudoCluster.java \
-	fixtures/node/README.md fixtures/node/pseudo-cluster.d.mts fixtures/node/pseudo-cluster.mjs \
-	fixtures/pytest/README.md fixtures/pytest/pseudo_cluster_explore.py fixtures/pytest/pseudo_cluster_kazoo.py \
+	fixtures/junit5/PseudoCluster.java \
+	fixtures/node/pseudo-cluster.d.mts fixtures/node/pseudo-cluster.mjs \
+	fixtures/pytest/pseudo_cluster_explore.py fixtures/pytest/pseudo_cluster_kazoo.py \
 	fixtures/pytest/pytest_pseudo_cluster.py fixtures/pytest/pytest_pseudo_cluster.pyi \
-	fixtures/rust/Cargo.toml fixtures/rust/README.md fixtures/rust/src/explore.rs fixtures/rust/src/lib.rs \
+	fixtures/rust/Cargo.toml fixtures/rust/src/explore.rs fixtures/rust/src/lib.rs \
 	fixtures/rust/src/typed/conditions.rs fixtures/rust/src/typed/generated.rs fixtures/rust/src/typed/mod.rs fixtures/rust/src/typed/words.rs
 
 # Apache ZooKeeper's and Kafka's scripts, which start our programs. They are in a folder of their own, because their packages install the same names.
