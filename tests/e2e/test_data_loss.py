@@ -84,7 +84,7 @@ class OldMember(Case):
         """The majority has reached its next epoch, so its leader sends no TRUNC."""
         script = """for i in 1 2 3 4 5; do cli create /old$i; done
                     stop 1; lose-data 2,3; cli create /new; restart leader; cli create /newer; restart 1
-                    pseudo-cluster why 1 --json >why; ls "$PSEUDO_CLUSTER_DIR/data/zoo1" >files"""
+                    why 1 --json >why; ls "$PSEUDO_CLUSTER_DIR/data/zoo1" >files"""
         with open(os.path.join(self.folder, "faults"), "w") as f:
             f.write(script)
         done = subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "3", "--faults", "faults"], cwd=self.folder, env=self.env,
