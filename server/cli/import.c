@@ -48,12 +48,15 @@ static int import(const struct conf *c, bool no_logs)
     }
     char *start = call_text("start", c);
     if (t.znodes > 0)
-        printf("imported %zu znodes and %zu sessions from %s/version-2 (Apache's files were not changed); last zxid "
-               "0x%" PRIx64 "\n",
+        printf("imported %zu znodes and %zu sessions from %s/version-2 (none of Apache's files were deleted); last "
+               "zxid 0x%" PRIx64 "\n",
                t.znodes, t.sessions, c->data_dir, (uint64_t)t.zxid);
     else
         printf("completed an import that was interrupted\n");
-    printf("The new files are in version-2: keep that folder, and do not run Apache's zkCleanup.sh on it\n");
+    printf("The new files are in version-2: keep that folder\n");
+    if (apache_disable_purge(c->data_dir, &why) != 0)
+        fprintf(stderr, "do not run Apache's zkCleanup.sh, which would delete the new log: %s\n", why);
+    free(why);
     printf("Start the server: %s\n", start);
     free(start);
     return EXIT_FINISHED;

@@ -231,12 +231,17 @@ static int bind_ports(struct zkserver *s)
 /* Warns if dataDir also contains data of Apache ZooKeeper, which this server does not read. */
 static void warn_of_apache(struct zkserver *s)
 {
-    if (store_has_apache(s->conf->data_dir, s->conf->data_log_dir))
-        log_line(
-            LOG_WARN_LINE,
-            "%s/version-2 contains data of Apache ZooKeeper, which this server ignores. Its own data are in the same "
-            "folder: delete only the files log.<zxid> and snapshot.<zxid>, and do not run Apache's zkCleanup.sh",
-            s->conf->data_dir);
+    if (!store_has_apache(s->conf->data_dir, s->conf->data_log_dir)) return;
+    log_line(LOG_WARN_LINE,
+             "%s/version-2 contains data of Apache ZooKeeper, which this server ignores. Its own data are in the same "
+             "folder: delete only the files log.<zxid> and snapshot.<zxid>",
+             s->conf->data_dir);
+
+    /* The import may have been interrupted, or made by a release that stored the log outside version-2. */
+    char *why = NULL;
+    if (apache_disable_purge(s->conf->data_dir, &why) != 0)
+        log_line(LOG_WARN_LINE, "do not run Apache's zkCleanup.sh, which would delete the log: %s", why);
+    free(why);
 }
 
 int server_open(struct zkserver *s, uint64_t seed, struct store_epochs *epochs)

@@ -52,6 +52,8 @@ static const struct known_name {
     {"snapshot.#", IN_VERSION_2, FILES_APACHE, 0},
     {"snapshot.#.gz", IN_VERSION_2, FILES_APACHE, 0},
     {"snapshot.#.snappy", IN_VERSION_2, FILES_APACHE, 0},
+    {"snapshot.-2", IN_VERSION_2, FILES_APACHE, 0}, /* apache_disable_purge() creates this name and the next */
+    {"snapshot.old#.#*", IN_VERSION_2, FILES_APACHE, 0},
     {"log.#", IN_VERSION_2, FILES_APACHE, 0},
     {"acceptedEpoch", IN_VERSION_2, FILES_APACHE, 0},
     {"acceptedEpoch.tmp", IN_VERSION_2, FILES_APACHE, 0},

@@ -9,7 +9,7 @@ from contextlib import closing
 
 import harness
 import wire
-from ensemble import wait_for
+from ensemble import DEADLINE, java_command, wait_for
 from zkserver_case import zkserver
 
 REFUSES = None
@@ -121,6 +121,26 @@ class Habits(Case):
         self.assertEqual(self.run_server("/c"), "abc")
         self.m.engine = "apache"
         self.assertEqual(self.run_server(), "ab")
+
+    @harness.peers
+    def test_the_purge_of_apache_deletes_nothing_after_an_import(self):
+        self.prepare("apache", is_killed=True, snapCount=2)
+        self.assertEqual(self.run_server("/c"), "abc")
+        folder = self.top + "/data/version-2"
+        self.assertGreater(len(glob.glob(folder + "/snapshot.*")), 2)
+        self.assertEqual(zkserver("import", self.m.cfg, cwd=self.top)[0], 0)
+
+        files = sorted(os.listdir(folder))
+        purge = java_command("org.apache.zookeeper.server.PurgeTxnLog", ["data", "data", "-n", "3"])
+        subprocess.run(purge, cwd=self.top, capture_output=True, timeout=DEADLINE, check=True)
+        self.assertEqual(sorted(os.listdir(folder)), files)
+        self.assertEqual(self.run_server(), "abc")
+
+    def test_a_start_disables_the_purge_of_apache(self):
+        self.prepare()
+        self.check(r"cd data/version-2; for z in 1 2 3; do printf 'snapshot\0\0\0\1/' >snapshot.$z; done; touch snapshot.4 snapshot.old1.1", "ab")
+        names = [name for name in sorted(os.listdir(self.top + "/data/version-2")) if name.startswith("snapshot.")]
+        self.assertEqual(names, ["snapshot." + end for end in ("-2", "2", "3", "4", "old1.1", "old2.1")])
 
 
 # Puts the files where layouts 1 and 2 have them.

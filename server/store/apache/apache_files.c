@@ -2,9 +2,11 @@
 #include "store/apache/apache_files.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "store/dir.h"
@@ -30,7 +32,7 @@ static bool name_zxid(const char *name, const char *prefix, int64_t *zxid)
 {
     size_t len = strlen(prefix);
     char *end;
-    if (strncmp(name, prefix, len) != 0) return false;
+    if (strncmp(name, prefix, len) != 0 || name[len] == '-') return false;
     errno = 0;
     *zxid = (int64_t)strtoull(name + len, &end, 16);
     return errno == 0 && end != name + len && (*end == '\0' || strcmp(end, ".gz") == 0 || strcmp(end, ".snappy") == 0);
@@ -101,4 +103,75 @@ bool store_has_apache(const char *data_dir, const char *log_dir)
     free(data);
     free(log);
     return has;
+}
+
+/* --- protection from Apache's purge --- */
+
+/* The purge counts a snapshot if its name has a zxid other than -1 and its content ends with the path "/". */
+#define GUARD        "snapshot.-2"
+#define SNAPSHOT_END "\0\0\0\1/"
+enum { END_LEN = sizeof SNAPSHOT_END - 1, PURGE_KEEPS_LEAST = 3 };
+static const char guard_text[] =
+    "This file is no snapshot. It prevents zkCleanup.sh from deleting the log of zkserver.\n" SNAPSHOT_END;
+
+/* Returns whether the purge counts a file. A compressed or unreadable file is assumed to count. */
+static bool is_counted(const char *path)
+{
+    if (file_name_matches("*.gz", path) || file_name_matches("*.snappy", path)) return true;
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) return errno != ENOENT;
+
+    struct stat st;
+    char end[END_LEN];
+    bool has_end = fstat(fd, &st) == 0 && pread(fd, end, END_LEN, st.st_size - END_LEN) == END_LEN;
+    close(fd);
+    return has_end && memcmp(end, SNAPSHOT_END, END_LEN) == 0;
+}
+
+static int write_guard(const char *folder, char **why)
+{
+    char *path = xasprintf("%s/" GUARD, folder);
+    int rc = 0;
+    if (!is_counted(path)) {
+        const ssize_t len = sizeof guard_text - 1;
+        errno = ENOSPC; /* a short write sets no errno */
+        int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+        bool is_written = fd >= 0 && write(fd, guard_text, (size_t)len) == len;
+        if (!is_written) rc = dir_failed(why, errno, "%s cannot be written", path);
+        if (fd >= 0) close(fd);
+    }
+    free(path);
+    return rc;
+}
+
+/* Renames snapshot.1a to snapshot.old1.1a, or to the name with the next free number. */
+static int rename_old(const char *folder, const char *path, char **why)
+{
+    const char *zxid = strchr(strrchr(path, '/'), '.');
+    for (int n = 1;; n++) {
+        char *to = xasprintf("%s/snapshot.old%d%s", folder, n, zxid);
+        bool is_free = access(to, F_OK) != 0;
+        int rc = is_free ? dir_move(path, to, why) : 0;
+        free(to);
+        if (is_free) return rc;
+    }
+}
+
+int apache_disable_purge(const char *data_dir, char **why)
+{
+    char *folder = xasprintf("%s/" VERSION_2, data_dir);
+    struct apache_files snapshots;
+    int rc = apache_files_find(&snapshots, folder, "snapshot.", why);
+    if (rc == 0 && snapshots.n > 0) rc = write_guard(folder, why);
+
+    /* The guard must be among the newest snapshots. */
+    size_t counted = 0;
+    for (size_t i = snapshots.n; i-- > 0 && rc == 0;) {
+        const char *path = snapshots.list[i].path;
+        if (is_counted(path) && ++counted >= PURGE_KEEPS_LEAST) rc = rename_old(folder, path, why);
+    }
+
+    apache_files_free(&snapshots);
+    free(folder);
+    return rc;
 }

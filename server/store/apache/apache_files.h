@@ -29,4 +29,9 @@ bool apache_dir_has_data(const char *data_dir, const char *log_dir);
 bool store_has_own(const char *data_dir, const char *log_dir);
 bool store_has_apache(const char *data_dir, const char *log_dir);
 
+/* Prevents Apache's zkCleanup.sh from deleting the log of zkserver (server/store/README.md). Adds a file to version-2,
+ * and renames all but the two newest snapshots of Apache ZooKeeper. Nothing is synced, because each start repeats the
+ * call. Returns 0, or -1 with a line in *why. */
+int apache_disable_purge(const char *data_dir, char **why);
+
 #endif
