@@ -20,6 +20,7 @@
 struct survey {
     bool has_version_2; /* in dataDir */
     bool has_inner_log;
+    bool has_log_link;
     bool has_outer_names; /* files or links at the outer paths, or the marker of layout 2 */
 };
 
@@ -116,6 +117,14 @@ void layout_unlock(struct layout_locks *locks)
 
 /* --- a start --- */
 
+static bool has_log_link(const char *log_dir)
+{
+    char *path = xasprintf("%s/" LOG_LINK, log_dir);
+    bool has = links_examine(path, LOG_FILE) == OUTER_LINK;
+    free(path);
+    return has;
+}
+
 static int check_existing(const char *what, const char *folder, char **why)
 {
     struct stat st;
@@ -204,9 +213,18 @@ static char *warn_of_missing(const struct store_config *c, const struct survey *
 
     bool was_used = s->has_version_2 || s->has_outer_names;
     if (!was_used || s->has_inner_log || layout_has_log(c->data_log_dir)) return NULL;
-    return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s", c->data_log_dir,
-                     server_files_exist(c->data_dir, FILES_SNAPSHOT) ? "without the writes after its newest snapshot"
-                                                                     : "without data");
+
+    const char *dir = c->data_log_dir;
+    bool has_snapshot = server_files_exist(c->data_dir, FILES_SNAPSHOT);
+    const char *result = has_snapshot ? "without the writes after its newest snapshot" : "without data";
+    if (!s->has_log_link)
+        return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s", dir, result);
+
+    /* A copy of the link alone cannot be distinguished from a deleted version-2, which must give an empty server. */
+    return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s. %s/" LOG_LINK
+                     " is only a link into that folder, and a copy of the link has no data. To restore a backup, stop "
+                     "the server, move " VERSION_2 " and " LOG_LINK "* away, and copy the backup with its " VERSION_2,
+                     dir, result, dir);
 }
 
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why)
@@ -220,7 +238,8 @@ int layout_open(const struct store_config *config, struct layout_locks *locks, c
 
     /* A refusal comes before version-2 is created. Otherwise the next start would not find the same state. */
     bool are_separate = locks->log >= 0, has_log_folder = false;
-    struct survey s = {.has_inner_log = has_file(log_dir, VERSION_2 "/" LOG_FILE)};
+    struct survey s = {.has_inner_log = has_file(log_dir, VERSION_2 "/" LOG_FILE),
+                       .has_log_link = has_log_link(log_dir)};
     if (survey_folder(&s, data_dir, &s.has_version_2, why) != 0) return -1;
     if (are_separate && survey_folder(&s, log_dir, &has_log_folder, why) != 0) return -1;
     if (are_separate && check_separate(data_dir, log_dir, &s, why) != 0) return -1;

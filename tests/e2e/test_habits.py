@@ -184,6 +184,15 @@ class OuterPaths(Case):
         self.check("true START cp backup/data/log.db* data", "a")
         self.check("true START rm -r data/version-2; cp -R backup/data/version-2 data", "a")
 
+    def test_a_copy_of_the_link_is_named(self):
+        self.prepare()
+        self.check("rm -r data/*; cp -P backup/data/log.db data", "", "data/log.db")
+
+    def test_a_backup_of_an_older_layout_is_restored(self):
+        self.prepare()
+        old_backup = "cp -RL backup/data old; rm -r old/version-2; "
+        self.check(old_backup + "rm -rf data/version-2 data/log.db* data/snapshot.*.db; cp -RP old/. data", "a")
+
     def test_programs_read_through_the_links(self):
         self.prepare(snapCount=2)
         self.m.start().wait_serving()
