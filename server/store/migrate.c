@@ -3,10 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "store/dir.h"
 #include "store/links.h"
@@ -50,6 +53,93 @@ static void places_free(struct places *p)
     free(p->moving);
 }
 
+/* --- refusals --- */
+
+/* Appends a word of a command. The path is absolute, because the user's shell can be in another folder. */
+static void put_path(struct bytes *b, const char *path)
+{
+    char here[PATH_MAX];
+    char *whole = *path != '/' && getcwd(here, sizeof here) ? xasprintf("%s/%s", here, path) : xstrdup(path);
+    bytes_printf(b, " ");
+    put_word(b, whole);
+    free(whole);
+}
+
+/* Appends a command that moves the files PATH + pattern to a new folder beside the outer log. */
+static void put_move_away(struct bytes *b, const struct places *db, const char *path, const char *pattern)
+{
+    char *dir = dir_parent(db->outer), *folder = xasprintf("%s/replaced.XXXXXX", dir);
+    bytes_printf(b, "`mv");
+    put_path(b, path);
+    bytes_printf(b, "%s \"$(mktemp -d", pattern);
+    put_path(b, folder);
+    bytes_printf(b, ")\"`");
+    free(dir);
+    free(folder);
+}
+
+/* Returns -1 with the text in *why, and frees the text. */
+static int refuse(struct bytes *text, char **why)
+{
+    fail_with(why, "%s", bytes_text(text));
+    bytes_free(text);
+    return -1;
+}
+
+/* The outer log may be a restored backup, or an old file that would replace newer data. */
+static int refuse_two_logs(const struct places *db, const char *inner, char **why)
+{
+    struct bytes b = {0};
+    bytes_printf(&b, "both %s and %s contain data, and they differ. To restore " LOG_LINK ", run ", db->outer, inner);
+    put_move_away(&b, db, db->inner, "*");
+    bytes_printf(&b, ". To keep the log in " VERSION_2 ", run ");
+    put_move_away(&b, db, db->outer, "*");
+    return refuse(&b, why);
+}
+
+/* The usual way to restore a backup deletes log.db-wal, but that is only the link. */
+static int refuse_unlinked_wal(const struct log_places *log, char **why)
+{
+    struct bytes b = {0};
+    bytes_printf(&b, "the link %s was deleted, but its file %s contains transactions. ", log->wal.outer,
+                 log->wal.inner);
+    bytes_printf(&b, "If you have restored " LOG_LINK " from a backup, run ");
+    put_move_away(&b, &log->db, log->db.inner, "-*");
+    bytes_printf(&b, ". Otherwise run `rm");
+    put_path(&b, log->db.outer);
+    bytes_printf(&b, "`");
+    return refuse(&b, why);
+}
+
+/* The user has chosen the place of a linked log, so the server does not move it. */
+static int refuse_linked_log(const struct places *db, char **why)
+{
+    struct stat st;
+    char target[PATH_MAX];
+    if (stat(db->outer, &st) != 0 || !S_ISREG(st.st_mode) || !realpath(db->outer, target))
+        return fail_with(why, "%s is a folder or a broken link; put the log itself there, or move it away", db->outer);
+
+    /* SQLite keeps the write-ahead log beside the target of the link. */
+    struct bytes b = {0};
+    char *wal = xasprintf("%s-wal", target), *outer_wal = xasprintf("%s-wal", db->outer);
+    bytes_printf(&b, "%s is a link to %s, but the log now belongs in " VERSION_2 ". Run `", db->outer, target);
+    if (access(wal, F_OK) == 0) {
+        bytes_printf(&b, "mv");
+        put_path(&b, wal);
+        put_path(&b, outer_wal);
+        bytes_printf(&b, " && ");
+    }
+    bytes_printf(&b, "rm");
+    put_path(&b, db->outer);
+    bytes_printf(&b, " && mv");
+    put_path(&b, target);
+    put_path(&b, db->outer);
+    bytes_printf(&b, "`, and start again. To keep the log on another disk, set dataLogDir afterwards");
+    free(wal);
+    free(outer_wal);
+    return refuse(&b, why);
+}
+
 static int refuse_both(const char *one, const char *other, char **why)
 {
     return fail_with(why,
@@ -58,8 +148,10 @@ static int refuse_both(const char *one, const char *other, char **why)
                      one, other);
 }
 
-/* Fails unless the outer file and the inner one have the same content. */
-static int check_same(const struct places *p, char **why)
+/* --- comparing and copying --- */
+
+/* Returns 0 if the outer file and the inner one have the same content, 1 if they differ, or -1 with a line in *why. */
+static int compare(const struct places *p, char **why)
 {
     enum { PIECE = 64 * 1024 };
     int outer = open(p->outer, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -80,7 +172,13 @@ static int check_same(const struct places *p, char **why)
     if (inner >= 0) close(inner);
 
     if (error != 0) return dir_failed(why, error, "%s cannot be compared with %s", p->outer, p->inner);
-    return is_same ? 0 : refuse_both(p->outer, p->inner, why);
+    return is_same ? 0 : 1;
+}
+
+static int check_same(const struct places *p, char **why)
+{
+    int rc = compare(p, why);
+    return rc > 0 ? refuse_both(p->outer, p->inner, why) : rc;
 }
 
 /* Gives the content of the outer file a second name, completely or not at all. */
@@ -121,9 +219,7 @@ static int sync_both(const char *dir, char **why)
 /* A file that is no database stays where the user has put it. */
 static int check_movable(const struct places *db, char **why)
 {
-    if (db->state != OUTER_FILE)
-        return fail_with(why, "%s is a folder or a link to another place; put the log itself there, or move it away",
-                         db->outer);
+    if (db->state != OUTER_FILE) return refuse_linked_log(db, why);
 
     static const char magic[] = "SQLite format 3";
     char start[sizeof magic] = "";
@@ -145,15 +241,16 @@ static int classify(const struct log_places *log, enum log_place *place, char **
 
     if (db->has_outer && !db->has_inner) {
         *place = LOG_IS_OUTER;
-        return wal->has_inner ? refuse_both(db->outer, wal->inner, why) : 0;
+        return wal->has_inner ? refuse_two_logs(db, wal->inner, why) : 0;
     }
 
     /* A write-ahead log damages any database other than its own. */
-    if (db->has_outer && check_same(db, why) != 0) return -1;
+    int differs = db->has_outer ? compare(db, why) : 0;
+    if (differs != 0) return differs > 0 ? refuse_two_logs(db, db->inner, why) : -1;
     if (wal->has_outer && wal->has_inner && check_same(wal, why) != 0) return -1;
     if (db->has_outer) {
         *place = LOG_IS_TWICE;
-        return wal->has_inner && !wal->has_outer ? refuse_both(db->outer, wal->inner, why) : 0;
+        return wal->has_inner && !wal->has_outer ? refuse_two_logs(db, wal->inner, why) : 0;
     }
 
     if (wal->has_outer) {
@@ -165,13 +262,9 @@ static int classify(const struct log_places *log, enum log_place *place, char **
                          db->outer, wal->outer);
     }
 
-    /* The usual way to restore a backup deletes log.db-wal, but that is only the link. */
     *place = LOG_IS_INNER;
-    if (db->state != OUTER_LINK || wal->state != OUTER_MISSING || !wal->has_inner) return 0;
-    return fail_with(why,
-                     "the link %s was deleted, but its file %s contains transactions; if you have restored " LOG_LINK
-                     " from a backup, delete that file. Otherwise delete the link %s",
-                     wal->outer, wal->inner, db->outer);
+    bool is_wal_unlinked = db->state == OUTER_LINK && wal->state == OUTER_MISSING && wal->has_inner;
+    return is_wal_unlinked ? refuse_unlinked_wal(log, why) : 0;
 }
 
 /* The caller frees both places, also after a failure. */

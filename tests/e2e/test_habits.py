@@ -3,6 +3,7 @@ refuse to start and name the cause."""
 
 import glob
 import os
+import re
 import sqlite3
 import subprocess
 from contextlib import closing
@@ -192,6 +193,27 @@ class OuterPaths(Case):
         self.prepare()
         old_backup = "cp -RL backup/data old; rm -r old/version-2; "
         self.check(old_backup + "rm -rf data/version-2 data/log.db* data/snapshot.*.db; cp -RP old/. data", "a")
+
+    def follow(self, habit, *results):
+        """Runs each command of a refusal in another folder, and compares the znodes of the next start."""
+        for i, znodes in enumerate(results):
+            self.assertIs(self.after(habit), REFUSES)
+            self.sh("cd backup; " + re.findall("`(.*?)`", self.output)[i])
+            self.assertEqual(self.run_server(), znodes, self.output)
+
+    def test_a_refusal_has_the_commands_for_both_logs(self):
+        self.prepare()
+        self.follow("cp backup/data/log.db copy; mv copy data/log.db", "a", "ab")
+        self.is_killed = True
+        self.follow("true START rm data/log.db*; cp backup/data/log.db data", "a", "abc")
+        self.follow("true START rm data/log.db-*; cp backup/data/log.db data", "a")
+        self.follow("true START rm data/log.db-*", "ab", "abc")
+
+    def test_a_refusal_has_the_command_for_a_linked_log(self):
+        self.prepare(is_killed=True)
+        linked = OLD_LAYOUT + "mkdir 'a disk'; mv data/log.db* 'a disk'; "
+        self.follow(linked + "ln -s '../a disk/log.db' data", "ab")
+        self.follow(linked + "ln -s '../a disk/log.db' '../a disk/log.db-wal' data", "ab")
 
     def test_programs_read_through_the_links(self):
         self.prepare(snapCount=2)
