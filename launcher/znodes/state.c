@@ -21,6 +21,8 @@
 #include "launcher/znodes/remote.h"
 #include "store/apache/apache_files.h"
 #include "store/layout.h"
+#include "store/links.h"
+#include "store/server_files.h"
 
 /* --- sources --- */
 
@@ -102,11 +104,34 @@ int sources_authenticate(struct sources *s, struct remote_auth *auth, char **why
     return 0;
 }
 
+/* Returns the reason why a folder without a log of zkserver must not be read, or NULL. The caller frees it. */
+static char *explain_missing_log(const char *path, bool has_own_snapshots)
+{
+    char *link = xasprintf("%s/" LOG_LINK, path), *why = NULL;
+    bool is_version_2 = file_name_matches("*" VERSION_2, path) || file_name_matches("*" VERSION_2 "/", path);
+    bool has_link_only = links_examine(link, LOG_FILE) == OUTER_LINK && !is_folder(path, VERSION_2);
+    if (has_link_only && !has_own_snapshots)
+        why = xasprintf("%s is only a link into the folder " VERSION_2 ", which is missing; copy that folder", link);
+    else if (is_version_2 && has_own_snapshots)
+        why = xasprintf("%s contains snapshots but no log, so the newest writes would be missing; name the dataDir or "
+                        "the server, or copy both folders " VERSION_2 " into one",
+                        path);
+    free(link);
+    return why;
+}
+
 int source_of_folder(struct source *s, const char *path, char **why)
 {
     /* The log may be in another folder. A folder version-2 can be given itself. */
     char *log_dir = layout_has_log(path) ? xstrdup(path) : apache_log_dir(path);
     bool ours = layout_has_log(log_dir) || store_has_own(path, log_dir);
+    char *missing = layout_has_log(log_dir) ? NULL : explain_missing_log(path, ours);
+    if (missing) {
+        *why = missing;
+        free(log_dir);
+        return -1;
+    }
+
     if (!ours && !apache_dir_has_data(path, log_dir)) {
         *why = access(path, R_OK | X_OK) != 0
                    ? xasprintf("cannot read %s: %s", path, strerror(errno))

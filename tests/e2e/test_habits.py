@@ -10,7 +10,7 @@ from contextlib import closing
 
 import harness
 import wire
-from ensemble import DEADLINE, java_command, wait_for
+from ensemble import DEADLINE, java_command, program, wait_for
 from zkserver_case import zkserver
 
 REFUSES = None
@@ -214,6 +214,15 @@ class OuterPaths(Case):
         linked = OLD_LAYOUT + "mkdir 'a disk'; mv data/log.db* 'a disk'; "
         self.follow(linked + "ln -s '../a disk/log.db' data", "ab")
         self.follow(linked + "ln -s '../a disk/log.db' '../a disk/log.db-wal' data", "ab")
+
+    def test_a_folder_without_its_log_is_not_exported(self):
+        self.prepare(log_dir="log", snapCount=2)
+        self.sh("mkdir copy; cp -P log/log.db copy")
+        for folder, word in (("./copy", "link"), ("./data/version-2", "snapshots")):
+            command = [program("pseudo-cluster"), "export", "-", "--server", folder]
+            done = subprocess.run(command, cwd=self.top, capture_output=True, text=True, timeout=DEADLINE)
+            self.assertEqual(done.returncode, 4)
+            self.assertIn(word, done.stderr)
 
     def test_programs_read_through_the_links(self):
         self.prepare(snapCount=2)
