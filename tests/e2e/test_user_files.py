@@ -187,6 +187,13 @@ class Data(Case):
         self.assertFalse(self.has_old(folder))
         self.assertEqual({read(path) for path in mine}, {"mine"})
 
+    def test_a_folder_that_remains_is_not_listed_as_deleted(self):
+        folder = self.filled()
+        open(folder + "/data/zoo1/notes", "w").close()
+        end = json.loads(self.ok(folder, "down", "--clean", "--json").splitlines()[-1])
+        self.assertEqual([name for name in end["deleted"] if os.path.exists(f"{folder}/{name}")], [])
+        self.assertEqual((sorted(end["cleaned"]), end["kept"]), (["data", "run"], ["data/zoo1/notes"]))
+
     def test_data_behind_a_link_stay(self):
         folder = self.filled()
         self.ok(folder, "down")
