@@ -227,6 +227,14 @@ static char *warn_of_missing(const struct store_config *c, const struct survey *
                      dir, result, dir);
 }
 
+/* Layout 2 has emptied a server whose version-2 was deleted, so the user may not expect these data. */
+static char *report_move(const char *log_dir)
+{
+    return xasprintf("the data files beside " VERSION_2 " were moved into that folder, and the server starts with "
+                     "them; %s/" LOG_LINK " is now only a link, so a backup must contain " VERSION_2,
+                     log_dir);
+}
+
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why)
 {
     const char *data_dir = config->data_dir, *log_dir = config->data_log_dir;
@@ -255,6 +263,7 @@ int layout_open(const struct store_config *config, struct layout_locks *locks, c
     if (!is_new) has_linked |= links_renew_snapshots(data_dir);
     if (!is_new && are_separate) links_drop_log(data_dir);
     *warning = warn_of_missing(config, &s, has_linked && !has_moved);
+    if (!*warning && has_moved) *warning = report_move(log_dir);
 
     /* The names version-2 are durable before they lead to acknowledged data. */
     if (config->relaxed) return 0;

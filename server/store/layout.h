@@ -31,8 +31,8 @@ void layout_unlock(struct layout_locks *locks);
 int layout_make(const char *what, const char *dir, char **why);
 
 /* Prepares the folders for a start: creates and locks them, moves the files of an older layout, and creates the links.
- * Fails if the start would ignore data. *warning is NULL, or a line about missing files that the caller frees. The
- * caller calls layout_unlock(), also after a failure. */
+ * Fails if the start would ignore data. *warning is NULL, or a line about missing or moved files that the caller
+ * frees. The caller calls layout_unlock(), also after a failure. */
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why);
 /* Prepares the folder of a log that has been closed for the copies that users make. */
 void layout_close(const char *log_dir);

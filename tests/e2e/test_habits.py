@@ -155,6 +155,8 @@ class OuterPaths(Case):
         for log_dir in BOTH:
             self.prepare(log_dir=log_dir, is_killed=True)
             self.check(OLD_LAYOUT + "mkdir data/watch-version-2", "ab")
+            self.assertIn("moved", self.output)
+            self.assertEqual(self.run_server(), "ab")
             self.assertNotIn("version-2", self.output)
             self.sh(f"test ! -e data/watch-version-2 && test -L {log_dir}/log.db")
 
