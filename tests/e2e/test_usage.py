@@ -120,6 +120,7 @@ class Watches(Case):
                 client.send_signal(signal.SIGSTOP)
                 self.ok(self.at, "drop-clients", "1")
                 self.assert_unknown("watches", "0")
+                self.assert_unknown("sessions", "1", "0")
                 self.assertEqual(self.count("watches", "session:%#x" % other.client_id[0]), 0)
                 client.send_signal(signal.SIGCONT)
                 self.assertEqual(self.count("--timeout", "30s", "watches"), 1)
@@ -168,6 +169,8 @@ class Servers(Case):
         self.at = self.up(3)
         self.kazoo(self.status(self.at)["servers"][0]["client"]).create("/a")
         self.assertEqual([self.count("sessions", server) for server in "123"], [1, 0, 0])
+        self.ok(self.at, "kill", "all")
+        self.assertEqual(self.count("sessions", "1"), 0)
 
     @harness.slow
     def test_a_server_that_does_not_answer(self):

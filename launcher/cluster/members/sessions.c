@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "control/request_trace.h"
@@ -220,6 +221,21 @@ static void name_processes(struct sessions *s, int64_t supervisor)
 
 /* --- the list --- */
 
+/* Only the leader is sure to have applied the end of a global session. */
+static void find_disconnected(struct sessions *s)
+{
+    struct map connected = {0};
+    connections_each(c, s) map_put(&connected, (uint64_t)c->session, s);
+
+    usage_each(item, &s->live) {
+        bool is_live = (item->flags & USAGE_LOCAL) || item->server == s->leader;
+        if (is_live && !map_get(&connected, (uint64_t)item->session))
+            usage_list_add(&s->disconnected, (struct usage_item){.session = item->session, .number = 1});
+    }
+    usage_list_merge(&s->disconnected);
+    map_free(&connected);
+}
+
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
 {
     *s = (struct sessions){.n_listings = status->n, .leader = status->leader};
@@ -258,6 +274,7 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
     usage_list_merge(&s->watches);
     usage_list_merge(&s->ephemerals);
     usage_list_merge(&s->live);
+    find_disconnected(s);
     name_processes(s, status->supervisor);
 }
 
@@ -268,6 +285,7 @@ void sessions_free(struct sessions *s)
     usage_list_free(&s->watches);
     usage_list_free(&s->ephemerals);
     usage_list_free(&s->live);
+    usage_list_free(&s->disconnected);
 }
 
 char *sessions_problem(const struct sessions *s)

@@ -41,6 +41,7 @@ struct sessions {
     /* Both lists are merged. Each server lists the ephemeral znodes of all sessions, as far as it has applied them. */
     struct usage_list watches, ephemerals;
     struct usage_list live; /* merged; the sessions that have not ended, as far as each server has applied this */
+    struct usage_list disconnected; /* merged; the live sessions for which no server has listed a connection */
     struct server_listing listings[MEMBERS_MOST];
     size_t n_listings;
     int64_t leader; /* its id, or 0 */

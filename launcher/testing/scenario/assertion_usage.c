@@ -332,22 +332,18 @@ static bool may_select(const struct counting *c, int64_t session)
     return match_session(c, session) != MATCH_NO && usage_list_of(&c->counts.own, session).n == 0;
 }
 
-/* No server has the watches of a client that is between two connections, but the client will restore them. */
+/* No server lists a client that is between two connections, but it can reconnect to any server and restore its watches.
+ */
 static void doubt_disconnected(struct counting *c)
 {
-    struct map connected = {0};
-    connections_each(connection, &c->sessions) map_put(&connected, (uint64_t)connection->session, c);
-
-    const struct server_listing *leader = need_leader(c);
-    usage_each(item, &c->sessions.live) {
-        bool is_live = (item->flags & USAGE_LOCAL) || (leader && item->server == leader->server->id);
-        if (is_live && may_select(c, item->session) && !map_get(&connected, (uint64_t)item->session))
+    need_leader(c);
+    usage_each(item, &c->sessions.disconnected)
+        if (may_select(c, item->session))
             doubt_for_now(c,
                           xasprintf("the session 0x%" PRIx64 " is alive, but its client is not connected; wait until "
-                                                             "it reconnects or expires, or select another client",
-                                    (uint64_t)item->session));
-    }
-    map_free(&connected);
+                                    "it reconnects or expires%s",
+                                    (uint64_t)item->session,
+                                    c->filter->counts == USAGE_WATCH ? ", or select another client" : ""));
 }
 
 static void count_watches(struct counting *c)
@@ -400,6 +396,9 @@ static void count_connections(struct counting *c)
         if (l->server->id != c->filter->server) continue;
         doubt_listing(c, l);
         if (l->server->state == SERVER_UNREACHABLE) doubt_for_now(c, xasprintf("%s is unreachable", l->server->name));
+
+        /* A client cannot reconnect to a server that is down. */
+        if (l->server->pid || c->status->attached) doubt_disconnected(c);
     }
 }
 
