@@ -186,6 +186,31 @@ static bool warn_of_paused(const struct sessions *s)
     return has_warned;
 }
 
+/* Prints a warning if clients may be between two connections. Returns true in that case. */
+static bool warn_of_disconnected(const struct sessions *s, const struct request_counts *counts)
+{
+    size_t n = 0;
+    usage_each(item, &s->disconnected) n += usage_list_of(&counts->own, item->session).n == 0;
+
+    if (n > 0)
+        terminal_line(stderr, "pseudo-cluster sessions: warning: the list omits %zu live %s without a connection", n,
+                      n == 1 ? "session" : "sessions");
+    else if (!s->leader)
+        terminal_line(stderr, "pseudo-cluster sessions: warning: the list may omit live sessions, because there is no "
+                              "leader");
+    return n > 0 || !s->leader;
+}
+
+/* A server without a role answers, although it has no clients. */
+static bool has_answer(const struct sessions *s)
+{
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++) {
+        bool lacks_role = l->state == LISTING_EMPTY && l->server->state >= SERVER_PROCESS_STATES;
+        if (lacks_role || l->state == LISTING_WORDS || l->state == LISTING_COMPLETE) return true;
+    }
+    return false;
+}
+
 static int list_sessions(const struct globals *g, struct cluster_handle *ensemble)
 {
     json_t *end = cluster_handle_status(ensemble);
@@ -197,7 +222,10 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
 
     struct bytes b = {0};
     char *problem = sessions_problem(&sessions);
-    bool is_complete = !warn_of_paused(&sessions) && !problem;
+    if (!problem && !has_answer(&sessions))
+        problem = xasprintf("the sessions are unknown, because no server answers; see the servers: %s status",
+                            ensemble->cluster.call);
+    bool is_complete = !warn_of_paused(&sessions) && !problem && !warn_of_disconnected(&sessions, &counts);
     if (g->json) {
         connections_each(c, &sessions) {
             const struct figures f = figures_of(c, &sessions, &counts);

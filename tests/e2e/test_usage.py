@@ -121,6 +121,7 @@ class Watches(Case):
                 self.ok(self.at, "drop-clients", "1")
                 self.assert_unknown("watches", "0")
                 self.assert_unknown("sessions", "1", "0")
+                self.assertIn("warning: ", self.pc(self.at, "--json", "sessions")[2])
                 self.assertEqual(self.count("watches", "session:%#x" % other.client_id[0]), 0)
                 client.send_signal(signal.SIGCONT)
                 self.assertEqual(self.count("--timeout", "30s", "watches"), 1)
@@ -171,6 +172,16 @@ class Servers(Case):
         self.assertEqual([self.count("sessions", server) for server in "123"], [1, 0, 0])
         self.ok(self.at, "kill", "all")
         self.assertEqual(self.count("sessions", "1"), 0)
+
+    def test_an_incomplete_list_of_sessions(self):
+        self.at = self.up(3)
+        self.assertEqual(self.pc(self.at, "--json", "sessions"), (0, "", ""))
+        self.ok(self.at, "kill", "1,2")
+        self.ok(self.at, "wait", "leader", "=", "none")
+        status, out, err = self.pc(self.at, "--json", "sessions")
+        self.assertEqual((status, out, "warning: " in err), (0, "", True))
+        self.ok(self.at, "kill", "3")
+        self.assertEqual(self.pc(self.at, "--json", "sessions")[:2], (1, ""))
 
     @harness.slow
     def test_a_server_that_does_not_answer(self):
