@@ -32,6 +32,11 @@ static void judge(struct bytes *errors, const struct events_log *log, int64_t si
             terminal_line(stderr, "pseudo-cluster: warning: %s: %s", f->name, f->reason);
     }
     missed_faults_free(&faults);
+
+    if (errors->len > 0)
+        bytes_printf(errors,
+                     "\nOn a shared ensemble, a fault waits only until the next end of a test (`heal --armed`), "
+                     "even if the setup of a class or module has armed it. Arm it in the test that triggers it");
 }
 
 void fault_verdict_add(json_t *end, const struct globals *g, bool allows_missed)

@@ -27,7 +27,7 @@ class Verdict(launcher_case.Case):
         self.pc(at, "cli", "create", "/a")
         self.assertEqual(self.pc(at, "heal", "--armed")[::2], (0, ""))
         self.ok(at, "drop-reply", "--no-wait")
-        self.done(at, "heal", "--armed", code=1)
+        self.assertIn("module", self.done(at, "heal", "--armed", code=1)["error"])
 
     def test_run_judges_only_the_later_faults(self):
         first = '"$0" drop-reply --no-wait && "$0" heal --armed --allow-missed-faults'
