@@ -35,7 +35,7 @@ static void judge(struct bytes *errors, const struct events_log *log, int64_t si
 
     if (errors->len > 0)
         bytes_printf(errors,
-                     "\nOn a shared ensemble, a fault waits only until the next end of a test (`heal --armed`), "
+                     ". On a shared ensemble, a fault waits only until the next end of a test (`heal --armed`), "
                      "even if the setup of a class or module has armed it. Arm it in the test that triggers it");
 }
 
