@@ -1,6 +1,4 @@
 /* Implements `pseudo-cluster explore`: runs a command once for each request and fault. */
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +7,6 @@
 #include "base/text/quote.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
 #include "launcher/system/capacity.h"
 #include "launcher/system/output_file.h"
@@ -312,12 +309,6 @@ static int take_options(const struct command *self, struct globals *g, int argc,
     return EXIT_DONE;
 }
 
-static void put_environment(const char *dir, const char *connect,
-                            void (*take)(void *arg, const char *name, const char *value), void *arg)
-{
-    access_variables(&(struct access){dir, connect}, take, arg);
-}
-
 /* Judges a recording. --strict and --ignore apply in addition to those with which it was made. */
 static int replay(struct explore_command *r)
 {
@@ -370,7 +361,6 @@ static int run_explore(const struct command *self, struct globals *g, int argc, 
     if (!topology_sets(&given.topology, "guarantees")) given.ensemble.more_conf = "guarantees=-reads-wait\n";
     given.explore.setup.globals = g;
     given.explore.setup.ensemble = &given.ensemble;
-    given.explore.setup.environment = put_environment;
     explore_output_begin(&given.output);
     interrupt_note();
     exit = explore(&given.explore, &summary, &why);

@@ -45,6 +45,8 @@ struct own_ensemble {
 
 /* Starts an ensemble. The options are borrowed until the function returns. Returns false with errno on failure. */
 bool own_ensemble_start(struct own_ensemble *e, const struct run_setup *setup);
+/* Sets the environment variables of a client in this process. dir: the folder of the ensemble. */
+void own_ensemble_export(const char *dir, const char *connect);
 /* Returns true if the ensemble serves or has failed. Does not wait. */
 bool own_ensemble_ready(struct own_ensemble *e);
 /* The order in which the sessions send (server/faults/request/turns.c and session_fault.h). */
@@ -79,9 +81,6 @@ struct run_setup {
     const struct cluster_handle_options *ensemble;
     char **command;      /* NULL: another program runs the test, and calls run_finish() */
     const char *service; /* a shell command that runs beside the command, and is killed instead of it; or NULL */
-    /* Calls take() for each environment variable of a client. */
-    void (*environment)(const char *dir, const char *connect,
-                        void (*take)(void *arg, const char *name, const char *value), void *arg);
     char **until;      /* the words of the condition of `wait` at which the command is stopped; NULL: it exits */
     bool shows_output; /* prints the output of a run with a fault while it runs */
     bool is_strict;    /* no error is excused, so a service that exits with one is not started again */

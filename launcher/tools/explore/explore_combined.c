@@ -75,12 +75,7 @@ static void share_result(struct exploration *w, const struct task *t, const stru
 static bool is_other_write(const struct request_log *l, const struct logged *r, const struct baseline *usual)
 {
     const struct logged *first = request_log_find(&usual->logs[0], r->name, 1);
-    bool is_steady = first != NULL;
-    for (size_t i = 1; i < usual->n_logs && is_steady; i++) {
-        const struct logged *other = request_log_find(&usual->logs[i], r->name, 1);
-        is_steady = other && logged_is_same(first, other);
-    }
-    if (is_steady) return !logged_is_same(first, r);
+    if (first && baseline_is_steady(usual, first)) return !logged_is_same(first, r);
     return request_log_count(l, r->name) > request_log_count(&usual->logs[0], r->name) + 1;
 }
 

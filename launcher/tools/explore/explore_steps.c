@@ -18,13 +18,12 @@
  * If the fixture closes standard input, everything ends. */
 #include <errno.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "launcher/cli/access.h"
 #include "launcher/terminal/fields.h"
-#include "launcher/terminal/talk.h"
 #include "launcher/tools/explore/report/explore_output.h"
 
 struct step_fields {
@@ -32,13 +31,6 @@ struct step_fields {
     int64_t run, faults, of;
     json_t *env;
 };
-
-static void print(json_t *line)
-{
-    talk_json(line);
-    fflush(stdout);
-    json_decref(line);
-}
 
 static void set_variable(void *arg, const char *name, const char *value)
 {
@@ -52,13 +44,13 @@ static void steps_begin(void *arg, struct run *r)
     char *name = point ? point_text(point) : NULL;
     json_t *env = json_object(), *line = OBJECT(step_fields, (run, s->runs + 1));
     r->number = (long)++s->runs;
-    r->setup->environment(r->ensemble.dir, r->connect, set_variable, env);
+    access_variables(&(struct access){r->ensemble.dir, r->connect}, set_variable, env);
     json_object_set_new(env, FAULT_VARIABLE, word_json(r->point ? name : ""));
     json_object_set_new(env, MARKS_VARIABLE, word_json(r->ensemble.record));
     FIELDS_SET(line, step_fields, (name, NULL_UNLESS(name, name)), (connect, r->connect), (dir, r->ensemble.dir));
     if (point) FIELD_SET(line, step_fields, faults, s->planned);
     FIELDS_SET(line, step_fields, (lender, r->ensemble.lender), (env, env));
-    print(line);
+    explore_print_json(line);
     free(name);
 }
 
@@ -67,7 +59,7 @@ static void steps_hang(void *arg, struct run *r)
     (void)arg;
     struct bytes b = {0};
     finding_put_waiting(&b, &r->log);
-    print(OBJECT(step_fields, (hang, bytes_text(&b)), (of, r->number)));
+    explore_print_json(OBJECT(step_fields, (hang, bytes_text(&b)), (of, r->number)));
     bytes_free(&b);
 }
 

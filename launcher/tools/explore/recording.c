@@ -131,11 +131,6 @@ void recorder_add_summary(struct recorder *r, const struct explore_summary *s)
 
 /* --- reading. Each function returns false if its part is malformed. --- */
 
-static bool read_base64(struct bytes *b, const char *text)
-{
-    return base64_get(b, text, strlen(text));
-}
-
 /* The runs without a fault have got their aliases only after their end, which `renames` repeats. */
 static bool read_log(struct request_log *l, json_t *json, const char *aliases, bool renames)
 {
@@ -149,7 +144,7 @@ static bool read_log(struct request_log *l, json_t *json, const char *aliases, b
     struct bytes record = {0};
     *l = (struct request_log){.aliases = slice_str(renames ? "" : aliases), .nth_most = nth_most, .ended_us = ended_us};
     if (json_is_true(json_object_get(json, "ignores_marks"))) request_log_ignore_marks(l);
-    bool is_whole = read_base64(&record, text) && request_log_add(l, bytes_slice(&record));
+    bool is_whole = base64_get(&record, text, strlen(text)) && request_log_add(l, bytes_slice(&record));
     bytes_free(&record);
     if (!is_whole || restart < 0 || (size_t)restart > l->n || json_array_size(sessions) != l->n_sessions) return false;
     if (renames) request_log_rename(l, slice_str(aliases));
@@ -177,7 +172,7 @@ static bool read_contents(struct contents *c, json_t *list, const char *aliases)
         struct content *x = &c->list[c->n++];
         *x = (struct content){.path = xstrdup(path), .acl = (uint64_t)acl, .is_null = is_null, .is_time = is_time};
         x->test = (size_t)json_integer_value(json_array_get(json_array_get(list, c->n - 1), 5));
-        if (!read_base64(&x->data, data)) return false;
+        if (!base64_get(&x->data, data, strlen(data))) return false;
     }
     contents_rename(c, slice_str(aliases));
     return json_is_array(list);

@@ -13,11 +13,7 @@
 
 static bool is_own(struct slice path)
 {
-    static const char reserved[] = "/zookeeper";
-    size_t len = strlen(reserved);
-    if (path.len <= 1) return true; /* the root */
-    if ((size_t)path.len < len || memcmp(path.p, reserved, len) != 0) return false;
-    return (size_t)path.len == len || path.p[len] == '/';
+    return path.len <= 1 /* the root */ || path_is_within(path, SLICE_OF("/zookeeper"));
 }
 
 /* A server deletes an empty container at some time, so containers say nothing about the command. */

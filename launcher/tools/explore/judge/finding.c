@@ -82,20 +82,13 @@ static bool sets_data(const struct logged *r, const char *pattern)
     return false;
 }
 
-static bool creates_lasting_ephemeral(const struct request_log *l, size_t at)
-{
-    for (const struct logged_ephemeral *x = l->ephemerals; x && x < l->ephemerals + l->n_ephemerals; x++)
-        if (x->at == at && !x->released) return true;
-    return false;
-}
-
 bool baseline_has_epoch(const struct baseline *usual, const char *pattern)
 {
     const struct request_log *l = &usual->logs[0];
     bool is_set = false;
     for (size_t at = 0; at < l->n; at++) {
         if (!logged_succeeded(&l->list[at]) || !sets_data(&l->list[at], pattern)) continue;
-        if (!creates_lasting_ephemeral(l, at)) return false;
+        if (!finding_creates_ephemeral(l, &l->list[at], true)) return false;
         is_set = true;
     }
     return is_set;

@@ -130,6 +130,8 @@ bool evidence_has_other_data(const struct evidence *e, const struct baseline *us
 /* --- ephemeral znodes (finding_ephemeral.c) --- */
 
 struct registration registration_check(const struct evidence *e, const struct baseline *usual);
+/* Returns true if a request has created an ephemeral znode. only_lasting: no later request deletes that znode. */
+bool finding_creates_ephemeral(const struct request_log *l, const struct logged *r, bool only_lasting);
 /* Returns true if a session was opened after the fault, and has not expired. */
 bool finding_has_new_session(const struct request_log *l);
 

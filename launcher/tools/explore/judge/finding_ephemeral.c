@@ -5,6 +5,13 @@
 
 enum { REACTION_US = 300 * 1000 }; /* a client needs this time to act on a new session */
 
+bool finding_creates_ephemeral(const struct request_log *l, const struct logged *r, bool only_lasting)
+{
+    for (const struct logged_ephemeral *x = l->ephemerals; x && x < l->ephemerals + l->n_ephemerals; x++)
+        if (&l->list[x->at] == r && !(only_lasting && x->released)) return true;
+    return false;
+}
+
 /* --- a missing znode --- */
 
 /* Returns true if the last process of a run keeps this znode until the end. */

@@ -339,8 +339,6 @@ bool rule_half_written(const struct aftermath *a, struct mistake *m)
 {
     const struct logged *next = write_after_kill(a);
     m->cause = CAUSE_HALF_WRITTEN;
-    if (!next) return false;
-    for (size_t i = 0; i < a->log->n_ephemerals; i++)
-        if (a->hit->op == OP_CREATE && a->log->ephemerals[i].at == index_of(a->log, a->hit)) return false;
+    if (!next || (a->hit->op == OP_CREATE && finding_creates_ephemeral(a->log, a->hit, false))) return false;
     return !is_made_after_kill(a, next) || (is_made_after_kill(a, a->hit) && a->judgement->differences.n > 0);
 }

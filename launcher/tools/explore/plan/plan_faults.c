@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/tools/explore/judge/finding.h"
 #include "launcher/tools/explore/plan/plan.h"
 #include "wire/proto.h"
 
@@ -14,13 +15,6 @@ static bool owns_ephemeral(const struct request_log *l, const struct logged *r)
     size_t at = (size_t)(r - l->list);
     for (const struct logged_ephemeral *e = l->ephemerals; e && e < l->ephemerals + l->n_ephemerals && e->at <= at; e++)
         if (e->session == r->session && (!e->released || e->released > at)) return true;
-    return false;
-}
-
-static bool creates_ephemeral(const struct request_log *l, const struct logged *r)
-{
-    for (const struct logged_ephemeral *e = l->ephemerals; e && e < l->ephemerals + l->n_ephemerals; e++)
-        if (&l->list[e->at] == r) return true;
     return false;
 }
 
@@ -36,7 +30,8 @@ static bool is_at(enum point_place place, const struct request_log *l, const str
     case PLACE_WITH_EPHEMERALS: return r->has_ephemerals && may_be_killed;
     case PLACE_OPEN_SESSION: return stays_open;
     case PLACE_OWNER: return stays_open && owns_ephemeral(l, r);
-    case PLACE_SESSION_STATE: return stays_open && (r->writes ? creates_ephemeral(l, r) : logged_watches(r, false));
+    case PLACE_SESSION_STATE:
+        return stays_open && (r->writes ? finding_creates_ephemeral(l, r, false) : logged_watches(r, false));
     case PLACE_NOT_LAST: return stays_open && r->next && l->list[r->next].op != OP_CLOSE_SESSION;
     case PLACE_WAIT: return logged_waits(l, r);
     /* The number of reads before a wait often differs between runs, but the event that ends the wait does not. */

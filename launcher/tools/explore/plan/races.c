@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/map.h"
-#include "base/xalloc.h"
 
 /* --- the plan --- */
 

@@ -53,8 +53,7 @@ static void print_wrapped(FILE *to, struct bytes *text)
     print_bytes(to, &lines);
 }
 
-/* Prints a message on standard error, and frees it. */
-static void print_message(char *message)
+void explore_print_message(char *message)
 {
     struct bytes b = {0};
     bytes_printf(&b, "pseudo-cluster: %s\n", message);
@@ -62,8 +61,7 @@ static void print_message(char *message)
     free(message);
 }
 
-/* Steals the reference. */
-static void print_json(json_t *line)
+void explore_print_json(json_t *line)
 {
     flockfile(stderr);
     progress_hide();
@@ -242,7 +240,7 @@ static bool precedes(const struct defect *a, const struct defect *b)
     return is_named != (b->mistake != MISTAKE_NONE) ? is_named : a->n_members > b->n_members;
 }
 
-static void print_defects(const struct explore_output *o, bool with_again)
+static void print_defects(const struct explore_output *o)
 {
     const struct defect **sorted = xcalloc(o->defects.n + 1, sizeof *sorted);
     for (size_t i = 0; i < o->defects.n; i++) {
@@ -257,7 +255,7 @@ static void print_defects(const struct explore_output *o, bool with_again)
         bytes_printf(&b, "\n%.*s", SLICE_ARG(bytes_slice(&(*d)->text)));
         put_other_faults(&b, *d);
         put_variations(&b, *d);
-        if (with_again && o->options->setup.command) put_again(&b, o, *d);
+        if (o->format == FORMAT_TEXT && o->options->setup.command) put_again(&b, o, *d);
         print_bytes(o->stream, &b);
     }
     free(sorted);
@@ -269,9 +267,9 @@ static void end_text(const struct explore_output *o, const struct explore_ending
     struct bytes b = {0};
     size_t defects = defects_open(&o->defects);
     if (!s->has_run) return;
-    print_defects(o, true);
+    print_defects(o);
     bytes_printf(&b, "\n%s", e->counts);
-    if (defects > 0)
+    if (defects > 0 && o->format == FORMAT_TEXT)
         bytes_printf(&b, "\n%zu defect%s. To ignore a defect, copy its first line to FILE and use --known FILE.",
                      defects, plural(defects));
     summary_put_gaps(&b, s);
@@ -279,20 +277,9 @@ static void end_text(const struct explore_output *o, const struct explore_ending
     print_wrapped(o->stream, &b);
 }
 
-static void end_one_fault(const struct explore_output *o, const struct explore_ending *e)
-{
-    struct bytes b = {0};
-    print_defects(o, false);
-    if (!e->summary->has_run) return;
-    bytes_printf(&b, "\n%s", e->counts);
-    summary_put_gaps(&b, e->summary);
-    bytes_u8(&b, '\n');
-    print_wrapped(o->stream, &b);
-}
-
 static void end_json(const struct explore_output *o, const struct explore_ending *e)
 {
-    if (e->summary->has_run) print_json(summary_json(e->summary, defects_open(&o->defects)));
+    if (e->summary->has_run) explore_print_json(summary_json(e->summary, defects_open(&o->defects)));
 }
 
 static void end_steps(const struct explore_output *o, const struct explore_ending *e)
@@ -302,7 +289,7 @@ static void end_steps(const struct explore_output *o, const struct explore_endin
     bytes_printf(&end, "%s", e->why ? e->why : e->counts);
     if (e->summary->faults > 0) summary_put_gaps(&end, e->summary);
     FIELDS_SET(line, explore_summary_fields, (end, bytes_text(&end)), (exit, e->exit));
-    print_json(line);
+    explore_print_json(line);
     bytes_free(&end);
 }
 
@@ -315,7 +302,7 @@ static const struct format {
     void (*end)(const struct explore_output *o, const struct explore_ending *e);
 } formats[] = {
     [FORMAT_TEXT] = {"the command", print_plan, false, true, end_text},
-    [FORMAT_ONE_FAULT] = {"the command", print_headings, false, false, end_one_fault},
+    [FORMAT_ONE_FAULT] = {"the command", print_headings, false, false, end_text},
     [FORMAT_JSON] = {"the command", NULL, true, true, end_json},
     [FORMAT_STEPS] = {"the test", NULL, true, false, end_steps},
 };
@@ -393,7 +380,7 @@ static bool on_result(void *arg, const struct explored *x)
     if (formats[o->format].has_rows) {
         json_t *line = result_json(o, x, d);
         if (d && !counts) FIELD_SET(line, explored_fields, known, true);
-        print_json(line);
+        explore_print_json(line);
     }
     return counts;
 }
@@ -433,7 +420,7 @@ static void on_found(void *arg, const struct point *p, const struct judgement *j
 static void on_alone(void *arg, struct slice error)
 {
     (void)arg;
-    print_message(
+    explore_print_message(
         xasprintf("the command fails when several copies run in parallel (%.*s), so `explore` runs one copy at a time",
                   SLICE_ARG(error)));
 }
@@ -450,7 +437,7 @@ static void on_progress(void *arg, size_t done, size_t of, int64_t left_us)
     progress_begin("%s", bytes_text(&b));
     if (!progress_on() && clock_us() - o->printed_us >= LOG_EVERY_US) {
         o->printed_us = clock_us();
-        print_message(xstrdup(bytes_text(&b)));
+        explore_print_message(xstrdup(bytes_text(&b)));
     }
     bytes_free(&b);
 }
@@ -540,7 +527,7 @@ int explore_output_end(struct explore_output *o, const struct explore_summary *s
     formats[o->format].end(o, &end);
     if (!write_reports(o, &end) && exit == EXIT_DONE) exit = EXIT_FAILED;
     if (s->has_run && !o->options->only) print_unused_known(&o->known);
-    if (exit == EXIT_INTERRUPTED && o->format != FORMAT_STEPS) print_message(xstrdup("interrupted"));
+    if (exit == EXIT_INTERRUPTED && o->format != FORMAT_STEPS) explore_print_message(xstrdup("interrupted"));
     if (why) talk_fail(exit, why);
     bytes_free(&counts);
     bytes_free(&command);

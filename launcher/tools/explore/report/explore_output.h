@@ -95,6 +95,10 @@ struct explore_output {
     struct explore_report report;
 };
 
+/* Prints a message on standard error, and frees it. */
+void explore_print_message(char *message);
+/* Prints one line on standard output. Steals the reference. */
+void explore_print_json(json_t *line);
 /* Sets options->to. */
 void explore_output_begin(struct explore_output *o);
 /* Prints the end. exit and why: the result of explore(); takes ownership of why. Returns the exit code. */

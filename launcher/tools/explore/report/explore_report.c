@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/xalloc.h"
 #include "launcher/history/requests/request_rows.h"
 #include "launcher/page/report.h"
 #include "launcher/terminal/fields.h"

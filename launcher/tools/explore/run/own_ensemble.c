@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/access.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/explore/explore.h"
-#include "launcher/tools/explore/run/surroundings.h"
 #include "os/process/child.h"
 #include "os/process/loan.h"
 #include "os/process/platform.h"
@@ -61,11 +61,16 @@ static void set_variable(void *arg, const char *name, const char *value)
     if (value) setenv(name, value, 1);
 }
 
+void own_ensemble_export(const char *dir, const char *connect)
+{
+    access_variables(&(struct access){dir, connect}, set_variable, NULL);
+}
+
 /* Opens the sandbox, in which the files that the command line and the variables name stay visible. */
 static int open_sandbox(struct sandbox *s, const struct run_setup *setup, const struct cluster_handle *e, char **why)
 {
     struct bytes line = {0};
-    setup->environment(e->cluster.dir, e->connect, set_variable, NULL);
+    own_ensemble_export(e->cluster.dir, e->connect);
     for (char **word = setup->command; word && *word; word++) bytes_printf(&line, "%s\n", *word);
     int result = sandbox_open(s, (char *[]){bytes_text(&line), (char *)setup->service, NULL}, why);
     bytes_free(&line);
@@ -121,7 +126,8 @@ bool own_ensemble_start(struct own_ensemble *e, const struct run_setup *setup)
 {
     int pair[2];
     *e = (struct own_ensemble){0};
-    if (run_setup_shares_port(setup) && !port_turn) {
+    bool shares_port = setup->ensemble->topology.first_port && !setup->sandbox;
+    if (shares_port && !port_turn) {
         if (!(port_turn = tmpfile())) return false;
         fcntl(fileno(port_turn), F_SETFD, FD_CLOEXEC);
     }

@@ -1,8 +1,6 @@
 /* One run of the command, or of a test that another program runs, with its own ensemble. */
 #include <assert.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,18 +86,12 @@ static void prepare(struct run *r)
 
 /* --- the processes --- */
 
-static void set_variable(void *arg, const char *name, const char *value)
-{
-    (void)arg;
-    setenv(name, value, 1);
-}
-
 static void set_environment(const void *arg)
 {
     const struct run *r = arg;
     char *tmp = xasprintf("%s/tmp", r->ensemble.dir);
     mkdir(tmp, 0700);
-    r->setup->environment(r->ensemble.dir, r->connect, set_variable, NULL);
+    own_ensemble_export(r->ensemble.dir, r->connect);
     setenv("TMPDIR", tmp, 1);
     setenv(LOAN_VARIABLE, r->ensemble.lender, 1);
     setenv(FAULT_VARIABLE, run_fault_names(r), 1);

@@ -1,7 +1,6 @@
 /* Detects runs that can reach each other or miss their server, and proposes the option that prevents it. */
 #include "launcher/tools/explore/run/surroundings.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -9,9 +8,8 @@
 #include "launcher/system/sandbox.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
-#include "launcher/terminal/wrap.h"
-#include "launcher/tools/explore/explore.h"
 #include "launcher/tools/explore/judge/gaps.h"
+#include "launcher/tools/explore/report/explore_output.h"
 #include "os/clock.h"
 
 /* The searches for ports may take this share of the time of a run. */
@@ -36,11 +34,6 @@ int surroundings_choose(const struct command *self, struct explore_options *o, s
                               why, t->first_port);
     free(why);
     return talk_fail(EXIT_REFUSED, message);
-}
-
-bool run_setup_shares_port(const struct run_setup *setup)
-{
-    return setup->ensemble->topology.first_port && !setup->sandbox;
 }
 
 /* --- fixed ports --- */
@@ -133,19 +126,13 @@ void run_add_gaps(const struct run *r, struct gaps *gaps)
 
 void runs_print_notes(const struct run *runs, size_t n, bool slowed)
 {
-    struct bytes text = {0}, lines = {0};
     if (!slowed || runs[0].setup->sandbox) return;
     uint16_t port = runs_fixed_port(runs, n);
-    if (port)
-        bytes_printf(&text,
-                     "pseudo-cluster: each run listens on port %u, so only one run executes at a time (--jobs 1)\n",
-                     port);
-    if (runs[0].setup->command)
-        bytes_printf(&text, "pseudo-cluster: with --sandbox, each run has its own ports and /tmp, so several runs can "
-                            "execute at once\n");
-    wrap_lines(&lines, bytes_text(&text));
     progress_end();
-    fputs(bytes_text(&lines), stderr);
-    bytes_free(&lines);
-    bytes_free(&text);
+    if (port)
+        explore_print_message(
+            xasprintf("each run listens on port %u, so only one run executes at a time (--jobs 1)", port));
+    if (runs[0].setup->command)
+        explore_print_message(
+            xstrdup("with --sandbox, each run has its own ports and /tmp, so several runs can execute at once"));
 }

@@ -27,8 +27,6 @@ struct run_ports {
 /* Applies --sandbox and --port: sets the port of the server, and allows one run at a time if all have that port of the
  * machine. Returns 0. If the options are not possible, prints the reason and returns the exit code. */
 int surroundings_choose(const struct command *self, struct explore_options *o, struct topology *t);
-/* Returns true if the servers of all runs have the same port of the machine. */
-bool run_setup_shares_port(const struct run_setup *setup);
 
 /* Adds the ports on which a run with `notes_ports` listens. It is called in each step, and once after the state has
  * become RUN_OVER. */
