@@ -300,7 +300,7 @@ static void take_run(void *arg, struct pool_slot *s)
     } else {
         struct evidence e = run_take_evidence(r);
         recorder_add_run(&w->recorder, &e);
-        request_log_find_overdue(&e.log, &w->usual.baseline.logs[0]);
+        evidence_read_marks(&e, &w->usual.baseline);
         if (baseline_learn(&w->usual.baseline, &e)) drop_points_of_test(w);
         if (s->task.n > 1)
             combined_take(w, &s->task, e);

@@ -96,7 +96,7 @@ int explore_replay(const struct explore_options *o, struct recording *r, struct 
 
     for (struct recorded_run *run = r->runs; run && run < r->runs + r->n_runs; run++) {
         run->evidence.point = &run->point;
-        request_log_find_overdue(&run->evidence.log, &r->baseline.logs[0]);
+        evidence_read_marks(&run->evidence, &r->baseline);
         baseline_learn(&r->baseline, &run->evidence);
     }
 

@@ -137,6 +137,8 @@ bool finding_has_new_session(const struct request_log *l);
 
 /* --- the test's own code (test_code.c) --- */
 
+/* Decides which requests of a teardown are work of the application. Call it once, before a run is judged. */
+void evidence_read_marks(struct evidence *e, const struct baseline *usual);
 /* Returns the gap of a failure that comes from the test and not from the application; GAP_NONE for any other one. The
  * judgement has its mistake. */
 enum gap test_code_gap(const struct evidence *e, const struct baseline *usual, const struct judgement *j);

@@ -5,6 +5,38 @@
 #include "launcher/tools/explore/judge/aftermath.h"
 #include "wire/proto.h"
 
+/* --- the requests of a teardown --- */
+
+/* Returns true if the teardown has got the state of a znode or of an ancestor before this write: from a read, or from
+ * the rejection of a write. An overdue request may be the teardown's own if the teardown usually sends it. */
+static bool follows_check(const struct request_log *l, const struct logged *write, const struct request_log *usual)
+{
+    for (const struct logged *r = l->list; r < write; r++) {
+        const struct logged *same = r->is_overdue ? request_log_find(usual, r->name, r->nth) : r;
+        if (!same || !same->in_fixture || r->tests_ended != write->tests_ended) continue;
+
+        bool shows_state = r->writes ? logged_error(r) != 0 : !r->is_event;
+        if (shows_state && (logged_changes(write, r) || path_is_within(logged_path(write), logged_path(r))))
+            return true;
+    }
+    return false;
+}
+
+void evidence_read_marks(struct evidence *e, const struct baseline *usual)
+{
+    struct request_log *l = &e->log;
+    request_log_find_overdue(l, &usual->logs[0]);
+
+    /* A cleanup can resemble a retry. A retry needs no check, and needs a new session only if the old one has ended. */
+    for (struct logged *r = l->list; r && r < l->list + l->n; r++) {
+        if (!r->is_overdue) continue;
+        bool is_new = r->session > 0 && l->sessions[r->session - 1].is_new;
+        bool is_other_client = is_new && !fault_has(e->point->fault, POINT_ENDS_SESSION);
+        r->in_fixture = is_other_client || (r->writes && follows_check(l, r, &usual->logs[0]));
+        r->is_overdue = !r->in_fixture;
+    }
+}
+
 /* --- a lost `close` --- */
 
 /* Returns true if the fault has kept a session from closing. It had sent its last request, or that request was `close`.
