@@ -114,7 +114,15 @@ class Marks(Case):
     def test_a_test_without_marks_follows_a_marked_one(self):
         script = "echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a; echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create -s /j || $ZKCLI create -s /j"
         status, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
-        self.assertEqual((status, results["create /j#:reply lost"], "unmarked" in gaps), (1, "wrong data", True))
+        self.assertEqual((status, results["create /j#:reply lost"], "open-marks" in gaps), (1, "wrong data", True))
+
+    def test_a_teardown_that_creates_a_znode_hides_no_data(self):
+        script = """
+            $ZKCLI create /a; echo test >>$PSEUDO_CLUSTER_MARKS
+            $ZKCLI set /a 1
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI delete /a; $ZKCLI create /a"""
+        status, results, _ = self.explore_in_folder({}, "--faults", "request-lost", "--requests", "set *", "--", "sh", "-c", script)
+        self.assertEqual((status, results), (1, {"set /a:request lost": "wrong data"}))
 
     @harness.slow
     def test_the_setup_of_a_killed_script_changes_the_data(self):

@@ -94,6 +94,7 @@ int explore_replay(const struct explore_options *o, struct recording *r, struct 
     s->runs = r->n_runs;
     s->has_run = true;
 
+    if (r->command) baseline_read_marks(&r->baseline);
     for (struct recorded_run *run = r->runs; run && run < r->runs + r->n_runs; run++) {
         run->evidence.point = &run->point;
         evidence_read_marks(&run->evidence, &r->baseline);

@@ -218,7 +218,8 @@ static size_t compared_test(const struct evidence *e, const struct baseline *usu
     size_t test = hit->tests_ended + (!(hit->in_fixture || hit->is_overdue) || hit->tests_ended == 0);
     bool has_ended = test <= e->log.tests_ended && test <= usual->logs[0].tests_ended;
     bool is_killed = e->killed && !e->has_service;
-    return has_ended && !is_killed && (cleans_up(&e->log) || cleans_up(&usual->logs[0])) ? test : 0;
+    bool hides_data = usual->has_unmarked_end || cleans_up(&e->log) || cleans_up(&usual->logs[0]);
+    return has_ended && !is_killed && hides_data ? test : 0;
 }
 
 /* After a kill, the data of two starts are right as well. */

@@ -59,6 +59,7 @@ struct baseline {
     bool is_strict;           /* no error is excused */
     int64_t pause_most_us;    /* a client that pauses longer is stalled; 0: no limit */
     bool is_test;             /* a test runner or a fixture runs the command, so it has code of its own */
+    bool has_unmarked_end;    /* see baseline_read_marks() */
     struct map test_requests; /* the `error_origin` of the requests of this code; see baseline_learn() */
 };
 
@@ -137,6 +138,9 @@ bool finding_has_new_session(const struct request_log *l);
 
 /* --- the test's own code (test_code.c) --- */
 
+/* For a command: a last teardown that has no end and creates a znode may contain tests without marks. Its requests then
+ * get faults, but the data of each marked test are still compared at the end of that test. */
+void baseline_read_marks(struct baseline *usual);
 /* Decides which requests of a teardown are work of the application. Call it once, before a run is judged. */
 void evidence_read_marks(struct evidence *e, const struct baseline *usual);
 /* Returns the gap of a failure that comes from the test and not from the application; GAP_NONE for any other one. The

@@ -50,7 +50,7 @@ enum gap_group {
     G(NO_TIME, "no-time", GAPS_OF_RUN, "did not run, because the time limit expired",                                  \
       "Increase --for, or divide the faults with --shard.")                                                            \
     G(UNMARKED, "unmarked", GAPS_OF_NOTE, "The teardown may hide wrong data, because it could not be identified", "")  \
-    G(OPEN_MARKS, "open-marks", GAPS_OF_NOTE, "A test without marks gets no faults beside a marked test",              \
+    G(OPEN_MARKS, "open-marks", GAPS_OF_NOTE, "A test without marks cannot be separated from the last teardown",       \
       "Mark each test, and append `setup` after the last teardown.")                                                   \
     G(GO_MESSAGE, "go-message", GAPS_OF_NOTE,                                                                          \
       "A Go test printed a message before it stopped with a ZooKeeper error. `explore` cannot determine whether that " \

@@ -141,17 +141,12 @@ void observe_control(struct observation *x, struct run *r)
     r->contents = (struct contents){0};
 }
 
-/* Returns true if the application works outside the marked tests: they send no request, or a teardown without an end
- * creates znodes, as a further test does. */
-static bool works_outside_marks(const struct request_log *l, bool is_open)
+/* Returns true if the application works outside the marked tests, which send no request. */
+static bool works_outside_marks(const struct request_log *l)
 {
-    bool has_work = false;
-    for (const struct logged *r = l->list; r && r < l->list + l->n; r++) {
-        bool follows_tests = r->in_fixture && r->tests_ended == l->tests_ended;
-        if (is_open && follows_tests && r->op == OP_CREATE) return true;
-        has_work |= !r->in_fixture;
-    }
-    return !has_work;
+    for (size_t i = 0; i < l->n; i++)
+        if (!l->list[i].in_fixture) return false;
+    return true;
 }
 
 /* Makes the baseline from the runs. failed: the one that has failed, or NULL. */
@@ -171,10 +166,11 @@ static void conclude(struct observation *x, struct pool *p, const struct run *fa
         observe_control(x, r);
     }
 
-    x->has_open_marks = !p->o->runner && usual->logs[0].phase == PHASE_TEARDOWN;
     for (const struct request_log *l = usual->logs; l < usual->logs + USUAL_RUNS; l++)
-        x->limits.ignores_marks |= l->phase == PHASE_IGNORED || works_outside_marks(l, x->has_open_marks);
+        x->limits.ignores_marks |= l->phase == PHASE_IGNORED || works_outside_marks(l);
     for (size_t i = 0; i < USUAL_RUNS && x->limits.ignores_marks; i++) request_log_ignore_marks(&usual->logs[i]);
+    x->has_open_marks = !p->o->runner && usual->logs[0].phase == PHASE_TEARDOWN;
+    if (x->has_open_marks) baseline_read_marks(usual);
 
     x->order.aliases = x->aliases = aliases_learn(usual->logs, usual->n_logs);
     for (size_t i = 0; i < usual->n_contents; i++) contents_rename(&usual->contents[i], slice_str(x->aliases));
@@ -263,7 +259,8 @@ const char *observe_restart(struct observation *x, struct pool *p)
 void observe_gaps(const struct observation *x, struct gaps *gaps)
 {
     baseline_add_gaps(&x->baseline, gaps);
-    if (x->has_open_marks && gaps->of[GAP_FIXTURE].n > 0) gaps_add(gaps, GAP_OPEN_MARKS, "the marks end in a teardown");
+    bool has_effect = x->baseline.has_unmarked_end || gaps->of[GAP_FIXTURE].n > 0;
+    if (x->has_open_marks && has_effect) gaps_add(gaps, GAP_OPEN_MARKS, "the marks end in a teardown");
     run_add_gaps(&x->runs[0], gaps);
 }
 
