@@ -394,7 +394,7 @@ int explore(const struct explore_options *o, struct explore_summary *s, char **w
     schedule_free(&w.schedule);
     plan_clear(&w.plan);
     map_free(&w.symptoms);
-    patience_free(&w.patience);
+    map_free(&w.patience.hangs);
     free(w.outcomes);
     free(w.combined);
     sigaction(SIGCHLD, &former, NULL);

@@ -168,8 +168,6 @@ bool run_hangs(const struct run *r);
 bool run_is_idle(const struct run *r);
 /* Returns the output that belongs to the exit code. */
 struct slice run_output(const struct run *r);
-/* Returns the value of FAULT_VARIABLE, with one line for each point. The caller frees it. */
-char *run_fault_names(const struct run *r);
 /* Moves the log, the output and the data out of a run that is over. */
 struct evidence run_take_evidence(struct run *r);
 

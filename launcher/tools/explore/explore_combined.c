@@ -8,7 +8,6 @@
  * A run that was stopped as a hang is repeated with patience, because a client pauses longer after each further fault.
  * It is a gap unless the repetition passes after such a pause. */
 #include <assert.h>
-#include <stdlib.h>
 
 #include "base/xalloc.h"
 #include "launcher/system/capacity.h"

@@ -11,26 +11,25 @@
 #include "launcher/tools/explore/plan/races.h"
 #include "wire/proto.h"
 
-#define RESULT_NAME(name, text, finding, title)    text,
-#define RESULT_FINDING(name, text, finding, title) finding,
-#define RESULT_TITLE(name, text, finding, title)   title,
+#define RESULT_ROW(name, text, finding, title) {text, title, finding},
+static const struct {
+    const char *name, *title;
+    bool is_finding;
+} results[] = {RESULTS(RESULT_ROW)};
 
 const char *result_name(enum result r)
 {
-    static const char *const names[] = {RESULTS(RESULT_NAME)};
-    return names[r];
+    return results[r].name;
 }
 
 bool result_is_finding(enum result r)
 {
-    static const bool findings[] = {RESULTS(RESULT_FINDING)};
-    return findings[r];
+    return results[r].is_finding;
 }
 
 const char *result_title(enum result r)
 {
-    static const char *const titles[] = {RESULTS(RESULT_TITLE)};
-    return titles[r];
+    return results[r].title;
 }
 
 void evidence_free(struct evidence *e)
@@ -82,7 +81,9 @@ static bool sets_data(const struct logged *r, const char *pattern)
     return false;
 }
 
-bool baseline_has_epoch(const struct baseline *usual, const char *pattern)
+/* Returns true if a znode is set only by a multi that creates a lasting ephemeral znode. Such a znode is the epoch of a
+ * leader, and each fault may cause another election. */
+static bool baseline_has_epoch(const struct baseline *usual, const char *pattern)
 {
     const struct request_log *l = &usual->logs[0];
     bool is_set = false;

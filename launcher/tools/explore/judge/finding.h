@@ -2,7 +2,6 @@
 #ifndef LAUNCHER_FINDING_H
 #define LAUNCHER_FINDING_H
 
-#include "launcher/history/requests/client_cause.h"
 #include "launcher/history/requests/request_log.h"
 #include "launcher/testing/output/error_text.h"
 #include "launcher/tools/explore/judge/contents.h"
@@ -122,9 +121,6 @@ bool error_is_excused(const struct error_text *error, enum point_fault fault, bo
 const struct logged *evidence_hit(const struct evidence *e);
 /* Returns true if one line of `ignored` matches the pattern of a znode. */
 bool baseline_ignores(const struct baseline *usual, const char *pattern);
-/* Returns true if a znode is set only by a multi that creates a lasting ephemeral znode. Such a znode is the epoch of a
- * leader, and each fault may cause another election. */
-bool baseline_has_epoch(const struct baseline *usual, const char *pattern);
 /* Returns true if the znodes of a run would be a finding or a gap. */
 bool evidence_has_other_data(const struct evidence *e, const struct baseline *usual);
 

@@ -1,6 +1,5 @@
 /* The web page of `explore --report`: a verdict for each finding, with its requests beside those of a run without a
  * fault. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "launcher/history/requests/request_rows.h"

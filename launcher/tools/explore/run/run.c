@@ -86,6 +86,18 @@ static void prepare(struct run *r)
 
 /* --- the processes --- */
 
+/* Returns the value of FAULT_VARIABLE, with one line for each point. The caller frees it. */
+static char *run_fault_names(const struct run *r)
+{
+    struct bytes b = {0};
+    if (r->point) point_put(&b, r->point);
+    for (size_t i = 0; i < r->n_more; i++) {
+        bytes_u8(&b, '\n');
+        point_put(&b, r->more[i]);
+    }
+    return bytes_text(&b);
+}
+
 static void set_environment(const void *arg)
 {
     const struct run *r = arg;
@@ -452,17 +464,6 @@ bool run_is_idle(const struct run *r)
 struct slice run_output(const struct run *r)
 {
     return bytes_slice(r->service_failed ? &r->service.output : &r->command.output);
-}
-
-char *run_fault_names(const struct run *r)
-{
-    struct bytes b = {0};
-    if (r->point) point_put(&b, r->point);
-    for (size_t i = 0; i < r->n_more; i++) {
-        bytes_u8(&b, '\n');
-        point_put(&b, r->more[i]);
-    }
-    return bytes_text(&b);
 }
 
 struct evidence run_take_evidence(struct run *r)
