@@ -150,6 +150,21 @@ class Patterns(Case):
         self.assertEqual(self.rule(text + 'zk.delete("/n")\n', "set /n:reply lost"), "hidden-increment")
         self.assertEqual(self.rule(text + 'zk.set("/n", b"0")\nzk.delete("/n")\n', "set /n:reply lost"), "handled")
 
+    def test_a_teardown_hides_a_delete(self):
+        text = """
+zk.create("/users/ann", b"admin", makepath=True)
+try:
+    zk.get("/users/ann")
+except ConnectionLoss:
+    zk.retry(zk.delete, "/users/ann")  # it takes the znode for corrupt
+    %s
+%s
+zk.delete("/users", recursive=True)
+"""
+        work = 'zk.set("/users", b"checked")'
+        for parts, expected in (("", work), "hidden-delete"), (('zk.create("/users/ann", b"admin")', work), "handled"), (("", ""), "handled"):
+            self.assertEqual(self.rule(text % parts, "get /users/ann:request lost"), expected, parts)
+
     def test_a_delete_of_its_own_is_no_lost_data(self):
         """The program checks the delete, or has stored the data before it."""
         start = 'zk.create("/a", b"1")\nzk.get("/a")\n'

@@ -66,6 +66,7 @@ static const struct rule after_symptom[] = {{"not-caught", MISTAKE_UNHANDLED_ERR
 /* The test has passed, and its teardown has deleted the wrong data. */
 static const struct rule after_pass[] = {{"hidden-duplicate", MISTAKE_DOUBLE_WRITE, rule_hidden_duplicate},
                                          {"hidden-increment", MISTAKE_DOUBLE_WRITE, rule_hidden_increment},
+                                         {"hidden-delete", MISTAKE_IGNORED_READ, rule_hidden_delete},
                                          {0}};
 
 /* The program has stopped with the client's error, so a new process must be able to continue. */

@@ -412,3 +412,22 @@ bool rule_hidden_increment(const struct aftermath *a, struct mistake *m)
     m->damaging = last;
     return delete_of(a, last) != NULL;
 }
+
+/* The client deletes a znode that it could not read, and only then makes its usual next write. If it creates the znode
+ * again, the delete was a rollback. With marks, the comparison of the data shows such a loss. */
+bool rule_hidden_delete(const struct aftermath *a, struct mistake *m)
+{
+    const struct logged *write, *work = a->twin ? session_next_write(a->twin_log, a->twin) : NULL;
+    if (a->log->phase >= PHASE_TEST || !work || !drops_read(a, &write) || !write) return false;
+
+    bool deletes_znode = write->op == OP_DELETE && logged_succeeded(write) && have_same_path(write, a->failed);
+    bool is_usual = work->op == OP_DELETE && have_same_path(work, a->twin);
+    if (!deletes_znode || is_usual || omits(a, write, work)) return false;
+    for (const struct logged *r = write + 1; r < a->end; r++)
+        if (r->op == OP_CREATE && logged_concerns(r, logged_place(write))) return false;
+
+    m->cause = CAUSE_FAILED_READ;
+    m->damage = DAMAGE_LOSS;
+    m->damaging = write;
+    return !is_release(a->log, write);
+}
