@@ -126,9 +126,12 @@ static bool resumes_on_old_data(const struct request_log *l, const struct baseli
 {
     bool has_changed = false, resumes = false;
     for (const struct logged *r = l->list + l->restart; r < l->list + l->n; r++) {
+        const struct logged *before = r->op == OP_SET_DATA ? request_log_find(l, r->name, r->nth - 1) : NULL;
+        bool keeps_data = first_operation(r).is_ephemeral || (before && logged_is_same(before, r));
+
         /* The numbers of the requests continue after a restart, so the first one with this name decides. */
         if (origin_of_request(usual, r, 1) >= ORIGIN_TEST)
-            has_changed |= r->writes && logged_succeeded(r) && !first_operation(r).is_ephemeral;
+            has_changed |= r->writes && logged_succeeded(r) && !keeps_data;
         else if (finding_is_of_program(r))
             resumes = !has_changed;
     }
