@@ -13,10 +13,9 @@ struct why_scene answer_scene(const struct events_log *log)
     return (struct why_scene){.log = log, .call = "pseudo-cluster"};
 }
 
-static bool has_verdict_in(const struct event_line *event, struct log_span interval)
+static bool has_asked_verdict(const struct story *s, const struct event_line *event)
 {
-    return FIELD_HAS(event, inferred_event, blame) && event->at_us >= interval.from_us &&
-           event->at_us <= interval.until_us;
+    return FIELD_HAS(event, inferred_event, blame) && story_is_asked(s, event->at_us, event->at_us);
 }
 
 const struct outage *answer_first_outage(const struct story *s)
@@ -28,7 +27,7 @@ const struct outage *answer_first_outage(const struct story *s)
 
 static int64_t length_of(const struct story *s, const struct outage *o)
 {
-    return earlier_us(o->until_us, s->end_us) - o->since_us;
+    return story_length_us(s, o->since_us, o->until_us);
 }
 
 size_t answer_longest(const struct story *s, size_t n_outages, size_t *indexes, size_t most)
@@ -48,7 +47,7 @@ void answer_sessions(struct bytes *b, const struct story *s, const struct events
 {
     size_t n = 0;
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (!has_verdict_in(event, s->interval)) continue;
+        if (!has_asked_verdict(s, event)) continue;
         if (n++ == 0) bytes_printf(b, "\nSESSION             ENDED                FAULT OF  CAUSE\n");
         bytes_printf(b, "%-18s  ", FIELD_TEXT(event, any_event, session));
         bytes_printf(b, "%-19s", s->logs->is_timeless ? "unknown" : DATE(event->at_us));
@@ -134,7 +133,7 @@ json_t *answer_json(const struct story *s, const struct events_log *log)
     for (size_t k = 0; k < all.n; k++)
         json_array_append_new(outages, outage_json(s, first + k, &all.all[k].why, &scene));
     for (const struct event_line *e = log->events; e < log->events + log->n_events; e++)
-        if (has_verdict_in(e, s->interval))
+        if (has_asked_verdict(s, e))
             json_array_append_new(sessions, OBJECT(session_end_fields, (session, FIELD_TEXT(e, any_event, session)),
                                                    (at, utc_json(s->logs->is_timeless ? 0 : e->at_us)),
                                                    (blame, FIELD(e, inferred_event, blame)),

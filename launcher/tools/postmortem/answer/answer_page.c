@@ -82,7 +82,7 @@ static json_t *incidents_json(const struct story *s, const struct events_log *lo
     for (size_t k = 0; k < in.n; k++) {
         int64_t end_us = k + 1 < in.n ? in.all[k + 1].at_us : FOREVER;
         bool is_opened = in.all[k].at_us <= at_us && at_us < end_us;
-        bool is_wanted = in.all[k].at_us <= s->interval.until_us && end_us >= s->interval.from_us &&
+        bool is_wanted = story_is_asked(s, in.all[k].at_us, end_us) &&
                          (in.all[k].stopped || in.n <= INCIDENTS_ON_PAGE) && json_array_size(shown) < INCIDENTS_ON_PAGE;
         if (!is_opened && !is_wanted) continue;
         json_t *one = incident_json(&in.all[k], log, "pseudo-cluster");

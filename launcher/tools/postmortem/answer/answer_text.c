@@ -254,7 +254,7 @@ static void put_timeline(struct screen *x)
 
 static bool is_ended_session(const struct session_verdict *v, const struct story *s)
 {
-    return v->end && v->end->at_us >= s->interval.from_us && v->end->at_us <= s->interval.until_us;
+    return v->end && story_is_asked(s, v->end->at_us, v->end->at_us);
 }
 
 static void put_input(struct screen *x, const struct question *q)

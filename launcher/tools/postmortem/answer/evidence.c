@@ -53,8 +53,7 @@ json_t *evidence_json(const struct story *s, const struct evidence *e, bool quot
 
 static bool is_asked(const struct story *s, const struct undecided *u)
 {
-    int64_t at_us = u->line ? u->line->at_us : u->at_us;
-    return at_us >= s->interval.from_us && at_us <= s->interval.until_us;
+    return story_is_asked(s, u->logged_us, u->logged_us);
 }
 
 /* An element of `undecided`. */
@@ -96,8 +95,7 @@ static void add_unproven_outages(json_t *limits, const struct story *s)
     if (!first) return;
 
     struct bytes text = {0};
-    bytes_printf(&text, "whether and for how long writes were unavailable around %s",
-                 CLOCK(first->line ? first->line->at_us : first->at_us));
+    bytes_printf(&text, "whether and for how long writes were unavailable around %s", CLOCK(first->logged_us));
     if (n > 1) bytes_printf(&text, " (and at %zu later time%s)", n - 1, plural(n - 1));
     bytes_printf(&text, ", because ");
     claim_put_reason(&text, s, first->rule, first->at_us);

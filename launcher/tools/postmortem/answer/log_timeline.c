@@ -39,10 +39,8 @@ static char *step_text(const struct story *s, const struct log_record *r)
 /* Returns the time at which the timeline begins, or FOREVER if the answer needs none. */
 static int64_t timeline_begin_us(const struct story *s)
 {
-    for (const struct undecided *u = s->undecided; u && u < s->undecided + s->n_undecided; u++) {
-        int64_t at_us = u->line ? u->line->at_us : u->at_us;
-        if (u->kind == ABOUT_OUTAGE && at_us >= s->interval.from_us) return at_us - ELECTION_US;
-    }
+    for (const struct undecided *u = s->undecided; u && u < s->undecided + s->n_undecided; u++)
+        if (u->kind == ABOUT_OUTAGE && u->logged_us >= s->interval.from_us) return u->logged_us - ELECTION_US;
     for (const struct finding *f = s->findings; f && f < s->findings + s->n_findings; f++)
         if (cause_row(f->cause)->is_symptom && f->since_us >= s->interval.from_us) return f->since_us - REACTION_US;
 

@@ -64,11 +64,6 @@ static bool has_begun_outage(const struct story *s, const struct finding *f)
            f->cause != CAUSE_JVM_PAUSE && is_repeatable(s, f);
 }
 
-static int64_t length_of(const struct story *s, int64_t since_us, int64_t until_us)
-{
-    return earlier_us(until_us, s->end_us) - since_us;
-}
-
 /* Appends the fault that gives all clients the experience of one. */
 static void put_client_fault(struct bytes *b, const struct finding *f, int64_t lasted_us)
 {
@@ -167,17 +162,12 @@ static int64_t put_outage_faults(struct bytes *b, const struct story *s, size_t 
     }
 
     /* An upper bound may be hours above the truth, so the shortest noticeable outage stands for it. */
-    int64_t lasted_us = later_us(length_of(s, o->since_us, o->until_us), ONE_ACTION_US);
+    int64_t lasted_us = later_us(story_length_us(s, o->since_us, o->until_us), ONE_ACTION_US);
     if (o->may_be_shorter) lasted_us = earlier_us(lasted_us, s->timeout_us);
     put_head(b, s, "outage", o->since_us);
     for (int id = 0; id < APACHE_SIDS; id++)
         if (causes[id]) put_fault(b, s, causes[id], lasted_us, n == 1);
     return lasted_us;
-}
-
-static bool is_in_interval(const struct story *s, int64_t since_us, int64_t until_us)
-{
-    return since_us <= s->interval.until_us && until_us >= s->interval.from_us;
 }
 
 size_t outage_script_choice(const struct story *s)
@@ -188,8 +178,8 @@ size_t outage_script_choice(const struct story *s)
         const struct finding *f = &s->findings[i];
         if (!has_begun_outage(s, f)) continue;
         const struct outage *o = &s->outages[f->outage - 1];
-        int64_t lasted_us = length_of(s, o->since_us, o->until_us);
-        if (lasted_us <= longest_us || !is_in_interval(s, o->since_us, o->until_us)) continue;
+        int64_t lasted_us = story_length_us(s, o->since_us, o->until_us);
+        if (lasted_us <= longest_us || !story_is_asked(s, o->since_us, o->until_us)) continue;
         best = f->outage;
         longest_us = lasted_us;
     }
@@ -202,7 +192,7 @@ bool outage_script(struct bytes *b, const struct story *s)
     const struct finding *first = NULL;
     for (size_t i = 0; i < s->n_findings && !outage; i++) {
         const struct finding *f = &s->findings[i];
-        if (!is_repeatable(s, f) || !is_in_interval(s, f->since_us, f->until_us)) continue;
+        if (!is_repeatable(s, f) || !story_is_asked(s, f->since_us, f->until_us)) continue;
         if (!first || f->since_us < first->since_us) first = f;
     }
     if (!outage && !first) return false;
@@ -213,7 +203,7 @@ bool outage_script(struct bytes *b, const struct story *s)
         lasted_us = put_outage_faults(b, s, outage);
     } else {
         if (!s->logs->is_timeless)
-            lasted_us = length_of(s, first->since_us, first->until_us) + (first->client ? first->amount_us : 0);
+            lasted_us = story_length_us(s, first->since_us, first->until_us) + (first->client ? first->amount_us : 0);
         put_head(b, s, "problem", first->since_us);
         put_fault(b, s, first, lasted_us, false);
     }
@@ -225,10 +215,8 @@ bool outage_script(struct bytes *b, const struct story *s)
 
 void outage_script_command(struct bytes *b, const struct story *s)
 {
-    int observers = 0;
-    for (int id = 1; id < APACHE_SIDS; id++) observers += s->is_member[id] && s->is_observer[id];
     bytes_printf(b, "pseudo-cluster run -n %d", story_voters(s));
-    if (observers) bytes_printf(b, " --observers %d", observers);
+    if (s->observers) bytes_printf(b, " --observers %d", s->observers);
     bytes_printf(b, " --tick %" PRId64 "ms --set syncLimit=%" PRId64 " --faults outage.sh -- ./my-tests", s->tick_ms,
                  s->sync_limit);
 }

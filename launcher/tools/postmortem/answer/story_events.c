@@ -71,11 +71,9 @@ static void emit_logs(struct event_maker *m, int64_t at_us)
 {
     const struct story *s = m->story;
     json_t *files = json_array(), *ids = json_array();
-    int observers = 0;
     for (int id = 1; id < s->logs->n_authors; id++) {
         const struct log_author *a = &s->logs->authors[id];
         if (!is_listed_author(s, id)) continue;
-        observers += id < FIRST_CLIENT && s->is_observer[id];
         json_t *one = OBJECT(listed_log, (server, NULL_UNLESS(id < FIRST_CLIENT, id)));
         if (id >= FIRST_CLIENT) FIELD_SET(one, listed_log, client, id - FIRST_CLIENT + 1);
         FIELD_SET(one, listed_log, files, NULL_UNLESS(a->files, a->files));
@@ -89,7 +87,7 @@ static void emit_logs(struct event_maker *m, int64_t at_us)
     struct slice release = release_text(s);
     json_t *fields = OBJECT(inferred_event, (inferred, "the logs begin"), (brief, "the logs begin"));
     FIELDS_SET(fields, TRACE_LOGS, (version, format(m, "%.*s", SLICE_ARG(release))), (voters, s->voters),
-               (observers, observers), (tick_ms, s->tick_ms), (sync_limit, s->sync_limit), (begin, s->begin_us),
+               (observers, s->observers), (tick_ms, s->tick_ms), (sync_limit, s->sync_limit), (begin, s->begin_us),
                (logs, files), (notes, json_incref(s->logs->notes)));
     FIELDS_SET(fields, TRACE_LOGS, (standalone, s->quorum == 1), (limits, limits_json(s)),
                (timeless, s->logs->is_timeless), (has_expiry, shows_expiry(s)));

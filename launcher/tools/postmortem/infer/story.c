@@ -296,6 +296,7 @@ static void find_members(struct story *s)
         s->has_servers |= story_has_log(s, id);
         s->has_fractions &= !story_has_log(s, id) || s->logs->authors[id].has_fractions;
         s->voters += s->is_member[id] && !s->is_observer[id];
+        s->observers += s->is_member[id] && s->is_observer[id];
     }
     /* An excerpt may mention fewer servers than the ensemble has. */
     bool is_standalone = story_first(s, LINE_STANDALONE, ANY_AUTHOR, 0, FOREVER) != NULL;

@@ -37,7 +37,7 @@ struct claim_rule;
 struct undecided {
     enum question_kind { ABOUT_OUTAGE, ABOUT_CAUSE, ABOUT_SESSION } kind;
     int server; /* 0: unknown */
-    int64_t at_us;
+    int64_t at_us, logged_us;      /* the begin of the claim; the time of `line`, or that begin without one */
     const struct log_record *line; /* the line that raises it, or NULL */
     const struct claim_rule *rule; /* the rule that has rejected the claim */
 };
@@ -137,7 +137,7 @@ struct story {
     int64_t begin_us, end_us;
     struct log_span interval; /* the time that the user asks about; all by default */
     bool is_member[APACHE_SIDS], is_observer[APACHE_SIDS];
-    int voters, quorum;
+    int voters, observers, quorum;
     int release;      /* such as 30508 for 3.5.8; 0: unknown */
     bool has_servers; /* there is a log of a server */
     int64_t complete_us; /* from this time on, each server of an ensemble has a log without gaps; or FOREVER */
@@ -240,6 +240,16 @@ struct short_text placeholder(const struct story *s, enum placeholder_kind kind,
 static inline int story_id(const struct story *s, int server)
 {
     return s->logs->ids[server];
+}
+/* Returns true if an interval overlaps the time that the user asks about. */
+static inline bool story_is_asked(const struct story *s, int64_t since_us, int64_t until_us)
+{
+    return since_us <= s->interval.until_us && until_us >= s->interval.from_us;
+}
+/* Returns the length of an interval up to the end of the logs. */
+static inline int64_t story_length_us(const struct story *s, int64_t since_us, int64_t until_us)
+{
+    return earlier_us(until_us, s->end_us) - since_us;
 }
 bool story_has_log(const struct story *s, int server);
 /* Returns the time of the last line up to a time that is known to be of the running server, or 0. */

@@ -69,19 +69,25 @@ int64_t activity_last(const struct log_activity *a, int64_t at_us)
     return i < a->n && a->spans[i].from_us <= at_us ? at_us : i ? a->spans[i - 1].until_us : 0;
 }
 
-struct short_text clock_text(int64_t at_us)
+/* Returns a copy of the text, and frees the buffer. */
+static struct short_text short_text_of(struct bytes *b)
 {
     struct short_text t;
+    snprintf(t.text, sizeof t.text, "%s", bytes_text(b));
+    bytes_free(b);
+    return t;
+}
+
+struct short_text clock_text(int64_t at_us)
+{
     struct bytes b = {0};
     put_clock(&b, at_us);
-    snprintf(t.text, sizeof t.text, "%.*s", (int)b.len - 3, (char *)b.data);
-    bytes_free(&b);
-    return t;
+    b.len -= 3;
+    return short_text_of(&b);
 }
 
 struct short_text date_text(int64_t at_us)
 {
-    struct short_text t;
     struct bytes b = {0};
     if (at_us < 2 * UNDATED_DAY_S * SECOND_US)
         put_clock(&b, at_us);
@@ -89,9 +95,7 @@ struct short_text date_text(int64_t at_us)
         put_date(&b, at_us);
 
     b.len -= sizeof ".000000" - 1;
-    snprintf(t.text, sizeof t.text, "%s", bytes_text(&b));
-    bytes_free(&b);
-    return t;
+    return short_text_of(&b);
 }
 
 struct short_text moment_text(int64_t earliest_us, int64_t latest_us)
@@ -106,20 +110,14 @@ struct short_text moment_text(int64_t earliest_us, int64_t latest_us)
 
 struct short_text elapsed_text(const struct log_author *a, int64_t us)
 {
-    struct short_text t;
     struct bytes b = {0};
     why_put_elapsed(&b, us, a->has_fractions);
-    snprintf(t.text, sizeof t.text, "%s", bytes_text(&b));
-    bytes_free(&b);
-    return t;
+    return short_text_of(&b);
 }
 
 struct short_text span_text(int64_t us)
 {
-    struct short_text t;
     struct bytes b = {0};
     put_duration(&b, us < 0 ? -us : us);
-    snprintf(t.text, sizeof t.text, "%.*s", SLICE_ARG(bytes_slice(&b)));
-    bytes_free(&b);
-    return t;
+    return short_text_of(&b);
 }
