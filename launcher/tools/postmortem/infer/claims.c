@@ -178,10 +178,7 @@ static bool follower_may_have_been_frozen(const struct story *s, const struct cl
 
 static bool lacks_other_log(const struct story *s, const struct claim *c)
 {
-    int leader = story_leader_at(s, c->since_us);
-    for (int id = 1; id < APACHE_SIDS; id++)
-        if (s->is_member[id] && id != leader && !story_log_covers(s, id, c->since_us + REACTION_US)) return true;
-    return false;
+    return !story_logs_cover(s, story_leader_at(s, c->since_us), c->since_us + REACTION_US);
 }
 
 /* Only the server itself and the leader log a return. */

@@ -8,8 +8,8 @@ static bool is_between_quorums(const struct story *s, const struct outage *o)
 {
     if (o->term == NO_TERM || o->term + 1 == s->n_terms) return false;
     const struct term *t = &s->terms[o->term], *next = t + 1;
-    bool has_all_logs = s->complete_us <= o->since_us && (t->stop || o->may_be_shorter);
-    return next->supporters && (next->epoch == t->epoch + 1 || has_all_logs);
+    bool has_all_logs = s->complete_us <= o->since_us && story_logs_cover(s, 0, o->until_us);
+    return next->supporters && (next->epoch == t->epoch + 1 || (has_all_logs && (t->stop || o->may_be_shorter)));
 }
 
 /* Returns a loss whose timeout was running at the begin of the outage, or NULL. */

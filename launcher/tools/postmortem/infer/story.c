@@ -107,6 +107,13 @@ bool story_log_covers(const struct story *s, int server, int64_t at_us)
     return story_log_begins_by(s, server, at_us) && activity_next(&s->logs->authors[server].activity, at_us) < FOREVER;
 }
 
+bool story_logs_cover(const struct story *s, int except, int64_t at_us)
+{
+    for (int id = 1; id < APACHE_SIDS; id++)
+        if (s->is_member[id] && id != except && !story_log_covers(s, id, at_us)) return false;
+    return true;
+}
+
 const struct log_record *story_about(const struct story *s, enum line_kind kind, int peer, int64_t since_us,
                                      int64_t until_us)
 {

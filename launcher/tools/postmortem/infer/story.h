@@ -258,6 +258,8 @@ int64_t story_last_line_us(const struct story *s, int server, int64_t until_us);
 bool story_log_begins_by(const struct story *s, int server, int64_t at_us);
 /* Returns true if the server has a log that begins by this time and does not end before it. */
 bool story_log_covers(const struct story *s, int server, int64_t at_us);
+/* Likewise for all members but one, which may be 0. */
+bool story_logs_cover(const struct story *s, int except, int64_t at_us);
 /* Returns one of the first lines of a kind in an interval that any server has logged about this peer, or NULL. */
 const struct log_record *story_about(const struct story *s, enum line_kind kind, int peer, int64_t since_us,
                                      int64_t until_us);
