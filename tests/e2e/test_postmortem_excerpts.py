@@ -82,6 +82,12 @@ class ExpectedAnswers(Case):
         text = " ".join(self.ok(None, "postmortem", *write_logs(self.folder, written_logs(script))).split())
         self.assertRegex(text, "took 25 s.*paused for 31 s.*omits details")
 
+    def test_the_scenario_of_a_bounded_outage_lasts_as_long_as_the_bound_or_its_limit(self):
+        for back, seconds in ((90, 30), (9000, 72)):
+            script = ["boot", "3 60 runs", "1,2,3 %d starts; looks" % back, "3 %d wins; admits 1; admits 2; leads 1,3 2" % back, "1,2 %d follows; serves" % back]
+            scenario = self.ok(None, "postmortem", "--scenario", *write_logs(self.folder, written_logs(script)))
+            self.assertEqual({round(float(length)) for length in re.findall(r"--for ([\d.]+)", scenario)}, {seconds})
+
     def test_no_heading_denies_an_outage_at_the_time_of_a_problem(self):
         answer = self.answer_to(written_logs(["1 0 alone", "c 1 connects 0x11 6000", "c 900 fails 0x11 EOF", "1 1800 alone"]))
         self.assertEqual((len(answer["outages"]), answer["rest"]["summary"]), (1, "other problems"))

@@ -161,9 +161,7 @@ static int64_t put_outage_faults(struct bytes *b, const struct story *s, size_t 
         n++;
     }
 
-    /* An upper bound may be hours above the truth, so the shortest noticeable outage stands for it. */
     int64_t lasted_us = later_us(story_length_us(s, o->since_us, o->until_us), ONE_ACTION_US);
-    if (o->may_be_shorter) lasted_us = earlier_us(lasted_us, s->timeout_us);
     put_head(b, s, "outage", o->since_us);
     for (int id = 0; id < APACHE_SIDS; id++)
         if (causes[id]) put_fault(b, s, causes[id], lasted_us, n == 1);
