@@ -228,9 +228,9 @@ static void emit_finding(struct event_maker *m, const struct finding *f, int64_t
 {
     enum absence absence = cause_row(f->cause)->absence;
     const struct absence_event *e = &absence_events[absence];
-    int64_t at_us = f->outage && absence && f->was_leader
-                        ? earlier_us(f->since_us, m->story->outages[f->outage - 1].since_us)
-                        : f->since_us;
+    /* The loss of a leader precedes its outage. The time of a restart is that of the last line before it. */
+    bool begins_outage = f->outage && absence && f->was_leader && !f->may_be_shorter;
+    int64_t at_us = earlier_us(f->since_us, begins_outage ? m->story->outages[f->outage - 1].since_us : FOREVER);
     emit(m, e->begins, later_us(at_us, first_us), f->server, finding_fields(m, f));
     if (!e->end || f->until_us == FOREVER) return;
     const char *end = f->server ? e->end : e->end_of_all;
