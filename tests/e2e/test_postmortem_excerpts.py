@@ -67,6 +67,7 @@ class ExpectedAnswers(Case):
 
     def test_the_loss_of_the_leader_is_denied_only_if_its_log_covers_each_problem(self):
         for parts, denies in ((written_logs(["boot", "1 30 fsync 2000", "3 60 runs"]), True), (written_logs(["boot", "1 30 fsync 2000"]), False),
+                              (written_logs(["boot", "1 30 fsync 2000", "3 35 runs"]), False), (written_logs(["boot", "3 60 expires 0x11 4000", "3 64 runs"]), False),
                               (excerpt("initlimit-outage-3.7.2", "tails", 6010), False)):
             self.assertEqual("no loss" in self.answer_to(parts)["rest"]["summary"], denies)
 

@@ -206,7 +206,8 @@ bool shows_leader_throughout(const struct story *s)
 {
     for (size_t i = 0; i < s->n_findings; i++) {
         int64_t at_us = s->findings[i].since_us;
-        if (!story_log_covers(s, story_leader_at(s, at_us), at_us)) return false;
+        int id = story_leader_at(s, at_us);
+        if (!story_log_covers(s, id, at_us) || !story_log_covers(s, id, story_detected_us(s, at_us))) return false;
     }
     return !leaves_question_open(s);
 }

@@ -60,7 +60,9 @@ static bool blames_frozen_client(const struct story *s, struct session_verdict *
 /* Replaces a verdict that the rules reject. since_us: the begin of the time in which the session was lost. */
 static void check_verdict(struct story *s, struct session_verdict *f, int server, int64_t since_us)
 {
-    struct claim claim = {.type = cause_row(f->cause)->rests_on_absence ? CLAIM_BLAME : CLAIM_STATED,
+    /* An expiry without a known cause may be the only sign of an outage. */
+    bool is_open = f->cause == CAUSE_UNKNOWN && f->end->line.kind == LINE_EXPIRED && !s->logs->is_timeless;
+    struct claim claim = {.type = cause_row(f->cause)->rests_on_absence || is_open ? CLAIM_BLAME : CLAIM_STATED,
                           .cause = f->cause,
                           .server = server,
                           .since_us = since_us,
