@@ -54,7 +54,8 @@ static bool votes_name_leader(const struct story *s, const struct claim *c)
         story_lines(s, LINE_VOTE, ANY_AUTHOR, story_detected_us(s, c->since_us), c->until_us - ELECTION_US);
     for (size_t i = 0; i < record_list_head(votes); i++) {
         const struct log_record *r = votes.all[i];
-        if (r->line.state != LOGGED_LOOKING && !story_log_covers(s, r->line.leader, r->at_us)) return true;
+        if (r->line.state != LOGGED_LOOKING && !story_log_covers(s, r->line.leader, r->at_us - CLOCK_ERROR_US))
+            return true;
     }
     return false;
 }

@@ -78,9 +78,12 @@ static int64_t quorum_from(const int64_t *connected_us, int needed, int64_t at_u
 static const struct log_record *admission_at(const struct story *s, size_t term, int64_t at_us)
 {
     const struct term *t = &s->terms[term];
-    int64_t end_us = t->stop ? t->stop->at_us : FOREVER;
+    int64_t end_us = t->stop ? t->stop->at_us : FOREVER, next_us = story_next_term_us(s, term);
     if (term_has_starved(t)) end_us -= s->tick_ms * 1000;
-    if (!t->leader || at_us >= earlier_us(end_us, story_next_term_us(s, term))) return NULL;
+
+    /* If the log of a re-elected leader lacks the end of this term, its admissions may belong to the next one. */
+    bool lacks_end = end_us > next_us && story_leader_at(s, next_us) == t->leader;
+    if (!t->leader || lacks_end || at_us >= earlier_us(end_us, next_us)) return NULL;
     return story_first(s, LINE_LEARNER, t->leader, at_us, earlier_us(end_us, at_us + REACTION_US));
 }
 
@@ -96,17 +99,21 @@ static bool is_unanswered(const struct story *s, const struct loss *l)
 
 /* A leader logs no end of its quorum if a follower returns before the leader has detected the loss. Adds these outages,
  * in which it had fewer supporters than it logged for its first quorum. Returns the begin of the one that has not
- * ended, or FOREVER. After a `reconfig`, that number is unknown, and only a frozen leader is found. */
+ * ended, or FOREVER. Without its election, the majority of the known voters replaces that number. After a `reconfig`,
+ * the number is unknown, and only a frozen leader is found. */
 static int64_t find_stalls(struct story *s, size_t term, size_t first_loss)
 {
     const struct term *t = &s->terms[term];
     const struct log_record *elected = story_last(s, LINE_ELECTED, t->leader, 0, t->since_us);
-    int needed = elected ? t->quorum : 0;
+    bool counts_voters = !t->quorum && story_has_log(s, t->leader) && s->voters >= 3 &&
+                         !story_first(s, LINE_RECONFIG, ANY_AUTHOR, 0, FOREVER);
+    int needed = counts_voters ? s->quorum : t->quorum;
 
     int64_t connected_us[APACHE_SIDS];
-    for (int id = 1; id < APACHE_SIDS; id++)
-        connected_us[id] =
-            needed && may_vote(s, id, t->since_us) ? activity_next(&s->joins[id], elected->at_us) : FOREVER;
+    for (int id = 1; id < APACHE_SIDS; id++) {
+        int64_t joined_us = elected ? activity_next(&s->joins[id], elected->at_us) : 0;
+        connected_us[id] = needed && s->is_member[id] && may_vote(s, id, t->since_us) ? joined_us : FOREVER;
+    }
     connected_us[t->leader] = 0;
 
     for (size_t i = first_loss; i < s->n_losses; i++) {
@@ -122,12 +129,17 @@ static int64_t find_stalls(struct story *s, size_t term, size_t first_loss)
         int64_t again_us = quorum_from(connected_us, needed, running_us);
         if (again_us == l->since_us) continue;
         const struct log_record *back = admission_at(s, term, again_us);
-        if (!back) return l->since_us;
+
+        /* The votes of an election name all running voters. Without one, further voters may have kept the quorum. */
+        bool is_proven =
+            !counts_voters || was_frozen || story_first(s, LINE_ELECTION, ANY_AUTHOR, t->since_us, again_us);
+        if (!back) return is_proven ? l->since_us : FOREVER;
 
         /* A leader that has kept its role for longer had a quorum. */
         if (again_us > story_detected_us(s, running_us)) continue;
-        add_outage(s, (struct outage){l->since_us, again_us, term, first_loss, .has_lost_quorum = true,
-                                      .evidence = {{l->line, back}, 2}});
+        add_outage(s,
+                   (struct outage){l->since_us, again_us, term, first_loss, .has_lost_quorum = is_proven,
+                                   .may_begin_earlier = !elected && s->voters > 3, .evidence = {{l->line, back}, 2}});
     }
     return FOREVER;
 }
@@ -193,7 +205,10 @@ static void find_begin(const struct story *s, struct outage *o, int64_t stalled_
         const struct loss *l = &s->losses[i];
         if (!is_open(s, o, l) || l->since_us > ended_us || l->since_us > missed_us + CLOCK_ERROR_US) continue;
         latest_us = l->since_us;
-        if (l->seen_us <= detected_us - s->tick_ms * 1000 - REACTION_US) continue;
+
+        /* If the logs end in the term, a leader that has continued after a pause has just detected earlier losses. */
+        int64_t seen_us = l->other_end && ended_us == FOREVER ? l->other_end->at_us : l->seen_us;
+        if (seen_us <= detected_us - s->tick_ms * 1000 - REACTION_US) continue;
         earliest_us = earlier_us(earliest_us, l->since_us);
         lost++;
     }
@@ -219,6 +234,10 @@ static void find_begin(const struct story *s, struct outage *o, int64_t stalled_
     } else if (ended_us < FOREVER) {
         /* The lines of a server prove that it was the leader only if its log shows its election. */
         bound_begin(s, o, t->supporters || s->quorum == 1 ? later_us(earliest_us, t->since_us) : 0, ended_us);
+    } else if (!story_log_covers(s, t->leader, story_detected_us(s, stalled_us))) {
+        /* The leader's log ends before it could confirm the stall, which remains an open question. */
+        o->since_us = stalled_us;
+        o->has_lost_quorum = false;
     }
 }
 
