@@ -1,6 +1,5 @@
 /* Implements `pseudo-cluster postmortem`. */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "launcher/history/incidents/incident_show.h"
-#include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
@@ -25,18 +24,13 @@ const struct outage *answer_first_outage(const struct story *s)
     return i < s->n_outages ? &s->outages[i] : NULL;
 }
 
-static int64_t length_of(const struct story *s, const struct outage *o)
-{
-    return story_length_us(s, o->since_us, o->until_us);
-}
-
 size_t answer_longest(const struct story *s, size_t n_outages, size_t *indexes, size_t most)
 {
     const struct outage *all = answer_first_outage(s);
     size_t n = 0;
     for (size_t k = 0; k < n_outages; k++) {
         size_t at = n < most ? n++ : n;
-        for (; at > 0 && length_of(s, &all[indexes[at - 1]]) < length_of(s, &all[k]); at--)
+        for (; at > 0 && outage_length_us(s, &all[indexes[at - 1]]) < outage_length_us(s, &all[k]); at--)
             if (at < most) indexes[at] = indexes[at - 1];
         if (at < most) indexes[at] = k;
     }

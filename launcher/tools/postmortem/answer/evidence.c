@@ -24,7 +24,7 @@ static json_t *quote_json(const struct story *s, const struct log_record *r)
     return text;
 }
 
-static int compare_cited(const void *a, const void *b)
+int compare_by_line(const void *a, const void *b)
 {
     const struct log_record *x = *(const struct log_record *const *)a, *y = *(const struct log_record *const *)b;
     return (x > y) - (x < y);
@@ -41,7 +41,7 @@ json_t *evidence_json(const struct story *s, const struct evidence *e, bool quot
 {
     json_t *lines = json_array();
     struct evidence sorted = *e;
-    qsort(sorted.lines, sorted.n, sizeof(const struct log_record *), compare_cited);
+    qsort(sorted.lines, sorted.n, sizeof(const struct log_record *), compare_by_line);
     for (size_t i = 0; i < sorted.n; i++) {
         const struct log_record *r = sorted.lines[i];
         if (i > 0 && sorted.lines[i - 1]->file == r->file && sorted.lines[i - 1]->number == r->number) continue;

@@ -43,5 +43,7 @@ bool shows_expiry(const struct story *s);
 bool is_listed_author(const struct story *s, int author);
 /* Returns the last release in the logs, such as "3.8.0", or an empty text. */
 struct slice release_text(const struct story *s);
+/* Orders elements for qsort() that begin with a pointer to a record. */
+int compare_by_line(const void *a, const void *b);
 
 #endif

@@ -23,10 +23,7 @@ static int64_t hide_session(struct map *sessions, int64_t session)
 
 static struct slice alias_text(struct logs *logs, struct map *aliases, const char *noun, uint64_t key)
 {
-    char *alias = xasprintf("%s-%d", noun, (int)alias_of(aliases, key));
-    struct slice text = logs_text(logs, slice_str(alias));
-    free(alias);
-    return text;
+    return logs_take_text(logs, xasprintf("%s-%d", noun, (int)alias_of(aliases, key)));
 }
 
 /* The class of an exception stays. Different messages get different aliases, so that they remain separate findings. */
@@ -35,11 +32,8 @@ static const char *hide_exception(struct logs *logs, struct map *messages, const
     int class_length = (int)strcspn(exception, ": ");
     if (!exception[class_length]) return exception;
 
-    char *hidden =
-        xasprintf("%.*s: message-%d", class_length, exception, (int)alias_of(messages, (uintptr_t)exception));
-    const char *text = (const char *)logs_text(logs, slice_str(hidden)).p;
-    free(hidden);
-    return text;
+    int alias = (int)alias_of(messages, (uintptr_t)exception);
+    return (const char *)logs_take_text(logs, xasprintf("%.*s: message-%d", class_length, exception, alias)).p;
 }
 
 /* Replaces the ids of sessions that the analysis has copied from the records. */

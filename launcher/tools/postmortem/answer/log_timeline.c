@@ -1,7 +1,6 @@
 /* Merges the lines about roles and connections of all servers. The answer prints them if they prove no conclusion. */
 #include <stdlib.h>
 
-#include "base/xalloc.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
@@ -50,12 +49,6 @@ static int64_t timeline_begin_us(const struct story *s)
     return is_partial ? s->interval.from_us : FOREVER;
 }
 
-static int compare_steps(const void *a, const void *b)
-{
-    const struct timeline_step *x = a, *y = b;
-    return (x->first > y->first) - (x->first < y->first);
-}
-
 struct log_timeline log_timeline_find(const struct story *s)
 {
     struct log_timeline all = {0};
@@ -77,7 +70,7 @@ struct log_timeline log_timeline_find(const struct story *s)
                 all.steps[all.n++] = (struct timeline_step){r, r, step_text(s, r)};
         }
     }
-    if (all.n) qsort(all.steps, all.n, sizeof *all.steps, compare_steps);
+    if (all.n) qsort(all.steps, all.n, sizeof *all.steps, compare_by_line);
     return all;
 }
 

@@ -161,7 +161,7 @@ static int64_t put_outage_faults(struct bytes *b, const struct story *s, size_t 
         n++;
     }
 
-    int64_t lasted_us = later_us(story_length_us(s, o->since_us, o->until_us), ONE_ACTION_US);
+    int64_t lasted_us = later_us(outage_length_us(s, o), ONE_ACTION_US);
     put_head(b, s, "outage", o->since_us);
     for (int id = 0; id < APACHE_SIDS; id++)
         if (causes[id]) put_fault(b, s, causes[id], lasted_us, n == 1);
@@ -176,7 +176,7 @@ size_t outage_script_choice(const struct story *s)
         const struct finding *f = &s->findings[i];
         if (!has_begun_outage(s, f)) continue;
         const struct outage *o = &s->outages[f->outage - 1];
-        int64_t lasted_us = story_length_us(s, o->since_us, o->until_us);
+        int64_t lasted_us = outage_length_us(s, o);
         if (lasted_us <= longest_us || !story_is_asked(s, o->since_us, o->until_us)) continue;
         best = f->outage;
         longest_us = lasted_us;
@@ -195,13 +195,13 @@ bool outage_script(struct bytes *b, const struct story *s)
     }
     if (!outage && !first) return false;
 
-    const int64_t unknown_us = 10 * SECOND_US; /* for a log without times */
-    int64_t lasted_us = unknown_us;
+    int64_t lasted_us = 10 * SECOND_US; /* for a log without times */
     if (outage) {
         lasted_us = put_outage_faults(b, s, outage);
     } else {
         if (!s->logs->is_timeless)
-            lasted_us = story_length_us(s, first->since_us, first->until_us) + (first->client ? first->amount_us : 0);
+            lasted_us =
+                earlier_us(first->until_us, s->end_us) - first->since_us + (first->client ? first->amount_us : 0);
         put_head(b, s, "problem", first->since_us);
         put_fault(b, s, first, lasted_us, false);
     }

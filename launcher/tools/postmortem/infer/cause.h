@@ -5,7 +5,6 @@
 
 #include <jansson.h>
 
-#include "control/trace_event.h"
 #include "launcher/logs/apache_lines.h"
 
 enum cause {

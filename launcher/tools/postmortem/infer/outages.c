@@ -326,7 +326,7 @@ static void find_first_outage(struct story *s)
     bool has_failure = story_first(s, LINE_INIT_LIMIT, ANY_AUTHOR, 0, until_us) ||
                        story_first(s, LINE_LOST_LEADER, ANY_AUTHOR, 0, until_us);
     bool is_usual = started > 0 && started == searching && !has_failure;
-    if (is_usual && story_length_us(s, looks->at_us, until_us) < BOOT_US) return;
+    if (is_usual && earlier_us(until_us, s->end_us) - looks->at_us < BOOT_US) return;
 
     /* Two servers in an election may belong to an ensemble of any size. */
     bool knows_voters = s->voters >= 3;

@@ -428,16 +428,12 @@ void story_find(struct story *s, struct logs *logs, const struct story_options *
 void story_free(struct story *s)
 {
     size_t at = 0;
-    for (struct map_slot *slot; (slot = map_next(&s->index, &at));) {
-        free(((struct record_list *)slot->value)->all);
-        free(slot->value);
-    }
+    for (struct map_slot *slot; (slot = map_next(&s->index, &at));) free(((struct record_list *)slot->value)->all);
     at = 0;
     for (struct map_slot *slot; (slot = map_next(&s->sessions, &at));) {
         struct session_verdict *session = slot->value;
         free(session->lines.all);
         free(session->text);
-        free(session);
     }
     for (size_t i = 0; i < s->n_findings; i++) finding_free(&s->findings[i]);
     for (int id = 0; id < APACHE_SIDS; id++) {
@@ -448,16 +444,14 @@ void story_free(struct story *s)
         free(s->deposed[id].spans);
     }
     at = 0;
-    for (struct map_slot *slot; (slot = map_next(&s->reported, &at));) {
+    for (struct map_slot *slot; (slot = map_next(&s->reported, &at));)
         free(((struct log_activity *)slot->value)->spans);
-        free(slot->value);
-    }
-    map_free(&s->reported);
+    map_free_values(&s->reported);
     map_free(&s->last_disconnections);
     free(s->is_explained);
     free(s->warnings);
-    map_free(&s->index);
-    map_free(&s->sessions);
+    map_free_values(&s->index);
+    map_free_values(&s->sessions);
     free(s->unavailable.spans);
     free(s->unproven.spans);
     free(s->gaps.spans);

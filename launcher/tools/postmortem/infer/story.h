@@ -246,10 +246,10 @@ static inline bool story_is_asked(const struct story *s, int64_t since_us, int64
 {
     return since_us <= s->interval.until_us && until_us >= s->interval.from_us;
 }
-/* Returns the length of an interval up to the end of the logs. */
-static inline int64_t story_length_us(const struct story *s, int64_t since_us, int64_t until_us)
+/* Returns the length of an outage up to the end of the logs. */
+static inline int64_t outage_length_us(const struct story *s, const struct outage *o)
 {
-    return earlier_us(until_us, s->end_us) - since_us;
+    return earlier_us(o->until_us, s->end_us) - o->since_us;
 }
 bool story_has_log(const struct story *s, int server);
 /* Returns the time of the last line up to a time that is known to be of the running server, or 0. */

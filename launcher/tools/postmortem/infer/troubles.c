@@ -155,7 +155,6 @@ void story_find_moves(struct story *s)
         if (e.first && (!r || r->at_us - e.last->at_us > RECONNECT_GAP_US)) {
             add_moves(s, &e, restless);
             map_free(&moves);
-            moves = (struct map){0};
             e.first = NULL;
             restless = 0;
         }

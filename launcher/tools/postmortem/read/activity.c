@@ -11,6 +11,13 @@
 /* A shorter silence proves nothing, and is not stored. */
 enum { GAP_US = 300000 };
 
+void map_free_values(struct map *m)
+{
+    size_t at = 0;
+    for (struct map_slot *slot; (slot = map_next(m, &at));) free(slot->value);
+    map_free(m);
+}
+
 void *array_room(void *array, size_t n, size_t element_size)
 {
     return n & (n - 1) ? array : xrealloc(array, (n ? 2 * n : 1) * element_size);

@@ -80,9 +80,8 @@ static void group_parts(struct identification *x)
         }
         x->file_of_part[i] = (size_t)(uintptr_t)map_get(&known, key);
         struct server_file *f = &x->files[x->file_of_part[i] - 1];
-        int64_t from_us = activity_next(&part->activity, 0), until_us = activity_last(&part->activity, FOREVER);
-        if (from_us < f->from_us) f->from_us = from_us;
-        if (until_us > f->until_us) f->until_us = until_us;
+        f->from_us = earlier_us(f->from_us, activity_next(&part->activity, 0));
+        f->until_us = later_us(f->until_us, activity_last(&part->activity, FOREVER));
     }
     map_free(&known);
 }
@@ -187,10 +186,8 @@ static bool take_wrong_id(struct identification *x, const struct server_file *f,
 {
     if (r->line.kind != LINE_ELECTION)
         return r->line.kind == LINE_START || r->line.kind == LINE_FATAL || r->line.kind == LINE_WARNING;
-    char *text = xasprintf("myid=%d", f->wrong_id);
-    r->line =
-        (struct apache_line){.kind = LINE_SAME_ID, .privacy = TEXT_PUBLIC, .text = logs_text(x->logs, slice_str(text))};
-    free(text);
+    struct slice text = logs_take_text(x->logs, xasprintf("myid=%d", f->wrong_id));
+    r->line = (struct apache_line){.kind = LINE_SAME_ID, .privacy = TEXT_PUBLIC, .text = text};
     return true;
 }
 
@@ -201,8 +198,7 @@ static void compare_file(struct identification *x, struct server_file *f)
     int64_t gap_us = FOREVER;
     for (struct server_file *other = x->files; other < x->files + x->n_files; other++) {
         if (other == f || other->id != f->id) continue;
-        struct log_span both = {other->from_us > f->from_us ? other->from_us : f->from_us,
-                                other->until_us < f->until_us ? other->until_us : f->until_us};
+        struct log_span both = {later_us(other->from_us, f->from_us), earlier_us(other->until_us, f->until_us)};
         if (other->from_us < f->from_us && both.from_us - both.until_us < gap_us) {
             nearest = other;
             gap_us = both.from_us - both.until_us;
@@ -287,8 +283,7 @@ static void number_supporters(struct identification *x, struct apache_line *line
         is_listed[number] = true;
         p = end ? end : p + 1;
     }
-    line->text = logs_text(x->logs, bytes_slice(&text));
-    bytes_free(&text);
+    line->text = logs_take_text(x->logs, bytes_text(&text));
 }
 
 /* --- authors --- */

@@ -364,9 +364,7 @@ void logs_align(struct logs *logs)
             activity->spans[i].from_us += clocks[a].shift_us;
             activity->spans[i].until_us += clocks[a].shift_us;
         }
-        size_t at = 0;
-        for (struct map_slot *slot; (slot = map_next(&clocks[a].events, &at));) free(slot->value);
-        map_free(&clocks[a].events);
+        map_free_values(&clocks[a].events);
     }
     free(clocks);
 }

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "base/text/utf8.h"
-#include "base/xalloc.h"
 #include "launcher/tools/postmortem/read/log_form.h"
 
 /* SAMPLED_ROWS: the rows that decide the order of a plain file. STEPS_BACK_LEAST: threads log slightly out of order, so

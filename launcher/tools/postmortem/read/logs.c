@@ -35,6 +35,13 @@ struct slice logs_text(struct logs *logs, struct slice text)
     return slice_str(map_get(&logs->texts, hash));
 }
 
+struct slice logs_take_text(struct logs *logs, char *text)
+{
+    struct slice copy = logs_text(logs, slice_str(text));
+    free(text);
+    return copy;
+}
+
 void record_put(struct bytes *b, const struct logs *logs, const struct log_record *r)
 {
     struct apache_line line = r->line;
@@ -81,8 +88,7 @@ static struct log_stream *stream_of(struct logs *logs, struct slice source)
     char *name = source.len == 0       ? xstrdup(r->file)
                  : logs->options.hides ? xasprintf("%s (source %zu)", r->file, r->by_source.count)
                                        : xasprintf("%s (%.*s)", r->file, SLICE_ARG(source));
-    part_begin(logs, s, ++r->streams, (const char *)logs_text(logs, slice_str(name)).p, source.len ? NULL : r->path);
-    free(name);
+    part_begin(logs, s, ++r->streams, (const char *)logs_take_text(logs, name).p, source.len ? NULL : r->path);
     return s;
 }
 
@@ -225,9 +231,9 @@ void logs_begin(struct logs *logs, struct logs_options options)
 void logs_file_begin(struct logs *logs, const char *name)
 {
     struct logs_reader *r = logs->reader;
-    char *hidden = xasprintf("file %zu", logs->n_files + 1);
-    r->file = (const char *)logs_text(logs, slice_str(logs->options.hides ? hidden : name)).p;
     r->path = (const char *)logs_text(logs, slice_str(name)).p;
+    r->file =
+        logs->options.hides ? (const char *)logs_take_text(logs, xasprintf("file %zu", logs->n_files + 1)).p : r->path;
     logs->files = array_room(logs->files, logs->n_files, sizeof *logs->files);
     logs->files[logs->n_files++] = r->file;
     r->first_part = logs->n_parts;
@@ -235,7 +241,6 @@ void logs_file_begin(struct logs *logs, const char *name)
     r->longest = r->entry_length = 0;
     memset(r->continued, 0, sizeof r->continued);
     r->has_lines = r->has_ambiguous_date = false;
-    free(hidden);
 }
 
 /* Places a line before the first time of its part at that time, or at the next one of the file. */
@@ -309,12 +314,9 @@ static bool end_streams(struct logs_reader *r)
         struct log_stream *s = slot->value;
         is_mixed |= s->changes >= MIXED_FROM;
         map_free(&s->parts);
-        free(s);
     }
-    map_free(&r->by_source);
-    r->by_source = (struct map){0};
+    map_free_values(&r->by_source);
     map_free(&r->repeated);
-    r->repeated = (struct map){0};
     r->stream = NULL;
     bytes_clear(&r->wrapped);
     return is_mixed;
@@ -410,17 +412,13 @@ bool logs_have_author(const struct logs *logs)
 
 void logs_free(struct logs *logs)
 {
-    size_t at = 0;
-    for (struct map_slot *slot; (slot = map_next(&logs->texts, &at));) free(slot->value);
-    map_free(&logs->texts);
+    map_free_values(&logs->texts);
     for (size_t i = 0; i < logs->n_parts; i++) free(logs->parts[i].activity.spans);
     for (int i = 0; i < logs->n_authors; i++) {
         free(logs->authors[i].files);
         free(logs->authors[i].activity.spans);
     }
-    at = 0;
-    for (struct map_slot *slot; (slot = map_next(&logs->reader->shapes, &at));) free(slot->value);
-    map_free(&logs->reader->shapes);
+    map_free_values(&logs->reader->shapes);
     log_form_free(&logs->reader->form);
     bytes_free(&logs->reader->wrapped);
 

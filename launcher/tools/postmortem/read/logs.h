@@ -179,6 +179,8 @@ static inline bool author_lacks_info(const struct log_author *a)
 void logs_note(struct logs *logs, const char *code, char *text);
 /* Returns a printable copy of a text, which belongs to the logs. Equal texts share one copy. */
 struct slice logs_text(struct logs *logs, struct slice text);
+/* Likewise, and frees the text. */
+struct slice logs_take_text(struct logs *logs, char *text);
 
 /* Returns a key that is equal for texts that differ only in words with digits, such as ports and ids. */
 uint64_t text_likeness(const char *text);
@@ -197,6 +199,8 @@ int64_t activity_next(const struct log_activity *a, int64_t at_us);
 /* Returns the time of the last line up to this time, or 0. */
 int64_t activity_last(const struct log_activity *a, int64_t at_us);
 
+/* Frees a map together with its values. */
+void map_free_values(struct map *m);
 /* Makes room for element n of an array that grows by one element at a time, and returns the array. */
 void *array_room(void *array, size_t n, size_t element_size);
 
