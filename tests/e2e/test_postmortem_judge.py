@@ -33,6 +33,7 @@ class Judge(launcher_case.Case):
             ({"since": day + "13:25:10Z", "until": day + "13:25:20Z", "may_be_shorter": True}, ["missed", "writes"]),
             ({"causes": [{**frozen, "server": 1}]}, ["cause"]),
             ({"causes": [{**frozen, "cause": code} for code in ("died", "cut", "closed", "no-quorum", "no-data")]}, ["cause"] * 5),
+            ({"causes": [{**frozen, "cause": "away", "text": "13:24:55.000"}]}, ["cause"]),
             ({"unknown": ["why. To find out, add the logs of the other servers"]}, ["request"]),
             ({"advice": ["move it out of the folder"]}, ["advice"]),
         ):

@@ -159,12 +159,12 @@ def false_outages(answer: Json, truth: Truth) -> Iterator[str]:
             yield f"writes: they were acknowledged during the reported outage of {span}"
 
 
-def claimed_span(cause: Json) -> Span:
-    """Returns the span from the begin of a cause to the last time in its first sentence."""
+def stated_times(cause: Json) -> list[float]:
+    """Returns the begin of a cause, and the times in its first sentence."""
     since = time_of(cause["since"])
     clocks = re.findall(r"\d\d:\d\d:\d\d\.\d+", cause["text"].split(". ")[0])
     offsets = [math.remainder(time_of(f"{cause['since'][:11]}{clock}Z") - since, 86400) for clock in clocks]
-    return Span(since, since + max([0, *offsets]))
+    return [since + offset for offset in [0, *offsets]]
 
 
 def cited_entries(cause: Json) -> Iterator[str]:
@@ -180,7 +180,8 @@ def has_happened(cause: Json, truth: Truth) -> bool:
     if code in QUOTATIONS:
         return any(re.search(QUOTATIONS[code], entry) for entry in cited_entries(cause))
 
-    span = claimed_span(cause)
+    times = stated_times(cause)
+    span = Span(times[0], max(times))
     near = span.widened(REACTION_S)
     stops = truth.during(near, "kill", server) + truth.during(near, "pause", server)
     kept_running = not any(fault.span.contains(Span(span.since, span.since + REACTION_S)) for fault in stops)
@@ -193,9 +194,9 @@ def has_happened(cause: Json, truth: Truth) -> bool:
         "partition": truth.during(near, "partition") and not stops,
         "no-votes": truth.during(near) and is_in_gap,
         "stepdown": truth.during(near, "reconfig") and is_in_gap,
-        "away": not truth.has_served(server, Span(span.since - REACTION_S, span.since)),
+        "away": not truth.has_served(server, Span(min(times) + TOLERANCE_S, span.since)),
         "closed": kept_running and has_failed_write,
-        "silent": truth.during(near) and has_failed_write,
+        "silent": stops or (truth.during(near) and has_failed_write),
         "gone": has_failed_write,
         "unknown": is_in_gap,
     }.get(code))
