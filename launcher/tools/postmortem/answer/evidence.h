@@ -35,7 +35,7 @@ json_t *timeline_json(const struct story *s, bool quotes);
 json_t *limits_json(const struct story *s);
 /* Returns true if a rule has rejected a claim, or if a log ends in an election. The answer has no all-clear then. */
 bool leaves_question_open(const struct story *s);
-/* Returns true if the log of a known leader covers the begin of each finding, and no question is open. */
+/* Returns true if the log of a known leader could show a loss at each finding, and no question is open. */
 bool shows_leader_throughout(const struct story *s);
 /* Returns true if any line is about an expired session. */
 bool shows_expiry(const struct story *s);

@@ -57,8 +57,8 @@ static bool has_ended(const struct suspect *x)
 
 static bool find_crash(const struct suspect *x, struct finding *f)
 {
-    /* The error of a second process has not ended the first one. */
-    int64_t from_us = x->loss.since_us - DECAY_US;
+    /* The error of a second process has not ended the first one. Neither has an error before its last join. */
+    int64_t from_us = later_us(x->loss.since_us - DECAY_US, activity_last(&x->story->joins[x->id], x->loss.since_us));
     const struct log_record *second =
         story_last(x->story, LINE_BLOCKED_START, x->id, from_us - START_US, x->loss.since_us);
     if (second) from_us = later_us(from_us, story_start_error(x->story, second)->at_us + 1);
@@ -198,6 +198,9 @@ static bool find_network_failure(const struct suspect *x, struct finding *f)
     const struct log_record *sign = story_first(s, ANY_KIND, x->id, from_us, x->loss.seen_us + s->timeout_us / 2);
     if (!sign) return false;
 
+    /* Old votes that arrive at the moment of a timeout suggest the end of a pause, and show a working network. */
+    if (x->loss.is_silent && reads_old_votes(x, x->loss.seen_us, x->loss.seen_us + SCHEDULING_US)) return false;
+
     cite(&f->evidence, sign);
     const char *peers = story_leader_at(s, f->since_us) == x->id ? "its followers" : "the leader";
     if (x->loss.is_silent && story_was_quiet(s, x->id, x->loss.since_us, x->loss.seen_us) &&
@@ -225,9 +228,10 @@ static void state_lost_connection(const struct suspect *x, struct finding *f)
         {"was disconnected at or before", "found its connection closed at"},
         {"stopped answering at about", "received nothing on its connection after about"}};
     bool is_silent = x->loss.is_silent, is_own = x->loss.line && x->loss.line->author == x->id;
+    const char *bound = !is_own && x->loss.other_end && loss_may_follow_pause(x->story, &x->loss) ? " or earlier" : "";
     conclude(f, is_silent ? CAUSE_SILENT : CAUSE_GONE,
-             xasprintf("%s %s", texts[is_silent][is_own],
-                       CLOCK(is_silent ? f->since_us : later_us(f->since_us, x->loss.seen_us))));
+             xasprintf("%s %s%s", texts[is_silent][is_own],
+                       CLOCK(is_silent ? f->since_us : later_us(f->since_us, x->loss.seen_us)), bound));
 
     if (x->id && !story_has_log(x->story, x->id))
         f->unknown = xasprintf(
@@ -362,7 +366,7 @@ static void collect_losses(struct story *s, const struct outage *o, struct outag
 {
     const struct term *t = &s->terms[o->term];
     l->n = 0;
-    l->of_leader = (struct loss){.since_us = o->since_us, .seen_us = FOREVER, .back_us = FOREVER};
+    l->of_leader = (struct loss){.term = o->term, .since_us = o->since_us, .seen_us = FOREVER, .back_us = FOREVER};
     for (size_t i = o->first_loss; i < s->n_losses && s->losses[i].since_us < o->until_us; i++) {
         struct loss *x = &s->losses[i];
         if (x->back_us < o->since_us || l->n == APACHE_SIDS) continue;

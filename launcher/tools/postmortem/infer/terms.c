@@ -140,7 +140,8 @@ static void take_term_line(struct term_search *x, const struct log_record *r)
     struct story *s = x->story;
     struct joining *j = &x->servers[r->author];
     const struct apache_line *l = &r->line;
-    if (l->kind == LINE_SERVING || l->kind == LINE_SYNCED) activity_add(&s->serves[r->author], r->at_us, r->at_us);
+    if (l->kind == LINE_SERVING || l->kind == LINE_SYNCED || l->kind == LINE_QUORUM || l->kind == LINE_STANDALONE)
+        activity_add(&s->serves[r->author], r->at_us, r->at_us);
     if (shows_leader[l->kind] && !s->n_terms && !j->alone_us && !j->first) x->had_leader = true;
     switch (l->kind) {
     case LINE_START:
@@ -156,11 +157,9 @@ static void take_term_line(struct term_search *x, const struct log_record *r)
     case LINE_LEARNER: activity_add(&s->joins[l->peer], r->at_us, r->at_us); break;
     case LINE_QUORUM:
         j->has_joined = true;
-        activity_add(&s->serves[r->author], r->at_us, r->at_us);
         take_quorum(s, r);
         break;
     case LINE_STANDALONE:
-        activity_add(&s->serves[r->author], r->at_us, r->at_us);
         if (s->quorum == 1 && !story_start_error(s, r))
             add_term(s, (struct term){.leader = r->author, .since_us = r->at_us, .begun = r});
         break;
