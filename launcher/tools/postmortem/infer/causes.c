@@ -228,7 +228,7 @@ static void state_lost_connection(const struct suspect *x, struct finding *f)
         {"was disconnected at or before", "found its connection closed at"},
         {"stopped answering at about", "received nothing on its connection after about"}};
     bool is_silent = x->loss.is_silent, is_own = x->loss.line && x->loss.line->author == x->id;
-    const char *bound = !is_own && x->loss.other_end && loss_may_follow_pause(x->story, &x->loss) ? " or earlier" : "";
+    const char *bound = !is_own && is_silent && loss_may_follow_pause(x->story, &x->loss) ? " or earlier" : "";
     conclude(f, is_silent ? CAUSE_SILENT : CAUSE_GONE,
              xasprintf("%s %s%s", texts[is_silent][is_own],
                        CLOCK(is_silent ? f->since_us : later_us(f->since_us, x->loss.seen_us)), bound));
