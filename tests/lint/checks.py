@@ -80,7 +80,10 @@ def mypy(files: list[Path]) -> str:
 
 
 def shellcheck(files: list[Path]) -> str:
-    return findings(run("shellcheck", "--external-sources", "--format", "gcc", *files))
+    """Checks a script without a first line `#!` for sh, which runs the fault scripts."""
+    sourced = [file for file in files if not file.read_bytes().startswith(b"#!")]
+    groups = [([], [file for file in files if file not in sourced]), (["--shell", "sh"], sourced)]
+    return "".join(findings(run("shellcheck", "--external-sources", "--format", "gcc", *shell, *group)) for shell, group in groups if group)
 
 
 def eslint(files: list[Path]) -> str:
