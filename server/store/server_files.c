@@ -52,14 +52,18 @@ static const struct known_name {
     {"snapshot.#", IN_VERSION_2, FILES_APACHE, 0},
     {"snapshot.#.gz", IN_VERSION_2, FILES_APACHE, 0},
     {"snapshot.#.snappy", IN_VERSION_2, FILES_APACHE, 0},
-    {"snapshot.-2", IN_VERSION_2, FILES_APACHE, 0}, /* apache_disable_purge() creates this name and the next */
-    {"snapshot.old#.#*", IN_VERSION_2, FILES_APACHE, 0},
     {"log.#", IN_VERSION_2, FILES_APACHE, 0},
     {"acceptedEpoch", IN_VERSION_2, FILES_APACHE, 0},
     {"acceptedEpoch.tmp", IN_VERSION_2, FILES_APACHE, 0},
     {"currentEpoch", IN_VERSION_2, FILES_APACHE, 0},
     {"currentEpoch.tmp", IN_VERSION_2, FILES_APACHE, 0},
     {"updatingEpoch", IN_VERSION_2, FILES_APACHE, 0},
+
+    /* apache_disable_purge() creates these names. */
+    {"snapshot.-2", IN_VERSION_2, FILES_APACHE, 0},
+    {"snapshot.old#.#", IN_VERSION_2, FILES_APACHE, 0},
+    {"snapshot.old#.#.gz", IN_VERSION_2, FILES_APACHE, 0},
+    {"snapshot.old#.#.snappy", IN_VERSION_2, FILES_APACHE, 0},
 
     {"myid", IN_TOP, FILES_PROCESS, 0},
     {"applied", IN_TOP, FILES_PROCESS, 0},

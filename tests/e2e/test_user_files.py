@@ -156,7 +156,7 @@ class Data(Case):
 
     def plant(self, folder):
         """Puts files of the user into each folder. Returns their paths."""
-        names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak")
+        names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak", "snapshot.old1.1a.bak")
         paths = [os.path.join(top, name) for top, _, _ in os.walk(folder) for name in names]
         for path in paths:
             write(path, "mine")
