@@ -25,3 +25,7 @@ class Sequences(launcher_case.Case):
     @harness.slow
     def test_more(self):
         self.run_seeds(range(10, 50))
+
+    @harness.slow
+    def test_a_kill_during_the_removal_of_the_leader(self):
+        self.run_seeds([81816])

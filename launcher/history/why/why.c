@@ -393,10 +393,31 @@ static void explain_election(struct why *w, const struct why_scene *s)
     why_remedy(w, s, xstrdup("wait leader"));
 }
 
+static bool uses_old_members(const struct server_status *server)
+{
+    return server->is_stale && !server_is_gone(server);
+}
+
+/* The status counts the voters of the new list of members. Servers with the old list may need other voters. */
+static void explain_old_members(struct why *w, const struct why_scene *s)
+{
+    why_print(w, false, xstrdup("there is no leader, and `add` or `remove` is not complete"));
+    servers_each(row, s->cluster) {
+        if (!uses_old_members(row)) continue;
+        why_add(w, "old-members", row->id, 0, xstrdup("the server still uses the old list of members"));
+    }
+
+    add_gone_voters(w, s);
+    help(w, s, (struct return_verbs){NULL, NULL});
+    why_remedy(w, s, xstrdup("up"));
+}
+
 void why_leaderless(struct why *w, const struct why_scene *s)
 {
     const struct server_status *lost = NULL;
+    bool has_old_members = false;
     servers_each(row, s->cluster) {
+        has_old_members |= uses_old_members(row);
         const struct server_status *its = why_row(s, row->leader);
         if (server_has_role(row) && its && server_is_gone(its)) lost = its;
     }
@@ -408,6 +429,8 @@ void why_leaderless(struct why *w, const struct why_scene *s)
         explain_outage(w, s);
     else if (lost)
         explain_undetected(w, s, lost);
+    else if (has_old_members)
+        explain_old_members(w, s);
     else
         explain_election(w, s);
     why_broken(w, s, 0);
