@@ -71,21 +71,15 @@ static void plan_kills(struct exploration *w)
 /* Without a pattern, an empty plan of races shows that no two sessions use the same znode. */
 static void refuse_empty_plan(struct exploration *w)
 {
-    const char *pattern = w->o->filter.requests;
+    const char *start = "nothing was tried: the selected faults", *pattern = w->o->filter.requests;
+    char *why = NULL;
     if (w->summary->gaps.of[GAP_FIXTURE].n > 0)
-        pool_fail(&w->pool, EXIT_REFUSED,
-                  xstrdup("nothing was tried: the selected faults apply to no request outside the test's setup and "
-                          "teardown"));
+        why = xasprintf("%s apply to no request outside the test's setup and teardown", start);
     else if (pattern)
-        pool_fail(
-            &w->pool, EXIT_REFUSED,
-            xasprintf(
-                "nothing was tried: the selected faults cannot be injected at any request that matches --requests '%s'",
-                pattern));
+        why = xasprintf("%s cannot be injected at any request that matches --requests '%s'", start, pattern);
     else if (w->o->search == SEARCH_FAULTS)
-        pool_fail(
-            &w->pool, EXIT_REFUSED,
-            xstrdup("nothing was tried: the selected faults cannot be injected at any request that the command sends"));
+        why = xasprintf("%s cannot be injected at any request that the command sends", start);
+    if (why) pool_fail(&w->pool, EXIT_REFUSED, why);
 }
 
 static void make_plan(struct exploration *w)
