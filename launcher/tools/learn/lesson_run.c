@@ -229,7 +229,7 @@ static bool follow_write(struct lesson_run *r, const char *line)
 }
 
 /* A step is a command line of pseudo-cluster, or `client` and a command of zkcli. A command line that ends with & runs
- * beside the next step, which begins after its first line of output. */
+ * beside the next step, which begins as soon as its fault is in effect. */
 static bool step(struct lesson_run *r, const char *line)
 {
     if (strncmp(line, CLIENT, sizeof CLIENT - 1) == 0) {
@@ -242,6 +242,9 @@ static bool step(struct lesson_run *r, const char *line)
         child_start_line(&r->beside, line);
         while (child_read(&r->beside, INT64_MAX / 2) && !memchr(r->beside.said.data, '\n', r->beside.said.len))
             continue;
+
+        /* The first line precedes the fault. Each server answers `status` only after it has applied the fault. */
+        run_line("status", NULL);
         return true;
     }
     struct bytes said;
