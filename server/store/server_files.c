@@ -33,7 +33,9 @@ static const struct known_name {
     {LOG_FILE "-synced", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE "-wal.tmp", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".tmp", IN_VERSION_2, FILES_SCRATCH, 0},
-    {LOG_FILE "*-journal", IN_VERSION_2, FILES_SCRATCH, 0},
+    {LOG_FILE "-journal", IN_VERSION_2, FILES_SCRATCH, 0},
+    {LOG_FILE ".tmp-journal", IN_VERSION_2, FILES_SCRATCH, 0},
+    {LOG_FILE ".new-journal", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new", IN_VERSION_2, FILES_DRAFT, 0},
 
     {LOG_LINK, IN_TOP, FILES_LOG, 0},
@@ -43,11 +45,6 @@ static const struct known_name {
     {LOG_LINK "-wal.tmp", IN_TOP, FILES_SCRATCH, 0},
     {LOG_LINK ".tmp", IN_TOP, FILES_SCRATCH, 0},
     {LOG_LINK ".new", IN_TOP, FILES_DRAFT, 0},
-
-    /* The fault `disk` writes these files after a failed sync. */
-    {"snapshot.#.db*.dropped", IN_BOTH, FILES_SCRATCH, 0},
-    {LOG_FILE "*.dropped", IN_VERSION_2, FILES_SCRATCH, 0},
-    {LOG_LINK "*.dropped", IN_TOP, FILES_SCRATCH, 0},
 
     {"snapshot.#", IN_VERSION_2, FILES_APACHE, 0},
     {"snapshot.#.gz", IN_VERSION_2, FILES_APACHE, 0},
@@ -122,7 +119,19 @@ static const struct known_name *look_up(enum place place, const char *name)
         const struct known_name *known = &known_names[i];
         if ((known->place & place) && file_name_matches(known->pattern, name)) return known;
     }
-    return NULL;
+
+    static const struct known_name dropped = {"*" DROPPED_ENDING, IN_BOTH, FILES_SCRATCH, 0};
+    return server_file_is_dropped(name) ? &dropped : NULL;
+}
+
+bool server_file_is_dropped(const char *name)
+{
+    if (!file_name_matches("*" DROPPED_ENDING, name)) return false;
+
+    char *stem = xasprintf("%.*s", (int)(strlen(name) - strlen(DROPPED_ENDING)), name);
+    const struct known_name *file = look_up(IN_BOTH, stem);
+    free(stem);
+    return file && (file->kind & (FILES_DATA | FILES_SCRATCH | FILES_DRAFT));
 }
 
 unsigned server_file_kind(const char *name)

@@ -41,6 +41,11 @@ bool file_name_matches(const char *pattern, const char *name);
 /* Returns the kind of a name in dataDir or dataLogDir itself, or 0 for a file of the user. */
 unsigned server_file_kind(const char *name);
 
+/* After a failed sync of a data file, the fault `disk` writes a file with the same name and this ending. */
+#define DROPPED_ENDING ".dropped"
+/* Returns whether this is the name of such a file. */
+bool server_file_is_dropped(const char *name);
+
 /* Returns whether a folder contains files of these kinds. Returns true if the folder cannot be listed. */
 bool server_files_exist(const char *dir, unsigned kinds);
 

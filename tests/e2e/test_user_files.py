@@ -156,7 +156,8 @@ class Data(Case):
 
     def plant(self, folder):
         """Puts files of the user into each folder. Returns their paths."""
-        names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak", "snapshot.old1.1a.bak")
+        names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak", "snapshot.old1.1a.bak",
+                 "log.sqlite.bak-journal", "log.db.bak.dropped", "notes.dropped")
         paths = [os.path.join(top, name) for top, _, _ in os.walk(folder) for name in names]
         for path in paths:
             write(path, "mine")
@@ -173,6 +174,13 @@ class Data(Case):
 
         left = {os.path.join(top, name) for top, _, names in os.walk(folder) for name in names}
         self.assertEqual(left - set(mine), {folder + "/run/made"})
+
+    def test_a_power_failure_keeps_files_of_the_user(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "3")
+        mine = self.plant(folder + "/data")
+        self.ok(folder, "kill", "1", "--power-loss")
+        self.assertEqual([path for path in mine if not os.path.exists(path) or read(path) != "mine"], [])
 
     def test_the_project_is_the_data_folder(self):
         folder = self.filled()

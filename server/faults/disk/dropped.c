@@ -12,8 +12,7 @@
 #include "faults/disk/power.h"
 #include "faults/disk/power_private.h"
 #include "os/files/folder.h"
-
-#define ENDING ".dropped"
+#include "store/server_files.h"
 
 /* A page that was dropped twice has two entries in the file. The first entry has the bytes on the disk. */
 struct dropped {
@@ -26,7 +25,7 @@ bool dropped_note(const char *path, int64_t page, const uint8_t *bytes)
 {
     struct stat st = {0};
     struct dropped d = {.page = page};
-    char *noted = xasprintf("%s" ENDING, path);
+    char *noted = xasprintf("%s" DROPPED_ENDING, path);
     int fd = stat(path, &st) == 0 ? open(noted, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644) : -1;
     d.inode = st.st_ino;
     memcpy(d.bytes, bytes, sizeof d.bytes);
@@ -39,7 +38,7 @@ bool dropped_note(const char *path, int64_t page, const uint8_t *bytes)
 
 void dropped_remove(const char *path)
 {
-    char *noted = xasprintf("%s" ENDING, path);
+    char *noted = xasprintf("%s" DROPPED_ENDING, path);
     unlink(noted);
     free(noted);
 }
@@ -69,10 +68,10 @@ void dropped_take(const char *folder)
     struct folder_list files = folder_list(folder);
     for (size_t i = 0; i < files.n; i++) {
         const char *name = files.names[i];
-        size_t len = strlen(name), end = strlen(ENDING);
-        if (len <= end || strcmp(name + len - end, ENDING) != 0) continue;
+        if (!server_file_is_dropped(name)) continue;
 
-        char *noted = xasprintf("%s/%s", folder, name), *path = xasprintf("%.*s", (int)(strlen(noted) - end), noted);
+        char *noted = xasprintf("%s/%s", folder, name);
+        char *path = xasprintf("%.*s", (int)(strlen(noted) - strlen(DROPPED_ENDING)), noted);
         put_back(path, noted);
         unlink(noted);
         free(noted);
