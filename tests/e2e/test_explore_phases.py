@@ -112,9 +112,19 @@ class Marks(Case):
         self.assertEqual((status, results, "unmarked" in gaps), (1, {"delete /a:request lost": "wrong data"}, True))
 
     def test_a_test_without_marks_follows_a_marked_one(self):
-        script = "echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a; echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create -s /j || $ZKCLI create -s /j"
-        status, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
-        self.assertEqual((status, results["create /j#:reply lost"], "open-marks" in gaps), (1, "wrong data", True))
+        marked = "echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a; echo teardown >>$PSEUDO_CLUSTER_MARKS"
+        for end in ":", "echo setup >>$PSEUDO_CLUSTER_MARKS":
+            script = f"{marked}; {end}; $ZKCLI create -s /j || $ZKCLI create -s /j"
+            status, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
+            self.assertEqual((status, results.get("create /j#:reply lost"), "open-marks" in gaps), (1, "wrong data", True), end)
+
+    def test_a_teardown_that_has_ended_gets_no_faults(self):
+        script = """
+            echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /b
+            echo setup >>$PSEUDO_CLUSTER_MARKS; $ZKCLI delete /b"""
+        _, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
+        self.assertEqual((list(results), "open-marks" in gaps), (["create /a:reply lost"], False))
 
     def test_a_teardown_that_creates_a_znode_hides_no_data(self):
         script = """

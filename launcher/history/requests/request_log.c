@@ -154,6 +154,7 @@ static bool add_mark(struct request_log *l, struct slice word)
         l->test_ended_in_cut = l->is_cut;
     }
     l->phase = is_teardown ? PHASE_TEARDOWN : PHASE_SETUP;
+    l->last_mark = l->n;
     if (is_test) {
         l->phase = PHASE_TEST;
         l->test_ended_us = 0;

@@ -92,6 +92,7 @@ struct request_log {
     /* The marks. They apply from PHASE_TEST on. PHASE_IGNORED: see request_log_ignore_marks(). */
     enum { PHASE_UNMARKED, PHASE_IGNORED, PHASE_TEST, PHASE_SETUP, PHASE_TEARDOWN } phase;
     size_t tests_ended;
+    size_t last_mark;       /* the index of the first request after the last mark */
     bool test_ended_in_cut; /* the last test has ended while clients could not connect */
     int64_t test_ended_us;  /* the time of the first request after the last test; 0: there was none */
     /* Set by the reader of the record. */

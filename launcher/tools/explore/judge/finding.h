@@ -134,8 +134,8 @@ bool finding_has_new_session(const struct request_log *l);
 
 /* --- the test's own code (test_code.c) --- */
 
-/* For a command: a last teardown that has no end and creates a znode may contain tests without marks. Its requests then
- * get faults, but the data of each marked test are still compared at the end of that test. */
+/* If a command creates a znode after its last mark, a test without marks may run there. The requests after that mark
+ * then get faults. The data of each marked test are still compared at the end of that test. */
 void baseline_read_marks(struct baseline *usual);
 /* Decides which requests of a teardown are work of the application. Call it once, before a run is judged. */
 void evidence_read_marks(struct evidence *e, const struct baseline *usual);

@@ -7,22 +7,17 @@
 
 /* --- the requests of a teardown --- */
 
-static bool is_in_open_teardown(const struct request_log *l, const struct logged *r)
+static void unmark_end(struct request_log *l)
 {
-    return l->phase == PHASE_TEARDOWN && r->in_fixture && r->tests_ended == l->tests_ended;
-}
-
-static void unmark_open_teardown(struct request_log *l)
-{
-    for (size_t i = 0; i < l->n; i++) l->list[i].in_fixture &= !is_in_open_teardown(l, &l->list[i]);
+    for (size_t i = l->last_mark; i < l->n && l->tests_ended > 0; i++) l->list[i].in_fixture = false;
 }
 
 void baseline_read_marks(struct baseline *usual)
 {
     const struct request_log *l = &usual->logs[0];
-    for (size_t i = 0; i < l->n; i++)
-        usual->has_unmarked_end |= is_in_open_teardown(l, &l->list[i]) && l->list[i].op == OP_CREATE;
-    for (size_t i = 0; i < usual->n_logs && usual->has_unmarked_end; i++) unmark_open_teardown(&usual->logs[i]);
+    for (size_t i = l->last_mark; i < l->n; i++)
+        usual->has_unmarked_end |= l->list[i].in_fixture && l->list[i].op == OP_CREATE;
+    for (size_t i = 0; i < usual->n_logs && usual->has_unmarked_end; i++) unmark_end(&usual->logs[i]);
 }
 
 /* Returns true if the teardown has got the state of a znode or of an ancestor before this write: from a read, or from
@@ -43,7 +38,7 @@ static bool follows_check(const struct request_log *l, const struct logged *writ
 void evidence_read_marks(struct evidence *e, const struct baseline *usual)
 {
     struct request_log *l = &e->log;
-    if (usual->has_unmarked_end) unmark_open_teardown(l);
+    if (usual->has_unmarked_end) unmark_end(l);
     request_log_find_overdue(l, &usual->logs[0]);
 
     /* A cleanup can resemble a retry. A retry needs no check, and needs a new session only if the old one has ended. */
@@ -188,8 +183,8 @@ enum doubt test_code_doubt(const struct evidence *e, const struct baseline *usua
     const struct logged *hit = evidence_hit(e), *mistaken = j->mistake.request;
     if (origin_of_request(usual, mistaken, mistaken->nth) == ORIGIN_FIXTURE) return DOUBT_FIXTURE;
 
-    bool follows_marks = usual->has_unmarked_end && hit->tests_ended == usual->logs[0].tests_ended;
-    bool is_unmarked = follows_marks || (usual->is_test && usual->logs[0].phase < PHASE_TEST);
+    bool is_after_marks = usual->has_unmarked_end && hit->tests_ended == usual->logs[0].tests_ended;
+    bool is_unmarked = is_after_marks || (usual->is_test && usual->logs[0].phase < PHASE_TEST);
     bool hits_service = hit->session > 0 && e->log.sessions[hit->session - 1].client == CLIENT_SERVICE;
     return is_unmarked && !hits_service && !e->of_service ? DOUBT_UNMARKED : DOUBT_NONE;
 }

@@ -170,7 +170,7 @@ static void conclude(struct observation *x, struct pool *p, const struct run *fa
         x->limits.ignores_marks |= l->phase == PHASE_IGNORED || works_outside_marks(l);
     for (size_t i = 0; i < USUAL_RUNS && x->limits.ignores_marks; i++) request_log_ignore_marks(&usual->logs[i]);
     x->has_open_marks = !p->o->runner && usual->logs[0].phase == PHASE_TEARDOWN;
-    if (x->has_open_marks) baseline_read_marks(usual);
+    if (!p->o->runner) baseline_read_marks(usual);
 
     x->order.aliases = x->aliases = aliases_learn(usual->logs, usual->n_logs);
     for (size_t i = 0; i < usual->n_contents; i++) contents_rename(&usual->contents[i], slice_str(x->aliases));
@@ -259,8 +259,10 @@ const char *observe_restart(struct observation *x, struct pool *p)
 void observe_gaps(const struct observation *x, struct gaps *gaps)
 {
     baseline_add_gaps(&x->baseline, gaps);
-    bool has_effect = x->baseline.has_unmarked_end || gaps->of[GAP_FIXTURE].n > 0;
-    if (x->has_open_marks && has_effect) gaps_add(gaps, GAP_OPEN_MARKS, "the marks end in a teardown");
+    if (x->baseline.has_unmarked_end)
+        gaps_add(gaps, GAP_OPEN_MARKS, "a znode is created after the last mark");
+    else if (x->has_open_marks && gaps->of[GAP_FIXTURE].n > 0)
+        gaps_add(gaps, GAP_OPEN_MARKS, "the marks end in a teardown");
     run_add_gaps(&x->runs[0], gaps);
 }
 
