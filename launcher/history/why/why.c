@@ -398,6 +398,13 @@ static bool uses_old_members(const struct server_status *server)
     return server->is_stale && !server_is_gone(server);
 }
 
+static bool any_uses_old_members(const struct why_scene *s)
+{
+    servers_each(row, s->cluster)
+        if (uses_old_members(row)) return true;
+    return false;
+}
+
 /* The status counts the voters of the new list of members. Servers with the old list may need other voters. */
 static void explain_old_members(struct why *w, const struct why_scene *s)
 {
@@ -415,9 +422,7 @@ static void explain_old_members(struct why *w, const struct why_scene *s)
 void why_leaderless(struct why *w, const struct why_scene *s)
 {
     const struct server_status *lost = NULL;
-    bool has_old_members = false;
     servers_each(row, s->cluster) {
-        has_old_members |= uses_old_members(row);
         const struct server_status *its = why_row(s, row->leader);
         if (server_has_role(row) && its && server_is_gone(its)) lost = its;
     }
@@ -429,7 +434,7 @@ void why_leaderless(struct why *w, const struct why_scene *s)
         explain_outage(w, s);
     else if (lost)
         explain_undetected(w, s, lost);
-    else if (has_old_members)
+    else if (any_uses_old_members(s))
         explain_old_members(w, s);
     else
         explain_election(w, s);
