@@ -243,7 +243,7 @@ static bool step(struct lesson_run *r, const char *line)
         while (child_read(&r->beside, INT64_MAX / 2) && !memchr(r->beside.said.data, '\n', r->beside.said.len))
             continue;
 
-        /* The first line precedes the fault. Each server answers `status` only after it has applied the fault. */
+        /* The first line can appear before the servers apply the fault. They answer `status` only afterwards. */
         run_line("status", NULL);
         return true;
     }

@@ -184,7 +184,7 @@ bool rule_expired_lock(const struct aftermath *a, struct mistake *m)
     const struct request_log *usual = &a->usual->logs[0];
     if (a->judgement->result != RESULT_FAILED || !rule_lost_ephemeral(a, m)) return false;
 
-    /* A client that ends with a list of the queue has not continued its work. It waits without a znode. */
+    /* If its last request lists the queue, the client has not continued its work. It waits without a znode. */
     const struct logged *last = last_request(a);
     if (last && last->op == OP_GET_CHILDREN && pattern_is_parent(logged_path(last), logged_path(m->request)))
         return false;

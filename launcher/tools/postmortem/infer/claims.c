@@ -198,7 +198,7 @@ static bool leader_may_be_deposed(const struct story *s, const struct claim *c)
     int64_t until_us = c->until_us + REACTION_US;
     if (s->quorum == 1 || c->line->line.kind != LINE_EXPIRED) return false;
 
-    /* If nothing else explains the silence, the leader may have been cut off since its begin. */
+    /* If nothing else explains the silence, the leader may have been cut off since it began. */
     bool is_only_silence = c->cause == CAUSE_UNKNOWN || c->cause == CAUSE_CLIENT_SILENT;
     int64_t known_us = later_us(until_us, is_only_silence ? story_detected_us(s, c->since_us) : 0);
     return !story_log_covers(s, leader, known_us) || story_first(s, LINE_LOST_LEARNER, leader, c->until_us, until_us);

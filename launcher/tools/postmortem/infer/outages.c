@@ -99,8 +99,8 @@ static bool is_unanswered(const struct story *s, const struct loss *l)
 
 /* A leader logs no end of its quorum if a follower returns before the leader has detected the loss. Adds these outages,
  * in which it had fewer supporters than it logged for its first quorum. Returns the begin of the one that has not
- * ended, or FOREVER. Without its election, the majority of the known voters replaces that number. After a `reconfig`,
- * the number is unknown, and only a frozen leader is found. */
+ * ended, or FOREVER. If its log lacks that number, the majority of the known voters counts. After a `reconfig`, the
+ * number is unknown, and only a frozen leader is found. */
 static int64_t find_stalls(struct story *s, size_t term, size_t first_loss)
 {
     const struct term *t = &s->terms[term];
