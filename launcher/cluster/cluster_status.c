@@ -30,6 +30,7 @@ static struct server_status server_status_of(const json_t *row)
         .cfg = FIELD(row, status_server, cfg),
         .observer = FIELD(row, status_server, observer),
         .is_member = !json_is_false(FIELD_JSON(row, status_server, member)),
+        .is_leaving = FIELD(row, status_server, leaving),
         .is_stale = FIELD(row, status_server, stale),
         .other_ensemble = FIELD(row, status_server, other_ensemble),
         .skips_fsync = json_is_false(FIELD_JSON(row, status_server, force_sync)),

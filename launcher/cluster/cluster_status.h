@@ -29,6 +29,7 @@ struct server_status {
     const char *name, *engine, *version, *cfg;
     bool observer;
     bool is_member;      /* false while it joins the ensemble, or after it has left */
+    bool is_leaving;     /* `remove` has begun, and is not complete */
     bool is_stale;       /* it has not restarted since `add` or `remove` changed the list of members */
     bool other_ensemble; /* it is attached, and lists other servers than the rest */
     bool skips_fsync;

@@ -27,5 +27,5 @@ class Sequences(launcher_case.Case):
         self.run_seeds(range(10, 50))
 
     @harness.slow
-    def test_a_kill_during_the_removal_of_the_leader(self):
-        self.run_seeds([81816])
+    def test_a_voter_exits_during_a_removal(self):
+        self.run_seeds([81816, 81436])

@@ -398,15 +398,15 @@ static bool uses_old_members(const struct server_status *server)
     return server->is_stale && !server_is_gone(server);
 }
 
-static bool any_uses_old_members(const struct why_scene *s)
+static bool has_incomplete_change(const struct why_scene *s)
 {
     servers_each(row, s->cluster)
-        if (uses_old_members(row)) return true;
+        if (row->is_leaving || uses_old_members(row)) return true;
     return false;
 }
 
-/* The status counts the voters of the new list of members. Servers with the old list may need other voters. */
-static void explain_old_members(struct why *w, const struct why_scene *s)
+/* The status counts the voters of one list of members. During a change, an election may need those of the other. */
+static void explain_incomplete_change(struct why *w, const struct why_scene *s)
 {
     why_print(w, false, xstrdup("there is no leader, and `add` or `remove` is not complete"));
     servers_each(row, s->cluster) {
@@ -434,8 +434,8 @@ void why_leaderless(struct why *w, const struct why_scene *s)
         explain_outage(w, s);
     else if (lost)
         explain_undetected(w, s, lost);
-    else if (any_uses_old_members(s))
-        explain_old_members(w, s);
+    else if (has_incomplete_change(s))
+        explain_incomplete_change(w, s);
     else
         explain_election(w, s);
     why_broken(w, s, 0);
