@@ -340,7 +340,8 @@ export class Picture {
   /** Draws the messages that are in transit at this time. */
   fly(now, forget = true) {
     if (forget) this.flights = this.flights.filter((flight) => now < flight.at + FLIGHT_MS);
-    const air = this.flights.filter((flight) => now >= flight.at && now < flight.at + FLIGHT_MS);
+    const hasEnds = ({ from, to }) => this.places.has(from) && this.places.has(to); // a server may have been removed meanwhile
+    const air = this.flights.filter((flight) => now >= flight.at && now < flight.at + FLIGHT_MS && hasEnds(flight));
     if (air.length === 0 && !this.flightLayer.hasChildNodes()) return;
     this.flightLayer.replaceChildren(...air.map((flight) => this.drawFlight(flight, (now - flight.at) / FLIGHT_MS)));
   }
