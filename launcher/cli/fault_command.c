@@ -24,6 +24,7 @@
 #include "launcher/system/sandbox.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/terminal/outcome.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
@@ -167,15 +168,15 @@ static void put_unavailable(struct bytes *b, const json_t *end)
 /* The other servers may not have detected the fault yet. */
 static void put_paused(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    const char *outcome = FIELD(end, result_line, outcome);
+    enum op_outcome outcome = op_outcome_in(end);
     int64_t leader = FIELD_OR(end, result_line, leader, -1);
-    if (strcmp(outcome, "untouched") == 0) put_went_on(b, end, "continue");
-    if (strcmp(outcome, "pending") == 0) {
+    if (outcome == OUTCOME_UNTOUCHED) put_went_on(b, end, "continue");
+    if (outcome == OUTCOME_PENDING) {
         bytes_printf(b, "the other servers detect the loss of the leader within syncLimit (");
         put_duration(b, FIELD(end, result_line, notice_ms) * 1000);
         bytes_printf(b, ") and then start an election\nto wait for the new leader: %s wait leader\n", c->call);
     }
-    if (strcmp(outcome, "no-quorum") != 0) return;
+    if (outcome != OUTCOME_NO_QUORUM) return;
     if (leader < 0) {
         put_no_quorum(b, end, c);
         return;
@@ -189,14 +190,14 @@ static void put_paused(struct bytes *b, const json_t *end, const struct cluster 
 
 static void put_writes(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    const char *outcome = FIELD(end, result_line, outcome);
-    if (strcmp(outcome, "no-quorum") == 0) put_no_quorum(b, end, c);
-    if (strcmp(outcome, "untouched") == 0) put_went_on(b, end, "were not interrupted");
+    enum op_outcome outcome = op_outcome_in(end);
+    if (outcome == OUTCOME_NO_QUORUM) put_no_quorum(b, end, c);
+    if (outcome == OUTCOME_UNTOUCHED) put_went_on(b, end, "were not interrupted");
 }
 
 static void put_again(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    bool no_quorum = strcmp(FIELD(end, result_line, outcome), "no-quorum") == 0;
+    bool no_quorum = op_outcome_in(end) == OUTCOME_NO_QUORUM;
     put_targets(b, end, no_quorum ? "up" : NULL);
     bytes_printf(b, "%s after ", no_quorum ? "" : " again");
     put_duration(b, FIELD(end, result_line, took_us));

@@ -41,7 +41,7 @@ bool op_is_interrupted(struct op *o, const struct interruption *at_step)
 
     struct step_trap trap = at_step->trap;
     const char *remedy = verb_find(step_fault_verb(trap.fault))->reverts_by;
-    o->outcome = "step";
+    o->outcome = OUTCOME_STEP;
     o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s %s zoo%d", at_step->server_id,
                         step_fault_done(trap.fault), recovery_step_name(trap.step), s->cluster->call, remedy,
                         at_step->server_id);

@@ -154,6 +154,21 @@ bool op_writes_known(const struct op *o)
     return !outage_ends_soon(s) && (s->measuring || s->write_us >= o->since_us);
 }
 
+enum op_outcome op_outcome_after(const struct op *o, enum op_impact impact)
+{
+    struct supervisor *s = o->supervisor;
+    if (!quorum_is_possible(s)) return OUTCOME_NO_QUORUM;
+
+    bool has_ended_outage = s->write_us >= o->since_us;
+    switch (impact) {
+    case IMPACT_KEEPS_LEADER: return OUTCOME_UNTOUCHED;
+    case IMPACT_SILENCES_LEADER: return OUTCOME_PENDING;
+    case IMPACT_REPLACES_LEADER: return OUTCOME_WRITE;
+    case IMPACT_RESTORES: return has_ended_outage ? OUTCOME_WRITE : OUTCOME_UNTOUCHED;
+    }
+    abort();
+}
+
 static json_t *brief_servers(const struct supervisor *s)
 {
     json_t *all = json_array();
@@ -176,7 +191,8 @@ static void add_report(json_t *line, const struct op *o)
     set_votes(s, line);
 
     int64_t leader = leader_id(s);
-    FIELDS_SET(line, result_line, (leader, NULL_UNLESS(leader, leader)), (outcome, o->outcome), (note, o->note));
+    FIELDS_SET(line, result_line, (leader, NULL_UNLESS(leader, leader)), (outcome, op_outcome_name(o->outcome)),
+               (note, o->note));
     json_object_update(line, o->fields);
 
     /* An outage that still lasts has no length yet. */
@@ -234,7 +250,7 @@ bool op_refuse(struct op *o, int exit_code, char *why)
 
 void op_nothing(struct op *o, char *note)
 {
-    o->outcome = "nothing";
+    o->outcome = OUTCOME_NOTHING;
     o->note = note;
     op_end(o);
 }
@@ -266,7 +282,8 @@ static void release_caller(struct op *o)
 
     json_t *line = OBJECT(result_line, (end, o->name), (exit, EXIT_DONE));
     add_report(line, o);
-    FIELDS_SET(line, result_line, (outcome, "pending"), (note, "the operation continues in the background"));
+    FIELDS_SET(line, result_line, (outcome, op_outcome_name(OUTCOME_PENDING)),
+               (note, "the operation continues in the background"));
 
     o->caller = CALLER_HAS_LEFT;
     o->client = own;
@@ -328,7 +345,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     }
     char *missing = missing_text(o);
     o->exit_code = EXIT_TIMEOUT;
-    o->outcome = "timeout";
+    o->outcome = OUTCOME_TIMEOUT;
     o->error = xasprintf("timeout: %s%s%s", missing, o->hint ? "; " : "", o->hint ? o->hint : "");
     free(missing);
     op_request_status(o);

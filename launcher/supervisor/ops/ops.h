@@ -7,6 +7,7 @@
 
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/terminal/outcome.h"
 
 /* The phases that all operations pass. */
 enum op_phase {
@@ -51,7 +52,7 @@ struct op {
     char *error;      /* error message if exit_code is not 0 */
     char *note;       /* lines shown at the end */
     json_t *fields;   /* the fields that only this command adds to the last line */
-    const char *outcome;
+    enum op_outcome outcome;
     char *hint;  /* suggested command if it times out, or NULL */
     void *state; /* of its verb: op_type.state_size bytes, zero at first */
 };
@@ -134,6 +135,16 @@ void op_nothing(struct op *o, char *note);
 
 /* Whether a write was acknowledged since it started, or a permanent fault prevents writes. */
 bool op_writes_known(const struct op *o);
+
+/* The impact of an operation on the leader. */
+enum op_impact {
+    IMPACT_KEEPS_LEADER,    /* only learners are affected */
+    IMPACT_SILENCES_LEADER, /* the command returns before the other servers time out */
+    IMPACT_REPLACES_LEADER, /* the command waits for the election */
+    IMPACT_RESTORES,        /* servers or links are back, with or without an election */
+};
+/* Returns the outcome of an operation with this impact, in the present state of the ensemble. */
+enum op_outcome op_outcome_after(const struct op *o, enum op_impact impact);
 
 /* Whether it is at_us or later. If not, `done` is called again at that time. */
 bool op_past(struct op *o, int64_t at_us);

@@ -315,7 +315,7 @@ static bool following_done(struct op *o)
     if (!messages_answered(o->supervisor)) return false;
     if (o->error) return true;
     if (f->injected) {
-        o->outcome = "done";
+        o->outcome = OUTCOME_DONE;
         return true;
     }
     complete_connections(o);

@@ -47,7 +47,7 @@ static bool begin_attach(struct op *o, const json_t *request)
     const char *to = FIELD(request, attach_request, to);
     bool same = c->attached && strcmp(c->attached, to) == 0;
     bool probes = FIELD(request, attach_request, probe);
-    o->outcome = "already-attached";
+    o->outcome = OUTCOME_ALREADY_ATTACHED;
     if (same && probes == c->probes) return true;
     char *why =
         !c->attached ? xasprintf("%s is a running local cluster; choose another --name", c->name)

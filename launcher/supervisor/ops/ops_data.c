@@ -99,7 +99,7 @@ static bool reset_done(struct op *o)
         return true;
     }
     resetting(o)->starting = true;
-    o->outcome = "reset";
+    o->outcome = OUTCOME_RESET;
     first_leader_begin(s);
     usage_clear();
     for (size_t i = 0; i < s->n; i++)

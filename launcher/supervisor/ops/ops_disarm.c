@@ -32,7 +32,7 @@ static bool done(struct op *o)
     struct supervisor *s = o->supervisor;
     if (!messages_answered(s)) return false;
 
-    o->outcome = s->is_disturbed ? "done" : "nothing";
+    o->outcome = s->is_disturbed ? OUTCOME_DONE : OUTCOME_NOTHING;
     FIELDS_SET(o->fields, result_line, (judged_us, s->judged_us), (undisturbed, !s->is_disturbed));
     s->judged_us = clock_us();
     s->is_disturbed = false;

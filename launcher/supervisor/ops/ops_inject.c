@@ -159,7 +159,7 @@ bool op_fault_done(struct op *o)
     bool has_hit_nobody = FIELD_OR(o->fields, result_line, dropped, -1) == 0 && !injecting(o)->lasts;
     if (has_hit_nobody && !o->error) op_missed(o, "no client connection was closed");
     if (injecting(o)->ways && !o->error) return op_cut_done(o, injecting(o)->ways);
-    o->outcome = "done";
+    o->outcome = OUTCOME_DONE;
     return true;
 }
 
@@ -327,8 +327,8 @@ static bool heal_done(struct op *o)
     if (!messages_answered(s) || !op_settled(o)) return false;
     const struct server *leader = leader_now(s);
     struct bytes b = {0};
-    if (!quorum_is_possible(s)) {
-        o->outcome = "no-quorum";
+    o->outcome = op_outcome_after(o, IMPACT_RESTORES);
+    if (o->outcome == OUTCOME_NO_QUORUM) {
         bytes_printf(&b, "writes are still unavailable: no server can reach ");
         put_votes(&b, s, voters_needed(s));
         put_away(&b, s);
@@ -338,7 +338,6 @@ static bool heal_done(struct op *o)
     if (!leader_id(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s) ||
         !all_running_serve(s))
         return false;
-    o->outcome = s->write_us >= o->since_us ? "write" : "untouched";
     bytes_printf(&b, "leader zoo%" PRId64 ", ", leader_id(s));
     put_votes(&b, s, leader ? server_reach(leader) : voters_joined(s));
     bytes_printf(&b, " connected after ");

@@ -59,7 +59,7 @@ static bool kerberos_done(struct op *o)
 {
     if (!settled(o) || !messages_answered(o->supervisor)) return false;
     if ((o->error = kdc_problem(o->supervisor))) o->exit_code = EXIT_FAILED;
-    o->outcome = "done";
+    o->outcome = OUTCOME_DONE;
     return true;
 }
 

@@ -83,27 +83,26 @@ static bool await_exit(const struct op *o)
 /* No write can succeed. The user's next command must not find a server that still accepts clients. */
 static bool await_end_of_service(struct op *o)
 {
-    o->outcome = "no-quorum";
     return none_serves(o->supervisor) || op_past(o, o->since_us + DETECTION_LIMIT_US);
 }
 
 bool kill_await_write(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    if (!quorum_is_possible(s)) return await_end_of_service(o);
+    o->outcome = op_outcome_after(o, IMPACT_REPLACES_LEADER);
+    if (o->outcome == OUTCOME_NO_QUORUM) return await_end_of_service(o);
 
     /* A write needs only a quorum, but the user's next command may connect to any survivor. */
-    o->outcome = "write";
     return !outage_ends_soon(s) && all_running_serve(s);
 }
 
 static bool await_detection(struct op *o)
 {
     const struct killing *killing = o->state;
-    if (!quorum_is_possible(o->supervisor)) return await_end_of_service(o);
+    o->outcome = op_outcome_after(o, IMPACT_KEEPS_LEADER);
+    if (o->outcome == OUTCOME_NO_QUORUM) return await_end_of_service(o);
 
     /* Writes continue. The command waits only in order to print the reaction of the leader. */
-    o->outcome = "untouched";
     bool all_detected = true;
     targets_each(v, o) all_detected &= killing->is_detected[server_index(v)];
     return all_detected || op_past(o, o->since_us + DETECTION_LIMIT_US);

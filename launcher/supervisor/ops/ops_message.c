@@ -75,8 +75,8 @@ bool op_message_done(struct op *o)
     if (!o->messages.answered) {
         o->exit_code = EXIT_FAILED;
         o->error = xstrdup("the server exited before it answered the command");
-    } else if (!o->outcome) {
-        o->outcome = "done";
+    } else if (o->outcome == OUTCOME_NONE) {
+        o->outcome = OUTCOME_DONE;
     }
     return true;
 }
@@ -181,12 +181,12 @@ static bool stepdown_done(struct op *o)
         if (!op_message_done(o)) return false;
         if (o->error) return true;
         stepping_down(o)->done = true;
-        o->outcome = NULL;
+        o->outcome = OUTCOME_NONE;
         outage_begin(s, o->since_us);
         return false;
     }
     if (!has_new_epoch(o) || !op_writes_known(o) || !all_running_serve(s)) return false;
-    o->outcome = "write";
+    o->outcome = op_outcome_after(o, IMPACT_REPLACES_LEADER);
     if (!stepping_down(o)->to || leader_id(s) == stepping_down(o)->to) return true;
     o->exit_code = EXIT_FAILED;
     o->error =
@@ -223,7 +223,7 @@ void op_on_answer(struct op *o, const json_t *answer)
     }
     free(o->note);
     if (n == 0 && !drops) {
-        o->outcome = "nothing";
+        o->outcome = OUTCOME_NOTHING;
         o->note = xstrdup("nothing to expire: there is no session");
         op_missed(o, "there was no session");
         return;

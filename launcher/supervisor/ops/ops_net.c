@@ -69,14 +69,19 @@ static char *limit_text(const struct op *o)
 
 /* Called when all servers have cut their links. Starts measuring the outage only now, because writes may have succeeded
  * before. */
-static bool cut_begins(struct op *o, int ways)
+static void cut_begins(struct op *o, int ways)
 {
     struct supervisor *s = o->supervisor;
     struct server *leader = leader_now(s);
     char *limit = limit_text(o);
     injecting(o)->begun = true;
-    if (!quorum_is_possible(s)) {
-        o->outcome = "no-quorum";
+
+    /* A leader that another program has started is not among the servers. */
+    bool keeps_leader = leader ? server_reach(leader) >= voters_needed(s) : availability_now(s).cause == OUTAGE_NONE;
+    enum op_impact of_leader = ways == 1 ? IMPACT_SILENCES_LEADER : IMPACT_REPLACES_LEADER;
+    o->outcome = op_outcome_after(o, keeps_leader ? IMPACT_KEEPS_LEADER : of_leader);
+
+    if (o->outcome == OUTCOME_NO_QUORUM) {
         struct bytes note = {0};
         bytes_printf(&note, "writes are unavailable: no server can reach ");
         put_votes(&note, s, voters_needed(s));
@@ -84,31 +89,25 @@ static bool cut_begins(struct op *o, int ways)
                      s->cluster->call, heal_remedy(s));
         o->note = bytes_text(&note);
         outage_begin(s, o->since_us);
-    } else if (leader && server_reach(leader) >= voters_needed(s)) {
-        o->outcome = "untouched";
+    } else if (o->outcome == OUTCOME_UNTOUCHED && leader) {
         struct bytes note = {0};
         bytes_printf(&note, "writes continue: leader zoo%d has a quorum (", leader->member->id);
         put_votes(&note, s, server_reach(leader));
         bytes_printf(&note, ", %zu needed). Disconnected followers start an election %s", voters_needed(s), limit);
         o->note = bytes_text(&note);
-    } else if (!leader && availability_now(s).cause == OUTAGE_NONE) {
-        o->outcome = "untouched";
+    } else if (o->outcome == OUTCOME_UNTOUCHED) {
         o->note = xasprintf("writes continue: the leader is zoo%" PRId64
                             ", which was not started by pseudo-cluster. Disconnected followers start an election %s",
                             leader_id(s), limit);
-    } else if (ways == 1) {
-        o->outcome = "pending";
+    } else if (o->outcome == OUTCOME_PENDING) {
         o->note = xasprintf("the other servers detect the fault %s\nto see how they react: %s watch", limit,
                             s->cluster->call);
         outage_begin(s, o->since_us);
     } else {
         op_headline(o, "the other servers detect the fault %s and then start an election", limit);
         outage_begin(s, o->since_us);
-        free(limit);
-        return false;
     }
     free(limit);
-    return true;
 }
 
 /* If the leader that was cut off has its quorum again, the fault was too short for an election. */
@@ -129,9 +128,8 @@ static void warn_if_undetected(struct op *o)
 
 bool op_cut_done(struct op *o, int ways)
 {
-    bool has_outcome = injecting(o)->begun ? o->outcome != NULL : cut_begins(o, ways);
-    if (!has_outcome && !op_writes_known(o)) return false;
-    if (!has_outcome) o->outcome = "write";
+    if (!injecting(o)->begun) cut_begins(o, ways);
+    if (o->outcome == OUTCOME_WRITE && !op_writes_known(o)) return false;
     warn_if_undetected(o);
     return true;
 }
@@ -169,7 +167,7 @@ static bool links_done(struct op *o)
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && s->servers[i].view.status_id < o->status_id) return false;
     if (!all_running_serve(s) || !leader_id(s) || outage_ends_soon(s)) return false;
-    o->outcome = "done";
+    o->outcome = OUTCOME_DONE;
     return true;
 }
 

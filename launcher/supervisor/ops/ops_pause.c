@@ -1,7 +1,6 @@
 /* `pause` freezes servers with SIGSTOP. `resume` continues them with SIGCONT, and waits until they serve. */
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
-#include "launcher/supervisor/process/status.h"
 
 /* --- pause --- */
 
@@ -13,10 +12,7 @@ static bool begin_pause(struct op *o, const json_t *request)
     op_signal_targets(o, SUPERVISE_PAUSE);
 
     /* The connections stay open, so the others react only after syncLimit. The command does not wait for that. */
-    if (!quorum_is_possible(o->supervisor))
-        o->outcome = "no-quorum";
-    else
-        o->outcome = pauses_leader ? "pending" : "untouched";
+    o->outcome = op_outcome_after(o, pauses_leader ? IMPACT_SILENCES_LEADER : IMPACT_KEEPS_LEADER);
     return true;
 }
 

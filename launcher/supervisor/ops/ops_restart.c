@@ -40,16 +40,12 @@ static bool has_rejoined(struct supervisor *s, const struct server *v)
 
 bool restart_await_service(struct op *o)
 {
-    /* After the loss of the quorum, users restart the servers one by one. The first ones cannot serve yet. */
-    struct supervisor *s = o->supervisor;
-    if (!quorum_is_possible(s)) {
-        o->outcome = "no-quorum";
-        return op_targets_listen(o);
-    }
-
     /* The outcome is set before the wait, because a command that fails reports it too. */
-    bool has_ended_outage = s->write_us >= o->since_us;
-    o->outcome = has_ended_outage ? "write" : "untouched";
+    struct supervisor *s = o->supervisor;
+    o->outcome = op_outcome_after(o, IMPACT_RESTORES);
+
+    /* After the loss of the quorum, users restart the servers one by one. The first ones cannot serve yet. */
+    if (o->outcome == OUTCOME_NO_QUORUM) return op_targets_listen(o);
     targets_each(v, o) {
         if (!has_rejoined(s, v)) return false;
     }

@@ -342,8 +342,7 @@ static bool rolling_done(struct op *o)
     s->acting = NULL;
     if (!done) return false;
     if (o->error) o->exit_code = EXIT_FAILED;
-    if (!o->error)
-        o->outcome = !quorum_is_possible(s) ? "no-quorum" : s->write_us >= o->since_us ? "write" : "untouched";
+    if (!o->error) o->outcome = op_outcome_after(o, IMPACT_RESTORES);
     if (report->len) o->note = xasprintf("%.*s", (int)report->len - 1, (const char *)report->data);
     return true;
 }

@@ -90,7 +90,7 @@ static bool begin(struct op *o, const json_t *request)
     }
     faults_apply(s);
     announce(o, trap);
-    o->outcome = "done";
+    o->outcome = OUTCOME_DONE;
     o->note = next_commands(o, trap);
     return true;
 }

@@ -67,7 +67,7 @@ static bool begin(struct op *o, const json_t *request)
         has_started |= o->target[i];
     }
     kdc_start(s);
-    o->outcome = has_started ? "started" : "already-up";
+    o->outcome = has_started ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
 
     if (op_change_is_pending(s)) op_begin_finish(o);
     if (!o->hint) o->hint = xasprintf("find out why: %s why", s->cluster->call);

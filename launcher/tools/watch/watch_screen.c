@@ -1,4 +1,5 @@
 /* Draws the screen of `watch` with ncurses and handles keys. Without ncurses, `watch` prints lines. */
+#include "launcher/terminal/outcome.h"
 #include "launcher/tools/watch/watch.h"
 
 #ifdef HAVE_CONFIG_H
@@ -206,7 +207,7 @@ static void take_answers(struct screen *s)
         while (o->open && !timed_out) {
             json_t *line = cluster_handle_next(&o->ensemble, 0, &timed_out);
             bool end = line && FIELD_HAS(line, result_line, end);
-            bool idle = end && strcmp(FIELD(line, result_line, outcome), "nothing") == 0;
+            bool idle = end && op_outcome_in(line) == OUTCOME_NOTHING;
             const char *said = field_string(line, idle ? "note" : "error");
             if (end && *said) watch_model_note(&s->model, said);
             json_decref(line);
