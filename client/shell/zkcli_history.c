@@ -58,7 +58,7 @@ void shell_history_load(void)
     struct slice s = bytes_slice(&all);
     if (s.len > FILE_MAX) file_shorten(path, s);
     for (size_t at = last_lines(s, LINES_KEPT); at < (size_t)s.len;) {
-        uint8_t *end = memchr(s.p + at, '\n', (size_t)s.len - at);
+        uint8_t *end = memchr(all.data + at, '\n', (size_t)s.len - at);
         if (!end) break; /* another process is writing this line */
         *end = '\0';
         add_history((const char *)s.p + at);

@@ -63,7 +63,7 @@ static void lines_take(struct shell *sh, struct bytes *in, bool *begun)
 {
     while (!sh->quit && signal_seen() == 0 && bytes_waiting(in) > 0) {
         struct slice s = bytes_slice(in);
-        uint8_t *end = memchr(s.p, '\n', (size_t)s.len);
+        uint8_t *end = memchr(in->data + in->head, '\n', (size_t)s.len);
         if (!end) return;
         *end = '\0';
         line_take(sh, (char *)in->data + in->head, (size_t)(end - s.p), begun);

@@ -257,7 +257,8 @@ static struct tcp_sockets read_listeners(void)
 static const struct tcp_socket *socket_with(const struct tcp_sockets *s, unsigned long inode)
 {
     if (s->n == 0) return NULL;
-    return bsearch(&(struct tcp_socket){.inode = inode}, s->list, s->n, sizeof *s->list, by_inode);
+    const struct tcp_socket key = {.inode = inode};
+    return bsearch(&key, s->list, s->n, sizeof *s->list, by_inode);
 }
 
 static int by_ports(const void *a, const void *b)
@@ -268,7 +269,8 @@ static int by_ports(const void *a, const void *b)
 
 static struct tcp_client *client_of(const struct tcp_socket *s, struct tcp_client *all, size_t n)
 {
-    return bsearch(&(struct tcp_client){.port = s->port, .server_port = s->remote_port}, all, n, sizeof *all, by_ports);
+    const struct tcp_client key = {.port = s->port, .server_port = s->remote_port};
+    return bsearch(&key, all, n, sizeof *all, by_ports);
 }
 
 static bool descends_from(pid_t pid, pid_t ancestor)
