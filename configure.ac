@@ -22,7 +22,33 @@ AC_PROG_RANLIB
 AC_PROG_LN_S
 AC_CHECK_TOOL([NM], [nm], [nm])
 AC_CHECK_TOOL([OBJCOPY], [objcopy], [objcopy])
+m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: install it or pkgconf, and run autoreconf again])])
 PKG_PROG_PKG_CONFIG
+
+dnl TRY_LIBRARY(NAME, HEADER, FUNCTION, IF-FOUND, IF-NOT): tests that a program can call the function with NAME_CFLAGS and NAME_LIBS.
+dnl Name the newest function that we call. The library can be too old, or be made for another C library than the compiler's.
+AC_DEFUN([TRY_LIBRARY], [
+  AC_MSG_CHECKING([for $3])
+  former_cppflags=$CPPFLAGS former_libs=$LIBS
+  CPPFLAGS="$CPPFLAGS $$1_CFLAGS" LIBS="$$1_LIBS $LIBS"
+  AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>
+#include <$2>]], [[void (*volatile address)(void) = (void (*)(void))$3; return !address;]])], [usable=yes], [usable=no])
+  CPPFLAGS=$former_cppflags LIBS=$former_libs
+  AC_MSG_RESULT([$usable])
+  AS_IF([test "x$usable" = xyes], [$4], [$5])])
+
+dnl REQUIRE_LIBRARY(NAME, MODULES, HEADER, FUNCTION)
+AC_DEFUN([REQUIRE_LIBRARY], [
+  PKG_CHECK_MODULES([$1], [$2])
+  TRY_LIBRARY([$1], [$3], [$4], [], [AC_MSG_ERROR([$PKG_CONFIG finds $2, but $CC cannot link $4; config.log has the cause])])])
+
+dnl OPTIONAL_LIBRARY(NAME, MODULE, HEADER, FUNCTION, VARIABLE): sets the variable to yes or no. With no, the flags are empty.
+AC_DEFUN([OPTIONAL_LIBRARY], [
+  $5=no
+  PKG_CHECK_MODULES([$1], [$2], [
+    TRY_LIBRARY([$1], [$3], [$4], [$5=yes], [
+      $1_CFLAGS= $1_LIBS=
+      AC_MSG_WARN([building without $2, because the installed library lacks $4])])], [:])])
 
 AC_ARG_ENABLE([sanitizers],
   [AS_HELP_STRING([--enable-sanitizers], [build with AddressSanitizer and UndefinedBehaviorSanitizer])])
@@ -93,18 +119,18 @@ case " $CPPFLAGS $CFLAGS " in
 esac
 
 dnl extra: HTTP. Both are in the package of libevent itself.
-PKG_CHECK_MODULES([LIBEVENT], [libevent_core >= 2.1 libevent_extra >= 2.1])
-PKG_CHECK_MODULES([SQLITE], [sqlite3 >= 3.31])
-dnl Apache ZooKeeper can compress its snapshots. All programs that open a store need both libraries.
-PKG_CHECK_MODULES([ZLIB], [zlib], [:], [AC_CHECK_LIB([z], [inflate], [ZLIB_LIBS=-lz],
-  [AC_MSG_ERROR([zlib is missing (Debian: zlib1g-dev)])])])
+REQUIRE_LIBRARY([LIBEVENT], [libevent_core >= 2.1 libevent_extra >= 2.1], [event2/http.h], [evhttp_set_bevcb])
+REQUIRE_LIBRARY([SQLITE], [sqlite3 >= 3.31], [sqlite3.h], [sqlite3_prepare_v3])
+dnl Apache ZooKeeper's files have zlib's checksum, and can be compressed. All programs that open a store need both libraries.
+PKG_CHECK_MODULES([ZLIB], [zlib], [:], [ZLIB_LIBS=-lz])
+TRY_LIBRARY([ZLIB], [zlib.h], [adler32_z], [], [AC_MSG_ERROR([zlib 1.2.9 or later is missing; ./bootstrap names its package])])
 SQLITE_LIBS="$SQLITE_LIBS $ZLIB_LIBS"
-PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 1.1.1])
-PKG_CHECK_MODULES([SSL], [libssl >= 1.1.1])
-PKG_CHECK_MODULES([JANSSON], [jansson >= 2.12])
+REQUIRE_LIBRARY([CRYPTO], [libcrypto >= 1.1.1], [openssl/evp.h], [EVP_Digest])
+REQUIRE_LIBRARY([SSL], [libssl >= 1.1.1], [openssl/ssl.h], [SSL_CTX_set_ciphersuites])
+REQUIRE_LIBRARY([JANSSON], [jansson >= 2.12], [jansson.h], [json_sprintf])
 dnl up --like reads Compose files and Kubernetes objects.
-PKG_CHECK_MODULES([YAML], [yaml-0.1 >= 0.2.2])
-PKG_CHECK_MODULES([CHECK], [check >= 0.12], [have_check=yes], [have_check=no])
+REQUIRE_LIBRARY([YAML], [yaml-0.1 >= 0.2.2], [yaml.h], [yaml_parser_parse])
+OPTIONAL_LIBRARY([CHECK], [check >= 0.13], [check.h], [srunner_create], [have_check])
 AC_PREPROC_IFELSE([AC_LANG_SOURCE([[
 #ifndef __linux__
 #error
@@ -119,12 +145,12 @@ dnl The headers of some systems give the resolver's functions other names.
 AC_SEARCH_LIBS([dn_expand], [resolv], [], [AC_SEARCH_LIBS([__dn_expand], [resolv], [], [AC_SEARCH_LIBS([res_9_dn_expand], [resolv])])])
 
 dnl The shell edits lines where libedit is there, and reads them plainly where it is not.
-PKG_CHECK_MODULES([LIBEDIT], [libedit],
-  [AC_DEFINE([HAVE_LIBEDIT], [1], [Define to 1 if libedit is there.])], [:])
+OPTIONAL_LIBRARY([LIBEDIT], [libedit], [editline/readline.h], [rl_replace_line], [have_libedit])
+AS_IF([test "x$have_libedit" = xyes], [AC_DEFINE([HAVE_LIBEDIT], [1], [Define to 1 if libedit is there.])])
 
 dnl Watch draws on a terminal where ncurses is there, and prints lines where it is not.
-PKG_CHECK_MODULES([NCURSES], [ncursesw],
-  [have_ncurses=yes], [PKG_CHECK_MODULES([NCURSES], [ncurses], [have_ncurses=yes], [have_ncurses=no])])
+OPTIONAL_LIBRARY([NCURSES], [ncursesw], [curses.h], [use_default_colors], [have_ncurses])
+AS_IF([test "x$have_ncurses" = xno], [OPTIONAL_LIBRARY([NCURSES], [ncurses], [curses.h], [use_default_colors], [have_ncurses])])
 AS_IF([test "x$have_ncurses" = xyes], [AC_DEFINE([HAVE_NCURSES], [1], [Define to 1 if ncurses is there.])])
 
 dnl glibc declares nftw(), wcwidth() and the functions for pseudo-terminals only on request. The flags of ncurses often contain the
@@ -140,12 +166,9 @@ AC_ARG_WITH([sasl],
   [AS_HELP_STRING([--with-sasl], [SASL DIGEST-MD5 with GNU SASL: yes, no, or auto for where it is there (auto)])], [],
   [with_sasl=auto])
 have_gsasl=no
-AS_IF([test "x$with_sasl" != xno],
-  [PKG_CHECK_MODULES([GSASL], [libgsasl >= 1.8],
-    [have_gsasl=yes
-     AC_DEFINE([HAVE_GSASL], [1], [Define to 1 if GNU SASL is there.])],
-    [AS_IF([test "x$with_sasl" = xyes],
-      [AC_MSG_ERROR([--with-sasl needs GNU SASL (Debian: libgsasl-dev, Homebrew: gsasl): $GSASL_PKG_ERRORS])])])])
+AS_IF([test "x$with_sasl" != xno], [OPTIONAL_LIBRARY([GSASL], [libgsasl >= 1.8], [gsasl.h], [gsasl_init], [have_gsasl])])
+AS_IF([test "x$have_gsasl" = xyes], [AC_DEFINE([HAVE_GSASL], [1], [Define to 1 if GNU SASL is there.])],
+  [test "x$with_sasl" = xyes], [AC_MSG_ERROR([--with-sasl needs GNU SASL (Debian: libgsasl-dev, Homebrew: gsasl): $GSASL_PKG_ERRORS])])
 dnl Kerberos for SASL. Only the headers are needed, because programs load the library when a JAAS file names Kerberos.
 AC_ARG_WITH([kerberos],
   [AS_HELP_STRING([--with-kerberos], [SASL GSSAPI with MIT Kerberos: yes, no, or auto for where it is there (auto)])], [],
@@ -166,39 +189,39 @@ AC_ARG_WITH([snappy],
   [AS_HELP_STRING([--with-snappy], [read snapshots that Apache ZooKeeper has compressed with snappy: yes, no, or auto for where it is there (auto)])],
   [], [with_snappy=auto])
 have_snappy=no
-snappy_libdir=
 AS_IF([test "x$with_snappy" != xno], [
-  PKG_CHECK_MODULES([SNAPPY], [snappy], [have_snappy=yes snappy_libdir=`$PKG_CONFIG --variable=libdir snappy`], [
+  PKG_CHECK_MODULES([SNAPPY], [snappy], [have_snappy=yes], [
     dnl Homebrew installs no file for pkg-config, and the compiler does not search its folders.
     former_cppflags=$CPPFLAGS
     snappy_prefix=`brew --prefix 2>/dev/null`/opt/snappy
     SNAPPY_CFLAGS=
-    AS_IF([test -f "$snappy_prefix/include/snappy-c.h"], [SNAPPY_CFLAGS=-I$snappy_prefix/include snappy_libdir=$snappy_prefix/lib])
+    AS_IF([test -f "$snappy_prefix/include/snappy-c.h"], [SNAPPY_CFLAGS=-I$snappy_prefix/include SNAPPY_LIBS=-L$snappy_prefix/lib])
     CPPFLAGS="$CPPFLAGS $SNAPPY_CFLAGS"
     AC_CHECK_HEADER([snappy-c.h], [have_snappy=yes])
     CPPFLAGS=$former_cppflags])])
 AS_IF([test "x$have_snappy" = xyes], [AC_DEFINE([HAVE_SNAPPY], [1], [Define to 1 if snappy is there.])],
   [test "x$with_snappy" = xyes], [AC_MSG_ERROR([--with-snappy needs snappy (Debian: libsnappy-dev, Homebrew: snappy)])])
 
-dnl On macOS, dlopen() finds a library of Homebrew only through the run path of the program. A path must not occur twice.
-AS_CASE([$host_os], [darwin*], [
-  gssapi_libdir=
-  AS_IF([test "x$have_gssapi" = xyes], [gssapi_libdir=`$PKG_CONFIG --variable=libdir mit-krb5-gssapi`])
-  for folder in $snappy_libdir $gssapi_libdir; do
-    AS_CASE([" $LDFLAGS "], [*",$folder "*], [], [LDFLAGS="$LDFLAGS -Wl,-rpath,$folder"])
+dnl The loader and dlopen() find a library of conda, of Homebrew or in the user's home only through the run path of the program. pkg-config
+dnl prints -L only for such folders. A path must not occur twice.
+AS_IF([test "x$cross_compiling" = xno], [
+  for flag in $LIBEVENT_LIBS $SQLITE_LIBS $SSL_LIBS $JANSSON_LIBS $YAML_LIBS $CHECK_LIBS $LIBEDIT_LIBS $NCURSES_LIBS $GSASL_LIBS \
+      $GSSAPI_LIBS $SNAPPY_LIBS; do
+    AS_CASE([$flag], [-L/usr/lib* | -L/lib*], [continue], [-L/*], [[folder=${flag#-L}]], [continue])
+    AS_CASE([" $LDFLAGS "], [*"-rpath,$folder "*], [], [LDFLAGS="$LDFLAGS -Wl,-rpath,$folder"])
   done])
 
-dnl The Apache C client and kazoo are only needed by the end-to-end tests.
-AC_CHECK_LIB([zookeeper_mt], [zookeeper_init], [have_zookeeper_c=yes], [have_zookeeper_c=no])
+dnl Apache's C client and kazoo are only needed by the end-to-end tests. Those call each function of the C client.
+ZOOKEEPER_C_CFLAGS=-DTHREADED ZOOKEEPER_C_LIBS=-lzookeeper_mt
+TRY_LIBRARY([ZOOKEEPER_C], [zookeeper/zookeeper.h], [zoo_set_servers_resolution_delay], [have_zookeeper_c=yes], [have_zookeeper_c=no])
 AM_CONDITIONAL([HAVE_ZOOKEEPER_C], [test "x$have_zookeeper_c" = xyes])
 
 dnl The first Python that has kazoo, else the first Python; the system's own may have it where the one in PATH has not.
-AC_ARG_VAR([PYTHON], [the Python 3 that runs the end-to-end tests])
+AC_ARG_VAR([PYTHON], [the Python 3.9 or later that runs the end-to-end tests])
 AC_CACHE_CHECK([for a Python with kazoo], [ac_cv_prog_python_kazoo], [
   ac_cv_prog_python_kazoo=no
-  for python in $PYTHON python3 /usr/bin/python3; do
-    AS_IF([$python -c 'import importlib.util, sys; sys.exit(not importlib.util.find_spec("kazoo"))' 2>/dev/null],
-      [ac_cv_prog_python_kazoo=$python; break])
+  for python in "${PYTHON:-python3}" /usr/bin/python3; do
+    AS_IF(["$python" -c 'import sys, kazoo; sys.exit(sys.version_info < (3, 9))' 2>/dev/null], [ac_cv_prog_python_kazoo=$python; break])
   done])
 AS_IF([test "x$PYTHON" = x],
   [AS_IF([test "x$ac_cv_prog_python_kazoo" = xno], [PYTHON=python3], [PYTHON=$ac_cv_prog_python_kazoo])])
@@ -210,10 +233,10 @@ for module in libevent_core libevent_extra sqlite3 zlib libssl libcrypto jansson
 done
 AC_SUBST([STATIC_LIBS])
 
-dnl Much of a program's start is the linking of libraries, OpenSSL's above all.
+dnl Static libraries save some milliseconds at each start, but get no security updates from the system.
 AC_ARG_WITH([built-in-libs],
-  [AS_HELP_STRING([--with-built-in-libs], [the programs contain OpenSSL, SQLite, libevent, Jansson, libyaml, ncurses and GNU SASL, and start in half the time:
-                          yes, no, or auto for where their archives are there (auto)])], [], [with_built_in_libs=auto])
+  [AS_HELP_STRING([--with-built-in-libs], [the programs contain OpenSSL, SQLite, libevent, Jansson, libyaml, ncurses and GNU SASL:
+                          yes, no, or auto for where their archives are there (no)])], [], [with_built_in_libs=no])
 BUILT_IN_LIBS= INSTALLS_LICENCES=no
 AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
   AC_MSG_CHECKING([whether programs can contain their libraries])
@@ -242,9 +265,20 @@ AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
     done])
   LIBS=$former_libs
   AC_MSG_RESULT([$built_in_libs])
-  AS_IF([test "x$with_built_in_libs$built_in_libs" = xyesno], [AC_MSG_ERROR([--with-built-in-libs needs their archives, and GNU ld])])])
+  AS_IF([test "x$with_built_in_libs$built_in_libs" = xyesno], [AC_MSG_ERROR([--with-built-in-libs needs GNU ld and the archives of$inside; config.log names the missing one])])])
 AC_SUBST([BUILT_IN_LIBS])
 AC_SUBST([INSTALLS_LICENCES])
+
+dnl Most compilers make position-independent programs by default. Fedora's needs flags.
+PIE_CFLAGS= PIE_LDFLAGS=
+AS_IF([test "x$linux$BUILT_IN_LIBS" = xyes], [
+  AC_CHECK_DECL([__PIE__], [], [
+    former_cflags=$CFLAGS
+    CFLAGS="-fPIE -pie $CFLAGS"
+    AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>]], [[return puts("a");]])], [PIE_CFLAGS=-fPIE PIE_LDFLAGS=-pie])
+    CFLAGS=$former_cflags])])
+AC_SUBST([PIE_CFLAGS])
+AC_SUBST([PIE_LDFLAGS])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
