@@ -122,7 +122,7 @@ static void secure(struct zk *zk)
     }
     const struct target *a = &zk->addresses[(zk->address_next - 1) % zk->address_count];
     zk->conn = CONN_SECURING;
-    zk->tls = tls_new(zk->tls_context, zk->fd, zk->hosts.list[a->host].name);
+    zk->tls = tls_conn_new(zk->tls_context, zk->fd, zk->hosts.list[a->host].name);
     handshake(zk);
 }
 
@@ -443,7 +443,7 @@ void zk_conn_close(struct zk *zk)
     lookup_cancel(zk->lookup);
     zk->lookup = NULL;
     if (zk->tls) tls_end(zk->tls);
-    tls_free(zk->tls);
+    tls_conn_free(zk->tls);
     zk->tls = NULL;
     auth_end(zk);
     seek_end(zk);

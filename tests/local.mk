@@ -27,7 +27,7 @@ EXTRA_LIBRARIES += libsim.a
 libsim_a_SOURCES = $(tests_sim) launcher/tools/torture/verdict/history.c launcher/tools/torture/verdict/verdict.c launcher/tools/torture/verdict/verdict_lines.c \
 	launcher/tools/torture/verdict/verdict_order.c launcher/tools/torture/verdict/verdict_reads.c launcher/tools/torture/verdict/verdict_time.c
 sim_SOURCES = tests/sim/main.c
-sim_LDADD = libsim.a libcore.a libwire.a $(CRYPTO_LIBS)
+sim_LDADD = libsim.a libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
 
 # For tests/bugs/build: links PROGRAM with the copies of the PATCHED files in the folder WORK. The copies find their headers at the originals.
 seeded-program:

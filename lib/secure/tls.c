@@ -122,7 +122,7 @@ static ssize_t result(struct tls *t, int rc)
 
 /* --- connections --- */
 
-struct tls *tls_new(struct tls_context *c, int fd, const char *host)
+struct tls *tls_conn_new(struct tls_context *c, int fd, const char *host)
 {
     struct tls *t = xcalloc(1, sizeof *t);
     t->ssl = SSL_new(c->ssl);
@@ -147,7 +147,7 @@ struct tls *tls_new(struct tls_context *c, int fd, const char *host)
     return t;
 }
 
-struct tls *tls_new_in_memory(struct tls_context *c)
+struct tls *tls_conn_new_in_memory(struct tls_context *c)
 {
     struct tls *t = xcalloc(1, sizeof *t);
     BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
@@ -172,7 +172,7 @@ size_t tls_take(struct tls *t, void *p, size_t len)
     return n > 0 ? (size_t)n : 0;
 }
 
-void tls_free(struct tls *t)
+void tls_conn_free(struct tls *t)
 {
     if (!t) return;
     SSL_free(t->ssl);

@@ -38,8 +38,8 @@ struct tls_config {
     /* Cipher suites by their IANA or OpenSSL names, separated by commas; "" for OpenSSL's default. */
     const char *ciphers;
     enum tls_client_auth client_auth; /* servers only */
-    /* The certificate of the other side, if it sends one, must match the host given to tls_new() or tls_accept_host().
-     */
+    /* The certificate of the other side, if it sends one, must match the host given to tls_conn_new() or
+     * tls_accept_host(). */
     bool verify_host;
     bool accepts_all; /* clients only: any certificate of the server is accepted */
     enum tls_revocation revocation;
@@ -53,10 +53,10 @@ struct tls_context *tls_context_new(const struct tls_config *config, char **why)
 int tls_context_renew(struct tls_context *c, const struct tls_config *config, char **why);
 void tls_context_free(struct tls_context *c);
 
-/* Starts TLS on a socket, which the caller still owns. The context must exist until tls_free(). host is the server that
- * a client connects to, a name or a literal address; on a server it is the client's address. */
-struct tls *tls_new(struct tls_context *c, int fd, const char *host);
-void tls_free(struct tls *t);
+/* Starts TLS on a socket, which the caller still owns. The context must exist until tls_conn_free(). host is the
+ * server that a client connects to, a name or a literal address; on a server it is the client's address. */
+struct tls *tls_conn_new(struct tls_context *c, int fd, const char *host);
+void tls_conn_free(struct tls *t);
 /* Also accepts a certificate for this host, a name or a literal address. Call it before the handshake. It has no effect
  * if the context does not verify hosts. */
 void tls_accept_host(struct tls *t, const char *host);
@@ -64,7 +64,7 @@ void tls_accept_host(struct tls *t, const char *host);
 /* Starts TLS on a server's connection whose socket the caller reads and writes itself. tls_put() passes received bytes,
  * and tls_take() returns the number of bytes that it has stored in p for sending, or 0. The context must not check for
  * revocation. */
-struct tls *tls_new_in_memory(struct tls_context *c);
+struct tls *tls_conn_new_in_memory(struct tls_context *c);
 void tls_put(struct tls *t, const void *p, size_t len);
 size_t tls_take(struct tls *t, void *p, size_t len);
 
@@ -91,7 +91,7 @@ struct tls_download {
 };
 
 /* Returns the file that the connection waits for, or NULL. While it waits, the functions above return EAGAIN. The
- * result is valid until tls_downloaded() or tls_free(). */
+ * result is valid until tls_downloaded() or tls_conn_free(). */
 const struct tls_download *tls_download(const struct tls *t);
 /* Gives the connection the file of tls_download(). problem: why the download has failed, or NULL. The caller then
  * continues the handshake. */

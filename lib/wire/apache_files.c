@@ -1,31 +1,20 @@
 /* Apache ZooKeeper's snapshot and log files. */
 #include "wire/apache_files.h"
 
+#include <zlib.h>
+
 #include "wire/jute.h"
 #include "wire/proto.h"
 
 enum { MAGIC_SNAPSHOT = 0x5a4b534e, MAGIC_LOG = 0x5a4b4c47, FILE_VERSION = 2, HEADER_SIZE = 16, END_OF_RECORD = 'B' };
 enum { SEAL_SIZE = 8 + 4 + 1, DIGEST_SIZE = 8 + 4 + 8, DIGEST_KNOWN = 2 };
 
-uint32_t adler32(uint32_t sum, const uint8_t *p, size_t n)
-{
-    /* The sums cannot overflow within RUN bytes. */
-    enum { BASE = 65521, RUN = 5552 };
-    uint32_t a = sum & 0xffff, b = sum >> 16;
-    while (n > 0) {
-        size_t run = n < RUN ? n : RUN;
-        n -= run;
-        for (; run > 0; run--) {
-            a += *p++;
-            b += a;
-        }
-        a %= BASE;
-        b %= BASE;
-    }
-    return b << 16 | a;
-}
-
 /* --- helpers --- */
+
+static uint32_t checksum(const uint8_t *p, size_t n)
+{
+    return (uint32_t)adler32_z(1, p, n);
+}
 
 static const char *header_problem(struct cursor *c, int32_t magic, const char *none)
 {
@@ -38,7 +27,7 @@ static const char *header_problem(struct cursor *c, int32_t magic, const char *n
 /* Checks the seal at c. Its checksum covers all preceding bytes. */
 static bool seal_holds(struct cursor *c, const uint8_t *from)
 {
-    uint32_t right = adler32(1, from, (size_t)(c->p - from));
+    uint32_t right = checksum(from, (size_t)(c->p - from));
     int64_t sum = cursor_i64(c);
     struct slice end;
     jute_get_string(c, &end);
@@ -97,7 +86,7 @@ void apache_snapshot_begin(struct bytes *b)
 
 static void put_seal(struct bytes *b, size_t begin)
 {
-    apache_seal_put(b, adler32(1, b->data + begin, b->len - begin));
+    apache_seal_put(b, checksum(b->data + begin, b->len - begin));
 }
 
 void apache_snapshot_end(struct bytes *b, size_t begin, const struct zxid_digest *digest)
@@ -141,7 +130,7 @@ bool apache_log_next(struct apache_log *log, struct slice *txn)
         log->torn = true;
         return false;
     }
-    if (sum != adler32(1, p, (size_t)size)) {
+    if (sum != checksum(p, (size_t)size)) {
         log->problem = "has a wrong checksum";
         return false;
     }
@@ -158,7 +147,7 @@ void apache_log_begin(struct bytes *b)
 
 void apache_log_put(struct bytes *b, struct slice txn)
 {
-    bytes_i64(b, adler32(1, txn.p, (size_t)txn.len));
+    bytes_i64(b, checksum(txn.p, (size_t)txn.len));
     jute_put_string(b, txn);
     bytes_u8(b, END_OF_RECORD);
 }

@@ -13,9 +13,6 @@
 #include "base/cursor.h"
 #include "wire/snap_stream.h"
 
-/* Continues a checksum with n more bytes. Start with 1. */
-uint32_t adler32(uint32_t sum, const uint8_t *p, size_t n);
-
 /* --- snapshots --- */
 
 /* Checks a whole snapshot file and finds its elements, including SNAP_END; *elements points into the file.

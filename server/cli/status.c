@@ -115,7 +115,7 @@ int status_show(const struct conf *c)
            secure ? "true" : "false");
     struct tls_context *context = secure ? context_new(c, &why) : NULL;
     int fd = secure && !context ? -1 : connect_to(host, port);
-    struct tls *t = fd >= 0 && context ? tls_new(context, fd, *host ? host : "localhost") : NULL;
+    struct tls *t = fd >= 0 && context ? tls_conn_new(context, fd, *host ? host : "localhost") : NULL;
     bool asked = fd >= 0 && exchange_command(fd, t, answer);
     const char *mode = asked ? strstr(answer, "\nMode: ") : NULL;
     if (mode)
@@ -130,7 +130,7 @@ int status_show(const struct conf *c)
                 "TLS connection failed: %s; if the admin pages are enabled, use http://HOST:PORT/commands/srvr\n",
                 why ? why : tls_problem(t));
     free(why);
-    tls_free(t);
+    tls_conn_free(t);
     tls_context_free(context);
     if (fd >= 0) close(fd);
     return mode ? EXIT_FINISHED : EXIT_UNEXPECTED;

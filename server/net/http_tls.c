@@ -69,6 +69,7 @@ static bool decrypt(struct filter *f, struct evbuffer *from, struct evbuffer *to
         evbuffer_add(to, piece, (size_t)n);
         any = true;
     }
+    if (n == 0) tls_end(f->tls); /* answers the client's close_notify */
     if (n == 0 || errno != EAGAIN)
         end(f);
     else
@@ -86,7 +87,7 @@ static enum bufferevent_filter_result receive(struct evbuffer *from, struct evbu
     (void)mode;
     if (f->over || evbuffer_copyout(from, &first, 1) != 1) return BEV_NEED_MORE;
     if (!f->decided && !f->required && first != TLS_FIRST_BYTE) {
-        tls_free(f->tls);
+        tls_conn_free(f->tls);
         f->tls = NULL;
     }
     f->decided = true;
@@ -161,14 +162,14 @@ static void filter_free(void *arg)
      * connection, and would free it with the timer still running. */
     bufferevent_set_timeouts(f->connection, NULL, NULL);
     event_free(f->sends);
-    tls_free(f->tls);
+    tls_conn_free(f->tls);
     free(f);
 }
 
 struct bufferevent *http_tls_connection(struct event_base *base, const struct http_tls *s)
 {
     struct filter *f = xcalloc(1, sizeof *f);
-    *f = (struct filter){.tls = tls_new_in_memory(s->context), .required = s->required, .other = all};
+    *f = (struct filter){.tls = tls_conn_new_in_memory(s->context), .required = s->required, .other = all};
     f->socket = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
     if (f->socket)
         f->connection = bufferevent_filter_new(f->socket, receive, transmit, BEV_OPT_CLOSE_ON_FREE, filter_free, f);

@@ -32,7 +32,7 @@ static bool begin_tls(struct conn *c)
     }
     char from[ADDRESS_TEXT_MAX];
     c->speech = SPEECH_TLS;
-    c->tls = tls_new(n->config.tls, c->fd, address_host(&c->from, from));
+    c->tls = tls_conn_new(n->config.tls, c->fd, address_host(&c->from, from));
     return true;
 }
 
@@ -92,7 +92,7 @@ void secure_failed(struct conn *c)
     }
     if (c->kind == LINK_CLIENT) core_metrics(c->net->config.core)->unsuccessful_handshake++;
     /* OpenSSL has sent an alert, which a reset would discard. */
-    tls_free(c->tls);
+    tls_conn_free(c->tls);
     c->tls = NULL;
     conn_drain(c);
 }
@@ -163,6 +163,6 @@ void secure_free(struct conn *c)
     sasl_exchange_free(c->exchange);
     c->exchange = NULL;
     quorum_sasl_free(c);
-    tls_free(c->tls);
+    tls_conn_free(c->tls);
     c->tls = NULL;
 }

@@ -53,7 +53,7 @@ static void begin_accepted(struct conn *c)
     assert(!c->tls && c->state == CONN_GREETING);
     c->speech = SPEECH_TLS;
     conn_timeout(c, c->net->conf->connect_ms, timed_out);
-    c->tls = tls_new(c->net->config.quorum_accept, c->fd, address_host(&c->from, from));
+    c->tls = tls_conn_new(c->net->config.quorum_accept, c->fd, address_host(&c->from, from));
     if (!c->net->conf->quorum_names) return;
     list_each(l, &c->net->peers) accept_hosts(c->tls, list_entry(l, struct peer, of_net));
 }
@@ -92,7 +92,7 @@ static void begin(struct conn *c)
 {
     char to[ADDRESS_TEXT_MAX];
     c->speech = SPEECH_TLS;
-    c->tls = tls_new(c->net->config.quorum_connect, c->fd, address_host(&c->from, to));
+    c->tls = tls_conn_new(c->net->config.quorum_connect, c->fd, address_host(&c->from, to));
     accept_hosts(c->tls, c->peer);
     c->readable = waiter_read(c->net->config.loop, c->fd, readable, c);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include "base/xalloc.h"
 #include "os/files/folder.h"
@@ -41,7 +42,8 @@ static void close_others(int held)
 /* Writes the buffered bytes to the file and updates the checksum. */
 static bool flush_to(int fd, struct bytes *b, uint32_t *sum)
 {
-    *sum = adler32(*sum, b->data + b->head, bytes_waiting(b));
+    if (bytes_waiting(b) == 0) return true; /* zlib restarts the checksum if it gets a null pointer */
+    *sum = (uint32_t)adler32_z(*sum, b->data + b->head, bytes_waiting(b));
     while (bytes_waiting(b) > 0) {
         ssize_t n = write(fd, b->data + b->head, bytes_waiting(b));
         if (n < 0 && errno != EINTR) return false;

@@ -30,7 +30,7 @@ void history_begin(struct world *w)
     w->history = xcalloc(1, sizeof *w->history);
     struct client_history *h = &w->history->recorded;
 
-    history_init(h, "", 0);
+    client_history_init(h, "", 0);
     h->old_leaders = true; /* a fault can leave one at any time */
     h->limits = (struct history_limits){
         .report_us = tick,

@@ -78,7 +78,7 @@ static enum violation_kind verdict(const char *first, const char *second, const 
     const char *const trees[] = {first, second};
     struct client_history h;
     struct violation v = {0};
-    history_init(&h, "/r", 0);
+    client_history_init(&h, "/r", 0);
     history_trees_begin(&h, (const int[]){1, 2}, 2);
     for (size_t t = 0; t < 2; t++)
         for (int i = 0; i < 3; i++) {

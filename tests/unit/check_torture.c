@@ -160,7 +160,7 @@ static void frame_trees(void)
 
 static void set_up(void)
 {
-    history_init(&h, "/t", 0);
+    client_history_init(&h, "/t", 0);
     v = (struct verdict){0};
     a = history_session_add(&h, 1);
     b = history_session_add(&h, 2);

@@ -46,7 +46,7 @@ static const char *violated(void)
 
 static void setup(void)
 {
-    history_init(&h, "", 0);
+    client_history_init(&h, "", 0);
     h.limits = (struct history_limits){us(REPORT), us(DETECT), us(EXPIRE), us(RECOVER), .tolerated = 1};
     history_session_connected(&h, history_session_add(&h, 1), ID);
     h.sessions[0].timeout_us = us(TIMEOUT);

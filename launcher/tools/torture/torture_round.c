@@ -251,7 +251,7 @@ void round_run(struct round *r, const struct round_config *c)
     char *root = xasprintf("/torture-%" PRIu64 "-%ld", c->seed, (long)getpid());
     *r = (struct round){0};
     int64_t since_us = clock_us();
-    history_init(&r->history, root, since_us);
+    client_history_init(&r->history, root, since_us);
     free(root);
     r->history.old_leaders = c->old_leaders;
     r->history.limits = c->limits;

@@ -198,7 +198,7 @@ void check_data(struct violation *v, struct rig *r, bool can_write)
     for (int i = 0; i < READINGS && (i == 0 || v->kind != VIOLATED_NONE); i++) {
         struct client_history h;
         violation_free(v);
-        history_init(&h, r->root, 0);
+        client_history_init(&h, r->root, 0);
         bool is_read = (i == 0 || (can_write ? rig_write(r) : rig_pass(r, r->tick_us))) && rig_read(r, &h);
         if (is_read) check_trees(v, &h, r->writes, r->n_writes, clock_us());
         client_history_free(&h);

@@ -145,7 +145,7 @@ static bool prepare_caught_up(struct running_trial *t)
     rig_send(r, "drop-links", leader); /* a leader of Apache ZooKeeper would detect the loss only at its next tick */
     if (!rig_start(r, "restart", late) || !rig_wait(r, leads_after, epoch) || !rig_wait(r, running_ones_serve, 0))
         return false;
-    history_init(&seen, r->root, 0);
+    client_history_init(&seen, r->root, 0);
     bool is_read = rig_read(r, &seen);
     client_history_free(&seen);
     return is_read && write_and_kill_leader(r);

@@ -138,7 +138,7 @@ static int by_path(const void *a, const void *b)
 
 /* --- recording --- */
 
-void history_init(struct client_history *h, const char *root, int64_t zero_us)
+void client_history_init(struct client_history *h, const char *root, int64_t zero_us)
 {
     *h = (struct client_history){.zero_us = zero_us, .root = xstrdup(root)};
 }

@@ -147,7 +147,7 @@ struct client_history {
     bool old_leaders;
 };
 
-void history_init(struct client_history *h, const char *root, int64_t zero_us);
+void client_history_init(struct client_history *h, const char *root, int64_t zero_us);
 void client_history_free(struct client_history *h);
 int64_t history_tick(struct client_history *h);
 

@@ -131,7 +131,7 @@ static bool take_header(struct history_reader *r)
                      FORMAT, version);
     const char *root = path_of(r, "root");
     if (!root) return false;
-    history_init(r->h, strcmp(root, "/") == 0 ? "" : root, 0);
+    client_history_init(r->h, strcmp(root, "/") == 0 ? "" : root, 0);
     r->begun = true;
     return true;
 }
