@@ -34,6 +34,32 @@ void table_put(struct bytes *out, const char *const *cells, size_t columns, size
     free(widths);
 }
 
+struct text_table text_table_begin(const char *headings)
+{
+    struct text_table t = {0};
+    char *words = xstrdup(headings), *rest = words;
+    for (const char *word; (word = strsep(&rest, " "));) text_table_add(&t, xstrdup(word));
+    t.columns = t.n;
+    free(words);
+    return t;
+}
+
+void text_table_add(struct text_table *t, char *text)
+{
+    t->cells = xrealloc(t->cells, (t->n + 1) * sizeof *t->cells);
+    t->cells[t->n++] = text;
+}
+
+bool text_table_end(struct text_table *t, struct bytes *out)
+{
+    bool has_rows = t->n > t->columns;
+    if (has_rows) table_put(out, (const char *const *)t->cells, t->columns, t->n / t->columns);
+
+    while (t->n > 0) free(t->cells[--t->n]);
+    free(t->cells);
+    return has_rows;
+}
+
 void relaxed_put(struct bytes *out, const struct cluster_status *cluster)
 {
     size_t relaxed = 0;

@@ -9,6 +9,19 @@
  * last column is not padded. */
 void table_put(struct bytes *out, const char *const *cells, size_t columns, size_t rows);
 
+/* A table that is filled cell by cell, and owns its cells. */
+struct text_table {
+    char **cells;
+    size_t n, columns;
+};
+
+/* Begins a table with these headings, which are separated by blanks. */
+struct text_table text_table_begin(const char *headings);
+/* Adds the next cell, and takes ownership of its text. */
+void text_table_add(struct text_table *t, char *text);
+/* Appends the table to `out`, and frees it. Returns false and appends nothing if the table has only its headings. */
+bool text_table_end(struct text_table *t, struct bytes *out);
+
 /* Appends ", without fsync" if servers acknowledge writes without fsync (forceSync=no). */
 void relaxed_put(struct bytes *out, const struct cluster_status *cluster);
 

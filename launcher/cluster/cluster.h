@@ -84,9 +84,9 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine);
  * failure. */
 int cluster_prepare(struct cluster *c, size_t n, struct ports *ports, char **why, int *exit);
 
-/* Returns the plan of cluster_prepare() without carrying it out: plan_json() in plan.h, a new reference. On failure
- * returns NULL with *why and *exit. */
-json_t *cluster_plan(struct cluster *c, size_t n, char **why, int *exit);
+/* Computes the plan of cluster_prepare() without carrying it out. Returns false with *why and *exit on failure. */
+struct plan_outline;
+bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, char **why, int *exit);
 
 /* Reads the definition of a quorum from the servers' configurations. Returns -1 with *why on failure. */
 int cluster_read_quorum(struct cluster *c, char **why);

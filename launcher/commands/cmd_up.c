@@ -1,8 +1,5 @@
 /* Implements `pseudo-cluster up`. */
-#include <ctype.h>
-#include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,25 +12,25 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cli/table.h"
 #include "launcher/cluster/view.h"
-#include "launcher/supervisor/boot.h"
+#include "launcher/commands/up_private.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/globals.h"
+#include "launcher/terminal/outcome.h"
 #include "launcher/terminal/talk.h"
-#include "launcher/twin/setup.h"
 #include "os/clock.h"
-#include "os/process/child.h"
 
 static struct {
     struct topology topology;
     struct twin_setup twin;
-    long timeout_ms;
+    long voters, timeout_ms;
     const char *engine, *pace;
-    bool foreground, page, fast, dry;
+    bool foreground, page, fast, dry, no_start;
 } given = {.timeout_ms = 30000, .twin = {.rate = 1000, .admin_port = 8080}};
 
 static const struct option_row option_rows[] = {
     OPT_HEADING("Options"),
+    OPT_NUMBER("n", "N", &given.voters, 1, MEMBERS_MOST, "number of servers; the same as `up N`"),
     OPT_FLAG("fast", &given.fast,
              "skip fsync (forceSync=no). Acknowledged writes can then be lost, but only if this machine loses power or "
              "its kernel crashes"),
@@ -52,6 +49,8 @@ static const struct option_row option_rows[] = {
              "stay in the foreground, print events as `watch` does, and stop the cluster on Ctrl-C or SIGTERM. Use it "
              "in containers and service managers"),
     OPT_FLAG("ui", &given.page, "open the web page, like `ui`"),
+    OPT_FLAG("no-start", &given.no_start,
+             "create the cluster, but leave its servers down. Start them one by one with `start`"),
     OPT_FLAG("dry-run", &given.dry, "print the servers, ports, files and settings, and start nothing"),
     OPT_HEADING("Options to start a local copy of another ensemble (a twin)"),
     TWIN_OPTIONS(
@@ -74,222 +73,161 @@ static const struct option_row option_rows[] = {
                "AdminServer port of the running ensemble, from which `up` reads settings (default: 8080)"),
     {0}};
 
-/* --- up --foreground: a child process prints events, and this process waits for signals --- */
+/* --- parse --- */
 
-/* This handler is needed because some systems discard blocked signals without one. */
-static void on_signal(int signal)
+/* Returns why the options for a twin do not fit together, or NULL. */
+static const char *twin_conflict(const struct twin_setup *twin)
 {
-    (void)signal;
+    const char *conflict = twin_source_conflict(&twin->source, &given.topology, given.voters > 0);
+    if (conflict) return conflict;
+
+    bool needs_source = twin->data || twin->ephemerals || twin->auth.n;
+    if (needs_source && !twin->source.n)
+        return "--data, --data-from, --ephemerals and --auth work only with --like SOURCE";
+    return twin->ephemerals && !twin->data ? "--ephemerals needs --data" : NULL;
 }
 
-/* Returns true with *exit if the child process has exited. In a container, the first process also receives the exit of
- * all orphans. If a signal has ended the child, this process will receive the same signal, as for Ctrl-C. */
-static bool is_over(pid_t watcher, int *exit)
+static int parse_count(const struct command *self, const char *word)
 {
-    int status;
-    bool over = false;
-    for (pid_t pid; (pid = child_poll(CHILD_ANY, &status)) > 0;) {
-        if (pid != watcher || !WIFEXITED(status)) continue;
-        *exit = WEXITSTATUS(status);
-        over = true;
-    }
-    return over;
+    if (strncmp(word, "zoo", 3) == 0)
+        return command_usage(
+            self, "`up` takes a number of servers, not a target; to start a server that is down, use `restart %s`",
+            word);
+
+    long voters;
+    if (!parse_number(word, 1, MEMBERS_MOST, &voters))
+        return command_usage(self, "'%s' is not a number of servers from 1 to %d", word, MEMBERS_MOST);
+    if (given.voters && given.voters != voters)
+        return command_usage(self, "-n %ld and %ld both give the number of servers; give one of them", given.voters,
+                             voters);
+    given.voters = voters;
+    return EXIT_DONE;
 }
 
-static int call(const char *verb, const char *option, struct globals *g)
+/* Completes `given` with the operands, and checks it as a whole. Returns an exit code. */
+static int parse(const struct command *self, char **operands, int n)
 {
-    const struct command *c = command_find(verb);
-    char *argv[] = {(char *)verb, (char *)option, NULL};
-    command_restart_options();
-    return c->run(c, g, option ? 2 : 1, argv);
+    if (given.pace && strcmp(given.pace, "apache") != 0)
+        return command_usage(self, "--pace takes apache, not '%s'", given.pace);
+    int exit = n > 0 ? parse_count(self, operands[0]) : EXIT_DONE;
+    if (exit) return exit;
+
+    given.twin.data |= given.twin.data_from != NULL;
+    const char *conflict = twin_conflict(&given.twin);
+    if (conflict) return command_usage(self, "%s", conflict);
+
+    command_doubt_settings(self, &given.topology, given.engine);
+    if (given.fast) topology_drop_requirements(&given.topology);
+    if (given.pace) topology_slow_elections(&given.topology);
+    return EXIT_DONE;
 }
 
-/* Prints the events of the running cluster like `watch --lines`. SIGINT, SIGTERM and SIGHUP stop the cluster. Returns
- * the exit code of `down` after such a signal, or 0 if another command has stopped the cluster. */
-static int foreground_stay(struct globals *g)
+/* --- plan --- */
+
+/* Finds the cluster, and gives it the options or the members of a twin. Returns an exit code. */
+static int plan(const struct globals *g, struct cluster *cluster, struct boot *boot)
 {
-    static const int awaited[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
-    const struct sigaction heard = {.sa_handler = on_signal};
-    sigset_t set, former;
-    sigemptyset(&set);
-    for (size_t i = 0; i < sizeof awaited / sizeof *awaited; i++) sigaddset(&set, awaited[i]);
-    sigprocmask(SIG_BLOCK, &set, &former);
-    fflush(stdout);
-    pid_t watcher = fork();
-    if (watcher < 0) return talk_fail(EXIT_FAILED, xasprintf("cannot start a process: %s", strerror(errno)));
-    if (watcher == 0) {
-        sigprocmask(SIG_SETMASK, &former, NULL);
-        exit(call("watch", "--lines", g));
-    }
-    for (size_t i = 0; i < sizeof awaited / sizeof *awaited; i++) sigaction(awaited[i], &heard, NULL);
-    for (int signal = 0, exit; signal == 0 || signal == SIGCHLD;) {
-        if (sigwait(&set, &signal) != 0) signal = 0;
-        if (signal == SIGCHLD && is_over(watcher, &exit)) return exit;
-    }
-    kill(watcher, SIGTERM);
-    return call("down", NULL, g);
+    *boot = (struct boot){.cluster = cluster,
+                          .n = (size_t)given.voters,
+                          .timeout_ms = given.timeout_ms,
+                          .engine = given.engine,
+                          .no_start = given.no_start};
+
+    char *why = NULL;
+    if (cluster_locate(cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
+    cluster->topology = given.topology;
+    if (!given.twin.source.n) return EXIT_DONE;
+
+    struct twin_setup *setup = &given.twin;
+    setup->data &= !given.dry;
+    setup->engine = given.engine;
+    int exit = twin_setup_prepare(setup, cluster);
+    boot->n = setup->twin.servers - setup->twin.observers;
+    return exit;
 }
 
-/* --- the command --- */
+/* --- report --- */
 
-/* The field that --like adds to the status or to the plan. */
-struct like_fields {
-    json_t *like;
-};
-
-static void print_up(const struct globals *g, const json_t *end, const char *call, const struct twin_setup *setup)
+static void put_headline(struct bytes *b, const struct globals *g, const json_t *end,
+                         const struct cluster_status *status)
 {
-    json_t *cluster = FIELD(end, result_line, cluster);
-    if (g->json) {
-        if (setup->source.n) FIELD_SET(cluster, like_fields, like, twin_setup_json(setup));
-        talk_json(cluster);
+    if (given.no_start) {
+        bytes_printf(b, "%zu server%s configured, none started\n\n", status->n, plural(status->n));
         return;
     }
-    struct bytes b = {0};
-    const struct cluster_status status = cluster_status_of(cluster);
-    bool already = strcmp(FIELD(end, result_line, outcome), "already-up") == 0;
-    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE) {
-        server_count_put(&b, &status);
-        bytes_printf(&b, " %s", already ? "already up" : "up in ");
-        if (!already) put_duration(&b, clock_us() - g->started_us);
-        if (status.n > 1) bytes_printf(&b, ", leader zoo%" PRId64 ", epoch %" PRId64, status.leader, status.epoch);
-        relaxed_put(&b, &status);
-        bytes_printf(&b, "\n\n");
+
+    bool already = op_outcome_in(end) == OUTCOME_ALREADY_UP;
+    server_count_put(b, status);
+    bytes_printf(b, " %s", already ? "already up" : "up in ");
+    if (!already) put_duration(b, clock_us() - g->started_us);
+    if (status->n > 1) bytes_printf(b, ", leader zoo%" PRId64 ", epoch %" PRId64, status->leader, status->epoch);
+    relaxed_put(b, status);
+    bytes_printf(b, "\n\n");
+}
+
+/* Prints the status in the last line of the supervisor's answer. */
+static void report(const struct globals *g, const struct cluster *cluster, const json_t *end)
+{
+    json_t *object = FIELD(end, result_line, cluster);
+    if (g->json) {
+        if (given.twin.source.n) FIELD_SET(object, like_fields, like, twin_setup_json(&given.twin));
+        talk_json(object);
+        return;
     }
+
+    struct bytes b = {0};
+    const struct cluster_status status = cluster_status_of(object);
+    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE) put_headline(&b, g, end, &status);
     servers_put(&b, &status);
-    connect_put(&b, &status, call);
+    if (given.no_start) {
+        addresses_put(&b, &status);
+        bytes_printf(&b, "try      %s start %d\n", cluster->call, (int)status.servers[0].id);
+    } else {
+        connect_put(&b, &status, cluster->call);
+    }
     talk_print(&b);
 }
 
-/* Starts the cluster, waits until it serves, and prints it. */
-static int start(const struct globals *g, const struct boot *boot, const struct twin_setup *setup)
+/* --- start --- */
+
+/* Starts the cluster, waits until it serves, and reports it. Returns an exit code. */
+static int start(const struct globals *g, const struct boot *boot)
 {
-    struct control control;
-    json_t *end = NULL;
-    struct bytes differences = {0};
-    if (setup->source.n && !g->json) {
-        twin_setup_put(&differences, setup);
+    if (given.twin.source.n && !g->json) {
+        struct bytes differences = {0};
+        twin_setup_put(&differences, &given.twin);
         talk_print(&differences);
     }
+
+    struct control control;
+    json_t *end = NULL;
     int exit = boot_cluster(boot, &control, &end);
     if (exit) return exit;
+
     talk_notice(end);
-    if (FIELD(end, result_line, cluster)) print_up(g, end, boot->cluster->call, setup);
+    if (FIELD(end, result_line, cluster)) report(g, boot->cluster, end);
     exit = talk_end(end);
     control_close(&control);
     return exit;
 }
 
-/* Returns an error message if the options do not fit together, else NULL. */
-static char *check_twin(const struct twin_setup *setup, const struct topology *t, bool counted)
-{
-    const char *conflict = twin_source_conflict(&setup->source, t, counted);
-    if (conflict) return xstrdup(conflict);
-    if (!setup->source.n)
-        return setup->data || setup->ephemerals || setup->auth.n
-                   ? xstrdup("--data, --data-from, --ephemerals and --auth work only with --like SOURCE")
-                   : NULL;
-    if (setup->ephemerals && !setup->data) return xstrdup("--ephemerals needs --data");
-    return NULL;
-}
-
-static int usage_free(const struct command *self, char *wrong)
-{
-    int exit = command_usage(self, "%s", wrong);
-    free(wrong);
-    return exit;
-}
-
-/* Returns the text of a table cell, which the caller frees. */
-static char *cell_text(const json_t *v)
-{
-    return json_is_integer(v)  ? xasprintf("%" PRId64, (int64_t)json_integer_value(v))
-           : json_is_string(v) ? xstrdup(json_string_value(v))
-                               : xstrdup("-");
-}
-
-/* Appends rows of JSON objects as a table. The headings are the keys in capitals. */
-static void put_rows(struct bytes *b, const json_t *rows, const char *const *keys, size_t columns)
-{
-    size_t n = (json_array_size(rows) + 1) * columns;
-    char **cells = xcalloc(n, sizeof *cells);
-    for (size_t i = 0; i < n; i++) {
-        const char *key = keys[i % columns];
-        cells[i] = i < columns ? xstrdup(key) : cell_text(json_object_get(json_array_get(rows, i / columns - 1), key));
-        for (char *p = cells[i]; i < columns && *p; p++) *p = (char)toupper((unsigned char)*p);
-    }
-    if (n > columns) {
-        table_put(b, (const char *const *)cells, columns, n / columns);
-        bytes_u8(b, '\n');
-    }
-    for (size_t i = 0; i < n; i++) free(cells[i]);
-    free(cells);
-}
-
-/* Prints the plan without carrying it out. */
-static int print_plan(const struct globals *g, struct cluster *c, size_t n, const char *engine,
-                      const struct twin_setup *setup)
-{
-    static const char *const servers[] = {"id", "role", "engine", "client", "quorum", "election", "ports"};
-    static const char *const files[] = {"path", "action", "reason"}, *const settings[] = {"line", "reason"};
-    char *why = NULL, *release = NULL;
-    int exit = EXIT_USAGE;
-    bool ok = !engine || engine_parse(engine, &c->apaches, &release, &why);
-    free(release);
-    json_t *plan = ok ? cluster_plan(c, cluster_choose(c, n, engine != NULL), &why, &exit) : NULL;
-    if (!plan) return talk_fail(exit, why);
-    if (setup->source.n) FIELD_SET(plan, like_fields, like, twin_setup_json(setup));
-    struct bytes b = {0};
-    if (g->json) {
-        talk_json(plan);
-    } else {
-        if (setup->source.n) twin_setup_put(&b, setup);
-        bytes_printf(&b, "nothing was started; this is the plan for %s:\n\n", c->dir);
-        put_rows(&b, json_object_get(plan, "servers"), servers, sizeof servers / sizeof *servers);
-        put_rows(&b, json_object_get(plan, "files"), files, sizeof files / sizeof *files);
-        put_rows(&b, json_object_get(plan, "settings"), settings, sizeof settings / sizeof *settings);
-        talk_print(&b);
-    }
-    json_decref(plan);
-    return EXIT_DONE;
-}
-
 static int run_up(const struct command *self, struct globals *g, int argc, char **argv)
 {
-    struct topology *t = &given.topology;
-    struct twin_setup *setup = &given.twin;
-    long n = 0;
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    if (given.pace && strcmp(given.pace, "apache") != 0)
-        return command_usage(self, "--pace takes apache, not '%s'", given.pace);
-    if (optind < argc && strncmp(argv[optind], "zoo", 3) == 0)
-        return command_usage(
-            self, "`up` takes a number of servers, not a target; to start a server that is down, use `restart %s`",
-            argv[optind]);
-    if (optind < argc && !parse_number(argv[optind], 1, MEMBERS_MOST, &n))
-        return command_usage(self, "'%s' is not a number of servers from 1 to %d", argv[optind], MEMBERS_MOST);
-    setup->data |= setup->data_from != NULL;
-    char *why = check_twin(setup, t, n > 0);
-    if (why) return usage_free(self, why);
-    command_doubt_settings(self, t, given.engine);
+    exit = parse(self, argv + optind, argc - optind);
+    if (exit) return exit;
+
     struct cluster cluster;
-    if (cluster_locate(&cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
-    if (given.fast) topology_drop_requirements(t);
-    if (given.pace) topology_slow_elections(t);
-    cluster.topology = *t;
-    setup->data &= !given.dry;
-    setup->engine = given.engine;
-    if (setup->source.n) exit = twin_setup_prepare(setup, &cluster);
-    if (setup->source.n) n = (long)(setup->twin.servers - setup->twin.observers);
-    if (exit == EXIT_DONE)
-        exit = given.dry ? print_plan(g, &cluster, (size_t)n, given.engine, setup)
-                         : start(g, &(struct boot){&cluster, (size_t)n, false, given.timeout_ms, given.engine}, setup);
+    struct boot boot;
+    exit = plan(g, &cluster, &boot);
+    if (exit == EXIT_DONE) exit = given.dry ? up_dry_run(g, &boot, &given.twin) : start(g, &boot);
     cluster_free(&cluster);
-    twin_setup_free(setup);
-    if (given.dry) return exit;
-    if (exit == EXIT_DONE && given.page) exit = browse(g, true);
-    return exit == EXIT_DONE && given.foreground ? foreground_stay(g) : exit;
+    twin_setup_free(&given.twin);
+    if (exit || given.dry) return exit;
+
+    if (given.page) exit = browse(g, true);
+    return exit == EXIT_DONE && given.foreground ? up_foreground(g) : exit;
 }
 
 const struct command cmd_up = {

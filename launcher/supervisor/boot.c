@@ -33,8 +33,7 @@ static int lock_startup(const struct cluster *cluster)
     return fd;
 }
 
-/* Decides the engines and the number of servers. Returns 0, or an exit code after printing the error. */
-static int choose_servers(const struct boot *b, size_t *n)
+int boot_choose_servers(const struct boot *b, size_t *n)
 {
     struct cluster *cluster = b->cluster;
     struct topology *topology = &cluster->topology;
@@ -47,7 +46,6 @@ static int choose_servers(const struct boot *b, size_t *n)
         free(topology->release);
         topology->release = release;
     }
-    if (!members_prepare(cluster, &why)) return talk_fail(EXIT_FAILED, why);
 
     /* A single voter runs standalone, so an observer could not connect to it. */
     size_t voters = *n - (size_t)topology->observers;
@@ -63,15 +61,20 @@ static int choose_servers(const struct boot *b, size_t *n)
 static int launch(const struct boot *b, struct control *control, json_t **end)
 {
     size_t n = 0;
-    int exit_code = choose_servers(b, &n);
+    int exit_code = boot_choose_servers(b, &n);
     if (exit_code) return exit_code;
 
     char *why = NULL;
+    if (!members_prepare(b->cluster, &why)) return talk_fail(EXIT_FAILED, why);
     char *zkserver = program_zkserver(&why);
     if (!zkserver) return talk_fail(EXIT_FAILED, why);
 
-    struct supervisor_options options = {
-        .cluster = b->cluster, .n = n, .zkserver = zkserver, .ephemeral = b->ephemeral, .timeout_ms = b->timeout_ms};
+    struct supervisor_options options = {.cluster = b->cluster,
+                                         .n = n,
+                                         .zkserver = zkserver,
+                                         .ephemeral = b->ephemeral,
+                                         .no_start = b->no_start,
+                                         .timeout_ms = b->timeout_ms};
     int fd = supervisor_launch(&options, &why);
     free(zkserver);
     if (fd < 0) return talk_fail(EXIT_FAILED, why);
@@ -108,6 +111,13 @@ static int reach_or_launch(const struct boot *b, struct control *control, json_t
     int exit_code = control_reach(control, b->cluster, NULL, &why);
     if (exit_code && exit_code != EXIT_NO_CLUSTER) return talk_fail(exit_code, why);
     free(why);
+
+    if (exit_code == 0 && b->no_start) {
+        control_close(control);
+        return talk_fail(
+            EXIT_FAILED,
+            xasprintf("--no-start needs a cluster that is down; stop the cluster first: %s down", b->cluster->call));
+    }
 
     if (exit_code == 0) {
         *end = request_up(b, control);

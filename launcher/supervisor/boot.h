@@ -10,7 +10,11 @@ struct boot {
     bool ephemeral;
     long timeout_ms;
     const char *engine; /* value of --engine; NULL: zkserver, or the engine of a running cluster */
+    bool no_start;      /* only the supervisor starts, and the servers stay down */
 };
+
+/* Decides the engines and the number of servers. Returns 0, or an exit code after printing the error. */
+int boot_choose_servers(const struct boot *b, size_t *n);
 
 /* Launches a supervisor, or sends the request to a running one (never if ephemeral), and waits until the ensemble
  * serves. Returns 0 with an open *control and the response in *end, whose exit code the caller checks. On failure

@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan.h"
+#include "launcher/cluster/setup/plan_outline.h"
 #include "tests/unit/golden.h"
 #include "tests/unit/unit.h"
 
@@ -60,7 +61,8 @@ static void put_confs(int n, bool ours)
 /* Compares the plan with the expected text, one line for each server, file and setting. */
 static void ck_plan(const char *name)
 {
-    json_t *plan = plan_json(&p, &c), *rows, *row, *value;
+    struct plan_outline outline = plan_outline_new(&p, &c);
+    json_t *plan = plan_outline_json(&outline), *rows, *row, *value;
     struct bytes b = {0};
     const char *key, *cell;
     size_t i;
@@ -82,6 +84,7 @@ static void ck_plan(const char *name)
     ck_golden(name, (char *)b.data);
     bytes_free(&b);
     json_decref(plan);
+    plan_outline_free(&outline);
 }
 
 static void plans(size_t n)

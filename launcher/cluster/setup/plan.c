@@ -11,7 +11,6 @@
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/security.h"
-#include "launcher/terminal/fields.h"
 
 /* --- ports --- */
 
@@ -378,108 +377,6 @@ void plan_lists(struct plan *p, struct cluster *c)
         bool is_taken_over = site_is_users(p->site, m->id) && strncmp(m->cfg, OWN_CONFS, strlen(OWN_CONFS)) == 0;
         if (m->conf == PLAN_CONF_WRITE && is_taken_over) use_copy(m, COPIED_CONFS);
     }
-}
-
-/* --- display --- */
-
-static const char *const ports_reasons[] = {
-    [PLAN_PORTS_FREE] = "any free ports",
-    [PLAN_PORTS_CONF] = "ports of your configuration",
-    [PLAN_PORTS_SCHEME] = "fixed ports",
-    [PLAN_PORTS_FORMER] = "ports of the previous start",
-    [PLAN_PORTS_THEIRS] = "ports of the running ensemble",
-};
-
-static const struct {
-    const char *action, *reason;
-} conf_reasons[] = {
-    [PLAN_CONF_KEEP] = {"keep", "your own configuration files are never changed"},
-    [PLAN_CONF_WRITE] = {"write", "generated files are rewritten at each start"},
-    [PLAN_CONF_COPY] = {"write", "a copy of your configuration, changed by the options of this `up`"},
-};
-
-static json_t *port_json(uint16_t port)
-{
-    return port ? json_integer(port) : json_null();
-}
-
-/* An element of `servers` in the JSON of a plan. */
-struct planned_server {
-    int64_t id;
-    const char *role, *engine;
-    json_t *client, *quorum, *election;
-    const char *ports;
-    int64_t group, weight;
-    const char *data;
-};
-
-static json_t *member_json(const struct member *m)
-{
-    json_t *row = OBJECT(planned_server, (id, m->id),
-                         (role, m->standalone ? "standalone"
-                                : m->observer ? "observer"
-                                              : "voter"),
-                         (engine, engine_name(m->engine)));
-    FIELD_SET(row, planned_server, client, port_json(m->client_port));
-    FIELD_SET(row, planned_server, quorum, port_json(m->quorum_port));
-    FIELD_SET(row, planned_server, election, port_json(m->election_port));
-    FIELD_SET(row, planned_server, ports, ports_reasons[m->ports]);
-    if (m->group) FIELD_SET(row, planned_server, group, m->group);
-    if (m->group) FIELD_SET(row, planned_server, weight, m->weight);
-    if (m->data_dir) FIELD_SET(row, planned_server, data, m->data_dir);
-    return row;
-}
-
-/* An element of `files`. */
-struct planned_file {
-    const char *path, *action, *reason;
-};
-
-static void add_file(json_t *files, const char *path, const char *action, const char *reason)
-{
-    json_array_append_new(files, OBJECT(planned_file, (path, path), (action, action), (reason, reason)));
-}
-
-/* An element of `settings`. */
-struct planned_setting {
-    json_t *line;
-    const char *reason;
-};
-
-static void add_setting(void *settings, struct slice line, const char *reason)
-{
-    if (!reason) return;
-    json_t *text = json_stringn((const char *)line.p, (size_t)line.len);
-    if (text) json_array_append_new(settings, OBJECT(planned_setting, (line, text), (reason, reason)));
-}
-
-/* The JSON of a plan. */
-struct plan_object {
-    json_t *servers, *files, *settings;
-};
-
-json_t *plan_json(const struct plan *p, const struct cluster *c)
-{
-    json_t *servers = json_array(), *files = json_array(), *settings = json_array();
-    if (p->leaving.id)
-        add_file(files, p->leaving.cfg, "delete", "an earlier `remove` of this server was not completed");
-    if (p->leaving.id && !p->leaving_keeps_data)
-        add_file(files, p->leaving.data_dir, "delete", "an earlier `remove` of this server was not completed");
-    for (size_t i = 0; i < c->n; i++) {
-        const struct member *m = &c->members[i];
-        json_array_append_new(servers, member_json(m));
-        if (m->cfg) add_file(files, m->cfg, conf_reasons[m->conf].action, conf_reasons[m->conf].reason);
-    }
-    for (int id = 1; id <= MEMBERS_MOST; id++) {
-        if (!plan_drops_conf(p, c, id)) continue;
-        char *path = xasprintf("%s/zoo%d.cfg", p->dir, id);
-        add_file(files, path, "delete", "this server is not a member of the cluster");
-        free(path);
-    }
-    if (c->topology.tls || c->topology.sasl || c->topology.kerberos)
-        add_file(files, SECURITY_FOLDER, "write", "keys, certificates and passwords for --tls, --sasl and --kerberos");
-    if (c->n && c->members[0].conf != PLAN_CONF_KEEP) conf_settings(c, 0, add_setting, settings);
-    return OBJECT(plan_object, (servers, servers), (files, files), (settings, settings));
 }
 
 /* --- the whole plan --- */

@@ -9,8 +9,6 @@
 #ifndef LAUNCHER_PLAN_H
 #define LAUNCHER_PLAN_H
 
-#include <jansson.h>
-
 #include "launcher/cluster/cluster.h"
 #include "wire/membership.h"
 
@@ -69,10 +67,5 @@ void plan_lists(struct plan *p, struct cluster *c);
 /* Returns true if the launcher has written a configuration of this server, which is not a member. */
 bool plan_drops_conf(const struct plan *p, const struct cluster *c, int id);
 void plan_free(struct plan *p);
-
-/* Returns the plan for display; a new reference:
- * {"servers": [{"id", "role", "engine", "client", "quorum", "election", "ports", "data"}],
- *  "files": [{"path", "action", "reason"}], "settings": [{"line", "reason"}]} */
-json_t *plan_json(const struct plan *p, const struct cluster *c);
 
 #endif

@@ -26,6 +26,7 @@
 #include "launcher/cluster/setup/member_start.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_notice.h"
+#include "launcher/cluster/setup/plan_outline.h"
 #include "launcher/cluster/setup/security.h"
 #include "launcher/cluster/setup/start_check.h"
 #include "launcher/cluster/setup/start_record.h"
@@ -529,7 +530,7 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine)
     return n;
 }
 
-json_t *cluster_plan(struct cluster *c, size_t n, char **why, int *exit)
+bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, char **why, int *exit)
 {
     struct site site;
     struct relays relays = {0};
@@ -539,12 +540,13 @@ json_t *cluster_plan(struct cluster *c, size_t n, char **why, int *exit)
     c->relays = &relays;
     bool is_planned = plan_cluster(&p, c, n, why, exit);
     if (is_planned) *why = start_check_plan(c, 0);
-    json_t *plan = is_planned && !*why ? plan_json(&p, c) : NULL;
+    bool ok = is_planned && !*why;
+    if (ok) *outline = plan_outline_new(&p, c);
     c->relays = NULL;
     plan_free(&p);
     site_free(&site);
     free(client_host);
-    return plan;
+    return ok;
 }
 
 char *plan_client_host(const struct cluster *c)

@@ -411,11 +411,12 @@ void op_begin(struct command_client *c, const json_t *request)
     supervisor_end_iteration_soon(o->supervisor);
 }
 
-void op_begin_boot(struct command_client *c, long timeout_ms)
+void op_begin_boot(struct command_client *c, const struct supervisor_options *options)
 {
     const struct op_type *verb = c->of->cluster->attached ? &op_boot_attached : &op_boot;
+    if (options->no_start) verb = &op_boot_no_start;
     struct op *o = op_new(c, verb->name, verb);
-    if (call_begin(o, NULL)) op_arm(o, timeout_ms > 0 ? timeout_ms : TIMEOUT_MS);
+    if (call_begin(o, NULL)) op_arm(o, options->timeout_ms > 0 ? options->timeout_ms : TIMEOUT_MS);
 }
 
 void op_drop(struct op *o)

@@ -110,7 +110,7 @@ extern const struct op_type *const op_tables[]; /* terminated by NULL; generated
 /* Starts the operation that a command requests. */
 void op_begin(struct command_client *c, const json_t *request);
 /* Starts the boot for the command that started the supervisor. */
-void op_begin_boot(struct command_client *c, long timeout_ms);
+void op_begin_boot(struct command_client *c, const struct supervisor_options *options);
 /* Adds the id and the verb of the operation being started, if any, to an event. */
 void ops_sign(const struct supervisor *s, json_t *event);
 /* Frees the operation without sending anything. */
@@ -209,7 +209,7 @@ void endings_server_starts(const struct server *v);
 
 /* --- ops_boot.c --- */
 
-extern const struct op_type op_boot;
+extern const struct op_type op_boot, op_boot_no_start;
 /* Starts all servers of a new supervisor, and marks them as targets. */
 void op_start_all(struct op *o);
 /* Returns true when all started servers serve, or fails the operation and returns true when some cannot. */

@@ -75,6 +75,11 @@ bool start_is_edited(const struct server *v)
     return is_edited;
 }
 
+void start_defer(struct server *v)
+{
+    v->tried_settings = settings_read(member_source(v->member));
+}
+
 char *start_prepare(struct server *v)
 {
     struct supervisor *s = v->of;

@@ -21,4 +21,7 @@ bool start_is_edited(const struct server *v);
 /* Warns the command that is beginning about each edit that a running server does not have. */
 void starts_report_pending(struct supervisor *s);
 
+/* Makes the first start check the server's files like a restart, because the user can edit them until then. */
+void start_defer(struct server *v);
+
 #endif

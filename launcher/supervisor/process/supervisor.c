@@ -299,12 +299,12 @@ __attribute__((noreturn)) static void supervise(const struct supervisor_options 
         fail(OWNER_FD, EXIT_FAILED, why);
     }
     make_servers(s);
-    if (ensemble_is_fresh(s)) first_leader_begin(s);
+    if (!o->no_start && ensemble_is_fresh(s)) first_leader_begin(s);
     crl_serve(s);
     kdc_apply(s);
     kdc_await(s);
     client_add(s, OWNER_FD, true);
-    op_begin_boot(list_first(&s->clients, struct command_client, link), o->timeout_ms);
+    op_begin_boot(list_first(&s->clients, struct command_client, link), o);
     running_note(s->cluster);
     extension_begin(s);
     outage_check_up(s);

@@ -61,6 +61,7 @@ struct supervisor_options {
     size_t n;
     const char *zkserver;
     bool ephemeral;  /* exits and deletes the folder when the command that started it exits */
+    bool no_start;   /* the boot starts no server */
     long timeout_ms; /* of the first boot */
 };
 

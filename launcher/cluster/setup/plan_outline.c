@@ -1,0 +1,148 @@
+/* Lists the files and settings of a plan. */
+#include "launcher/cluster/setup/plan_outline.h"
+
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/security.h"
+#include "launcher/terminal/fields.h"
+
+static const char *const ports_reasons[] = {
+    [PLAN_PORTS_FREE] = "any free ports",
+    [PLAN_PORTS_CONF] = "ports of your configuration",
+    [PLAN_PORTS_SCHEME] = "fixed ports",
+    [PLAN_PORTS_FORMER] = "ports of the previous start",
+    [PLAN_PORTS_THEIRS] = "ports of the running ensemble",
+};
+
+static const struct {
+    const char *action, *reason;
+} conf_reasons[] = {
+    [PLAN_CONF_KEEP] = {"keep", "your own configuration files are never changed"},
+    [PLAN_CONF_WRITE] = {"write", "generated files are rewritten at each start"},
+    [PLAN_CONF_COPY] = {"write", "a copy of your configuration, changed by the options of this `up`"},
+};
+
+const char *plan_role_name(const struct member *m)
+{
+    if (m->standalone) return "standalone";
+    return m->observer ? "observer" : "voter";
+}
+
+const char *plan_ports_reason(const struct member *m)
+{
+    return ports_reasons[m->ports];
+}
+
+static void add_file(struct plan_outline *o, const char *path, const char *action, const char *reason)
+{
+    o->files = xrealloc(o->files, (o->n_files + 1) * sizeof *o->files);
+    o->files[o->n_files++] = (struct outline_file){xstrdup(path), action, reason};
+}
+
+static void add_files(struct plan_outline *o, const struct plan *p, const struct cluster *c)
+{
+    static const char unfinished[] = "an earlier `remove` of this server was not completed";
+    if (p->leaving.id) add_file(o, p->leaving.cfg, "delete", unfinished);
+    if (p->leaving.id && !p->leaving_keeps_data) add_file(o, p->leaving.data_dir, "delete", unfinished);
+
+    for (const struct member *m = c->members; m < c->members + c->n; m++)
+        if (m->cfg) add_file(o, m->cfg, conf_reasons[m->conf].action, conf_reasons[m->conf].reason);
+
+    for (int id = 1; id <= MEMBERS_MOST; id++) {
+        if (!plan_drops_conf(p, c, id)) continue;
+        char *path = xasprintf("%s/zoo%d.cfg", p->dir, id);
+        add_file(o, path, "delete", "this server is not a member of the cluster");
+        free(path);
+    }
+
+    if (c->topology.tls || c->topology.sasl || c->topology.kerberos)
+        add_file(o, SECURITY_FOLDER, "write", "keys, certificates and passwords for --tls, --sasl and --kerberos");
+}
+
+static void add_setting(void *outline, struct slice line, const char *reason)
+{
+    struct plan_outline *o = outline;
+    if (!reason) return;
+    o->settings = xrealloc(o->settings, (o->n_settings + 1) * sizeof *o->settings);
+    o->settings[o->n_settings++] = (struct outline_setting){xasprintf("%.*s", SLICE_ARG(line)), reason};
+}
+
+struct plan_outline plan_outline_new(const struct plan *p, const struct cluster *c)
+{
+    struct plan_outline o = {.members = c->members, .n_members = c->n};
+    add_files(&o, p, c);
+    if (c->n && c->members[0].conf != PLAN_CONF_KEEP) conf_settings(c, 0, add_setting, &o);
+    return o;
+}
+
+void plan_outline_free(struct plan_outline *o)
+{
+    for (size_t i = 0; i < o->n_files; i++) free(o->files[i].path);
+    free(o->files);
+    for (size_t i = 0; i < o->n_settings; i++) free(o->settings[i].line);
+    free(o->settings);
+}
+
+/* --- JSON --- */
+
+static json_t *port_json(uint16_t port)
+{
+    return port ? json_integer(port) : json_null();
+}
+
+/* An element of `servers` in the JSON of a plan. */
+struct planned_server {
+    int64_t id;
+    const char *role, *engine;
+    json_t *client, *quorum, *election;
+    const char *ports;
+    int64_t group, weight;
+    const char *data;
+};
+
+static json_t *member_json(const struct member *m)
+{
+    json_t *row = OBJECT(planned_server, (id, m->id), (role, plan_role_name(m)), (engine, engine_name(m->engine)));
+    FIELD_SET(row, planned_server, client, port_json(m->client_port));
+    FIELD_SET(row, planned_server, quorum, port_json(m->quorum_port));
+    FIELD_SET(row, planned_server, election, port_json(m->election_port));
+    FIELD_SET(row, planned_server, ports, plan_ports_reason(m));
+    if (m->group) FIELD_SET(row, planned_server, group, m->group);
+    if (m->group) FIELD_SET(row, planned_server, weight, m->weight);
+    if (m->data_dir) FIELD_SET(row, planned_server, data, m->data_dir);
+    return row;
+}
+
+/* An element of `files`. */
+struct planned_file {
+    const char *path, *action, *reason;
+};
+
+/* An element of `settings`. */
+struct planned_setting {
+    const char *line, *reason;
+};
+
+/* The JSON of a plan. */
+struct plan_object {
+    json_t *servers, *files, *settings;
+};
+
+json_t *plan_outline_json(const struct plan_outline *o)
+{
+    json_t *servers = json_array(), *files = json_array(), *settings = json_array();
+    for (size_t i = 0; i < o->n_members; i++) json_array_append_new(servers, member_json(&o->members[i]));
+
+    for (size_t i = 0; i < o->n_files; i++) {
+        const struct outline_file *f = &o->files[i];
+        json_array_append_new(files, OBJECT(planned_file, (path, f->path), (action, f->action), (reason, f->reason)));
+    }
+
+    for (size_t i = 0; i < o->n_settings; i++) {
+        const struct outline_setting *s = &o->settings[i];
+        json_array_append_new(settings, OBJECT(planned_setting, (line, s->line), (reason, s->reason)));
+    }
+    return OBJECT(plan_object, (servers, servers), (files, files), (settings, settings));
+}

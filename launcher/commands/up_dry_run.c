@@ -1,0 +1,93 @@
+/* Implements `up --dry-run`: prints the servers, files and settings of a plan. */
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "launcher/cli/table.h"
+#include "launcher/cluster/setup/plan_outline.h"
+#include "launcher/commands/up_private.h"
+#include "launcher/terminal/fields.h"
+#include "launcher/terminal/talk.h"
+
+/* A free port is 0 until the plan is carried out. */
+static char *port_cell(uint16_t port)
+{
+    return port ? xasprintf("%u", port) : xstrdup("-");
+}
+
+static void put_table(struct bytes *b, struct text_table *table)
+{
+    if (text_table_end(table, b)) bytes_u8(b, '\n');
+}
+
+static void put_servers(struct bytes *b, const struct plan_outline *plan)
+{
+    struct text_table table = text_table_begin("ID ROLE ENGINE CLIENT QUORUM ELECTION PORTS");
+    for (const struct member *m = plan->members; m < plan->members + plan->n_members; m++) {
+        text_table_add(&table, xasprintf("%d", m->id));
+        text_table_add(&table, xstrdup(plan_role_name(m)));
+        text_table_add(&table, xstrdup(engine_name(m->engine)));
+        text_table_add(&table, port_cell(m->client_port));
+        text_table_add(&table, port_cell(m->quorum_port));
+        text_table_add(&table, port_cell(m->election_port));
+        text_table_add(&table, xstrdup(plan_ports_reason(m)));
+    }
+    put_table(b, &table);
+}
+
+static void put_files(struct bytes *b, const struct plan_outline *plan)
+{
+    struct text_table table = text_table_begin("PATH ACTION REASON");
+    for (size_t i = 0; i < plan->n_files; i++) {
+        text_table_add(&table, xstrdup(plan->files[i].path));
+        text_table_add(&table, xstrdup(plan->files[i].action));
+        text_table_add(&table, xstrdup(plan->files[i].reason));
+    }
+    put_table(b, &table);
+}
+
+static void put_settings(struct bytes *b, const struct plan_outline *plan)
+{
+    struct text_table table = text_table_begin("LINE REASON");
+    for (size_t i = 0; i < plan->n_settings; i++) {
+        text_table_add(&table, xstrdup(plan->settings[i].line));
+        text_table_add(&table, xstrdup(plan->settings[i].reason));
+    }
+    put_table(b, &table);
+}
+
+static void print_text(const struct plan_outline *plan, const char *dir, const struct twin_setup *twin)
+{
+    struct bytes b = {0};
+    if (twin->source.n) twin_setup_put(&b, twin);
+    bytes_printf(&b, "nothing was started; this is the plan for %s:\n\n", dir);
+    put_servers(&b, plan);
+    put_files(&b, plan);
+    put_settings(&b, plan);
+    talk_print(&b);
+}
+
+static void print_json(const struct plan_outline *plan, const struct twin_setup *twin)
+{
+    json_t *object = plan_outline_json(plan);
+    if (twin->source.n) FIELD_SET(object, like_fields, like, twin_setup_json(twin));
+    talk_json(object);
+    json_decref(object);
+}
+
+int up_dry_run(const struct globals *g, const struct boot *boot, const struct twin_setup *twin)
+{
+    size_t n = 0;
+    int exit = boot_choose_servers(boot, &n);
+    if (exit) return exit;
+
+    struct plan_outline plan;
+    char *why = NULL;
+    if (!cluster_plan(boot->cluster, n, &plan, &why, &exit)) return talk_fail(exit, why);
+
+    if (g->json)
+        print_json(&plan, twin);
+    else
+        print_text(&plan, boot->cluster->dir, twin);
+    plan_outline_free(&plan);
+    return EXIT_DONE;
+}
