@@ -42,7 +42,6 @@ struct cluster {
     struct topology topology;
     char *attached;         /* addresses given to `attach`; NULL if the launcher runs the servers */
     bool probes;            /* only for an attached ensemble: sessions may be opened to test its availability */
-    const char *more_conf;  /* additional lines for new configurations, or NULL; borrowed */
     uint16_t list_port;     /* port for the revocation list of --tls; 0 if there is none */
     uint16_t common_port;   /* --hostnames: the port at which all servers accept clients; else 0 */
     char *notice;           /* lines about the start that the user must read; or NULL */
@@ -75,8 +74,8 @@ int cluster_make_dir(struct cluster *c, char **why);
 size_t cluster_conf_count(const struct cluster *c);
 
 /* Uses the topology of the previous start, unless the command gives options. voters: the number in the command, or 0.
- * engine: the command has the option --engine. Returns the number of servers, including observers. */
-size_t cluster_choose(struct cluster *c, size_t voters, bool engine);
+ * engine: the command has the option --engine. Returns the number of servers, including observers, or 0 with *why. */
+size_t cluster_choose(struct cluster *c, size_t voters, bool engine, char **why);
 
 /* Creates folders, configurations, dataDirs and myid files for n servers, and reserves their ports. The current
  * directory must be the cluster's folder. The user's own configurations are never changed. Options go into copies in

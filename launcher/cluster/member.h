@@ -8,6 +8,7 @@
 
 #include "launcher/cluster/engine.h"
 #include "launcher/cluster/network/detour.h"
+#include "launcher/cluster/setting_map.h"
 
 /* The source of a member's ports. */
 enum plan_ports {
@@ -60,8 +61,9 @@ struct member {
     size_t n_detours;
     char *problem;       /* why its configuration cannot be used, or why it does not answer; NULL if neither is known */
     bool other_ensemble; /* attached: its list of servers has no line in common with that of most others */
-    /* What `restart` has changed (member_change.h), or NULL: lines "key=value", and the folder of Apache ZooKeeper */
-    char *sets, *home;
+    /* The changes of `restart` (member_change.h): settings, and the folder of Apache ZooKeeper or NULL */
+    struct setting_map changes;
+    char *home;
     bool ours; /* the launcher has written its configuration */
     /* Its part of the plan (plan.h) */
     enum plan_ports ports;

@@ -25,68 +25,49 @@ enum { OBSERVERS_MOST = 60, PORT_BASE_MOST = 65000, TICK_MOST_MS = 60000 };
 
 /* --- groups and weights --- */
 
-enum { WEIGHT_MOST = 1000000 };
-
-/* Parses a number up to `most` and the following separator, which must be one of these; '\0' at the end of the text.
- * Returns false if there is no such number. */
-static bool take_number(const char **p, const char *separators, long most, long *n, char *separator)
+bool topology_has_groups(const struct topology *t)
 {
-    char word[12];
-    size_t len = strspn(*p, "0123456789");
-    if (len == 0 || len >= sizeof word || ((*p)[len] && !strchr(separators, (*p)[len]))) return false;
-    memcpy(word, *p, len);
-    word[len] = '\0';
-    *separator = (*p)[len];
-    *p += len + (*separator != '\0');
-    return parse_number(word, 0, most, n);
-}
-
-/* Parses the next server of "1:2:3,4:5" and its group, from 1. Before the first call, *group must be 1. */
-static bool next_grouped(const char **p, long *id, long *group, char *separator)
-{
-    if (*separator == ',') ++*group;
-    return take_number(p, ":,", 64, id, separator);
-}
-
-static bool is_groups(const char *text)
-{
-    long id, group = 1;
-    char separator = ':';
-    while (separator != '\0')
-        if (!next_grouped(&text, &id, &group, &separator) || id == 0) return false;
-    return true;
-}
-
-/* Parses the next element of "3,1,5=2": the weight of a server, which is identified by its position or by an id. */
-static bool next_weight(const char **p, long *place, long *id, long *weight, char *separator)
-{
-    if (!take_number(p, ",=", WEIGHT_MOST, weight, separator)) return false;
-    *id = ++*place;
-    if (*separator != '=') return true;
-    *id = *weight;
-    return take_number(p, ",", WEIGHT_MOST, weight, separator) && *id > 0;
-}
-
-static bool is_weights(const char *text)
-{
-    long place = 0, id, weight;
-    char separator = ',';
-    while (separator != '\0')
-        if (!next_weight(&text, &place, &id, &weight, &separator)) return false;
-    return true;
+    return t->groups.n > 0 || t->weights.n > 0;
 }
 
 void topology_vote(const struct topology *t, int id, int64_t *group, int64_t *weight)
 {
-    long place = 0, its = 1, whose, what;
-    *group = t->groups || t->weights ? 1 : 0;
-    *weight = 1;
-    const char *p = t->groups;
-    for (char separator = ':'; p && separator != '\0' && next_grouped(&p, &whose, &its, &separator);)
-        if (whose == id) *group = its;
-    p = t->weights;
-    for (char separator = ','; p && separator != '\0' && next_weight(&p, &place, &whose, &what, &separator);)
-        if (whose == id) *weight = what;
+    *group = topology_has_groups(t) ? vote_list_get(&t->groups, id) : 0;
+    *weight = vote_list_get(&t->weights, id);
+}
+
+static bool is_voter(const struct topology *t, size_t voters, long id)
+{
+    for (size_t i = 0; i < t->n_members; i++)
+        if (t->members[i].id == id) return !t->members[i].observer;
+    return t->n_members == 0 && id <= (long)voters;
+}
+
+/* Returns false with *why if the list of this option contains a server that is not a voter. */
+static bool lists_only_voters(const struct topology *t, size_t voters, const struct vote_list *list, const char *option,
+                              char **why)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        long id = list->items[i].id;
+        if (is_voter(t, voters, id)) continue;
+        *why = t->n_members
+                   ? xasprintf(
+                         "%s contains zoo%ld, which is not a voter; to number the servers from 1 again, add --defaults",
+                         option, id)
+                   : xasprintf("%s contains zoo%ld, but there are only %zu voters", option, id, voters);
+        return false;
+    }
+    return true;
+}
+
+/* Returns false with *why unless the voter is in exactly one group. */
+static bool has_one_group(const struct vote_list *groups, int id, char **why)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < groups->n; i++) n += groups->items[i].id == id;
+    if (n == 0) *why = xasprintf("--groups does not contain zoo%d; each voter needs a group", id);
+    if (n > 1) *why = xasprintf("--groups contains zoo%d twice; a server can be in only one group", id);
+    return n == 1;
 }
 
 bool topology_fits(const struct topology *t, size_t voters, char **why)
@@ -95,38 +76,19 @@ bool topology_fits(const struct topology *t, size_t voters, char **why)
         *why = xstrdup("--port-step needs --port");
         return false;
     }
+    if (!lists_only_voters(t, voters, &t->groups, "--groups", why)) return false;
 
-    bool grouped[65] = {false};
-    long id, group = 1, place = 0, weight;
-    int64_t all = 0;
-    const char *p = t->groups;
-    for (char separator = ':'; p && separator != '\0' && next_grouped(&p, &id, &group, &separator);) {
-        if (id <= (long)voters && !grouped[id]) {
-            grouped[id] = true;
-            continue;
-        }
-        *why = id > (long)voters ? xasprintf("--groups contains zoo%ld, but there are only %zu voters", id, voters)
-                                 : xasprintf("--groups contains zoo%ld twice; a server can be in only one group", id);
-        return false;
+    long total = 0;
+    for (int id = 1; id <= MEMBERS_MOST; id++) {
+        if (!is_voter(t, voters, id)) continue;
+        if (t->groups.n && !has_one_group(&t->groups, id, why)) return false;
+        total += vote_list_get(&t->weights, id);
     }
-    for (size_t i = 1; t->groups && i <= voters; i++) {
-        if (grouped[i]) continue;
-        *why = xasprintf("--groups does not contain zoo%zu; each voter needs a group", i);
-        return false;
-    }
-    p = t->weights;
-    for (char separator = ','; p && separator != '\0' && next_weight(&p, &place, &id, &weight, &separator);) {
-        if (id <= (long)voters) continue;
-        *why = xasprintf("--weights contains zoo%ld, but there are only %zu voters", id, voters);
-        return false;
-    }
-    for (size_t i = 1; i <= voters; i++) {
-        int64_t its, what;
-        topology_vote(t, (int)i, &its, &what);
-        all += what;
-    }
-    if (all == 0) *why = xstrdup("--weights gives all voters a weight of 0; at least one voter needs a higher weight");
-    return all > 0;
+
+    if (!lists_only_voters(t, voters, &t->weights, "--weights", why)) return false;
+    if (total == 0)
+        *why = xstrdup("--weights gives all voters a weight of 0; at least one voter needs a higher weight");
+    return total > 0;
 }
 
 void topology_adapt(struct topology *t, size_t voters)
@@ -136,9 +98,8 @@ void topology_adapt(struct topology *t, size_t voters)
     if (topology_fits(t, voters, &why)) return;
 
     free(why);
-    free(t->groups);
-    free(t->weights);
-    t->groups = t->weights = NULL;
+    vote_list_free(&t->groups);
+    vote_list_free(&t->weights);
 }
 
 /* --- the settings of a cluster --- */
@@ -158,33 +119,6 @@ static bool is_address(const char *text)
 {
     struct addresses at;
     return *text && !strpbrk(text, " \t\r\n=#") && names_listen(&at, text, 0) == 0;
-}
-
-/* Returns true if the launcher itself sets this key, so the user cannot. */
-static bool is_launchers(const char *key, size_t len)
-{
-    static const char *const keys[] = {"dataDir", "dataLogDir", "clientPort", "clientPortAddress"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        if (strlen(keys[i]) == len && strncmp(keys[i], key, len) == 0) return true;
-    return strncmp(key, "server.", 7) == 0 || strncmp(key, "group.", 6) == 0 || strncmp(key, "weight.", 7) == 0;
-}
-
-char *topology_line_problem(const char *line)
-{
-    const char *equals = strchr(line, '=');
-    if (!equals || equals == line || strpbrk(line, "\n\r") || *line == '#' || *line == '!')
-        return xasprintf("--set takes KEY=VALUE, not '%s'", line);
-    if (!is_launchers(line, (size_t)(equals - line))) return NULL;
-    return xasprintf("--set cannot change %.*s, because pseudo-cluster manages this key; use the matching option "
-                     "instead: --port, --listen, -C, --name, --observers, --groups or --weights",
-                     (int)(equals - line), line);
-}
-
-static bool add_line(struct topology *t, const char *line, char **why)
-{
-    if ((*why = topology_line_problem(line))) return false;
-    bytes_printf(&t->sets, "%s\n", line);
-    return true;
 }
 
 char *topology_take(const struct option_row *row, const char *value)
@@ -225,23 +159,16 @@ char *topology_take(const struct option_row *row, const char *value)
         }
         return xasprintf("--listen takes an address of this machine, or 0.0.0.0 for all of them, not '%s'", value);
     case 'S':
-        if (!add_line(t, value, &why)) return why;
+        why = setting_map_take_option(&t->settings, value, ORIGIN_OPTION);
+        if (why) return why;
         break;
     case 'R': topology_reconfigure(t); break;
     case 'Z': topology_restrict_words(t); break;
     case 'G':
-        if (is_groups(value)) {
-            free(t->groups);
-            t->groups = xstrdup(value);
-            break;
-        }
+        if (vote_list_parse_groups(&t->groups, value)) break;
         return xasprintf("--groups takes server ids such as 1:2:3,4:5:6,7:8:9, not '%s'", value);
     case 'W':
-        if (is_weights(value)) {
-            free(t->weights);
-            t->weights = xstrdup(value);
-            break;
-        }
+        if (vote_list_parse_weights(&t->weights, value)) break;
         return xasprintf(
             "--weights takes one weight per server, such as 3,1,1, or ID=WEIGHT pairs, such as 2=0,4=3, not '%s'",
             value);
@@ -264,11 +191,22 @@ const char *tls_mode_name(enum tls_mode mode)
     return names[mode];
 }
 
+void topology_set(struct topology *t, const char *key, const char *value, enum setting_origin origin)
+{
+    setting_map_set(&t->settings, key, value, origin, "given to `up`");
+    t->said = true;
+}
+
+void topology_set_number(struct topology *t, const char *key, int value, enum setting_origin origin)
+{
+    char *text = xasprintf("%d", value);
+    topology_set(t, key, text, origin);
+    free(text);
+}
+
 void topology_drop_requirements(struct topology *t)
 {
-    if (topology_sets(t, "forceSync") || topology_sets(t, "zookeeper.forceSync")) return;
-    bytes_printf(&t->sets, "forceSync=no\n");
-    t->said = true;
+    topology_set(t, "forceSync", "no", ORIGIN_IMPLIED);
 }
 
 /* A server of Apache ZooKeeper waits for 200 ms after a quorum has agreed, and for 100 ms if the leader refuses the
@@ -278,49 +216,44 @@ void topology_drop_requirements(struct topology *t)
 void topology_slow_elections(struct topology *t)
 {
     enum { ELECTION_MS = 480, JOIN_MS = 300, START_MS = 1100, OBSERVER_MS = 850 };
-    if (!topology_sets(t, "electionWait")) bytes_printf(&t->sets, "electionWait=%d\n", ELECTION_MS);
-    if (!topology_sets(t, "joinWait")) bytes_printf(&t->sets, "joinWait=%d\n", JOIN_MS);
-    if (!topology_sets(t, "observerWait")) bytes_printf(&t->sets, "observerWait=%d\n", OBSERVER_MS);
-    if (!topology_sets(t, "startWait")) bytes_printf(&t->sets, "startWait=%d\n", START_MS);
-    t->said = true;
+    topology_set_number(t, "electionWait", ELECTION_MS, ORIGIN_IMPLIED);
+    topology_set_number(t, "joinWait", JOIN_MS, ORIGIN_IMPLIED);
+    topology_set_number(t, "observerWait", OBSERVER_MS, ORIGIN_IMPLIED);
+    topology_set_number(t, "startWait", START_MS, ORIGIN_IMPLIED);
 }
 
 void topology_restrict_words(struct topology *t)
 {
-    if (topology_sets(t, "4lw.commands.whitelist")) return;
-    bytes_printf(&t->sets, "4lw.commands.whitelist=srvr," SESSION_WORDS "\n");
-    t->said = true;
+    topology_set(t, "4lw.commands.whitelist", "srvr," SESSION_WORDS, ORIGIN_IMPLIED);
 }
 
 void topology_reconfigure(struct topology *t)
 {
-    if (topology_sets(t, "reconfigEnabled")) return;
-    bytes_printf(&t->sets, "reconfigEnabled=true\n");
-    t->said = true;
+    topology_set(t, "reconfigEnabled", "true", ORIGIN_IMPLIED);
 }
 
 bool topology_exceeds_port(const struct topology *t)
 {
-    return t->observers || t->tick_ms || t->port_base || t->sets.len || t->groups || t->weights || t->listen ||
+    return t->observers || t->tick_ms || t->port_base || t->settings.n || topology_has_groups(t) || t->listen ||
            t->tls || t->sasl || t->kerberos || t->hostnames;
 }
 
 bool topology_reconfigures(const struct topology *t)
 {
-    static const char line[] = "reconfigEnabled=true\n";
-    size_t len = sizeof line - 1;
-    for (size_t at = 0; at + len <= t->sets.len; at++) {
-        const char *p = (const char *)t->sets.data + at;
-        if ((at == 0 || p[-1] == '\n') && strncasecmp(p, line, len) == 0) return true;
-    }
-    return false;
+    const struct setting *s = setting_map_find(&t->settings, "reconfigEnabled");
+    return s && strcasecmp(s->value, "true") == 0;
 }
 
 void topology_put_doubts(struct bytes *b, const struct topology *t)
 {
+    if (!t->settings.n) return;
+
     struct conf conf;
-    if (!t->sets.len) return;
-    conf_parse(&conf, "set", (const char *)t->sets.data, t->sets.len, NULL);
+    struct bytes lines = {0};
+    setting_map_put(&lines, &t->settings);
+    conf_parse(&conf, "set", (const char *)lines.data, lines.len, NULL);
+    text_free(&lines);
+
     for (size_t i = 0; i < conf.n_warnings; i++) {
         const char *text = conf.warnings[i];
         unsigned line;
@@ -332,15 +265,7 @@ void topology_put_doubts(struct bytes *b, const struct topology *t)
 
 bool topology_sets(const struct topology *t, const char *key)
 {
-    size_t len = strlen(key);
-    if (!t->sets.len) return false;
-    const char *p = (const char *)t->sets.data, *end = p + t->sets.len;
-    while (p < end) {
-        if ((size_t)(end - p) > len && strncmp(p, key, len) == 0 && p[len] == '=') return true;
-        const char *next = memchr(p, '\n', (size_t)(end - p));
-        p = next ? next + 1 : end;
-    }
-    return false;
+    return setting_map_find(&t->settings, key) != NULL;
 }
 
 /* --- run/topology.json --- */
@@ -377,11 +302,12 @@ static void load_members(struct topology *t, const json_t *members)
                                                      .observer = json_is_true(json_object_get(m, "observer")),
                                                      .standalone = json_is_true(json_object_get(m, "standalone")),
                                                      .ours = FIELD(m, topology_note_member, generated),
-                                                     .sets = copy_field(m, "set"),
                                                      .home = copy_field(m, "apache_home"),
                                                      .engine = engine_named(engine ? engine : ""),
                                                      .group = json_integer_value(json_object_get(m, "group")),
                                                      .weight = json_integer_value(json_object_get(m, "weight"))};
+        setting_map_parse(&t->members[t->n_members - 1].changes, slice_str(FIELD(m, topology_note_member, set)),
+                          ORIGIN_RESTART, NULL);
     }
 }
 
@@ -395,8 +321,12 @@ static json_t *members_json(const struct topology *t)
         json_t *row = json_array_get(all, i);
         if (m->standalone) FIELD_SET(row, topology_note_member, standalone, true);
         if (m->ours) FIELD_SET(row, topology_note_member, generated, true);
-        if (m->sets) FIELD_SET(row, topology_note_member, set, m->sets);
         if (m->home) FIELD_SET(row, topology_note_member, apache_home, m->home);
+
+        struct bytes lines = {0};
+        setting_map_put(&lines, &m->changes);
+        if (lines.len) FIELD_SET(row, topology_note_member, set, bytes_text(&lines));
+        bytes_free(&lines);
     }
     return all;
 }
@@ -417,8 +347,8 @@ void topology_load(struct topology *t, const char *dir)
     if (!good) *t = (struct topology){0};
     const char *groups = json_string_value(json_object_get(note, "groups")),
                *weights = json_string_value(json_object_get(note, "weights"));
-    if (good && groups && is_groups(groups)) t->groups = xstrdup(groups);
-    if (good && weights && is_weights(weights)) t->weights = xstrdup(weights);
+    if (good && groups) vote_list_parse_groups(&t->groups, groups);
+    if (good && weights) vote_list_parse_weights(&t->weights, weights);
     const char *listen = json_string_value(json_object_get(note, "listen"));
     if (good && listen && is_address(listen)) t->listen = xstrdup(listen);
     const char *release = json_string_value(json_object_get(note, "apache_release"));
@@ -435,8 +365,7 @@ void topology_load(struct topology *t, const char *dir)
     t->leaving_keeps_data = json_is_true(json_object_get(note, "leaving_keeps_data"));
     for (size_t i = 0; good && i < json_array_size(sets); i++) {
         const char *line = json_string_value(json_array_get(sets, i));
-        char *why = NULL;
-        if (line && !add_line(t, line, &why)) free(why);
+        if (line) free(setting_map_take_option(&t->settings, line, ORIGIN_EARLIER_UP));
     }
     json_decref(note);
     free(path);
@@ -458,23 +387,19 @@ struct topology_note {
 
 json_t *topology_options_json(const struct topology *t)
 {
-    json_t *sets = json_array();
-    const char *p = t->sets.len ? (const char *)t->sets.data : "", *end = p + t->sets.len;
-    for (const char *next; p < end; p = next + 1) {
-        next = memchr(p, '\n', (size_t)(end - p));
-        json_array_append_new(sets, json_stringn(p, (size_t)(next - p)));
-    }
-    json_t *note =
-        OBJECT(topology_note, (observers, t->observers), (tick_ms, t->tick_ms), (port_base, t->port_base), (set, sets));
+    char *groups = vote_list_groups_text(&t->groups), *weights = vote_list_weights_text(&t->weights);
+    json_t *note = OBJECT(topology_note, (observers, t->observers), (tick_ms, t->tick_ms), (port_base, t->port_base),
+                          (set, setting_map_json(&t->settings)));
     if (t->first_port) FIELD_SET(note, topology_note, first_port, t->first_port);
     if (t->port_step) FIELD_SET(note, topology_note, port_step, t->port_step);
-    if (t->groups) FIELD_SET(note, topology_note, groups, t->groups);
-    if (t->weights) FIELD_SET(note, topology_note, weights, t->weights);
+    FIELDS_SET(note, topology_note, (groups, groups), (weights, weights));
     if (t->listen) FIELD_SET(note, topology_note, listen, t->listen);
     if (t->tls) FIELD_SET(note, topology_note, tls, tls_mode_name(t->tls));
     if (t->sasl) FIELD_SET(note, topology_note, sasl, true);
     if (t->kerberos) FIELD_SET(note, topology_note, kerberos, true);
     if (t->hostnames) FIELD_SET(note, topology_note, hostnames, true);
+    free(groups);
+    free(weights);
     return note;
 }
 
@@ -499,7 +424,7 @@ bool topology_store(const struct topology *t, const char *dir, char **why)
 void topology_drop_members(struct topology *t)
 {
     for (size_t i = 0; i < t->n_members; i++) {
-        free(t->members[i].sets);
+        setting_map_free(&t->members[i].changes);
         free(t->members[i].home);
     }
     free(t->members);
@@ -509,9 +434,9 @@ void topology_drop_members(struct topology *t)
 
 void topology_free(struct topology *t)
 {
-    bytes_free(&t->sets);
-    free(t->groups);
-    free(t->weights);
+    setting_map_free(&t->settings);
+    vote_list_free(&t->groups);
+    vote_list_free(&t->weights);
     free(t->listen);
     free(t->release);
     topology_drop_members(t);

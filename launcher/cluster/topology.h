@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/member.h"
+#include "launcher/cluster/vote_list.h"
 #include "launcher/terminal/options.h"
 
 #define TOPOLOGY_NOTE "run/topology.json"
@@ -21,6 +22,7 @@ enum tls_mode { TLS_MODE_NONE, TLS_MODE_OPTIONAL, TLS_MODE_REQUIRED };
 /* Zero-initialised: default values. */
 struct topology {
     bool said;      /* an option was given */
+    bool resets;    /* --defaults: the ids of the previous members are not reused */
     long observers; /* number of observers; they are the last members */
     long tick_ms;   /* 0: the default */
     /* PORTS_*, or the base: client ports are this number plus i, quorum ports are 100 higher, election ports 200
@@ -28,9 +30,9 @@ struct topology {
     long port_base;
     long first_port;        /* client port of zoo1; the next servers have the next ports. 0: port_base applies */
     long port_step;         /* the distance between these ports; 0: 1 */
-    struct bytes sets;      /* lines "key=value", each with a newline, for all configurations */
-    char *groups, *weights; /* values of the options; NULL: a majority decides */
-    char *listen;           /* address for clients; NULL: as defined by `sets` or the environment, else loopback */
+    struct setting_map settings;      /* for all configurations */
+    struct vote_list groups, weights; /* both empty: a majority decides */
+    char *listen; /* address for clients; NULL: as defined by `settings` or the environment, else loopback */
     enum tls_mode tls;
     bool sasl;      /* clients can authenticate with SASL DIGEST-MD5 */
     bool kerberos;  /* clients can authenticate with Kerberos, and the cluster has a KDC */
@@ -41,6 +43,7 @@ struct topology {
      * and changes. */
     struct member *members;
     size_t n_members;
+    bool keeps_only_ids; /* the members have the ids of the previous voters, but the properties of the options */
     int leaving; /* id of a member whose removal was interrupted, or 0 */
     bool leaving_keeps_data;
 };
@@ -102,35 +105,37 @@ struct topology {
 
 /* Parses the value of such a row. Returns NULL, or an error message that the caller frees. */
 char *topology_take(const struct option_row *row, const char *value);
-/* Returns NULL, or why this line cannot be the value of --set. The caller frees the text. */
-char *topology_line_problem(const char *line);
-/* Disables fsync (forceSync=no), unless `sets` contains this key. */
+/* Add a setting for all servers, as setting_map_set() does. */
+void topology_set(struct topology *t, const char *key, const char *value, enum setting_origin origin);
+void topology_set_number(struct topology *t, const char *key, int value, enum setting_origin origin);
+/* Disables fsync (forceSync=no). */
 void topology_drop_requirements(struct topology *t);
 /* Makes elections and starts take as long as those of Apache ZooKeeper (electionWait, joinWait, observerWait,
- * startWait), unless `sets` contains these keys. */
+ * startWait). */
 void topology_slow_elections(struct topology *t);
 /* The four-letter words with which `sessions` lists the clients. */
 #define SESSION_WORDS "cons,dump,wchc"
-/* Allows only these four-letter words and srvr, the only one that Apache ZooKeeper allows by default, unless `sets`
- * contains this key. */
+/* Allows only these four-letter words and srvr, the only one that Apache ZooKeeper allows by default. */
 void topology_restrict_words(struct topology *t);
-/* Enables changes of the members without restarts (reconfigEnabled=true), unless `sets` contains this key. */
+/* Enables changes of the members without restarts (reconfigEnabled=true). */
 void topology_reconfigure(struct topology *t);
 /* Returns true if the topology differs from the default in more than first_port. */
 bool topology_exceeds_port(const struct topology *t);
-/* Returns true if `sets` enables changes without restarts. */
+/* Returns true if `settings` enables changes without restarts. */
 bool topology_reconfigures(const struct topology *t);
 /* Returns "optional" or "required"; NULL without TLS. */
 const char *tls_mode_name(enum tls_mode mode);
-/* Returns true if `sets` contains this key. */
+/* Returns true if `settings` contains this key. */
 bool topology_sets(const struct topology *t, const char *key);
 
-/* Appends a line for each setting in `sets` that has no effect: "tickTme: unknown setting, ignored; did you mean
+/* Appends a line for each setting in `settings` that has no effect: "tickTme: unknown setting, ignored; did you mean
  * tickTime?". Invalid values are reported when the servers are configured. */
 void topology_put_doubts(struct bytes *b, const struct topology *t);
 
-/* Returns true if the groups and weights, if any, are valid for this number of voters. Returns false with *why if
- * not. */
+/* Returns true if --groups or --weights defines the quorums. */
+bool topology_has_groups(const struct topology *t);
+/* Returns false with *why if the groups and weights do not fit the voters. These are the voters in `members`, or else
+ * the ids from 1 to `voters`. */
 bool topology_fits(const struct topology *t, size_t voters, char **why);
 /* Removes the options of a previous start that do not fit this number of voters: groups, weights and observers. */
 void topology_adapt(struct topology *t, size_t voters);

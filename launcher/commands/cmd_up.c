@@ -43,7 +43,7 @@ static const struct option_row option_rows[] = {
              "server implementation: zkserver (default), apache ($ZOOKEEPER_HOME or Debian's package), or a release "
              "such as apache@3.10.0, which Maven downloads into $XDG_CACHE_HOME/pseudo-cluster. With apache:N, only "
              "the last N servers run Apache ZooKeeper"),
-    OPT_FLAG("defaults", &given.topology.said, "do not reuse the options and the members of the previous `up`"),
+    OPT_FLAG("defaults", &given.topology.resets, "do not reuse the options and the members of the previous `up`"),
     OPT_MS("timeout", &given.timeout_ms, "maximum time to wait until all servers serve (default: 30s)"),
     OPT_FLAG("f,foreground", &given.foreground,
              "stay in the foreground, print events as `watch` does, and stop the cluster on Ctrl-C or SIGTERM. Use it "
@@ -117,6 +117,7 @@ static int parse(const struct command *self, char **operands, int n)
     if (conflict) return command_usage(self, "%s", conflict);
 
     command_doubt_settings(self, &given.topology, given.engine);
+    given.topology.said |= given.topology.resets;
     if (given.fast) topology_drop_requirements(&given.topology);
     if (given.pace) topology_slow_elections(&given.topology);
     return EXIT_DONE;

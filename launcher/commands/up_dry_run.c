@@ -48,9 +48,9 @@ static void put_files(struct bytes *b, const struct plan_outline *plan)
 static void put_settings(struct bytes *b, const struct plan_outline *plan)
 {
     struct text_table table = text_table_begin("LINE REASON");
-    for (size_t i = 0; i < plan->n_settings; i++) {
-        text_table_add(&table, xstrdup(plan->settings[i].line));
-        text_table_add(&table, xstrdup(plan->settings[i].reason));
+    for (size_t i = 0; i < plan->settings.n; i++) {
+        text_table_add(&table, setting_line(&plan->settings.items[i]));
+        text_table_add(&table, xstrdup(plan->settings.items[i].reason));
     }
     put_table(b, &table);
 }

@@ -41,11 +41,12 @@ int boot_choose_servers(const struct boot *b, size_t *n)
     if (b->engine && !engine_parse(b->engine, &cluster->apaches, &release, &why)) return talk_fail(EXIT_USAGE, why);
 
     /* The release of --engine replaces the one of the last start. */
-    *n = cluster_choose(cluster, b->n, b->engine != NULL);
+    *n = cluster_choose(cluster, b->n, b->engine != NULL, &why);
     if (b->engine) {
         free(topology->release);
         topology->release = release;
     }
+    if (why) return talk_fail(EXIT_USAGE, why);
 
     /* A single voter runs standalone, so an observer could not connect to it. */
     size_t voters = *n - (size_t)topology->observers;

@@ -47,7 +47,6 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
     if (locate_temporary(e, g, o->default_tmp ? o->default_tmp : "/tmp", &why) != 0)
         return talk_fail(EXIT_NO_ENSEMBLE, why);
     e->cluster.tick_ms = o->tick_ms;
-    e->cluster.more_conf = o->more_conf;
     e->cluster.topology = o->topology;
     const struct boot boot = {
         .cluster = &e->cluster, .n = o->n, .ephemeral = true, .engine = o->engine, .timeout_ms = o->timeout_ms};

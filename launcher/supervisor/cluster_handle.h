@@ -30,7 +30,6 @@ struct cluster_handle_options {
     int tick_ms;              /* tickTime; 0: the default */
     const char *engine;       /* value of --engine, or NULL */
     struct topology topology; /* the ensemble takes ownership of its content */
-    const char *more_conf;    /* additional lines for the configurations, or NULL; borrowed until it is closed */
     long timeout_ms;          /* of the start; 0: the default */
     const char *default_tmp;  /* the folder to use if TMPDIR is not set; NULL: /tmp */
 };

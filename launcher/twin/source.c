@@ -14,7 +14,7 @@ char *twin_source_take(const struct option_row *row, const char *value)
 const char *twin_source_conflict(const struct twin_source *s, const struct topology *t, bool counted)
 {
     if (!s->n) return s->service ? "--service needs --like" : NULL;
-    if (counted || t->observers || t->groups || t->weights)
+    if (counted || t->observers || topology_has_groups(t))
         return "--like copies the servers, observers, groups and weights of the given ensemble; leave out the number "
                "of servers and the options --observers, --groups and --weights";
     return NULL;

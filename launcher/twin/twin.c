@@ -149,11 +149,6 @@ static bool is_plain_key(const char *key)
 
 /* --- servers --- */
 
-static bool is_member_line(const char *key)
-{
-    return strncmp(key, "server.", 7) == 0 || membership_groups_key(key);
-}
-
 static void add_member(struct twin *t, struct topology *topology, int id, bool observer, int64_t group, int64_t weight)
 {
     topology->members = xrealloc(topology->members, (topology->n_members + 1) * sizeof *topology->members);
@@ -187,7 +182,7 @@ static bool take_list(struct twin *t, const struct original_conf *c, struct topo
     struct membership_problem wrong;
     for (size_t i = 0; i < c->n; i++) {
         const struct original_line *l = &c->lines[i];
-        if (is_member_line(l->key) && !is_plain_member(l))
+        if (setting_is_member_key(l->key) && !is_plain_member(l))
             note_line(t, TWIN_UNKNOWN, l, "", NOT_PLAIN);
         else if (strncmp(l->key, "server.", 7) == 0)
             put_server(&text, l);
@@ -273,23 +268,6 @@ static char *unquoted(const char *value)
     return quoted ? xasprintf("%.*s", (int)len - 2, value + 1) : xstrdup(value);
 }
 
-/* Appends a line of zoo.cfg with the escapes of Java properties. */
-static void put_property(struct bytes *b, const char *key, const char *value)
-{
-    assert(is_plain_key(key));
-    for (const char *p = key; *p; p++) {
-        if (*p == ':') bytes_u8(b, '\\');
-        bytes_u8(b, (uint8_t)*p);
-    }
-    bytes_u8(b, '=');
-    for (const char *p = value; *p; p++) {
-        const char *at = strchr("\n\r\t\f", *p);
-        if (at || *p == '\\') bytes_u8(b, '\\');
-        bytes_u8(b, at ? (uint8_t) "nrtf"[at - "\n\r\t\f"] : (uint8_t)*p);
-    }
-    bytes_u8(b, '\n');
-}
-
 /* Returns true if the enforced schemes need SASL or TLS. */
 static bool enforces_more(const struct original_conf *c, const char *key)
 {
@@ -324,7 +302,7 @@ static void keep_line(struct twin *t, const struct original_conf *c, const struc
         note(t, l, "", reason);
         free(reason);
     } else {
-        put_property(&topology->sets, key, value);
+        topology_set(topology, key, value, ORIGIN_OPTION);
         bool certain = !note_uncertain(t, c, l, value), same = strcmp(value, l->value) == 0;
         t->kept += certain && same;
         if (certain && !same) note(t, l, value, "the quotes around the value were removed");
@@ -339,7 +317,7 @@ static void take_metrics(struct twin *t, const struct original *o, struct topolo
     static const char key[] = "metricsProvider.httpPort";
     if (!topology_sets(topology, "metricsProvider.className") || topology_sets(topology, key)) return;
     const struct original_line *l = earlier(o, o->n, "metricsProvider.className");
-    put_property(&topology->sets, key, "0");
+    topology_set(topology, key, "0", ORIGIN_OPTION);
     if (l) twin_note(t, TWIN_DIFFERS, xstrdup(l->place), xasprintf("%s (default: 7000)", key), xstrdup("0"), PORT);
 }
 
@@ -355,7 +333,7 @@ static void take_line(struct twin *t, const struct original *o, size_t at, const
     const char *key = l->key;
     while (strncmp(key, prefix, sizeof prefix - 1) == 0) key += sizeof prefix - 1;
     size_t i = 0, n = sizeof rules / sizeof *rules;
-    if (is_member_line(key) || strcmp(key, "version") == 0) return; /* the version of a list of servers */
+    if (setting_is_member_key(key) || strcmp(key, "version") == 0) return; /* the version of a list of servers */
     while (i < n && fnmatch(rules[i].key, key, 0) != 0) i++;
     const struct original_line *first = earlier(o, at, key);
     if (l->unused) {
@@ -377,11 +355,11 @@ static void take_line(struct twin *t, const struct original *o, size_t at, const
     } else if (is_set(options, key)) {
         note(t, l, "the option of this command", "the options on the command line override these settings");
     } else if (strcmp(key, "metricsProvider.httpPort") == 0) {
-        put_property(&topology->sets, key, "0");
+        topology_set(topology, key, "0", ORIGIN_OPTION);
         note(t, l, "0", PORT);
     } else if (strcmp(key, "4lw.commands.whitelist") == 0 && !strchr(l->value, '*')) {
         char *words = xasprintf("%s," SESSION_WORDS, l->value);
-        put_property(&topology->sets, key, words);
+        topology_set(topology, key, words, ORIGIN_OPTION);
         if (!note_uncertain(t, &o->confs[at], l, words)) note(t, l, words, WORDS);
         free(words);
     } else {
@@ -403,7 +381,7 @@ static void take_defaults(struct twin *t, const struct original *o, struct topol
                    : "the original ensemble does not have these settings, so they get the defaults of ZooKeeper";
     for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++) {
         if (is_set(topology, defaults[i].key)) continue;
-        put_property(&topology->sets, defaults[i].key, defaults[i].value);
+        topology_set(topology, defaults[i].key, defaults[i].value, ORIGIN_OPTION);
         twin_note(t, TWIN_DEFAULT, xstrdup("default"), xstrdup(defaults[i].key), xstrdup(defaults[i].value), reason);
     }
 
@@ -413,7 +391,7 @@ static void take_defaults(struct twin *t, const struct original *o, struct topol
     } required[] = {{"initLimit", "10"}, {"syncLimit", "5"}};
     for (size_t i = 0; topology->n_members > 0 && i < sizeof required / sizeof *required; i++) {
         if (is_set(topology, required[i].key)) continue;
-        put_property(&topology->sets, required[i].key, required[i].sample);
+        topology_set(topology, required[i].key, required[i].sample, ORIGIN_OPTION);
         twin_note(
             t, TWIN_UNKNOWN, xstrdup("missing"), xstrdup(required[i].key), xstrdup(required[i].sample),
             "these required settings were not found, so the values of zoo_sample.cfg are used; change them with --set");
@@ -435,7 +413,7 @@ static void take_defaults(struct twin *t, const struct original *o, struct topol
 bool twin_plan(struct twin *t, const struct original *o, struct topology *topology, char **why)
 {
     struct topology options = {.tick_ms = topology->tick_ms};
-    if (topology->sets.len) bytes_put(&options.sets, topology->sets.data, topology->sets.len);
+    setting_map_merge(&options.settings, &topology->settings);
     bool ok = take_servers(t, o, topology, why);
     for (size_t i = 0; ok && i < o->n; i++) {
         const struct original_conf *c = &o->confs[i];
@@ -446,7 +424,7 @@ bool twin_plan(struct twin *t, const struct original *o, struct topology *topolo
     for (size_t i = 0; ok && i < o->n_gaps; i++)
         twin_note(t, TWIN_UNKNOWN, xstrdup(o->gaps[i].file), xstrdup(o->gaps[i].what), xstrdup(""), o->gaps[i].remedy);
     if (ok) take_defaults(t, o, topology);
-    topology->said = true;
+    topology->said = topology->resets = true;
     topology_free(&options);
     return ok;
 }

@@ -529,8 +529,9 @@ TEST(a_topology_is_remembered)
     t.leaving_keeps_data = true;
     ck_assert(topology_store(&t, ".", &why));
     topology_load(&again, ".");
-    ck_assert_str_eq(again.groups, "1:2,3");
-    ck_assert_str_eq(again.weights, "3=2");
+    ck_vote(&again, 1, 1, 1);
+    ck_vote(&again, 2, 1, 1);
+    ck_vote(&again, 3, 2, 2);
     ck_assert(again.tls == TLS_MODE_REQUIRED && again.sasl);
     ck_assert_uint_eq(again.n_members, 2);
     ck_assert_int_eq(again.members[1].id, 7);

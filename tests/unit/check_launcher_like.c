@@ -111,7 +111,7 @@ static void ck_twin(const char *name)
         bytes_printf(&b, "zoo%d%s group %d weight %d\n", m->id, m->observer ? " observer" : "", (int)m->group,
                      (int)m->weight);
     }
-    bytes_printf(&b, "%.*s", SLICE_ARG(bytes_slice(&topology.sets)));
+    setting_map_put(&b, &topology.settings);
     for (size_t i = 0; i < twin.n; i++)
         bytes_printf(&b, "%s | %s | %s | %s\n", twin.rows[i].place, twin.rows[i].line, twin.rows[i].twin,
                      twin.rows[i].reason);

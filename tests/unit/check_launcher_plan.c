@@ -212,7 +212,7 @@ TEST(a_newcomer)
 TEST(options_or_the_previous_ones)
 {
     static const struct {
-        size_t voters, configured, members;
+        size_t voters, configured, users, members;
         long observers, former_observers;
         bool said, engine;
         size_t n;
@@ -225,16 +225,17 @@ TEST(options_or_the_previous_ones)
         {.voters = 2, .configured = 5, .former_observers = 2, .n = 4},
         {.voters = 1, .configured = 5, .former_observers = 2, .n = 1},
         {.configured = 3, .said = true, .observers = 1, .n = 4},
-        {.configured = 3, .members = 4, .n = 4},
-        {.voters = 4, .configured = 3, .members = 4, .n = 4},
-        {.voters = 3, .configured = 3, .members = 4, .n = 3},
-        {.configured = 3, .members = 4, .engine = true, .n = 3},
+        {.users = 3, .members = 4, .n = 4},
+        {.voters = 4, .users = 3, .members = 4, .n = 4},
+        {.voters = 3, .users = 3, .members = 4, .n = 3},
+        {.users = 3, .members = 4, .engine = true, .n = 3},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct topology t = {.said = rows[i].said, .observers = rows[i].observers};
         struct topology former = {.observers = rows[i].former_observers, .n_members = rows[i].members};
         former.members = xcalloc(rows[i].members + 1, sizeof *former.members);
-        size_t n = plan_choose(&t, &former, rows[i].voters, rows[i].engine, rows[i].configured);
+        struct plan_request request = {rows[i].voters, rows[i].engine, rows[i].users, rows[i].configured};
+        size_t n = plan_choose(&t, &former, &request, &why);
         ck_assert_msg(n == rows[i].n, "row %zu: %zu", i, n);
         topology_free(&t);
     }

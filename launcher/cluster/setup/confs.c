@@ -15,6 +15,7 @@
 #include "launcher/cluster/setup/release.h"
 #include "launcher/cluster/setup/security.h"
 #include "os/files/text.h"
+#include "wire/properties.h"
 
 void member_free(struct member *m)
 {
@@ -28,7 +29,7 @@ void member_free(struct member *m)
     free(m->run_cfg);
     free(m->detours);
     free(m->problem);
-    free(m->sets);
+    setting_map_free(&m->changes);
     free(m->home);
 }
 
@@ -39,7 +40,8 @@ static char *copy_text(const char *text)
 
 void member_take_changes(struct member *m, const struct member *from)
 {
-    m->sets = copy_text(from->sets);
+    m->changes = (struct setting_map){0};
+    setting_map_merge(&m->changes, &from->changes);
     m->home = copy_text(from->home);
 }
 
@@ -131,103 +133,87 @@ int member_read(struct member *m, const char *dir, int id, char **why)
 
 /* --- settings --- */
 
-struct setting_reader {
-    conf_setting *take;
-    void *arg;
-};
-
-/* Passes on a line, which is freed. */
-static void give(const struct setting_reader *s, char *line, const char *reason)
+static void imply(struct setting_map *s, const char *key, const char *value, const char *reason)
 {
-    s->take(s->arg, slice_str(line), reason);
-    free(line);
+    setting_map_set(s, key, value, ORIGIN_IMPLIED, reason);
 }
 
-static void give_lines(const struct setting_reader *s, struct slice text, const char *reason)
-{
-    for (struct slice line; text_line(&text, &line);) s->take(s->arg, line, reason);
-}
-
-/* Passes on a number of ticks or milliseconds, unless the user has set the key. */
-static void give_pace(const struct setting_reader *s, const struct topology *t, const char *key, int value,
+/* Takes ownership of the value. */
+static void set_owned(struct setting_map *s, const char *key, char *value, enum setting_origin origin,
                       const char *reason)
 {
-    if (!topology_sets(t, key)) give(s, xasprintf("%s=%d", key, value), reason);
+    setting_map_set(s, key, value, origin, reason);
+    free(value);
 }
 
-/* Passes on a line, unless the user has set the key. */
-static void give_default(const struct setting_reader *s, const struct topology *t, const char *key, const char *value,
-                         const char *reason)
+const char *conf_address_key(const struct topology *t)
 {
-    if (!topology_sets(t, key)) give(s, xasprintf("%s=%s", key, value), reason);
+    return t->tls == TLS_MODE_REQUIRED ? "secureClientPortAddress" : "clientPortAddress";
 }
 
-/* Passes on the client port. If TLS is required, it is the port for TLS, and there is no other. */
-static void give_port(const struct setting_reader *s, const struct cluster *c, const struct member *self)
+/* Adds the client port. If TLS is required, it is the port for TLS, and there is no other. */
+static void add_port(struct setting_map *s, const struct cluster *c, const struct member *self)
 {
     const char *key = c->topology.tls == TLS_MODE_REQUIRED ? "secureClientPort" : "clientPort";
-    give(s, xasprintf("%s=%u", key, self->client_port), NULL);
-    if (*self->client_host) give(s, xasprintf("%sAddress=%s", key, self->client_host), NULL);
+    set_owned(s, key, xasprintf("%u", self->client_port), ORIGIN_IMPLIED, NULL);
+    if (*self->client_host) imply(s, conf_address_key(&c->topology), self->client_host, NULL);
     if (c->common_port && c->common_port != self->client_port)
-        give(s, xasprintf("extraClientPort=%u", c->common_port), NULL);
+        set_owned(s, "extraClientPort", xasprintf("%u", c->common_port), ORIGIN_IMPLIED, NULL);
 }
 
-/* Passes on the stores for TLS between servers, which --set sslQuorum=true or --set portUnification=true enables. */
-static void give_quorum_tls(const struct setting_reader *s, const struct topology *t, const struct member *self)
+void conf_add_quorum_tls(struct setting_map *s, const struct topology *t, const struct member *self)
 {
     if (!security_covers_quorum(t, self)) return;
-    if (!topology_sets(t, "ssl.quorum.keyStore.location"))
-        give(s, xasprintf("ssl.quorum.keyStore.location=" SECURITY_FOLDER "/zoo%d-quorum.pem", self->id), "--tls");
-    give_default(s, t, "ssl.quorum.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
+    set_owned(s, "ssl.quorum.keyStore.location", xasprintf(SECURITY_FOLDER "/zoo%d-quorum.pem", self->id),
+              ORIGIN_IMPLIED, "--tls");
+    imply(s, "ssl.quorum.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
     if (self->engine == ENGINE_APACHE)
-        give_default(s, t, "sslQuorumReloadCertFiles", "true",
-                     "the command `certificate` must be able to replace the certificate of a running server");
+        imply(s, "sslQuorumReloadCertFiles", "true",
+              "the command `certificate` must be able to replace the certificate of a running server");
 }
 
-static void give_tls(const struct setting_reader *s, const struct topology *t, const struct member *self)
+static void add_tls(struct setting_map *s, const struct topology *t, const struct member *self)
 {
     if (t->tls == TLS_MODE_NONE) return;
-    give(s, xasprintf("ssl.keyStore.location=" SECURITY_FOLDER "/zoo%d.pem", self->id), NULL);
-    give_default(s, t, "ssl.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
+    set_owned(s, "ssl.keyStore.location", xasprintf(SECURITY_FOLDER "/zoo%d.pem", self->id), ORIGIN_IMPLIED, NULL);
+    imply(s, "ssl.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
     if (t->tls == TLS_MODE_OPTIONAL) {
-        give_default(s, t, "client.portUnification", "true", "clients may connect with or without TLS");
-        give_default(s, t, "ssl.clientAuth", "want", "clients may connect with or without a certificate");
+        imply(s, "client.portUnification", "true", "clients may connect with or without TLS");
+        imply(s, "ssl.clientAuth", "want", "clients may connect with or without a certificate");
     }
     /* Apache ZooKeeper needs both for TLS on the client port. */
-    give_default(s, t, "authProvider.x509", "org.apache.zookeeper.server.auth.X509AuthenticationProvider", "--tls");
+    imply(s, "authProvider.x509", "org.apache.zookeeper.server.auth.X509AuthenticationProvider", "--tls");
     if (self->engine == ENGINE_APACHE) {
-        give_default(s, t, "serverCnxnFactory", "org.apache.zookeeper.server.NettyServerCnxnFactory", "--tls");
-        give_default(s, t, "client.certReload", "true",
-                     "the command `certificate` must be able to replace the certificate of a running server");
+        imply(s, "serverCnxnFactory", "org.apache.zookeeper.server.NettyServerCnxnFactory", "--tls");
+        imply(s, "client.certReload", "true",
+              "the command `certificate` must be able to replace the certificate of a running server");
     }
-    give_quorum_tls(s, t, self);
+    conf_add_quorum_tls(s, t, self);
 }
 
-static void give_sasl(const struct setting_reader *s, const struct topology *t, const struct member *self)
+static void add_sasl(struct setting_map *s, const struct topology *t, const struct member *self)
 {
     static const char *const quorum[] = {"quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl",
                                          "quorum.auth.serverRequireSasl"};
     const char *reason = t->kerberos ? "--kerberos" : "--sasl";
     if (!t->sasl && !t->kerberos) return;
-    if (t->kerberos) give_default(s, t, "java.security.krb5.conf", KERBEROS_CONF, reason);
-    give_default(s, t, "java.security.auth.login.config", t->kerberos ? KERBEROS_JAAS : SECURITY_FOLDER "/jaas.conf",
-                 reason);
-    give_default(s, t, "authProvider.sasl", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", reason);
+    if (t->kerberos) imply(s, "java.security.krb5.conf", KERBEROS_CONF, reason);
+    imply(s, "java.security.auth.login.config", t->kerberos ? KERBEROS_JAAS : SECURITY_FOLDER "/jaas.conf", reason);
+    imply(s, "authProvider.sasl", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", reason);
     if (t->sasl && self->engine == ENGINE_APACHE)
-        give_default(s, t, "fips-mode", "false", "otherwise Apache ZooKeeper refuses DIGEST-MD5");
+        imply(s, "fips-mode", "false", "otherwise Apache ZooKeeper refuses DIGEST-MD5");
     if (self->standalone || topology_sets(t, quorum[0])) return;
-    for (size_t i = 0; i < sizeof quorum / sizeof quorum[0]; i++) give_default(s, t, quorum[i], "true", reason);
-    if (t->kerberos) give_default(s, t, "quorum.auth.kerberos.servicePrincipal", "zkquorum/_HOST", reason);
+    for (size_t i = 0; i < sizeof quorum / sizeof quorum[0]; i++) imply(s, quorum[i], "true", reason);
+    if (t->kerberos) imply(s, "quorum.auth.kerberos.servicePrincipal", "zkquorum/_HOST", reason);
 }
 
 /* Members of Apache ZooKeeper 3.9 leave for good if the list of members contains a secure client port. */
-static void give_old_members(const struct setting_reader *s, const struct cluster *c, const struct member *self)
+static void add_old_members(struct setting_map *s, const struct cluster *c, const struct member *self)
 {
     bool old = false;
     for (size_t i = 0; i < c->n; i++) old |= c->members[i].engine == ENGINE_APACHE;
     if (self->engine == ENGINE_ZKSERVER && old && !release_has_secure_ports(c->topology.release))
-        give_default(s, &c->topology, "reconfig.rejectSecurePorts", "true",
-                     "a member runs Apache ZooKeeper 3.9 or earlier");
+        imply(s, "reconfig.rejectSecurePorts", "true", "a member runs Apache ZooKeeper 3.9 or earlier");
 }
 
 /* Returns true if the configurations list this server. A joining server is listed, because only its own configuration
@@ -250,47 +236,39 @@ static bool one_votes(const struct cluster *c)
     return voters == 1;
 }
 
-void conf_settings(const struct cluster *c, size_t at, conf_setting *take, void *arg)
+void conf_add_settings(struct setting_map *s, const struct cluster *c, size_t at)
 {
     const struct member *self = &c->members[at];
     const struct topology *t = &c->topology;
-    const struct setting_reader s = {take, arg};
     bool reconfigures = c->reconfigures || topology_reconfigures(t);
 
-    /* A copy gets no defaults of the launcher, because they would replace the user's settings. */
+    /* A copy gets no defaults of the launcher, because a key that the user has left out has the server's default. */
     bool defaults = !self->own;
-    if (defaults || t->tick_ms) give_pace(&s, t, "tickTime", self->tick_ms, t->tick_ms ? "--tick" : "default");
     if (defaults) {
-        give_pace(&s, t, "initLimit", self->init_limit, "default");
-        give_pace(&s, t, "syncLimit", self->sync_limit, "default");
-        give(&s, xasprintf("dataDir=%s", self->data_dir), NULL);
+        set_owned(s, "tickTime", xasprintf("%d", self->tick_ms), ORIGIN_DEFAULT, "default");
+        set_owned(s, "initLimit", xasprintf("%d", self->init_limit), ORIGIN_DEFAULT, "default");
+        set_owned(s, "syncLimit", xasprintf("%d", self->sync_limit), ORIGIN_DEFAULT, "default");
+        setting_map_set(s, "dataDir", self->data_dir, ORIGIN_DEFAULT, NULL);
+    }
+    if (t->tick_ms) set_owned(s, "tickTime", xasprintf("%d", self->tick_ms), ORIGIN_IMPLIED, "--tick");
+
+    add_port(s, c, self);
+    add_tls(s, t, self);
+    add_sasl(s, t, self);
+    if (defaults) {
+        setting_map_set(s, "4lw.commands.whitelist", "*", ORIGIN_DEFAULT,
+                        "a local test cluster allows all four-letter words");
+        setting_map_set(s, "admin.serverPort", "0", ORIGIN_DEFAULT,
+                        "the servers share this machine, so each uses a free port");
     }
 
-    give_port(&s, c, self);
-    give_tls(&s, t, self);
-    give_sasl(&s, t, self);
-    if (defaults) {
-        give_default(&s, t, "4lw.commands.whitelist", "*", "a local test cluster allows all four-letter words");
-        give_default(&s, t, "admin.serverPort", "0", "the servers share this machine, so each uses a free port");
+    if (!self->standalone && (one_votes(c) || reconfigures))
+        imply(s, "standaloneEnabled", "false", "the only voter must run in quorum mode, not standalone");
+    if (reconfigures) {
+        imply(s, "reconfigEnabled", "true", "--reconfig");
+        add_old_members(s, c, self);
     }
-
-    if (!self->standalone && (one_votes(c) || reconfigures) && !topology_sets(t, "standaloneEnabled"))
-        give(&s, xstrdup("standaloneEnabled=false"), "the only voter must run in quorum mode, not standalone");
-    give_lines(&s, bytes_slice(&t->sets), "given to `up`");
-    if (reconfigures && !topology_reconfigures(t)) give(&s, xstrdup("reconfigEnabled=true"), "--reconfig");
-    if (reconfigures) give_old_members(&s, c, self);
-    if (c->more_conf) give_lines(&s, slice_str(c->more_conf), "the command");
-}
-
-static void put_line(void *bytes, struct slice line, const char *reason)
-{
-    (void)reason;
-    bytes_printf(bytes, "%.*s\n", SLICE_ARG(line));
-}
-
-void conf_put_quorum_tls(struct bytes *b, const struct topology *t, const struct member *m)
-{
-    give_quorum_tls(&(struct setting_reader){put_line, b}, t, m);
+    setting_map_merge(s, &t->settings);
 }
 
 /* Returns true for a new member that runs Apache ZooKeeper. As a voter of its own list, it might find no quorum that
@@ -373,89 +351,82 @@ size_t cluster_conf_count(const struct cluster *c)
     return n;
 }
 
-/* Returns the key of a line of zoo.cfg. */
-static struct slice key_of(struct slice line)
+/* --- the text of a configuration --- */
+
+enum conf_part conf_part_of(const char *key)
 {
-    int32_t from = 0, to;
-    while (from < line.len && (line.p[from] == ' ' || line.p[from] == '\t')) from++;
-    for (to = from; to < line.len && !strchr("=: \t", line.p[to]);) to++;
-    return slice_of(line.p + from, (size_t)(to - from));
+    return setting_is_member_key(key) || strcmp(key, "dynamicConfigFile") == 0 ? PART_SERVERS : PART_SETTINGS;
 }
 
-static bool begins(struct slice text, const char *with)
+/* Appends the text with its comments, but without the entries for which goes() returns true. */
+static void put_stripped(struct bytes *b, struct slice text, bool (*goes)(void *arg, const char *key), void *arg)
 {
-    size_t len = strlen(with);
-    return (size_t)text.len >= len && memcmp(text.p, with, len) == 0;
-}
+    struct bytes kept = {0};
+    properties_strip(&kept, text, goes, arg);
 
-/* The prefix "zookeeper." is optional in a key. */
-static bool same_key(struct slice a, struct slice b)
-{
-    static const char prefix[] = "zookeeper.";
-    enum { LEN = sizeof prefix - 1 };
-    struct slice keys[] = {key_of(a), key_of(b)};
-    for (size_t i = 0; i < 2; i++)
-        if (begins(keys[i], prefix)) keys[i] = slice_of(keys[i].p + LEN, (size_t)keys[i].len - LEN);
-    return slice_equal(keys[0], keys[1]);
-}
-
-void conf_put_without(struct bytes *b, struct slice text, const char *sets)
-{
-    for (struct slice line; text_line(&text, &line);) {
-        bool replaced = false;
-        for (struct slice rest = slice_str(sets), set; text_line(&rest, &set);) replaced |= same_key(set, line);
-        if (!replaced) bytes_printf(b, "%.*s\n", SLICE_ARG(line));
+    /* An empty line ends a last line with a backslash, which would continue in the next one. */
+    bool continues = false;
+    for (struct slice rest = bytes_slice(&kept), line; text_line(&rest, &line);) {
+        bytes_printf(b, "%.*s\n", SLICE_ARG(line));
+        continues = line.len > 0 && line.p[line.len - 1] == '\\';
     }
+    if (continues) bytes_u8(b, '\n');
+    text_free(&kept);
 }
 
-void conf_change(struct bytes *text, const char *sets)
+static bool is_overridden(void *settings, const char *key)
 {
+    const struct setting *s = setting_map_find(settings, key);
+    return s && s->origin != ORIGIN_FILE;
+}
+
+void conf_change(struct bytes *text, const struct setting_map *changes)
+{
+    struct setting_map all = {0};
+    setting_map_parse(&all, bytes_slice(text), ORIGIN_FILE, NULL);
+    setting_map_merge(&all, changes);
+
+    /* The entries of the file that still apply keep their place and their spelling. */
     struct bytes changed = {0};
-    conf_put_without(&changed, bytes_slice(text), sets);
-    for (struct slice rest = slice_str(sets), set; text_line(&rest, &set);)
-        if (set.len > key_of(set).len + 1) bytes_printf(&changed, "%.*s\n", SLICE_ARG(set));
+    put_stripped(&changed, bytes_slice(text), is_overridden, &all);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct setting *s = &all.items[i];
+        if (s->origin != ORIGIN_FILE && !setting_is_removal(s)) setting_put(&changed, s);
+    }
+
+    setting_map_free(&all);
     text_free(text);
     *text = changed;
 }
 
-/* Returns the value of the last line with the key of `set`; its p is NULL if there is none. */
-static struct slice value_in(struct slice text, struct slice set)
+void conf_add_undo(struct setting_map *undo, struct slice text, const struct setting_map *changes)
 {
-    struct slice value = {0};
-    for (struct slice line; text_line(&text, &line);) {
-        if (!same_key(set, line)) continue;
-        struct slice key = key_of(line);
-        const uint8_t *p = key.p + key.len, *end = line.p + line.len;
-        while (p < end && strchr("=: \t", *p)) p++;
-        while (p < end && strchr(" \t", end[-1])) end--;
-        value = slice_of(p, (size_t)(end - p));
+    struct setting_map file = {0};
+    setting_map_parse(&file, text, ORIGIN_FILE, NULL);
+    for (size_t i = 0; i < changes->n; i++) {
+        const char *key = changes->items[i].key;
+        const struct setting *present = setting_map_find(&file, key);
+        if (!setting_map_find(undo, key))
+            setting_map_set(undo, key, present ? present->value : "", ORIGIN_RESTART, NULL);
     }
-    return value;
+    setting_map_free(&file);
 }
 
-char *conf_undo(struct slice text, const char *sets)
+static bool is_of_list(void *unused, const char *key)
 {
-    struct bytes undo = {0};
-    for (struct slice rest = slice_str(sets), set; text_line(&rest, &set);) {
-        struct slice value = value_in(text, set);
-        if (!value.p) value = slice_str("");
-        bytes_printf(&undo, "%.*s=%.*s\n", SLICE_ARG(key_of(set)), SLICE_ARG(value));
-    }
-    return bytes_text(&undo);
+    (void)unused;
+    return conf_part_of(key) == PART_SERVERS;
 }
 
-static bool is_of_list(struct slice line)
+void conf_put_with_list(struct bytes *b, struct slice text, struct slice list_from)
 {
-    static const char *const servers[] = {"server.", "group.", "weight.", "dynamicConfigFile"};
-    for (size_t i = 0; i < sizeof servers / sizeof *servers; i++)
-        if (begins(key_of(line), servers[i])) return true;
-    return false;
-}
+    put_stripped(b, text, is_of_list, NULL);
 
-void conf_put_part(struct bytes *b, struct slice text, enum conf_part part)
-{
-    for (struct slice line; text_line(&text, &line);)
-        if (is_of_list(line) == (part == PART_SERVERS)) bytes_printf(b, "%.*s\n", SLICE_ARG(line));
+    struct setting_map other = {0};
+    setting_map_parse(&other, list_from, ORIGIN_FILE, NULL);
+    for (size_t i = 0; i < other.n; i++)
+        if (conf_part_of(other.items[i].key) == PART_SERVERS) setting_put(b, &other.items[i]);
+    setting_map_free(&other);
 }
 
 char *conf_text(const char *path)
@@ -467,29 +438,29 @@ char *conf_text(const char *path)
     return copy;
 }
 
-/* Returns true for a line of the user's configuration that has no place in a copy: it defines servers or client ports,
- * or it describes a key store that --tls replaces. */
-static bool is_left_out(struct slice line, const struct topology *t)
+static bool begins(const char *text, const char *with)
 {
-    struct slice key = key_of(line);
-    bool is_port = slice_equal(key, slice_str("clientPort")) || slice_equal(key, slice_str("clientPortAddress"));
-    bool is_store = begins(key, "ssl.keyStore.") || begins(key, "ssl.trustStore.");
-    return is_of_list(line) || is_port || (is_store && t->tls);
+    return strncmp(text, with, strlen(with)) == 0;
 }
 
-/* Appends the lines of the user's configuration that these settings do not replace. */
-static bool put_own(struct bytes *b, const char *path, const char *settings, const struct topology *t, char **why)
+/* Returns true for a key of the user's configuration that has no place in a copy: it defines servers or client ports,
+ * or it describes a key store that --tls replaces. */
+static bool is_left_out(void *has_tls, const char *key)
 {
-    struct bytes text, kept = {0};
-    bool ok = text_read(&text, path, "zoo.cfg", why) == 0;
-    for (struct slice rest = bytes_slice(&text), line; ok && text_line(&rest, &line);)
-        if (!is_left_out(line, t)) bytes_printf(&kept, "%.*s\n", SLICE_ARG(line));
+    key = setting_plain_key(key);
+    bool is_port = strcmp(key, "clientPort") == 0 || strcmp(key, "clientPortAddress") == 0;
+    bool is_store = begins(key, "ssl.keyStore.") || begins(key, "ssl.trustStore.");
+    return conf_part_of(key) == PART_SERVERS || is_port || (is_store && *(bool *)has_tls);
+}
 
-    /* The empty line ends a last line with a backslash, which would continue in the next one. */
+/* Appends the lines of the user's configuration that belong in a copy. */
+static bool put_own(struct bytes *b, const char *path, bool has_tls, char **why)
+{
+    struct bytes text;
+    bool ok = text_read(&text, path, "zoo.cfg", why) == 0;
     bytes_printf(b, "# A copy of %s. The options of `up` and the list of members are added at the end.\n", path);
-    conf_put_without(b, bytes_slice(&kept), settings);
-    bytes_printf(b, "\n");
-    text_free(&kept);
+    if (ok) put_stripped(b, bytes_slice(&text), is_left_out, &has_tls);
+    bytes_u8(b, '\n');
     text_free(&text);
     return ok;
 }
@@ -497,15 +468,15 @@ static bool put_own(struct bytes *b, const char *path, const char *settings, con
 bool conf_put(struct bytes *b, const struct cluster *c, size_t at, char **why)
 {
     const struct member *m = &c->members[at];
-    struct bytes lines = {0};
-    conf_settings(c, at, put_line, &lines);
-    char *settings = bytes_text(&lines);
-
     if (!m->own) bytes_printf(b, "%s\n", CONF_MARK);
-    bool ok = !m->own || put_own(b, m->own, settings, &c->topology, why);
-    bytes_printf(b, "%s", settings);
+    bool ok = !m->own || put_own(b, m->own, c->topology.tls != TLS_MODE_NONE, why);
+
+    struct setting_map settings = {0};
+    conf_add_settings(&settings, c, at);
+    setting_map_merge(&settings, &m->changes);
+    conf_change(b, &settings);
+    setting_map_free(&settings);
+
     conf_put_servers(b, c, at);
-    if (m->sets) conf_change(b, m->sets);
-    free(settings);
     return ok;
 }

@@ -26,20 +26,17 @@ int member_read(struct member *m, const char *dir, int id, char **why);
 struct conf;
 int member_take(struct member *m, struct conf *conf, int id, char **why);
 
-/* Receives a line of a configuration. reason: "--tick", "default", ...; NULL for lines that differ between the servers.
- */
-typedef void conf_setting(void *arg, struct slice line, const char *reason);
-/* Passes each line of the new configuration of c->members[at] to take(), except for the list of servers. For a copy of
- * the user's configuration, these are only the lines that replace the user's. */
-void conf_settings(const struct cluster *c, size_t at, conf_setting *take, void *arg);
+/* Adds the settings that `up` gives to c->members[at], except for the list of servers. */
+void conf_add_settings(struct setting_map *s, const struct cluster *c, size_t at);
+/* Adds the stores of --tls for TLS between servers, if sslQuorum or portUnification is set for the member. */
+void conf_add_quorum_tls(struct setting_map *s, const struct topology *t, const struct member *self);
+/* Returns the key of the address for clients. */
+const char *conf_address_key(const struct topology *t);
 
-/* Computes the configuration of c->members[at] into an empty buffer. Later sources override earlier ones: the user's
- * file or the launcher's defaults, the options of `up`, and the changes of `restart`. Peers behind a relay have the
- * relay's address. Returns false with *why if it is a copy, and the original cannot be read. */
+/* Computes the configuration of c->members[at] into an empty buffer, from all origins in setting_map.h. Peers behind a
+ * relay have the relay's address. Returns false with *why if it is a copy, and the original cannot be read. */
 struct bytes;
 bool conf_put(struct bytes *b, const struct cluster *c, size_t at, char **why);
-/* Appends the lines with the stores for TLS between servers, if the member needs those of --tls. */
-void conf_put_quorum_tls(struct bytes *b, const struct topology *t, const struct member *m);
 
 /* Appends the value of the line server.N for this member. with_client: the list includes the client ports, because
  * clients can request it. */
@@ -47,16 +44,16 @@ void conf_put_server(struct bytes *b, const struct member *m, bool with_client);
 /* Appends the list of servers from the view of c->members[at], and the groups and weights if there are any. */
 void conf_put_servers(struct bytes *b, const struct cluster *c, size_t at);
 
-/* Appends the lines of a configuration, except those whose key is in `sets`, which has lines "key=value". */
-void conf_put_without(struct bytes *b, struct slice text, const char *sets);
-/* Replaces these lines in a configuration. A line "key=" only deletes the key. */
-void conf_change(struct bytes *text, const char *sets);
-/* Returns the lines that revert this change of a configuration. The caller frees them. */
-char *conf_undo(struct slice text, const char *sets);
+/* Applies these settings to the text of a configuration. Its comments and its other entries stay. */
+void conf_change(struct bytes *text, const struct setting_map *changes);
+/* Adds the settings that revert this change of the text. A key that is already in `undo` keeps its older value. */
+void conf_add_undo(struct setting_map *undo, struct slice text, const struct setting_map *changes);
 
-/* Appends the lines that list the servers, or all others. */
+/* A key belongs to the list of servers, or to the other settings. */
 enum conf_part { PART_SERVERS, PART_SETTINGS };
-void conf_put_part(struct bytes *b, struct slice text, enum conf_part part);
+enum conf_part conf_part_of(const char *key);
+/* Appends the text of a configuration, but with the list of servers of another one. */
+void conf_put_with_list(struct bytes *b, struct slice text, struct slice list_from);
 /* Returns the text of a configuration, which the caller frees; "" if it cannot be read. */
 char *conf_text(const char *path);
 

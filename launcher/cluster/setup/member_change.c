@@ -20,18 +20,15 @@
 
 /* --- the request --- */
 
-/* Returns why `restart` cannot set this line, or NULL. The caller frees the text. */
-static char *line_problem(const char *line)
+/* Returns why `restart` cannot apply these settings, or NULL. The caller frees the text. */
+static char *fixed_key_problem(const struct setting_map *settings)
 {
     /* The supervisor depends on these keys to follow the members and to reach the servers. */
-    static const char *const fixed[] = {"reconfigEnabled=", "dynamicConfigFile=", "standaloneEnabled=", "peerType="};
-    size_t key = strcspn(line, "=");
-    if (key > strcspn(line, ": \t")) return xasprintf("--set takes KEY=VALUE without spaces in KEY, not '%s'", line);
+    static const char *const fixed[] = {"reconfigEnabled", "dynamicConfigFile", "standaloneEnabled", "peerType"};
     for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
-        if (strncmp(line, fixed[i], strlen(fixed[i])) == 0)
-            return xasprintf("`restart` cannot change %.*s; stop the cluster, and change it with `up --set`", (int)key,
-                             line);
-    return topology_line_problem(line);
+        if (setting_map_find(settings, fixed[i]))
+            return xasprintf("`restart` cannot change %s; stop the cluster, and change it with `up --set`", fixed[i]);
+    return NULL;
 }
 
 static bool read_engine(struct member_change *change, const char *engine, const char *home, char **why)
@@ -56,19 +53,18 @@ bool member_change_read(struct member_change *change, const json_t *request, cha
 {
     const json_t *lines = FIELD(request, restart_request, set);
     const char *engine = FIELD(request, restart_request, engine);
-    struct bytes sets = {0};
     *change = (struct member_change){.moves = FIELD(request, restart_request, new_address)};
     for (size_t i = 0; i < json_array_size(lines) && !*why; i++) {
         const char *line = json_string_value(json_array_get(lines, i));
-        if (!(*why = line_problem(line ? line : ""))) bytes_printf(&sets, "%s\n", line);
+        *why = setting_map_take_option(&change->settings, line ? line : "", ORIGIN_RESTART);
     }
-    if (sets.len) change->sets = bytes_text(&sets);
+    if (!*why) *why = fixed_key_problem(&change->settings);
     return !*why && (!*engine || read_engine(change, engine, FIELD(request, restart_request, home), why));
 }
 
 void member_change_free(struct member_change *change)
 {
-    free(change->sets);
+    setting_map_free(&change->settings);
     free(change->home);
 }
 
@@ -80,7 +76,7 @@ bool member_change_empties(const struct member *m, const struct member_change *c
 }
 
 /* Returns why the server would not start with these settings, or NULL. */
-static char *settings_problem(const struct member *m, const char *sets)
+static char *settings_problem(const struct member *m, const struct setting_map *sets)
 {
     struct bytes text;
     struct conf conf;
@@ -113,23 +109,22 @@ char *member_change_refusal(const struct cluster *c, const struct member *m, con
     if (change->moves && !c->topology.hostnames)
         return xstrdup("--new-address needs host names; start the cluster with `up --hostnames` or `run --hostnames`");
     char *why = member_change_empties(m, change) ? engine_problem(c, m, change->engine) : NULL;
-    return why || !change->sets ? why : settings_problem(m, change->sets);
+    return why || !change->settings.n ? why : settings_problem(m, &change->settings);
 }
 
-char *member_change_undo(const struct member *m, const struct member_change *change)
+void member_change_add_undo(struct setting_map *undo, const struct member *m, const struct member_change *change)
 {
     struct bytes text = {0};
-    bool ok = change->sets && text_read(&text, m->cfg, "zoo.cfg", NULL) == 0;
-    char *undo = ok ? conf_undo(bytes_slice(&text), change->sets) : NULL;
+    if (change->settings.n && text_read(&text, m->cfg, "zoo.cfg", NULL) == 0)
+        conf_add_undo(undo, bytes_slice(&text), &change->settings);
     text_free(&text);
-    return undo;
 }
 
 /* --- settings --- */
 
 /* Changes lines of a file, and writes the result to `to`. The rest stays as it is, because a server writes the name of
  * its list of members into this file. */
-static bool change_file(const char *from, const char *to, const char *sets, char **why)
+static bool change_file(const char *from, const char *to, const struct setting_map *sets, char **why)
 {
     struct bytes text;
     bool ok = text_read(&text, from, "zoo.cfg", why) == 0;
@@ -148,7 +143,7 @@ static bool use_copy(struct member *m, char **why)
     if (is_ours) return true;
 
     char *copy = xasprintf(COPIED_CONFS "/zoo%d.cfg", m->id);
-    if (!folder_make(COPIED_CONFS, why) || !change_file(m->cfg, copy, "", why)) {
+    if (!folder_make(COPIED_CONFS, why) || !change_file(m->cfg, copy, &(struct setting_map){0}, why)) {
         free(copy);
         return false;
     }
@@ -158,28 +153,27 @@ static bool use_copy(struct member *m, char **why)
     return true;
 }
 
-static bool change_settings(const struct cluster *c, struct member *m, const char *sets, char **why)
+static bool change_settings(const struct cluster *c, struct member *m, const struct setting_map *sets, char **why)
 {
     bool had_certificate = security_covers_quorum(&c->topology, m);
-    struct bytes all = {0};
-    conf_put_without(&all, slice_str(m->sets ? m->sets : ""), sets);
-    bytes_printf(&all, "%s", sets);
-    free(m->sets);
-    m->sets = bytes_text(&all);
+    setting_map_merge(&m->changes, sets);
 
     /* After --tls, a setting that enables TLS between the servers gets its stores, as it does in `up`. */
-    struct bytes stores = {0}, lines = {0};
-    if (!had_certificate) conf_put_quorum_tls(&stores, &c->topology, m);
-    bool ok = !stores.len || security_issue(m, CERTIFICATE_FOR_SERVERS, CERTIFICATE_RENEWED, why);
-    conf_put_without(&lines, bytes_slice(&stores), m->sets);
-    bytes_printf(&lines, "%s", sets);
+    struct setting_map stores = {0}, changes = {0};
+    if (!had_certificate) conf_add_quorum_tls(&stores, &c->topology, m);
+    for (size_t i = 0; i < stores.n; i++) {
+        const struct setting *s = &stores.items[i];
+        bool is_in_file = topology_sets(&c->topology, s->key) || setting_map_find(&m->changes, s->key);
+        if (!is_in_file) setting_map_set(&changes, s->key, s->value, s->origin, s->reason);
+    }
+    bool ok = !stores.n || security_issue(m, CERTIFICATE_FOR_SERVERS, CERTIFICATE_RENEWED, why);
 
-    char *changes = bytes_text(&lines);
-    ok = ok && change_file(m->cfg, m->cfg, changes, why);
-    if (ok) start_record_changed(c, m, changes);
-    ok = ok && (!m->run_cfg || change_file(m->run_cfg, m->run_cfg, changes, why));
-    bytes_free(&stores);
-    free(changes);
+    setting_map_merge(&changes, sets);
+    ok = ok && change_file(m->cfg, m->cfg, &changes, why);
+    if (ok) start_record_changed(c, m, &changes);
+    ok = ok && (!m->run_cfg || change_file(m->run_cfg, m->run_cfg, &changes, why));
+    setting_map_free(&stores);
+    setting_map_free(&changes);
     return ok && member_read_back(m, why);
 }
 
@@ -237,12 +231,13 @@ static bool change_address(struct cluster *c, size_t at, struct ports *ports, ch
     struct member *m = &c->members[at];
     if (!reserve_next_address(m, c->common_port, ports, why)) return false;
     if (m->run_cfg) relays_move_clients(c->relays, at, m->client_host);
-    const char *port = c->topology.tls == TLS_MODE_REQUIRED ? "secureClientPort" : "clientPort";
-    char *line = xasprintf("%sAddress=%s\n", port, m->client_host);
-    bool ok = change_file(m->cfg, m->cfg, line, why) &&
+
+    struct setting_map address = {0};
+    setting_map_set(&address, conf_address_key(&c->topology), m->client_host, ORIGIN_RESTART, NULL);
+    bool ok = change_file(m->cfg, m->cfg, &address, why) &&
               (!c->topology.tls || security_issue(m, CERTIFICATE_FOR_CLIENTS, CERTIFICATE_RENEWED, why));
-    if (ok) start_record_changed(c, m, line);
-    free(line);
+    if (ok) start_record_changed(c, m, &address);
+    setting_map_free(&address);
     return ok;
 }
 
@@ -251,12 +246,12 @@ bool member_change_apply(struct cluster *c, size_t at, const struct member_chang
 {
     struct member *m = &c->members[at];
     if (change->moves && !change_address(c, at, ports, why)) return false;
-    if (!change->sets && !change->has_engine) return true;
+    if (!change->settings.n && !change->has_engine) return true;
     if (!use_copy(m, why)) return false;
     if (member_change_empties(m, change) && !change_engine(c, at, change->engine, ports, why)) return false;
     if (change->has_engine) {
         free(m->home);
         m->home = change->home ? xstrdup(change->home) : NULL;
     }
-    return (!change->sets || change_settings(c, m, change->sets, why)) && membership_store_changes(c, why);
+    return (!change->settings.n || change_settings(c, m, &change->settings, why)) && membership_store_changes(c, why);
 }

@@ -13,7 +13,7 @@
 
 /* Zero-initialised: nothing changes. */
 struct member_change {
-    char *sets; /* lines "key=value"; "key=" restores the default. NULL if there are none */
+    struct setting_map settings;
     bool has_engine, has_release; /* has_release: the engine is a release, such as apache@3.10.0 */
     enum engine engine;
     char *home; /* with has_engine: the folder of Apache ZooKeeper; NULL: that of the cluster */
@@ -29,9 +29,9 @@ void member_change_free(struct member_change *change);
 char *member_change_refusal(const struct cluster *c, const struct member *m, const struct member_change *change);
 /* Returns true if the member starts without data after the change. */
 bool member_change_empties(const struct member *m, const struct member_change *change);
-/* Returns the lines "key=value" that restore the present settings after the change, which the caller frees. Returns
- * NULL if it changes no setting. */
-char *member_change_undo(const struct member *m, const struct member_change *change);
+/* Adds the settings that restore the present ones after the change. For a key that an earlier change has set without
+ * success, the older value stays. */
+void member_change_add_undo(struct setting_map *undo, const struct member *m, const struct member_change *change);
 
 /* Changes the files, ports and relays of a member without a process. The current directory must be the cluster's
  * folder. Returns false with *why on failure. */

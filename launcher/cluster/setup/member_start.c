@@ -90,8 +90,8 @@ static bool write_again(const struct cluster *c, size_t at, char **why)
     bool ok = conf_put(&planned, c, at, why);
 
     /* A server that changes its members without restarts maintains its own list. */
-    conf_put_part(&text, bytes_slice(&planned), PART_SETTINGS);
-    conf_put_part(&text, c->reconfigures && *present ? slice_str(present) : bytes_slice(&planned), PART_SERVERS);
+    struct slice list = c->reconfigures && *present ? slice_str(present) : bytes_slice(&planned);
+    conf_put_with_list(&text, bytes_slice(&planned), list);
     ok = ok && folder_make(folder, why) && file_write(m->cfg, &text, why);
     if (ok) start_record_generated(c, m, bytes_slice(&text));
 

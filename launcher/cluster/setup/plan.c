@@ -95,7 +95,7 @@ static void use_copy(struct member *m, const char *dir)
 }
 
 /* Applies the options for addresses and ports to a member with a copy of the user's configuration. former: the previous
- * copy. conf_settings() applies the other options. */
+ * copy. conf_add_settings() applies the other options. */
 static void take_options(const struct cluster *c, struct member *m, const struct member *former)
 {
     const struct topology *t = &c->topology;
@@ -205,7 +205,7 @@ static bool plan_users(struct plan *p, struct cluster *c, size_t n, char **why, 
         use_copy(m, COPIED_CONFS);
         m->observer |= c->n >= voters;
         m->standalone &= !topology_reconfigures(t);
-        if (t->groups || t->weights) topology_vote(t, m->id, &m->group, &m->weight);
+        if (topology_has_groups(t)) topology_vote(t, m->id, &m->group, &m->weight);
         take_options(c, m, former_conf(p, m->id));
         c->reconfigures |= m->reconfigures && !m->standalone && !topology_sets(t, "reconfigEnabled");
     }
@@ -299,8 +299,9 @@ static bool plan_member(struct plan *p, struct cluster *c, const struct member *
     } else {
         const struct member *former = former_conf(p, t->id);
         init_member(p, c, m, t->id, t->standalone);
-        plan_ports(c, m, former);
-        /* Options of this command replace the previous settings. */
+
+        /* Options of this command replace the previous ports and settings. */
+        plan_ports(c, m, c->topology.said && has_scheme(c) ? NULL : former);
         if (former->id && !former->problem && !c->topology.said) member_take_pace(m, former);
     }
     c->n++;
@@ -317,7 +318,7 @@ static bool plan_listed(struct plan *p, struct cluster *c, char **why)
 {
     plan_leaving(p, &c->topology);
     p->dir = any_users(p, &c->topology) ? COPIED_CONFS : OWN_CONFS;
-    c->reconfigures |= user_allows_reconfig(p, &c->topology);
+    c->reconfigures |= user_allows_reconfig(p, &c->topology) && !topology_sets(&c->topology, "reconfigEnabled");
     for (size_t i = apaches_from(c, c->topology.n_members); c->apaches && i < c->topology.n_members; i++)
         c->topology.members[i].engine = ENGINE_APACHE;
     for (size_t i = 0; i < c->topology.n_members; i++)
@@ -333,26 +334,24 @@ static int next_id(const struct cluster *c)
     return id + 1;
 }
 
-/* Returns the settings that `restart --set` has given to all members, which are borrowed; NULL if they differ. */
-static char *common_sets(const struct cluster *c)
+/* Returns true if `restart --set` has given the same settings to all members. */
+static bool have_same_changes(const struct cluster *c)
 {
-    char *sets = cluster_first(c)->sets;
-    for (size_t i = 0; sets && i < c->n; i++) {
-        const struct member *m = &c->members[i];
-        if (m->membership == MEMBER_IN && (!m->sets || strcmp(m->sets, sets) != 0)) return NULL;
-    }
-    return sets;
+    const struct setting_map *first = &cluster_first(c)->changes;
+    for (const struct member *m = c->members; m < c->members + c->n; m++)
+        if (m->membership == MEMBER_IN && !setting_map_equal(&m->changes, first)) return false;
+    return true;
 }
 
 bool plan_newcomer(struct plan *p, struct cluster *c, const struct member *wanted, char **why)
 {
     struct member t = *wanted;
-    t.sets = common_sets(c);
+    if (have_same_changes(c)) t.changes = cluster_first(c)->changes; /* borrowed */
     t.id = next_id(c);
     if (c->n == MEMBERS_MOST || t.id > MEMBERS_MOST) {
-        *why = xasprintf(
-            "cannot add zoo%d: the highest possible id is %d; to number the servers from 1 again: %s down && %s up",
-            t.id, MEMBERS_MOST, c->call, c->call);
+        *why = xasprintf("cannot add zoo%d: the highest possible id is %d; to number the servers from 1 again: %s down "
+                         "&& %s up --defaults",
+                         t.id, MEMBERS_MOST, c->call, c->call);
         return false;
     }
     if (!security_takes(c, t.engine, why) || !has_port_for(&c->topology, t.id, why)) return false;
@@ -381,23 +380,90 @@ void plan_lists(struct plan *p, struct cluster *c)
 
 /* --- the whole plan --- */
 
-size_t plan_choose(struct topology *options, struct topology *former, size_t voters, bool engine, size_t configured)
+/* Returns the number of voters for an `up` that does not repeat the previous one. */
+static size_t count_voters(const struct plan_request *r, const struct topology *former)
 {
-    size_t observers = (size_t)former->observers, before = configured > observers ? configured - observers : 3;
-    bool same = !options->said && !engine && (voters == 0 || voters == former->n_members - observers);
-    if (former->n_members && same) {
+    if (r->voters) return r->voters;
+    if (r->users_servers) return r->users_servers;
+
+    size_t servers = former->n_members ? former->n_members : r->generated_servers;
+    return servers > (size_t)former->observers ? servers - (size_t)former->observers : 3;
+}
+
+/* Returns true if the previous voters must be listed by their ids. After `remove 2`, the ids from 1 would bring zoo2
+ * back and drop the last server. */
+static bool keeps_ids(const struct plan_request *r, const struct topology *options, const struct topology *former,
+                      size_t voters)
+{
+    bool defines_ids = options->resets || voters == r->users_servers || (r->voters && topology_has_groups(options));
+    if (defines_ids) return false;
+
+    size_t n = 0;
+    bool has_gap = false;
+    for (size_t i = 0; i < former->n_members; i++) {
+        if (former->members[i].observer) continue;
+        n++;
+        has_gap |= (size_t)former->members[i].id > voters;
+    }
+    return n == voters && has_gap;
+}
+
+/* Lists the voters of `former` in t, without their other properties. */
+static void list_voters(struct topology *t, const struct topology *former)
+{
+    t->members = xcalloc(MEMBERS_MOST, sizeof *t->members);
+    for (const struct member *m = former->members; m < former->members + former->n_members; m++)
+        if (!m->observer) t->members[t->n_members++] = (struct member){.id = m->id, .ours = m->ours};
+}
+
+/* Applies --groups and --weights to the listed voters, and adds the observers after them. */
+static bool complete_list(struct topology *t, char **why)
+{
+    if (!topology_fits(t, t->n_members, why)) return false;
+
+    int id = 0;
+    for (struct member *m = t->members; m < t->members + t->n_members; m++) {
+        topology_vote(t, m->id, &m->group, &m->weight);
+        if (m->id > id) id = m->id;
+    }
+
+    if (id + t->observers > MEMBERS_MOST || t->n_members + (size_t)t->observers > MEMBERS_MOST) {
+        *why = xasprintf("the observers would need ids above %d; to number the servers from 1 again, add --defaults",
+                         MEMBERS_MOST);
+        return false;
+    }
+    for (long i = 0; i < t->observers; i++)
+        t->members[t->n_members++] = (struct member){.id = ++id, .observer = true, .weight = 1};
+    return true;
+}
+
+size_t plan_choose(struct topology *options, struct topology *former, const struct plan_request *r, char **why)
+{
+    bool has_same_size = r->voters == 0 || r->voters == former->n_members - (size_t)former->observers;
+    if (former->n_members && has_same_size && !options->said && !r->has_engine) {
         *options = *former;
         return former->n_members;
     }
+
+    size_t voters = count_voters(r, former);
+    bool is_listed = keeps_ids(r, options, former, voters);
+    if (is_listed) list_voters(options, former);
     topology_drop_members(former);
-    former->leaving = 0;
+
+    /* The options of this command replace all previous ones. */
     if (options->said) {
         topology_free(former);
     } else {
+        former->members = options->members;
+        former->n_members = options->n_members;
+        former->leaving = 0;
         *options = *former;
-        topology_adapt(options, voters ? voters : before);
+        topology_adapt(options, voters);
     }
-    return options->n_members ? options->n_members : (voters ? voters : before) + (size_t)options->observers;
+
+    options->keeps_only_ids = is_listed;
+    if (is_listed && !complete_list(options, why)) return 0;
+    return options->n_members ? options->n_members : voters + (size_t)options->observers;
 }
 
 /* Returns false with *why if the servers cannot have addresses of their own, or cannot change them. */

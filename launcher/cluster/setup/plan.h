@@ -52,10 +52,17 @@ struct plan {
     bool leaving_keeps_data;
 };
 
-/* Chooses between the options of a command and those of the previous start, which are freed. voters: the number in the
- * command, or 0. engine: the command has the option --engine. configured: the number of servers in the configurations.
- * Returns the number of servers, including observers. */
-size_t plan_choose(struct topology *options, struct topology *former, size_t voters, bool engine, size_t configured);
+/* The facts that decide the number of servers, apart from the topologies. */
+struct plan_request {
+    size_t voters;   /* the number in the command, or 0 */
+    bool has_engine; /* the command has the option --engine */
+    /* The number of servers that the user's configurations list, or else the generated ones. The other one is 0. */
+    size_t users_servers, generated_servers;
+};
+
+/* Chooses between the options of a command and those of the previous start, which are freed. Returns the number of
+ * servers, including observers. Returns 0 with *why if the options do not fit the previous voters. */
+size_t plan_choose(struct topology *options, struct topology *former, const struct plan_request *r, char **why);
 
 /* Plans a cluster of n servers for its topology. Sets the members in c. Returns false with *why and *exit if it is
  * impossible. */

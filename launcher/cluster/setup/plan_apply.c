@@ -502,17 +502,20 @@ int cluster_prepare(struct cluster *c, size_t n, struct ports *ports, char **why
     return ok ? 0 : -1;
 }
 
-size_t cluster_choose(struct cluster *c, size_t voters, bool engine)
+size_t cluster_choose(struct cluster *c, size_t voters, bool engine, char **why)
 {
     struct topology former;
     topology_load(&former, c->dir);
 
-    /* The observers of the previous start are in the configurations only if the launcher has written them. */
     char *confs = cluster_path(c, OWN_CONFS);
     bool ours = true;
     conf_exists(confs, 1, &ours);
     free(confs);
-    size_t configured = cluster_conf_count(c) + (ours ? 0 : (size_t)former.observers);
+    struct plan_request request = {.voters = voters, .has_engine = engine};
+    if (ours)
+        request.generated_servers = cluster_conf_count(c);
+    else
+        request.users_servers = cluster_conf_count(c);
 
     /* The other engine could not read the data. After a change of members, each member has its own engine. */
     bool repeats = voters == 0 && !engine && !c->topology.said && former.n_members == 0;
@@ -520,7 +523,7 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine)
 
     bool had_changes = former.n_members > 0;
     char *again = cluster_restart_words(c);
-    size_t n = plan_choose(&c->topology, &former, voters, engine, configured);
+    size_t n = plan_choose(&c->topology, &former, &request, why);
     if (voters == 0 && !had_changes && !c->topology.n_members && again && strcmp(again, "up") != 0)
         cluster_add_notice(c, xasprintf("without a number, `up` starts the servers of " OWN_CONFS
                                         "/; the previous start was `%s`",
@@ -555,8 +558,7 @@ char *plan_client_host(const struct cluster *c)
     struct conf conf;
     struct bytes b = {0};
     bytes_printf(&b, "dataDir=data\nclientPort=1\n");
-    bytes_put(&b, c->topology.sets.data, c->topology.sets.len);
-    bytes_printf(&b, "%s", c->more_conf ? c->more_conf : "");
+    setting_map_put(&b, &c->topology.settings);
     bool ok = conf_parse(&conf, "", (const char *)b.data, b.len, NULL) == 0 && conf_take_id(&conf, 1, NULL) == 0;
     /* An error is reported when the configurations are read back */
     char *host = xstrdup(ok ? conf.client_address : "");

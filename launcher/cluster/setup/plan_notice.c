@@ -16,56 +16,70 @@ enum { OPTIONS_SHOWN = 8 };
 
 /* --- options --- */
 
-/* Appends the option that has added this setting. The value of --set is left out, because it can be a password. */
-static void put_setting(struct bytes *b, struct slice line)
+/* Options are the keys of a JSON object. Each value is the text that follows the option's name. */
+static void add_flag(json_t *options, const char *name)
+{
+    json_object_set_new(options, name, json_string(""));
+}
+
+/* Takes ownership of the value. Does nothing if it is NULL. */
+static void add_option(json_t *options, const char *name, char *value)
+{
+    if (value) json_object_set_new(options, name, json_sprintf(" %s", value));
+    free(value);
+}
+
+/* Adds the option that gives this setting. The value of --set is left out, because it can be a password. */
+static void add_setting(json_t *options, const struct setting *s)
 {
     static const struct {
-        const char *line, *option;
-    } known[] = {{"forceSync=no", "--fast"},
-                 {"reconfigEnabled=true", "--reconfig"},
-                 {"4lw.commands.whitelist=srvr," SESSION_WORDS, "--production"}};
+        const char *key, *value, *option;
+    } known[] = {{"forceSync", "no", "--fast"},
+                 {"reconfigEnabled", "true", "--reconfig"},
+                 {"4lw.commands.whitelist", "srvr," SESSION_WORDS, "--production"}};
+    const char *key = setting_plain_key(s->key);
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        if (!slice_equal(line, slice_str(known[i].line))) continue;
-        bytes_printf(b, "%s\n", known[i].option);
+        if (strcmp(key, known[i].key) != 0 || strcmp(s->value, known[i].value) != 0) continue;
+        add_flag(options, known[i].option);
         return;
     }
 
-    const uint8_t *equals = memchr(line.p, '=', (size_t)line.len);
-    bytes_printf(b, "--set %.*s\n", (int)(equals - line.p), (const char *)line.p);
+    char *name = xasprintf("--set %s", key);
+    add_flag(options, name);
+    free(name);
 }
 
-/* Returns the options of a topology, one on each line. A tab separates the name from the value. */
-static char *options_of(const struct topology *t)
+static bool has_restart_changes(const struct topology *t)
 {
-    struct bytes b = {0};
-    if (t->observers && !t->n_members) bytes_printf(&b, "--observers\t%ld\n", t->observers);
-    if (t->first_port) bytes_printf(&b, "--port\t%ld\n", t->first_port);
-    if (t->port_base == PORTS_AUTO) bytes_printf(&b, "--ports\tauto\n");
-    if (t->port_base > 0) bytes_printf(&b, "--ports\t%ld\n", t->port_base);
-    if (t->tick_ms) bytes_printf(&b, "--tick\t%ldms\n", t->tick_ms);
-    if (t->groups) bytes_printf(&b, "--groups\t%s\n", t->groups);
-    if (t->weights) bytes_printf(&b, "--weights\t%s\n", t->weights);
-    if (t->listen) bytes_printf(&b, "--listen\t%s\n", t->listen);
-    if (t->hostnames) bytes_printf(&b, "--hostnames\n");
-    if (t->tls) bytes_printf(&b, "--tls%s\n", t->tls == TLS_MODE_REQUIRED ? "=required" : "");
-    if (t->sasl) bytes_printf(&b, "--sasl\n");
-    if (t->kerberos) bytes_printf(&b, "--kerberos\n");
-    if (t->apaches) bytes_printf(&b, "--engine\tapache\n");
-    if (t->n_members) bytes_printf(&b, "the changes of `add`, `remove` and `restart`\n");
-    for (struct slice rest = bytes_slice(&t->sets), line; text_line(&rest, &line);) put_setting(&b, line);
-    return bytes_text(&b);
-}
-
-static struct slice name_of(struct slice option)
-{
-    return slice_of(option.p, strcspn((const char *)option.p, "\t=\n"));
-}
-
-static bool has_option(const char *options, struct slice option)
-{
-    for (struct slice rest = slice_str(options), line; text_line(&rest, &line);)
-        if (slice_equal(name_of(line), name_of(option))) return true;
+    for (size_t i = 0; i < t->n_members; i++)
+        if (t->members[i].changes.n) return true;
     return false;
+}
+
+/* Returns the options of a topology, as a new reference. only_ids: the plan keeps only the ids of the previous voters,
+ * so the other properties of the members are listed separately. */
+static json_t *options_of(const struct topology *t, bool only_ids)
+{
+    json_t *o = json_object();
+    bool has_list = t->n_members && !only_ids;
+    if (t->observers && !has_list) add_option(o, "--observers", xasprintf("%ld", t->observers));
+    if (t->first_port) add_option(o, "--port", xasprintf("%ld", t->first_port));
+    if (t->port_base == PORTS_AUTO) add_option(o, "--ports", xstrdup("auto"));
+    if (t->port_base > 0) add_option(o, "--ports", xasprintf("%ld", t->port_base));
+    if (t->tick_ms) add_option(o, "--tick", xasprintf("%ldms", t->tick_ms));
+    add_option(o, "--groups", vote_list_groups_text(&t->groups));
+    add_option(o, "--weights", vote_list_weights_text(&t->weights));
+    if (t->listen) add_option(o, "--listen", xstrdup(t->listen));
+    if (t->hostnames) add_flag(o, "--hostnames");
+    if (t->tls) json_object_set_new(o, "--tls", json_string(t->tls == TLS_MODE_REQUIRED ? "=required" : ""));
+    if (t->sasl) add_flag(o, "--sasl");
+    if (t->kerberos) add_flag(o, "--kerberos");
+    if (t->apaches) add_option(o, "--engine", xstrdup("apache"));
+
+    if (has_list) add_flag(o, "the changes of `add`, `remove` and `restart`");
+    if (only_ids && has_restart_changes(t)) add_flag(o, "the changes of `restart`");
+    for (size_t i = 0; i < t->settings.n; i++) add_setting(o, &t->settings.items[i]);
+    return o;
 }
 
 static void begin_clause(struct bytes *b, const char *words)
@@ -75,14 +89,14 @@ static void begin_clause(struct bytes *b, const char *words)
 
 /* Appends a clause with the previous options that are among the present ones, or with those that are not. Returns their
  * number. */
-static size_t put_options(struct bytes *b, const char *words, const char *previous, const char *present, bool among)
+static size_t put_options(struct bytes *b, const char *words, json_t *previous, const json_t *present, bool among)
 {
     size_t n = 0;
-    for (struct slice rest = slice_str(previous), line; text_line(&rest, &line);) {
-        if (has_option(present, line) != among || n++ >= OPTIONS_SHOWN) continue;
+    settings_each_key(name, previous) {
+        bool is_present = json_object_get(present, name) != NULL;
+        if (is_present != among || n++ >= OPTIONS_SHOWN) continue;
         if (n == 1) begin_clause(b, words);
-        if (n > 1) bytes_printf(b, ", ");
-        for (int32_t i = 0; i < line.len; i++) bytes_u8(b, line.p[i] == '\t' ? ' ' : line.p[i]);
+        bytes_printf(b, "%s%s%s", n > 1 ? ", " : "", name, json_string_value(json_object_get(previous, name)));
     }
     if (n > OPTIONS_SHOWN) bytes_printf(b, " and %zu more", n - OPTIONS_SHOWN);
     return n;
@@ -145,9 +159,11 @@ void plan_add_notice(struct cluster *c, const struct plan *p)
 {
     struct topology former;
     topology_load(&former, ".");
-    char *previous = options_of(&former), *present = options_of(&c->topology);
+    bool only_ids = c->topology.keeps_only_ids;
+    json_t *previous = options_of(&former, only_ids), *present = options_of(&c->topology, only_ids);
 
     struct bytes b = {0};
+    if (only_ids) begin_clause(&b, "the voters are those that `add` and `remove` have left");
     size_t kept = c->topology.said ? 0 : put_options(&b, "kept from the previous `up`: ", previous, present, true);
     put_options(&b, "dropped from the previous `up`: ", previous, present, false);
     put_confs(&b, c, p);
@@ -155,6 +171,6 @@ void plan_add_notice(struct cluster *c, const struct plan *p)
     if (b.len) cluster_add_notice(c, bytes_text(&b));
 
     topology_free(&former);
-    free(previous);
-    free(present);
+    json_decref(previous);
+    json_decref(present);
 }

@@ -61,19 +61,22 @@ static void add_files(struct plan_outline *o, const struct plan *p, const struct
         add_file(o, SECURITY_FOLDER, "write", "keys, certificates and passwords for --tls, --sasl and --kerberos");
 }
 
-static void add_setting(void *outline, struct slice line, const char *reason)
+static void add_settings(struct plan_outline *o, const struct cluster *c)
 {
-    struct plan_outline *o = outline;
-    if (!reason) return;
-    o->settings = xrealloc(o->settings, (o->n_settings + 1) * sizeof *o->settings);
-    o->settings[o->n_settings++] = (struct outline_setting){xasprintf("%.*s", SLICE_ARG(line)), reason};
+    struct setting_map all = {0};
+    conf_add_settings(&all, c, 0);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct setting *s = &all.items[i];
+        if (s->reason) setting_map_set(&o->settings, s->key, s->value, s->origin, s->reason);
+    }
+    setting_map_free(&all);
 }
 
 struct plan_outline plan_outline_new(const struct plan *p, const struct cluster *c)
 {
     struct plan_outline o = {.members = c->members, .n_members = c->n};
     add_files(&o, p, c);
-    if (c->n && c->members[0].conf != PLAN_CONF_KEEP) conf_settings(c, 0, add_setting, &o);
+    if (c->n && c->members[0].conf != PLAN_CONF_KEEP) add_settings(&o, c);
     return o;
 }
 
@@ -81,8 +84,7 @@ void plan_outline_free(struct plan_outline *o)
 {
     for (size_t i = 0; i < o->n_files; i++) free(o->files[i].path);
     free(o->files);
-    for (size_t i = 0; i < o->n_settings; i++) free(o->settings[i].line);
-    free(o->settings);
+    setting_map_free(&o->settings);
 }
 
 /* --- JSON --- */
@@ -140,9 +142,11 @@ json_t *plan_outline_json(const struct plan_outline *o)
         json_array_append_new(files, OBJECT(planned_file, (path, f->path), (action, f->action), (reason, f->reason)));
     }
 
-    for (size_t i = 0; i < o->n_settings; i++) {
-        const struct outline_setting *s = &o->settings[i];
-        json_array_append_new(settings, OBJECT(planned_setting, (line, s->line), (reason, s->reason)));
+    for (size_t i = 0; i < o->settings.n; i++) {
+        const struct setting *s = &o->settings.items[i];
+        char *line = setting_line(s);
+        json_array_append_new(settings, OBJECT(planned_setting, (line, line), (reason, s->reason)));
+        free(line);
     }
     return OBJECT(plan_object, (servers, servers), (files, files), (settings, settings));
 }

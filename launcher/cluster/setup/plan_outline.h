@@ -11,18 +11,12 @@ struct outline_file {
     const char *action, *reason;
 };
 
-struct outline_setting {
-    char *line;
-    const char *reason;
-};
-
 struct plan_outline {
     const struct member *members; /* borrowed from the cluster */
     size_t n_members;
     struct outline_file *files;
     size_t n_files;
-    struct outline_setting *settings; /* those that the launcher writes for all servers */
-    size_t n_settings;
+    struct setting_map settings; /* those that the launcher writes for all servers */
 };
 
 /* Returns the outline, which the caller frees with plan_outline_free(). */

@@ -437,11 +437,9 @@ bool security_make(const struct cluster *c, const struct member *m, char **why)
 
 bool security_covers_quorum(const struct topology *t, const struct member *m)
 {
-    struct topology all = {0};
-    bytes_printf(&all.sets, "%.*s%s", SLICE_ARG(bytes_slice(&t->sets)), m->sets ? m->sets : "");
-    bool is_set = topology_sets(&all, "sslQuorum") || topology_sets(&all, "portUnification");
-    topology_free(&all);
-    return t->tls && is_set;
+    bool by_up = topology_sets(t, "sslQuorum") || topology_sets(t, "portUnification");
+    bool by_restart = setting_map_find(&m->changes, "sslQuorum") || setting_map_find(&m->changes, "portUnification");
+    return t->tls && (by_up || by_restart);
 }
 
 bool security_takes(const struct cluster *c, enum engine engine, char **why)

@@ -16,20 +16,12 @@
 /* A replaced file can differ in dozens of settings. */
 enum { EDITS_SHOWN = 8 };
 
-/* Removes the prefix "zookeeper." from a key that works with and without it. */
-static const char *plain_key(const char *key)
-{
-    static const char prefix[] = "zookeeper.";
-    bool has_prefix = strncmp(key, prefix, strlen(prefix)) == 0;
-    return has_prefix && conf_option_find(key) ? key + strlen(prefix) : key;
-}
-
 static void add_text(json_t *settings, struct slice text)
 {
     struct properties entries = {0};
     if (text.len > 0) properties_parse(&entries, (const char *)text.p, (size_t)text.len);
     for (size_t i = 0; i < entries.count; i++)
-        json_object_set_new(settings, plain_key(entries.items[i].key), word_json(entries.items[i].value));
+        json_object_set_new(settings, setting_plain_key(entries.items[i].key), word_json(entries.items[i].value));
     properties_free(&entries);
 }
 
@@ -40,17 +32,11 @@ static void add_file(json_t *settings, const char *path)
     text_free(&text);
 }
 
-static enum conf_part part_of(const char *key)
-{
-    bool is_server = strncmp(key, "server.", strlen("server.")) == 0;
-    return is_server || membership_groups_key(key) || strcmp(key, DYNAMIC_FILE) == 0 ? PART_SERVERS : PART_SETTINGS;
-}
-
 /* Returns true if conf_put_static() can have caused the difference, because it moves keys to the dynamic file. */
 static bool is_servers_change(const json_t *before, const json_t *now, const char *key)
 {
     if (!settings_get(now, DYNAMIC_FILE)) return false;
-    if (part_of(key) == PART_SERVERS) return true;
+    if (conf_part_of(key) == PART_SERVERS) return true;
 
     bool is_port = client_port_key(CLIENT_PLAIN, key) || client_port_key(CLIENT_SECURE, key);
     bool is_in_both = settings_get(before, key) && settings_get(now, key);
@@ -87,7 +73,7 @@ json_t *settings_read(const char *path)
 
 const char *settings_get(const json_t *settings, const char *key)
 {
-    return json_string_value(json_object_get(settings, plain_key(key)));
+    return json_string_value(json_object_get(settings, setting_plain_key(key)));
 }
 
 bool settings_agree(const json_t *a, const json_t *b, const char *key)
@@ -101,7 +87,7 @@ json_t *settings_edited(json_t *before, json_t *now, enum conf_part part)
     json_t *keys = json_object(), *both[] = {now, before};
     for (size_t i = 0; i < sizeof both / sizeof *both; i++) {
         settings_each_key(key, both[i]) {
-            if (part_of(key) != part || settings_agree(before, now, key)) continue;
+            if (conf_part_of(key) != part || settings_agree(before, now, key)) continue;
             if (!is_servers_change(before, now, key)) json_object_set_new(keys, key, json_true());
         }
     }

@@ -1,5 +1,5 @@
-/* The settings of a zoo.cfg as values: a JSON object that maps each key to a string. Comments, the order of the lines
- * and their syntax do not matter. NULL is valid, and has no settings. */
+/* The content of one zoo.cfg, for comparisons with a stored record (start_record.h): a JSON object that maps each key
+ * to a string. Comments, the order of the lines and their syntax do not matter. NULL is valid, and has no settings. */
 #ifndef LAUNCHER_SETTINGS_H
 #define LAUNCHER_SETTINGS_H
 

@@ -143,20 +143,21 @@ void start_record_generated(const struct cluster *c, const struct member *m, str
     update_file(c, m->id);
 }
 
-void start_record_changed(const struct cluster *c, const struct member *m, const char *sets)
+void start_record_changed(const struct cluster *c, const struct member *m, const struct setting_map *changes)
 {
     if (m->own) return;
 
     struct start_record *r = start_record_of(c, m->id);
-    json_t *changes = settings_parse(slice_str(sets));
-    json_object_update(r->settings, changes);
-    json_object_update(r->generated, changes);
-    settings_each_key(key, changes) {
-        if (json_string_length(json_object_get(changes, key)) > 0) continue;
-        json_object_del(r->settings, key);
-        json_object_del(r->generated, key);
+    json_t *both[] = {r->settings, r->generated};
+    for (size_t k = 0; k < sizeof both / sizeof *both; k++) {
+        for (size_t i = 0; i < changes->n; i++) {
+            const struct setting *s = &changes->items[i];
+            if (setting_is_removal(s))
+                json_object_del(both[k], setting_plain_key(s->key));
+            else
+                json_object_set_new(both[k], setting_plain_key(s->key), word_json(s->value));
+        }
     }
-    json_decref(changes);
     update_file(c, m->id);
 }
 

@@ -36,7 +36,7 @@ void start_record_started(const struct cluster *c, const struct member *m, json_
 /* These record the launcher's own actions, so that they are not reported as edits. It has written the member's whole
  * configuration, changed these lines of it (conf_change()), or removed the member's data. */
 void start_record_generated(const struct cluster *c, const struct member *m, struct slice text);
-void start_record_changed(const struct cluster *c, const struct member *m, const char *sets);
+void start_record_changed(const struct cluster *c, const struct member *m, const struct setting_map *changes);
 void start_record_emptied(const struct cluster *c, int id);
 
 #endif

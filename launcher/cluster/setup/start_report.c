@@ -134,19 +134,10 @@ static struct properties read_entries(const char *path)
     return entries;
 }
 
-static bool has_key(struct slice lines, const char *key)
-{
-    json_t *settings = settings_parse(lines);
-    bool has = settings_get(settings, key) != NULL;
-    json_decref(settings);
-    return has;
-}
-
 /* Returns the problem of a setting with its origin, which the caller frees. Returns NULL if the origin is m->cfg. */
 static char *with_origin(const struct cluster *c, const struct member *m, const char *key, const char *problem)
 {
-    bool is_of_restart = m->sets && has_key(slice_str(m->sets), key);
-    if (is_of_restart || has_key(bytes_slice(&c->topology.sets), key)) return xasprintf("--set %s", problem);
+    if (setting_map_find(&m->changes, key) || topology_sets(&c->topology, key)) return xasprintf("--set %s", problem);
     if (!m->own) return NULL;
 
     struct properties own = read_entries(m->own);

@@ -74,16 +74,13 @@ static void drop_rejected_settings(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct topology *t = &s->cluster->topology;
-    bool rejected = false, has_settings = t->sets.len > 0;
+    bool rejected = false, has_settings = t->settings.n > 0;
     for (size_t i = 0; i < s->n; i++) rejected |= server_rejected_settings(&s->servers[i]);
-    for (size_t i = 0; i < t->n_members; i++) has_settings |= t->members[i].sets != NULL;
+    for (size_t i = 0; i < t->n_members; i++) has_settings |= t->members[i].changes.n > 0;
     if (!rejected || !has_settings) return;
 
-    bytes_free(&t->sets);
-    for (size_t i = 0; i < t->n_members; i++) {
-        free(t->members[i].sets);
-        t->members[i].sets = NULL;
-    }
+    setting_map_free(&t->settings);
+    for (size_t i = 0; i < t->n_members; i++) setting_map_free(&t->members[i].changes);
 
     char *why = NULL, *cause = o->error;
     bool stored = topology_store(t, ".", &why);

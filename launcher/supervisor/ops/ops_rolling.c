@@ -165,20 +165,6 @@ static bool step_stop(struct op *o)
     return stopped;
 }
 
-/* Notes how to revert the change. For a key that an earlier change has set without success, the older value stays. */
-static void note_undo(struct server *v, const struct member_change *change)
-{
-    char *undo = member_change_undo(v->member, change);
-    if (!undo) return;
-    const char *older = v->undo ? v->undo : "";
-    struct bytes all = {0};
-    conf_put_without(&all, slice_str(undo), older);
-    bytes_printf(&all, "%s", older);
-    free(v->undo);
-    v->undo = bytes_text(&all);
-    free(undo);
-}
-
 /* Changes and starts the servers of the step. Returns false with o->error on failure. */
 static bool step_start(struct op *o)
 {
@@ -187,7 +173,7 @@ static bool step_start(struct op *o)
     for (size_t i = 0; i < s->n; i++) {
         if (rolling(o)->progress[i] != SERVER_STOPS) continue;
         unfinished_read(&s->servers[i]); /* before its data may be moved */
-        note_undo(&s->servers[i], &rolling(o)->change);
+        member_change_add_undo(&s->servers[i].undo, s->servers[i].member, &rolling(o)->change);
         if (!member_change_apply(s->cluster, i, &rolling(o)->change, &s->ports, &o->error)) return false;
         relays_start(&s->relays, s->base, &s->links);
         rolling(o)->progress[i] = SERVER_STARTS;
@@ -308,7 +294,7 @@ static bool begin_rolling(struct op *o, const json_t *request)
     r->description = describe_change(request);
     r->steps = json_array();
     FIELD_SET(o->fields, result_line, steps, r->steps);
-    if (r->change.sets)
+    if (r->change.settings.n)
         o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s why",
                             o->supervisor->cluster->call);
     return true;

@@ -14,7 +14,7 @@
 static bool has_options(const struct cluster *c, const json_t *options)
 {
     for (size_t i = 0; i < c->n; i++)
-        if (c->members[i].sets) return false;
+        if (c->members[i].changes.n) return false;
 
     json_t *own = topology_options_json(&c->topology);
     bool same = json_equal(own, options);

@@ -100,10 +100,7 @@ static void take_event(struct server *v, const struct event_line *event)
         free(v->last_words);
         v->last_words = xstrdup(FIELD(event, TRACE_EXITING, text));
         break;
-    case TRACE_SERVING:
-        free(v->undo);
-        v->undo = NULL;
-        break;
+    case TRACE_SERVING: setting_map_free(&v->undo); break;
     case TRACE_RECONFIGURED: take_members(v, event); break;
     case TRACE_FIRST_WRITE: outage_take_write(s, event->at_us); break;
     case TRACE_LOST_QUORUM:

@@ -36,7 +36,7 @@ struct server {
     int64_t unread_us;       /* when its process ended, until unfinished.c has read its log; 0 afterwards */
     json_t *writes;          /* the last writes in its log, as it has reported them; or NULL */
     char *last_words;        /* the last line of its log at exit, or why it is unreachable; or NULL */
-    char *undo;              /* lines that revert a `restart --set`, until the server serves with it; or NULL */
+    struct setting_map undo; /* reverts a `restart --set`, until the server serves with it */
     bool stale;              /* its process was started with a previous list of members */
     int64_t members_version; /* version of its list of members, as last reported; from its files until then */
 

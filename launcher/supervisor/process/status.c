@@ -300,28 +300,20 @@ static void set_ports(json_t *row, const struct member *m)
     free(client);
 }
 
-/* Returns the lines that revert the settings with which the server has crashed or cannot join its leader, or NULL. The
- * caller frees them. */
-static char *server_undo(const struct server *v)
+/* Adds the lines that revert the settings with which the server has crashed or cannot join its leader. */
+static void set_undo(json_t *row, const struct server *v)
 {
     const struct server *leader = leader_now(v->of);
     bool has_crashed = v->state == SERVER_CRASHED && !server_disk_failed(v);
     bool reaches_leader = leader && (reached_by(leader) & member_bit((int)(v - v->of->servers)));
     bool stays_out = v->state == SERVER_UP && v->view.role == ROLE_LOOKING && reaches_leader;
-    if (v->undo && (has_crashed || stays_out)) return xstrdup(v->undo);
+    struct setting_map undo = {0};
+    if (has_crashed || stays_out) setting_map_merge(&undo, &v->undo);
 
     /* The values from before a change are not stored for the next `up`, so the defaults take their place. */
-    return v->member->sets && server_rejected_settings(v) ? conf_undo(slice_str(""), v->member->sets) : NULL;
-}
-
-static void set_undo(json_t *row, const struct server *v)
-{
-    char *undo = server_undo(v), *rest = undo;
-    if (!undo) return;
-    json_t *lines = json_array();
-    for (const char *line; (line = strsep(&rest, "\n")) && *line;) json_array_append_new(lines, word_json(line));
-    FIELD_SET(row, status_server, undo, lines);
-    free(undo);
+    if (!undo.n && server_rejected_settings(v)) conf_add_undo(&undo, slice_str(""), &v->member->changes);
+    if (undo.n) FIELD_SET(row, status_server, undo, setting_map_json(&undo));
+    setting_map_free(&undo);
 }
 
 json_t *server_json(const struct server *v, bool silent)

@@ -356,9 +356,9 @@ static int run_explore(const struct command *self, struct globals *g, int argc, 
     given.explore.repeated = bytes_slice(&given.output.repeat);
 
     topology_drop_requirements(&given.topology);
-    given.ensemble = (struct cluster_handle_options){.n = 1, .topology = given.topology};
     /* For the late write, a read must not wait for the disk, as on a server of an ensemble. */
-    if (!topology_sets(&given.topology, "guarantees")) given.ensemble.more_conf = "guarantees=-reads-wait\n";
+    topology_set(&given.topology, "guarantees", "-reads-wait", ORIGIN_DEFAULT);
+    given.ensemble = (struct cluster_handle_options){.n = 1, .topology = given.topology};
     given.explore.setup.globals = g;
     given.explore.setup.ensemble = &given.ensemble;
     explore_output_begin(&given.output);

@@ -133,13 +133,13 @@ static volatile sig_atomic_t interrupts;
 /* Returns NULL, or why the options do not fit --recovery or its absence. The caller frees the text. */
 static char *check_recovery_options(const struct globals *g)
 {
-    const char *needs = given.only                ? "--only"
-                        : given.engine            ? "--engine"
-                        : given.settings.sets.len ? "--set"
-                        : given.jobs              ? "--jobs"
-                        : given.junit             ? "--junit"
-                        : given.html              ? "--report"
-                                                  : NULL;
+    const char *needs = given.only                  ? "--only"
+                        : given.engine              ? "--engine"
+                        : given.settings.settings.n ? "--set"
+                        : given.jobs                ? "--jobs"
+                        : given.junit               ? "--junit"
+                        : given.html                ? "--report"
+                                                    : NULL;
     if (!given.recovery) return needs ? xasprintf("%s needs --recovery", needs) : NULL;
     if (given.here || given.judge || g->dir || g->name)
         return xstrdup("--recovery creates temporary ensembles; remove --here, --judge, -C and --name");
@@ -218,15 +218,23 @@ static int read_member_list(struct torture *t)
     return EXIT_DONE;
 }
 
-static int open_ensemble(struct torture *t, struct globals *g)
+static int start_ensemble(struct torture *t, struct globals *g)
 {
+    struct cluster_handle_options o = {.n = (size_t)t->o->n, .tick_ms = TICK_MS};
+
     /* Creates snapshots frequently and deletes old ones at each start, so that servers that were down need a snapshot
      * from the leader. */
-    static const char conf[] = "snapCount=1000\nautopurge.purgeInterval=1\nautopurge.snapRetainCount=3\n";
-    struct cluster_handle_options o = {.n = (size_t)t->o->n, .tick_ms = TICK_MS, .more_conf = conf};
+    topology_set(&o.topology, "snapCount", "1000", ORIGIN_DEFAULT);
+    topology_set(&o.topology, "autopurge.purgeInterval", "1", ORIGIN_DEFAULT);
+    topology_set(&o.topology, "autopurge.snapRetainCount", "3", ORIGIN_DEFAULT);
+    return cluster_handle_start(&t->ensemble, g, &o);
+}
+
+static int open_ensemble(struct torture *t, struct globals *g)
+{
     int exit = t->o->here ? cluster_refuse_attached(g, "torture") : 0;
     if (exit) return exit;
-    exit = t->o->here ? cluster_handle_open(&t->ensemble, g) : cluster_handle_start(&t->ensemble, g, &o);
+    exit = t->o->here ? cluster_handle_open(&t->ensemble, g) : start_ensemble(t, g);
     if (exit) return exit;
     exit = read_member_list(t);
     if (exit) cluster_handle_close(&t->ensemble);

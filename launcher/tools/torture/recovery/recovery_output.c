@@ -111,16 +111,16 @@ static enum trial_result result_of(const json_t *cell)
 static char *again_text(const struct rig_options *o, const char *cell)
 {
     struct bytes b = {0};
-    char *sets = xasprintf("%.*s", SLICE_ARG(bytes_slice(&o->settings->sets))), *rest = sets;
     bytes_printf(&b, "pseudo-cluster torture --recovery");
     if (o->engine) bytes_printf(&b, " --engine %s", o->engine);
     if (o->voters != 3) bytes_printf(&b, " -n %d", o->voters);
-    for (char *line; (line = strsep(&rest, "\n")) && *line;) {
+    for (size_t i = 0; i < o->settings->settings.n; i++) {
+        char *line = setting_line(&o->settings->settings.items[i]);
         bytes_printf(&b, " --set ");
         put_word(&b, line);
+        free(line);
     }
     bytes_printf(&b, " --only '%s'", cell);
-    free(sets);
     return bytes_text(&b);
 }
 

@@ -406,12 +406,14 @@ int rig_open(struct rig *r, const struct rig_options *o, enum rig_shape shape, b
                                        .timeout_ms = (o->has_jvm ? JVM_PATIENCE_S : PATIENCE_S) * 1000L,
                                        .default_tmp = o->default_tmp,
                                        .topology = {.said = true, .observers = shape != SHAPE_VOTERS}};
-    if (!topology_sets(o->settings, "maxSessionTimeout"))
-        bytes_printf(&e.topology.sets, "maxSessionTimeout=%d\n", RIG_SESSION_MS);
-    bytes_put(&e.topology.sets, o->settings->sets.data, o->settings->sets.len);
-    if (shape == SHAPE_CHANGING) topology_reconfigure(&e.topology);
-    if (shape == SHAPE_CHANGING && !topology_sets(o->settings, "skipACL"))
-        bytes_printf(&e.topology.sets, "skipACL=yes\n"); /* otherwise only a super user may change the members */
+    topology_set_number(&e.topology, "maxSessionTimeout", RIG_SESSION_MS, ORIGIN_DEFAULT);
+    setting_map_merge(&e.topology.settings, &o->settings->settings);
+    if (shape == SHAPE_CHANGING) {
+        /* Without skipACL, only a super user may change the members. */
+        topology_reconfigure(&e.topology);
+        topology_set(&e.topology, "skipACL", "yes", ORIGIN_DEFAULT);
+    }
+
     *r = (struct rig){.o = o, .shape = shape};
     int exit = cluster_handle_start(&r->ensemble, o->g, &e);
     if (exit || watch(r)) return exit;
