@@ -48,8 +48,8 @@ class Bootstrap(harness.Case):
     def imitate_mac(self):
         self.imitate(uname="echo Darwin", brew=f"echo {self.folder}/brew")
 
-    def bootstrap(self, status=0, shell=("sh",)):
-        done = subprocess.run([shutil.which(shell[0]), *shell[1:], self.top / "bootstrap"], env={"PATH": str(self.bin)}, stdin=subprocess.DEVNULL,
+    def bootstrap(self, status=0, shell=("sh",), goal="build", stdin=subprocess.DEVNULL, **env):
+        done = subprocess.run([shutil.which(shell[0]), *shell[1:], self.top / "bootstrap", goal], env={"PATH": str(self.bin), **env}, stdin=stdin,
                               capture_output=True, text=True, timeout=120)
         self.assertEqual((done.returncode, done.stdout), (status, ""), done.stderr)
         return done.stderr
@@ -106,6 +106,39 @@ class Bootstrap(harness.Case):
         self.lack("jansson")
         self.imitate(dpkg_query="exit 1", apt_get='echo "E: no such package"; exit 100')
         self.assertIn("E: no such package", self.bootstrap(3))
+
+    def test_each_system_gets_its_own_command(self):
+        self.lack("yaml-0.1")
+        self.assertNotIn("libyaml-dev", self.bootstrap(3), "the system is unknown")
+        self.imitate(apk=":", id="echo 1000")
+        self.assertIn("\n  apk add yaml-dev ", self.bootstrap(3))
+        self.imitate(zypper=":", apt_get=":", sudo=":")
+        self.assertIn("\n  sudo zypper install libyaml-devel\n", self.bootstrap(3))
+
+    def test_a_sudo_that_has_refused_is_not_asked_again(self):
+        self.lack("libedit")
+        self.imitate(id="echo 1000", dpkg_query="exit 1", apt_get="exit 100", sudo='[ "$1" = -n ] || echo >>asked; exit 1')
+        terminal = pty.openpty()
+        for end in terminal:
+            self.addCleanup(os.close, end)
+
+        for _ in range(2):
+            self.assertRegex(self.bootstrap(goal="tests", stdin=terminal[1]), r"\n  apt-get install .*tmux")
+        self.assertEqual((self.top / "asked").read_text(), "\n")
+        self.assertTrue((self.top / "built").exists())
+
+    def test_conda_is_used_only_if_the_system_lacks_a_library(self):
+        conda = self.folder / "my conda"
+        (conda / "bin").mkdir(parents=True)
+        shutil.copy(self.bin / "pkg-config", conda / "bin")
+        self.imitate(make='echo "$(command -v pkg-config)${LDFLAGS-}" >built')
+        env = {"CONDA_PREFIX": str(conda), "PATH": f"{conda}/bin:{self.bin}", "LDFLAGS": f" -L{conda}/lib"}
+
+        self.bootstrap(**env)
+        self.assertEqual((self.top / "built").read_text(), f"{self.bin}/pkg-config\n")
+        self.lack("jansson")
+        self.bootstrap(**env)
+        self.assertEqual((self.top / "built").read_text(), f"{conda}/bin/pkg-config -L{conda}/lib\n")
 
     def prepare_check(self, ring):
         """Imitates a machine with the packages of the tests. `make check` runs the script `ring`."""

@@ -46,8 +46,9 @@ class Workflows(unittest.TestCase):
             self.run_tool("check-jsonschema", "pip install check-jsonschema", "--builtin-schema", "vendor.github-workflows", file.name)
 
     def test_macos_gets_the_packages_of_bootstrap(self):
-        table = re.search(r"^needs\(\) \{\n(.*?)^\}", (TOP / "bootstrap").read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE)
-        formulas = {row.split()[2] for row in table[1].splitlines() if re.match(r"\w+.*( \S+){4}$", row)} - {"-", "python"}  # the machine has Python
+        tables = re.findall(r"(?ms)^(?:test_)?needs\(\) \{\n.*?'END'\n(.*?)^END", (TOP / "bootstrap").read_text(encoding="utf-8"))
+        formulas = {row.split()[2] for row in "".join(tables).splitlines()} - {"-", "python"}  # the machine has Python
+        self.assertLessEqual({"libevent", "pip:kazoo"}, formulas)
         text = GITHUB.read_text(encoding="utf-8")
         installed = set(re.search(r"brew install (.*)", text)[1].split())
         installed |= {"pip:" + name for name in re.search(r"pip install .*?packages (.*)", text)[1].split()}
