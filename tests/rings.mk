@@ -18,6 +18,7 @@ QUICK_TESTS = \
 	tests/repo/check_json_keys.py \
 	tests/repo/check_figures.py \
 	tests/repo/check_layers.sh \
+	tests/repo/check_library_names.sh \
 	tests/repo/check_manual.py \
 	tests/repo/check_mentions.py \
 	tests/repo/check_phrases.py \
