@@ -204,17 +204,20 @@ class Killed(Case):
 
 class Clients(Case):
     def test_a_reply_that_a_fault_has_prevented(self):
-        """The connection of the client breaks while its write waits for the disks."""
-        folder = self.up(3)
+        """The connection of the client breaks while its write waits for the followers."""
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--set", "syncLimit=100")
         name = self.leader(folder)["name"]
         conn = self.connect(folder, name)
         conn.create("/a")
-        self.ok(folder, "disk", "all", "slow", "300ms")
+        followers = ",".join(set(self.servers(folder)) - {name})
+        self.ok(folder, "pause", followers)
         conn.send(wire.SET, wire.set_data("/a", b"1"))
         conn.send(wire.SET, wire.set_data("/a", b"2", version=7))
         wait_for("the write", lambda: len(self.servers(folder)[name]["writes"]) == 2)
         self.ok(folder, "drop-clients", name)
         self.assertEqual(self.replies(conn), 0)
+        self.ok(folder, "resume", followers)
 
         def writes():
             return [(w["fate"], w["client"], "BADVERSION" in w["says"]) for i in self.incidents(folder) for w in i["writes"]]

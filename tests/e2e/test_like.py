@@ -169,6 +169,7 @@ spec:
         path = self.write("zoo.cfg", "tickTime=1000\ninitLimit=9\nsyncLimit=5\ndataDir=/d\nclientPort=2181\n"
                           "server.3=a:1:2\nserver.5=b:1:2\nserver.7=c:1:2:observer\n")
         before = self.twin(path)
+        self.keep_ports(self.twin_folder)
         self.ok(self.twin_folder, "down")
         after = self.objects(self.twin_folder, "up")[0]
         self.assertEqual((self.roles(after), after["connect"]), ([(3, False), (5, False), (7, True)], before["connect"]))

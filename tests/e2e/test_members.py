@@ -36,6 +36,7 @@ class Members(Case):
         before = self.members(folder), self.status(folder)["connect"], self.ok(folder, "env", "--json")
         self.assertNotIn(gone, [m[0] for m in before[0]])
         self.assertEqual(json.loads(before[2])["ZOOKEEPER_CONNECT"], before[1])
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.assertIn("  %s" % w.acked[0][3:], self.ok(folder, "tree", "/w", "--server", "zoo%d" % before[0][0][0]))
         self.ok(folder, "up")

@@ -34,6 +34,7 @@ class Topology(launcher_case.Case):
         self.assertIsNotNone(self.status(folder)["leader"])
         self.ok(folder, "up")
         connect = self.status(folder)["connect"]
+        self.keep_ports(folder)
         self.ok(folder, "down")
         # The settings are stored, including the ports.
         self.ok(folder, "up")
