@@ -36,10 +36,8 @@ FUZZERS =
 # What a test finds in its environment, besides srcdir: the tools that configure found.
 TEST_EXTENSIONS = .sh .py
 SH_LOG_COMPILER = $(SHELL)
-PY_LOG_COMPILER = $(PYTHON)
-# The time limit of each unit test (UNIT_TIMEOUT_S) assumes an idle processor.
-AM_TESTS_ENVIRONMENT = CC='$(CC)' NM='$(NM)' PYTHON='$(PYTHON)' top_builddir='$(abs_top_builddir)' \
-	CK_TIMEOUT_MULTIPLIER=$${CK_TIMEOUT_MULTIPLIER:-3}; export CC NM PYTHON top_builddir CK_TIMEOUT_MULTIPLIER;
+PY_LOG_COMPILER = $(SHELL) $(srcdir)/tests/with_python.sh
+AM_TESTS_ENVIRONMENT = export CC='$(CC)' NM='$(NM)' PYTHON='$(PYTHON)' top_builddir="$$PWD"; . $(srcdir)/tests/environment.sh;
 
 # The lists of C files. Each start of make detects new files.
 include sources.mk

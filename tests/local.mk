@@ -3,6 +3,8 @@ if HAVE_CHECK
 EXTRA_LIBRARIES += libtests.a
 libtests_a_SOURCES = $(tests_lib) tests/fuzz/host.c tests/fuzz/make.c tests/unit/disk_model.c tests/unit/txn_make.c
 C_TESTS += $(UNIT_TESTS) $(CORPUS_TESTS)
+else
+TESTS += tests/unit/without_check.sh
 endif
 LDADD = libtests.a libfaults.a libadmin.a libnet.a $(LAUNCHER_LIBS) $(LIBEDIT_LIBS) $(CHECK_LIBS)
 CLEANFILES += $(CORPUS_TESTS:=.crash)

@@ -14,9 +14,11 @@ the page are replaced by free ones. Rewritten lines keep their times, ports and 
 the times."""
 import difflib
 import glob
+import importlib.util
 import os
 import pathlib
 import re
+import shlex
 import sys
 
 import harness
@@ -92,9 +94,11 @@ class Docs(transcript_player.Player):
         with open(os.path.join(self.place, "bootstrap"), "w") as f:
             f.write(BOOTSTRAP)
         os.chmod(f.name, 0o755)
-        # The Python interpreter that has kazoo.
+        # The Python interpreter that has kazoo. Through a link, it would not find its virtual environment.
         os.mkdir(os.path.join(self.place, ".bin"))
-        os.symlink(sys.executable, os.path.join(self.place, ".bin/python3"))
+        python = pathlib.Path(self.place, ".bin/python3")
+        python.write_text('#!/bin/sh\nexec %s "$@"\n' % shlex.quote(sys.executable))
+        python.chmod(0o755)
         self.shell_env["PATH"] = os.path.join(self.place, ".bin") + ":" + self.shell_env["PATH"]
         # Makes the library for pytest available as if pip had installed it.
         self.shell_env.update(PYTHONPATH=os.path.join(TOP, "fixtures/pytest"), PYTHONDONTWRITEBYTECODE="1",
@@ -102,6 +106,8 @@ class Docs(transcript_player.Player):
         self.addCleanup(self.shell, "for conf in *.cfg confs/*.cfg; do test ! -e $conf || zkserver stop $conf; done")
 
     def step(self, sign, command, expected):
+        if sign and "-m pytest" in command and not importlib.util.find_spec("pytest"):
+            self.skipTest("the page needs pytest")
         if sign != "file":
             return super().step(sign, command, expected)
         self.check_example(expected[0], command + "\n")

@@ -2,6 +2,7 @@
 
 With ENGINE=apache the same tests run with Apache ZooKeeper, except for those of zkserver's messages and exit codes."""
 import concurrent.futures
+import importlib.util
 import os
 import re
 import shutil
@@ -196,6 +197,12 @@ class TestTls(SecurityCase):
         c.send_raw(b"\0\0")
         c.drop()
         self.tls("alice").get("/")
+
+    def test_close_notify_is_answered(self):
+        context = TlsConn.context("alice")
+        context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)  # it would take a plain close for the answer
+        with context.wrap_socket(socket.create_connection(self.secure, timeout=15), server_hostname="localhost") as s:
+            self.assertEqual(s.unwrap().recv(1), b"")
 
     def test_a_forged_record_ends_the_connection(self):
         """The server's core is informed of the end. Otherwise a later client, which gets the same number, would get the events of this one."""
@@ -795,12 +802,9 @@ class TestSasl(SaslCase):
 
     def test_kazoo(self):
         options = {"mechanism": "DIGEST-MD5", "username": "bob", "password": "bobsecret"}
-        try:
-            zk = self.kazoo(self.m.hosts, sasl_options=options)
-        except Exception as e:
-            if "puresasl" in str(e):
-                self.skipTest("kazoo needs pure-sasl for this (Debian: python3-pure-sasl)")
-            raise
+        if not importlib.util.find_spec("puresasl"):
+            self.skipTest("kazoo needs pure-sasl for this (Debian: python3-pure-sasl)")
+        zk = self.kazoo(self.m.hosts, sasl_options=options)
         path = self.fresh()
         zk.create(path, b"1", acl=[make_acl("sasl", "bob", all=True)])
         self.assertEqual(zk.get(path)[0], b"1")

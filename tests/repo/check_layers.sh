@@ -241,7 +241,8 @@ nm_all() {
 expect_quiet() {
     what=$1
     shift
-    if said=$("$@" 2>&1) && [ -z "$said" ]; then
+    # With -flto, nm prints a notice for the object of a file that is empty on this system.
+    if said=$("$@" 2>&1) && said=$(printf '%s\n' "$said" | sed '/: no symbols$/d') && [ -z "$said" ]; then
         passed=$((passed + 1))
     else
         failed=$((failed + 1))

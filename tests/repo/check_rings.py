@@ -76,6 +76,8 @@ class Rings(unittest.TestCase):
         files = ["tests/" + os.path.relpath(f, TESTS) for f in glob.glob(TESTS + "/*/*")]
         marked = ["tests/" + os.path.relpath(f, TESTS) for f in RUNNER["files"]()]
         rings = [line.split() for line in output("make", "-s", "--no-print-directory", "-C", BUILD, "rings")]
+        if ["quick", "tests/unit/without_check.sh"] in rings:
+            files = [f for f in files if not f.endswith(".c")]
         self.assertEqual({ring for ring, _ in rings}, set(RINGS))
         self.assertEqual(wrong(files, rings + [("marks", f) for f in marked]), [])
 

@@ -81,7 +81,7 @@ class Certs:
 
     def authority(self, name):
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30", "-subj", "/CN=" + name,
-                "-keyout", self[name + ".key"], "-out", self[name + ".pem"])
+                "-addext", "keyUsage=critical,keyCertSign,cRLSign", "-keyout", self[name + ".key"], "-out", self[name + ".pem"])
 
     def expired_authority(self, name):
         openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=" + name,
@@ -95,7 +95,7 @@ class Certs:
         args = ["x509", "-req", "-in", self[name + ".csr"], "-CA", self[ca + ".pem"], "-CAkey", self[ca + ".key"],
                 "-CAcreateserial", "-days", "30", "-out", self[name + ".crt"]]
         if extension:
-            args += ["-extfile", self.write(name + ".ext", extension + "\n")]
+            args += ["-extfile", self.write(name + ".ext", extension + "\nauthorityKeyIdentifier=keyid\n")]
         openssl(*args)
         self.write(name + ".pem", self.read(name + ".key") + self.read(name + ".crt"))
         openssl("pkcs12", "-export", "-in", self[name + ".crt"], "-inkey", self[name + ".key"], "-certfile", self[ca + ".pem"],

@@ -28,7 +28,7 @@ def has_c_client():
 def need_c_client(case):
     """Skips the test without the C client."""
     if not has_c_client():
-        case.skipTest("there is no cload: the Apache C client's library is missing")
+        case.skipTest("there is no cload: the Apache C client's library is missing or too old")
 
 
 ERRORS = {wire.NO_NODE: "NONODE", wire.NODE_EXISTS: "NODEEXISTS"}

@@ -74,6 +74,7 @@ class TlsConn(wire.Conn):
     @staticmethod
     def context(name=None, **kw):
         context = ssl.create_default_context(cafile=certs.certs()["ca.pem"])
+        context.verify_flags |= ssl.VERIFY_X509_STRICT  # the default of Python 3.13
         if name:
             context.load_cert_chain(certs.certs()[name + ".crt"], certs.certs()[name + ".key"])
         return context

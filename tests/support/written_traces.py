@@ -1,6 +1,8 @@
 """Converts the written traces in tests/explore/traces into recordings for `explore --replay`, and checks their results.
 
 tests/explore/README.md describes the notation. A small model of the server computes the replies and the data at the end of each run."""
+from __future__ import annotations
+
 import base64
 import collections
 import copy

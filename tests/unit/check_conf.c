@@ -508,6 +508,7 @@ TEST(myid)
     ck_assert_int_eq(rc, -1);
     ck_assert_ptr_nonnull(strstr(why, path));
     conf_free(&c);
+    ck_assert_int_eq(chmod(path, 0600), 0);
     write_file(path, "-1\n");
     snprintf(text, sizeof text, "dataDir=%s\nclientPort=2181\n", dir);
     ck_assert_int_eq(parse(text), 0);

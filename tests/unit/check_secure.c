@@ -187,7 +187,7 @@ TEST_IF(clients_and_servers_authenticate_separately, HAS_GSASL, "the build has n
     sasl_free(s);
 }
 
-TEST(sections_without_a_supported_mechanism)
+TEST_IF(sections_without_a_supported_mechanism, HAS_GSASL, "the build has no GNU SASL")
 {
     ck_assert_int_eq(parse("Server { a.B required user_bob=\"b\"; };"), 0);
     ck_assert_ptr_null(sasl_server_new(&j, &sasl_names_clients, "", &why));

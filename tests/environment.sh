@@ -1,0 +1,29 @@
+# Prepares the environment of all tests, so that their results do not depend on the settings of the user. make and tests/run source it.
+# shellcheck shell=sh
+export TESTS_ENVIRONMENT_READY=yes
+
+# Tests compare the messages and the sorting of other programs, and write names outside ASCII. macOS has no C.UTF-8.
+unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_MONETARY LC_NUMERIC LC_TIME
+unset LC_ADDRESS LC_IDENTIFICATION LC_MEASUREMENT LC_NAME LC_PAPER LC_TELEPHONE
+if [ "$(uname)" = Darwin ]; then export LANG=en_US.UTF-8; else export LANG=C.UTF-8; fi
+export TZ=UTC
+
+# The servers of the tests are on this machine. The proxy remains for tests that install packages.
+no_proxy=${no_proxy:-${NO_PROXY:-}}
+[ "$no_proxy" = '*' ] || no_proxy="localhost,127.0.0.1,127.0.0.0/8,::1${no_proxy:+,$no_proxy}"
+export no_proxy NO_PROXY="$no_proxy"
+
+# These variables select or configure the user's own cluster. `pseudo-cluster env` sets most of them.
+unset PSEUDO_CLUSTER_AUTH PSEUDO_CLUSTER_DIR PSEUDO_CLUSTER_ENGINE ZKCLI_HISTORY
+unset ZOOKEEPER_ADDRESSES ZOOKEEPER_CA ZOOKEEPER_CERT ZOOKEEPER_CONNECT ZOOKEEPER_HOSTS ZOOKEEPER_JAAS_AUTH ZOOKEEPER_KEY ZOOKEEPER_PASSWORD
+unset CLIENT_JVMFLAGS JVMFLAGS KAFKA_OPTS LOG_DIR SERVER_JVMFLAGS ZOOCFG ZOOCFGDIR ZOOPIDFILE ZOO_LOG_DIR ZOO_LOG_LEVEL
+
+# These variables change the output of the shell, of Python and of our programs.
+unset CDPATH COLUMNS FORCE_COLOR LINES NO_COLOR PYTEST_ADDOPTS PYTHONIOENCODING PYTHONOPTIMIZE PYTHONSAFEPATH PYTHONWARNINGS TMUX
+export PYTHONDONTWRITEBYTECODE=1
+
+# Tests compare the permissions of new files.
+umask 022
+
+# The time limit of each unit test (UNIT_TIMEOUT_S) assumes an idle processor.
+export CK_TIMEOUT_MULTIPLIER="${CK_TIMEOUT_MULTIPLIER:-3}"
