@@ -23,7 +23,7 @@ check:
     when: on_failure
     paths: [ci-logs]
 
-# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only this job.
+# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only the next two jobs.
 nightly:
   stage: check
   timeout: 150 minutes
@@ -36,6 +36,21 @@ nightly:
   artifacts:
     when: on_failure
     paths: [ci-logs]
+
+# The exit code 77 means that the runner does not allow namespaces.
+laptop:
+  stage: check
+  timeout: 60 minutes
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  parallel:
+    matrix:
+      - SYSTEM: [bullseye, sid --venv, sid --clang, trixie --no-sudo]
+  script:
+    - apt-get install -y --no-install-recommends debootstrap
+    - .ci/laptop $SYSTEM
+  allow_failure:
+    exit_codes: 77
 
 packages:
   extends: .for-each-change

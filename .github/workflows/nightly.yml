@@ -1,4 +1,4 @@
-# Searches for defects with new seeds each night.
+# Searches for defects with new seeds each night, and follows the README on older and newer systems.
 name: nightly
 on:
   schedule:
@@ -24,3 +24,18 @@ jobs:
         with:
           name: nightly-logs
           path: ci-logs
+
+  laptop:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [bullseye, sid --venv, sid --clang, trixie --no-sudo]
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      image: debian:trixie
+      options: --privileged # .ci/laptop creates namespaces
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates debootstrap git
+      - uses: actions/checkout@v4
+      - run: .ci/laptop ${{ matrix.system }}

@@ -24,6 +24,30 @@ jobs:
           name: check-logs
           path: ci-logs
 
+  # The README's two commands, as an ordinary user. On Fedora, ./bootstrap only names the packages.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        image: ["ubuntu:22.04", "ubuntu:latest", "fedora:latest"]
+    runs-on: ubuntu-latest
+    container:
+      image: ${{ matrix.image }}
+      options: --init # collects the processes of servers that have exited
+    steps:
+      - if: startsWith(matrix.image, 'ubuntu')
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+      - if: startsWith(matrix.image, 'fedora')
+        run: >
+          dnf install -y git sudo util-linux gawk diffutils gcc make autoconf automake pkgconf-pkg-config libevent-devel sqlite-devel
+          zlib-devel snappy-devel openssl-devel libgsasl-devel krb5-devel jansson-devel libyaml-devel libedit-devel ncurses-devel
+          check-devel tmux patch openssl libarchive-devel python3-kazoo python3-pytest
+      - uses: actions/checkout@v4
+      - run: |
+          useradd --create-home user && chown -R user .
+          echo 'user ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/user
+      - run: runuser -u user -- sh -ec './bootstrap up 3; ./pseudo-cluster kill leader; ./bootstrap check'
+
   build:
     runs-on: ubuntu-latest
     container: debian:bookworm
