@@ -4,6 +4,7 @@ test_postmortem_outages checks. An answer from fewer lines may contain less, but
 EXCERPT_SEEDS=N tries N random excerpts of each kind, from the seed EXCERPT_FIRST on. UPDATE=1 rewrites the expected answers."""
 import json
 import os
+import pathlib
 import re
 
 import harness
@@ -100,6 +101,17 @@ class ExpectedAnswers(Case):
             answer = self.answer_to([["2026-03-02T10:00:%s %s\n" % (time, line) for line in first + "".join(log).splitlines()]])
             self.assertEqual((len(answer["logs"]), answer["notes"]), (1, []))
             self.assertIn("myid file is missing", answer["rest"]["causes"][0]["text"])
+
+    def test_only_the_extension_of_a_file_shows_a_rotation(self):
+        named, = written_logs(["1 60 loses EOF"])
+        unnamed, = written_logs(["c 70 WARN [LearnerHandler-/192.0.2.1:40000] ******* GOODBYE /192.0.2.1:40000 ********"])
+        for names, servers in ((("prod.log/a.log", "prod.log/b.log"), 2), (("zk.outage-a.txt", "zk.outage-b.txt"), 2),
+                               (("zk.log.a.log", "zk.log.b.log"), 2), (("prod.log/a.log", "prod.log/a.log.1"), 1)):
+            paths = [pathlib.Path(self.folder, name) for name in names]
+            for path, log in zip(paths, (named, unnamed)):
+                path.parent.mkdir(exist_ok=True)
+                path.write_text("".join(log), encoding="utf-8")
+            self.assertEqual(len(json.loads(self.ok(None, "postmortem", "--json", *map(str, paths)))["logs"]), servers, names)
 
     def test_an_outage_within_one_timestamp_is_reported(self):
         logs = written_logs(["boot", "1,2 60 loses EOF; looks", "2 60.3 wins; admits 1; leads 1,2 2", "1 60.3 follows; serves",

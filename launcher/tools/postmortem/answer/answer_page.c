@@ -141,6 +141,6 @@ void answer_page(struct bytes *b, const struct story *s, const struct events_log
     report_page_put(b, &(struct report){.name = "postmortem", .verdict = verdict, .incidents = incidents});
     json_decref(verdict);
     json_decref(incidents);
-    free(near.spans);
+    activity_free(&near);
     why_outages_free(&all);
 }

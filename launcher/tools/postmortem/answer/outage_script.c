@@ -58,10 +58,12 @@ static bool is_repeatable(const struct story *s, const struct finding *f)
 /* Returns true if a finding has begun its outage. Later ones are effects, or belong to the repair. */
 static bool has_begun_outage(const struct story *s, const struct finding *f)
 {
-    const struct outage *o = f->outage ? &s->outages[f->outage - 1] : NULL;
-    bool is_of_absence = cause_row(f->cause)->absence || f->cause == CAUSE_AWAY || f->was_leader;
-    return o && is_of_absence && f->since_us <= o->sure_us + REACTION_US && f->until_us >= o->since_us &&
-           f->cause != CAUSE_JVM_PAUSE && is_repeatable(s, f);
+    if (!f->outage) return false;
+
+    const struct outage *o = &s->outages[f->outage - 1];
+    bool withholds_vote = cause_row(f->cause)->absence || f->cause == CAUSE_AWAY || f->cause == CAUSE_DISK;
+    bool is_at_begin = f->since_us <= o->sure_us + REACTION_US && f->until_us >= o->since_us;
+    return (withholds_vote || f->was_leader) && is_at_begin && f->cause != CAUSE_JVM_PAUSE && is_repeatable(s, f);
 }
 
 /* Appends the fault that gives all clients the experience of one. */

@@ -147,6 +147,18 @@ static void emit_unavailable(struct event_maker *m, const struct outage *o, json
          OBJECT(inferred_event, (unavailable_us, o->until_us - o->since_us), (inferred, "writes are available")));
 }
 
+/* Returns the line that shows the leader after an outage, or NULL. */
+static const struct log_record *line_of_leader_after(const struct story *s, const struct outage *o)
+{
+    size_t next = o->term == NO_TERM ? 0 : o->term + 1;
+    if (next < s->n_terms && s->terms[next].since_us == o->until_us) return s->terms[next].begun;
+
+    /* The leader has kept its role. It has admitted a follower, or the outage has ended with an fsync. */
+    for (size_t i = 0; i < o->evidence.n; i++)
+        if (o->evidence.lines[i]->line.kind == LINE_LEARNER) return o->evidence.lines[i];
+    return o->term == NO_TERM ? NULL : s->terms[o->term].begun;
+}
+
 static void emit_outages(struct event_maker *m, int64_t first_us)
 {
     const struct story *s = m->story;
@@ -163,12 +175,8 @@ static void emit_outages(struct event_maker *m, int64_t first_us)
                    (leader_before, o->term == NO_TERM ? 0 : s->terms[o->term].leader),
                    (leader, o->until_us < FOREVER ? story_leader_at(s, o->until_us) : 0));
         FIELD_SET(fields, inferred_event, may_begin_earlier, o->may_begin_earlier);
-        size_t next = o->term == NO_TERM ? 0 : o->term + 1;
-        bool has_next = next < s->n_terms && s->terms[next].since_us == o->until_us;
         FIELDS_SET(fields, inferred_event, (lines, evidence_json(s, &o->evidence, m->quotes)),
-                   (leader_lines, line_json(m, has_next        ? s->terms[next].begun
-                                               : o->evidence.n ? o->evidence.lines[o->evidence.n - 1]
-                                                               : NULL)));
+                   (leader_lines, line_json(m, line_of_leader_after(s, o))));
         FIELDS_SET(fields, inferred_event, (guess, false),
                    (assumed_timeout_us, NULL_UNLESS(o->assumes_timeout, s->timeout_us)));
         emit_unavailable(m, o, fields);

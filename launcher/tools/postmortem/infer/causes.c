@@ -99,30 +99,39 @@ static bool find_death(const struct suspect *x, struct finding *f)
     return conclude(f, CAUSE_DIED, bytes_text(&text));
 }
 
+void finding_take_delay(struct finding *f, const struct log_record *delay)
+{
+    cite(&f->evidence, delay);
+    f->is_stated = true;
+    f->since_us = earlier_us(f->since_us, delay_begin_us(delay));
+    f->until_us = delay->at_us;
+    f->amount_us = delay->at_us - delay_begin_us(delay);
+
+    if (delay->line.kind == LINE_FSYNC)
+        conclude(f, CAUSE_DISK,
+                 xasprintf("had a slow disk, or its process or machine was paused: one fsync took %s, until %s",
+                           SPAN(f->amount_us), CLOCK(f->until_us)));
+    else
+        conclude(f, CAUSE_FROZEN,
+                 xasprintf("was frozen for %s, until %s: its JVM logged the pause. The cause was a garbage "
+                           "collection or a pause of the whole machine",
+                           SPAN(f->amount_us), CLOCK(f->until_us)));
+}
+
 static bool find_logged_delay(const struct suspect *x, struct finding *f)
 {
+    static const enum line_kind kinds[] = {LINE_PAUSE, LINE_FSYNC};
     const struct story *s = x->story;
-    for (int k = 0; k < 2; k++) {
-        struct record_list delays = story_lines(s, k ? LINE_FSYNC : LINE_PAUSE, x->id,
-                                                x->loss.since_us - QUORUM_CHECK_US, x->loss.seen_us + LONGEST_PAUSE_US);
+    for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
+        struct record_list delays =
+            story_lines(s, kinds[k], x->id, x->loss.since_us - QUORUM_CHECK_US, x->loss.seen_us + LONGEST_PAUSE_US);
         for (size_t i = 0; i < delays.n; i++) {
-            int64_t until_us = delays.all[i]->at_us, lasted_us = delays.all[i]->line.number * 1000;
-            if (lasted_us < s->timeout_us / 2 || until_us - lasted_us > x->loss.seen_us) continue;
-            cite(&f->evidence, delays.all[i]);
-            f->is_stated = true;
-            f->amount_us = lasted_us;
-            f->until_us = until_us;
-            f->since_us = earlier_us(f->since_us, until_us - lasted_us);
-            if (k)
-                return conclude(
-                    f, CAUSE_DISK,
-                    xasprintf("had a slow disk, or its process or machine was paused: one fsync took %s, until %s",
-                              SPAN(lasted_us), CLOCK(until_us)));
+            const struct log_record *r = delays.all[i];
+            bool is_long = r->at_us - delay_begin_us(r) >= s->timeout_us / 2;
+            if (!is_long || delay_begin_us(r) > x->loss.seen_us) continue;
 
-            return conclude(f, CAUSE_FROZEN,
-                            xasprintf("was frozen for %s, until %s: its JVM logged the pause. The cause was a garbage "
-                                      "collection or a pause of the whole machine",
-                                      SPAN(lasted_us), CLOCK(until_us)));
+            finding_take_delay(f, r);
+            return true;
         }
     }
     return false;
@@ -181,7 +190,8 @@ static bool find_drop(const struct suspect *x, struct finding *f)
 {
     const struct log_record *dropped =
         story_first(x->story, LINE_LAGGING, ANY_AUTHOR, x->loss.seen_us - REACTION_US, x->loss.seen_us + REACTION_US);
-    if (!dropped) return false;
+    if (!dropped || dropped->author == x->id) return false;
+
     cite(&f->evidence, dropped);
     return conclude(
         f, CAUSE_LAGGING,
@@ -271,8 +281,7 @@ static struct finding cause_of_loss(const struct story *s, int id, struct loss l
 
 /* --- outages --- */
 
-/* Adds a finding with the server's role before its text. */
-static void add_with_role(struct story *s, struct finding f, size_t outage)
+void story_add_with_role(struct story *s, struct finding f, size_t outage)
 {
     char *text = f.text;
     f.outage = outage;
@@ -333,7 +342,7 @@ static void add_leader(struct story *s, size_t number, struct finding f, int64_t
     int64_t contact_us = first_contact(s, o, f.server, seen_us);
     f.was_leader = true;
     if (contact_us - seen_us < ELECTION_US) {
-        add_with_role(s, f, number);
+        story_add_with_role(s, f, number);
         return;
     }
 
@@ -349,7 +358,7 @@ static void add_leader(struct story *s, size_t number, struct finding f, int64_t
     } else {
         apart.cause = CAUSE_NO_VOTES;
         apart.text = xasprintf("the other servers received no votes from each other until %s", CLOCK(contact_us));
-        add_with_role(s, f, number);
+        story_add_with_role(s, f, number);
     }
     story_add(s, apart);
 }
@@ -402,7 +411,7 @@ static bool add_followers(struct story *s, size_t number, const struct outage_lo
         bool has_failed = cause_row(f.cause)->is_own_fault || is_earlier || (leader_ran && f.cause != CAUSE_CLOSED);
         has_lost_follower |= has_failed && !is_earlier;
         if (has_failed && !loss->is_explained)
-            add_with_role(s, f, number);
+            story_add_with_role(s, f, number);
         else
             finding_free(&f);
         loss->is_explained = true;
@@ -441,7 +450,7 @@ static void explain_term_end(struct story *s, size_t number)
                              o->until_us,     .was_leader = true, .text = xstrdup("lost its quorum")};
         cite(&f.evidence, s->terms[o->term].stop);
         cite(&f.evidence, losses.of_leader.line);
-        add_with_role(s, f, number);
+        story_add_with_role(s, f, number);
         return;
     }
     add_leader(s, number, f, losses.of_leader.seen_us);
@@ -457,8 +466,12 @@ static bool is_failed_join(const struct story *s, const struct loss *l)
 
 void story_find_causes(struct story *s)
 {
-    for (size_t i = 0; i < s->n_outages; i++)
-        if (s->outages[i].term != NO_TERM) explain_term_end(s, i + 1);
+    /* An outage within an open question is only its proven end, and does not begin with the loss of the leader. */
+    for (size_t i = 0; i < s->n_outages; i++) {
+        const struct outage *o = &s->outages[i];
+        bool is_only_end = times_overlap(&s->unproven, o->until_us - 1, o->until_us - 1);
+        if (o->term != NO_TERM && !is_only_end) explain_term_end(s, i + 1);
+    }
 
     for (size_t i = 0; i < s->n_losses; i++) {
         const struct loss *l = &s->losses[i];
@@ -469,6 +482,6 @@ void story_find_causes(struct story *s)
                      ? xasprintf("%s. It connected to a leader again at %s", text, CLOCK(l->back_us))
                      : xstrdup(text);
         free(text);
-        add_with_role(s, f, 0);
+        story_add_with_role(s, f, 0);
     }
 }

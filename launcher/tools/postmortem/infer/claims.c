@@ -331,6 +331,16 @@ void claim_put_reason(struct bytes *b, const struct story *s, const struct claim
     if (at_us < s->complete_us) bytes_printf(b, ". To find out, add %s", rule->decides);
 }
 
+struct claim claim_of_outage(const struct story *s, const struct outage *o)
+{
+    return (struct claim){.type = CLAIM_OUTAGE,
+                          .server = o->term == NO_TERM ? 0 : s->terms[o->term].leader,
+                          .since_us = o->since_us,
+                          .until_us = o->until_us,
+                          .line = o->evidence.n ? o->evidence.lines[0] : NULL,
+                          .outage = o};
+}
+
 struct claim claim_of_finding(const struct finding *f)
 {
     bool is_inferred = cause_row(f->cause)->rests_on_absence && !f->is_stated;

@@ -38,7 +38,8 @@ struct claim_rule {
 const struct claim_rule *claim_check(const struct story *s, const struct claim *c);
 /* Appends the reason of a rule. Asks for the log that would decide, unless all logs are complete at that time. */
 void claim_put_reason(struct bytes *b, const struct story *s, const struct claim_rule *rule, int64_t at_us);
-/* Returns the claim that a finding makes. */
+/* Return the claim that an outage or a finding makes. The claim borrows it. */
+struct claim claim_of_outage(const struct story *s, const struct outage *o);
 struct claim claim_of_finding(const struct finding *f);
 /* Records that a rule has rejected a claim, so that the answer names the open question. */
 void story_add_undecided(struct story *s, const struct claim *c, const struct claim_rule *rule);

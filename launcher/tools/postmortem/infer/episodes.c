@@ -51,8 +51,9 @@ static enum episode_meaning judge_delays(const struct story *s, const struct epi
     f->since_us -= e->first->line.number * 1000;
     f->amount_us = e->worst->line.number * 1000;
     if (f->client) return f->amount_us < HARMFUL_PAUSE_US ? EPISODE_EFFECT : EPISODE_FINDING;
-    return e->n == 1 && is_covered_by(s, f->cause == CAUSE_DISK ? CAUSE_DISK : CAUSE_FROZEN, f) ? EPISODE_EFFECT
-                                                                                                : EPISODE_FINDING;
+
+    bool is_reported = f->cause == CAUSE_JVM_PAUSE && e->n == 1 && is_covered_by(s, CAUSE_FROZEN, f);
+    return is_reported ? EPISODE_EFFECT : EPISODE_FINDING;
 }
 
 static enum episode_meaning judge_no_channel(const struct story *s, const struct episode *e, struct finding *f,
@@ -152,7 +153,9 @@ static uint64_t episode_key(const struct story *s, const struct log_record *r)
 {
     const struct apache_line *l = &r->line;
     uint64_t detail = 0;
-    if (story_is_explained(s, r) && (is_of_client(r) || l->kind == LINE_FATAL)) return 0;
+    bool is_reported_once = is_of_client(r) || l->kind == LINE_FATAL || l->kind == LINE_FSYNC;
+    if (is_reported_once && story_is_explained(s, r)) return 0;
+
     switch (l->kind) {
     case LINE_NO_CHANNEL: return hash_u64((uint64_t)l->peer << 8 | l->failure) | 1;
     case LINE_CONNECTION_ERROR:

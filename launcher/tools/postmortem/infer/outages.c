@@ -22,6 +22,14 @@ static const struct loss *first_timeout(const struct story *s, const struct outa
     return NULL;
 }
 
+/* Returns true if the leader has dropped a follower because of an unacknowledged write, and that write was waiting
+ * before the outage. Writes may have stopped with it. */
+static bool begins_with_drop(const struct story *s, const struct outage *o)
+{
+    int64_t until_us = earlier_us(o->until_us, o->since_us + s->timeout_us - s->tick_ms * 1000);
+    return story_first(s, LINE_LAGGING, ANY_AUTHOR, o->since_us - REACTION_US, until_us) != NULL;
+}
+
 /* Adds the outage if its claim passes the rules, and else an open question. */
 static void add_outage(struct story *s, struct outage o)
 {
@@ -33,14 +41,11 @@ static void add_outage(struct story *s, struct outage o)
     const struct loss *timeout = first_timeout(s, &o);
     o.assumes_timeout = timeout && !s->has_sync_limit;
     o.may_begin_earlier |= timeout && loss_may_follow_pause(s, timeout);
+    o.may_begin_earlier |= begins_with_drop(s, &o);
     o.may_be_longer |= o.may_begin_earlier;
 
-    struct claim claim = {.type = CLAIM_OUTAGE | (is_between_quorums(s, &o) ? 0 : CLAIM_NO_LEADER),
-                          .server = o.term == NO_TERM ? 0 : s->terms[o.term].leader,
-                          .since_us = o.since_us,
-                          .until_us = o.until_us,
-                          .line = o.evidence.n ? o.evidence.lines[0] : NULL,
-                          .outage = &o};
+    struct claim claim = claim_of_outage(s, &o);
+    if (!is_between_quorums(s, &o)) claim.type |= CLAIM_NO_LEADER;
     const struct claim_rule *rule = claim_check(s, &claim);
     if (rule) {
         story_add_undecided(s, &claim, rule);
@@ -49,28 +54,6 @@ static void add_outage(struct story *s, struct outage o)
     }
     s->outages = array_room(s->outages, s->n_outages, sizeof *s->outages);
     s->outages[s->n_outages++] = o;
-}
-
-/* A `reconfig` may have made an observer a voter. */
-static bool may_vote(const struct story *s, int server, int64_t at_us)
-{
-    return !s->is_observer[server] || story_first(s, LINE_RECONFIG, ANY_AUTHOR, 0, at_us);
-}
-
-/* Returns the first time from at_us on at which `needed` servers are connected, or FOREVER. */
-static int64_t quorum_from(const int64_t *connected_us, int needed, int64_t at_us)
-{
-    while (at_us < FOREVER) {
-        int connected = 0;
-        int64_t next_us = FOREVER;
-        for (int id = 1; id < APACHE_SIDS; id++) {
-            connected += connected_us[id] <= at_us;
-            if (connected_us[id] > at_us) next_us = earlier_us(next_us, connected_us[id]);
-        }
-        if (connected >= needed) break;
-        at_us = next_us;
-    }
-    return at_us;
 }
 
 /* Returns the line with which the leader admits a follower at this time, or NULL. A follower that connects in the last
@@ -107,19 +90,19 @@ static int64_t find_stalls(struct story *s, size_t term, size_t first_loss)
     const struct log_record *elected = story_last(s, LINE_ELECTED, t->leader, 0, t->since_us);
     bool counts_voters = !t->quorum && story_has_log(s, t->leader) && s->voters >= 3 &&
                          !story_first(s, LINE_RECONFIG, ANY_AUTHOR, 0, FOREVER);
-    int needed = counts_voters ? s->quorum : t->quorum;
+    int needed = counts_voters ? story_majority(s, t->since_us) : t->quorum;
 
     int64_t connected_us[APACHE_SIDS];
     for (int id = 1; id < APACHE_SIDS; id++) {
         int64_t joined_us = elected ? activity_next(&s->joins[id], elected->at_us) : 0;
-        connected_us[id] = needed && s->is_member[id] && may_vote(s, id, t->since_us) ? joined_us : FOREVER;
+        connected_us[id] = needed && s->is_member[id] && story_may_vote(s, id, t->since_us) ? joined_us : FOREVER;
     }
     connected_us[t->leader] = 0;
 
     for (size_t i = first_loss; i < s->n_losses; i++) {
         const struct loss *l = &s->losses[i];
         if (story_first(s, LINE_RECONFIG, t->leader, t->since_us, l->since_us)) needed = 0;
-        if (!may_vote(s, l->server, t->since_us)) continue;
+        if (!story_may_vote(s, l->server, t->since_us)) continue;
         connected_us[l->server] = l->has_left ? FOREVER : l->back_us;
 
         /* A frozen leader commits nothing until it continues, even if enough followers are connected. */
@@ -151,7 +134,7 @@ static bool is_open(const struct story *s, const struct outage *o, const struct 
     const struct term *t = &s->terms[o->term];
     int64_t end_us = earlier_us(o->until_us, t->stop ? t->stop->at_us : FOREVER) - ELECTION_US;
     bool is_back = !l->has_left && (l->back_us < end_us || admission_at(s, o->term, l->back_us));
-    return !is_back && may_vote(s, l->server, l->since_us);
+    return !is_back && story_may_vote(s, l->server, l->since_us);
 }
 
 /* A leader that is dead or frozen cannot log the end of its quorum. Returns when a follower has logged a loss that the
@@ -185,6 +168,16 @@ static void bound_begin(const struct story *s, struct outage *o, int64_t led_us,
     o->is_unbounded = !write && !led_us;
 }
 
+/* Returns the line with which the election of the next leader has ended, or NULL if the logs lack that election. A
+ * majority has voted in it, so the leader of this term had no quorum then. */
+static const struct log_record *next_election(const struct story *s, size_t term)
+{
+    if (term + 1 == s->n_terms || s->terms[term + 1].is_late) return NULL;
+
+    const struct term *t = &s->terms[term], *next = t + 1;
+    return story_last(s, LINE_ELECTED, next->begun->author, t->since_us + 1, next->since_us);
+}
+
 /* Sets the begin of the outage at the end of a term, or leaves it at FOREVER if no line shows that end. stalled_us: the
  * result of find_stalls(). */
 static void find_begin(const struct story *s, struct outage *o, int64_t stalled_us)
@@ -214,7 +207,8 @@ static void find_begin(const struct story *s, struct outage *o, int64_t stalled_
     }
 
     /* One follower may have been lost long before the end of a leader whose log is missing. */
-    bool has_ended_soon = ended_us < story_detected_us(s, detected_us);
+    const struct log_record *elected = next_election(s, o->term);
+    bool has_ended_soon = earlier_us(ended_us, elected ? elected->at_us : FOREVER) < story_detected_us(s, detected_us);
     bool has_own_log = ended_us < FOREVER && (s->complete_us <= detected_us || (t->stop && t->supporters));
     bool has_exited = story_refusal(s, t->leader, detected_us, story_detected_us(s, detected_us)) != NULL;
     bool has_lost_all = lost > 0 && lost + 1 >= story_voters(s);
@@ -290,6 +284,13 @@ static void find_outages_of_term(struct story *s, size_t term)
     if (!o.evidence.n) cite(&o.evidence, t->stop);
     if (next) cite(&o.evidence, next->begun);
     add_outage(s, o);
+
+    /* If the begin remains an open question, the new epoch still proves an outage since its election. */
+    const struct log_record *elected = next_election(s, term);
+    bool lacks_begin = !o.has_lost_quorum || o.is_unbounded;
+    if (next && elected && lacks_begin && !times_overlap(&s->gaps, o.since_us, o.until_us))
+        add_outage(s, (struct outage){elected->at_us, o.until_us, term, s->n_losses, .has_lost_quorum = true,
+                                      .may_begin_earlier = true, .evidence = {{elected, next->begun}, 2}});
 }
 
 /* Returns the first line up to a time that shows that a server has no leader, or NULL. */

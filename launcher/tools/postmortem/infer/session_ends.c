@@ -7,7 +7,7 @@
 /* With more lines about sessions than this, only sessions with a problem become events. */
 enum { ALL_SESSIONS_UP_TO = 20000 };
 
-/* Returns true if the line is of a former leader that had lost its quorum. Its expiries are never committed. */
+/* Returns true if the line is of a former leader that had lost its quorum. It cannot commit an expiry. */
 static bool is_void(const struct story *s, const struct log_record *r)
 {
     return !is_of_client(r) && times_overlap(&s->deposed[r->author], r->at_us, r->at_us);
@@ -125,26 +125,36 @@ static bool had_long_delay(const struct story *s, int server, const struct expir
     return false;
 }
 
+static bool blame_outage(struct session_verdict *f)
+{
+    return give_verdict(f, CAUSE_OUTAGE, BLAME_ENSEMBLE,
+                        xstrdup("the session's last timeout period began during or shortly after an outage, and "
+                                "the leader received nothing from the client in that period"));
+}
+
 static bool blames_ensemble(const struct story *s, struct session_verdict *f, const struct expiry *e)
 {
     int64_t from_us = e->silence.from_us - s->tick_ms * 1000, until_us = e->silence.from_us + e->timeout_us / 2;
-    size_t outage = story_outage_in(s, from_us - REACTION_US, until_us);
-    /* An expiry needs a leader, so it is not a part of an outage of which only the bounds are known. */
-    if (outage && s->outages[outage - 1].until_us <= f->end->at_us)
-        return give_verdict(f, CAUSE_OUTAGE, BLAME_ENSEMBLE,
-                            xstrdup("the session's last timeout period began during or shortly after an outage, and "
-                                    "the leader received nothing from the client in that period"));
+    size_t number = story_outage_in(s, from_us - REACTION_US, until_us);
+    const struct outage *outage = number ? &s->outages[number - 1] : NULL;
+    if (outage && outage->until_us <= f->end->at_us) return blame_outage(f);
+
     if (e->server && times_overlap(&s->away[e->server], from_us, until_us))
         return give_verdict(f, CAUSE_SERVER_LOST, BLAME_ENSEMBLE,
                             xasprintf("the client's last known server was zoo%d. That server had lost its connection "
                                       "to the leader, and the leader received nothing from the client in time",
                                       story_id(s, e->server)));
-    int slow = had_long_delay(s, e->server, e) ? e->server : had_long_delay(s, f->end->author, e) ? f->end->author : 0;
-    if (slow)
+
+    int slow = had_long_delay(s, e->server, e) ? e->server : f->end->author;
+    if (had_long_delay(s, slow, e))
         return give_verdict(
             f, CAUSE_SERVER_SLOW, BLAME_ENSEMBLE,
             xasprintf("zoo%d logged a pause or a slow fsync that lasted for most of the session timeout",
                       story_id(s, slow)));
+
+    /* An expiry needs a leader, so it is not a part of an outage of which only the bounds are known. */
+    if (outage && !outage->may_be_shorter && outage->since_us <= e->silence.from_us + s->tick_ms * 1000) return blame_outage(f);
+
     if (e->connected_us > until_us)
         return give_verdict(
             f, CAUSE_SLOW, BLAME_UNKNOWN,
@@ -204,6 +214,35 @@ static void explain_expiry(struct story *s, struct session_verdict *f)
     check_verdict(s, f, e.server, e.silence.from_us);
 }
 
+/* Returns the line with which the session has expired, or NULL. A leader without a quorum still writes an expiry to its
+ * transaction log. That expiry is committed in the next epoch, if the next leader has it. */
+static const struct log_record *effective_expiry(const struct story *s, const struct session_verdict *f)
+{
+    const struct log_record *committed = first_line_of(s, f, LINE_EXPIRED);
+    const struct log_record *proposed = last_line_of(s, f, LINE_EXPIRED, (struct log_span){0, FOREVER}, true);
+    size_t outage = proposed ? story_outage_in(s, proposed->at_us, proposed->at_us) : 0;
+    if (committed || !outage) return committed;
+
+    /* The next leader logs it if a session that has survived ends later. */
+    struct log_span later = {s->outages[outage - 1].until_us, FOREVER};
+    int leader = story_leader_at(s, later.from_us);
+    if (!story_log_covers(s, leader, later.from_us) || last_line_of(s, f, LINE_CLOSED, later, false)) return NULL;
+    if (last_line_of(s, f, LINE_ESTABLISHED, later, false) || last_line_of(s, f, LINE_CLIENT_CONNECTED, later, false)) return NULL;
+
+    if (last_line_of(s, f, LINE_INVALID, later, false)) return proposed;
+    return leader == proposed->author && !last_line_of(s, f, LINE_RENEWED, later, false) ? proposed : NULL;
+}
+
+/* Returns the text for a session whose end no line shows. The caller frees it. */
+static char *unknown_end_text(const struct story *s, const struct session_verdict *f)
+{
+    /* Earlier lines cannot help if the logs of all servers cover a time at which the session existed. */
+    const struct log_record *alive = record_earlier(first_line_of(s, f, LINE_COMMITTED), first_line_of(s, f, LINE_ESTABLISHED));
+    bool has_all_lines = alive && alive->at_us >= s->complete_us;
+    return xasprintf("these logs do not show when or why the session ended%s",
+                     has_all_lines ? "" : ". To find out, add the earlier part of the leader's log");
+}
+
 /* Explains a session that a client has tried to continue, although no leader in the logs has expired it. */
 static void explain_rejection(struct story *s, struct session_verdict *f, const struct log_record *rejected)
 {
@@ -212,13 +251,14 @@ static void explain_rejection(struct story *s, struct session_verdict *f, const 
     f->outage = story_outage_in(s, f->end->at_us - SESSION_US, f->end->at_us);
     cite(&f->evidence, f->end);
     cite(&f->evidence, rejected);
+    cite(&f->evidence, last_line_of(s, f, LINE_EXPIRED, (struct log_span){0, f->end->at_us}, true));
+
     if (f->end == closed)
         give_verdict(f, CAUSE_CLOSED_BY_OTHER, BLAME_CLIENT,
                      xstrdup("a client closed the session, and later the same or another client tried to resume it"));
     else if (!blames_frozen_client(s, f))
         give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN,
-                     xstrdup("these logs do not show when or why the session ended. To find out, add the earlier part "
-                             "of the leader's log"));
+                     unknown_end_text(s, f));
     check_verdict(s, f, 0, f->end->at_us - SESSION_US);
 }
 
@@ -264,7 +304,7 @@ void story_find_sessions(struct story *s, int64_t wanted)
         const struct log_record *rejected =
             record_earlier(first_line_of(s, f, LINE_INVALID), record_earlier(first_line_of(s, f, LINE_CLIENT_EXPIRED),
                                                                              first_line_of(s, f, LINE_CLIENT_GAVE_UP)));
-        f->end = first_line_of(s, f, LINE_EXPIRED);
+        f->end = effective_expiry(s, f);
         if (f->end)
             explain_expiry(s, f);
         else if (rejected)

@@ -19,6 +19,11 @@ const struct log_record *record_earlier(const struct log_record *a, const struct
     return !a || (b && b < a) ? b : a;
 }
 
+int64_t delay_begin_us(const struct log_record *r)
+{
+    return r->at_us - r->line.number * 1000;
+}
+
 const char *record_text(const struct log_record *r)
 {
     return (const char *)r->line.text.p;
@@ -134,6 +139,38 @@ int story_voters(const struct story *s)
     return s->quorum > 1 && s->voters < 3 ? 3 : s->voters;
 }
 
+bool story_may_vote(const struct story *s, int server, int64_t at_us)
+{
+    /* A `reconfig` may have made an observer a voter. */
+    bool is_voter = !s->is_observer[server] && s->promoted_us[server] <= at_us;
+    return is_voter || story_first(s, LINE_RECONFIG, ANY_AUTHOR, 0, at_us);
+}
+
+int story_majority(const struct story *s, int64_t at_us)
+{
+    int voters = s->voters;
+    for (int id = 1; id < APACHE_SIDS; id++) voters -= !s->is_observer[id] && s->promoted_us[id] > at_us;
+
+    /* An excerpt may mention fewer servers than the ensemble has. */
+    if (voters == 1 && story_first(s, LINE_STANDALONE, ANY_AUTHOR, 0, FOREVER)) return 1;
+    return voters < 3 ? 2 : voters / 2 + 1;
+}
+
+int64_t quorum_from(const int64_t *ready_us, int needed, int64_t at_us)
+{
+    while (at_us < FOREVER) {
+        int ready = 0;
+        int64_t next_us = FOREVER;
+        for (int id = 1; id < APACHE_SIDS; id++) {
+            ready += ready_us[id] <= at_us;
+            if (ready_us[id] > at_us) next_us = earlier_us(next_us, ready_us[id]);
+        }
+        if (ready >= needed) break;
+        at_us = next_us;
+    }
+    return at_us;
+}
+
 int64_t story_last_line_us(const struct story *s, int server, int64_t until_us)
 {
     int64_t last_us = activity_last(&s->logs->authors[server].activity, until_us);
@@ -232,9 +269,14 @@ void story_add(struct story *s, struct finding f)
 
     s->findings = array_room(s->findings, s->n_findings, sizeof *s->findings);
     s->findings[s->n_findings++] = f;
-    /* A line may be cited only for its time, so only an error that the text quotes is explained. */
-    for (size_t i = 0; i < f.evidence.n; i++)
-        if (f.failure && f.evidence.lines[i]->line.failure == f.failure) story_explain(s, f.evidence.lines[i]);
+
+    /* A line may be cited only for its time, so only an error or an fsync that the text quotes is explained. */
+    for (size_t i = 0; i < f.evidence.n; i++) {
+        const struct log_record *r = f.evidence.lines[i];
+        bool is_its_error = f.failure && r->line.failure == f.failure;
+        bool is_its_fsync = f.cause == CAUSE_DISK && r->line.kind == LINE_FSYNC;
+        if (is_its_error || is_its_fsync) story_explain(s, r);
+    }
 }
 
 void story_add_trouble(struct story *s, struct finding f)
@@ -289,11 +331,20 @@ static void find_members(struct story *s)
         const struct apache_line *l = &r->line;
         if (is_of_client(r) || l->has_session) continue;
         s->is_member[l->peer] = s->is_member[l->leader] = true;
-        if (l->state == LOGGED_OBSERVING) s->is_observer[l->peer ? l->peer : r->author] = true;
         char *rest = (char *)record_text(r);
         while (l->kind == LINE_QUORUM && *rest) s->is_member[strtol(rest, &rest, 10)] = true;
+
+        /* The last role of a server applies. */
+        bool takes_voting_role = l->kind == LINE_STATE && (l->state == LOGGED_FOLLOWING || l->state == LOGGED_LEADING);
+        if (l->state == LOGGED_OBSERVING) {
+            s->is_observer[l->peer ? l->peer : r->author] = true;
+        } else if (takes_voting_role && s->is_observer[r->author]) {
+            s->is_observer[r->author] = false;
+            s->promoted_us[r->author] = r->at_us;
+        }
     }
     s->is_member[0] = false;
+
     s->has_fractions = true;
     for (int id = 1; id < APACHE_SIDS; id++) {
         /* A process that has only rejected its own id has never been a member. */
@@ -305,9 +356,7 @@ static void find_members(struct story *s)
         s->voters += s->is_member[id] && !s->is_observer[id];
         s->observers += s->is_member[id] && s->is_observer[id];
     }
-    /* An excerpt may mention fewer servers than the ensemble has. */
-    bool is_standalone = story_first(s, LINE_STANDALONE, ANY_AUTHOR, 0, FOREVER) != NULL;
-    s->quorum = is_standalone && s->voters == 1 ? 1 : s->voters < 3 ? 2 : s->voters / 2 + 1;
+    s->quorum = story_majority(s, FOREVER);
 }
 
 /* Returns the last value of a setting, or 0 if the logs contain none up to `most`. */
@@ -415,6 +464,7 @@ void story_find(struct story *s, struct logs *logs, const struct story_options *
         story_find_terms(s);
         story_find_outages(s);
         story_find_causes(s);
+        story_find_disk_stalls(s);
         story_find_restarts(s);
         story_find_absent(s);
     }
@@ -437,25 +487,25 @@ void story_free(struct story *s)
     }
     for (size_t i = 0; i < s->n_findings; i++) finding_free(&s->findings[i]);
     for (int id = 0; id < APACHE_SIDS; id++) {
-        free(s->doubts[id].spans);
-        free(s->joins[id].spans);
-        free(s->serves[id].spans);
-        free(s->away[id].spans);
-        free(s->deposed[id].spans);
+        activity_free(&s->doubts[id]);
+        activity_free(&s->joins[id]);
+        activity_free(&s->serves[id]);
+        activity_free(&s->away[id]);
+        activity_free(&s->deposed[id]);
     }
     at = 0;
     for (struct map_slot *slot; (slot = map_next(&s->reported, &at));)
-        free(((struct log_activity *)slot->value)->spans);
+        activity_free(slot->value);
     map_free_values(&s->reported);
     map_free(&s->last_disconnections);
     free(s->is_explained);
     free(s->warnings);
     map_free_values(&s->index);
     map_free_values(&s->sessions);
-    free(s->unavailable.spans);
-    free(s->unproven.spans);
-    free(s->gaps.spans);
-    free(s->disturbed.spans);
+    activity_free(&s->unavailable);
+    activity_free(&s->unproven);
+    activity_free(&s->gaps);
+    activity_free(&s->disturbed);
     free(s->undecided);
     free(s->terms);
     free(s->losses);

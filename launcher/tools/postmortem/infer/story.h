@@ -5,6 +5,7 @@
  *   losses     when a leader and a follower lost their connection          losses.c
  *   outages    when a leader had no quorum, until the next one had one     outages.c
  *   findings   why the servers were lost                                   causes.c
+ *              stalled disks, which add and extend outages                 disk_stalls.c
  *              what the logs of clients show                               clients.c
  *              problems that lines state themselves                        episodes.c
  *              restarts, lost data and repeated reconnections              troubles.c
@@ -136,7 +137,8 @@ struct story {
     struct map index; /* record lists by kind and author */
     int64_t begin_us, end_us;
     struct log_span interval; /* the time that the user asks about; all by default */
-    bool is_member[APACHE_SIDS], is_observer[APACHE_SIDS];
+    bool is_member[APACHE_SIDS], is_observer[APACHE_SIDS]; /* an observer at the end of the logs */
+    int64_t promoted_us[APACHE_SIDS]; /* when a former observer first logged the role of a voter, or 0 */
     int voters, observers, quorum;
     int release;      /* such as 30508 for 3.5.8; 0: unknown */
     bool has_servers; /* there is a log of a server */
@@ -193,6 +195,7 @@ void story_find_terms(struct story *s);
 void story_find_losses(struct story *s, size_t term);
 void story_find_outages(struct story *s);
 void story_find_causes(struct story *s);
+void story_find_disk_stalls(struct story *s);
 void story_find_clients(struct story *s);
 void story_find_episodes(struct story *s);
 void story_find_restarts(struct story *s);
@@ -221,6 +224,8 @@ static inline size_t record_list_head(struct record_list list)
 void record_list_add(struct record_list *list, const struct log_record *r);
 /* Returns the earlier one of two records, each of which may be NULL. */
 const struct log_record *record_earlier(const struct log_record *a, const struct log_record *b);
+/* Returns the begin of an fsync or a pause, which is logged at its end. */
+int64_t delay_begin_us(const struct log_record *r);
 const char *record_text(const struct log_record *r);
 /* Returns its failure in words, or its exception if that has no words. */
 const char *record_failure_text(const struct log_record *r);
@@ -267,6 +272,12 @@ const struct log_record *story_about(const struct story *s, enum line_kind kind,
 const struct log_record *story_refusal(const struct story *s, int server, int64_t since_us, int64_t until_us);
 /* Returns the number of voters. An ensemble has at least three, although an excerpt may mention fewer. */
 int story_voters(const struct story *s);
+/* Returns false if the server is known to have been an observer at this time. */
+bool story_may_vote(const struct story *s, int server, int64_t at_us);
+/* Returns the majority of the known voters at a time. */
+int story_majority(const struct story *s, int64_t at_us);
+/* Returns the first time from at_us on at which `needed` servers are ready, or FOREVER. ready_us: by server. */
+int64_t quorum_from(const int64_t *ready_us, int needed, int64_t at_us);
 /* Returns the begin of the term after this one, or FOREVER. */
 int64_t story_next_term_us(const struct story *s, size_t term);
 /* Returns the time by which all servers have detected a loss, and a leader without a quorum has stepped down. */
@@ -291,10 +302,14 @@ const struct log_record *story_start_error(const struct story *s, const struct l
 bool story_is_same_start(const struct story *s, const struct log_record *first, const struct log_record *second);
 /* Adds a finding if its claim passes the rules, and else an open question. Takes ownership of its texts. */
 void story_add(struct story *s, struct finding f);
-/* Frees the texts of a finding that is not added. */
-void finding_free(struct finding *f);
 /* Likewise, and assigns it to the outage that it overlaps or shortly precedes. */
 void story_add_trouble(struct story *s, struct finding f);
+/* Like story_add(), and puts the server's role before the text. outage: as in a finding. */
+void story_add_with_role(struct story *s, struct finding f, size_t outage);
+/* Makes a logged fsync or pause the cause of a finding. */
+void finding_take_delay(struct finding *f, const struct log_record *delay);
+/* Frees the texts of a finding that is not added. */
+void finding_free(struct finding *f);
 /* Adds the new findings to the index that story_is_reported() uses. */
 void story_index_findings(struct story *s);
 /* Returns true if a finding about a server, or about any one (0), overlaps an interval. */

@@ -70,7 +70,9 @@ static void find_lost_data(struct story *s, int id)
     struct record_list elections = story_lines(s, LINE_ELECTION, id, 0, FOREVER);
     for (size_t i = 1; i < elections.n; i++) {
         const struct log_record *r = elections.all[i], *before = elections.all[i - 1];
-        bool had_data = before->line.zxid != 0 || story_first(s, LINE_COMMITTED, id, before->at_us, r->at_us);
+
+        /* A server without a vote proposes a negative zxid, whatever data it has. */
+        bool had_data = before->line.zxid > 0 || story_first(s, LINE_COMMITTED, id, before->at_us, r->at_us);
         if (r->line.zxid != 0 || !had_data) continue;
         story_add_trouble(
             s, (struct finding){
@@ -124,7 +126,7 @@ void story_find_absent(struct story *s)
         bool has_known_begin = cause_row(f.cause)->absence && !f.may_be_shorter;
         if (f.server && has_known_begin) add_absences(s, f, activity_next(&losses[f.server], f.since_us + REACTION_US));
     }
-    for (int id = 0; id < APACHE_SIDS; id++) free(losses[id].spans);
+    for (int id = 0; id < APACHE_SIDS; id++) activity_free(&losses[id]);
 }
 
 /* --- clients that move although no server was lost --- */

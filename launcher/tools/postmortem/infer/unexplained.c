@@ -37,7 +37,7 @@ static struct log_activity troubled_times(const struct story *s)
             activity_add(&times, span.from_us, span.until_us);
     }
     activity_sort(&times);
-    free(found.spans);
+    activity_free(&found);
     return times;
 }
 
@@ -134,5 +134,5 @@ void story_find_unexplained(struct story *s, struct log_span interval)
 
     if (s->n_warnings) qsort(s->warnings, s->n_warnings, sizeof *s->warnings, compare_warnings);
     map_free(&numbers);
-    free(troubled.spans);
+    activity_free(&troubled);
 }

@@ -35,6 +35,12 @@ void activity_add(struct log_activity *a, int64_t from_us, int64_t until_us)
     a->spans[a->n++] = (struct log_span){from_us, until_us};
 }
 
+void activity_free(struct log_activity *a)
+{
+    free(a->spans);
+    *a = (struct log_activity){0};
+}
+
 static int compare_spans(const void *a, const void *b)
 {
     const struct log_span *x = a, *y = b;

@@ -29,12 +29,26 @@ struct identification {
 
 /* --- ids of parts --- */
 
+/* Returns the length of a path up to the end of the last extension .log or .out in its file name, or 0. */
+static size_t unrotated_length(const char *path)
+{
+    enum { EXTENSION_LENGTH = 4 };
+    const char *slash = strrchr(path, '/');
+    size_t length = 0;
+    for (const char *p = slash ? slash : path; *p; p++) {
+        bool has_extension = strncmp(p, ".log", EXTENSION_LENGTH) == 0 || strncmp(p, ".out", EXTENSION_LENGTH) == 0;
+        if (has_extension && !isalpha((uint8_t)p[EXTENSION_LENGTH])) length = (size_t)(p - path) + EXTENSION_LENGTH;
+    }
+    return length;
+}
+
 /* Returns true if rotation may have made the files of two parts of one: zk1.log and zk1.log.2.gz. */
 static bool are_rotated(const struct log_part *a, const struct log_part *b)
 {
     if (!a->path || !b->path) return false;
-    const char *end = strstr(a->path, ".log") ? strstr(a->path, ".log") : strstr(a->path, ".out");
-    return end && strncmp(a->path, b->path, (size_t)(end - a->path) + 4) == 0;
+
+    size_t length = unrotated_length(a->path);
+    return length > 0 && length == unrotated_length(b->path) && strncmp(a->path, b->path, length) == 0;
 }
 
 static void take_id(struct log_part *part, const struct log_part *other)

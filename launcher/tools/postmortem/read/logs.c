@@ -413,10 +413,10 @@ bool logs_have_author(const struct logs *logs)
 void logs_free(struct logs *logs)
 {
     map_free_values(&logs->texts);
-    for (size_t i = 0; i < logs->n_parts; i++) free(logs->parts[i].activity.spans);
+    for (size_t i = 0; i < logs->n_parts; i++) activity_free(&logs->parts[i].activity);
     for (int i = 0; i < logs->n_authors; i++) {
         free(logs->authors[i].files);
-        free(logs->authors[i].activity.spans);
+        activity_free(&logs->authors[i].activity);
     }
     map_free_values(&logs->reader->shapes);
     log_form_free(&logs->reader->form);

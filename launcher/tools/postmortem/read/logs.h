@@ -194,6 +194,7 @@ bool record_keep_as_warning(struct log_record *r);
 /* Adds an interval. activity_sort() must follow before the first question. */
 void activity_add(struct log_activity *a, int64_t from_us, int64_t until_us);
 void activity_sort(struct log_activity *a);
+void activity_free(struct log_activity *a);
 /* Returns the time of the first line from this time on, or FOREVER. */
 int64_t activity_next(const struct log_activity *a, int64_t at_us);
 /* Returns the time of the last line up to this time, or 0. */
