@@ -388,7 +388,7 @@ int explore(const struct explore_options *o, struct explore_summary *s, char **w
     schedule_free(&w.schedule);
     plan_clear(&w.plan);
     map_free(&w.symptoms);
-    map_free(&w.patience.hangs);
+    patience_free(&w.patience);
     free(w.outcomes);
     free(w.combined);
     sigaction(SIGCHLD, &former, NULL);

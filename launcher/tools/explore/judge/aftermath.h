@@ -49,7 +49,7 @@ typedef bool mistake_rule(const struct aftermath *a, struct mistake *m);
 
 /* mistake_request.c: the client misreads the result of one request. */
 mistake_rule rule_double_work, rule_double_write, rule_skipped_writes, rule_own_write, rule_ignored_write,
-    rule_denied_write, rule_ignored_read, rule_blind_update, rule_lost_data;
+    rule_denied_write, rule_ignored_read, rule_blind_update, rule_lost_data, rule_half_retried;
 mistake_rule rule_hidden_duplicate, rule_hidden_increment, rule_hidden_delete;
 
 /* mistake_order.c: the client relies on an order that ZooKeeper does not guarantee. */

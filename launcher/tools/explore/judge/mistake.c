@@ -51,6 +51,7 @@ static const struct rule after_symptom[] = {{"not-caught", MISTAKE_UNHANDLED_ERR
                                             /* A request has failed, or a session has ended. */
                                             {"double-work", MISTAKE_DOUBLE_WORK, rule_double_work},
                                             {"double-write", MISTAKE_DOUBLE_WRITE, rule_double_write},
+                                            {"half-retried", MISTAKE_SPLIT_WRITES, rule_half_retried},
                                             {"skipped-writes", MISTAKE_IGNORED_WRITE, rule_skipped_writes},
                                             {"own-write", MISTAKE_OWN_WRITE, rule_own_write},
                                             {"expired-lock", MISTAKE_LOST_LOCK, rule_expired_lock},

@@ -356,6 +356,60 @@ bool rule_lost_data(const struct aftermath *a, struct mistake *m)
     return true;
 }
 
+/* Returns the client's own write that has changed the result of a request since the client sent it before the fault, or
+ * NULL. The request is a read, or the rejected repetition of that write. */
+static const struct logged *own_write_found_by(const struct aftermath *a, const struct logged *again)
+{
+    const struct logged *found = NULL;
+    for (const struct logged *r = a->hit + 1; r-- > a->log->list;) {
+        if (r->session != a->hit->session) continue;
+
+        bool is_first_attempt = requests_are_alike(r, again);
+        bool changes_result = again->writes ? is_first_attempt : logged_changes(r, again);
+        if (aftermath_applied(a, r) && changes_result) found = r;
+        if (is_first_attempt && found) return found;
+    }
+    return NULL;
+}
+
+/* Returns true if the run has passed, or has read further data before a check has failed. */
+static bool run_continues_after(const struct aftermath *a, const struct logged *from)
+{
+    if (a->evidence->exit == 0) return true;
+
+    for (const struct logged *r = from + 1; r < a->end && !r->in_fixture && !r->writes; r++)
+        if (finding_is_of_program(r)) return !a->judgement->error.is_crash;
+    return false;
+}
+
+/* The client begins an operation again, finds its own first write, and skips the remaining ones. An ephemeral znode
+ * ends with its session, so its creation is no half of a change. */
+bool rule_half_retried(const struct aftermath *a, struct mistake *m)
+{
+    if (!a->failed || !a->twin || aftermath_repetition(a)) return false;
+
+    /* If the fault has hit the last write of the operation, the client continues with its usual next request. */
+    bool has_written = a->failed->writes && a->is_applied;
+    const struct logged *next = has_written ? session_next_request(a->twin_log, a->twin) : a->twin;
+    if (!omits(a, a->hit, next)) return false;
+    if (!next->writes && !omits(a, a->hit, session_next_write(a->twin_log, next))) return false;
+
+    m->cause = CAUSE_HALF_WRITTEN;
+    for (const struct logged *r = aftermath_next(a, a->hit); r && !aftermath_applied(a, r); r = aftermath_next(a, r)) {
+        /* The requests of a retry are additional ones, and precede the teardown. */
+        bool is_additional = request_log_count(a->log, r->name) > request_log_count(a->twin_log, r->name);
+        if (!is_additional || r->tests_ended != a->hit->tests_ended) return false;
+
+        m->request = own_write_found_by(a, r);
+        if (!m->request) continue;
+
+        /* A client that rejects the result of its interrupted write would reject that of a `multi`. */
+        bool denies_write = m->request == a->failed && !run_continues_after(a, r);
+        return !denies_write && !first_operation(m->request).is_ephemeral;
+    }
+    return false;
+}
+
 /* --- damage that a teardown hides --- */
 
 /* Returns the request that has deleted the znode of this write, or NULL. */

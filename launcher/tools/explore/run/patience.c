@@ -21,3 +21,8 @@ void patience_note_hang(struct patience *p, const struct request_log *l)
     static char yes;
     map_put(&p->hangs, key_of(l), &yes);
 }
+
+void patience_free(struct patience *p)
+{
+    map_free(&p->hangs);
+}
