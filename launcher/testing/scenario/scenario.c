@@ -12,7 +12,6 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
@@ -58,19 +57,17 @@ static void enter_capture(const void *outputs)
 pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_of_command,
                      const struct capture *outputs, char **why)
 {
-    char *report = report_path(folder), *own = platform_own_path(), number[24] = "";
+    char *report = report_path(folder), number[24] = "";
     char **argv = file_write(report, &(struct bytes){0}, why) ? script_prepare(script, folder, why) : NULL;
     pid_t pid = -1;
     if (argv) {
         if (pid_of_command) snprintf(number, sizeof number, "%ld", (long)pid_of_command);
-        setenv("PSEUDO_CLUSTER", own ? own : "pseudo-cluster", 1);
         setenv("PSEUDO_CLUSTER_COMMAND", number, 1);
         setenv(REPORT_VARIABLE, report, 1);
         /* Standard output belongs to the command or the report. */
         pid = spawn(&(struct spawn){.argv = argv, .out = STDERR_FILENO, .prepare = enter_capture, .arg = outputs}, why);
         script_argv_free(argv);
     }
-    free(own);
     free(report);
     return pid;
 }

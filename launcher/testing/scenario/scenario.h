@@ -30,7 +30,7 @@ void scenario_report(const char *name, bool passed, const char *is);
 
 /* Writes the files that the script needs to the folder, and starts the script. pid_of_command: for the function
  * `running`; 0 if there is no command. outputs: receive what it prints, or NULL. Returns the pid; -1 with *why on
- * failure. Also sets $PSEUDO_CLUSTER_REPORT for this process. */
+ * failure. Also sets $PSEUDO_CLUSTER_REPORT for this process. The caller must have set $PSEUDO_CLUSTER. */
 pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_of_command,
                      const struct capture *outputs, char **why);
 

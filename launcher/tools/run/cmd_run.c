@@ -218,6 +218,7 @@ static int begin_command(const struct run_request *w, char **why)
 static void run_both(struct run_request *w, const char *folder)
 {
     char *why = NULL;
+    run_export_programs();
     pass_signals();
     if (w->traffic) traffic.pid = w->report.traffic = run_start_own(w->traffic, NULL);
     command.began_us = clock_us();
@@ -364,7 +365,8 @@ const struct command cmd_run = {
     .summary = "Run a command against a temporary ensemble.",
     .help = "Starts servers on free ports, runs the command with the variables that `env` prints, and deletes the "
             "ensemble. If the command itself runs pseudo-cluster, for example to kill a server, the temporary ensemble "
-            "is the target. Signals are forwarded to the command. Writes skip fsync, as with `up --fast`, unless you "
+            "is the target. $PSEUDO_CLUSTER is the path of this program, and its folder is added to the end of PATH. "
+            "Signals are forwarded to the command. Writes skip fsync, as with `up --fast`, unless you "
             "add --set forceSync=yes.\n",
     .options = option_rows,
     .notes = "Examples\n"
