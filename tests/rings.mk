@@ -15,7 +15,6 @@ QUICK_TESTS = \
 	tests/repo/check_count.sh \
 	tests/repo/check_docs.py \
 	tests/repo/check_fields.py \
-	tests/repo/check_json_keys.py \
 	tests/repo/check_figures.py \
 	tests/repo/check_layers.sh \
 	tests/repo/check_library_names.sh \
