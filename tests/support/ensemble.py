@@ -266,13 +266,13 @@ class Member:
 
     # control
 
-    def start(self):
+    def start(self, env=None):
         assert not self.running(), "%s runs already" % self.name
         self.paused = False
         with open(self.log, "ab") as log:
             command = server_command(self.cfg, self.engine, self.ensemble.properties, self.release)
             self.process = subprocess.Popen(with_parent(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            cwd=self.ensemble.folder, start_new_session=True)
+                                            cwd=self.ensemble.folder, env=env, start_new_session=True)
         return self
 
     def kill(self):

@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from outage_recorder import SYNC_LIMIT
 from recordings import logs_in, read
 
 Json = dict[str, Any]
@@ -19,7 +20,7 @@ TOLERANCE_S = 1
 # A server logs the effect of a fault within this time.
 REACTION_S = 2
 # The actions that end each kind of fault.
-ENDS = {"kill": ("start",), "pause": ("resume", "kill"), "partition": ("heal",)}
+ENDS = {"kill": ("start",), "pause": ("resume", "kill"), "partition": ("heal",), "stall": ("flush",)}
 # These causes only repeat a message, which the cited entry of the log must contain.
 QUOTATIONS = {
     "elected": "Have quorum of supporters|Follower sid", "error": "ERROR|Exception", "init-limit": "[Ww]aiting for .*quorum",
@@ -28,6 +29,8 @@ QUOTATIONS = {
     "old-epoch": "is less than", "reset": "Connection reset", "sessions": "session",
     "sync-failed": "syncWithLeader|registerWithLeader",
 }
+# These entries stand among the causes of an outage, but do not explain it.
+EFFECTS = ("elected", "sessions")
 # The recorder passes the complete log of each server, and damages no data.
 ASKS_FOR_SERVER_LOG = re.compile(r"\badd (?!the system log|the logs? of the client)[^.]*\blog|\b(is|are) missing|lack lines")
 HARMS_DATA = re.compile(r"\b(move|(?<!an )(?<!is )empty|delete|remove)\b[^.]*\b(folders?|files?)\b|trust\.empty")
@@ -90,6 +93,9 @@ class Truth:
     def __init__(self, folder: str) -> None:
         recorded = json.loads(read(*logs_in(folder, "truth.json*")))
         self.ended: float = recorded["ended"]
+        self.logs = logs_in(folder, "zk*")
+        # A leader checks its timeouts once in each tick.
+        self.detection_s: float = (SYNC_LIMIT + 1) * recorded["tick_ms"] / 1000 + REACTION_S
         self.faults = list(faults_of(recorded["actions"]))
         self.attempts = [(server, Span(began, ended), zxid) for server, began, ended, zxid in recorded["attempts"]]
 
@@ -122,6 +128,17 @@ class Truth:
         """Returns the faults that overlap a span. None selects all kinds or all servers."""
         return [fault for fault in self.faults if fault.span.overlaps(span) and kind in (None, fault.kind) and server in (None, *fault.servers)]
 
+    def unwitnessed_s(self, gap: Gap) -> float:
+        """Returns for how long no server had logged a line, if all servers stopped together at the begin of a gap, and otherwise 0.
+        No timeout is logged then, so the last line is the only bound."""
+        begin = Span(gap.longest.since, gap.shortest.since).widened(TOLERANCE_S)
+        stopped = {server for kind in ("kill", "pause") for fault in self.during(begin, kind) for server in fault.servers}
+        if len(stopped) < len(self.logs):
+            return 0
+
+        stamps = (stamp for log in self.logs for stamp in re.findall(r"(?m)^\d{4}-\S+ [\d:]+", read(log)))
+        return begin.since - max(time for time in (time_of(stamp + "Z") for stamp in stamps) if time < begin.since)
+
     def has_served(self, server: int | None, span: Span) -> bool:
         return any(zxid and server in (None, through) and span.contains(attempt) for through, attempt, zxid in self.attempts)
 
@@ -147,15 +164,21 @@ def wrong_lengths(answer: Json, truth: Truth) -> Iterator[str]:
         too_long = stated > gap.longest.length + TOLERANCE_S and not any(outage["may_be_shorter"] for outage in parts)
         if too_short or too_long:
             yield f"length: the outage of {gap.shortest} (at most {gap.longest.length:.1f} s) is reported as {stated:.1f} s"
+        elif stated < gap.shortest.length - truth.detection_s:
+            yield f"bound: the outage of {gap.shortest} is reported as at least {stated:.1f} s"
 
 
 def false_outages(answer: Json, truth: Truth) -> Iterator[str]:
-    """An outage of "at most" some length claims only that writes failed somewhere in its span."""
+    """An outage of "at most" some length claims only that writes failed somewhere in its span. Timeouts must explain the rest of it."""
     for outage in answer["outages"]:
         span = span_of(outage, truth)
         has_writes = any(span.widened(-TOLERANCE_S).contains(commit) for commit in truth.commits)
-        is_bound = outage["may_be_shorter"] and any(span.overlaps(gap.longest) for gap in truth.gaps())
-        if has_writes and not is_bound:
+        gaps = [gap for gap in truth.gaps() if span.overlaps(gap.longest)]
+        if outage["may_be_shorter"] and gaps:
+            measured = sum(gap.longest.length for gap in gaps)
+            if span.length > measured + truth.detection_s + truth.unwitnessed_s(gaps[0]):
+                yield f"bound: an outage of {measured:.1f} s is reported as at most {span}"
+        elif has_writes:
             yield f"writes: they were acknowledged during the reported outage of {span}"
 
 
@@ -184,12 +207,14 @@ def has_happened(cause: Json, truth: Truth) -> bool:
     span = Span(times[0], max(times))
     near = span.widened(REACTION_S)
     stops = truth.during(near, "kill", server) + truth.during(near, "pause", server)
+    delays = truth.during(near, "stall", server) + truth.during(near, "pause", server)
     kept_running = not any(fault.span.contains(Span(span.since, span.since + REACTION_S)) for fault in stops)
     is_in_gap = any(gap.longest.overlaps(near) for gap in truth.gaps())
     has_failed_write = any(not zxid and server in (None, through) and near.overlaps(attempt) for through, attempt, zxid in truth.attempts)
     return bool({
         "died": any(near.since <= fault.span.since for fault in truth.during(near, "kill", server)),
         "frozen": any(fault.span.widened(REACTION_S).contains(span) for fault in truth.during(near, "pause", server)),
+        "disk": any(fault.span.widened(REACTION_S).contains(Span(span.until, span.until)) for fault in delays),
         "cut": truth.during(near, "partition") and kept_running and has_failed_write,
         "partition": truth.during(near, "partition") and not stops,
         "no-votes": truth.during(near) and is_in_gap,
@@ -206,6 +231,10 @@ def failures(answer: Json, truth: Truth) -> Iterator[str]:
     """Yields each wrong or missing statement. Its first word is the kind of failure."""
     yield from wrong_lengths(answer, truth)
     yield from false_outages(answer, truth)
+
+    for outage in answer["outages"]:
+        if all(cause["cause"] in EFFECTS for cause in outage["causes"]):
+            yield f"cause: the outage of {span_of(outage, truth)} has none"
 
     parts = [*answer["outages"], answer["rest"]]
     for cause in (cause for part in parts for cause in part["causes"]):

@@ -8,6 +8,7 @@ import contextlib
 import dataclasses
 import heapq
 import json
+import os
 import random
 import subprocess
 import sys
@@ -105,6 +106,24 @@ class Network:
         self.run("tc", [f"filter del dev lo ingress prio {partition}"])
 
 
+class Disks:
+    """Stalls the fsyncs of single servers."""
+
+    def __init__(self, folder: str) -> None:
+        self.library = Path(folder, "stalled_disk.so")
+        source = Path(__file__).resolve().parent.parent / "outages" / "stalled_disk.c"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", self.library, source], check=True)
+
+    @staticmethod
+    def marker(member: ensemble.Member) -> Path:
+        """Returns the file that exists while the disk of a server stalls."""
+        return Path(member.folder, "stalled")
+
+    def environment(self, member: ensemble.Member) -> dict[str, str]:
+        """LD_PRELOAD cannot contain a space, so the path is relative to the folder in which the servers run."""
+        return {**os.environ, "LD_PRELOAD": f"./{self.library.name}", "STALLED_DISK": str(self.marker(member))}
+
+
 def release_of(seed: int) -> str:
     return RELEASES[seed % len(RELEASES)]
 
@@ -120,11 +139,11 @@ class Recording:
         self.actions: list[dict[str, object]] = []
         self.network = Network()
 
-        # Without fsync, a busy disk adds no fault of its own.
-        options = {"tickTime": self.tick_ms, "initLimit": 10, "syncLimit": SYNC_LIMIT, "forceSync": "no", "preAllocSize": 256,
+        options = {"tickTime": self.tick_ms, "initLimit": 10, "syncLimit": SYNC_LIMIT, "forceSync": "yes", "preAllocSize": 256,
                    "reconfigEnabled": "true", "skipACL": "yes", "standaloneEnabled": "false", "quorumListenOnAllIPs": "true"}
         self.ensemble = ensemble.Ensemble(self.random.choice((3, 5)), observers=self.random.choice((0, 0, 0, 1, 2)), options=options)
         self.members: list[ensemble.Member] = list(self.ensemble.members)  # without those that `reconfig` has removed
+        self.disks = Disks(self.ensemble.folder)
         self.writers = [Writer(member) for member in self.members]
         for member in self.members:
             self.configure(member)
@@ -148,7 +167,7 @@ class Recording:
             self.ensemble.properties = (f"jdk.net.hosts.file={member.folder}/hosts", "user.timezone=UTC", "zookeeper.jmx.log4j.disable=true",
                                         "org.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd HH:mm:ss,SSS")
             with self.action("start", [member]):
-                member.start()
+                member.start(self.disks.environment(member))
 
     def kill(self, members: list[ensemble.Member]) -> None:
         """Kills the servers at once."""
@@ -230,6 +249,27 @@ def partition(recording: Recording, choice: random.Random) -> Steps:
         recording.network.heal(number)
 
 
+def stall(recording: Recording, choice: random.Random) -> Steps:
+    """Stalls disks for less or more than syncLimit ticks. In half of the cases, another server is down meanwhile."""
+    targets = [member for member in recording.targets(choice) if not Disks.marker(member).exists()]
+    others = [member for member in recording.members if member not in targets]
+    down = choice.sample(others, min(len(others), choice.randint(0, 1)))
+    recording.kill(down)
+    yield choice.uniform(1, 5)
+
+    with recording.action("stall", targets):
+        for member in targets:
+            Disks.marker(member).touch()
+    yield choice.uniform(6, recording.timeout_s + 15)
+
+    with recording.action("flush", targets):
+        for member in targets:
+            Disks.marker(member).unlink()
+    for member in down:
+        yield choice.uniform(1, 5)
+        recording.start(member)
+
+
 def reconfig(recording: Recording, choice: random.Random) -> Steps:
     """Makes the observers voters. Without observers, it removes voters and stops them. A crash then tests the new quorum."""
     joining = [member for member in recording.members if member.observer]
@@ -254,7 +294,7 @@ def reconfig(recording: Recording, choice: random.Random) -> Steps:
     yield from crash(recording, choice)
 
 
-FAULTS: tuple[Callable[[Recording, random.Random], Steps], ...] = (crash, power_failure, hasty_restart, freeze, partition, reconfig)
+FAULTS: tuple[Callable[[Recording, random.Random], Steps], ...] = (crash, power_failure, hasty_restart, freeze, partition, stall, reconfig)
 
 
 def inject(recording: Recording) -> list[str]:
