@@ -85,8 +85,9 @@ const struct client_cause_text client_causes[CLIENT_CAUSES] = {
                              "The client found an ephemeral znode that still existed although its session had ended.",
                              "If another session owns the znode (`ephemeralOwner`), wait until the znode is deleted. "
                              "Then create it again."},
-    [CAUSE_HALF_WRITTEN] = {"half-written", "The client was interrupted between two writes that must be applied together.",
-                            "Put both writes into one `multi`, or check each write separately after a restart or a retry."},
+    [CAUSE_HALF_WRITTEN] =
+        {"half-written", "The client was interrupted between two writes that must be applied together.",
+         "Put both writes into one `multi`, or check each write separately after a restart or a retry."},
     [CAUSE_LEFT_BEHIND] =
         {"left-behind", "After the restart, a write failed because of the znodes that the killed process had written.",
          "At startup, read these znodes and continue from their data."},

@@ -229,7 +229,8 @@ json_t *limits_json(const struct story *s)
             all, json_sprintf("the state of %s, whose log%s missing", bytes_text(&names), n == 1 ? " is" : "s are"));
         bytes_free(&names);
     } else if (s->voters < 3 && s->observers > 0) {
-        json_array_append_new(all, json_string("the state of any other voter, because fewer than three of the logs are those of voters"));
+        json_array_append_new(
+            all, json_string("the state of any other voter, because fewer than three of the logs are those of voters"));
     } else if (s->voters < 3 && s->quorum > 1) {
         json_array_append_new(all, json_sprintf("the state of any other server, because the input contains the log%s",
                                                 s->voters < 2 ? " of only one server" : "s of only two servers"));

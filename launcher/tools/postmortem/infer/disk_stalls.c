@@ -126,7 +126,8 @@ static void extend_outage(const struct story *s, struct outage *o, const struct 
 {
     /* The doubt about the later begin is that of one timeout. */
     bool resolves_begin = later->since_us - o->since_us >= s->timeout_us - REACTION_US;
-    bool has_unseen_end = later->until_us == FOREVER || !story_log_covers(s, story_leader_at(s, later->until_us), later->until_us);
+    bool has_unseen_end =
+        later->until_us == FOREVER || !story_log_covers(s, story_leader_at(s, later->until_us), later->until_us);
     o->may_begin_earlier |= later->may_begin_earlier && !resolves_begin;
     o->may_be_longer |= later->may_be_longer && (has_unseen_end || !resolves_begin);
     o->may_be_shorter |= later->may_be_shorter;
@@ -165,9 +166,8 @@ static void add_causes(struct story *s, const struct outage *stall)
         const struct log_record *r = stall->evidence.lines[i];
         if (story_is_reported(s, CAUSE_DISK, r->author, r->at_us - 1, r->at_us - 1)) continue;
 
-        struct finding f = {.server = r->author,
-                            .since_us = stall->since_us,
-                            .was_leader = s->terms[stall->term].leader == r->author};
+        struct finding f = {
+            .server = r->author, .since_us = stall->since_us, .was_leader = s->terms[stall->term].leader == r->author};
         finding_take_delay(&f, r);
         story_add_with_role(s, f, story_outage_in(s, stall->since_us, stall->since_us));
     }

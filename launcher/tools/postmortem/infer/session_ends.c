@@ -153,7 +153,8 @@ static bool blames_ensemble(const struct story *s, struct session_verdict *f, co
                       story_id(s, slow)));
 
     /* An expiry needs a leader, so it is not a part of an outage of which only the bounds are known. */
-    if (outage && !outage->may_be_shorter && outage->since_us <= e->silence.from_us + s->tick_ms * 1000) return blame_outage(f);
+    if (outage && !outage->may_be_shorter && outage->since_us <= e->silence.from_us + s->tick_ms * 1000)
+        return blame_outage(f);
 
     if (e->connected_us > until_us)
         return give_verdict(
@@ -227,7 +228,8 @@ static const struct log_record *effective_expiry(const struct story *s, const st
     struct log_span later = {s->outages[outage - 1].until_us, FOREVER};
     int leader = story_leader_at(s, later.from_us);
     if (!story_log_covers(s, leader, later.from_us) || last_line_of(s, f, LINE_CLOSED, later, false)) return NULL;
-    if (last_line_of(s, f, LINE_ESTABLISHED, later, false) || last_line_of(s, f, LINE_CLIENT_CONNECTED, later, false)) return NULL;
+    if (last_line_of(s, f, LINE_ESTABLISHED, later, false) || last_line_of(s, f, LINE_CLIENT_CONNECTED, later, false))
+        return NULL;
 
     if (last_line_of(s, f, LINE_INVALID, later, false)) return proposed;
     return leader == proposed->author && !last_line_of(s, f, LINE_RENEWED, later, false) ? proposed : NULL;
@@ -237,7 +239,8 @@ static const struct log_record *effective_expiry(const struct story *s, const st
 static char *unknown_end_text(const struct story *s, const struct session_verdict *f)
 {
     /* Earlier lines cannot help if the logs of all servers cover a time at which the session existed. */
-    const struct log_record *alive = record_earlier(first_line_of(s, f, LINE_COMMITTED), first_line_of(s, f, LINE_ESTABLISHED));
+    const struct log_record *alive =
+        record_earlier(first_line_of(s, f, LINE_COMMITTED), first_line_of(s, f, LINE_ESTABLISHED));
     bool has_all_lines = alive && alive->at_us >= s->complete_us;
     return xasprintf("these logs do not show when or why the session ended%s",
                      has_all_lines ? "" : ". To find out, add the earlier part of the leader's log");
@@ -257,8 +260,7 @@ static void explain_rejection(struct story *s, struct session_verdict *f, const 
         give_verdict(f, CAUSE_CLOSED_BY_OTHER, BLAME_CLIENT,
                      xstrdup("a client closed the session, and later the same or another client tried to resume it"));
     else if (!blames_frozen_client(s, f))
-        give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN,
-                     unknown_end_text(s, f));
+        give_verdict(f, CAUSE_UNKNOWN, BLAME_UNKNOWN, unknown_end_text(s, f));
     check_verdict(s, f, 0, f->end->at_us - SESSION_US);
 }
 

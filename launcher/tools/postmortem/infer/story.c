@@ -494,8 +494,7 @@ void story_free(struct story *s)
         activity_free(&s->deposed[id]);
     }
     at = 0;
-    for (struct map_slot *slot; (slot = map_next(&s->reported, &at));)
-        activity_free(slot->value);
+    for (struct map_slot *slot; (slot = map_next(&s->reported, &at));) activity_free(slot->value);
     map_free_values(&s->reported);
     map_free(&s->last_disconnections);
     free(s->is_explained);
