@@ -28,7 +28,7 @@ from ensemble import ports, program
 from transcript_player import TOP
 
 PORTS = ("2181", "2182", "2183", "2184", "2666", "2667", "2668", "3666", "3667", "3668", "2888", "3888")
-PROGRAMS = (".py", ".sh", ".java", ".js", ".go")
+PROGRAMS = (".py", ".sh", ".java", ".js", ".go", ".c")
 SLOW_PAGES = ("docs/explore", "docs/testing-your-service", "docs/guide")  # they run `explore` or many commands
 HOME = "/home/me"  # the path that the pages show for the folder
 TIME = r"\b\d+(?:\.\d+)? (?:us|ms|s|min|h)\b"

@@ -33,6 +33,18 @@ class Case(launcher_case.Case):
         return status, [f"{result}: {c.get('name').replace(path, 'script')}" for result, c in zip(results, cases) if result != "passed"]
 
 
+class Programs(Case):
+    def test_the_command_finds_the_program_after_those_of_the_user(self):
+        own = os.path.realpath(program("pseudo-cluster"))
+        self.env.update(PATH="/usr/bin:/bin", PSEUDO_CLUSTER="another")
+        out = self.ok(None, "run", "-n", "1", "--", "printenv", "PSEUDO_CLUSTER", "PATH")
+        self.assertEqual(out.splitlines(), [own, "/usr/bin:/bin:" + os.path.dirname(own)])
+
+    def test_the_folders_of_the_system_are_searched_without_a_path(self):
+        del self.env["PATH"]
+        self.ok(None, "run", "-n", "1", "--", "sh", "-c", "pseudo-cluster assert serving = 1")
+
+
 class Faults(Case):
     def test_a_step_of_a_recovery_is_never_reached(self):
         self.assertEqual(self.outcome("kill --at truncated 1\nrestart 1\n"), (1, ["failed: kill --at truncated 1"]))
