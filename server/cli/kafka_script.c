@@ -66,16 +66,33 @@ static char *link_make(const char *path)
     return link;
 }
 
-/* The script passes KAFKA_OPTS to the JVM, and writes the output of a daemon to $LOG_DIR. */
-static void take_variables(void)
+/* Returns $LOG_DIR, or logs/ in the installation of Kafka that contains the script. Returns NULL if there is neither.
+ * The caller frees the path. */
+static char *log_folder(const char *argv0)
 {
-    const char *options = getenv("KAFKA_OPTS"), *flags = getenv(CONF_SERVER_FLAGS), *logs = getenv("LOG_DIR");
+    const char *given = getenv("LOG_DIR");
+    if (given && *given) return xstrdup(given);
+
+    char *top = deployment_around(argv0);
+    bool is_installation = deployment_has_folder(top, "config") || deployment_has_folder(top, "etc/kafka");
+    char *folder = is_installation ? xasprintf("%s/logs", top) : NULL;
+    free(top);
+    return folder;
+}
+
+/* The script passes KAFKA_OPTS to the JVM, and writes the output of a daemon to zookeeper.out. */
+static void take_variables(const char *argv0)
+{
+    const char *options = getenv("KAFKA_OPTS"), *flags = getenv(CONF_SERVER_FLAGS);
     char *all = xasprintf("%s %s", flags ? flags : "", options ? options : "");
     if (options) setenv(CONF_SERVER_FLAGS, all, 1);
     free(all);
-    if (!logs || !*logs) return;
+
+    char *logs = log_folder(argv0);
+    if (!logs) return;
     setenv(LOG_FOLDER_VARIABLE, logs, 0);
     setenv(LOG_FILE_VARIABLE, "zookeeper.out", 0);
+    free(logs);
 }
 
 static int start(int argc, char **argv)
@@ -86,7 +103,7 @@ static int start(int argc, char **argv)
         return EXIT_UNEXPECTED;
     }
     const char *path = argv[argc - 1];
-    take_variables();
+    take_variables(argv[0]);
     if (!daemon) log_to_stdout();
     char *link = link_make(path);
     int code = daemon ? verb_start(path) : verb_start_foreground(path);

@@ -169,6 +169,7 @@ static int run_verb(const struct server_command *v, const char *name)
 {
     char *path = conf_path(name);
     script_set_log();
+    if (v->run == verb_start || v->run == verb_restart) script_check_env_file();
     if (script_called() && v->run == verb_start_foreground) {
         fprintf(stderr, "Using config: %s\n", path);
         log_to_stdout();

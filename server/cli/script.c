@@ -11,6 +11,7 @@
 #include "cli/verbs.h"
 #include "control/exit_code.h"
 #include "os/files/deployment.h"
+#include "os/files/text.h"
 #include "runtime/call.h"
 #include "runtime/log.h"
 
@@ -27,6 +28,40 @@ void script_set_log(void)
     setenv(LOG_FILE_VARIABLE, name, 0);
     free(name);
     free(dir);
+}
+
+/* Returns true if a line of zkEnv.sh assigns another folder for the log than Apache's own file does. */
+static bool changes_log_folder(struct slice line)
+{
+    /* Without these characters, NAME="${A}/b" and ${NAME:=$A/b} have the same form. */
+    struct bytes plain = {0};
+    for (size_t i = 0; i < (size_t)line.len && line.p[i] != '#'; i++)
+        if (!strchr("\"'{}:", line.p[i])) bytes_u8(&plain, line.p[i]);
+
+    char *assignment = strstr(bytes_text(&plain), LOG_FOLDER_VARIABLE "=");
+    if (assignment) assignment[strcspn(assignment, "; \t\r")] = '\0';
+    bool changes = assignment && strcmp(assignment, LOG_FOLDER_VARIABLE "=$ZOOKEEPER_PREFIX/logs") != 0;
+    bytes_free(&plain);
+    return changes;
+}
+
+void script_check_env_file(void)
+{
+    if (!top) return;
+    char *path = xasprintf("%s/bin/zkEnv.sh", top);
+    struct bytes text = {0};
+    if (text_read(&text, path, "zkEnv.sh", NULL) == 0) {
+        int number = 1;
+        for (struct slice rest = bytes_slice(&text), line; text_line(&rest, &line); number++) {
+            if (!changes_log_folder(line)) continue;
+            fprintf(stderr,
+                    "%s:%d: " LOG_FOLDER_VARIABLE " is ignored, because zkserver does not run this script; move the "
+                    "setting to %s/zookeeper-env.sh\n",
+                    path, number, getenv(DEPLOYMENT_FOLDER));
+        }
+    }
+    text_free(&text);
+    free(path);
 }
 
 void script_begin(const char *argv0)

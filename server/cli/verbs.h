@@ -51,6 +51,8 @@ bool script_called(void);
 
 /* Sets folder and name of the log as the script does, unless the environment contains them. */
 void script_set_log(void);
+/* Warns on standard error if the user has set the folder of the log in bin/zkEnv.sh. */
+void script_check_env_file(void);
 
 /* Prints the usage of the script, and returns its exit code. */
 int script_usage(const char *argv0);

@@ -64,9 +64,14 @@ static void add_line(char ***lines, size_t *n, char *line)
     (*lines)[(*n)++] = line;
 }
 
+void conf_warn(struct conf *c, char *line)
+{
+    add_line(&c->warnings, &c->n_warnings, line);
+}
+
 static void warn(struct conf_reader *r, int line, const char *key, const char *text)
 {
-    add_line(&r->c->warnings, &r->c->n_warnings, entry_text(r, line, key, text));
+    conf_warn(r->c, entry_text(r, line, key, text));
 }
 
 static int set_option(struct conf_reader *r, const struct conf_option *o, const struct property *p)
@@ -228,8 +233,7 @@ static int check_ensemble(struct conf_reader *r)
     struct membership_problem wrong, doubt;
     r->from = c->list;
     int completed = membership_complete(&c->membership, &wrong, &doubt);
-    if (*doubt.text != '\0')
-        add_line(&c->warnings, &c->n_warnings, xasprintf("%s:%d: %s", c->list, doubt.line, doubt.text));
+    if (*doubt.text != '\0') conf_warn(c, xasprintf("%s:%d: %s", c->list, doubt.line, doubt.text));
     if (completed != 0) return fail_with(r->why, "%s:%d: %s", c->list, wrong.line, wrong.text);
     if (m->n_servers > MEMBERS_MAX)
         return fail(r, m->servers[MEMBERS_MAX].line, "server",
@@ -251,8 +255,7 @@ static int check_ensemble(struct conf_reader *r)
     if (c->core.standalone) return 0;
     char *doubt_next = NULL;
     if (c->core.reconfig && conf_next_read(c, &doubt_next) != 0)
-        add_line(&c->warnings, &c->n_warnings,
-                 xasprintf("%s; the reconfiguration that was in progress is ignored", doubt_next));
+        conf_warn(c, xasprintf("%s; the reconfiguration that was in progress is ignored", doubt_next));
     free(doubt_next);
     if (check_ticks(r, "initLimit", c->core.init_limit, 10) != 0 ||
         check_ticks(r, "syncLimit", c->core.sync_limit, 5) != 0)
@@ -414,6 +417,7 @@ static int check(struct conf_reader *r)
     for (size_t i = 0; i < c->membership.n_servers && !own_port; i++)
         own_port = c->membership.servers[i].client_port != 0 || c->membership.servers[i].secure_port != 0;
     if (!own_port) return missing(r, "clientPort", "missing; add clientPort=2181");
+    c->peer_type_line = line_of(r, "peerType");
     c->admin_port_given = line_of(r, "admin.serverPort") != 0;
     c->metrics_port_given = line_of(r, "metricsProvider.httpPort") != 0;
     if (*c->admin_url != '/')

@@ -72,6 +72,7 @@ struct conf {
     char *super_digest; /* "" if not set */
     char *digest_algorithm;
     char *peer_type;
+    int peer_type_line; /* 0 or less if the file does not set peerType */
     char *dynamic_file; /* file with the list of servers; "" if they are in zoo.cfg */
     int32_t election_alg;
     int32_t connect_ms;    /* timeout for connecting to another server */
@@ -149,6 +150,8 @@ void conf_free(struct conf *c);
  * $ZOO_LISTEN is the default address for clients, TLS clients, admin pages and metrics. Fails if the server is not
  * listed, or if its line contradicts clientPort. Returns 0, or -1 with one line in *why. */
 int conf_take_id(struct conf *c, int64_t sid, char **why);
+/* Adds a line to the warnings, and takes ownership of it. */
+void conf_warn(struct conf *c, char *line);
 /* Reads <dataDir>/myid and calls conf_take_id(). A missing file is an error unless standalone. */
 int conf_take_myid(struct conf *c, char **why);
 

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/text/quote.h"
@@ -40,6 +41,20 @@ static int client_endpoint(struct conf *c, char **why)
     return 0;
 }
 
+/* Warns if peerType contradicts this server's line, which takes precedence. Source: QuorumPeerConfig.java (3.9). */
+static void check_peer_type(struct conf *c)
+{
+    if (!c->self || c->peer_type_line <= 0) return;
+    bool wants_observer = strcasecmp(c->peer_type, "observer") == 0;
+    if (wants_observer == c->self->observer) return;
+
+    conf_warn(c,
+              xasprintf("%s:%d: peerType: '%s' is ignored, because the line server.%" PRId64
+                        " makes this server %s; %s that line in the files of all servers, or remove peerType",
+                        c->path, c->peer_type_line, c->peer_type, c->myid, wants_observer ? "a voter" : "an observer",
+                        wants_observer ? "add :observer to" : "remove :observer from"));
+}
+
 int conf_take_id(struct conf *c, int64_t sid, char **why)
 {
     c->self = membership_find(&c->membership, sid);
@@ -51,6 +66,7 @@ int conf_take_id(struct conf *c, int64_t sid, char **why)
     }
     c->myid = sid;
     c->core.sid = c->core.standalone ? 1 : sid;
+    check_peer_type(c);
     return client_endpoint(c, why);
 }
 
@@ -144,6 +160,10 @@ int conf_take_myid(struct conf *c, char **why)
     } else if (rc != 0 && cause != 0) {
         fail_with(why, "%s: %s; write the id of this server to the file%s", path,
                   cause == ENOENT ? "missing" : strerror(cause), remedy);
+    } else if (rc == 0 && line[strspn(line, " \t\r\n")] == '\0') {
+        rc = fail_with(why, "%s: the file is empty; write the id of this server to the file%s", path, remedy);
+    } else if (rc == 0 && strchr("\r\n", line[strspn(line, " \t")])) {
+        rc = fail_with(why, "%s: the first line is empty; write the id of this server to that line%s", path, remedy);
     } else if (rc == 0 && !take_number(c, line, &sid)) {
         rc = fail_with(why, "%s: '%.*s' is not the id of a server; write the id to the file%s", path,
                        (int)strcspn(line, "\r\n"), line, remedy);

@@ -483,7 +483,9 @@ static const struct conf_option options[] = {
      "time in ms after which a new client connection is closed if it has not opened a session; 0 or less: no limit",
      PROPERTY},
     {"peerType", CONF_CHOICE, AT(peer_type), 0, 0, "participant",
-     "participant|observer; ignored: the server's own server.N line determines its type", 0},
+     "participant|observer; ignored: the server's own server.N line determines its type. The server warns if the two "
+     "differ",
+     0},
     {"electionAlg", CONF_INT, AT(election_alg), 3, 3, "3", "3 is the only possible value", 0},
     {"standaloneEnabled", CONF_BOOL, AT(standalone_enabled), 0, 0, "true",
      "true: if the configuration lists only one voter, the server runs in standalone mode. false: it runs as an "

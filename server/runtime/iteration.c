@@ -24,6 +24,8 @@ static void show_event(struct zkserver *s, const struct trace_event *f)
     bytes_clear(&s->text);
     trace_text(&s->text, f);
     log_line(trace_level(f->kind) == 'w' ? LOG_WARN_LINE : LOG_INFO_LINE, "%.*s", SLICE_ARG(bytes_slice(&s->text)));
+    /* Test suites wait for this line of ReadOnlyZooKeeperServer.java. */
+    if (f->kind == TRACE_READ_ONLY && log_is_awaited()) log_line(LOG_INFO_LINE, "Read-only server started");
     if (f->kind == TRACE_SERVING) s->admin_state.leading_us = f->as.TRACE_SERVING.state == PEER_LEADING ? f->at_us : 0;
     if (f->kind == TRACE_NOT_SERVING) s->admin_state.leading_us = 0;
 }

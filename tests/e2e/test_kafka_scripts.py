@@ -60,6 +60,14 @@ class KafkaScripts(launcher_case.Case):
         wait_for("the end of both servers", lambda: not any(map(zkserver_case.alive, pids)))
         self.write_and_read(folder)
 
+    def test_the_log_of_a_daemon_is_in_the_installation(self):
+        self.env.pop("LOG_DIR", None)
+        self.assertEqual(self.script("zookeeper-server-start.sh", "-daemon", self.properties("outside")[0])[0], 0)
+        self.assertNotIn("logs", os.listdir(self.folder))
+        os.mkdir(os.path.join(self.folder, "config"))
+        self.assertEqual(self.script("zookeeper-server-start.sh", "-daemon", self.properties("inside")[0])[0], 0)
+        self.assertGreater(os.path.getsize(os.path.join(self.folder, "logs", "zookeeper.out")), 0)
+
     def test_usage(self):
         for name, *args in (["zookeeper-server-start.sh"], ["zookeeper-server-start.sh", "-daemon"], ["zookeeper-shell.sh"]):
             status, out = self.script(name, *args)

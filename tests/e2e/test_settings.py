@@ -530,6 +530,39 @@ class TestDeployment(harness.Case):
         self.assertEqual(self.conn(("127.0.0.1", self.port)).get("/")[0], b"")
         self.assertEqual([line for line in awaited if not logged(line)], [])
 
+    def restart(self):
+        """Returns what `zkServer.sh restart` prints on standard error."""
+        self.addCleanup(self.call, "bin/zkServer.sh", "stop")
+        return self.call("bin/zkServer.sh", "restart", ZOO_LOG_FILE="zk.log")[2]
+
+    def write_member(self, settings="", role="", myid="1"):
+        lines = [f"server.{i}=127.0.0.1:{ports.take()}:{ports.take()}{role if i == 1 else ''}\n" for i in (1, 2, 3)]
+        self.write("conf/zoo.cfg", f"{settings}\ninitLimit=5\nsyncLimit=2\ntickTime=200\ndataDir=elsewhere\nclientPort={self.port}\n"
+                   "admin.enableServer=false\n" + "".join(lines))
+        self.write("elsewhere/myid", myid)
+
+    def test_a_log_folder_in_zkenv_gets_a_warning(self):
+        self.write("bin/zkEnv.sh", 'if [ "x${ZOO_LOG_DIR}" = "x" ]\nthen\n  ZOO_LOG_DIR="$ZOOKEEPER_PREFIX/logs"\r\n  ZOO_LOG_DIR="/a b"\nfi\n'
+                   '# ZOO_LOG_DIR=/c\nexport ZOO_LOG_DIR=$ZOOKEEPER_PREFIX/logs/1\n: "${ZOO_LOG_DIR:=${ZOOKEEPER_PREFIX}/logs}"\n')
+        self.assertEqual(re.findall(r"zkEnv.sh:(\d+): ZOO_LOG_DIR", self.restart()), ["4", "7"])
+
+    def test_a_peer_type_that_differs_from_the_server_line(self):
+        for setting, role, warns in (("peerType=observer", "", True), ("peerType=participant", ":observer", True),
+                                     ("peerType=observer", ":observer", False), ("", ":observer", False)):
+            self.write_member(setting, role)
+            self.assertEqual("zoo.cfg:1: peerType" in self.restart(), warns, (setting, role))
+
+    def test_an_empty_myid(self):
+        for myid in "", " \r\n", "\n1\n":
+            self.write_member(myid=myid)
+            self.assertRegex(self.restart(), "myid: .* is empty")
+
+    @harness.slow
+    def test_the_line_of_the_read_only_mode(self):
+        self.write_member("readonlymode.enabled=true")
+        self.restart()
+        ensemble.wait_for("the line", lambda: "INFO  Read-only server started" in self.call("cat", "logs/zk.log")[1])
+
     def test_variables(self):
         self.write("conf/zookeeper-env.sh", "#!/bin/sh\nZOO_LOG_DIR=\"$ZOOCFGDIR/../log files\"\nif true; then\n  ZOO_LOG_DIR=/nowhere\nfi\n"
                    "ZOO_LOG_FILE=zk.log\n")

@@ -13,13 +13,18 @@
 #include "os/files/assignments.h"
 #include "os/files/text.h"
 
-bool deployment_is_complete(const char *top)
+bool deployment_has_folder(const char *top, const char *name)
 {
     struct stat st;
-    char *conf = xasprintf("%s/conf", top);
-    bool is = stat(conf, &st) == 0 && S_ISDIR(st.st_mode);
-    free(conf);
+    char *path = xasprintf("%s/%s", top, name);
+    bool is = stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    free(path);
     return is;
+}
+
+bool deployment_is_complete(const char *top)
+{
+    return deployment_has_folder(top, "conf");
 }
 
 /* Returns the path of the program: argv0, or the first match in $PATH if argv0 has no slash. */
@@ -74,15 +79,21 @@ bool deployment_is_called(const char *argv0, const char *name)
     return strncmp(own, name, len) == 0 && (own[len] == '\0' || strcmp(own + len, ".sh") == 0);
 }
 
-char *deployment_of(const char *argv0, const char *script)
+char *deployment_around(const char *argv0)
 {
-    if (!deployment_is_called(argv0, script)) return NULL;
     char *path = program_path(argv0), *here = *path != '/' ? current_folder() : NULL;
     char *whole = here ? xasprintf("%s/%s", here, path) : xstrdup(path);
     free(path);
     free(here);
     go_up(whole); /* the program */
     go_up(whole); /* bin/ */
+    return whole;
+}
+
+char *deployment_of(const char *argv0, const char *script)
+{
+    if (!deployment_is_called(argv0, script)) return NULL;
+    char *whole = deployment_around(argv0);
     if (deployment_is_complete(whole) || !deployment_is_complete(".")) return whole;
     free(whole);
     return current_folder();

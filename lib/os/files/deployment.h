@@ -13,6 +13,9 @@
  * Call it before other functions get argv[0]. */
 void deployment_take_script(char **argv);
 
+/* Returns the folder above the one that contains this program, without following links. The caller frees it. */
+char *deployment_around(const char *argv0);
+
 /* Returns the folder of the deployment if this program was called as `script`, with or without .sh: the one
  * that contains bin/, or the current folder if only that has a conf/. Symbolic links are not followed, so that a link
  * in bin/ belongs to the deployment around it. Returns NULL if the program was called by another name. The caller frees
@@ -22,6 +25,8 @@ char *deployment_of(const char *argv0, const char *script);
 /* Returns true if this program was called by this name, with or without .sh. */
 bool deployment_is_called(const char *argv0, const char *name);
 
+/* Returns true if `top` contains a folder with this name. */
+bool deployment_has_folder(const char *top, const char *name);
 /* Returns true if the folder contains conf/. */
 bool deployment_is_complete(const char *top);
 
