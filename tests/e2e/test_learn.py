@@ -1,9 +1,12 @@
 """Tests the lessons of `learn`: each one must have the result that its text describes."""
+import fcntl
 import json
 import os
 import pty
 import signal
+import struct
 import subprocess
+import termios
 import urllib.request
 
 import harness
@@ -66,6 +69,24 @@ class Learn(launcher_case.Case):
         os.write(terminal, b"\x03")
         self.assertEqual(os.waitstatus_to_exitcode(*wait_for("the command to end", lambda: self.ended(pid))), -2)
         wait_for("the ensemble to be deleted", self.nothing_is_left)
+
+    @harness.slow
+    def test_no_line_leaves_a_small_screen_before_a_prompt(self):
+        pid, terminal = self.start()
+        fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 24, 80, 0, 0))
+        self.read(terminal, b"quit): ")
+        os.write(terminal, b"5\n")
+        self.read(terminal, b"(1 to 3): ")
+        os.write(terminal, b"3\n")
+        pages = [self.read(terminal, b"quit): ")]
+        while b"Choose a lesson" not in pages[-1]:
+            os.write(terminal, b"\n")
+            pages.append(self.read(terminal, b"quit): "))
+        os.write(terminal, b"q\n")
+        self.assertEqual(wait_for("the command to end", lambda: self.ended(pid)), [0])
+        self.assertLessEqual(max(page.count(b"\n") for page in pages), 24)
+        self.assertIn(b"You were right", b"".join(pages))
+        self.assertNotRegex(b"".join(pages), rb"\n +[a-z]+\r\n +[a-z]+ [a-z]")  # a single word in the middle of a sentence
 
     def test_the_lines_fit_80_columns(self):
         self.assertEqual([line for line in self.ok(None, "learn").splitlines() if len(line) > 80], [])

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -21,6 +20,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/tools/learn/lesson_run.h"
+#include "launcher/tools/learn/pager.h"
 
 enum { SERVERS = 3, TICK_MS = 200, ANSWERS_MOST = 9 };
 
@@ -38,43 +38,34 @@ static const struct option_row option_rows[] = {
 
 /* --- output --- */
 
-static void print_text(const char *text)
+/* Appends a short prefix and a text, which continues below its own beginning. */
+static void put_item(struct bytes *b, const char *prefix, const char *text)
 {
-    struct bytes b = {0};
-    reflow(&b, text);
-    talk_print(&b);
-    bytes_free(&b);
+    bytes_printf(b, "%s", prefix);
+    put_wrapped(b, text, (int)strlen(prefix), (int)strlen(prefix));
 }
 
-/* Prints a short prefix and a text, which continues below its own beginning. */
-static void print_item(const char *prefix, const char *text)
-{
-    struct bytes b = {0};
-    bytes_printf(&b, "%s", prefix);
-    put_wrapped(&b, text, (int)b.len, (int)b.len);
-    talk_print(&b);
-}
-
-/* Appends a line of a command's output, indented. A row of columns, such as an event, continues below its last column.
- */
+/* Appends a line of a command's output. It is not indented, because the command has wrapped its prose for the full
+ * width. A longer row of columns, such as an event, continues below its last column. */
 static void put_output_line(struct bytes *b, const char *line)
 {
-    enum { INDENT = 4, HANG_MOST = 40 };
+    enum { HANG_MOST = 40 };
     int hang = 2;
-    for (const char *gap = line; (gap = strstr(gap, "  ")) && gap - line < HANG_MOST - INDENT;) {
+    for (const char *gap = line; (gap = strstr(gap, "  ")) && gap - line < HANG_MOST;) {
         gap += strspn(gap, " ");
-        if (gap - line < HANG_MOST - INDENT) hang = (int)(gap - line) + 2;
+        if (gap - line < HANG_MOST) hang = (int)(gap - line) + 2;
     }
-    bytes_printf(b, "%*s", *line ? INDENT : 0, *line ? "" : "\n");
-    put_wrapped(b, line, INDENT, INDENT + hang);
+    if (!*line) bytes_u8(b, '\n');
+    put_wrapped(b, line, 0, hang);
 }
 
-/* Prints a command and its indented output. */
-static void print_step(void *arg, const char *command, const char *output, int exit)
+/* Prints a command and its output. */
+static void print_step(void *pager, const char *command, const char *output, int exit)
 {
+    (void)exit;
     struct bytes b = {0};
     bool of_client = strncmp(command, "client ", 7) == 0;
-    bytes_printf(&b, of_client ? "%s\n" : "$ pseudo-cluster %s\n", command);
+    bytes_printf(&b, of_client ? "\n%s: " : "\n$ pseudo-cluster %s\n", command);
     while (*output) {
         size_t len = strcspn(output, "\n");
         char *line = xasprintf("%.*s", (int)len, output);
@@ -82,11 +73,7 @@ static void print_step(void *arg, const char *command, const char *output, int e
         free(line);
         output += len + (output[len] == '\n');
     }
-    talk_print(&b);
-    bytes_free(&b);
-    fflush(stdout);
-    (void)exit;
-    (void)arg;
+    pager_add(pager, &b);
 }
 
 /* An element of `steps` in the result of a lesson. */
@@ -100,8 +87,8 @@ static void keep_step(void *arg, const char *command, const char *output, int ex
     json_array_append_new(arg, OBJECT(lesson_step_object, (command, command), (output, output), (exit, exit)));
 }
 
-/* Prints the table. The row that decided is marked. */
-static void print_table(const json_t *table)
+/* Appends the table. The row that decided is marked. */
+static void put_table(struct bytes *b, const json_t *table)
 {
     const json_t *head = json_object_get(table, "head"), *rows = json_object_get(table, "rows"), *row, *cell;
     const json_t *decides = json_object_get(table, "decides");
@@ -120,42 +107,21 @@ static void print_table(const json_t *table)
         }
         if (decides) cells[n++] = (size_t)json_integer_value(decides) == i ? "<- decides" : "";
     }
-    struct bytes b = {0};
-    table_put(&b, cells, columns, json_array_size(rows) + 1);
-    talk_print(&b);
-    bytes_free(&b);
+    table_put(b, cells, columns, json_array_size(rows) + 1);
     free(numbers);
     free(cells);
 }
 
 /* --- questions --- */
 
-/* Prints a prompt and reads a line, which the caller frees. Returns NULL at the end of the input. */
-static char *ask(const char *prompt)
-{
-    char *line = NULL;
-    size_t size = 0;
-    printf("%s", prompt);
-    fflush(stdout);
-    if (getline(&line, &size, stdin) > 0) {
-        line[strcspn(line, "\r\n")] = '\0';
-        return line;
-    }
-    free(line);
-    printf("\n");
-    return NULL;
-}
-
 /* Asks for a number from 1 to `most` until there is one. An empty line means `preset`, unless that is 0. Returns 0 at
  * the end of the input, and for "q". */
 static long ask_number(const char *prompt, size_t most, long preset)
 {
     long chosen = 0;
-    for (char *line; chosen == 0 && (line = ask(prompt));) {
-        bool quits = strcasecmp(line, "q") == 0;
+    for (char *line; chosen == 0 && (line = pager_ask(prompt));) {
         if (!parse_number(line, 1, (long)most, &chosen)) chosen = *line ? 0 : preset;
         free(line);
-        if (quits) break;
     }
     return chosen;
 }
@@ -163,20 +129,24 @@ static long ask_number(const char *prompt, size_t most, long preset)
 static long predict(const json_t *answers)
 {
     char prompt[48];
-    snprintf(prompt, sizeof prompt, "\nYour prediction (1 to %zu): ", json_array_size(answers));
+    snprintf(prompt, sizeof prompt, "Your prediction (1 to %zu): ", json_array_size(answers));
     return ask_number(prompt, json_array_size(answers), 0);
 }
 
 /* Prints the titles of the lessons, and asks for one. Enter chooses the one after `last`. Returns 0 to quit. */
-static long choose_lesson(const json_t *all, long last)
+static long choose_lesson(struct pager *pager, const json_t *all, long last)
 {
     char prompt[64];
     const json_t *lesson;
     size_t i, total = json_array_size(all);
     long next = last % (long)total + 1;
-    printf("\nLessons\n");
-    json_array_foreach(all, i, lesson) printf("  %zu  %s\n", i + 1, field_string(lesson, "title"));
-    snprintf(prompt, sizeof prompt, "\nChoose a lesson (Enter: %ld, q: quit): ", next);
+
+    struct bytes menu = {0};
+    bytes_printf(&menu, "\nLessons\n");
+    json_array_foreach(all, i, lesson) bytes_printf(&menu, "  %zu  %s\n", i + 1, field_string(lesson, "title"));
+    if (!pager_finish(pager, &menu, "Press Enter to list the lessons (q: quit): ")) return 0;
+
+    snprintf(prompt, sizeof prompt, "Choose a lesson (Enter: %ld, q: quit): ", next);
     return ask_number(prompt, total, next);
 }
 
@@ -186,51 +156,60 @@ static void print_question(const json_t *lesson, size_t number, size_t total)
 {
     const json_t *answer;
     size_t i;
-    printf("\nLesson %zu of %zu: %s\n\n", number, total, field_string(lesson, "title"));
-    print_text(field_string(lesson, "situation"));
-    printf("\n");
-    print_text(field_string(lesson, "question"));
+    struct bytes b = {0};
+    bytes_printf(&b, "\nLesson %zu of %zu: %s\n\n", number, total, field_string(lesson, "title"));
+    reflow(&b, field_string(lesson, "situation"));
+    bytes_u8(&b, '\n');
+    reflow(&b, field_string(lesson, "question"));
     json_array_foreach(json_object_get(lesson, "answers"), i, answer)
     {
         char prefix[32];
         snprintf(prefix, sizeof prefix, "  %zu  ", i + 1);
-        print_item(prefix, json_string_value(answer));
+        put_item(&b, prefix, json_string_value(answer));
     }
+    talk_print(&b);
 }
 
-static void print_result(const json_t *lesson, const json_t *result, long predicted)
+static void put_result(struct bytes *b, const json_t *lesson, const json_t *result, long predicted)
 {
     long right = (long)field_number(lesson, "right", 0);
     const json_t *answers = json_object_get(lesson, "answers");
     char prefix[48];
     snprintf(prefix, sizeof prefix, "%s%ld  ", predicted == right ? "You were right: " : "Result: ", right);
-    printf("\n");
-    print_item(prefix, json_string_value(json_array_get(answers, (size_t)right - 1)));
-    printf("\n");
+    bytes_u8(b, '\n');
+    put_item(b, prefix, json_string_value(json_array_get(answers, (size_t)right - 1)));
+    bytes_u8(b, '\n');
+
     const json_t *table = json_object_get(result, "table");
     if (json_array_size(json_object_get(table, "rows")) > 0) {
-        print_table(table);
-        printf("\n");
+        put_table(b, table);
+        bytes_u8(b, '\n');
     }
-    print_text(field_string(lesson, "because"));
-    if (json_is_true(json_object_get(result, "as_described"))) return;
-    terminal_line(stderr, "pseudo-cluster: the result of this run differs from the lesson's description");
-    terminal_line(stderr, "the machine may be busy, so try the lesson again");
+    reflow(b, field_string(lesson, "because"));
 }
 
-/* Runs a lesson with its question. Returns false if the user ends the input. */
-static bool teach(const json_t *lesson, size_t number, size_t total, bool asks, bool *as_described)
+/* Runs a lesson with its question. Returns false if the user quits. */
+static bool teach(struct pager *pager, const json_t *lesson, size_t number, size_t total, bool asks, bool *as_described)
 {
     bool ready = lesson_prepare(lesson, keep_step, NULL);
     print_question(lesson, number, total);
     long predicted = asks ? predict(json_object_get(lesson, "answers")) : 0;
     if (asks && !predicted) return false;
-    printf("\n");
-    json_t *result = lesson_act(lesson, false, print_step, NULL);
-    print_result(lesson, result, predicted);
-    *as_described &= ready && json_is_true(json_object_get(result, "as_described"));
+
+    *pager = (struct pager){0};
+    json_t *result = lesson_act(lesson, false, print_step, pager);
+    struct bytes text = {0};
+    put_result(&text, lesson, result, predicted);
+    bool continues = pager_finish(pager, &text, "Press Enter to continue to the result (q: quit): ");
+
+    bool is_expected = FIELD(result, lesson_result, as_described);
+    if (!is_expected) {
+        terminal_line(stderr, "pseudo-cluster: the result of this run differs from the lesson's description");
+        terminal_line(stderr, "the machine may be busy, so try the lesson again");
+    }
+    *as_described &= ready && is_expected;
     json_decref(result);
-    return true;
+    return continues;
 }
 
 static void teach_json(const json_t *lesson, size_t number, bool *as_described)
@@ -253,15 +232,16 @@ static bool teach_all(const struct globals *g, size_t only)
 {
     json_t *all = lessons();
     bool as_described = true, asks = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+    struct pager pager = {0};
     bool has_menu = asks && !g->json && !only;
-    size_t total = json_array_size(all), number = has_menu ? (size_t)choose_lesson(all, 0) : only ? only : 1;
+    size_t total = json_array_size(all), number = has_menu ? (size_t)choose_lesson(&pager, all, 0) : only ? only : 1;
     while (number > 0 && number <= total) {
         const json_t *lesson = json_array_get(all, number - 1);
         if (g->json)
             teach_json(lesson, number, &as_described);
-        else if (!teach(lesson, number, total, asks, &as_described))
+        else if (!teach(&pager, lesson, number, total, asks, &as_described))
             break;
-        number = has_menu ? (size_t)choose_lesson(all, (long)number) : only ? 0 : number + 1;
+        number = has_menu ? (size_t)choose_lesson(&pager, all, (long)number) : only ? 0 : number + 1;
     }
     json_decref(all);
     return as_described;
