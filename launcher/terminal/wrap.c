@@ -6,8 +6,9 @@ void wrap_word(struct wrap *w, size_t gap, const char *word, size_t len)
     size_t width = 0;
     for (size_t i = 0; i < len; i++) width += (word[i] & 0xc0) != 0x80; /* not the rest of a character of UTF-8 */
 
+    size_t limit = w->width ? w->width : WRAP_COLUMNS;
     bool gains_room = w->has_word && w->column > w->hang;
-    if (gains_room && w->column + gap + width > WRAP_COLUMNS) {
+    if (gains_room && w->column + gap + width > limit) {
         bytes_u8(w->to, '\n');
         w->column = 0;
         gap = w->hang;
@@ -33,6 +34,11 @@ void put_wrapped(struct bytes *b, const char *text, int at, int indent)
     if (!*text) return;
     wrap_words(&(struct wrap){.to = b, .column = (size_t)at, .hang = (size_t)indent}, text, text + strlen(text));
     bytes_u8(b, '\n');
+}
+
+void wrap_to_width(struct bytes *b, const char *text, size_t width)
+{
+    wrap_words(&(struct wrap){.to = b, .hang = 2, .width = width}, text, text + strlen(text));
 }
 
 void wrap_lines(struct bytes *b, const char *text)

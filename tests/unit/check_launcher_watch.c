@@ -117,6 +117,19 @@ TEST(a_large_terminal_gives_each_a_column)
     ck_screen("large terminal");
 }
 
+TEST(long_sentences_continue_on_the_next_row)
+{
+    take_cluster(&model, 3, "{}",
+                 "\"zoo3 will be killed at step `quorum-acked` of the next write, with a power failure\"");
+    for (int i = 0; i < 20; i++) {
+        model.now_us += 1000000;
+        watch_model_note(&model,
+                         "the other servers detect the fault within syncLimit (10 s) and then start an election");
+    }
+    render(80, 24);
+    ck_screen("long sentences");
+}
+
 /* For any size and any number of servers, the output must stay within the screen, and the first and last line must be
  * visible. */
 TEST(every_size_is_drawn)
@@ -216,9 +229,9 @@ TEST(a_line_s_colour_comes_from_its_event)
         snprintf(event, sizeof event, "{\"t\":%zu00000,\"sid\":2,%s}", i + 10, lines[i].event);
         take(&model, event);
     }
-    render(80, 24);
+    render(200, 24);
     int rule = find_row("- TIMELINE");
-    for (int i = 0; i < 5; i++) ck_assert_int_eq(cells.at[(rule + 1 + i) * 80 + 27].style, lines[i].style);
+    for (int i = 0; i < 5; i++) ck_assert_int_eq(cells.at[(rule + 1 + i) * 200 + 27].style, lines[i].style);
 }
 
 TEST(latency_is_of_the_requests_since_the_last_look)

@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/verb.h"
+#include "launcher/terminal/wrap.h"
 #include "launcher/tools/watch/watch.h"
 
 /* Servers are shown as columns if each gets at least COLUMN_LEAST characters and the screen has at least COLUMNS_HEIGHT
@@ -195,6 +196,22 @@ static int put_all(struct cells *c, int row, int column, enum style style, const
     return put(c, row, column, c->width, style, text);
 }
 
+/* Writes a sentence between a column and the right edge, in at most `most` rows. Returns the number of rows that the
+ * whole sentence needs. */
+static int put_sentence(struct cells *c, int row, int column, int most, enum style style, const char *text)
+{
+    /* In a narrower space, one sentence would fill the screen. It then stays on one row. */
+    enum { WIDTH_LEAST = 20 };
+    int width = c->width - column, rows = 0;
+    struct bytes wrapped = {0};
+    wrap_to_width(&wrapped, text, width < WIDTH_LEAST ? SIZE_MAX : (size_t)width);
+
+    for (char *rest = bytes_text(&wrapped), *line; (line = strsep(&rest, "\n")); rows++)
+        if (rows < most) put_all(c, row + rows, column, style, line);
+    bytes_free(&wrapped);
+    return rows;
+}
+
 /* Appends the servers that are down or paused, such as "zoo1 down, zoo2 paused". */
 static void put_absent(struct bytes *b, const struct watch_model *m)
 {
@@ -218,7 +235,7 @@ static int put_faults(const struct watch_model *m, struct cells *c, int row)
         const char *fault = i < own ? bytes_text(&absent) : m->faults[i - own];
         char text[160];
         snprintf(text, sizeof text, more ? "%.100s, and %zu more" : "%.150s", fault, n - most);
-        put_all(c, row++, LABEL, STYLE_BAD, text);
+        row += put_sentence(c, row, LABEL, c->height, STYLE_BAD, text);
     }
     bytes_free(&absent);
     return row;
@@ -261,19 +278,29 @@ static const enum style severities[] = {
 
 static void put_timeline(const struct watch_model *m, struct cells *c, int row, bool ascii)
 {
-    int room = c->height - 1 - row - 1;
+    enum { TEXT_COLUMN = 27 };
+    int end = c->height - 1, room = end - row - 1;
     for (int i = 0; i < c->width; i++) put_all(c, row, i, STYLE_DIM, ascii ? "-" : "\xe2\x94\x80");
     put_all(c, row, 1, STYLE_DIM, " TIMELINE ");
     struct watch_line *lines = NULL;
     size_t n = watch_lines(m, room > 0 ? (size_t)room : 0, &lines);
     if (n == 0) put_all(c, row + 1, 1, STYLE_DIM, "no events yet; press ? to list the keys");
-    for (size_t i = 0; i < n; i++) {
+
+    /* The newest events that fit completely are shown. The last one is shown even if it does not fit. */
+    size_t oldest = n;
+    for (; oldest > 0; oldest--) {
+        room -= put_sentence(c, row, TEXT_COLUMN, 0, STYLE_PLAIN, lines[oldest - 1].text);
+        if (room < 0 && oldest < n) break;
+    }
+
+    row++;
+    for (size_t i = oldest; i < n; i++) {
         char when[64];
         bool first = strchr(lines[i].when, ':') != NULL;
         snprintf(when, sizeof when, "%12s", lines[i].when);
-        put(c, row + 1 + (int)i, 1, 12, first ? STYLE_PLAIN : STYLE_DIM, when);
-        put(c, row + 1 + (int)i, 15, 10, STYLE_STRONG, lines[i].names);
-        put_all(c, row + 1 + (int)i, 27, severities[lines[i].severity], lines[i].text);
+        put(c, row, 1, 12, first ? STYLE_PLAIN : STYLE_DIM, when);
+        put(c, row, 15, 10, STYLE_STRONG, lines[i].names);
+        row += put_sentence(c, row, TEXT_COLUMN, end - row, severities[lines[i].severity], lines[i].text);
     }
     watch_lines_free(lines, n);
 }
