@@ -69,6 +69,19 @@ module.exports = {
     return { screens };
   },
 
+  /** Returns for each half of a laptop's screen the topmost section, and whether the whole diagram is in view. */
+  async halves(page) {
+    const screens = [];
+    for (const [width, height] of [[640, 680], [720, 780], [960, 940]]) {
+      await page.setViewportSize({ width, height });
+      await page.waitForFunction(() => Math.abs(document.getElementById("picture").viewBox.baseVal.width - document.getElementById("view").clientWidth) < 1);
+      const [stage, latest] = await Promise.all(["#stage", "#latest"].map((id) => page.locator(id).boundingBox()));
+      const [picture, bar] = await Promise.all(["#picture", "#bar"].map((id) => page.locator(id).boundingBox()));
+      screens.push([stage.y < latest.y ? "stage" : "latest", picture.y + picture.height <= bar.y]);
+    }
+    return { screens };
+  },
+
   /** Selects the leader. Returns its actions: those shown at once, those in groups, those that a search finds, and the commands in the bar. */
   async actions(page, text) {
     await page.locator(".server.leader").click();

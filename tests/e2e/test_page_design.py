@@ -26,6 +26,10 @@ class Design(browser.Browser):
             self.assertLess(screen["unused"], 40)
             self.assertEqual([title.split()[0] for title in screen["panels"]], ["Operations", "Latency", "Errors"])
 
+    def test_half_a_screen_shows_the_diagram_first(self):
+        self.page(3)
+        self.assertEqual(self.see("halves")["screens"], [["stage", True]] * 3)
+
     def test_the_usual_actions_come_first_and_all_come_from_the_verbs(self):
         leader = self.leader(self.page(3))["id"]
         seen = self.see("actions", "Disk slow")
