@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
+#include "launcher/cli/guesses.h"
 #include "launcher/system/program.h"
-#include "launcher/system/text.h"
+#include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/script.h"
 #include "launcher/tools/ui/ui.h"
 #include "os/clock.h"
@@ -19,37 +19,9 @@
 #include "os/process/loan.h"
 #include "os/process/process.h"
 
-/* Returns the verb for a word that other tools use, or NULL. */
-static const char *other_word(const char *verb)
-{
-    static const char *const words[][2] = {
-        {"unpause", "resume"}, {"unfreeze", "resume"},  {"continue", "resume"}, {"freeze", "pause"},  {"delay", "slow"},
-        {"cut", "partition"},  {"split", "partition"},  {"mend", "heal"},       {"fix", "heal"},      {"undo", "heal"},
-        {"crash", "kill"},     {"delete", "remove"},    {"boot", "up"},         {"destroy", "down"},  {"list", "ps"},
-        {"ls", "tree"},        {"history", "timeline"}, {"snapshot", "save"},   {"restore", "reset"}, {"test", "run"},
-    };
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strcmp(words[i][0], verb) == 0) return words[i][1];
-    return NULL;
-}
-
 static int unknown_verb(const char *verb)
 {
-    size_t n = 0;
-    while (commands[n]) n++;
-    const char **names = xcalloc(n + 1, sizeof *names);
-    for (size_t i = 0; i < n; i++) names[i] = commands[i]->name;
-    const char *near = other_word(verb);
-    if (!near) near = nearest_word(verb, names);
-    free(names);
-
-    struct bytes guess = {0};
-    if (strcmp(verb, "start") == 0)
-        bytes_printf(&guess, "; 'up' starts the cluster, and 'restart zoo1' starts a server that is down");
-    else if (near)
-        bytes_printf(&guess, "; did you mean '%s'?", near);
-    terminal_line(stderr, "pseudo-cluster: unknown command '%s'%s", verb, bytes_text(&guess));
-    bytes_free(&guess);
+    talk_fail(EXIT_USAGE, guess_unknown_command(verb));
     command_more("all commands", NULL);
     return EXIT_USAGE;
 }
@@ -76,7 +48,12 @@ static int run_command(int argc, char **argv)
     argc -= optind;
     argv += optind;
     command_restart_options();
-    return c->run(c, &g, argc, argv);
+
+    /* The command changes its arguments while it parses them. */
+    const char *advice = guess_advice_for_arguments(argc, argv);
+    exit = c->run(c, &g, argc, argv);
+    if (exit == EXIT_USAGE && advice) fprintf(stderr, "hint: %s\n", advice);
+    return exit;
 }
 
 int main(int argc, char **argv)

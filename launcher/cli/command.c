@@ -15,6 +15,7 @@
 #include "launcher/cluster/topology.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/operands.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/znodes/remote.h"
@@ -181,6 +182,19 @@ bool command_parse_request(const struct command *c, struct globals *g, int argc,
 bool command_parse(const struct command *c, struct globals *g, int argc, char **argv, int *exit)
 {
     return command_parse_request(c, g, argc, argv, NULL, exit);
+}
+
+bool command_parse_target(const struct command *c, struct globals *g, int argc, char **argv, char **target, int *exit)
+{
+    *target = NULL;
+    if (!command_parse(c, g, argc, argv, exit)) return false;
+    if (optind == argc) return true;
+
+    char *why = NULL;
+    *target = target_of_operands((size_t)(argc - optind), argv + optind, &why);
+    if (why) *exit = command_usage(c, "%s", why);
+    free(why);
+    return *target != NULL;
 }
 
 char *command_take_zxid(const struct option_row *row, const char *value)

@@ -76,6 +76,9 @@ bool command_parse(const struct command *c, struct globals *g, int argc, char **
 /* The same for a verb, whose options are stored in its request. */
 bool command_parse_request(const struct command *c, struct globals *g, int argc, char **argv, json_t *request,
                            int *exit);
+/* The same as command_parse() for a command whose operands are a TARGET. *target becomes that TARGET, which the caller
+ * frees, or NULL if there is no operand. */
+bool command_parse_target(const struct command *c, struct globals *g, int argc, char **argv, char **target, int *exit);
 /* OPERANDS_MANY: any number. OPERANDS_COMMAND: the first operand begins another command line, whose options are not
  * parsed. */
 enum { OPERANDS_MANY = 1000000, OPERANDS_COMMAND };

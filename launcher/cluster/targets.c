@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/cluster_status.h"
 
 enum { NOT_A_TARGET = -1, NOBODY_NOW = -2 };
 
@@ -93,6 +94,31 @@ static int choose_role(enum role role, long which, const char *word, struct cand
     return NOBODY_NOW;
 }
 
+static bool has_or_had_role(const struct candidate *c, enum role role)
+{
+    return c->role == role || c->paused_as == role;
+}
+
+/* Selects the servers with the role. If the command is possible for only some of them, selects only these. */
+static int choose_each(enum role role, struct candidate *c, size_t n, char **why)
+{
+    bool any = false, any_is_able = false, any_is_down = false;
+    for (size_t i = 0; i < n; i++) {
+        any |= has_or_had_role(&c[i], role);
+        any_is_able |= has_or_had_role(&c[i], role) && c[i].able;
+        any_is_down |= c[i].down;
+    }
+    for (size_t i = 0; i < n; i++)
+        if (has_or_had_role(&c[i], role)) c[i].chosen |= c[i].able || !any_is_able;
+    if (any) return 0;
+
+    char *who = who_is_what(c, n);
+    *why = xasprintf("there is no %s now: %s%s", role_name(role), who,
+                     any_is_down ? "; the TARGET `down` selects the servers that are down" : "");
+    free(who);
+    return NOBODY_NOW;
+}
+
 static int choose_all(struct candidate *c, size_t n, char **why)
 {
     bool any = false;
@@ -133,6 +159,8 @@ static int choose_one(const char *word, struct candidate *c, size_t n, struct rn
     if (strcmp(word, "all") == 0) return choose_all(c, n, why);
     if (strcmp(word, "down") == 0) return choose_down(c, n, why);
     if (strcmp(word, "random") == 0) return choose_random(c, n, r, why);
+    if (strcmp(word, "followers") == 0) return choose_each(ROLE_FOLLOWER, c, n, why);
+    if (strcmp(word, "observers") == 0) return choose_each(ROLE_OBSERVER, c, n, why);
     if (isdigit((unsigned char)*word)) return choose_id(word, c, n, why);
     if (strncmp(word, "zoo", 3) == 0 && isdigit((unsigned char)word[3])) return choose_id(word + 3, c, n, why);
 
@@ -146,8 +174,8 @@ static int choose_one(const char *word, struct candidate *c, size_t n, struct rn
         ok = role_parse(role) != ROLE_NONE;
     }
     if (!ok) {
-        *why = xasprintf("'%s' is not a TARGET; use a server id, zooN, `leader`, `follower`, `follower:2`, `observer`, "
-                         "`random`, `all` or `down`. Separate several targets with commas",
+        *why = xasprintf("'%s' is not a TARGET; use a server id, zooN, `leader`, `follower`, `follower:2`, "
+                         "`followers`, `observer`, `random`, `all` or `down`. Separate several targets with commas",
                          word);
         return NOT_A_TARGET;
     }
@@ -164,4 +192,15 @@ int targets_choose(const char *text, struct candidate *c, size_t n, struct rnd *
     free(copy);
     for (size_t i = 0; result && i < n; i++) c[i].chosen = false;
     return result;
+}
+
+int targets_choose_in_status(const char *text, const struct cluster_status *status, struct candidate *c, struct rnd *r,
+                             char **why)
+{
+    size_t n = 0;
+    servers_each(server, status) {
+        bool is_down = server_is_down(server);
+        c[n++] = (struct candidate){.id = (int)server->id, .role = server->role, .able = true, .down = is_down};
+    }
+    return targets_choose(text, c, n, r, why);
 }

@@ -1,4 +1,5 @@
 /* Implements `pseudo-cluster cli`. */
+#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/setup/kerberos.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/program.h"
@@ -63,6 +65,42 @@ static int take_own(const struct command *self, struct globals *g, int argc, cha
     return at;
 }
 
+/* Returns the place of the value of zkcli's last -server, or NULL. */
+static char **server_option(char **words)
+{
+    char **value = NULL;
+    for (bool follows_option = false; *words && (**words == '-' || follows_option); words++) {
+        follows_option = **words == '-';
+        if (strcmp(*words, "-server") == 0 && words[1]) value = words + 1;
+    }
+    return value;
+}
+
+/* Replaces a TARGET in *value by the addresses of its servers. A chroot can follow it. Returns an exit code. */
+static int resolve_server(char **value, const struct cluster_status *status, uint64_t seed)
+{
+    const char *chroot = *value + strcspn(*value, "/");
+    char *target = xasprintf("%.*s", (int)(chroot - *value), *value), *why = NULL;
+    struct candidate all[MEMBERS_MOST];
+    int wrong = targets_choose_in_status(target, status, all, &(struct rnd){seed}, &why);
+    free(target);
+
+    /* Any other text is an address for zkcli, even a number that is not the id of a server. */
+    bool is_address = wrong == -1 || (wrong && isdigit((unsigned char)**value));
+    if (is_address) {
+        free(why);
+        return EXIT_DONE;
+    }
+    if (wrong) return talk_fail(EXIT_REFUSED, why);
+
+    struct bytes hosts = {0};
+    for (size_t i = 0; i < status->n; i++)
+        if (all[i].chosen) bytes_printf(&hosts, "%s%s", hosts.len ? "," : "", status->servers[i].client);
+    bytes_printf(&hosts, "%s", chroot);
+    *value = bytes_text(&hosts);
+    return EXIT_DONE;
+}
+
 static int run_cli(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int at = take_own(self, g, argc, argv);
@@ -72,7 +110,11 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     struct cluster_handle ensemble;
     int exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
-    const char *connect = cluster_status_in(cluster_handle_status(&ensemble)).connect;
+
+    const struct cluster_status status = cluster_status_in(cluster_handle_status(&ensemble));
+    char **server = server_option(argv + at);
+    if (server && (exit = resolve_server(server, &status, (uint64_t)g->started_us))) return exit;
+
     char *program = program_beside("zkcli");
     if (!program) program = program_on_path("zkcli");
     if (!program)
@@ -81,7 +123,7 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     const char **words = xcalloc((size_t)(argc - at) + 16, sizeof *words), **end = words;
     *end++ = program;
     *end++ = "-server";
-    *end++ = connect;
+    *end++ = status.connect;
     end = put_security(end, &ensemble.cluster);
     access_forget();
     if (g->json) *end++ = "-json";
@@ -95,13 +137,16 @@ const struct command cmd_cli = {
     .args = "[OPTION]... [COMMAND]",
     .summary = "Open a zkcli shell on this cluster, or run one zkcli command.",
     .help = "`zkcli --help` lists the options and commands. After `up` with --tls, --sasl or --kerberos, the shell "
-            "uses the client credentials that `up` created.\n"
+            "uses the client credentials that `up` created. `-server` takes an address, or a server of this cluster, "
+            "such as leader, zoo2 or 2.\n"
             "\n"
             "Examples\n"
             "  pseudo-cluster cli                       # a shell\n"
             "  pseudo-cluster cli create /app data\n"
+            "  pseudo-cluster cli -server leader get /app\n"
             "\n"
-            "Exit codes: those of zkcli; 1 zkcli cannot be started, 2 usage, 3 the cluster is not running.\n",
+            "Exit codes: those of zkcli; 1 zkcli cannot be started, 2 usage, 3 the cluster is not running, 4 there is "
+            "no such server.\n",
     .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("command", PARAM_TEXT, .repeats = true)),
     .run = run_cli,
 };

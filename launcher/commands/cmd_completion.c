@@ -280,7 +280,8 @@ static bool put_targets(struct bytes *out, const struct typed *t)
     if (!takes) return false;
     json_t *status = status_of(&t->g);
     const struct cluster_status cluster = cluster_status_of(status);
-    bytes_printf(out, "leader\nfollower\nobserver\nrandom\nall\ndown\n%s", status ? "" : "zoo1\nzoo2\nzoo3\n");
+    bytes_printf(out, "leader\nfollower\nfollowers\nobserver\nrandom\nall\ndown\n%s",
+                 status ? "" : "zoo1\nzoo2\nzoo3\n");
     if (waits_for_steps(t->verb)) bytes_printf(out, "next-leader\nnext-follower\n");
     servers_each(server, &cluster) bytes_printf(out, "%s\n", server->name);
     json_decref(status);

@@ -1,7 +1,9 @@
 /* Implements `pseudo-cluster help`. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "launcher/cli/command.h"
+#include "launcher/cli/guesses.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
@@ -39,8 +41,14 @@ static int run_help(const struct command *self, struct globals *g, int argc, cha
     const struct command *c = optind < argc ? command_find(argv[optind]) : NULL;
     if (optind < argc && !c) {
         if (!g->json && command_help_topic(argv[optind])) return EXIT_DONE;
-        return command_usage(self, "unknown command '%s'", argv[optind]);
+        char *why = guess_unknown_command(argv[optind]);
+        exit = command_usage(self, "%s", why);
+        free(why);
+        return exit;
     }
+
+    /* `start` is both a topic and a command. */
+    if (c && !g->json && command_help_topic(c->name)) putchar('\n');
     if (!g->json && !c)
         command_help_short();
     else if (!g->json)

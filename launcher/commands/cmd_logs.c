@@ -23,7 +23,7 @@
 #include "launcher/terminal/talk.h"
 
 /* STAMP: length of the time at the beginning of a line, "2026-11-20 14:28:33.886". */
-enum { LINES_DEFAULT = 20, CHUNK = 65536, STAMP = 23 };
+enum { LINES_DEFAULT = 20, LINES_ALL = -1, CHUNK = 65536, STAMP = 23 };
 
 struct log_file {
     int id;
@@ -37,13 +37,14 @@ enum look { LOOK_PLAIN, LOOK_PREFIX, LOOK_JSON };
 
 static struct {
     bool following;
-    long lines;
-} given = {.lines = LINES_DEFAULT};
+    long lines, tail;
+} given = {.lines = LINES_DEFAULT, .tail = -1};
 
 static const struct option_row option_rows[] = {
     OPT_FLAG("f,follow", &given.following, "print new lines until Ctrl-C"),
     OPT_NUMBER("n,lines", "LINES", &given.lines, 0, 999999999,
                "print this many lines from the end of each log; 0 prints all lines (default: 20)"),
+    OPT_NUMBER("tail", "LINES", &given.tail, 0, 999999999, "the same as --lines, but 0 prints no old lines"),
     {0}};
 
 static size_t find_logs(const struct cluster *c, struct candidate *all)
@@ -57,14 +58,22 @@ static size_t find_logs(const struct cluster *c, struct candidate *all)
     return n;
 }
 
+/* Returns the number of old lines to print from each log, or LINES_ALL. */
+static long wanted_lines(void)
+{
+    if (given.tail >= 0) return given.tail;
+    return given.lines ? given.lines : LINES_ALL;
+}
+
 /* Opens the log and sets l->at to the beginning of the last `lines` lines; 0 if there are fewer. */
 static void open_at_tail(struct log_file *l, long lines)
 {
     char block[CHUNK];
     l->fd = open(l->path, O_RDONLY | O_CLOEXEC);
     struct stat st;
-    if (lines == 0 || l->fd < 0 || fstat(l->fd, &st) != 0) return;
+    if (lines == LINES_ALL || l->fd < 0 || fstat(l->fd, &st) != 0) return;
     l->at = st.st_size;
+    if (lines == 0) return;
     /* The newline at the end of the file does not begin another line. */
     for (off_t end = st.st_size; end > 0;) {
         off_t from = end > CHUNK ? end - CHUNK : 0;
@@ -199,11 +208,10 @@ static void follow(const struct cluster *c, struct log_file *logs, size_t n, enu
     }
 }
 
-static int run_logs(const struct command *self, struct globals *g, int argc, char **argv)
+static int show_logs(const struct globals *g, const char *target)
 {
-    int exit = EXIT_DONE;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    if ((exit = cluster_refuse_attached(g, "logs"))) return exit;
+    int exit = cluster_refuse_attached(g, "logs");
+    if (exit) return exit;
     struct cluster cluster;
     char *why = NULL;
     if (cluster_locate(&cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
@@ -212,14 +220,14 @@ static int run_logs(const struct command *self, struct globals *g, int argc, cha
     if (n == 0) return talk_fail(EXIT_FAILED, xasprintf("there are no logs in %s/logs", cluster.dir));
     control_roles(&cluster, all, n);
     struct rnd rnd = {(uint64_t)g->started_us};
-    int wrong = targets_choose(optind < argc ? argv[optind] : "all", all, n, &rnd, &why);
+    int wrong = targets_choose(target, all, n, &rnd, &why);
     if (wrong) return talk_fail(wrong == -1 ? EXIT_USAGE : EXIT_REFUSED, why);
     struct log_file logs[MEMBERS_MOST];
     for (size_t i = 0; i < n; i++) {
         if (!all[i].chosen) continue;
         logs[chosen] = (struct log_file){
             .id = all[i].id, .path = xasprintf("%s/logs/zoo%d.log", cluster.dir, all[i].id), .fd = -1};
-        open_at_tail(&logs[chosen++], given.lines);
+        open_at_tail(&logs[chosen++], wanted_lines());
     }
     enum look look = g->json ? LOOK_JSON : chosen > 1 ? LOOK_PREFIX : LOOK_PLAIN;
     print_tails(logs, chosen, look);
@@ -233,6 +241,15 @@ static int run_logs(const struct command *self, struct globals *g, int argc, cha
     return EXIT_DONE;
 }
 
+static int run_logs(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    char *target;
+    if (command_parse_target(self, g, argc, argv, &target, &exit)) exit = show_logs(g, target ? target : "all");
+    free(target);
+    return exit;
+}
+
 const struct command cmd_logs = {
     .name = "logs",
     .args = "[TARGET] [-f] [-n LINES]",
@@ -244,7 +261,7 @@ const struct command cmd_logs = {
              "  pseudo-cluster logs 1,2 -n 100\n"
              "\n"
              "Exit codes: 0 done, 1 failed, 2 usage, 4 there is no such target.\n",
-    .operands = 1,
+    .operands = OPERANDS_MANY,
     .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("target", PARAM_TARGET)),
     .run = run_logs,
 };

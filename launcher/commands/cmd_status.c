@@ -46,17 +46,11 @@ static void put_guarantees(struct bytes *b, const struct cluster_status *cluster
 static int select_servers(struct cluster_status *status, json_t *object, const char *target, uint64_t seed)
 {
     struct candidate all[MEMBERS_MOST];
-    size_t n = 0;
-    servers_each(server, status) {
-        bool is_down = server_is_down(server);
-        all[n++] = (struct candidate){.id = (int)server->id, .role = server->role, .able = true, .down = is_down};
-    }
-
     char *why = NULL;
-    int wrong = targets_choose(target, all, n, &(struct rnd){seed}, &why);
+    int wrong = targets_choose_in_status(target, status, all, &(struct rnd){seed}, &why);
     if (wrong) return talk_fail(wrong == -1 ? EXIT_USAGE : EXIT_REFUSED, why);
 
-    while (n-- > 0)
+    for (size_t n = status->n; n-- > 0;)
         if (!all[n].chosen) json_array_remove(FIELD(object, status_cluster, servers), n);
     *status = cluster_status_of(object);
     return EXIT_DONE;
@@ -93,18 +87,17 @@ static void print_status(const struct cluster_status *cluster)
     talk_print(&b);
 }
 
-static int run_status(const struct command *self, struct globals *g, int argc, char **argv)
+/* Prints the servers of the target, or the whole ensemble if it is NULL. Returns an exit code. */
+static int show_status(const struct globals *g, const char *target)
 {
-    int exit = EXIT_DONE;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
     struct cluster_handle ensemble;
-    exit = cluster_handle_open(&ensemble, g);
+    int exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
     json_t *end = cluster_handle_status(&ensemble);
     json_t *all = FIELD(end, result_line, cluster);
     const struct cluster_status status = cluster_status_of(all);
-    if (all && optind < argc)
-        exit = print_target(&ensemble.cluster, g, all, argv[optind]);
+    if (all && target)
+        exit = print_target(&ensemble.cluster, g, all, target);
     else if (all && g->json)
         talk_json(all);
     else if (all)
@@ -113,6 +106,15 @@ static int run_status(const struct command *self, struct globals *g, int argc, c
 
     int ended = talk_end(end);
     return ended ? ended : exit;
+}
+
+static int run_status(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    char *target;
+    if (command_parse_target(self, g, argc, argv, &target, &exit)) exit = show_status(g, target);
+    free(target);
+    return exit;
 }
 
 #define HELP(name, member, help) #name help ", "
@@ -137,7 +139,7 @@ const struct command cmd_status = {
             HELP) "and the other fields of docs/json.md.\n"
                   "\n"
                   "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such target.\n",
-    .operands = 1,
+    .operands = OPERANDS_MANY,
     .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("target", PARAM_TARGET)),
     .run = run_status,
 };

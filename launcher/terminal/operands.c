@@ -22,22 +22,39 @@ char *take_none(json_t *request, size_t n, char *const *words)
 /* Returns true if the word has the form of a TARGET. */
 static bool resembles_target(const char *word)
 {
-    static const char *const beginnings[] = {"zoo", "leader",   "follower", "observer", "random",
-                                             "all", "session:", "owner:",   "client:"};
+    static const char *const beginnings[] = {"zoo", "leader", "follower", "observer", "random",
+                                             "all", "down",   "session:", "owner:",   "client:"};
     for (size_t i = 0; i < sizeof beginnings / sizeof *beginnings; i++)
         if (strncmp(word, beginnings[i], strlen(beginnings[i])) == 0) return true;
-    return *word && word[strspn(word, "0123456789,")] == '\0';
+
+    /* An id ends the word, or begins a list or a range. A time such as 5s is no TARGET. */
+    size_t digits = strspn(word, "0123456789");
+    return digits > 0 && strchr(",-", word[digits]) != NULL;
+}
+
+char *target_of_operands(size_t n, char *const *words, char **why)
+{
+    struct bytes target = {0};
+    for (size_t i = 0; i < n; i++) {
+        if (i > 0 && !resembles_target(words[i])) {
+            *why = take_none(NULL, n - i, words + i);
+            bytes_free(&target);
+            return NULL;
+        }
+        bool has_comma = target.len > 0 && target.data[target.len - 1] == ',';
+        bytes_printf(&target, "%s%s", i == 0 || has_comma ? "" : ",", words[i]);
+    }
+    return bytes_text(&target);
 }
 
 char *take_target(json_t *request, size_t n, char *const *words)
 {
     if (n == 0) return xstrdup("a TARGET is missing, for example leader or 2");
-    if (n > 1 && !resembles_target(words[1])) return take_none(request, n - 1, words + 1);
-    if (n > 1)
-        return xasprintf("TARGET must be a single argument; separate several servers with commas: %s,%s", words[0],
-                         words[1]);
-    FIELD_SET(request, target_request, target, words[0]);
-    return NULL;
+
+    char *why = NULL, *target = target_of_operands(n, words, &why);
+    if (target) FIELD_SET(request, target_request, target, target);
+    free(target);
+    return why;
 }
 
 char *take_target_or_all(json_t *request, size_t n, char *const *words)

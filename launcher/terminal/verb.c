@@ -134,6 +134,18 @@ char *verb_take_operands(const struct verb *v, json_t *request, size_t n, char *
     return wrong ? xstrdup(wrong) : NULL;
 }
 
+void verb_skip_redundant(const struct verb *v, int *argc, char **argv)
+{
+    int kept = 1;
+    for (int i = 1; i < *argc; i++) {
+        bool is_redundant = false;
+        for (const char *const *word = v->redundant; word && *word; word++) is_redundant |= strcmp(*word, argv[i]) == 0;
+        if (!is_redundant) argv[kept++] = argv[i];
+    }
+    argv[kept] = NULL;
+    *argc = kept;
+}
+
 char *verb_take_negative(int *argc, char **argv)
 {
     for (int i = 1; i < *argc; i++) {
@@ -152,6 +164,7 @@ static char *take_words(const struct verb *v, json_t *request, int argc, char **
 {
     struct option options[OPTION_ROWS_MOST];
     char letters[OPTION_LETTERS_MOST + 1] = ":", *why = NULL;
+    verb_skip_redundant(v, &argc, argv);
     char *negative = verb_take_negative(&argc, argv);
     struct option_row rows[OPTION_ROWS_MOST];
     fill_rows(v, rows, "");
@@ -176,7 +189,12 @@ json_t *verb_parse(const char *line, char **why)
     }
     const struct verb *v = w.count ? verb_find(w.list[0]) : NULL;
     json_t *request = v ? verb_request(v) : NULL;
-    *why = v ? take_words(v, request, (int)w.count, w.list) : xstrdup("there is no such command");
+
+    /* take_words() removes words from the list, but all of them must be freed. */
+    char **argv = xcalloc(w.count + 1, sizeof *argv);
+    for (size_t i = 0; i < w.count; i++) argv[i] = w.list[i];
+    *why = v ? take_words(v, request, (int)w.count, argv) : xstrdup("there is no such command");
+    free(argv);
     words_free(&w);
     if (!*why) return request;
     json_decref(request);
@@ -209,9 +227,11 @@ void verb_put_notes(struct bytes *b, const struct verb *v)
     if (strstr(operands_of(v), "TARGET") || strstr(operands_of(v), "SIDE"))
         bytes_printf(b, "\n"
                         "TARGET is an id (2), a name (zoo2), leader, follower, follower:2 (the second follower), "
-                        "observer, random, all, or down (the servers that are not running). To select the server that "
+                        "followers, observer, observers, random, all, or down (the servers that are not running). To "
+                        "select the server that "
                         "a client is connected to, use session:0x..., owner:/path (the owner of an ephemeral znode) or "
-                        "client:PID. Separate several targets with commas (1,leader).\n");
+                        "client:PID. Separate several targets with commas (1,leader). If TARGET is the only operand, "
+                        "you can use spaces instead.\n");
     bytes_printf(b, "\nExit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such target, "
                     "or its state does not "
                     "allow this, 5 timeout.\n");
@@ -245,7 +265,7 @@ json_t *verb_json(const struct verb *v)
     for (const struct page_button *k = v->buttons; k && k->label; k++)
         json_array_append_new(
             buttons, OBJECT(button_object, (group, k->group), (label, k->label), (words, k->words), (when, k->when)));
-    return OBJECT(verb_object, (name, v->name), (operands, operands_of(v)), (method, true), (needed, needed),
-                  (request, request), (buttons, buttons), (asks, v->asks), (reverts_by, v->reverts_by),
-                  (gentle, v->gentle));
+    return OBJECT(verb_object, (name, v->name), (operands, operands_of(v)), (method, !(v->not_in & IN_FIXTURES)),
+                  (needed, needed), (request, request), (buttons, buttons), (asks, v->asks),
+                  (reverts_by, v->reverts_by), (gentle, v->gentle));
 }

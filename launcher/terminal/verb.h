@@ -4,7 +4,7 @@
  * This description is the source of the command line with its help and completion, the manual, the requests to the
  * supervisor, the shell functions of scenarios, the buttons of the web page, the table of requests in docs/json.md,
  * and the generated methods of the fixtures. A verb that does more than to inject a fault also needs its operation in
- * one of the supervisor/ops_*.c. After a change, run `make update`. */
+ * one of the supervisor/ops/ops_*.c. After a change, run `make update`. */
 #ifndef LAUNCHER_VERB_H
 #define LAUNCHER_VERB_H
 
@@ -18,7 +18,8 @@
 
 /* Interfaces of the verbs, in addition to the command line. */
 enum interface {
-    IN_PAGE = 1 /* the web page may send it */
+    IN_PAGE = 1,    /* the web page may send it */
+    IN_FIXTURES = 2 /* the fixtures have a method for it */
 };
 
 /* Conditions for a button of the web page, about the selected server or link. */
@@ -76,6 +77,8 @@ struct verb {
     /* The types of the operands; NULL if `operands` is "", "TARGET" or "[TARGET]". Completion offers their `choices`.
      */
     const struct option_row *operand_rows;
+    /* Options of other tools that state its default, such as -9, and are skipped. NULL if there are none. */
+    const char *const *redundant;
     /* Checks and completes options that depend on each other. Returns NULL, or an error message. */
     const char *(*check)(json_t *request);
     const struct option_row *params;   /* NULL if there are none */
@@ -126,6 +129,8 @@ json_t *verb_request(const struct verb *v);
  * message that the caller frees. */
 char *verb_take_operands(const struct verb *v, json_t *request, size_t n, char *const *words, char *negative);
 
+/* Removes the redundant options of the verb from the words. */
+void verb_skip_redundant(const struct verb *v, int *argc, char **argv);
 /* Removes the first operand that looks like an option, such as -5s, from the words and returns it. Returns NULL if
  * there is none. */
 char *verb_take_negative(int *argc, char **argv);

@@ -12,8 +12,10 @@ class Help(launcher_case.Case):
     def test_topics(self):
         whole = self.ok(None, "--help")
         self.assertEqual(self.ok(None, "help", "all"), whole)
+        command = self.ok(None, "start", "--help")
+        self.assertIn(command, self.ok(None, "help", "start"))  # it is both a topic and a command
         for topic, word in dict(start="up", tests="explore", faults="partition", explain="why", data="export", options="--json", exit="130").items():
-            text = self.ok(None, "help", topic)
+            text = self.ok(None, "help", topic).removesuffix(command)
             self.assertIn(word, text.split())
             self.assertIn(text, whole)
 

@@ -51,7 +51,7 @@ def read_helps():
     """Returns the paragraphs of each command's help, without the options that all commands have."""
     common = printed("help", "version").split("\n\n")[-1]
     names = [json.loads(line)["name"] for line in printed("help", "--json").splitlines()]
-    helps = [printed("help", name).split("\n\n") for name in names]
+    helps = [printed(name, "--help").split("\n\n") for name in names]
     return [paragraphs[: paragraphs.index(common)] for paragraphs in helps]
 
 

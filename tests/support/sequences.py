@@ -304,6 +304,11 @@ class Run:
         if self.do(verb, ",".join(map(str, ids)), expect={DONE} if possible else {REFUSED}):
             self.model.set(ids, result, new_process=verb == "restart")
 
+    def step_start(self) -> None:
+        ids = self.some()
+        if self.do("start", *ids):
+            self.model.set([i for i in ids if self.model.states[i] == DOWN], UP, new_process=True)
+
     def step_timed_fault(self) -> None:
         """Injects a fault with --for, and may end it by hand for one of the servers. All of them are back afterwards."""
         verb, undo = self.random.choice([("kill", "restart"), ("stop", "restart"), ("pause", "resume")])

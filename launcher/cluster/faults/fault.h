@@ -80,6 +80,7 @@ enum fault_result {
     SHOWS_WRITES,    /* whether writes continue without the targets */
     SHOWS_DETECTION, /* the same, and when the other servers detect the fault */
     SHOWS_ROLES,     /* the roles of the targets, and how long they took */
+    SHOWS_START,     /* the same for targets that may never have run */
 };
 
 /* The functions receive the injected faults of a server as one object, with the fields of `faults` in `status --json`.
@@ -116,6 +117,7 @@ struct fault {
      * of the command. Default: the headline alone describes the incident. */
     void (*incident)(struct bytes *b, const char *headline);
     enum fault_result shows;
+    bool lists_absent; /* the result ends with the servers that are still down or paused */
     bool acts_later; /* the command begins no incident, because the fault acts at a later write */
     const struct session_cause *ends_sessions; /* for `why SESSION` */
     /* Why the server exits at its next write, such as "its disk is full"; NULL if it does not. `heal` restarts it. */

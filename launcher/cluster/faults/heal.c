@@ -46,4 +46,5 @@ const struct fault fault_heal = {
                                  {"", "Heal both servers", "$,$", WHEN_LINK | WHEN_FAULTS}),
          .keys = WATCH_KEYS({'h', "", .help = "heal the network", .brief = "heal"}),
          .left = LEFT_RUNNING},
+    .lists_absent = true,
 };

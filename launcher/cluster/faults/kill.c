@@ -111,6 +111,7 @@ const struct fault fault_kill = {
                  "in that role. `heal` cancels the pending kill. See docs/recovery.md. The steps of a recovery are "
                  "listed below (a learner is a follower or an observer).\n" RECOVERY_STEPS(STEP_HELP),
          .examples = "kill leader                   # shows the election\n"
+                     "kill -9 1 2                   # the same as `kill 1,2`\n"
                      "kill leader --outage 10s      # no leader for 10 seconds\n"
                      "kill 1,3 --power-loss         # two servers lose power\n"
                      "kill leader --at quorum-acked # the client gets no reply\n"
@@ -125,6 +126,7 @@ const struct fault fault_kill = {
              {"outage", "outage_us", PARAM_TIME, .value = "TIME", .least = US_PER_MS, .most = INT64_C(3600) * US_PER_S,
               .help =
                   "kill the leader, and prevent an election for this time. `heal` or Ctrl-C ends the outage earlier"}),
+         .redundant = (const char *const[]){"-9", "-KILL", "-SIGKILL", NULL},
          .check = check,
          .reverts_by = "restart",
          .buttons = PAGE_BUTTONS({"Process", "Kill", "$", WHEN_ALIVE},

@@ -34,5 +34,6 @@ const struct fault fault_restart = {
          .blocks = true,
          .left = LEFT_RUNNING},
     .shows = SHOWS_ROLES,
+    .lists_absent = true,
     .at_random = RANDOM_FAULTS({"restart-all", "restarting", .hits = HITS_ALL}),
 };

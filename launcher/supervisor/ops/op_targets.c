@@ -35,8 +35,11 @@ static int choose(struct op *o, const char *text, const bool *eligible, const st
         const struct server *v = &s->servers[i];
         if (v->member->membership == MEMBER_GONE) continue;
         index_of[n] = i;
-        candidates[n++] = (struct candidate){
-            .id = v->member->id, .role = selectable_role(v, leader), .able = eligible[i], .down = !v->pid};
+        candidates[n++] = (struct candidate){.id = v->member->id,
+                                             .role = selectable_role(v, leader),
+                                             .paused_as = v->state == SERVER_PAUSED ? v->view.role : ROLE_NONE,
+                                             .able = eligible[i],
+                                             .down = !v->pid};
     }
 
     int result = targets_choose(text, candidates, n, &s->rnd, why);
@@ -55,12 +58,17 @@ static int choose(struct op *o, const char *text, const bool *eligible, const st
     return EXIT_REFUSED;
 }
 
+int op_choose_among(struct op *o, const char *text, const bool *eligible, char **why)
+{
+    return choose(o, text, eligible, leader_now(o->supervisor), why);
+}
+
 int op_choose_members(struct op *o, const char *text, bool running, char **why)
 {
     struct supervisor *s = o->supervisor;
     bool eligible[MEMBERS_MOST] = {false};
     for (size_t i = 0; i < s->n; i++) eligible[i] = !running || s->servers[i].state == SERVER_UP;
-    return choose(o, text, eligible, leader_now(s), why);
+    return op_choose_among(o, text, eligible, why);
 }
 
 bool op_begin_targets(struct op *o, const json_t *request)

@@ -164,6 +164,8 @@ void op_undetected(struct op *o, const char *reason);
 
 /* Marks the targets. Returns 0, or an exit code with *why. running: `all` and `random` include running servers only. */
 int op_choose_members(struct op *o, const char *text, bool running, char **why);
+/* Does the same, but `all` and `random` include only the eligible servers, which are given by index. */
+int op_choose_among(struct op *o, const char *text, const bool *eligible, char **why);
 /* Marks the targets of a request, running or not. */
 bool op_begin_targets(struct op *o, const json_t *request);
 /* Marks the targets of a request, all of which must run. */

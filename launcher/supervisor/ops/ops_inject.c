@@ -305,19 +305,6 @@ const char *heal_remedy(const struct supervisor *s)
     return has_faults && has_away ? "heal --all" : "heal";
 }
 
-/* Appends a line with the command that brings back the servers which are still paused or down. */
-static void put_away(struct bytes *b, const struct supervisor *s)
-{
-    int ids[MEMBERS_MOST];
-    size_t n = 0;
-    for (size_t i = 0; i < s->n; i++)
-        if (is_away(&s->servers[i])) ids[n++] = s->servers[i].member->id;
-    if (n == 0) return;
-    bytes_u8(b, '\n');
-    put_server_names(b, ids, n);
-    bytes_printf(b, " %s still down or paused\nto fix: %s %s", n == 1 ? "is" : "are", s->cluster->call, heal_remedy(s));
-}
-
 static bool heal_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
@@ -331,7 +318,6 @@ static bool heal_done(struct op *o)
     if (o->outcome == OUTCOME_NO_QUORUM) {
         bytes_printf(&b, "writes are still unavailable: no server can reach ");
         put_votes(&b, s, voters_needed(s));
-        put_away(&b, s);
         o->note = bytes_text(&b);
         return true;
     }
@@ -342,7 +328,6 @@ static bool heal_done(struct op *o)
     put_votes(&b, s, leader ? server_reach(leader) : voters_joined(s));
     bytes_printf(&b, " connected after ");
     put_duration(&b, clock_us() - o->since_us);
-    put_away(&b, s);
     o->note = bytes_text(&b);
     return true;
 }

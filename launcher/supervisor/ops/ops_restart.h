@@ -1,4 +1,4 @@
-/* The wait of a plain `restart`, which `resume` and `lose-data` share. */
+/* The wait of a plain `restart`, which `start`, `resume` and `lose-data` share. */
 #ifndef LAUNCHER_OPS_RESTART_H
 #define LAUNCHER_OPS_RESTART_H
 

@@ -147,6 +147,8 @@ static void put_conditions(struct bytes *b)
         b,
         "pseudo_cluster_names_process() {\n"
         "    case ${1-} in\n"
+        "    -9 | -KILL | -SIGKILL)\n"
+        "        case ${2-} in [1-9] | [1-9][,-]* | [a-z]*) [ \"$2\" = \"${!-}\" ] ;; *) return 0 ;; esac ;;\n"
         "    %%* | -[0-9]* | -[A-Z][A-Z]* | -[lns]) return 0 ;;\n"
         "    --) case ${2-} in -[0-9]*) return 0 ;; esac; shift; pseudo_cluster_names_process \"$@\" ;;\n"
         "    '' | *[!0-9]*) return 1 ;;\n"
