@@ -9,7 +9,7 @@ readers:
     <!-- file: NAME -->       the next block is the content of this file. A program without a folder is also a file in examples/
     <!-- not run: REASON -->  excludes the next block
 
-The commands of a page run in succession in a folder like a fresh checkout, with its confs/, like those of a transcript (test_transcripts.py). The ports of
+The commands of a page run in succession in a folder like a fresh checkout, with confs/ and data/, like those of a transcript (test_transcripts.py). The ports of
 the page are replaced by free ones. Rewritten lines keep their times, ports and process ids; UPDATE=times, on an idle machine, updates
 the times."""
 import difflib
@@ -34,15 +34,16 @@ HOME = "/home/me"  # the path that the pages show for the folder
 TIME = r"\b\d+(?:\.\d+)? (?:us|ms|s|min|h)\b"
 RENEW = os.environ.get("UPDATE") == "times"
 KEPT = re.compile(("" if RENEW else TIME + "|") + r"(?<!\.)\b\d{4,}\b")
-LEADER = re.compile(r"\b(leader|from|of) zoo\d+")  # it can change between runs, and so can the server whose files are read
+SOURCE = re.compile(r"\b(from|of) zoo\d+")  # the server whose files are read can change between runs
+WINNER = re.compile(r"(zoo\d+) +(?:elected by|leads epoch) ")  # the masks of a timeline hide all names, but the pages explain this one
 # On a busy machine, a client pauses more often. Each pause gets faults, which `explore` either tries or lists as left out.
 RUNS = re.compile(r"\d+ faults in \d+(?= runs, about)|(?<=Left out by --faults \()\d+\): killed; session expired; [^;]+(?=; and more)")
 BOOTSTRAP = '#!/bin/sh\nexec ./pseudo-cluster "$@"\n'  # stands for `./bootstrap up 3`
 
 
 def line_mask(line):
-    """Masks times, numbers that differ between runs, the leader, and the widths of columns."""
-    line = RUNS.sub("N", LEADER.sub(r"\1 zooN", line))
+    """Masks times, numbers that differ between runs, the source of data, and the widths of columns."""
+    line = RUNS.sub("N", SOURCE.sub(r"\1 zooN", line))
     for pattern, mask in transcript_player.MASKS:
         line = re.sub(pattern, mask, line)
     return re.sub(r"  +", "  ", re.sub(r"\d{4,}", "N", line)).strip()
@@ -89,6 +90,7 @@ class Docs(transcript_player.Player):
         os.symlink(os.path.join(TOP, "docs"), os.path.join(self.place, "docs"))
         os.symlink(os.path.join(TOP, "examples"), os.path.join(self.place, "examples"))
         self.free_ports = {port: str(ports.take()) for port in PORTS}
+        self.save("data/README", pathlib.Path(TOP, "data/README").read_text(encoding="utf-8"))
         for conf in pathlib.Path(TOP, "confs").glob("zoo?.cfg"):
             self.save("confs/" + conf.name, conf.read_text())
         with open(os.path.join(self.place, "bootstrap"), "w") as f:
@@ -160,8 +162,9 @@ class Docs(transcript_player.Player):
     def comparable(self, command, lines):
         """Masks values that differ between runs."""
         text = re.sub(r"\b\d+\.\d+s\b", "TIME", "\n".join(self.masked(command, "\n".join(lines))))
-        text = RUNS.sub("N", LEADER.sub(r"\1 zooN", text))
-        return transcript_player.without_order(re.sub(r"\b(PORT\d?|PID|\d{4,})\b", "N", text).split("\n"))
+        text = RUNS.sub("N", SOURCE.sub(r"\1 zooN", text))
+        winners = WINNER.findall("\n".join(lines))
+        return transcript_player.without_order(re.sub(r"\b(PORT\d?|PID|\d{4,})\b", "N", text).split("\n")) + winners
 
 
 def play_page(path):

@@ -49,8 +49,8 @@ def story_line(found):
     """Masks which server was the first, and the progress of the others at that time."""
     line = re.sub(r"^ *\+TIME +", "    +TIME  ", found[0])
     line = line.replace("connection reset", "connection closed")  # the kernel sends a reset if a process exits with unread data
-    line = re.sub(r"(zoo\d+, .*?\d  )(\w+)(?=\s)", lambda m: m[1] + singular(m[2]), line, count=1)
-    line = re.sub(r"zoo\d+((, zoo|,)\d+)*", "zooN", line)
+    line = re.sub(r"(zoo\d+[,-].*?\d  +)(\w+)(?=\s)", lambda m: m[1] + singular(m[2]), line, count=1)
+    line = re.sub(r"zoo\d+((, zoo|,|-)\d+)*", "zooN", line)
     return re.sub(r"\b(epoch|elected by) \d+|\b\d+(?= transactions?)", lambda m: (m[1] + " N") if m[1] else "N", line)
 
 
@@ -74,10 +74,6 @@ def unwrapped(text):
     return "\n".join(lines)
 
 
-class Again(Exception):
-    """The election had another result than in the transcript."""
-
-
 class Player(launcher_case.Case):
     """Runs the commands of a file in a new folder, and compares or rewrites their output. tests/e2e/test_docs.py uses this class as
     well."""
@@ -99,21 +95,13 @@ class Player(launcher_case.Case):
 
     def play_steps(self, steps):
         """Returns the steps with their current output."""
-        end = time.monotonic() + 2 * DEADLINE
-        while True:
-            try:
-                return self.play_once(steps)
-            except Again as e:
-                self.assertLess(time.monotonic(), end, e)
-
-    def play_once(self, steps):
         self.place = os.path.join(self.folder, str(time.monotonic_ns()))
         self.zoo = os.path.join(self.place, "zoo")
         os.makedirs(self.zoo)
         self.shell_env = dict(self.env, HOME=self.place, PSEUDO_CLUSTER_DIR=self.zoo, LC_ALL="C.UTF-8", TZ="UTC",
                               PATH=os.path.dirname(program("pseudo-cluster")) + ":" + os.environ["PATH"],
                               **{"PORT%d" % i: str(ports.take()) for i in range(1, 10)})
-        self.numbers, self.led = {}, False
+        self.numbers = {}
         self.prepare()
         try:
             return [[sign, command, self.step(sign, "\n".join(command), output)] for sign, command, output in steps]
@@ -163,10 +151,6 @@ class Player(launcher_case.Case):
         for s in status["servers"]:
             self.numbers[str(s["pid"])] = "PID"
             self.numbers.update((str(s[k]).rsplit(":", 1)[-1], "PORT") for k in ("client", "quorum", "election", "admin", "metrics"))
-        if not self.led and status["leader"]:
-            self.led = True
-            if status["leader"] != max(s["id"] for s in status["servers"] if not s["observer"]):
-                raise Again("the last server is not the first to lead")
         return status
 
     def settle(self):
