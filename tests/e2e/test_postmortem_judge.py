@@ -1,10 +1,11 @@
 """Judges `postmortem` by the recordings in tests/outages/seeds, and tests that the judge detects each kind of wrong answer."""
 import copy
+import datetime
 import json
 import os
 
 import launcher_case
-from outage_judge import Truth, failures
+from outage_judge import Truth, failures, time_of
 from recordings import TOP, logs_in
 
 SEEDS = os.path.join(TOP, "tests", "outages", "seeds")
@@ -22,6 +23,14 @@ class Judge(launcher_case.Case):
                 answer, truth = self.answer_and_truth(seed)
                 self.assertTrue(truth.outages())
                 self.assertEqual(list(failures(answer, truth)), [])
+
+    def test_a_lower_bound_that_no_timeout_explains_fails(self):
+        """In this recording, all disks have stalled, and writes failed for 21 s."""
+        answer, truth = self.answer_and_truth("181")
+        outage, = answer["outages"]
+        until = datetime.datetime.fromtimestamp(time_of(outage["since"]) + 5, datetime.timezone.utc)
+        outage.update(until=until.isoformat(), may_be_longer=True)
+        self.assertEqual([failure.split(":")[0] for failure in failures(answer, truth)], ["bound"])
 
     def test_each_kind_of_wrong_answer_fails(self):
         """In this recording, the leader zoo3 was frozen, and writes failed from 13:24:59.5 to 13:25:05.5."""

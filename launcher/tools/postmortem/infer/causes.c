@@ -301,6 +301,10 @@ static void find_step_down(const struct story *s, const struct outage *o, struct
     const struct log_record *rollover = story_first(s, LINE_ROLLOVER, ANY_AUTHOR, from_us, to_us);
     const struct log_record *error = story_first(s, LINE_FATAL, f->server, from_us, to_us);
     if (error && error->line.failure == FAILURE_ROLLOVER) rollover = error;
+
+    /* A leader that logs too few followers has stated its reason, even shortly after a `reconfig`. */
+    if (!rollover && term_has_starved(t)) return;
+
     const struct log_record *r = rollover ? rollover : story_first(s, LINE_RECONFIG, ANY_AUTHOR, from_us, to_us);
     const char *reason = rollover ? rollover_reason : "the members were changed";
     struct short_text stated;

@@ -77,8 +77,14 @@ static bool accept_wait(struct story *s, struct outage *o)
 
     size_t known = story_outage_in(s, o->since_us, o->since_us);
     bool is_known = known && s->outages[known - 1].until_us >= o->until_us;
-    bool extends_outage = times_overlap(&s->unavailable, o->since_us + 1, o->until_us);
-    if (is_known || o->until_us - o->since_us < (extends_outage ? REACTION_US : STALLED_WRITE_US)) return false;
+    if (is_known || o->until_us - o->since_us < REACTION_US) return false;
+
+    /* A short wait is only a slow write, unless it leads into an outage or all its disks have stalled for longer. */
+    int64_t shortest_us = FOREVER;
+    for (size_t i = 0; i < o->evidence.n; i++)
+        shortest_us = earlier_us(shortest_us, o->evidence.lines[i]->at_us - delay_begin_us(o->evidence.lines[i]));
+    bool has_stalled = later_us(shortest_us, o->until_us - o->since_us) >= STALLED_DISK_US;
+    if (!has_stalled && !times_overlap(&s->unavailable, o->since_us + 1, o->until_us)) return false;
 
     struct claim claim = claim_of_outage(s, o);
     const struct claim_rule *rule = claim_check(s, &claim);
@@ -173,6 +179,18 @@ static void add_causes(struct story *s, const struct outage *stall)
     }
 }
 
+/* A server that exits during an fsync never logs it. If the disk of another server had stalled before the outage, both
+ * may have blocked the writes since then. */
+static void doubt_begin_after_exit(struct story *s, const struct finding *f)
+{
+    struct outage *o = &s->outages[f->outage - 1];
+    if (f->since_us < o->since_us - REACTION_US) return;
+
+    for (int id = 1; id < APACHE_SIDS; id++)
+        if (s->is_member[id] && fsync_at(s, id, o->since_us - REACTION_US))
+            o->may_begin_earlier = o->may_be_longer = true;
+}
+
 void story_find_disk_stalls(struct story *s)
 {
     if (s->n_terms == 0 || !story_first(s, LINE_FSYNC, ANY_AUTHOR, 0, FOREVER)) return;
@@ -186,6 +204,9 @@ void story_find_disk_stalls(struct story *s)
         struct finding *f = &s->findings[i];
         int64_t until_us = f->cause == CAUSE_DISK ? f->until_us : f->since_us;
         if (!f->outage) f->outage = story_outage_in(s, f->since_us, until_us);
+
+        bool may_have_exited = cause_row(f->cause)->absence == IS_ENDED || f->cause == CAUSE_GONE;
+        if (f->outage && may_have_exited) doubt_begin_after_exit(s, f);
     }
 
     story_index_findings(s);

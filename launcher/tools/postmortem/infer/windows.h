@@ -64,8 +64,8 @@
 
 /* --- the answer --- */
 
-/* A write that waits this long for a disk is an outage. A shorter wait is a slow write. */
-#define STALLED_WRITE_US (5 * SECOND_US)
+/* A disk whose fsync takes this long has stalled. A shorter fsync causes slow writes, but no outage. */
+#define STALLED_DISK_US (5 * SECOND_US)
 /* Lines of one kind belong to one finding if they are at most this far apart. */
 #define EPISODE_GAP_US (120 * SECOND_US)
 /* Reconnections of a client that has a problem are at most this far apart. */
