@@ -57,6 +57,9 @@ class Quick(Case):
                                        "passed"), cells)
         self.assertTrue(all(c["acknowledged"] > 0 and c["faults"][0]["server"] for c in cells))
         self.assertEqual((summary["passed"], summary["failed"], summary["untried"]), (12, 0, 0))
+        self.assertTrue(all(0 < c["slowest_recovery_us"] < c["took_us"] for c in cells), cells)
+        slowest = {c["cell"]: c["slowest_recovery_us"] for c in cells}
+        self.assertEqual([summary["slowest_recovery_us"], slowest[summary["slowest_cell"]]], [max(slowest.values())] * 2)
         self.assertEqual(len(xml.etree.ElementTree.parse(junit).findall(".//testcase")), 12)
         with open(page) as f:
             recorded = json.loads(f.read().split('id="recorded">')[1].split("</script>")[0])

@@ -18,6 +18,7 @@ STORY = re.compile(r" *\+TIME  ")
 MEASURED = re.compile(r"(?m)(^ *\+|\b(?:up|down) in |\bconnected after |\bunavailable for )\d+(\.\d+)? (us|ms|s)\b")
 # Values that differ between runs, in this order. A time or number that is part of the command is not masked.
 MASKS = (
+    (r"(slowest recovery: .*, in ).*", r"\1TRIAL"),
     (r"\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d([.,]\d+)?Z?", "DATE"),
     (r"\b[A-Z][a-z]{2} [A-Z][a-z]{2} +\d+ \d\d:\d\d:\d\d \w+ \d{4}", "DATE"),
     (r"\b\d\d:\d\d:\d\d(\.\d+)?", "CLOCK"),

@@ -23,7 +23,7 @@
 /* The fields of a trial in the output of --json. */
 struct trial_object {
     const char *fact, *cell, *kind, *result, *violation, *text, *detail, *again, *kept;
-    int64_t acknowledged, took_us;
+    int64_t acknowledged, took_us, slowest_recovery_us;
     json_t *faults;
 };
 
@@ -39,6 +39,7 @@ struct recovery_output {
     const struct recovery_options *o;
     json_t **cells; /* the results by the index of the cell; NULL if it was not tried */
     size_t counts[TRIAL_RESULTS], n_done;
+    const json_t *slowest; /* the cell with the longest recovery, or NULL */
     json_t *findings; /* the set of failures that have been printed */
     int64_t began_us, shown_us;
 };
@@ -95,6 +96,7 @@ json_t *trial_json(const struct cell *c, const struct trial *t, int64_t took_us,
                          (violation, NULL_UNLESS(failed, violation_name(t->problem.kind))), (text, bytes_text(&text)),
                          (detail, failed ? t->problem.detail : ""), (acknowledged, t->acknowledged), (took_us, took_us),
                          (kept, kept));
+    if (t->slowest_us > 0) FIELD_SET(all, trial_object, slowest_recovery_us, t->slowest_us);
     bytes_free(&name);
     bytes_free(&text);
     return all;
@@ -207,6 +209,8 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
     out->cells[index] = cell;
     out->counts[result]++;
     out->n_done++;
+    if (FIELD(cell, trial_object, slowest_recovery_us) > FIELD(out->slowest, trial_object, slowest_recovery_us))
+        out->slowest = cell;
     bool is_news = result == TRIAL_FAILED && is_new_finding(out, cell);
     if (out->o->rig.g->json) {
         json_t *line = json_copy(cell);
@@ -355,6 +359,11 @@ static void print_summary(const struct recovery_output *out)
     for (int i = 0; i < faults.n; i++) bytes_printf(&b, "%s %s", i ? "," : "", step_fault_name(faults.all[i]));
     bytes_printf(&b, ".\n. passed   X failed   - step not reached   ? not tried\n\n");
     put_misses(&b, out);
+    if (out->slowest) {
+        bytes_printf(&b, "slowest recovery: ");
+        put_duration(&b, FIELD(out->slowest, trial_object, slowest_recovery_us));
+        bytes_printf(&b, ", in %s\n", FIELD(out->slowest, trial_object, cell));
+    }
     put_counts(&b, out);
     bytes_u8(&b, '\n');
     talk_print(&b);
@@ -362,9 +371,9 @@ static void print_summary(const struct recovery_output *out)
 
 /* The last line of --json. */
 struct recovery_summary_line {
-    const char *fact, *engine;
+    const char *fact, *engine, *slowest_cell;
     int64_t servers, seed, passed, failed, not_reached, untried;
-    int64_t took_us;
+    int64_t took_us, slowest_recovery_us;
 };
 
 static void print_summary_json(const struct recovery_output *out)
@@ -375,6 +384,9 @@ static void print_summary_json(const struct recovery_output *out)
                (servers, o->rig.voters), (seed, o->seed), (passed, out->counts[TRIAL_PASSED]),
                (failed, out->counts[TRIAL_FAILED]), (not_reached, out->counts[TRIAL_NOT_REACHED]),
                (untried, o->cells.n - out->n_done), (took_us, clock_us() - out->began_us));
+    if (out->slowest)
+        FIELDS_SET(all, recovery_summary_line, (slowest_cell, FIELD(out->slowest, trial_object, cell)),
+                   (slowest_recovery_us, FIELD(out->slowest, trial_object, slowest_recovery_us)));
     talk_json(all);
     json_decref(all);
 }

@@ -30,10 +30,14 @@ enum {
 
 /* --- state --- */
 
+bool rig_runs(const struct rig *r, int id)
+{
+    return r->servers[id].process == SERVER_UP && !r->servers[id].isolated;
+}
+
 bool rig_serves(const struct rig *r, int id)
 {
-    const struct rig_server *v = &r->servers[id];
-    return v->process == SERVER_UP && !v->isolated && v->view.serving;
+    return rig_runs(r, id) && r->servers[id].view.serving;
 }
 
 int rig_leader(const struct rig *r)
@@ -43,6 +47,13 @@ int rig_leader(const struct rig *r)
         if (rig_serves(r, id) && view_leads(&r->servers[id].view, leader ? &r->servers[leader].view : NULL))
             leader = id;
     return leader;
+}
+
+bool rig_has_recovered(const struct rig *r)
+{
+    for (int id = 1; id <= r->n; id++)
+        if (rig_runs(r, id) && !rig_serves(r, id)) return false;
+    return rig_leader(r) != 0;
 }
 
 int rig_crashed(const struct rig *r)
@@ -67,6 +78,7 @@ static void take_fault(struct rig *r, const struct event_line *event)
 {
     const char *verb = FIELD(event, any_event, verb);
     bool isolates = strcmp(verb, "isolate") == 0 && !*FIELD(event, TRACE_FAULT, at);
+    r->changed_us = event->at_us;
     for (int id = 1; id <= r->n; id++)
         if (numbers_contain(FIELD(event, TRACE_FAULT, targets), id) && (isolates || strcmp(verb, "heal") == 0))
             r->servers[id].isolated = isolates;
@@ -89,6 +101,22 @@ static void take_epoch(struct rig_server *v, const struct event_line *event)
     if (votes_for_itself && epoch < v->stored_epoch) v->lost_epoch = v->stored_epoch;
 }
 
+static void measure_recovery(struct rig *r, const struct event_line *event)
+{
+    switch (event->kind) {
+    case TRACE_KILLED:
+    case TRACE_STARTED:
+    case TRACE_PAUSED:
+    case TRACE_RESUMED: r->changed_us = event->at_us; break;
+    case TRACE_SERVING:
+        if (!r->changed_us || !rig_has_recovered(r)) break;
+        if (event->at_us - r->changed_us > r->slowest_us) r->slowest_us = event->at_us - r->changed_us;
+        r->changed_us = 0;
+        break;
+    default: break;
+    }
+}
+
 static void take_event(struct rig *r, json_t *line)
 {
     const struct event_line event = event_line_of(line);
@@ -97,6 +125,7 @@ static void take_event(struct rig *r, json_t *line)
     struct rig_server *v = &r->servers[event.sid];
     view_take(&v->view, &event, false);
     take_epoch(v, &event);
+    measure_recovery(r, &event);
     switch (event.kind) {
     case TRACE_STARTED:
     case TRACE_RESUMED: v->process = SERVER_UP; break;

@@ -70,6 +70,9 @@ struct rig {
     int hurried;           /* number of writes that may still be sent at a high rate, during a recovery */
     json_t *step;          /* the event of the last fault at a step, or NULL */
     int trials;
+    /* A recovery lasts from the last fault or start that leaves a quorum until all running servers serve. */
+    int64_t changed_us; /* the start of the present one; 0 if there is none */
+    int64_t slowest_us; /* the longest one of the present trial */
 };
 
 /* Starts an ensemble. is_patient: its tickTime is as long as for a JVM. Returns 0, or an exit code after it has printed
@@ -86,6 +89,10 @@ void rig_begin_trial(struct rig *r);
 int rig_leader(const struct rig *r);
 /* Returns the id of a server that has crashed; 0 if there is none. */
 int rig_crashed(const struct rig *r);
+/* Returns true if the server runs, and is neither paused nor isolated. */
+bool rig_runs(const struct rig *r, int id);
+/* Returns true if there is a leader, and each such server serves. */
+bool rig_has_recovered(const struct rig *r);
 /* Returns true if the server runs, is neither paused nor isolated, and serves. */
 bool rig_serves(const struct rig *r, int id);
 

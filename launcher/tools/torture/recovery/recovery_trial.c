@@ -23,11 +23,6 @@ static int quorum_of(const struct rig *r)
     return r->o->voters / 2 + 1;
 }
 
-static bool is_running(const struct rig *r, int id)
-{
-    return r->servers[id].process == SERVER_UP && !r->servers[id].isolated;
-}
-
 static bool leads_after(const struct rig *r, int64_t epoch)
 {
     return rig_leader(r) && r->servers[rig_leader(r)].view.epoch > epoch;
@@ -36,9 +31,7 @@ static bool leads_after(const struct rig *r, int64_t epoch)
 static bool running_ones_serve(const struct rig *r, int64_t unused)
 {
     (void)unused;
-    for (int id = 1; id <= r->n; id++)
-        if (is_running(r, id) && !rig_serves(r, id)) return false;
-    return rig_leader(r) != 0;
+    return rig_has_recovered(r);
 }
 
 static bool has_joined(const struct rig *r, int64_t id)
@@ -50,7 +43,7 @@ static bool has_joined(const struct rig *r, int64_t id)
 static bool has_struck(const struct rig *r, int64_t unused)
 {
     (void)unused;
-    return r->step && !is_running(r, (int)FIELD(r->step, any_event, sid));
+    return r->step && !rig_runs(r, (int)FIELD(r->step, any_event, sid));
 }
 
 /* leader: the id of the server that the member joins; 0 if the recovery has an election. */
@@ -73,7 +66,7 @@ static int follower(const struct rig *r, bool highest)
 {
     int found = 0;
     for (int id = 1; id <= r->o->voters; id++)
-        if (is_running(r, id) && id != rig_leader(r) && (highest || !found)) found = id;
+        if (rig_runs(r, id) && id != rig_leader(r) && (highest || !found)) found = id;
     return found;
 }
 
@@ -81,7 +74,7 @@ static int follower(const struct rig *r, bool highest)
 static bool keep_bare_quorum(struct rig *r, int leaving)
 {
     int running = 0;
-    for (int id = 1; id <= r->o->voters; id++) running += is_running(r, id);
+    for (int id = 1; id <= r->o->voters; id++) running += rig_runs(r, id);
     for (; running > quorum_of(r) + leaving; running--)
         if (!rig_kill(r, follower(r, false))) return false;
     return true;
@@ -241,7 +234,7 @@ static bool prepare_slow_disk(struct running_trial *t)
     if (!leave_follower_behind(t) || !rig_write(r)) return false;
     int leader = rig_leader(r), needed = quorum_of(r) - 2;
     bool has_run[MEMBERS_MOST + 1] = {false};
-    for (int id = 1; id <= r->o->voters; id++) has_run[id] = is_running(r, id);
+    for (int id = 1; id <= r->o->voters; id++) has_run[id] = rig_runs(r, id);
     if (!rig_black_out(r, leader) || !rig_start(r, "restart", leader)) return false;
 
     /* With an even number of voters, two quorums share two servers. */
@@ -386,7 +379,7 @@ static void choose_next_quorum(const struct running_trial *t, bool next[MEMBERS_
     for (int leaders = 0; leaders <= 1; leaders++)
         for (int id = 1; id <= r->o->voters; id++) {
             bool is_wanted = n < quorum_of(r) && (r->servers[id].view.role == ROLE_LEADER) == leaders;
-            if (is_wanted && !next[id] && is_running(r, id)) n += next[id] = true;
+            if (is_wanted && !next[id] && rig_runs(r, id)) n += next[id] = true;
         }
     next[t->member] = true;
 }
@@ -420,9 +413,9 @@ static bool swap(struct running_trial *t)
     /* A leader that has a quorum acknowledges writes, which the next quorum must not lose. */
     bool has_quorum = t->cell->kind == KIND_REJOIN || t->cell->kind == KIND_OBSERVER;
     if (has_quorum && t->result->victims[0] == t->member && !rig_write(r)) return false;
-    if (rig_leader(r) && is_running(r, t->member) && !rig_pass(r, r->tick_us / 10)) return false;
+    if (rig_leader(r) && rig_runs(r, t->member) && !rig_pass(r, r->tick_us / 10)) return false;
     for (int id = 1; id <= r->o->voters; id++)
-        if (!next[id] && is_running(r, id) && !rig_kill(r, id)) return false;
+        if (!next[id] && rig_runs(r, id) && !rig_kill(r, id)) return false;
     /* `heal` would remove the second fault. */
     if (r->servers[t->member].isolated) rig_send(r, "heal", t->member);
     rig_settle(r);
@@ -450,7 +443,7 @@ static bool all_serve_or_one_is_away(const struct rig *r, int64_t unused)
 {
     (void)unused;
     for (int id = 1; id <= r->n; id++)
-        if (!is_running(r, id)) return true;
+        if (!rig_runs(r, id)) return true;
     return all_serve(r);
 }
 
@@ -485,6 +478,7 @@ void trial_run(struct trial *result, struct rig *r, const struct cell *c)
 {
     struct running_trial t = {.result = result, .rig = r, .cell = c};
     *result = (struct trial){0};
+    r->changed_us = r->slowest_us = 0;
     rig_begin_trial(r);
     bool as_planned =
         rig_wait(r, running_ones_serve, 0) && rig_write(r) && kinds[c->kind].prepare(&t) && recover(&t) && swap(&t);
@@ -494,6 +488,7 @@ void trial_run(struct trial *result, struct rig *r, const struct cell *c)
     if (!is_restored && result->problem.kind == VIOLATED_NONE) check_servers(&result->problem, r);
     if (result->problem.kind == VIOLATED_NONE) check_disks(&result->problem, r, c->kind == KIND_DIFFERS);
     result->acknowledged = r->acknowledged;
+    result->slowest_us = r->slowest_us;
     result->result = *r->o->interrupts                       ? TRIAL_UNTRIED
                      : result->problem.kind != VIOLATED_NONE ? TRIAL_FAILED
                      : result->missed                        ? TRIAL_NOT_REACHED

@@ -33,6 +33,7 @@ struct trial {
     struct violation problem; /* with TRIAL_FAILED */
     char *missed;             /* with TRIAL_NOT_REACHED: the reason */
     int64_t recovery_us;      /* when the fault was set, by the clock of events */
+    int64_t slowest_us;       /* the longest recovery that has completed, or 0 */
     size_t acknowledged;      /* number of writes */
 };
 
