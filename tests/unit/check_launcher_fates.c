@@ -159,7 +159,7 @@ TEST(a_discarded_write_does_not_show_an_error)
     take(20, 2, "inherited", "{\"zxid\":\"0x100000005\",\"epoch\":2}");
     take(21, 1, "truncated",
          "{\"mode\":\"SNAP\",\"zxid\":\"0x100000005\",\"writes\":[" WRITE("0x100000006", "/a") "}]}");
-    ck_says("set /a (0x100000006) was on zoo1 only, so it was discarded");
+    ck_says("set /a (0x100000006) was discarded by zoo1, because the leader's history lacks it");
 }
 
 /* A killed leader starts again in a later run, and its log is truncated. */

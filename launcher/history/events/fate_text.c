@@ -121,6 +121,8 @@ static void put_discarded(struct bytes *b, const struct write_fate *w)
         bytes_printf(b, " did not reach the leader, so it was lost");
     } else if (!logged) {
         bytes_printf(b, " was in no server's log, so it was lost");
+    } else if (fate_begins_with_removal(w)) {
+        put_servers(b, w, " was discarded by ", ", because the leader's history lacks it");
     } else {
         put_servers(b, w, w->removed.run ? " was on " : " is on ", " only, so it");
         bytes_printf(b, w->removed.run ? " was discarded" : " will be discarded");

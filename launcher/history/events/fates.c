@@ -236,7 +236,7 @@ static void take_removal(struct fates *f, const struct event_line *event)
     for (size_t i = 0; i < f->n; i++) {
         struct write_fate *w = f->writes[i];
         if (!w->zxid || !fate_is_on(w, event->sid) || (!snap && w->zxid <= zxid)) continue;
-        w->removed = (struct fate_time){f->run, event->at_us};
+        if (!fate_begins_with_removal(w)) w->removed = (struct fate_time){f->run, event->at_us};
         w->changed = true;
         if (!snap && !w->settled && !*w->error) settle(w, FATE_DISCARDED, w->removed);
     }

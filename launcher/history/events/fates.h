@@ -64,6 +64,12 @@ static inline bool fate_is_on(const struct write_fate *w, int64_t sid)
     return sid > 0 && sid < 256 && (w->on[sid / 8] >> sid % 8 & 1);
 }
 
+/* Returns true if the first report about the write is its deletion. No event then shows which other servers had it. */
+static inline bool fate_begins_with_removal(const struct write_fate *w)
+{
+    return w->removed.run && w->removed.run == w->since.run && w->removed.at_us == w->since.at_us;
+}
+
 static inline void fate_set_on(struct write_fate *w, int64_t sid)
 {
     if (sid > 0 && sid < 256) w->on[sid / 8] = (uint8_t)(w->on[sid / 8] | 1 << sid % 8);
