@@ -106,8 +106,9 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
     case TRACE_SERVING:
         v->role = role_of_state(FIELD(f, TRACE_SERVING, state), alone);
         set_serving(v, true, event->at_us);
-        raise_to(&v->epoch, FIELD_OR(f, TRACE_SERVING, epoch, -1));
-        raise_to(&v->zxid, FIELD_OR(f, TRACE_SERVING, zxid, -1));
+        /* Both numbers fall if the server has lost or replaced its data. */
+        v->epoch = FIELD_OR(f, TRACE_SERVING, epoch, v->epoch);
+        v->zxid = FIELD_OR(f, TRACE_SERVING, zxid, v->zxid);
         break;
     case TRACE_NOT_SERVING: set_serving(v, false, event->at_us); break;
     case TRACE_VOTE: v->vote = FIELD(f, TRACE_VOTE, leader); break;
@@ -118,7 +119,7 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
         v->role = ROLE_LOOKING; /* its next event says so, too */
         set_serving(v, false, event->at_us);
         break;
-    case TRACE_EPOCH: raise_to(&v->epoch, FIELD_OR(f, TRACE_EPOCH, epoch, -1)); break;
+    case TRACE_EPOCH: v->epoch = FIELD_OR(f, TRACE_EPOCH, epoch, v->epoch); break;
     case TRACE_SYNCED:
     case TRACE_FIRST_COMMIT: raise_to(&v->zxid, FIELD_OR(f, TRACE_FIRST_COMMIT, zxid, -1)); break;
     case TRACE_READY:
