@@ -55,7 +55,7 @@ libiteration_sim_a_SOURCES = server/runtime/iteration.c
 libiteration_sim_a_CPPFLAGS = $(libstore_sim_a_CPPFLAGS) -Dstore_poll=sim_store_poll -Dstore_write_now=sim_store_write_now \
 	-Dmembers_carry_out=sim_members_carry_out
 sim_store_SOURCES = tests/sim/main.c $(tests_sim_store)
-sim_store_LDADD = libiteration_sim.a libstore_sim.a libsim.a libcore.a libwire.a $(SQLITE_LIBS) $(CRYPTO_LIBS)
+sim_store_LDADD = libiteration_sim.a libstore_sim.a libsim.a libcore.a libos.a libwire.a $(SQLITE_LIBS) $(CRYPTO_LIBS)
 
 # The load generator. bench_store and bench_restart print the cost of an append, an open and a load, and of a restart with many znodes.
 noinst_PROGRAMS += tests/bench/loadgen

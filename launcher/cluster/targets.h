@@ -14,7 +14,7 @@ struct candidate {
     int id;
     enum role role; /* ROLE_NONE if it is not running */
     bool able;      /* the command is possible for it at the moment; `all` and `random` select only such servers */
-    bool down;      /* it has no process */
+    bool down;      /* it has no process, or that process is exiting */
     bool chosen;    /* the result */
 
     enum role paused_as; /* its last role if it is paused, for `resume followers` */

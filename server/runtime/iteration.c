@@ -136,7 +136,10 @@ static void on_disk_event(void *arg)
             step.type = EV_SNAPSHOT_DONE;
             count_snapshot(s, e.zxid);
             break;
-        case STORE_REMARK: log_line(LOG_WARN_LINE, "%s", e.error); continue;
+        case STORE_REMARK:
+            log_line(LOG_WARN_LINE, "%s", e.error);
+            if (s->supervision) s->supervision->warning(s->supervision, e.error);
+            continue;
         case STORE_FAILED: disk_failed(s, e.error); break;
         }
 

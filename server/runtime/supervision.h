@@ -23,7 +23,7 @@ struct supervision {
     /* Called after an update was carried out. */
     void (*carried_out)(struct supervision *s);
     void (*end_iteration)(struct supervision *s);
-    /* Reports a warning of the start. */
+    /* Reports a warning of the start, or a later one of the store. */
     void (*warning)(struct supervision *s, const char *text);
     /* Reports why the server ends. */
     void (*exiting)(struct supervision *s, int exit_code, const char *text);

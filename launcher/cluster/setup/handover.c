@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
+#include "launcher/cluster/setup/history_end.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/system/text.h"
@@ -17,15 +18,8 @@
 #include "store/dir.h"
 #include "store/layout.h"
 #include "store/links.h"
-#include "store/reader.h"
 #include "store/server_files.h"
 #include "store/store.h"
-#include "wire/proto.h"
-
-/* The end of a server's history, as an election compares it. */
-struct history_end {
-    int64_t epoch, zxid;
-};
 
 /* --- the previous members --- */
 
@@ -85,32 +79,15 @@ static bool runs_apache(const struct cluster *c)
     return false;
 }
 
-/* Returns zeros for a server without readable data. */
-static struct history_end read_end(const struct member *m)
-{
-    struct store_reader *reader = reader_open(m->data_dir, m->log_dir, NULL);
-    if (!reader) return (struct history_end){0, 0};
-    const struct store_extent *e = reader_extent(reader);
-    struct history_end end = {zxid_epoch(e->last), e->last};
-    if (e->current_epoch > end.epoch) end.epoch = e->current_epoch;
-    reader_close(reader);
-    return end;
-}
-
-static bool is_newer(struct history_end a, struct history_end b)
-{
-    return a.epoch != b.epoch ? a.epoch > b.epoch : a.zxid > b.zxid;
-}
-
 /* Returns the voter with the newest history, and its end. Returns NULL if no voter has a transaction. */
 static const struct member *find_newest(const struct cluster *before, struct history_end *end)
 {
     const struct member *newest = NULL;
-    *end = (struct history_end){0, 0};
+    *end = (struct history_end){0};
     for (size_t i = 0; i < before->n; i++) {
         if (before->members[i].observer) continue;
-        struct history_end its = read_end(&before->members[i]);
-        if (its.zxid == 0 || !is_newer(its, *end)) continue;
+        struct history_end its = history_end_read(&before->members[i]);
+        if (its.zxid == 0 || !history_end_is_newer(its, *end)) continue;
         newest = &before->members[i];
         *end = its;
     }
@@ -125,7 +102,7 @@ static member_set choose_receivers(const struct cluster *c, const struct cluster
         const struct member *m = &c->members[i];
         if (!find_by_data(before, m) && has_data(m))
             returning |= member_bit((int)i);
-        else if (is_newer(newest, read_end(m)))
+        else if (history_end_is_newer(newest, history_end_read(m)))
             behind |= member_bit((int)i);
     }
 

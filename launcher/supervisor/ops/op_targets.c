@@ -7,6 +7,7 @@
 #include "launcher/cluster/targets.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -39,7 +40,7 @@ static int choose(struct op *o, const char *text, const bool *eligible, const st
                                              .role = selectable_role(v, leader),
                                              .paused_as = v->state == SERVER_PAUSED ? v->view.role : ROLE_NONE,
                                              .able = eligible[i],
-                                             .down = !v->pid};
+                                             .down = supervise_down(v->state)};
     }
 
     int result = targets_choose(text, candidates, n, &s->rnd, why);
@@ -159,6 +160,7 @@ void op_signal_targets(struct op *o, enum supervise_event event)
 {
     struct supervisor *s = o->supervisor;
     bool loses_leader = op_targets_leader(o);
+    if (event == SUPERVISE_RESTART) start_order_begin(s, o->target);
 
     /* The times that the command prints count from the signal. */
     o->since_us = clock_us();

@@ -6,8 +6,10 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
+#include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 
@@ -44,6 +46,8 @@ static bool begin(struct op *o, const json_t *request)
         free(connect);
     }
 
+    for (size_t i = 0; i < s->n; i++) o->target[i] = true;
+    first_leader_begin(s, start_order_begin(s, o->target));
     op_start_all(o);
 
     /* The boot is measured like an outage: outage.c sends a test write as soon as a server serves. */
@@ -56,6 +60,8 @@ static bool begin(struct op *o, const json_t *request)
 static enum boot_phase phase_now(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    if (op_any_target_is(o, SERVER_RESTARTING)) return BOOT_STARTING;
+
     bool accepts_writes = leader_id(s) && !outage_ends_soon(s);
     bool is_ready = accepts_writes && all_running_serve(s) && op_settled(o);
     if (!op_any_target_is(o, SERVER_CRASHED)) return is_ready ? BOOT_SERVING : BOOT_STARTING;

@@ -100,7 +100,7 @@ static bool reset_done(struct op *o)
     }
     resetting(o)->starting = true;
     o->outcome = OUTCOME_RESET;
-    first_leader_begin(s);
+    first_leader_begin(s, s->cluster->quorum.voters);
     usage_clear();
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].member->membership == MEMBER_IN) server_event(&s->servers[i], SUPERVISE_START, &why);

@@ -14,6 +14,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -220,7 +221,7 @@ static void heal_server(struct op *o, size_t server, const json_t *request)
 
 static bool is_away(const struct server *v)
 {
-    return v->member->membership == MEMBER_IN && (v->state == SERVER_PAUSED || !supervise_alive(v->state));
+    return v->member->membership == MEMBER_IN && (v->state == SERVER_PAUSED || supervise_down(v->state));
 }
 
 /* Makes the servers that `heal` must resume or start the only targets. Returns false if there are none. */
@@ -244,10 +245,11 @@ static void return_servers(struct op *o)
     op_headline(o, "healed: %s", who);
     free(who);
 
+    start_order_begin(o->supervisor, o->target);
     for (size_t i = 0; i < o->supervisor->n; i++) {
         struct server *v = &o->supervisor->servers[i];
         const char *refused;
-        if (o->target[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_START, &refused);
+        if (o->target[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_RESTART, &refused);
     }
 }
 

@@ -22,7 +22,7 @@ static bool choose(struct op *o, const json_t *request)
     bool eligible[MEMBERS_MOST] = {false}, any_is_down = false;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
-        eligible[i] = v->member->membership != MEMBER_GONE && !supervise_alive(v->state);
+        eligible[i] = v->member->membership != MEMBER_GONE && supervise_down(v->state);
         any_is_down |= eligible[i];
     }
     if (!any_is_down) return op_begin_targets(o, request);
@@ -39,7 +39,7 @@ static bool begin(struct op *o, const json_t *request)
 
     struct bytes skipped = {0};
     targets_each(v, o) {
-        if (!supervise_alive(v->state)) continue;
+        if (supervise_down(v->state)) continue;
         o->target[server_index(v)] = false;
         bytes_printf(&skipped, "%szoo%d %s", skipped.len ? "\n" : "", v->member->id,
                      supervise_next(v->state, SUPERVISE_START).why);
@@ -50,7 +50,7 @@ static bool begin(struct op *o, const json_t *request)
     }
     bytes_free(&skipped);
 
-    op_signal_targets(o, SUPERVISE_START);
+    op_signal_targets(o, SUPERVISE_RESTART);
     return true;
 }
 

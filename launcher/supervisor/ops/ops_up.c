@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -58,13 +59,14 @@ static bool begin(struct op *o, const json_t *request)
     /* `up` restarts no running server, so it names the edits that these servers lack. */
     starts_report_pending(s);
 
+    for (size_t i = 0; i < s->n; i++)
+        o->target[i] = s->servers[i].member->membership == MEMBER_IN && supervise_down(s->servers[i].state);
+    start_order_begin(s, o->target);
+
     bool has_started = false;
-    for (size_t i = 0; i < s->n; i++) {
-        struct server *v = &s->servers[i];
+    targets_each(v, o) {
         const char *ignored;
-        bool is_missing = v->member->membership == MEMBER_IN && !supervise_alive(v->state);
-        if (is_missing) o->target[i] = server_event(v, SUPERVISE_START, &ignored);
-        has_started |= o->target[i];
+        has_started |= server_event(v, SUPERVISE_RESTART, &ignored);
     }
     kdc_start(s);
     o->outcome = has_started ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;

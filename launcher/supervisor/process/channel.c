@@ -77,6 +77,15 @@ static void take_members(struct server *v, const struct event_line *event)
     if (leader && led && led->member->id != leader) outage_begin(s, event->at_us);
 }
 
+/* A warning after the start is about the server's data, which any command may have caused to be replaced. */
+static void take_warning(struct server *v, const char *text)
+{
+    if (v->view.ready)
+        starts_notify_all(v->of, xasprintf("warning: zoo%d: %s", v->member->id, text));
+    else
+        start_take_warning(v, text);
+}
+
 /* Updates the supervisor's state for some kinds of events. The server's own state (view.h) has been updated before. */
 static void take_event(struct server *v, const struct event_line *event)
 {
@@ -92,7 +101,7 @@ static void take_event(struct server *v, const struct event_line *event)
     case TRACE_REACHABLE: server_event(v, SUPERVISE_READY, &why); break;
     case TRACE_UNREACHABLE: take_loss(v, event->line); break;
     case TRACE_DYING: take_last_words(v, event->line); break;
-    case TRACE_WARNING: start_take_warning(v, FIELD(event, TRACE_WARNING, text)); break;
+    case TRACE_WARNING: take_warning(v, FIELD(event, TRACE_WARNING, text)); break;
     case TRACE_EXITING:
         if (FIELD_OR(event, TRACE_EXITING, exit, -1) == EXIT_FINISHED && supervise_running(v->state))
             take_outside_stop(v, event->at_us);
@@ -100,7 +109,11 @@ static void take_event(struct server *v, const struct event_line *event)
         free(v->last_words);
         v->last_words = xstrdup(FIELD(event, TRACE_EXITING, text));
         break;
-    case TRACE_SERVING: setting_map_free(&v->undo); break;
+    case TRACE_SERVING:
+        setting_map_free(&v->undo);
+        v->applied = 0;
+        break;
+    case TRACE_TRUNCATED: unfinished_take_truncation(v, event); break;
     case TRACE_RECONFIGURED: take_members(v, event); break;
     case TRACE_FIRST_WRITE: outage_take_write(s, event->at_us); break;
     case TRACE_LOST_QUORUM:

@@ -76,8 +76,21 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
-/* Starts the process of a server, or the monitoring of an attached one. */
-static void start(struct server *v)
+void server_fail_start(struct server *v, char *why)
+{
+    fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
+    free(v->last_words);
+    v->last_words = why;
+    v->ended = false; /* the exit of the previous process is not the cause */
+    v->state = SERVER_CRASHED;
+}
+
+static bool is_deferred(const struct server *v)
+{
+    return (v->of->start_order.deferred & member_bit((int)server_index(v))) != 0;
+}
+
+void server_spawn(struct server *v)
 {
     const struct adapter_host host = {hurried, reach_clients, depose, reset_links, v};
     struct supervisor *s = v->of;
@@ -102,10 +115,7 @@ static void start(struct server *v)
     if (why) {
         if (pair[0] >= 0) close(pair[0]);
         if (pair[1] >= 0) close(pair[1]);
-        fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
-        v->last_words = why;
-        v->ended = false; /* the exit of the previous process is not the cause */
-        v->state = SERVER_CRASHED;
+        server_fail_start(v, why);
         return;
     }
     channel_open(v, pair[0]);
@@ -214,7 +224,9 @@ static void act(struct server *v, const struct supervise_move *move, enum superv
     switch (move->action) {
     case ACTION_NONE:
     case ACTION_REFUSE: break;
-    case ACTION_SPAWN: start(v); break;
+    case ACTION_SPAWN:
+        if (!is_deferred(v)) server_spawn(v);
+        break;
     case ACTION_CONT_TERM:
         send_signal(v, SIGTERM);
         send_signal(v, SIGCONT);
@@ -274,6 +286,15 @@ bool server_event(struct server *v, enum supervise_event e, const char **why)
         *why = move.why;
         return false;
     }
+
+    /* A deferred server has no process that could receive a signal. Only a pause needs one. */
+    if (is_deferred(v) && v->state == SERVER_STARTING) {
+        if (e == SUPERVISE_RESTART) return true;
+        v->of->start_order.deferred &= ~member_bit((int)server_index(v));
+        if (e == SUPERVISE_PAUSE) server_spawn(v);
+        if (!v->pid) move = (struct supervise_move){.next = SERVER_DOWN};
+    }
+
     char role[16];
     snprintf(role, sizeof role, "%s", supervise_alive(v->state) ? role_name(v->view.role) : "-");
     pid_t pid = v->pid;

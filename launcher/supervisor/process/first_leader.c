@@ -5,33 +5,26 @@
 #include "launcher/cluster/members/kind.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/terminal/fields.h"
-#include "store/apache/apache_files.h"
 
-bool ensemble_is_fresh(const struct supervisor *s)
-{
-    if (s->cluster->attached) return false;
-    for (size_t i = 0; i < s->n; i++)
-        if (store_has_own(s->servers[i].member->data_dir, s->servers[i].member->log_dir)) return false;
-    return true;
-}
-
-static bool can_lead(const struct member *m)
+bool member_can_lead(const struct member *m)
 {
     bool votes = m->membership == MEMBER_IN && !m->observer && !m->standalone;
     return votes && (!m->group || m->weight > 0);
 }
 
-void first_leader_begin(struct supervisor *s)
+void first_leader_begin(struct supervisor *s, member_set newest)
 {
     struct first_leader plan = {0};
     member_set voters = 0;
     for (size_t i = 0; i < s->n; i++) {
         const struct member *m = s->servers[i].member;
         if (member_kind(m->engine)->speak) return;
-        if (!can_lead(m)) continue;
+        if (!member_can_lead(m)) continue;
         voters |= member_bit((int)i);
-        if (m->id > plan.id) plan = (struct first_leader){.id = m->id, .awaited = member_bit((int)i)};
+        bool is_better = (newest & member_bit((int)i)) && m->id > plan.id;
+        if (is_better) plan = (struct first_leader){.id = m->id, .awaited = member_bit((int)i)};
     }
+    if (!plan.awaited) return;
 
     /* The others begin at once, as long as they have no quorum without the intended leader. */
     const member_set leader = plan.awaited;

@@ -9,12 +9,12 @@
 
 #include "launcher/supervisor/process/children.h"
 
-/* Returns true if no server has data yet. */
-bool ensemble_is_fresh(const struct supervisor *s);
+/* Returns true for a voter with a weight. */
+bool member_can_lead(const struct member *m);
 
-/* Chooses the servers to hold back. Call it before all servers start with equal data. It has no effect on an ensemble
- * with other engines than zkserver. */
-void first_leader_begin(struct supervisor *s);
+/* Chooses the servers to hold back. Call it before all servers start. newest: the voters with the newest data. It has
+ * no effect on an ensemble with other engines than zkserver. */
+void first_leader_begin(struct supervisor *s, member_set newest);
 
 /* Appends the control message that holds a new process back, if the server is one of those. */
 void first_leader_put_message(struct bytes *b, struct server *v);

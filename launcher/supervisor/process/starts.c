@@ -48,6 +48,14 @@ static void send_notice(const struct server *v, struct bytes *notice)
     bytes_free(notice);
 }
 
+void starts_notify_all(struct supervisor *s, char *line)
+{
+    fprintf(stderr, "%s\n", line);
+    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
+    list_each(l, &s->ops) add_notice(list_entry(l, struct op, link), slice_str(line));
+    free(line);
+}
+
 static bool is_booting(const struct supervisor *s)
 {
     /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */

@@ -10,6 +10,8 @@
 char *start_prepare(struct server *v);
 /* Passes on a warning that the server has sent during its start. */
 void start_take_warning(struct server *v, const char *warning);
+/* Sends a line to each running command, and to the log of the supervisor. Frees the line. */
+void starts_notify_all(struct supervisor *s, char *line);
 /* Records that the server has accepted its files. */
 void start_succeeded(struct server *v);
 /* Writes the server's record to its file, unless the ensemble is temporary. */

@@ -81,6 +81,11 @@ bool supervise_alive(enum server_state state)
     return state != SERVER_DOWN && state != SERVER_CRASHED;
 }
 
+bool supervise_down(enum server_state state)
+{
+    return !supervise_alive(state) || state == SERVER_KILLING || state == SERVER_STOPPING;
+}
+
 bool supervise_running(enum server_state state)
 {
     return state == SERVER_STARTING || state == SERVER_UP;

@@ -58,6 +58,9 @@ struct supervise_move supervise_next(enum server_state state, enum supervise_eve
 
 /* Returns true if there is a process. */
 bool supervise_alive(enum server_state state);
+/* Returns true if there is no process, or if it is exiting and no other one follows. SUPERVISE_RESTART starts such a
+ * server. */
+bool supervise_down(enum server_state state);
 /* Returns true if the server takes part in the ensemble: its process is not paused and not exiting. */
 bool supervise_running(enum server_state state);
 

@@ -24,6 +24,7 @@
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/znodes/saves.h"
@@ -122,6 +123,7 @@ static void on_iteration_end(evutil_socket_t fd, short what, void *arg)
         return;
     }
 
+    start_order_end_iteration(s);
     first_leader_end_iteration(s);
     depositions_end_iteration(s);
     outage_observe(s, clock_us());
@@ -299,7 +301,6 @@ __attribute__((noreturn)) static void supervise(const struct supervisor_options 
         fail(OWNER_FD, EXIT_FAILED, why);
     }
     make_servers(s);
-    if (!o->no_start && ensemble_is_fresh(s)) first_leader_begin(s);
     crl_serve(s);
     kdc_apply(s);
     kdc_await(s);

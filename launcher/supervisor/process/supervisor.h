@@ -48,6 +48,13 @@ struct first_leader {
     member_set held;
 };
 
+/* The start of servers with different data (start_order.h). Zero-initialised: no server is deferred. */
+struct start_order {
+    member_set sources;  /* the voters that may have the newest data, by index */
+    member_set deferred; /* the servers that are starting, but have no process yet */
+    bool risks_all;      /* the voters without any data are a quorum */
+};
+
 /* The Kerberos KDC. Zero-initialised: the cluster has none. */
 struct kdc {
     uint16_t port;    /* 0 if the cluster has none */
@@ -85,6 +92,7 @@ struct supervisor {
     int lock_fd, listen_fd;
     struct forks forks;
     struct first_leader first_leader;
+    struct start_order start_order;
     struct event *iteration_end, *listener, *sigchld, *sigterm, *sigint, *folder_due;
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
      * (availability.h), and an acknowledged write shows when they are available again. */

@@ -1,0 +1,162 @@
+"""Tests which state survives the restart of servers, and which data win when a stopped ensemble starts."""
+import contextlib
+import glob
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import harness
+import launcher_case
+import wire
+from ensemble import program, wait_for
+
+
+class Case(launcher_case.Case):
+    def with_znode(self, *options):
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--fast", *options)
+        self.ok(folder, "cli", "create", "/paid", "1")
+        self.ok(folder, "cli", "create", "/later", "1")
+        return folder
+
+    def empty(self, folder, *ids):
+        for i in ids:
+            shutil.rmtree(Path(folder, f"data/zoo{i}/version-2"))
+
+    def write(self, folder, count):
+        host, _, port = self.leader(folder)["client"].rpartition(":")
+        with wire.Conn((host, int(port))) as client:
+            client.connect()
+            for _ in range(count):
+                client.set("/paid", b"x")
+
+
+class DataWin(Case):
+    def with_slow_zoo1(self):
+        folder = self.with_znode()
+        self.ok(folder, "restart", "1", "--set", "startWait=300")
+        return folder
+
+    def assert_zoo1_wins(self, folder, *command):
+        code, _, err = self.pc(folder, *command)
+        self.assertEqual(code, 0, err)
+        self.assertRegex(err, "zoo2, zoo3 have no data.*zoo1")
+        self.assertEqual(self.status(folder)["leader"], 1)
+        self.ok(folder, "cli", "get", "/paid")
+
+    def test_empty_servers_wait_for_a_slow_one(self):
+        folder = self.with_slow_zoo1()
+        for stop, start in ("stop all", "restart all"), ("kill all", "heal"), ("stop all", "up"), ("down", "up"):
+            self.ok(folder, *stop.split())
+            self.empty(folder, 2, 3)
+            self.assert_zoo1_wins(folder, *start.split())
+
+    def test_older_data_wait_for_a_slow_server(self):
+        folder = self.with_slow_zoo1()
+        self.ok(folder, "stop", "2")
+        self.ok(folder, "cli", "create", "/newest", "1")
+        self.ok(folder, "stop", "all")
+        self.empty(folder, 3)
+        self.ok(folder, "restart", "all")
+        self.ok(folder, "cli", "get", "/newest")
+
+    def test_no_empty_quorum_if_the_only_data_cannot_be_loaded(self):
+        folder = self.with_znode()
+        self.ok(folder, "down")
+        self.empty(folder, 2, 3)
+        log = Path(folder, "data/zoo1/version-2/log.sqlite")
+        intact = log.read_bytes()
+        log.write_bytes(b"x" * len(intact))
+        for _ in range(2):
+            self.assertEqual(self.pc(folder, "up")[0], 1)
+            self.assertEqual(json.loads(self.pc(folder, "status", "--json")[1])["running"], 1)
+
+        log.write_bytes(intact)
+        self.assert_zoo1_wins(folder, "up")
+
+    def test_a_deferred_server_can_be_killed(self):
+        folder = self.with_slow_zoo1()
+        self.ok(folder, "stop", "all")
+        self.empty(folder, 2, 3)
+        self.ok(folder, "restart", "all", "--no-wait")
+        self.ok(folder, "kill", "2")
+        self.ok(folder, "wait", "leader")
+        self.assertEqual(self.servers(folder)["zoo2"]["state"], "down")
+
+    @harness.peers
+    def test_apache(self):
+        self.need_apache()
+        folder = self.with_znode("--engine", "apache")
+        self.ok(folder, "down")
+        self.empty(folder, 2, 3)
+        self.assert_zoo1_wins(folder, "up", "--engine", "apache", "--timeout", "150s")
+
+
+class LostMajority(Case):
+    def return_after_loss(self, folder, verb):
+        """Returns the messages of the command that starts zoo1 with the lost writes."""
+        self.ok(folder, verb, "1")
+        self.ok(folder, "lose-data", "2,3")
+        code, _, err = self.pc(folder, "restart", "1")
+        self.assertEqual(code, 0, err)
+        self.assertNotEqual(self.pc(folder, "cli", "get", "/paid")[0], 0)
+        return err
+
+    def test_the_command_names_the_copy(self):
+        err = self.return_after_loss(self.with_znode(), "stop")
+        self.assertTrue(Path(re.search(r"zoo1.* is in (/.*damaged-1)", err)[1], "log.db").exists())
+
+    def test_an_acknowledged_write_was_not_on_one_server_only(self):
+        folder = self.with_znode()
+        self.assertRegex(self.return_after_loss(folder, "kill"), "warning: zoo1.* copy")
+        self.assertNotRegex(" ".join(self.ok(folder, "why").split()), r"/paid \S+ (was|is) on zoo1 only")
+
+    def test_stepdown_in_an_earlier_epoch(self):
+        folder = self.with_znode()
+        for command in "stepdown", "lose-data all", "stepdown":
+            self.ok(folder, *command.split())
+
+
+class Restarts(Case):
+    def test_replayed_transactions_count_towards_a_snapshot(self):
+        folder = self.with_znode("--set", "snapCount=100")
+        for _ in range(4):
+            self.ok(folder, "restart", "all")
+            self.write(folder, 35)
+        wait_for("a snapshot", lambda: glob.glob(glob.escape(folder) + "/data/zoo3/version-2/snapshot.[1-9]*.db"))
+
+    def test_an_exiting_server_counts_as_down(self):
+        def thaw(pid):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGCONT)
+
+        folder = self.with_znode()
+        for command in "restart down", "start 1", "heal", "up":
+            pid = self.servers(folder)["zoo1"]["pid"]
+            os.kill(pid, signal.SIGSTOP)
+            self.pc(folder, "stop", "1", "--timeout", "10ms")
+            self.pc(folder, *command.split(), "--timeout", "10ms")
+            thaw(pid)
+            wait_for("zoo1 to serve after " + command, lambda: self.servers(folder)["zoo1"]["serving"])
+
+    def test_kill_waits_for_a_survivor_that_the_quorum_does_not_need(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--fast", "--observers", "1", "--set", "observerWait=500")
+        end = self.done(folder, "kill", "leader")
+        self.assertEqual([s["role"] for s in end["servers"] if s["id"] == 4], ["observer"])
+
+    def test_an_outage_can_begin_with_a_power_failure(self):
+        end = self.done(self.with_znode(), "kill", "leader", "--outage", "100ms", "--power-loss")
+        self.assertIs(end["facts"]["dying"]["power_loss"], True)
+
+    @harness.slow
+    def test_the_benchmark_measures_recoveries(self):
+        script = Path(__file__).resolve().parents[1] / "bench/recovery"
+        out = subprocess.check_output([sys.executable, script, "--actions", "40"], cwd=Path(program("pseudo-cluster")).parent, env=self.env,
+                                      text=True, timeout=300)
+        self.assertRegex(out, r"40 actions, .* [1-9]\d* recoveries")
