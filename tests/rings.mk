@@ -22,6 +22,7 @@ QUICK_TESTS = \
 	tests/repo/check_mentions.py \
 	tests/repo/check_phrases.py \
 	tests/repo/check_rings.py \
+	tests/sim/check_restarts.sh \
 	tests/sim/check_seeds.sh \
 	tests/sim/check_sim.sh \
 	tests/sim/check_sweep.sh \
@@ -45,6 +46,7 @@ SLOW_TESTS = \
 	tests/bugs/check_bugs.sh \
 	tests/sim/check_search_late.sh \
 	tests/sim/check_search.sh \
+	tests/sim/check_restarts_more.sh \
 	$(SLOW_C_TESTS) \
 	tests/sim/check_sweep_pairs.sh \
 	tests/interop/check_diff_previous.py \

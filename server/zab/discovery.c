@@ -206,6 +206,9 @@ void leader_on_ackepoch(struct zab *z, struct learner_peer *p)
     peer_move(p, PEER_EPOCH_ACKED);
     if (established)
         sync_send(z, p);
-    else
+    else if (p->epoch_counts)
         leader_progress(z);
+    else /* The learner had accepted this epoch already, for example before a restart. Only a later epoch can count it.
+          */
+        election_remove_supporter(z, p->index);
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "tests/sim/sim_many.h"
+#include "tests/sim/sim_restarts.h"
 #include "tests/sim/sim_run.h"
 
 /* Exit codes. */
@@ -23,6 +24,7 @@ struct arguments {
     uint64_t seed, first, count;
     uint64_t sweep; /* the number of faults in each schedule; 0: no sweep */
     bool have_seed, scenario, rewrite;
+    uint64_t restarted_voters; /* of --sweep-restarts, or 0 */
     const char *search; /* the name of a change of the members, or NULL */
     bool no_late_members;
     char **files;
@@ -61,9 +63,10 @@ static void tell(const struct story *s, const struct arguments *a)
         printf("the end of seed %" PRIu64 ":\n", s->first_broken);
         run_seed(s->first_broken, &options, &again);
     }
-    printf("all of it: %s --seed %" PRIu64 " --trace%s%s%s%s\n", a->program, s->first_broken,
+    printf("all of it: %s --seed %" PRIu64 " --trace%s%s%s%s%s\n", a->program, s->first_broken,
            options.members ? " --members" : "", options.lasting ? " --lasting" : "",
-           options.rolling ? " --rolling" : "", options.no_tap ? " --no-tap" : "");
+           options.rolling ? " --rolling" : "", options.restarts ? " --restarts" : "",
+           options.no_tap ? " --no-tap" : "");
 }
 
 static int many_seeds(const struct arguments *a)
@@ -139,6 +142,8 @@ static bool read_arguments(struct arguments *a, int argc, char **argv)
             number = read_number(value, &jobs) && jobs > 0;
         else if (strcmp(word, "--sweep") == 0)
             a->scenario = number = read_number(value, &a->sweep) && a->sweep >= 1 && a->sweep <= 3;
+        else if (strcmp(word, "--sweep-restarts") == 0)
+            number = read_number(value, &a->restarted_voters) && a->restarted_voters >= 3 && a->restarted_voters <= 7;
         else if (strcmp(word, "--search") == 0)
             a->search = value;
         else
@@ -156,6 +161,8 @@ static bool read_arguments(struct arguments *a, int argc, char **argv)
             a->many.run.lasting = true;
         else if (strcmp(word, "--rolling") == 0)
             a->many.run.rolling = true;
+        else if (strcmp(word, "--restarts") == 0)
+            a->many.run.restarts = true;
         else if (strcmp(word, "--no-late-members") == 0)
             a->no_late_members = true;
         else if (strcmp(word, "--keep-going") == 0)
@@ -170,7 +177,7 @@ static bool read_arguments(struct arguments *a, int argc, char **argv)
             return false;
     }
     a->many.jobs = (int)(jobs < 64 ? jobs : 64);
-    return a->scenario ? a->n_files > 0 : a->have_seed || a->count > 0 || a->search;
+    return a->scenario ? a->n_files > 0 : a->have_seed || a->count > 0 || a->search || a->restarted_voters;
 }
 
 static int scenarios(const struct arguments *a)
@@ -185,11 +192,13 @@ int main(int argc, char **argv)
 {
     struct arguments a = {.program = argv[0], .first = 1, .many = {.jobs = 1}};
     if (!read_arguments(&a, argc, argv)) {
-        fputs("usage: sim --seed S [--trace] [--members|--lasting|--rolling] [--no-tap]\n"
-              "       sim --seeds N [--first S] [--jobs J] [--keep-going] [--members|--lasting|--rolling] [--no-tap]\n"
+        fputs("usage: sim --seed S [--trace] [KIND] [--no-tap]\n"
+              "       sim --seeds N [--first S] [--jobs J] [--keep-going] [KIND] [--no-tap]\n"
               "       sim --scenario FILE... [--rewrite]\n"
               "       sim --search CHANGE|all [--no-late-members]\n"
               "       sim --sweep 1|2|3 FILE...\n"
+              "       sim --sweep-restarts VOTERS\n"
+              "KIND: --members, --lasting, --rolling or --restarts\n"
               "Exit codes: 0 no rule broke, 1 one did, 2 wrong arguments, 130 interrupted\n",
               stderr);
         return USAGE;
@@ -202,6 +211,7 @@ int main(int argc, char **argv)
         if (failed < 0) return USAGE;
         return failed > 0 ? BROKEN : ALL_WELL;
     }
+    if (a.restarted_voters) return restarts_sweep((int)a.restarted_voters) ? ALL_WELL : BROKEN;
     if (a.scenario) return scenarios(&a);
     return a.count > 0 ? many_seeds(&a) : one_seed(&a);
 }

@@ -11,6 +11,7 @@
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_lasting.h"
 #include "tests/sim/sim_loss.h"
+#include "tests/sim/sim_restarts.h"
 #include "tests/sim/sim_rolling.h"
 
 /* Prints the plan of the seed in the first lines of the trace. */
@@ -151,8 +152,10 @@ static void expect_expiry(struct world *w)
     expect_reaped(w);
 }
 
-bool run_seed(uint64_t seed, const struct run_options *options, struct run_report *report)
+static struct sim_plan choose_plan(uint64_t seed, const struct run_options *options)
 {
+    if (options->restarts) return restarts_plan(seed);
+
     struct sim_plan plan = plan_of(seed);
     plan.tap = !options->no_tap;
     if (disk_driver) disk_driver->choose(&plan, seed);
@@ -160,15 +163,14 @@ bool run_seed(uint64_t seed, const struct run_options *options, struct run_repor
     losses_choose(&plan, seed);
     lasting_choose(&plan, seed, options->lasting);
     rolling_choose(&plan, seed, options->rolling);
-    struct world *w = world_new(seed, &plan, (struct trace){.mode = options->trace});
-    history_begin(w);
-    describe(w);
-    boot_all(w);
-    faults_start(w);
-    for (int i = 0; i < w->n_clients; i++) sim_client_start(w->clients[i]);
-    if (plan.impaired != 0) lasting_run(w);
-    if (plan.moving != 0) rolling_run(w);
-    world_run(w, plan.fault_to_us);
+    return plan;
+}
+
+static void run_faults_and_heal(struct world *w)
+{
+    if (w->plan.impaired != 0) lasting_run(w);
+    if (w->plan.moving != 0) rolling_run(w);
+    world_run(w, w->plan.fault_to_us);
     faults_end(w);
     if (w->adrift) {
         expect_agreement(w);
@@ -178,6 +180,21 @@ bool run_seed(uint64_t seed, const struct run_options *options, struct run_repor
         expect_quiet(w);
         expect_expiry(w);
     }
+}
+
+bool run_seed(uint64_t seed, const struct run_options *options, struct run_report *report)
+{
+    const struct sim_plan plan = choose_plan(seed, options);
+    struct world *w = world_new(seed, &plan, (struct trace){.mode = options->trace});
+    history_begin(w);
+    describe(w);
+    boot_all(w);
+    faults_start(w);
+    for (int i = 0; i < w->n_clients; i++) sim_client_start(w->clients[i]);
+    if (options->restarts)
+        restarts_run(w);
+    else
+        run_faults_and_heal(w);
     history_judge(w);
     bool good = !w->violation;
     *report = (struct run_report){.seed = seed,

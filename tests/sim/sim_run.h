@@ -13,6 +13,7 @@ struct run_options {
     bool members;          /* change the members in every run, not only in some */
     bool lasting;          /* inject lasting faults in every run that allows them, not only in some */
     bool rolling;          /* make every run a rolling change of the members, not only some */
+    bool restarts;         /* only kill and start servers, and check the time of each recovery */
 };
 
 /* The result of one run, or of many. */

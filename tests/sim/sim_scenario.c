@@ -12,6 +12,7 @@
  *                                before the output of each link, before each link is opened or closed.
  *   cut A B | cut A>B | isolate A | heal | heal A B | heal A>B
  *   reset A                      Reset all links to other servers. Data in transit are lost.
+ *   leave SERVER...              Close only the connection to the leader. A cut hides that from the leader.
  *   lose SERVER...               Kill all servers and delete the data of these. They are the majority, so earlier
  *                                transactions are not checked any further.
  *   run TIME
@@ -215,6 +216,22 @@ static void do_reset(struct scenario *s)
     links_reset_peers(server_of(s, s->words[1]));
 }
 
+static void do_leave(struct scenario *s)
+{
+    int64_t leader = check_leader(s->w);
+    for (int i = 1; i < s->n; i++) {
+        struct sim_server *learner = server_of(s, s->words[i]);
+        struct end *e = server_end(learner, LINK_LEADER, leader);
+        if (!e) {
+            s->wrong = "it has no leader";
+            return;
+        }
+        link_close(e);
+        struct event closed = {.type = EV_LINK_DOWN, .kind = LINK_LEADER, .id = leader, .reason = REASON_CLOSED};
+        server_step(learner, &closed);
+    }
+}
+
 static void do_lose(struct scenario *s)
 {
     for (int i = 0; i < s->w->n_servers; i++) {
@@ -364,7 +381,7 @@ static const struct scenario_command commands[] = {
     {"reset", 2, do_reset},       {"run", 2, do_run},        {"client", 3, do_client},   {"drop", 2, do_drop},
     {"create", 3, do_request},    {"set", 3, do_request},    {"delete", 3, do_request},  {"get", 3, do_request},
     {"sync", 3, do_request},      {"writes", 4, do_writes},  {"expect", 2, do_expect},   {"lose", 2, do_lose},
-    {"voters", 2, do_voters},     {"members", 2, do_voters}, {"slow", 3, do_slow},
+    {"voters", 2, do_voters},     {"members", 2, do_voters}, {"slow", 3, do_slow},       {"leave", 2, do_leave},
 };
 
 static char *read_file(const char *file)
