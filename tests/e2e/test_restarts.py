@@ -51,7 +51,14 @@ class DataWin(Case):
 
     def test_empty_servers_wait_for_a_slow_one(self):
         folder = self.with_slow_zoo1()
-        for stop, start in ("stop all", "restart all"), ("kill all", "heal"), ("stop all", "up"), ("down", "up"):
+        self.ok(folder, "down")
+        self.empty(folder, 2, 3)
+        self.assert_zoo1_wins(folder, "up")
+
+    @harness.slow
+    def test_each_command_that_starts_servers(self):
+        folder = self.with_slow_zoo1()
+        for stop, start in ("stop all", "restart all"), ("kill all", "heal"), ("stop all", "up"), ("stop all", "restart all --set snapCount=999"):
             self.ok(folder, *stop.split())
             self.empty(folder, 2, 3)
             self.assert_zoo1_wins(folder, *start.split())

@@ -11,6 +11,7 @@
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -169,9 +170,13 @@ static bool step_stop(struct op *o)
 static bool step_start(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    bool starting[MEMBERS_MOST] = {false};
+    for (size_t i = 0; i < s->n; i++) starting[i] = rolling(o)->progress[i] == SERVER_STOPS;
+    start_order_begin(s, starting);
+
     const char *refused;
     for (size_t i = 0; i < s->n; i++) {
-        if (rolling(o)->progress[i] != SERVER_STOPS) continue;
+        if (!starting[i]) continue;
         unfinished_read(&s->servers[i]); /* before its data may be moved */
         member_change_add_undo(&s->servers[i].undo, s->servers[i].member, &rolling(o)->change);
         if (!member_change_apply(s->cluster, i, &rolling(o)->change, &s->ports, &o->error)) return false;

@@ -42,6 +42,11 @@ static member_set voters_in_state(const struct supervisor *s, enum server_state 
     return set & ~s->start_order.deferred;
 }
 
+static member_set voters_loading(const struct supervisor *s)
+{
+    return voters_in_state(s, SERVER_STARTING) | voters_in_state(s, SERVER_RESTARTING);
+}
+
 /* --- the plan --- */
 
 static struct disk_survey survey_disks(const struct supervisor *s, member_set voters)
@@ -78,14 +83,18 @@ static void announce(struct supervisor *s, member_set empty, member_set sources)
 member_set start_order_begin(struct supervisor *s, const bool *starting)
 {
     const struct quorum *quorum = &s->cluster->quorum;
-    member_set running = voters_in_state(s, SERVER_UP) | voters_in_state(s, SERVER_STARTING);
-    member_set joining = voters_in_state(s, SERVER_DOWN) | voters_in_state(s, SERVER_CRASHED);
-    for (size_t i = 0; i < s->n; i++)
-        if (!starting[i]) joining &= ~member_bit((int)i);
+    member_set loaded = voters_in_state(s, SERVER_UP), running = loaded | voters_loading(s), joining = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        if (!starting[i] || !member_can_lead(s->servers[i].member)) continue;
+        if (supervise_alive(s->servers[i].state))
+            running |= member_bit((int)i);
+        else
+            joining |= member_bit((int)i);
+    }
 
-    /* A single server races with no other one. */
-    bool restores_quorum = !is_quorum(quorum, running) && is_quorum(quorum, running | joining);
-    if (s->cluster->attached || s->start_order.deferred || !restores_quorum || member_count(joining) < 2) return 0;
+    bool is_race = joining && member_count((running | joining) & ~loaded) > 1;
+    bool restores_quorum = !is_quorum(quorum, loaded) && is_quorum(quorum, running | joining);
+    if (s->cluster->attached || s->start_order.deferred || !restores_quorum || !is_race) return 0;
 
     const struct disk_survey disks = survey_disks(s, running | joining);
     struct start_order plan = {.sources = disks.newest | disks.unknown, .risks_all = is_quorum(quorum, disks.empty)};
@@ -120,7 +129,7 @@ static char *refusal_text(const struct supervisor *s)
 void start_order_end_iteration(struct supervisor *s)
 {
     const struct start_order plan = s->start_order;
-    if (!plan.deferred || voters_in_state(s, SERVER_STARTING)) return;
+    if (!plan.deferred || voters_loading(s)) return;
 
     /* An election waits only 200 ms for the vote of a running server. The whole tree must not depend on that. */
     member_set loaded = voters_in_state(s, SERVER_UP);
@@ -129,7 +138,8 @@ void start_order_end_iteration(struct supervisor *s)
     bool would_lose_all = plan.risks_all && !(loaded & plan.sources);
     s->start_order.deferred = 0;
     for (size_t i = 0; i < s->n; i++) {
-        if (!contains(plan.deferred, i)) continue;
+        /* A command can fail before it has started all its servers. */
+        if (!contains(plan.deferred, i) || s->servers[i].state != SERVER_STARTING) continue;
         if (would_lose_all)
             server_fail_start(&s->servers[i], refusal_text(s));
         else
