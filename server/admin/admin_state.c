@@ -18,6 +18,7 @@
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
 #include "store/layout.h"
+#include "store/server_files.h"
 #include "wire/proto.h"
 
 /* --- machine and process --- */
@@ -30,7 +31,8 @@ static int64_t files_size(const char *path)
     for (size_t i = 0; i < files.n; i++) {
         struct stat st;
         char *file = xasprintf("%s/%s", path, files.names[i]);
-        if (lstat(file, &st) == 0 && S_ISREG(st.st_mode)) size += st.st_size;
+        bool is_file = lstat(file, &st) == 0 && S_ISREG(st.st_mode);
+        if (is_file && strcmp(files.names[i], WAL_LINK) != 0) size += st.st_size;
         free(file);
     }
     folder_list_free(&files);

@@ -215,11 +215,17 @@ static void pass_over_record(void *arg, int64_t zxid, int64_t committed, struct 
 }
 
 /* Loads the data first, so that nothing is deleted from a folder with which the server could not start. */
+static void print_store_report(void *arg, const char *line)
+{
+    (void)arg;
+    fprintf(stderr, "warning: %s\n", line);
+}
+
 static int purge(const struct conf *c, int keep)
 {
     char *why = NULL;
     const struct store_config config = {
-        .data_dir = c->data_dir, .data_log_dir = c->data_log_dir, .relaxed = !c->force_sync};
+        .data_dir = c->data_dir, .data_log_dir = c->data_log_dir, .relaxed = !c->force_sync, .listener.report = print_store_report};
     const struct store_sink nobody = {.snapshot = pass_over_snapshot, .record = pass_over_record};
     struct store_epochs epochs;
     struct store_purged done;

@@ -73,13 +73,6 @@ static int install(struct store *store, const char *data_dir, struct tree *t, ch
     return 0;
 }
 
-static struct store *open_store(const struct zkserver *s, char **why)
-{
-    const struct store_config config = {
-        .data_dir = s->conf->data_dir, .data_log_dir = s->conf->data_log_dir, .relaxed = !s->conf->force_sync};
-    return store_open(&config, why);
-}
-
 /* Opens the server again. Its metrics are kept. */
 static int open_again(struct zkserver *s, struct core *old, bool restored, int64_t clock_shift_ms)
 {
@@ -87,7 +80,7 @@ static int open_again(struct zkserver *s, struct core *old, bool restored, int64
     struct admin_state former = s->admin_state;
     struct store_epochs epochs;
     s->persisted = s->told_persisted = s->flushing = 0;
-    s->store = open_store(s, &why);
+    s->store = server_open_store(s, &why);
     if (!s->store) server_fail(s, EXIT_DATA_DIR, "%s", why);
     free(why);
     if (!s->store) return -1;
@@ -119,7 +112,7 @@ void restore_install(struct zkserver *s)
     admin_pause(s->admin);
     if (s->supervision) s->supervision->suspend(s->supervision);
     server_close(s);
-    struct store *store = open_store(s, &why);
+    struct store *store = server_open_store(s, &why);
     bool good = store && install(store, s->conf->data_dir, t, &why) == 0;
     if (good)
         good = store_finish(store, &why) == 0;

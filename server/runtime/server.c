@@ -171,14 +171,28 @@ static bool refuse_apache(struct zkserver *s)
     return true;
 }
 
+static void log_store_report(void *arg, const char *line)
+{
+    (void)arg;
+    log_line(LOG_WARN_LINE, "%s", line);
+}
+
+struct store *server_open_store(const struct zkserver *s, char **why)
+{
+    const struct store_config config = {.data_dir = s->conf->data_dir,
+                                        .data_log_dir = s->conf->data_log_dir,
+                                        .relaxed = !s->conf->force_sync,
+                                        .tick_ms = s->conf->core.tick_ms,
+                                        .listener.report = log_store_report};
+    return store_open(&config, why);
+}
+
 static int open_disk(struct zkserver *s)
 {
     char *why = NULL;
-    const struct store_config config = {
-        .data_dir = s->conf->data_dir, .data_log_dir = s->conf->data_log_dir, .relaxed = !s->conf->force_sync};
     if (refuse_apache(s)) return -1;
 
-    s->store = store_open(&config, &why);
+    s->store = server_open_store(s, &why);
     if (!s->store) server_fail(s, EXIT_DATA_DIR, "%s", why);
     free(why);
     if (!s->store) return -1;

@@ -65,6 +65,8 @@ int server_fail(struct zkserver *s, int exit_code, const char *format, ...) __at
 /* server_open() creates the core with the data from disk and opens the ports; server_start() starts to serve. Both
  * return 0, or -1 after server_fail(). */
 int server_open(struct zkserver *s, uint64_t seed, struct store_epochs *epochs);
+/* Calls store_open() with the settings of the server. */
+struct store *server_open_store(const struct zkserver *s, char **why);
 int server_start(struct zkserver *s, const struct store_epochs *epochs);
 /* Reports the addresses of the server to its supervisor, if it has one. */
 void server_report_ready(struct zkserver *s);

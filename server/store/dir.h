@@ -34,6 +34,9 @@ int dir_remove(const char *path, char **why);
 /* Copies a file with its mode, and syncs the copy. Replaces an existing file. Returns 0, or -1 with a line in *why. */
 int dir_copy(const char *from, const char *to, char **why);
 
+/* Returns 0 if two files have the same content, 1 if they differ, or -1 with a line in *why. */
+int dir_compare(const char *one, const char *other, char **why);
+
 /* Returns the part of a path before its last slash, which must exist. The caller frees it. */
 char *dir_parent(const char *path);
 /* Returns the text of a symbolic link, which the caller frees, or NULL with errno. */
@@ -52,7 +55,7 @@ int dir_sync(const char *path, char **why);
 /* The variant of dir_sync() for a relaxed store, which does not sync. */
 int dir_disable_sync(const char *path, char **why);
 
-/* Returns whether both paths lead to the same folder. */
+/* Returns whether both paths lead to the same folder or file. */
 int dir_same(const char *a, const char *b);
 
 #endif

@@ -12,17 +12,9 @@
 #include "os/files/lock.h"
 #include "store/dir.h"
 #include "store/links.h"
-#include "store/migrate.h"
 #include "store/server_files.h"
+#include "store/start/migrate.h"
 #include "store/store_private.h"
-
-/* The state of the folders before a start changes them. */
-struct survey {
-    bool has_version_2; /* in dataDir */
-    bool has_inner_log;
-    bool has_log_link;
-    bool has_outer_names; /* files or links at the outer paths, or the marker of layout 2 */
-};
 
 char *layout_folder(const char *dir)
 {
@@ -41,25 +33,47 @@ static bool has_file(const char *dir, const char *name)
     return has;
 }
 
+bool layout_has_inner_log(const char *log_dir)
+{
+    return has_file(log_dir, VERSION_2 "/" LOG_FILE);
+}
+
 bool layout_has_log(const char *log_dir)
 {
-    return has_file(log_dir, VERSION_2 "/" LOG_FILE) || has_file(log_dir, LOG_FILE) ||
+    return layout_has_inner_log(log_dir) || has_file(log_dir, LOG_FILE) ||
            server_files_exist(log_dir, FILES_LOG | FILES_WAL);
+}
+
+/* Returns the database with which a start would continue, or NULL with a line in *why. */
+static const char *chosen_log(const struct folder_survey *s, char **why)
+{
+    /* A reader moves nothing, so it can read a lone outer log that a start would refuse to move. */
+    if (s->db.source && !s->db.has_inner) return s->db.outer;
+
+    switch (folder_decide(s, why)) {
+    case FOLDER_REFUSE: return NULL;
+    case FOLDER_USE_INNER:
+    case FOLDER_DROP_OUTER:
+    case FOLDER_KEEP_OUTER: return s->db.inner;
+    default: break;
+    }
+    if (s->db.source) return s->db.outer;
+
+    fail_with(why, "a part of the log in %s is not yet at its place in " VERSION_2 "; start the server once",
+              s->log_dir);
+    return NULL;
 }
 
 char *layout_find_log(const char *log_dir, char **why)
 {
-    enum log_place place;
-    if (migrate_find_log(log_dir, &place, why) != 0) return NULL;
+    bool is_version_2 = has_file(log_dir, LOG_FILE) && !layout_has_inner_log(log_dir);
+    if (is_version_2) return xasprintf("%s/" LOG_FILE, log_dir);
 
-    if (place == LOG_IS_OUTER || place == LOG_IS_TWICE) return xasprintf("%s/" LOG_LINK, log_dir);
-    if (place != LOG_IS_INNER) {
-        fail_with(why, "a part of the log in %s is not yet at its place in " VERSION_2 "; start the server once",
-                  log_dir);
-        return NULL;
-    }
-    bool is_version_2 = has_file(log_dir, LOG_FILE) && !has_file(log_dir, VERSION_2 "/" LOG_FILE);
-    return xasprintf("%s/%s" LOG_FILE, log_dir, is_version_2 ? "" : VERSION_2 "/");
+    struct folder_survey s;
+    const char *chosen = folder_survey_log(&s, log_dir, why) == 0 ? chosen_log(&s, why) : NULL;
+    char *path = chosen ? xstrdup(chosen) : NULL;
+    folder_survey_free(&s);
+    return path;
 }
 
 /* A migration deletes the first outer snapshot when version-2 has them all. So one of the folders is complete. */
@@ -117,14 +131,6 @@ void layout_unlock(struct layout_locks *locks)
 
 /* --- a start --- */
 
-static bool has_log_link(const char *log_dir)
-{
-    char *path = xasprintf("%s/" LOG_LINK, log_dir);
-    bool has = links_examine(path, LOG_FILE) == OUTER_LINK;
-    free(path);
-    return has;
-}
-
 static int check_existing(const char *what, const char *folder, char **why)
 {
     struct stat st;
@@ -150,74 +156,26 @@ int layout_make(const char *what, const char *dir, char **why)
     return rc;
 }
 
-static int survey_folder(struct survey *s, const char *dir, bool *has_version_2, char **why)
+/* Sets *kinds to the kinds of the names in a folder. Fails if its version-2 exists, but cannot be used. */
+static int examine_folder(const char *what, const char *dir, unsigned *kinds, char **why)
 {
     struct folder_list list;
     if (dir_list(dir, &list, why) != 0) return -1;
-
-    for (size_t i = 0; i < list.n; i++) {
-        unsigned kind = server_file_kind(list.names[i]);
-        *has_version_2 |= kind == FILES_FOLDER;
-        s->has_outer_names |= (kind & (FILES_DATA | FILES_MARKER)) != 0;
-    }
+    for (size_t i = 0; i < list.n; i++) *kinds |= server_file_kind(list.names[i]);
     folder_list_free(&list);
-    return 0;
+
+    char *folder = layout_folder(dir);
+    int rc = *kinds & FILES_FOLDER ? check_existing(what, folder, why) : 0;
+    free(folder);
+    return rc;
 }
 
-/* Refuses separate folders whose content does not fit the configuration, as Apache ZooKeeper does. */
-static int check_separate(const char *data_dir, const char *log_dir, const struct survey *s, char **why)
+static char *warn_of_missing_log(const struct folder_survey *s)
 {
-    char *snapshots = layout_folder(data_dir), *log = layout_folder(log_dir);
-    bool is_shared = dir_same(snapshots, log);
-    free(snapshots);
-    free(log);
-    if (is_shared) return 0;
-
-    /* Layouts 1 and 2 have tolerated the files of an earlier configuration, so these matter only if they are alone. */
-    bool has_inner = has_file(data_dir, VERSION_2 "/" LOG_FILE);
-    if (has_inner || (layout_has_log(data_dir) && !layout_has_log(log_dir))) {
-        const char *below = has_inner ? "/" VERSION_2 : "", *name = has_inner ? LOG_FILE : LOG_LINK;
-        if (layout_has_log(log_dir))
-            return fail_with(why,
-                             "both dataDir %s and dataLogDir %s contain a transaction log; keep the right " VERSION_2
-                             "/" LOG_FILE "* in dataLogDir, and move the other away",
-                             data_dir, log_dir);
-        return fail_with(why,
-                         "dataLogDir is %s, but the transaction log is in dataDir; move %s%s/%s* to the folder %s%s, "
-                         "or remove dataLogDir from the configuration",
-                         log_dir, data_dir, below, name, log_dir, below);
-    }
-
-    if (s->has_inner_log && server_files_exist(log_dir, FILES_SNAPSHOT) &&
-        !server_files_exist(data_dir, FILES_SNAPSHOT))
-        return fail_with(why,
-                         "dataDir is %s, but the snapshots are in dataLogDir; move %s/" VERSION_2
-                         "/snapshot.* to the folder %s/" VERSION_2,
-                         data_dir, log_dir, data_dir);
-
-    if (s->has_inner_log && !s->has_version_2)
-        return fail_with(why,
-                         "%s/" VERSION_2 " is missing, but %s/" VERSION_2 " contains a transaction log; to keep the "
-                         "znodes, restore or create the first folder. To start empty, delete the second",
-                         data_dir, log_dir);
-    return 0;
-}
-
-/* Returns a line about data that are missing, or that the user may believe to be deleted, or NULL. */
-static char *warn_of_missing(const struct store_config *c, const struct survey *s, bool has_restored_links)
-{
-    if (s->has_inner_log && has_restored_links)
-        return xasprintf(LOG_LINK " or a snapshot was missing beside " VERSION_2 ". These names are only links, so the "
-                                  "server starts with all data in %s/" VERSION_2,
-                         c->data_dir);
-
-    bool was_used = s->has_version_2 || s->has_outer_names;
-    if (!was_used || s->has_inner_log || layout_has_log(c->data_log_dir)) return NULL;
-
-    const char *dir = c->data_log_dir;
-    bool has_snapshot = server_files_exist(c->data_dir, FILES_SNAPSHOT);
+    const char *dir = s->log_dir;
+    bool has_snapshot = server_files_exist(s->data_dir, FILES_SNAPSHOT);
     const char *result = has_snapshot ? "without the writes after its newest snapshot" : "without data";
-    if (!s->has_log_link)
+    if (s->db.state != OUTER_LINK)
         return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s", dir, result);
 
     /* A copy of the link alone cannot be distinguished from a deleted version-2, which must give an empty server. */
@@ -227,12 +185,45 @@ static char *warn_of_missing(const struct store_config *c, const struct survey *
                      dir, result, dir);
 }
 
-/* Layout 2 has emptied a server whose version-2 was deleted, so the user may not expect these data. */
-static char *report_move(const char *log_dir)
+/* Creates the links. Returns a line about data that are missing, or that the user may believe to be deleted, or NULL.
+ * in_data and in_log are the kinds of names that the folders had before the start. */
+static char *link_and_warn(const struct folder_survey *s, enum folder_action action, unsigned in_data, unsigned in_log)
 {
-    return xasprintf("the data files beside " VERSION_2 " were moved into that folder, and the server starts with "
-                     "them; %s/" LOG_LINK " is now only a link, so a backup must contain " VERSION_2,
-                     log_dir);
+    bool has_linked = links_open_log(s->log_dir);
+    has_linked |= links_renew_snapshots(s->data_dir);
+
+    if (s->db.has_inner && !(in_data & FILES_FOLDER))
+        return xasprintf("%s/" VERSION_2 " was missing. The server starts with all data, because it has the log in "
+                         "%s/" VERSION_2,
+                         s->data_dir, s->log_dir);
+    if (action != FOLDER_USE_INNER) return NULL;
+    if (s->db.has_inner && has_linked)
+        return xasprintf(LOG_LINK " or a snapshot was missing beside " VERSION_2 ". These names are only links, so the "
+                                  "server starts with all data in %s/" VERSION_2,
+                         s->data_dir);
+
+    bool was_used = (in_data & FILES_FOLDER) || ((in_data | in_log) & (FILES_DATA | FILES_MARKER));
+    return was_used && !s->db.has_inner ? warn_of_missing_log(s) : NULL;
+}
+
+/* Creates and locks the folders version-2, and moves the data into them. */
+static int arrange(const struct folder_survey *s, enum folder_action action, struct layout_locks *locks,
+                   const struct store_listener *listener, char **why)
+{
+    bool are_separate = locks->log >= 0;
+    if (layout_make("dataDir", s->data_dir, why) != 0) return -1;
+    if (are_separate && layout_make("dataLogDir", s->log_dir, why) != 0) return -1;
+    if (lock_version_2(locks, s->log_dir, why) != 0) return -1;
+
+    struct bytes report = {0};
+    int rc = migrate(s, action, &report, why);
+    if (report.len > 0 && listener->report) listener->report(listener->arg, bytes_text(&report));
+    bytes_free(&report);
+
+    /* These links remain if the user has moved files from one folder to the other. */
+    if (are_separate) links_drop_log(s->data_dir);
+    if (are_separate) links_drop_broken(s->log_dir);
+    return rc;
 }
 
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why)
@@ -244,26 +235,19 @@ int layout_open(const struct store_config *config, struct layout_locks *locks, c
     if (strcmp(data_dir, log_dir) != 0 && dir_make("dataLogDir", log_dir, why) != 0) return -1;
     if (layout_lock(locks, data_dir, log_dir, why) != 0) return -1;
 
+    bool are_separate = locks->log >= 0;
+    unsigned in_data = 0, in_log = 0;
+    if (examine_folder("dataDir", data_dir, &in_data, why) != 0) return -1;
+    if (are_separate && examine_folder("dataLogDir", log_dir, &in_log, why) != 0) return -1;
+
     /* A refusal comes before version-2 is created. Otherwise the next start would not find the same state. */
-    bool are_separate = locks->log >= 0, has_log_folder = false;
-    struct survey s = {.has_inner_log = has_file(log_dir, VERSION_2 "/" LOG_FILE),
-                       .has_log_link = has_log_link(log_dir)};
-    if (survey_folder(&s, data_dir, &s.has_version_2, why) != 0) return -1;
-    if (are_separate && survey_folder(&s, log_dir, &has_log_folder, why) != 0) return -1;
-    if (are_separate && check_separate(data_dir, log_dir, &s, why) != 0) return -1;
-
-    if (layout_make("dataDir", data_dir, why) != 0) return -1;
-    if (are_separate && layout_make("dataLogDir", log_dir, why) != 0) return -1;
-    if (lock_version_2(locks, log_dir, why) != 0) return -1;
-
-    /* A new server has nothing to move, and no snapshots to link. */
-    bool is_new = !s.has_version_2 && !has_log_folder && !s.has_outer_names, has_moved = false;
-    if (!is_new && migrate(data_dir, log_dir, &has_moved, why) != 0) return -1;
-    bool has_linked = links_open_log(log_dir);
-    if (!is_new) has_linked |= links_renew_snapshots(data_dir);
-    if (!is_new && are_separate) links_drop_log(data_dir);
-    *warning = warn_of_missing(config, &s, has_linked && !has_moved);
-    if (!*warning && has_moved) *warning = report_move(log_dir);
+    struct folder_survey s;
+    int rc = folder_survey_all(&s, data_dir, log_dir, why);
+    enum folder_action action = rc == 0 ? folder_decide(&s, why) : FOLDER_REFUSE;
+    rc = action == FOLDER_REFUSE ? -1 : arrange(&s, action, locks, &config->listener, why);
+    if (rc == 0) *warning = link_and_warn(&s, action, in_data, in_log);
+    folder_survey_free(&s);
+    if (rc != 0) return -1;
 
     /* The names version-2 are durable before they lead to acknowledged data. */
     if (config->relaxed) return 0;
@@ -283,6 +267,12 @@ void layout_close(const char *log_dir)
     bool is_owner = stat(db, &st) == 0 && st.st_uid == geteuid();
     int fd = is_owner ? open(wal, O_WRONLY | O_CREAT | O_CLOEXEC, (st.st_mode & 0666) | S_IRUSR | S_IWUSR) : -1;
     if (fd >= 0) close(fd);
+
+    /* A script that keeps only the newest `log.*` must keep the database. */
+    if (fd >= 0 && !has_file(log_dir, VERSION_2 "/" LOG_FILE "-wal")) {
+        const struct timespec earlier[2] = {{.tv_sec = st.st_mtime - 1}, {.tv_sec = st.st_mtime - 1}};
+        utimensat(AT_FDCWD, wal, earlier, 0);
+    }
     free(db);
     free(wal);
 }

@@ -5,7 +5,7 @@
  *
  * Apache ZooKeeper uses the same folders. So a script that deletes, moves, copies or mounts version-2 has the same
  * effect on both servers. This is layout 3. Layouts 1 and 2 have the data in dataLogDir and dataDir themselves, at the
- * *outer* paths. These paths are now links (links.h), and a start moves the files that it finds there (migrate.h).
+ * *outer* paths. These paths are now links (links.h), and start/cases.c decides about files at these paths.
  *
  * The functions that return an int return 0, or -1 with a line in *why. */
 #ifndef STORE_LAYOUT_H
@@ -31,7 +31,7 @@ void layout_unlock(struct layout_locks *locks);
 int layout_make(const char *what, const char *dir, char **why);
 
 /* Prepares the folders for a start: creates and locks them, moves the files of an older layout, and creates the links.
- * Fails if the start would ignore data. *warning is NULL, or a line about missing or moved files that the caller
+ * Fails if the start would ignore data. *warning is NULL, or a line about missing files that the caller
  * frees. The caller calls layout_unlock(), also after a failure. */
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why);
 /* Prepares the folder of a log that has been closed for the copies that users make. */
@@ -46,5 +46,7 @@ char *layout_find_snapshots(const char *data_dir);
 char *layout_find_log(const char *log_dir, char **why);
 /* Returns whether the folder has a log. A file that cannot be examined counts as present. */
 bool layout_has_log(const char *log_dir);
+/* Does the same, but only for the folder's version-2. */
+bool layout_has_inner_log(const char *log_dir);
 
 #endif

@@ -16,16 +16,44 @@
 
 #define INNER VERSION_2 "/"
 
+/* Node.js makes a link absolute, so that it leads into the original folder. */
+static bool leads_to(const char *target, const char *inner_name)
+{
+    char *path = xasprintf("/%s", target), *pattern = xasprintf("*/" INNER "%s", inner_name);
+    bool is_wal = strcmp(inner_name, LOG_FILE "-wal") == 0;
+    bool leads = file_name_matches(pattern, path) || (is_wal && file_name_matches("*/" INNER WAL_LINK, path));
+    free(path);
+    free(pattern);
+    return leads;
+}
+
+/* Python's zipfile, and git without core.symlinks, write the target of a link into a file. */
+static enum outer_state examine_file(const char *path, off_t size, const char *inner_name)
+{
+    char text[512] = ""; /* no database is smaller */
+    if (size == 0) return OUTER_EMPTY;
+    if (size >= (off_t)sizeof text) return OUTER_FILE;
+
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return OUTER_UNKNOWN;
+    ssize_t len = read(fd, text, sizeof text - 1);
+    close(fd);
+    if (len < 0) return OUTER_UNKNOWN;
+
+    text[strcspn(text, "\r\n")] = '\0';
+    return leads_to(text, inner_name) ? OUTER_LINK : OUTER_FILE;
+}
+
 enum outer_state links_examine(const char *path, const char *inner_name)
 {
     struct stat st;
     if (lstat(path, &st) != 0) return errno == ENOENT ? OUTER_MISSING : OUTER_UNKNOWN;
-    if (S_ISREG(st.st_mode)) return st.st_size > 0 ? OUTER_FILE : OUTER_EMPTY;
+    if (S_ISREG(st.st_mode)) return examine_file(path, st.st_size, inner_name);
     if (!S_ISLNK(st.st_mode)) return OUTER_OTHER;
 
     char *target = dir_link_target(path);
     if (!target) return OUTER_UNKNOWN;
-    bool is_own = strncmp(target, INNER, strlen(INNER)) == 0 && strcmp(target + strlen(INNER), inner_name) == 0;
+    bool is_own = leads_to(target, inner_name);
     free(target);
     return is_own ? OUTER_LINK : OUTER_OTHER;
 }
@@ -54,20 +82,25 @@ static bool replace(const char *path, const char *target)
 
 enum link_result { LINK_FAILED, LINK_FOUND, LINK_CREATED };
 
-/* An empty file is replaced. The sqlite3 shell leaves one if it is called for a file that does not exist. */
-static enum link_result add_link(const char *dir, const char *name, const char *inner_name)
+/* Links a name to version-2/TO. Replaces a copy of the link, or an empty file. The sqlite3 shell leaves an empty file if
+ * it is called for a file that does not exist. */
+static enum link_result add_link(const char *dir, const char *name, const char *inner_name, const char *to)
 {
-    char *path = xasprintf("%s/%s", dir, name), *target = xasprintf(INNER "%s", inner_name);
-    enum link_result result = LINK_CREATED;
-    if (symlink(target, path) != 0) {
+    char *path = xasprintf("%s/%s", dir, name), *target = xasprintf(INNER "%s", to);
+    char *present = dir_link_target(path);
+    enum link_result result = LINK_FAILED;
+    if (present && strcmp(present, target) == 0) {
+        result = LINK_FOUND;
+    } else if (symlink(target, path) == 0) {
+        result = LINK_CREATED;
+    } else {
         enum outer_state state = links_examine(path, inner_name);
-        if (state == OUTER_LINK)
-            result = LINK_FOUND;
-        else if (state != OUTER_EMPTY || !replace(path, target))
-            result = LINK_FAILED;
+        bool has_no_data = state == OUTER_LINK || state == OUTER_EMPTY;
+        if (has_no_data && replace(path, target)) result = state == OUTER_LINK ? LINK_FOUND : LINK_CREATED;
     }
     free(path);
     free(target);
+    free(present);
     return result;
 }
 
@@ -78,37 +111,6 @@ static void drop_link(const char *dir, const char *name, const char *inner_name)
     free(path);
 }
 
-/* --- the log --- */
-
-bool links_open_log(const char *log_dir)
-{
-    if (add_link(log_dir, LOG_LINK "-wal", LOG_FILE "-wal") != LINK_FAILED)
-        return add_link(log_dir, LOG_LINK, LOG_FILE) == LINK_CREATED;
-
-    /* A copy of `log.db*` would lack the newest transactions. */
-    drop_link(log_dir, LOG_LINK, LOG_FILE);
-    return false;
-}
-
-void links_close_log(const char *log_dir)
-{
-    links_open_log(log_dir);
-    char *wal = xasprintf("%s/" LOG_LINK "-wal", log_dir);
-    int64_t size;
-    bool is_empty = dir_file_size(wal, &size, NULL) == 0 && size == 0;
-    if (is_empty && links_examine(wal, LOG_FILE "-wal") == OUTER_LINK) replace(wal, NULL);
-    free(wal);
-}
-
-void links_drop_log(const char *dir)
-{
-    if (!is_missing(dir, LOG_FILE)) return;
-    drop_link(dir, LOG_LINK, LOG_FILE);
-    drop_link(dir, LOG_LINK "-wal", LOG_FILE "-wal");
-}
-
-/* --- snapshots --- */
-
 /* Returns the DIR of a path DIR/version-2/NAME, which the caller frees, or NULL for any other path. */
 static char *outer_folder(const char *path)
 {
@@ -117,11 +119,76 @@ static char *outer_folder(const char *path)
     return outer;
 }
 
+/* --- the log --- */
+
+static void drop_hard_link(const char *dir)
+{
+    char *path = xasprintf("%s/" INNER WAL_LINK, dir);
+    unlink(path);
+    free(path);
+}
+
+/* Without hard links, log.db-wal leads to the write-ahead log itself. */
+static enum link_result link_wal(const char *dir)
+{
+    char *wal = xasprintf("%s/" INNER LOG_FILE "-wal", dir), *hard = xasprintf("%s/" INNER WAL_LINK, dir);
+    bool has_hard = dir_same(wal, hard);
+    if (!has_hard) {
+        unlink(hard);
+        has_hard = link(wal, hard) == 0;
+    }
+    free(wal);
+    free(hard);
+    return add_link(dir, LOG_LINK "-wal", LOG_FILE "-wal", has_hard ? WAL_LINK : LOG_FILE "-wal");
+}
+
+bool links_open_log(const char *log_dir)
+{
+    if (link_wal(log_dir) != LINK_FAILED) return add_link(log_dir, LOG_LINK, LOG_FILE, LOG_FILE) == LINK_CREATED;
+
+    /* A copy of `log.db*` would lack the newest transactions. */
+    drop_link(log_dir, LOG_LINK, LOG_FILE);
+    return false;
+}
+
+void links_follow_wal(const char *path)
+{
+    char *dir = outer_folder(path);
+    if (dir) links_open_log(dir);
+    free(dir);
+}
+
+void links_close_log(const char *log_dir)
+{
+    if (is_missing(log_dir, LOG_FILE)) {
+        links_drop_log(log_dir);
+        return;
+    }
+
+    links_open_log(log_dir);
+    char *wal = xasprintf("%s/" LOG_LINK "-wal", log_dir);
+    int64_t size;
+    bool is_empty = dir_file_size(wal, &size, NULL) == 0 && size == 0;
+    if (is_empty && links_examine(wal, LOG_FILE "-wal") == OUTER_LINK) replace(wal, NULL);
+    if (is_empty) drop_hard_link(log_dir);
+    free(wal);
+}
+
+void links_drop_log(const char *dir)
+{
+    if (!is_missing(dir, LOG_FILE)) return;
+    drop_link(dir, LOG_LINK, LOG_FILE);
+    drop_link(dir, LOG_LINK "-wal", LOG_FILE "-wal");
+    drop_hard_link(dir);
+}
+
+/* --- snapshots --- */
+
 void links_add_snapshot(const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
     char *dir = outer_folder(path);
-    if (dir) add_link(dir, name, name);
+    if (dir) add_link(dir, name, name, name);
     free(dir);
 }
 
@@ -133,7 +200,7 @@ void links_drop_snapshot(const char *path)
     free(dir);
 }
 
-bool links_renew_snapshots(const char *data_dir)
+void links_drop_broken(const char *data_dir)
 {
     struct folder_list list = folder_list(data_dir);
     for (size_t i = 0; i < list.n; i++) {
@@ -141,13 +208,18 @@ bool links_renew_snapshots(const char *data_dir)
         if (server_file_kind(name) == FILES_SNAPSHOT && is_missing(data_dir, name)) drop_link(data_dir, name, name);
     }
     folder_list_free(&list);
+}
+
+bool links_renew_snapshots(const char *data_dir)
+{
+    links_drop_broken(data_dir);
 
     bool has_created = false;
     char *inner = xasprintf("%s/" VERSION_2, data_dir);
-    list = folder_list(inner);
+    struct folder_list list = folder_list(inner);
     for (size_t i = 0; i < list.n; i++) {
         const char *name = list.names[i];
-        if (server_file_kind(name) == FILES_SNAPSHOT) has_created |= add_link(data_dir, name, name) == LINK_CREATED;
+        if (server_file_kind(name) == FILES_SNAPSHOT) has_created |= add_link(data_dir, name, name, name) == LINK_CREATED;
     }
     folder_list_free(&list);
     free(inner);

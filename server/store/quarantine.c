@@ -9,13 +9,14 @@
 #include "base/xalloc.h"
 #include "store/dir.h"
 #include "store/server_files.h"
+#include "store/start/survey.h"
 #include "store/store_private.h"
 
-/* Creates "damaged-1", or the folder with the next free number. */
-static int make_folder(const char *in, char **folder, char **why)
+/* Creates STEM-1, or the folder with the next free number. */
+static int make_folder(const char *in, const char *stem, char **folder, char **why)
 {
     for (int n = 1;; n++) {
-        *folder = xasprintf("%s/damaged-%d", in, n);
+        *folder = xasprintf("%s/%s-%d", in, stem, n);
         if (mkdir(*folder, 0755) == 0) return 0;
         if (errno != EEXIST) return dir_failed(why, errno, "%s cannot be created", *folder);
         free(*folder);
@@ -27,7 +28,7 @@ static int move_data(const char *dir, char **folder, size_t *moved, char **why)
 {
     /* If Apache's files stayed, the next start would require their import. */
     const unsigned kinds = FILES_DATA | FILES_SCRATCH | FILES_APACHE | FILES_MARKER | FILES_FOLDER;
-    if (make_folder(dir, folder, why) != 0 || dir_sync(dir, why) != 0) return -1;
+    if (make_folder(dir, "damaged", folder, why) != 0 || dir_sync(dir, why) != 0) return -1;
     return server_files_move(dir, kinds, *folder, moved, why);
 }
 
@@ -84,8 +85,8 @@ static int copy_log(struct log *l, const char *to, char **why)
 int quarantine_copy(struct store *s, char **folder, char **why)
 {
     char *log_folder = NULL;
-    int rc = make_folder(s->data_dir, folder, why);
-    if (rc == 0 && s->locks.log >= 0) rc = make_folder(s->log_dir, &log_folder, why);
+    int rc = make_folder(s->data_dir, "damaged", folder, why);
+    if (rc == 0 && s->locks.log >= 0) rc = make_folder(s->log_dir, "damaged", &log_folder, why);
     const char *to = log_folder ? log_folder : *folder;
     if (rc == 0) rc = copy_snapshots(s->snapshot_dir, *folder, why);
     if (rc == 0) rc = copy_log(&s->log, to, why);
@@ -95,4 +96,45 @@ int quarantine_copy(struct store *s, char **folder, char **why)
     if (rc == 0 && log_folder) rc = dir_sync(s->log_dir, why);
     free(log_folder);
     return rc;
+}
+
+/* --- a log that the server does not use --- */
+
+static int copy_into(const char *folder, const char *name, const char *from, char **why)
+{
+    char *to = xasprintf("%s/%s", folder, name);
+    int rc = dir_copy(from, to, why);
+    free(to);
+    return rc;
+}
+
+/* open_log is NULL if the files of the log are copied. */
+static char *keep_log(const char *data_dir, const char *log_dir, const struct log_files *log, struct log *open_log,
+                      char **why)
+{
+    char *folder = NULL, *snapshot = folder_base_snapshot(data_dir, log);
+    int rc = make_folder(log_dir, "replaced", &folder, why);
+    bool is_made = rc == 0;
+    if (rc == 0) rc = open_log ? copy_log(open_log, folder, why) : copy_into(folder, LOG_LINK, log->db, why);
+    if (rc == 0 && log->wal) rc = copy_into(folder, LOG_LINK "-wal", log->wal, why);
+    if (rc == 0 && snapshot) rc = copy_into(folder, strrchr(snapshot, '/') + 1, snapshot, why);
+    if (rc == 0) rc = dir_sync(folder, why);
+    if (rc == 0) rc = dir_sync(log_dir, why);
+    free(snapshot);
+    if (rc == 0) return folder;
+
+    /* An incomplete copy would fill the disk further with each attempt. */
+    if (is_made && server_files_delete(folder, FILES_ALL, NULL) == 0) rmdir(folder);
+    free(folder);
+    return NULL;
+}
+
+char *quarantine_files(const char *data_dir, const char *log_dir, const struct log_files *log, char **why)
+{
+    return keep_log(data_dir, log_dir, log, NULL, why);
+}
+
+char *quarantine_open_log(struct store *s, const struct log_files *range, char **why)
+{
+    return keep_log(s->data_dir, s->log_dir, range, &s->log, why);
 }

@@ -12,6 +12,7 @@
 
 #include "base/xalloc.h"
 #include "store/dir.h"
+#include "store/links.h"
 #include "store/store_private.h"
 
 enum { ALL = -1, SYNC_EVERY = 16 };
@@ -50,7 +51,11 @@ static int put_in_place(struct log *l, const char *path, char **why)
         free(old);
         if (rc != 0) return -1;
     }
-    return log_reconnect(l, why);
+    if (log_reconnect(l, why) != 0) return -1;
+
+    links_follow_wal(l->path);
+    log_watch_begin(l, l->watch.period_ms);
+    return 0;
 }
 
 int log_rebuild_step(struct log *l, int pages, char **why)

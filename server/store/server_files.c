@@ -36,6 +36,8 @@ static const struct known_name {
     {LOG_FILE "-journal", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".tmp-journal", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new-journal", IN_VERSION_2, FILES_SCRATCH, 0},
+    {WAL_LINK, IN_VERSION_2, FILES_SCRATCH, 0},
+    {WAL_SYNCED, IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new", IN_VERSION_2, FILES_DRAFT, 0},
 
     {LOG_LINK, IN_TOP, FILES_LOG, 0},
@@ -72,6 +74,7 @@ static const struct known_name {
     {VERSION_2, IN_TOP, FILES_FOLDER, IN_VERSION_2},
     {"takeover.tmp", IN_BOTH, FILES_DRAFT, IN_BOTH},
     {"damaged-#", IN_TOP, FILES_QUARANTINED, IN_TOP},
+    {"replaced-#", IN_TOP, FILES_QUARANTINED, IN_TOP},
     {"removed-#", IN_TOP, FILES_QUARANTINED, IN_TOP},
 
     {"watch-version-2", IN_TOP, FILES_MARKER, IN_TOP},

@@ -14,6 +14,9 @@
 #define LOG_FILE "log.sqlite"
 /* The name of the log in dataLogDir itself (layout.h). */
 #define LOG_LINK "log.db"
+/* Two files in version-2 (links.h, wal.c). They do not match `log.*`, because scripts keep only three such files. */
+#define WAL_LINK "wal.link"
+#define WAL_SYNCED "wal.synced"
 #define PID_FILE "zookeeper_server.pid"
 
 /* The kinds of files, as bits. Files are processed in this order. */
@@ -25,7 +28,7 @@ enum server_file_kind {
         1 << 3,           /* indexes, incomplete files and damaged snapshots, which a copy of the data does not need */
     FILES_DRAFT = 1 << 4, /* the data that a reset or an import is about to install */
     FILES_APACHE = 1 << 5,
-    FILES_QUARANTINED = 1 << 6, /* the files in damaged-N and removed-N */
+    FILES_QUARANTINED = 1 << 6, /* the files in damaged-N, removed-N and replaced-N */
     FILES_PROCESS = 1 << 7,     /* myid, the pid file and similar files */
     FILES_MARKER = 1 << 8,      /* the README with which layout 2 detects the deletion of version-2 */
     FILES_FOLDER = 1 << 9,      /* version-2 itself, which is deleted only if it is empty */

@@ -72,11 +72,11 @@ int snapshot_remove(const char *dir, int64_t above, int64_t upto, char **why)
     for (size_t i = 0; i < n && rc == 0; i++) {
         if (zxids[i] <= above || zxids[i] > upto) continue;
         char *path = snapshot_path(dir, zxids[i], "");
+        links_drop_snapshot(path); /* first, so that a crash leaves no broken link */
         if (dir_unlink(path) == 0)
             removed++;
         else
             rc = dir_failed(why, errno, "%s cannot be removed", path);
-        if (rc == 0) links_drop_snapshot(path);
         free(path);
     }
     free(zxids);

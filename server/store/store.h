@@ -43,6 +43,12 @@ struct store_tuning {
     int prefill;           /* bytes to which the write-ahead log is extended in advance */
 };
 
+/* Receives a line when a store moves or repairs files while it opens or closes. A later start does not repeat it. */
+struct store_listener {
+    void (*report)(void *arg, const char *line); /* may be NULL */
+    void *arg;
+};
+
 struct store_config {
     const char *data_dir;              /* for snapshots; created if missing, like data_log_dir */
     const char *data_log_dir;          /* for log.db */
@@ -50,6 +56,8 @@ struct store_config {
     /* If true, commits are not synced. A sync happens only where the files would otherwise be inconsistent after a
      * power failure. A power failure can then lose the last transactions; the end of the process loses nothing. */
     bool relaxed;
+    int tick_ms; /* the store detects a deleted or replaced log within this time; 0: it does not */
+    struct store_listener listener;
 };
 
 /* Sets the text that error lines give for a damaged file, including the remedy. The text is borrowed for the life of

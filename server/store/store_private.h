@@ -9,6 +9,7 @@
 #include "base/rnd.h"
 #include "store/layout.h"
 #include "store/sqlite/db.h"
+#include "store/start/log_compare.h"
 #include "store/store.h"
 #include "wire/txn_records.h"
 
@@ -30,7 +31,7 @@ enum { WAL_HEADER = 32, WAL_ROUND_AT = 8, WAL_ROUND = 16, WAL_SALTS = 8, WAL_FRA
  * first commit after its end. CHECKPOINT_LAST marks the checkpoint of an orderly close. */
 enum { CHECKPOINT_NONE, CHECKPOINT_BEGUN, CHECKPOINT_LAST };
 
-/* The content of log.db-synced: this number of frames of this round is synced, and the file had this size. */
+/* The content of wal.synced: this number of frames of this round is synced, and the file had this size. */
 struct synced {
     uint64_t inode;
     int64_t size, frames;
@@ -50,6 +51,17 @@ struct appends {
     const struct disk_op *ops;
     size_t n;
     struct log_row row; /* the one that is being inserted */
+};
+
+enum watched_file { WATCHED_DB, WATCHED_WAL, WATCHED_SHM, WATCHED_FILES };
+
+/* The files of the log as log_watch.c has last found them. */
+struct log_watch {
+    int period_ms; /* 0: the files are not watched */
+    int64_t checked_us, tended_us;
+    uint64_t inodes[WATCHED_FILES]; /* 0: the file has not existed */
+    uint64_t content, checkpoints;  /* checksums */
+    int64_t snapshot, listed_s;     /* the zxid of the newest snapshot, and the wall time at which it was found */
 };
 
 /* The state of log.db. It belongs to the thread that opened it until the log thread starts, then to the log thread. */
@@ -75,10 +87,11 @@ struct log {
     bool sound;              /* no operation has failed */
     bool staying;            /* log_stay() keeps a read transaction open */
     bool relaxed;            /* from struct store_config */
-    int synced_fd;           /* descriptor of log.db-synced, or -1 */
-    struct synced synced;    /* the content of log.db-synced; frames is 0 if the next commit may begin a round */
+    int synced_fd;           /* descriptor of wal.synced, or -1 */
+    struct synced synced;    /* the content of wal.synced; frames is 0 if the next commit may begin a round */
     struct renewal *renewal; /* the rebuild of log.db that is in progress, or NULL */
     int renewed_at;          /* wal_pages after the last portion of the rebuild */
+    struct log_watch watch;
 };
 
 /* Opens the log in the folder dir, or creates it if it is missing. Returns 0, or -1 with a line in *why. */
@@ -136,7 +149,7 @@ bool template_keep(struct bytes *template, sqlite3 *db);
 
 /* --- the write-ahead log as a file (wal.c) --- */
 
-/* Copies an existing write-ahead log to a new file, unless log.db-synced shows that all of it is synced. To be called
+/* Copies an existing write-ahead log to a new file, unless wal.synced shows that all of it is synced. To be called
  * before l->db reads anything. *found: there was a write-ahead log; *alone: no other process has the database open.
  * Returns 0, or -1 with a line in *why. */
 int wal_take_over(struct log *l, bool *found, bool *alone, char **why);
@@ -160,7 +173,7 @@ bool log_is_held_up(const struct log *l);
  * *why: that checkpoint must then not run. */
 int log_prepare_close(struct log *l, char **why);
 
-/* --- log.db-synced (wal.c) --- */
+/* --- wal.synced (wal.c) --- */
 
 /* Records that all of the write-ahead log is synced, so that the next start need not copy it. */
 void synced_note(struct log *l);
@@ -252,6 +265,20 @@ void relay_put(struct piece_relay *r);
 struct store;
 int quarantine_copy(struct store *s, char **folder, char **why);
 
+/* These functions copy a log and the snapshot that it needs durably to a new folder replaced-N in dataLogDir. They
+ * return that folder, which the caller frees, or NULL with a line in *why. */
+char *quarantine_files(const char *data_dir, const char *log_dir, const struct log_files *log, char **why);
+/* Reads the log through its connection, and uses only the zxids of `range`. */
+char *quarantine_open_log(struct store *s, const struct log_files *range, char **why);
+
+/* --- changes of the files by other programs (log_watch.c) --- */
+
+/* Records the files that the log has just opened. */
+void log_watch_begin(struct log *l, int period_ms);
+/* To be called before each commit, once per period, and with is_last before the log is closed. Returns 0, 1 with a line
+ * in *why if the log has been repaired, or -1 with a line in *why if it must not be used any more. */
+int log_watch_check(struct store *s, bool is_last, char **why);
+
 /* --- a VFS that writes the write-ahead log in a few large pieces (vfs_gather.c) --- */
 
 /* Only for connections that sync each commit (synchronous=FULL): the pieces are written at the sync at the latest.
@@ -276,6 +303,7 @@ struct store {
     char *data_dir, *log_dir;
     char *snapshot_dir; /* dataDir/version-2 */
     char *warning;      /* for store_warning() */
+    struct store_listener listener;
     struct layout_locks locks;
     struct log log;
 

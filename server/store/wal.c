@@ -6,7 +6,7 @@
  * written again after an error, nor if there may have been an unreported one because the process was killed during a
  * sync. Source: Rebello et al., Can Applications Recover from fsync Failures?, USENIX ATC 2020.
  *
- * log.db-synced records up to which point all syncs of log.db-wal have succeeded. If the write-ahead log
+ * wal.synced records up to which point all syncs of log.db-wal have succeeded. If the write-ahead log
  * is longer at the start, it is copied to a new file. Only checkpoints write to log.db, and log.db has a mark while
  * one is running. If the mark is there at the start, log.db is rebuilt (rebuild.c) before the next checkpoint; until
  * then the write-ahead log has all pages that may be damaged. Neither case depends on writes to a disk that has
@@ -16,7 +16,7 @@
  * tests/unit/check_powerloss.c fails each single write and fsync.
  *
  * Data that may not be on disk is written to new files. The marks that show this are written before any failure:
- * log.db-synced after an fsync, and the mark of a checkpoint is durable before the first page of log.db changes. An
+ * wal.synced after an fsync, and the mark of a checkpoint is durable before the first page of log.db changes. An
  * error mark written after a failure would need the disk that has just failed. The cost is an fsync for each checkpoint
  * (1000 pages and more), and none for a commit.
  *
@@ -34,6 +34,7 @@
 #include "base/xalloc.h"
 #include "store/dir.h"
 #include "store/faults.h"
+#include "store/server_files.h"
 #include "store/store_private.h"
 
 enum { PAGE_LEAST = 512, PAGE_MOST = 65536, WRITE_MOST = 128 * 1024 - 1 /* the maximum of SQLite's VFS */ };
@@ -219,9 +220,9 @@ sqlite3_file *wal_file(const struct log *l)
     return wal && wal->pMethods ? wal : NULL;
 }
 
-/* --- log.db-synced --- */
+/* --- wal.synced --- */
 
-/* log.db-synced records up to which point all syncs of the write-ahead log have succeeded. It is written after a sync
+/* wal.synced records up to which point all syncs of the write-ahead log have succeeded. It is written after a sync
  * and is not synced itself. Its statement stays true until the write-ahead log is written again. If the file is missing
  * or outdated, the write-ahead log is copied at the next start.
  *
@@ -231,7 +232,7 @@ sqlite3_file *wal_file(const struct log *l)
 static void open_note(struct log *l)
 {
     struct stat st;
-    char *wal = xasprintf("%s-wal", l->path), *name = xasprintf("%s-synced", l->path);
+    char *wal = xasprintf("%s-wal", l->path), *name = xasprintf("%s/" WAL_SYNCED, l->dir);
     l->synced.inode = stat(wal, &st) == 0 ? st.st_ino : 0;
     if (l->relaxed) l->synced.inode = ~l->synced.inode;
     l->synced_fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
@@ -254,7 +255,7 @@ void synced_note(struct log *l)
     now->frames = l->wal_pages;
     now->size = size;
     if (pwrite(l->synced_fd, now, sizeof *now, 0) != sizeof *now || !disk_faults) return;
-    char *name = xasprintf("%s-synced", l->path);
+    char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
     disk_faults->wrote(name, now, sizeof *now);
     free(name);
 }
@@ -268,7 +269,7 @@ void synced_close(struct log *l)
 
 void synced_remove(const struct log *l)
 {
-    char *name = xasprintf("%s-synced", l->path);
+    char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
     dir_unlink(name);
     free(name);
 }
@@ -280,7 +281,7 @@ bool synced_to_end(const struct log *l, const char *wal)
     struct synced was;
     struct stat st;
     uint8_t round[WAL_ROUND], salts[WAL_SALTS];
-    char *name = xasprintf("%s-synced", l->path);
+    char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
     int noted = open(name, O_RDONLY | O_CLOEXEC), fd = open(wal, O_RDONLY | O_CLOEXEC);
     bool told = noted >= 0 && fd >= 0 && pread(noted, &was, sizeof was, 0) == sizeof was && fstat(fd, &st) == 0;
     bool relaxed = told && l->relaxed && st.st_ino == ~was.inode;

@@ -3,17 +3,15 @@ refuse to start and name the cause."""
 
 import glob
 import os
-import re
 import sqlite3
 import subprocess
 from contextlib import closing
 
 import harness
-import wire
 from ensemble import DEADLINE, java_command, program, wait_for
+from folder_case import OLD_LAYOUT, REFUSES, Case
 from zkserver_case import zkserver
 
-REFUSES = None
 ONE, TWO, BOTH = ("data",), ("log",), ("data", "log")  # the values of dataLogDir with which a row runs
 
 # The server has created /a in its first run, and /b in its second. backup/ is a copy of its folders between the runs. $D is the list of
@@ -26,7 +24,6 @@ HABITS = [
     (ONE, "rm -r data", "", None),
     (ONE, "find data -type f ! -name myid -delete", "", None),
     (ONE, "find data -maxdepth 1 ! -type d ! -name myid -delete", "ab", None),
-    (TWO, "rm -r data/version-2", REFUSES, "data/version-2 is missing"),
     (ONE, "find data -exec touch -t 200001010000 {} + START find data -type f -mtime +7 -delete", "abc", None),
     (BOTH, "for d in $D; do mv $d/version-2 $d/old; done START for d in $D; do rm -r $d/version-2; mv $d/old $d/version-2; done", "ab", None),
     (ONE, "mv data moved; printf 'dataDir=moved\\ndataLogDir=moved\\n' >>$CFG", "ab", None),
@@ -45,54 +42,6 @@ HABITS = [
     (TWO, "echo dataLogDir=data >>$CFG; mv log/version-2/log.* data/version-2", "ab", None),
     (TWO, "printf 'dataDir=log\\ndataLogDir=data\\n' >>$CFG", REFUSES, "log/version-2/log.sqlite"),
 ]
-
-
-class Case(harness.Case):
-    def prepare(self, engine="ours", log_dir="data", is_killed=False, **options):
-        """Creates the state that HABITS describes."""
-        self.m = self.ensemble(1, engines=[engine], options={"preAllocSize": 16, "forceSync": "no", **options})[1]
-        self.top, self.is_killed = self.m.ensemble.folder, is_killed
-        self.variables = {"D": " ".join(sorted({"data", log_dir})), "CFG": self.m.cfg}
-        self.sh(f"printf 'dataDir=data\\ndataLogDir={log_dir}\\n' >>$CFG")
-        self.assertEqual(self.run_server("/a"), "a")
-        self.sh("mkdir backup; cp -RP $D backup")
-        self.assertEqual(self.run_server("/b"), "ab")
-        self.sh("tar cf .prepared.tar *")
-
-    def sh(self, script):
-        done = subprocess.run(["sh", "-c", script], cwd=self.top, env={**os.environ, **self.variables}, capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
-    def run_server(self, create=None):
-        """Returns the names of the znodes, or REFUSES. self.output is the log of this run."""
-        m, names = self.m, REFUSES
-        open(m.log, "w").close()
-        m.start()
-        wait_for("the start or its failure", lambda: not m.running() or "Mode: " in (m.word("srvr") or ""))
-        if m.running():
-            if create:
-                self.conn(m.address).create(create)
-            names = "".join(path[1:] for path in sorted(wire.read_tree(m.address)))
-        m.kill() if self.is_killed else m.stop()
-        with open(m.log) as f:
-            self.output = f.read()
-        return names
-
-    def after(self, habit):
-        self.sh("rm -rf ./*; tar xf .prepared.tar")
-        for i, script in enumerate(habit.split(" START ")):
-            if i > 0:
-                self.run_server("/c")
-            self.sh(script)
-        return self.run_server()
-
-    def check(self, habit, znodes, words=None):
-        with self.subTest(habit=habit):
-            self.assertEqual(self.after(habit), znodes, self.output[-600:])
-            if words and self.m.engine == "ours":
-                self.assertIn(words, self.output)
-            if znodes is REFUSES and self.m.engine == "ours":
-                self.assertIs(self.run_server(), REFUSES)
 
 
 class Habits(Case):
@@ -144,10 +93,6 @@ class Habits(Case):
         self.assertEqual(names, ["snapshot." + end for end in ("-2", "2", "3", "4", "old1.1", "old2.1")])
 
 
-# Puts the files where layouts 1 and 2 have them.
-OLD_LAYOUT = "for d in $D; do cp -RL $d old; rm -r $d old/version-2; mv old $d; done; "
-
-
 class OuterPaths(Case):
     """The names log.db and snapshot.<zxid>.db beside version-2."""
 
@@ -155,21 +100,20 @@ class OuterPaths(Case):
         for log_dir in BOTH:
             self.prepare(log_dir=log_dir, is_killed=True)
             self.check(OLD_LAYOUT + "mkdir data/watch-version-2", "ab")
-            self.assertIn("moved", self.output)
+            self.assertIn("cp -a", self.output)
             self.assertEqual(self.run_server(), "ab")
             self.assertNotIn("version-2", self.output)
             self.sh(f"test ! -e data/watch-version-2 && test -L {log_dir}/log.db")
 
             self.check(OLD_LAYOUT + "mkdir data/version-2; echo mine >data/version-2/README", "ab")
             self.sh("grep mine data/version-2/README")
-            self.check(OLD_LAYOUT + f"cp -R backup/{log_dir}/version-2 {log_dir}; mkdir -p data/version-2", REFUSES, f"both {log_dir}/log.db")
+            self.check(OLD_LAYOUT + f"cp -R backup/{log_dir}/version-2 {log_dir}; mkdir -p data/version-2", "ab", "replaced-1")
             self.check(OLD_LAYOUT + f"rm {log_dir}/log.db", REFUSES, "log.db is missing")
 
     def test_a_log_is_restored(self):
         self.prepare()
         self.check("cp backup/data/log.db data", "a")
         self.check("cp backup/data/log.db* data", "a")
-        self.check("rm data/log.db*; cp backup/data/log.db data", REFUSES, "both data/log.db and data/version-2/log.sqlite")
         self.check("rm data/log.db* data/version-2/log.*; cp backup/data/log.db data", "a")
         self.check("rm data/log.db*", "ab", "only links")
         self.check("rm data/version-2/log.*", "", "no transaction log")
@@ -182,7 +126,6 @@ class OuterPaths(Case):
         self.prepare(is_killed=True)
         self.check("cp backup/data/log.db* data", "a")
         self.check("cp -RL data copy; rm -r data; mv copy data", "ab")
-        self.check("rm data/log.db-*; cp backup/data/log.db data", REFUSES, "log.sqlite-wal")
         self.is_killed = False
         self.check("true START cp backup/data/log.db* data", "a")
         self.check("true START rm -r data/version-2; cp -R backup/data/version-2 data", "a")
@@ -196,20 +139,15 @@ class OuterPaths(Case):
         old_backup = "cp -RL backup/data old; rm -r old/version-2; "
         self.check(old_backup + "rm -rf data/version-2 data/log.db* data/snapshot.*.db; cp -RP old/. data", "a")
 
-    def follow(self, habit, *results):
-        """Runs each command of a refusal in another folder, and compares the znodes of the next start."""
-        for i, znodes in enumerate(results):
-            self.assertIs(self.after(habit), REFUSES)
-            self.sh("cd backup; " + re.findall("`(.*?)`", self.output)[i])
-            self.assertEqual(self.run_server(), znodes, self.output)
-
-    def test_a_refusal_has_the_commands_for_both_logs(self):
+    def test_a_log_in_use_is_not_moved(self):
         self.prepare()
-        self.follow("cp backup/data/log.db copy; mv copy data/log.db", "a", "ab")
-        self.is_killed = True
-        self.follow("true START rm data/log.db*; cp backup/data/log.db data", "a", "abc")
-        self.follow("true START rm data/log.db-*; cp backup/data/log.db data", "a")
-        self.follow("true START rm data/log.db-*", "ab", "abc")
+        self.sh(OLD_LAYOUT)
+        with closing(sqlite3.connect(self.top + "/data/log.db")) as db:
+            db.execute("select * from history").fetchall()
+            self.assertIs(self.run_server(), REFUSES)
+            self.assertIn(str(os.getpid()), self.output)
+            self.sh("test ! -e data/version-2")
+        self.assertEqual(self.run_server(), "ab")
 
     def test_a_refusal_has_the_command_for_a_linked_log(self):
         self.prepare(is_killed=True)
@@ -243,3 +181,171 @@ class OuterPaths(Case):
         status, _, err = zkserver("purge", "other.cfg", "-n", "3", cwd=self.top)
         self.assertEqual(status, 3)
         self.assertIn("in use", err)
+
+
+# other/ becomes a copy with /a and /b, and the server continues from the backup with /c.
+FORK = "cp -RL data other; rm -r data; cp -RP backup/data . START "
+PURGE = '"$ZKSERVER" purge "$CFG" -n 3; '
+READ = """"$PYTHON" -c 'import sqlite3; db = sqlite3.connect("data/log.db"); db.execute("select * from meta").fetchall(); db.close()'; """
+
+
+class Remedies(Case):
+    """Runs each command of server/store/start/advice.c."""
+
+    def test_an_older_log_is_kept(self):
+        self.prepare(snapCount=2)
+        self.follow("cp backup/data/log.db copy; mv copy data/log.db", "a", first="ab")
+        self.follow("cp -RL data copy; rm -r data copy/version-2; mv copy data; cp -R backup/data/version-2 data", "a", first="ab")
+        self.check("rm data/log.db; echo nonsense >data/log.db", "ab", "replaced-1")
+        self.sh("grep nonsense data/replaced-1/log.db")
+
+    @harness.slow
+    def test_an_older_log_of_a_killed_server_is_kept(self):
+        self.prepare()
+        self.is_killed = True
+        self.follow("true START rm data/log.db*; cp backup/data/log.db data", "a", first="abc")
+        self.follow("true START rm data/log.db-*; cp backup/data/log.db data", "a", first="abc")
+        self.follow("true START rm data/log.db-*", "ab", first="abc")
+        self.follow("true START rm data/version-2/log.*; cp backup/data/version-2/log.* data/version-2", "abc", first="a")
+        self.follow("true START mkdir copy; cp data/log.db* copy; " + READ + "cp copy/* data", "abc", first="ab")
+
+    def test_histories_that_differ(self):
+        self.prepare(snapCount=2)
+        self.follow(FORK + "rm data/log.db*; cp other/log.db data", "ab", "ac")
+        self.follow(FORK + "rm -r other/version-2; mv other/* data", "ab", "ac")
+
+    @harness.slow
+    def test_single_files(self):
+        self.prepare()
+        self.follow(FORK + "ln -sf ../other/log.db data", "ab", "ac")
+        self.follow("cp data/log.db copy; echo nonsense >data/log.db; mv copy data/log.db", "ab")
+        self.follow("rm data/log.db; mkdir data/log.db", "ab")
+        self.follow("ln -sf ../disk/log.db data", "ab")
+        self.follow("ln -sf ../disk/log.sqlite data/version-2", "")
+        self.follow("cp backup/data/log.db data/version-2/log.sqlite.moving", "a", "ab")
+
+        self.is_killed = True
+        self.follow("true START rm data/version-2/log.sqlite", "")
+        self.follow("true START " + OLD_LAYOUT + "rm data/log.db", "")
+        self.follow("true START rm data/log.db* data/version-2/log.sqlite; cp backup/data/log.db data", "a")
+        self.follow(FORK + "rm data/log.db-wal; cp other/log.db data", "ab", "ac")
+
+    def test_a_new_data_log_dir(self):
+        self.prepare(snapCount=2)
+        add = "echo \"dataLogDir=it's a log\" >>$CFG; "
+        self.follow(add, "ab")
+        self.follow(add + OLD_LAYOUT, "ab")
+        self.follow(add + "rm -f data/version-2/snap*; cp -RP backup/data \"it's a log\"", "ab", "a")
+
+    def prepare_purged(self):
+        """Leaves a log that needs a snapshot."""
+        self.prepare(log_dir="log", snapCount=2)
+        self.m.start().wait_serving()
+        c = self.conn(self.m.address)
+        wait_for("snapshots", lambda: c.set("/b", b"") and len(glob.glob(self.top + "/data/snapshot.*.db")) > 4)
+        self.m.stop()
+        self.sh(PURGE + "tar cf .prepared.tar *")
+
+    @harness.slow
+    def test_a_log_that_needs_a_snapshot(self):
+        self.prepare_purged()
+        self.follow("rm -r data/version-2", "")
+        self.follow("printf 'dataDir=log\\ndataLogDir=data\\n' >>$CFG", "ab")
+        self.follow("echo dataDir=new >>$CFG; mv data/version-2/* log/version-2", "ab")
+
+        # The command works after the server has purged that snapshot.
+        self.assertEqual(self.after("cp log/log.db copy START mv copy log/log.db"), "abc")
+        self.sh("rm data/version-2/snapshot.*; " + self.commands()[0])
+        self.assertEqual(self.run_server(), "ab")
+
+    @harness.slow
+    def test_snapshots_that_differ(self):
+        self.prepare_purged()
+        first = "set data/snapshot.*.db; cp $1 copy; mv copy $1; "
+        self.follow(first + "dd if=/dev/zero of=$1 bs=1 seek=60 count=4 conv=notrunc", "ab", "ab")  # clears the optional checksum
+        self.check(first + "echo nonsense >$1", "ab")
+        self.sh("grep nonsense data/snapshot.*.damaged")
+
+    def test_a_complete_log_needs_no_snapshots(self):
+        self.prepare(log_dir="log", snapCount=2)
+        self.check("rm -r data/version-2", "ab", "data/version-2")
+
+
+class WhileRunning(Case):
+    def start(self):
+        self.sh("rm -rf ./*; tar xf .prepared.tar")
+        self.m.start().wait_serving()
+        c = self.conn(self.m.address)
+        c.create("/c")
+        return c
+
+    def test_a_cleanup_selects_no_file_in_use(self):
+        self.prepare(tickTime=50)
+        self.start()
+        self.sh("find data -type f -exec touch -t 200001010000 {} +")
+        logs = glob.glob(self.top + "/data/version-2/log.*")
+        self.assertEqual(len(logs), 3)  # the least number that Apache's purge keeps
+        wait_for("new times", lambda: all(os.path.getmtime(log) > 1e9 for log in logs))
+        self.m.stop()
+        self.sh("rm $(ls -t data/version-2/log.* | tail -n +2)")
+        self.assertEqual(self.run_server(), "abc")
+
+    def test_the_newest_snapshot_stays_new_and_no_link_breaks(self):
+        self.prepare(tickTime=50, snapCount=2)
+        c = self.start()
+        wait_for("snapshots", lambda: c.set("/b", b"") and len(glob.glob(self.top + "/data/snapshot.*.db")) > 1)
+        self.m.stop()
+        self.sh("touch -t 200001010000 data/version-2/snapshot.*")
+        self.m.start().wait_serving()
+        newest = max(glob.glob(self.top + "/data/snapshot.*.db"), key=lambda path: int(path.split(".")[-2], 16))
+        wait_for("a new time", lambda: os.path.getmtime(newest) > 1e9)
+        self.sh("find data/version-2 -name 'snapshot.*.db' -mtime +7 -delete")
+        wait_for("intact links", lambda: all(map(os.path.exists, glob.glob(self.top + "/data/snapshot.*.db"))))
+
+    def test_a_deleted_file_is_written_again(self):
+        self.prepare(tickTime=100, forceSync="yes")
+        for name in ("log.sqlite", "log.sqlite-wal", "log.sqlite-shm"):
+            c = self.start()
+            self.sh("rm data/version-2/" + name)
+            wait_for("the warning", lambda: "was deleted" in self.read_output())
+            c.create("/d")
+            self.m.kill()
+            self.assertEqual(self.run_server(), "abcd")
+
+    def test_a_stop_saves_a_deleted_log(self):
+        self.prepare(tickTime=60000)
+        self.start()
+        self.sh("rm data/version-2/log.sqlite")
+        self.m.stop()
+        self.assertEqual(self.run_server(), "abc")
+
+    def test_a_server_without_its_log_exits_and_saves_a_copy(self):
+        self.prepare(tickTime=100)
+        for habit, znodes in (("mv data/version-2 away", ""), ("cp backup/data/log.db copy; mv copy data/version-2/log.sqlite", "a")):
+            self.start()
+            self.sh(habit)
+            wait_for("the exit", lambda: not self.m.running())
+            self.read_output()
+            restore, = self.commands()
+            self.assertEqual(self.run_server(), znodes)
+            self.sh(restore)
+            self.assertEqual(self.run_server(), "abc")
+
+    def test_a_server_whose_log_is_overwritten_exits(self):
+        self.prepare(tickTime=100)
+        for name in ("log.db", "log.db-wal"):
+            self.start()
+            self.sh(f"cp backup/data/{name} data")
+            wait_for("the exit", lambda: not self.m.running())
+            self.m.kill()
+            self.assertIn("replaced", self.read_output())
+
+    def test_a_checkpoint_by_another_program_is_no_replacement(self):
+        self.prepare(tickTime=10, maxSessionTimeout=60000)
+        c = self.start()
+        with closing(sqlite3.connect(self.top + "/data/log.db", timeout=0)) as db:
+            for mode in ("passive", "truncate") * 20:
+                c.set("/c", bytes(5000))
+                db.execute(f"pragma wal_checkpoint({mode})").fetchall()
+        self.m.stop()
+        self.assertNotIn("replaced", self.read_output())

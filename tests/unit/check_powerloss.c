@@ -723,12 +723,12 @@ static bool survives_twice(size_t *points)
     return !wrong;
 }
 
-/* log.db-synced begins with the inode of log.db-wal or its complement. A copied folder has other inodes, so this one is
+/* wal.synced begins with the inode of log.db-wal or its complement. A copied folder has other inodes, so this one is
  * corrected. */
 static void keep_inode(void)
 {
     struct stat st;
-    char *wal = xasprintf("%s/log.sqlite-wal", folder), *synced = xasprintf("%s/log.sqlite-synced", folder);
+    char *wal = xasprintf("%s/log.sqlite-wal", folder), *synced = xasprintf("%s/wal.synced", folder);
     int fd = open(synced, O_RDWR);
     uint64_t was = 0, inode = stat(wal, &st) == 0 ? st.st_ino : 0;
     if (fd >= 0 && pread(fd, &was, sizeof was, 0) == sizeof was && was > INT64_MAX) inode = ~inode;

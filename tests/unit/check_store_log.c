@@ -111,9 +111,9 @@ TEST_LOOP(a_write_ahead_log_is_copied_unless_it_is_known_to_be_synced, 0, 2 * CR
     if (state == GROWN_SINCE) ck_works(log_prefill(&s->log, &why));
     ck_assert_int_eq(size_of("log/version-2/log.sqlite-wal") >= small.prefill, !config.relaxed);
     ck_assert_int_lt(size_of("log/version-2/log.sqlite-wal"), 2 * small.prefill);
-    if (state == SHORT_NOTE) ck_assert_int_eq(truncate("log/version-2/log.sqlite-synced", 8), 0);
+    if (state == SHORT_NOTE) ck_assert_int_eq(truncate("log/version-2/wal.synced", 8), 0);
     if (state == OTHER_FILE)
-        put_file(logs_2, "log.sqlite-synced", SLICE_OF("This is the note about some other file..."));
+        put_file(logs_2, "wal.synced", SLICE_OF("This is the note about some other file..."));
     bool known = config.relaxed ? state != NOT_NOTED && state < OTHER_FILE : state == NOTED;
     ck_assert_int_eq(synced_to_end(&s->log, "log/version-2/log.sqlite-wal"), known);
     known &= !config.relaxed; /* it deletes its note after a failure */
@@ -122,7 +122,7 @@ TEST_LOOP(a_write_ahead_log_is_copied_unless_it_is_known_to_be_synced, 0, 2 * CR
     s = open_store();
     ck_assert_int_eq(
         *steps_from("sync log/version-2/log.sqlite-wal.tmp, rename to log/version-2/log.sqlite-wal") == '\0', known);
-    ck_assert_int_eq(access("log/version-2/log.sqlite-synced", F_OK) == 0, known);
+    ck_assert_int_eq(access("log/version-2/wal.synced", F_OK) == 0, known);
     ck_assert_int_eq(s->log.last, state == WRITTEN_SINCE ? 10 : 9);
     /* The copy has no zeros. */
     ck_assert_int_eq(size_of("log/version-2/log.sqlite-wal") >= small.prefill, known);

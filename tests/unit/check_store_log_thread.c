@@ -120,14 +120,14 @@ TEST_LOOP(the_caller_writes_only_small_batches_of_an_idle_relaxed_log, 0, sizeof
     ck_assert_int_eq(store_is_ready(s, ops, n), batches[_i].ready);
     if (batches[_i].ready) {
         ck_assert_uint_eq(store_write_now(s, ops, n), n);
-        ck_assert(!s->log_lent && s->log.staying && access("log/version-2/log.sqlite-synced", F_OK) == 0);
+        ck_assert(!s->log_lent && s->log.staying && access("log/version-2/wal.synced", F_OK) == 0);
         for (int forget = 0; forget < 3; forget++) {
             store_figures(s, &commits, &sizes, forget == 1);
             ck_assert(commits.count == (forget < 2) && sizes.sum == (forget < 2 ? (int64_t)n : 0));
         }
         ck_assert(store_is_ready(s, ops, 0));
         ck_assert_uint_eq(store_write_now(s, &(struct disk_op){DISK_APPEND, 10, 1, .record = buf_new("", 0)}, 1), 0);
-        ck_assert(strstr(events(s), "failed") && access("log/version-2/log.sqlite-synced", F_OK) != 0);
+        ck_assert(strstr(events(s), "failed") && access("log/version-2/wal.synced", F_OK) != 0);
     } else {
         store_submit(s, ops, n);
         ck_assert(!store_is_ready(s, ops, 1));

@@ -156,7 +156,7 @@ TEST(the_log_of_a_failed_server_is_read_without_new_files)
     struct store_reader *r = reader_open(data, logs, &why);
     ck_assert_int_eq(reader_extent(r)->last, 9);
     ck_assert_str_eq(files(), "data/version-2/snapshot.2.db data/version-2/snapshot.4.db data/version-2/snapshot.6.db "
-                              "log/version-2/log.sqlite log/version-2/log.sqlite-wal");
+                              "log/version-2/log.sqlite log/version-2/log.sqlite-wal log/version-2/wal.link");
     reader_close(r);
 }
 

@@ -181,14 +181,19 @@ static bool hand_over(struct cluster *c, member_set receivers, const struct memb
     return ok;
 }
 
+static void add_store_report(void *cluster, const char *line)
+{
+    cluster_add_notice(cluster, xstrdup(line));
+}
+
 /* Does what the start of each previous voter would do with its folders. A log that cannot be found may be the newest,
  * so the result is false with *why if that start would fail. */
-static bool open_layouts(const struct cluster *before, char **why)
+static bool open_layouts(struct cluster *c, const struct cluster *before, char **why)
 {
     bool ok = true;
     for (const struct member *m = before->members; m < before->members + before->n && ok; m++) {
         if (m->observer || !has_data(m)) continue;
-        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .relaxed = true};
+        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .relaxed = true, .listener = {add_store_report, c}};
         struct layout_locks locks;
         char *warning;
         ok = layout_open(&config, &locks, &warning, why) == 0;
@@ -223,7 +228,7 @@ static bool follow_change(struct cluster *c, const struct cluster *before, char 
         return true;
     }
 
-    if (!open_layouts(before, why)) return false;
+    if (!open_layouts(c, before, why)) return false;
     struct history_end end;
     const struct member *source = find_newest(before, &end);
     member_set receivers = source ? choose_receivers(c, before, end) : 0;

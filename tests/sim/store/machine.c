@@ -140,23 +140,24 @@ static void plan_start_fault(struct sim_server *s)
         current->fail_in = between(w, 1, 150);
 }
 
-/* Gives the server an older layout, and interrupts several attempts to migrate it. The next start must have all data.
+/* Gives the server an older layout or a copied log, and interrupts several attempts to migrate it. The next start must have all data.
  */
 static void interrupt_migration(struct machine *m)
 {
     struct sim_server *s = m->process.server;
     struct world *w = s->world;
-    trace_server(s, "has an older layout");
-    outer_arrange(m);
+    bool is_copy = world_once_in(w, 4);
+    trace_server(s, "has %s", is_copy ? "copies instead of links" : "an older layout");
+    (is_copy ? outer_copy : outer_arrange)(m);
 
     for (int attempts = between(w, 0, 6); attempts > 0; attempts--) {
         struct process *outer = process_begin(m);
         if (world_once_in(w, 4))
-            current->fail_in = between(w, 1, 120);
+            current->fail_in = between(w, 1, 180);
         else
             s->crash_in = between(w, 1, 60);
 
-        const struct store_config config = {m->data_dir, m->log_dir, &m->tuning, world_once_in(w, 2)};
+        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = world_once_in(w, 2)};
         struct layout_locks locks;
         char *warning;
         layout_open(&config, &locks, &warning, NULL);
@@ -176,7 +177,7 @@ static bool machine_boot(struct sim_server *s)
 
     struct process *outer = process_begin(m), *p = current;
     bool relaxed = m->habit == SYNCS_NEVER || (m->habit == SYNCS_SOMETIMES && world_once_in(w, 2));
-    const struct store_config config = {m->data_dir, m->log_dir, &m->tuning, relaxed};
+    const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = relaxed};
     if (relaxed && tracing_all(w)) trace_server(s, "has forceSync=no");
     m->unforced |= relaxed;
 
@@ -220,7 +221,7 @@ static bool whole_snapshot(void *snapshot, struct bytes *b)
 /* Writes the durable part of struct disk into empty folders, with the store itself. */
 static void write_files(struct machine *m, struct disk *d)
 {
-    const struct store_config config = {m->data_dir, m->log_dir, &m->tuning, false};
+    const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = false};
     int64_t base = d->n_images > 0 ? d->images[0].zxid : 0;
     struct store *store = store_open(&config, NULL);
     assert(store);

@@ -46,6 +46,8 @@ struct machine {
 
 /* Rearranges the files of a server that is down into layout 1 or 2. Their unsynced content stays unsynced. */
 void outer_arrange(struct machine *m);
+/* Replaces the links to the log with copies of its files, as `cp -L` does. */
+void outer_copy(struct machine *m);
 
 /* --- runtime.c --- */
 

@@ -1,4 +1,4 @@
-/* Puts the files of a server where layouts 1 and 2 have them. It uses no code of the store. */
+/* Puts the files of a server where layouts 1 and 2 have them, or where a copy puts them. It uses no code of the store. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,7 +29,7 @@ static void move_out(struct fs *fs, const char *dir)
         bool is_log = strncmp(name, log, strlen(log)) == 0;
         char *from = xasprintf("%s/%s", inner, name);
         char *to = is_log ? xasprintf("%s/log.db%s", dir, name + strlen(log)) : xasprintf("%s/%s", dir, name);
-        fs_link(fs, from, to);
+        if (strncmp(name, "wal.", strlen("wal.")) != 0) fs_link(fs, from, to);
         fs_unlink(fs, from);
         free(from);
         free(to);
@@ -49,5 +49,32 @@ void outer_arrange(struct machine *m)
         fs_create(fs, MACHINE_DATA "/watch-version-2", true);
     }
     inode_sync(fs_find(fs, m->data_dir));
+    inode_sync(fs_find(fs, m->log_dir));
+}
+
+/* --- copies that have followed the links --- */
+
+static void copy_file(struct fs *fs, const char *dir, const char *from, const char *to)
+{
+    char *source = xasprintf("%s/%s", dir, from), *target = xasprintf("%s/%s", dir, to);
+    fs_unlink(fs, target);
+    if (fs_find(fs, source)) {
+        size_t size = inode_size(fs_find(fs, source));
+        char *content = xmalloc(size + 1);
+        inode_read(fs_find(fs, source), content, size, 0);
+        fs_create(fs, target, false);
+        if (size > 0) inode_write(fs_find(fs, target), content, size, 0);
+        inode_sync(fs_find(fs, target));
+        free(content);
+    }
+    free(source);
+    free(target);
+}
+
+void outer_copy(struct machine *m)
+{
+    struct fs *fs = m->process.fs;
+    copy_file(fs, m->log_dir, "version-2/log.sqlite", "log.db");
+    copy_file(fs, m->log_dir, "version-2/log.sqlite-wal", "log.db-wal");
     inode_sync(fs_find(fs, m->log_dir));
 }

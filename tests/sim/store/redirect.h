@@ -26,6 +26,7 @@
 #define rmdir                  sim_rmdir
 #define rename                 sim_rename
 #define unlink                 sim_unlink
+#define utimensat              sim_utimensat
 #define clock_gettime          sim_clock_gettime
 #define getpid                 sim_getpid
 #define fprintf                sim_fprintf

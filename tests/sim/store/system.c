@@ -137,6 +137,13 @@ bool file_is_mappable(int fd)
 
 int sim_fcntl(int fd, int command, ...)
 {
+    if (command == F_GETLK) {
+        va_list ap;
+        va_start(ap, command);
+        va_arg(ap, struct flock *)->l_type = F_UNLCK;
+        va_end(ap);
+        return 0;
+    }
     assert(fd == PIPE_FD && (command == F_SETFL || command == F_SETFD));
     return 0;
 }
@@ -190,6 +197,13 @@ int sim_access(const char *path, int mode)
     (void)mode;
     struct stat st;
     return sim_stat(path, &st);
+}
+
+int sim_utimensat(int dir, const char *path, const struct timespec *times, int flags)
+{
+    (void)times;
+    assert(dir == AT_FDCWD && flags == 0);
+    return sim_access(path, F_OK);
 }
 
 int sim_mkdir(const char *path, mode_t mode)

@@ -37,6 +37,8 @@ int sim_lstat(const char *path, struct stat *st);
 int sim_rmdir(const char *path);
 int sim_rename(const char *from, const char *to);
 int sim_unlink(const char *path);
+/* Files have no times, so this only looks up the file. */
+int sim_utimensat(int dir, const char *path, const struct timespec *times, int flags);
 
 /* Each clock shows the true time of the world. */
 int sim_clock_gettime(clockid_t clock, struct timespec *t);
