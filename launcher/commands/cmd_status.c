@@ -5,6 +5,7 @@
 #include "control/weak.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/fault_command.h"
+#include "launcher/cli/older_programs.h"
 #include "launcher/cli/table.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/targets.h"
@@ -102,6 +103,7 @@ static int show_status(const struct globals *g, const char *target)
         talk_json(all);
     else if (all)
         print_status(&status);
+    older_programs_warn(&ensemble.cluster, end);
     cluster_handle_close(&ensemble);
 
     int ended = talk_end(end);

@@ -10,6 +10,7 @@
 #include "launcher/cli/browse.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/fault_command.h"
+#include "launcher/cli/older_programs.h"
 #include "launcher/cli/table.h"
 #include "launcher/cluster/view.h"
 #include "launcher/commands/up_private.h"
@@ -207,6 +208,7 @@ static int start(const struct globals *g, const struct boot *boot)
 
     talk_notice(end);
     if (FIELD(end, result_line, cluster)) report(g, boot->cluster, end);
+    older_programs_warn(boot->cluster, end);
     exit = talk_end(end);
     control_close(&control);
     return exit;
