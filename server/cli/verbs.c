@@ -224,8 +224,10 @@ static void print_store_report(void *arg, const char *line)
 static int purge(const struct conf *c, int keep)
 {
     char *why = NULL;
-    const struct store_config config = {
-        .data_dir = c->data_dir, .data_log_dir = c->data_log_dir, .relaxed = !c->force_sync, .listener.report = print_store_report};
+    const struct store_config config = {.data_dir = c->data_dir,
+                                        .data_log_dir = c->data_log_dir,
+                                        .relaxed = !c->force_sync,
+                                        .listener.report = print_store_report};
     const struct store_sink nobody = {.snapshot = pass_over_snapshot, .record = pass_over_record};
     struct store_epochs epochs;
     struct store_purged done;

@@ -82,8 +82,8 @@ static bool replace(const char *path, const char *target)
 
 enum link_result { LINK_FAILED, LINK_FOUND, LINK_CREATED };
 
-/* Links a name to version-2/TO. Replaces a copy of the link, or an empty file. The sqlite3 shell leaves an empty file if
- * it is called for a file that does not exist. */
+/* Links a name to version-2/TO. Replaces a copy of the link, or an empty file. The sqlite3 shell leaves an empty file
+ * if it is called for a file that does not exist. */
 static enum link_result add_link(const char *dir, const char *name, const char *inner_name, const char *to)
 {
     char *path = xasprintf("%s/%s", dir, name), *target = xasprintf(INNER "%s", to);
@@ -219,7 +219,8 @@ bool links_renew_snapshots(const char *data_dir)
     struct folder_list list = folder_list(inner);
     for (size_t i = 0; i < list.n; i++) {
         const char *name = list.names[i];
-        if (server_file_kind(name) == FILES_SNAPSHOT) has_created |= add_link(data_dir, name, name, name) == LINK_CREATED;
+        if (server_file_kind(name) == FILES_SNAPSHOT)
+            has_created |= add_link(data_dir, name, name, name) == LINK_CREATED;
     }
     folder_list_free(&list);
     free(inner);

@@ -3,8 +3,8 @@
  *
  * SQLite follows the link log.db, and finds the write-ahead log by itself. The link log.db-wal is for scripts that copy
  * `log.db*`. Many tools fail at a broken link, and the sqlite3 shell deletes the write-ahead log of a killed server. So
- * log.db-wal leads to version-2/wal.link, a hard link to the write-ahead log. After a clean stop, log.db-wal is an empty
- * file. The link log.db never exists without the name log.db-wal, unless the user has deleted that. */
+ * log.db-wal leads to version-2/wal.link, a hard link to the write-ahead log. After a clean stop, log.db-wal is an
+ * empty file. The link log.db never exists without the name log.db-wal, unless the user has deleted that. */
 #ifndef STORE_LINKS_H
 #define STORE_LINKS_H
 

@@ -77,13 +77,21 @@ static uint64_t sum_content(sqlite3_file *db)
     return sum;
 }
 
-/* `cp` writes into the existing files. SQLite records each of its own writes in the index. */
+/* Returns the index of the write-ahead log, or NULL. *db is the file of the database. */
+static const volatile uint32_t *map_index(const struct log *l, sqlite3_file **db)
+{
+    volatile void *index = NULL;
+    sqlite3_file_control(l->db, "main", SQLITE_FCNTL_FILE_POINTER, db);
+    return wal_file(l) && (*db)->pMethods->xShmMap(*db, 0, INDEX_REGION, 0, &index) == SQLITE_OK ? index : NULL;
+}
+
+/* `cp` writes into the existing files. SQLite records each of its own writes in the index. The call stores the
+ * checksums for the next one. */
 static bool is_overwritten(struct log *l)
 {
     sqlite3_file *db = NULL, *wal = wal_file(l);
-    volatile void *index = NULL;
-    sqlite3_file_control(l->db, "main", SQLITE_FCNTL_FILE_POINTER, &db);
-    if (!wal || db->pMethods->xShmMap(db, 0, INDEX_REGION, 0, &index) != SQLITE_OK || !index) return false;
+    const volatile uint32_t *index = map_index(l, &db);
+    if (!index) return false;
 
     struct log_watch *w = &l->watch;
     bool is_unchanged = sum_checkpoints(index) == w->checkpoints && sum_content(db) == w->content;
@@ -204,13 +212,20 @@ static int give_up(struct store *s, const enum name_state *states, char **why)
 
 /* --- public functions --- */
 
+void log_watch_note(struct log *l)
+{
+    sqlite3_file *db = NULL;
+    const volatile uint32_t *index = l->watch.period_ms > 0 ? map_index(l, &db) : NULL;
+    if (index && sum_checkpoints(index) != l->watch.checkpoints) is_overwritten(l);
+}
+
 void log_watch_begin(struct log *l, int period_ms)
 {
     if (period_ms == 0) return;
     l->watch = (struct log_watch){.period_ms = period_ms > BUSY_MS ? period_ms : BUSY_MS};
 
     for (enum watched_file f = 0; f < WATCHED_FILES; f++) check_name(l, f);
-    is_overwritten(l);
+    log_watch_note(l);
 }
 
 int log_watch_check(struct store *s, bool is_last, char **why)

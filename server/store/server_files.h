@@ -15,7 +15,7 @@
 /* The name of the log in dataLogDir itself (layout.h). */
 #define LOG_LINK "log.db"
 /* Two files in version-2 (links.h, wal.c). They do not match `log.*`, because scripts keep only three such files. */
-#define WAL_LINK "wal.link"
+#define WAL_LINK   "wal.link"
 #define WAL_SYNCED "wal.synced"
 #define PID_FILE "zookeeper_server.pid"
 

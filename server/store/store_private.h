@@ -275,6 +275,8 @@ char *quarantine_open_log(struct store *s, const struct log_files *range, char *
 
 /* Records the files that the log has just opened. */
 void log_watch_begin(struct log *l, int period_ms);
+/* To be called after a commit or a checkpoint, whose changes would otherwise hide a later write of another program. */
+void log_watch_note(struct log *l);
 /* To be called before each commit, once per period, and with is_last before the log is closed. Returns 0, 1 with a line
  * in *why if the log has been repaired, or -1 with a line in *why if it must not be used any more. */
 int log_watch_check(struct store *s, bool is_last, char **why);

@@ -112,8 +112,7 @@ TEST_LOOP(a_write_ahead_log_is_copied_unless_it_is_known_to_be_synced, 0, 2 * CR
     ck_assert_int_eq(size_of("log/version-2/log.sqlite-wal") >= small.prefill, !config.relaxed);
     ck_assert_int_lt(size_of("log/version-2/log.sqlite-wal"), 2 * small.prefill);
     if (state == SHORT_NOTE) ck_assert_int_eq(truncate("log/version-2/wal.synced", 8), 0);
-    if (state == OTHER_FILE)
-        put_file(logs_2, "wal.synced", SLICE_OF("This is the note about some other file..."));
+    if (state == OTHER_FILE) put_file(logs_2, "wal.synced", SLICE_OF("This is the note about some other file..."));
     bool known = config.relaxed ? state != NOT_NOTED && state < OTHER_FILE : state == NOTED;
     ck_assert_int_eq(synced_to_end(&s->log, "log/version-2/log.sqlite-wal"), known);
     known &= !config.relaxed; /* it deletes its note after a failure */

@@ -193,7 +193,8 @@ static bool open_layouts(struct cluster *c, const struct cluster *before, char *
     bool ok = true;
     for (const struct member *m = before->members; m < before->members + before->n && ok; m++) {
         if (m->observer || !has_data(m)) continue;
-        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .relaxed = true, .listener = {add_store_report, c}};
+        const struct store_config config = {
+            .data_dir = m->data_dir, .data_log_dir = m->log_dir, .relaxed = true, .listener = {add_store_report, c}};
         struct layout_locks locks;
         char *warning;
         ok = layout_open(&config, &locks, &warning, why) == 0;

@@ -140,7 +140,8 @@ static void plan_start_fault(struct sim_server *s)
         current->fail_in = between(w, 1, 150);
 }
 
-/* Gives the server an older layout or a copied log, and interrupts several attempts to migrate it. The next start must have all data.
+/* Gives the server an older layout or a copied log, and interrupts several attempts to migrate it. The next start must
+ * have all data.
  */
 static void interrupt_migration(struct machine *m)
 {
@@ -157,7 +158,8 @@ static void interrupt_migration(struct machine *m)
         else
             s->crash_in = between(w, 1, 60);
 
-        const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = world_once_in(w, 2)};
+        const struct store_config config = {
+            .data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = world_once_in(w, 2)};
         struct layout_locks locks;
         char *warning;
         layout_open(&config, &locks, &warning, NULL);
@@ -177,7 +179,8 @@ static bool machine_boot(struct sim_server *s)
 
     struct process *outer = process_begin(m), *p = current;
     bool relaxed = m->habit == SYNCS_NEVER || (m->habit == SYNCS_SOMETIMES && world_once_in(w, 2));
-    const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = relaxed};
+    const struct store_config config = {
+        .data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = relaxed};
     if (relaxed && tracing_all(w)) trace_server(s, "has forceSync=no");
     m->unforced |= relaxed;
 
@@ -221,7 +224,8 @@ static bool whole_snapshot(void *snapshot, struct bytes *b)
 /* Writes the durable part of struct disk into empty folders, with the store itself. */
 static void write_files(struct machine *m, struct disk *d)
 {
-    const struct store_config config = {.data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = false};
+    const struct store_config config = {
+        .data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = false};
     int64_t base = d->n_images > 0 ? d->images[0].zxid : 0;
     struct store *store = store_open(&config, NULL);
     assert(store);

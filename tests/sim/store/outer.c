@@ -1,4 +1,5 @@
-/* Puts the files of a server where layouts 1 and 2 have them, or where a copy puts them. It uses no code of the store. */
+/* Puts the files of a server where layouts 1 and 2 have them, or where a copy puts them. It uses no code of the store.
+ */
 #include <stdlib.h>
 #include <string.h>
 
