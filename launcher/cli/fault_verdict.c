@@ -10,7 +10,7 @@
 #include "launcher/terminal/fields.h"
 
 /* Prints the warnings, and appends the errors. */
-static void judge(struct bytes *errors, const struct events_log *log, int64_t since_us, bool allows_missed)
+static void judge(struct bytes *errors, const struct events_log *log, const json_t *end, bool allows_missed)
 {
     char *gap = events_gap(log);
     if (gap) terminal_line(stderr, "pseudo-cluster: warning: cannot check whether all faults were triggered: %s", gap);
@@ -23,7 +23,8 @@ static void judge(struct bytes *errors, const struct events_log *log, int64_t si
         present.n_events--;
     }
 
-    struct missed_faults faults = missed_faults_find(&present, since_us);
+    struct missed_faults faults =
+        missed_faults_find(&present, FIELD(end, result_line, judged_us), FIELD(end, result_line, deferred));
     for (size_t i = 0; i < faults.n; i++) {
         const struct missed_fault *f = &faults.all[i];
         if (f->fails && !allows_missed)
@@ -32,11 +33,6 @@ static void judge(struct bytes *errors, const struct events_log *log, int64_t si
             terminal_line(stderr, "pseudo-cluster: warning: %s: %s", f->name, f->reason);
     }
     missed_faults_free(&faults);
-
-    if (errors->len > 0)
-        bytes_printf(errors,
-                     ". On a shared ensemble, a fault waits only until the next end of a test (`heal --armed`), "
-                     "even if the setup of a class or module has armed it. Arm it in the test that triggers it");
 }
 
 void fault_verdict_add(json_t *end, const struct globals *g, bool allows_missed)
@@ -51,16 +47,17 @@ void fault_verdict_add(json_t *end, const struct globals *g, bool allows_missed)
     } else if (recorded_open(g, &ensemble, &log, 0) != EXIT_DONE) {
         bytes_printf(&errors, "cannot check whether all faults were triggered");
     } else {
-        judge(&errors, &log, FIELD(end, result_line, judged_us), allows_missed);
+        judge(&errors, &log, end, allows_missed);
         events_log_free(&log);
         cluster_handle_close(&ensemble);
     }
 
     json_object_del(end, FIELD_KEY(result_line, undisturbed));
     json_object_del(end, FIELD_KEY(result_line, judged_us));
+    json_object_del(end, FIELD_KEY(result_line, deferred));
     if (errors.len > 0)
         FIELDS_SET(end, result_line, (exit, EXIT_FAILED), (error, bytes_text(&errors)));
-    else
-        FIELD_SET(end, result_line, note, "no fault is armed");
+    else if (!*FIELD(end, result_line, note))
+        FIELD_SET(end, result_line, note, "no fault of the test is armed");
     bytes_free(&errors);
 }

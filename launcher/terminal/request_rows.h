@@ -41,7 +41,7 @@ REQUEST(expire_request, "expire", KEY(HEX, session) KEY(TEXT, owner) KEY(FLAG, a
 REQUEST(stepdown_request, "stepdown", KEY(TEXT, to))
 REQUEST(heal_request, "heal",
         KEY(TEXT, target) KEY(FLAG, all) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes)
-        KEY(FLAG, armed) KEY(FLAG, allow_missed))
+        KEY(FLAG, armed) KEY(FLAG, allow_missed) KEY(TEXT, defer) KEY(TEXT, scope))
 
 /* --- other commands --- */
 

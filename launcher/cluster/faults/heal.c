@@ -14,6 +14,10 @@ static const char *check(json_t *request)
         return "--armed cannot be combined with TARGET or --all";
     if (!is_armed && FIELD(request, heal_request, allow_missed)) return "--allow-missed-faults needs --armed";
 
+    bool defers = *FIELD(request, heal_request, defer), has_scope = *FIELD(request, heal_request, scope);
+    if (!is_armed && (defers || has_scope)) return "--defer and --scope need --armed";
+    if (defers && has_scope) return "--defer cannot be combined with --scope";
+
     FIELD_SET(request, heal_request, processes, true);
     return NULL;
 }
@@ -38,6 +42,11 @@ const struct fault fault_heal = {
              {"armed", "armed", PARAM_FLAG, .preset = PARAM_ABSENT,
               .help = "cancel only the faults that wait for a step or a request. Fail if a fault since the previous "
                       "`heal --armed` was never triggered. Use this between tests that share an ensemble"},
+             {"defer", "defer", PARAM_TEXT, .value = "NAME", .preset = PARAM_ABSENT,
+              .help = "with --armed, cancel nothing, and assign those faults to the scope NAME. Use this between a "
+                      "shared setup and a test"},
+             {"scope", "scope", PARAM_TEXT, .value = "NAME", .preset = PARAM_ABSENT,
+              .help = "with --armed, include the faults of the scope NAME. Use this at the end of that scope"},
              {"allow-missed-faults", "allow_missed", PARAM_FLAG, .preset = PARAM_ABSENT,
               .help = "with --armed, print a warning instead of failing"}),
          .check = check,

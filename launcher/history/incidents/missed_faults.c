@@ -42,11 +42,11 @@ static char *missed_reason(const struct waiting_fault *f, bool is_covered)
     return bytes_text(&b);
 }
 
-static void add_waiting(struct missed_faults *m, const struct waiting_faults *faults)
+static void add_waiting(struct missed_faults *m, const struct waiting_faults *faults, int64_t until_us)
 {
     for (size_t i = 0; i < faults->n; i++) {
         const struct waiting_fault *f = &faults->all[i];
-        if (f->state == FAULT_STRUCK) continue;
+        if (f->state == FAULT_STRUCK || f->request->at_us > until_us) continue;
         bool is_covered = waiting_fault_is_covered(faults, f);
 
         /* A broken disk is a state, which a test may want without a write. So its command gets at most one warning. */
@@ -73,16 +73,29 @@ static void add_reported(struct missed_faults *m, const struct event_line *event
     add(m, (struct missed_fault){name, bytes_text(&reason), .fails = has_failed});
 }
 
-struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us)
+/* Adds the faults that were requested in a period. They may have struck after it. */
+static void add_period(struct missed_faults *m, const struct events_log *log, int64_t since_us, int64_t until_us)
 {
     struct waiting_faults waiting;
     waiting_faults_find(&waiting, log, since_us);
-    struct missed_faults m = {.first_strike_us = waiting.first_strike_us};
-    add_waiting(&m, &waiting);
+    if (!m->first_strike_us) m->first_strike_us = waiting.first_strike_us;
+    add_waiting(m, &waiting, until_us);
     waiting_faults_free(&waiting);
 
-    for (size_t i = 0; i < log->n_events; i++)
-        if (log->events[i].kind == TRACE_MISSED && log->events[i].at_us > since_us) add_reported(&m, &log->events[i]);
+    for (size_t i = 0; i < log->n_events; i++) {
+        const struct event_line *event = &log->events[i];
+        if (event->kind == TRACE_MISSED && event->at_us > since_us && event->at_us <= until_us) add_reported(m, event);
+    }
+}
+
+struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us, const json_t *deferred)
+{
+    struct missed_faults m = {0};
+    for (size_t i = 0; i < json_array_size(deferred); i++) {
+        const json_t *period = json_array_get(deferred, i);
+        add_period(&m, log, FIELD(period, fault_period, since_us), FIELD(period, fault_period, until_us));
+    }
+    add_period(&m, log, since_us, INT64_MAX);
     return m;
 }
 

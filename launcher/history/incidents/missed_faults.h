@@ -16,9 +16,15 @@ struct missed_faults {
     int64_t first_strike_us; /* when the first fault of any kind has acted; 0: none has */
 };
 
-/* Judges the faults that were requested after since_us, by the clock of events. The caller calls missed_faults_free().
- */
-struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us);
+/* The JSON object for a time whose faults get their verdict at the end of a scope (`heal --armed --defer`). */
+struct fault_period {
+    const char *scope;
+    int64_t since_us, until_us; /* by the clock of events; since_us is excluded */
+};
+
+/* Judges the faults that were requested after since_us, by the clock of events, or in one of the periods of the array
+ * `deferred`, which may be NULL. The caller calls missed_faults_free(). */
+struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us, const json_t *deferred);
 void missed_faults_free(struct missed_faults *m);
 
 #endif

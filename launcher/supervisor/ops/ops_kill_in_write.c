@@ -41,6 +41,7 @@ static bool begin(struct op *o, const json_t *request)
 
     /* The fault is stored, so that `status` shows it and `heal` cancels it. */
     injected_request(&s->faults, o->fault, server_index(leader), request);
+    leader->armed.write_us = o->since_us;
     o->messages.first = s->message_id + 1;
     server_message_fault(leader, o->fault, request);
     o->messages.last = s->message_id;

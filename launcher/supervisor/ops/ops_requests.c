@@ -143,6 +143,7 @@ static bool begin_at_request(struct op *o, const json_t *request)
         o->hint = xstrdup("if this script or test sends it later, use --no-wait (wait=False in a fixture)");
     } else {
         op_inject(o, numbered);
+        targets_each(v, o) v->armed.request_us = o->since_us;
         faults_apply(s);
     }
     o->messages.last = s->message_id;

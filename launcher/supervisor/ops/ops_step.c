@@ -52,6 +52,7 @@ static void announce(struct op *o, struct step_trap trap)
 {
     struct bytes b = {0};
     json_t *targets = op_target_ids(o);
+    targets_each(v, o) v->armed.recovery_us = o->since_us;
     if (trap.side == SIDE_ANY) bytes_printf(&b, "%s", json_array_size(targets) > 1 ? "each of " : "");
     if (trap.side == SIDE_ANY) op_put_targets(&b, o);
     if (trap.side != SIDE_ANY) bytes_printf(&b, "the next %s", trap.side == SIDE_LEADER ? "leader" : "follower");

@@ -52,7 +52,8 @@ static bool begin_usage(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     (void)request;
-    FIELDS_SET(o->fields, result_line, (reported, json_array()), (usage_format, USAGE_FORMAT));
+    FIELDS_SET(o->fields, result_line, (reported, json_array()), (usage_format, USAGE_FORMAT),
+               (test_began_us, s->test_began_us));
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))

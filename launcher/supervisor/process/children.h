@@ -24,6 +24,9 @@ struct server {
     struct view view;
     pid_t pid;                   /* 0 without a process */
     int64_t begun_us;            /* when the process was requested; its first events may come before its pid */
+    struct {
+        int64_t recovery_us, write_us, request_us;
+    } armed; /* when it has last received a fault that waits for each of these */
     struct bufferevent *channel; /* NULL without a process */
     struct member_adapter *member_adapter; /* translates for a server without a channel; else NULL */
     struct event *late;                    /* the deadline of a stop */

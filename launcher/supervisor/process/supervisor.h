@@ -118,6 +118,8 @@ struct supervisor {
     int64_t op_serial;
     bool is_disturbed;     /* a command has caused an event since the boot, or since `heal --armed` */
     int64_t judged_us;     /* the time of the last `heal --armed`, or 0 */
+    int64_t test_began_us; /* the start of the current test on a shared ensemble, or 0 */
+    json_t *deferred;      /* the periods whose scopes have not ended (struct fault_period), or NULL */
     struct events *events; /* the event log; NULL before and after the loop */
     const char *end_why;   /* the reason for the exit */
     char *hosts;           /* the content of HOSTNAMES_FILE, or NULL */

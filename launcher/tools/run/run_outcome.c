@@ -94,9 +94,10 @@ static void add_replacements(struct run_outcome *o, const struct events_log *log
     }
 }
 
-void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us, bool allows_missed)
+void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us,
+                             const json_t *deferred, bool allows_missed)
 {
-    struct missed_faults faults = missed_faults_find(log, since_us);
+    struct missed_faults faults = missed_faults_find(log, since_us, deferred);
     for (size_t i = 0; i < faults.n; i++) {
         const struct missed_fault *f = &faults.all[i];
         run_outcome_add(o, CHECK_FAULT, f->fails && !allows_missed ? CHECK_FAILED : CHECK_SKIPPED, f->name,

@@ -46,8 +46,9 @@ struct run_outcome {
 /* Begins the record with the assertions, the script and the command. script_began_us: 0 if the script has not run. */
 void run_outcome_begin(struct run_outcome *o, const struct test_result *test, int64_t script_began_us,
                        int64_t script_took_us);
-/* Adds the faults after since_us that have not struck. allows_missed: they are skipped and do not fail the run. */
-void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us, bool allows_missed);
+/* Adds the faults of missed_faults_find(). allows_missed: they are skipped and do not fail the run. */
+void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us,
+                             const json_t *deferred, bool allows_missed);
 /* Adds a check. Copies the name, and takes ownership of the reason. */
 void run_outcome_add(struct run_outcome *o, enum check_kind kind, enum check_result result, const char *name,
                      char *reason);

@@ -73,7 +73,8 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
     r->has_log = events_read(&r->log, path, needs_sessions, 0, &why);
     if (r->has_log) {
         events_take_flush(&r->log, flushed);
-        run_outcome_take_faults(r->outcome, &r->log, FIELD(flushed, result_line, judged_us), r->options->allows_missed);
+        run_outcome_take_faults(r->outcome, &r->log, FIELD(flushed, result_line, judged_us),
+                                FIELD(flushed, result_line, deferred), r->options->allows_missed);
         why = events_gap(&r->log);
     }
 
