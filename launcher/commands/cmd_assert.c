@@ -8,13 +8,14 @@
 #include "launcher/cli/command.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/scenario.h"
 #include "os/clock.h"
 
-/* A client reconnects within about two seconds. Reading a znode can need an election. */
-enum { KNOWN_WITHIN_MS = 5000, ZNODE_WITHIN_MS = 30000, PAUSE_MS = 20 };
+/* Reading a znode and the end of an outage can need an election. */
+enum { ELECTED_WITHIN_MS = 30000 };
 
 static struct {
     struct condition_options options;
@@ -25,27 +26,28 @@ static const struct option_row option_rows[] = {
     OPT_VALUE_IS_FILE(&given.options.value_is_file),
     OPT_FLAG("exact", &given.options.needs_exact, "fail if only a lower limit of the number is known"),
     OPT_MS("timeout", &given.timeout_ms,
-           "maximum time to wait for a value that is unknown (default: 5s; 30s for a znode)"),
+           "maximum time to wait for a value that is unknown (default: 5s; 30s for a znode or an outage)"),
     {0}};
 
 /* Calls condition_check(), and repeats it while the value is about to become known. */
 static int check_when_known(struct condition *condition, struct globals *g, struct assertion *a, char **why)
 {
     int64_t known_until_us = clock_us() + (given.timeout_ms ? given.timeout_ms : KNOWN_WITHIN_MS) * US_PER_MS;
-    int64_t znode_until_us = clock_us() + (given.timeout_ms ? given.timeout_ms : ZNODE_WITHIN_MS) * US_PER_MS;
+    int64_t elected_until_us = clock_us() + (given.timeout_ms ? given.timeout_ms : ELECTED_WITHIN_MS) * US_PER_MS;
     for (;;) {
-        int exit = condition_check(condition, g, znode_until_us, a, why);
-        if (!a->is_transient || clock_us() >= known_until_us) return exit;
+        int exit = condition_check(condition, g, elected_until_us, a, why);
+        if (!a->is_transient || clock_us() >= (a->is_growing ? elected_until_us : known_until_us)) return exit;
 
         assertion_free(a);
         free(*why);
         *why = NULL;
-        poll(NULL, 0, PAUSE_MS);
+        poll(NULL, 0, RECHECK_PAUSE_MS);
     }
 }
 
 static void report(const struct globals *g, const struct assertion *a)
 {
+    assertion_warn(a);
     scenario_report(a->text, a->holds, a->is);
     if (g->json) {
         json_t *line = assertion_json(a);
@@ -75,7 +77,9 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
         return exit;
     }
 
+    progress_begin("waiting until the value is known");
     exit = check_when_known(condition, g, &a, &why);
+    progress_end();
     condition_free(condition);
     if (exit == EXIT_DONE || a.unknown) report(g, &a);
     if (exit == EXIT_DONE && !a.holds) {
@@ -99,20 +103,24 @@ const struct command cmd_assert = {
     .put_rows = conditions_put_help,
     .describe_rows = conditions_describe,
     .options = option_rows,
-    .notes = "A multi is one request. It matches `type:multi`, and the type of each of its operations. Pings, "
-             "authentication, the restoring of watches, and the opening and closing of sessions are not counted. Of "
-             "the commands of pseudo-cluster, only `cli`, `follow` and `traffic` count as clients.\n"
-             "\n"
-             "A condition fails if it depends on a value that is unknown. For example, a server does not answer, the "
-             "client of a live session has not reconnected, or Apache ZooKeeper does not report the number.\n"
-             "\n"
-             "Examples\n"
-             "  pseudo-cluster assert leader-changes = 1\n"
-             "  pseudo-cluster assert outage '<' 200ms\n"
-             "  pseudo-cluster assert watches client:4711 /jobs = 0\n"
-             "\n"
-             "Exit codes: 0 the condition is true, 1 it is false or cannot be checked, 2 usage, 3 the cluster is not "
-             "running, 4 there is no such server or mark.\n",
+    .notes =
+        "A multi is one request. It matches `type:multi`, and the type of each of its operations. Pings, "
+        "authentication, the restoring of watches, and the opening and closing of sessions are not counted. Of "
+        "the commands of pseudo-cluster, only `cli`, `follow` and `traffic` count as clients.\n"
+        "\n"
+        "A condition fails if it depends on a value that is unknown. For example, a server does not answer, the "
+        "client of a live session has not reconnected, or Apache ZooKeeper does not report the number. An outage that "
+        "has not ended has only a lower limit, so `assert` waits until the comparison is decided.\n"
+        "\n"
+        "`leader != zoo3` holds if there is no leader, with a warning. To check a failover, use `wait leader` first.\n"
+        "\n"
+        "Examples\n"
+        "  pseudo-cluster assert leader-changes = 1\n"
+        "  pseudo-cluster assert outage '<' 200ms\n"
+        "  pseudo-cluster assert watches client:4711 /jobs = 0\n"
+        "\n"
+        "Exit codes: 0 the condition is true, 1 it is false or cannot be checked, 2 usage, 3 the cluster is not "
+        "running, 4 there is no such server or mark.\n",
     .operands = OPERANDS_COMMAND,
     .operand_rows = OPERAND_ROWS(OPERAND("condition", PARAM_TEXT, .repeats = true)),
     .run = run_assert,

@@ -1,5 +1,6 @@
 /* Implements `pseudo-cluster sessions`. */
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,10 +15,15 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/scenario/assertion.h"
+#include "launcher/testing/scenario/earlier_sessions.h"
 #include "launcher/znodes/znode_text.h"
+#include "os/clock.h"
 
 static const char *mark, *unmark;
+static bool needs_all;
 
 /* --- the figures of a connection --- */
 
@@ -173,32 +179,20 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
 
 /* --- the command --- */
 
-/* Prints a warning for each server that was not asked, but may have clients. Returns true if there is one. */
-static bool warn_of_paused(const struct sessions *s)
+/* Returns the reason why the list may lack a live session, which the caller frees; NULL if there is none. */
+static char *omission_text(const struct sessions *s, const struct request_counts *counts)
 {
-    bool has_warned = false;
-    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++) {
-        if (l->state != LISTING_PAUSED) continue;
-        terminal_line(stderr, "pseudo-cluster sessions: warning: the clients of %s are unknown (%s)", l->server->name,
-                      l->server->state_text);
-        has_warned = true;
-    }
-    return has_warned;
-}
+    struct bytes b = {0};
+    for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++)
+        if (l->state == LISTING_PAUSED)
+            bytes_printf(&b, "%sthe clients of %s are unknown (%s)", b.len ? "; " : "", l->server->name,
+                         l->server->state_text);
+    if (b.len > 0) return bytes_text(&b);
 
-/* Prints a warning if clients may be between two connections. Returns true in that case. */
-static bool warn_of_disconnected(const struct sessions *s, const struct request_counts *counts)
-{
     size_t n = 0;
     usage_each(item, &s->disconnected) n += usage_list_of(&counts->own, item->session).n == 0;
-
-    if (n > 0)
-        terminal_line(stderr, "pseudo-cluster sessions: warning: the list omits %zu live %s without a connection", n,
-                      n == 1 ? "session" : "sessions");
-    else if (!s->leader)
-        terminal_line(stderr, "pseudo-cluster sessions: warning: the list may omit live sessions, because there is no "
-                              "leader");
-    return n > 0 || !s->leader;
+    if (n > 0) return xasprintf("the list omits %zu live %s without a connection", n, n == 1 ? "session" : "sessions");
+    return s->leader ? NULL : xstrdup("the list may omit live sessions, because there is no leader");
 }
 
 /* A server without a role answers, although it has no clients. */
@@ -211,37 +205,90 @@ static bool has_answer(const struct sessions *s)
     return false;
 }
 
-static int list_sessions(const struct globals *g, struct cluster_handle *ensemble)
-{
-    json_t *end = cluster_handle_status(ensemble);
-    const struct cluster_status status = cluster_status_in(end);
+/* The answers of all servers at one time. It must not be moved. */
+struct answers {
+    json_t *end;
+    struct cluster_status status;
     struct sessions sessions;
     struct request_counts counts;
-    sessions_read(&sessions, &ensemble->cluster, &status);
-    request_counts_read(&counts, ensemble->cluster.dir);
+    char *problem, *omission; /* an error and a warning, or NULL */
+};
 
+static void answers_read(struct answers *a, struct cluster_handle *ensemble)
+{
+    a->end = cluster_handle_status(ensemble);
+    a->status = cluster_status_in(a->end);
+    sessions_read(&a->sessions, &ensemble->cluster, &a->status);
+    request_counts_read(&a->counts, ensemble->cluster.dir);
+    if (needs_all) earlier_sessions_remove(&a->sessions, &a->counts, ensemble);
+
+    a->problem = sessions_problem(&a->sessions);
+    if (!a->problem && !has_answer(&a->sessions))
+        a->problem = xasprintf("the sessions are unknown, because no server answers; see the servers: %s status",
+                               ensemble->cluster.call);
+    a->omission = a->problem ? NULL : omission_text(&a->sessions, &a->counts);
+}
+
+static void answers_free(struct answers *a)
+{
+    free(a->problem);
+    free(a->omission);
+    request_counts_free(&a->counts);
+    sessions_free(&a->sessions);
+    json_decref(a->end);
+}
+
+static bool are_complete(const struct answers *a)
+{
+    connections_each(c, &a->sessions)
+        if (c->is_restoring) return false;
+    return !a->problem && !a->omission;
+}
+
+/* Asks the servers again while a session or its watches may be missing, for as long as `assert` does. */
+static void await_complete(struct answers *a, struct cluster_handle *ensemble)
+{
+    int64_t until_us = clock_us() + (int64_t)KNOWN_WITHIN_MS * US_PER_MS;
+    progress_begin("waiting for the list of all sessions");
+    while (!are_complete(a) && clock_us() < until_us) {
+        answers_free(a);
+        poll(NULL, 0, RECHECK_PAUSE_MS);
+        answers_read(a, ensemble);
+    }
+    progress_end();
+}
+
+static void print_answers(const struct globals *g, const struct answers *a)
+{
     struct bytes b = {0};
-    char *problem = sessions_problem(&sessions);
-    if (!problem && !has_answer(&sessions))
-        problem = xasprintf("the sessions are unknown, because no server answers; see the servers: %s status",
-                            ensemble->cluster.call);
-    bool is_complete = !warn_of_paused(&sessions) && !problem && !warn_of_disconnected(&sessions, &counts);
+    if (a->omission) terminal_line(stderr, "pseudo-cluster sessions: warning: %s", a->omission);
     if (g->json) {
-        connections_each(c, &sessions) {
-            const struct figures f = figures_of(c, &sessions, &counts);
+        connections_each(c, &a->sessions) {
+            const struct figures f = figures_of(c, &a->sessions, &a->counts);
             print_json(c, &f);
         }
-    } else if (sessions.n > 0) {
-        put_table(&b, &sessions, &counts);
-    } else if (is_complete) {
+    } else if (a->sessions.n > 0) {
+        put_table(&b, &a->sessions, &a->counts);
+    } else if (are_complete(a)) {
         bytes_printf(&b, "no client is connected\n");
     }
     talk_print(&b);
+}
 
-    request_counts_free(&counts);
-    sessions_free(&sessions);
-    json_decref(end);
-    return problem ? talk_fail(EXIT_FAILED, problem) : EXIT_DONE;
+static int list_sessions(const struct globals *g, struct cluster_handle *ensemble)
+{
+    struct answers a;
+    answers_read(&a, ensemble);
+    if (needs_all) await_complete(&a, ensemble);
+
+    char *why = a.problem ? xstrdup(a.problem) : NULL;
+    if (needs_all && a.omission)
+        why = xasprintf("%s. To list only the known sessions, omit --exact; in a fixture, call verb(\"sessions\")",
+                        a.omission);
+    else
+        print_answers(g, &a);
+    answers_free(&a);
+    return why ? talk_fail(EXIT_FAILED, why) : EXIT_DONE;
 }
 
 static int change_marks(const char *dir)
@@ -273,6 +320,7 @@ static int run_sessions(const struct command *self, struct globals *g, int argc,
 }
 
 static const struct option_row option_rows[] = {
+    OPT_FLAG("exact", &needs_all, "if the list may lack a live session, wait up to 5s, and then fail"),
     OPT_TEXT("mark", "NAME", &mark,
              "print nothing, and set a mark. `assert requests since:NAME` then counts only "
              "later requests"),
@@ -281,7 +329,7 @@ static const struct option_row option_rows[] = {
 
 const struct command cmd_sessions = {
     .name = "sessions",
-    .args = "[--mark NAME] [--unmark NAME]",
+    .args = "[--exact] [--mark NAME] [--unmark NAME]",
     .summary = "List client sessions with their processes, watches, ephemerals and requests.",
     .help =
         "Lists connected clients. The process of a client is shown only if it runs on this machine as your user. "
@@ -291,11 +339,10 @@ const struct command cmd_sessions = {
         "An unknown number is shown as `-`. Apache ZooKeeper does not count requests and lists no child watches. It "
         "needs cons, wchc and dump in 4lw.commands.whitelist.\n",
     .options = option_rows,
-    .notes =
-        "Examples\n"
-        "  pseudo-cluster sessions\n"
-        "  pseudo-cluster kill client:4711   # kill the server that process 4711 uses\n"
-        "\n"
-        "Exit codes: 0 done, 1 some servers did not list their connections, 2 usage, 3 the cluster is not running.\n",
+    .notes = "Examples\n"
+             "  pseudo-cluster sessions\n"
+             "  pseudo-cluster kill client:4711   # kill the server that process 4711 uses\n"
+             "\n"
+             "Exit codes: 0 done, 1 the list is incomplete, 2 usage, 3 the cluster is not running.\n",
     .run = run_sessions,
 };

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "control/status_numbers.h"
 #include "control/weak.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/fault_command.h"
@@ -57,6 +58,20 @@ static int select_servers(struct cluster_status *status, json_t *object, const c
     return EXIT_DONE;
 }
 
+/* Prints the status. The statistics of a server that cannot answer become null, because they are those of an earlier
+ * request, and a program would take them for current ones. */
+static void print_json(json_t *object)
+{
+    const struct cluster_status status = cluster_status_of(object);
+    for (size_t i = 0; i < status.n; i++) {
+        if (status.servers[i].state != SERVER_PAUSED && status.servers[i].state != SERVER_SILENT) continue;
+        json_t *row = json_array_get(FIELD(object, status_cluster, servers), i);
+#define SET_NULL(name, member, help) json_object_set_new(row, #name, json_null());
+        STATUS_NUMBERS(SET_NULL)
+    }
+    talk_json(object);
+}
+
 /* Prints the servers of a target, without the headline of the ensemble. Returns an exit code. */
 static int print_target(const struct cluster *c, const struct globals *g, json_t *object, const char *target)
 {
@@ -70,7 +85,7 @@ static int print_target(const struct cluster *c, const struct globals *g, json_t
 
     struct bytes b = {0};
     if (g->json)
-        talk_json(object);
+        print_json(object);
     else
         servers_put(&b, &status);
     talk_print(&b);
@@ -100,7 +115,7 @@ static int show_status(const struct globals *g, const char *target)
     if (all && target)
         exit = print_target(&ensemble.cluster, g, all, target);
     else if (all && g->json)
-        talk_json(all);
+        print_json(all);
     else if (all)
         print_status(&status);
     older_programs_warn(&ensemble.cluster, end);

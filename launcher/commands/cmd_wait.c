@@ -52,6 +52,7 @@ static int repeat_check(struct condition *w, struct globals *g, long timeout_ms,
 
 static void print_condition(const struct globals *g, const struct assertion *a)
 {
+    assertion_warn(a);
     if (g->json) {
         json_t *line = assertion_json(a);
         talk_json(line);

@@ -63,6 +63,39 @@ class Conditions(launcher_case.Case):
         self.ok(folder, "wait", "serving", "3")
         self.ok(folder, "wait", "children", "/workers", ">=", "1")
 
+    def test_an_outage_that_has_not_ended_has_only_a_lower_limit(self):
+        folder = self.up(3)
+        self.ok(folder, "kill", "2,3")
+        self.assertFalse(self.check(folder, "outage", "<", "300ms")[0])
+        self.assertTrue(self.check(folder, "last-outage", ">", "400ms")[0])
+        self.assertEqual(self.check(folder, "--timeout", "1ms", "outage", "<", "1h"), (False, "unknown"))
+        for words in ("assert", "leader", "!=", "zoo3"), ("wait", "leader", "!=", "zoo3"), ("assert", "leader-changes", "<=", "1"):
+            self.assertRegex(self.pc(folder, *words)[2], "warning: .*wait leader")
+
+        with subprocess.Popen([program("pseudo-cluster"), "-C", folder, "assert", "outage", "<", "1h"], env=self.env, stdout=subprocess.DEVNULL) as waits:
+            self.ok(folder, "restart", "2")
+            self.assertEqual(waits.wait(DEADLINE), 0)
+        self.assertEqual(self.pc(folder, "assert", "leader", "!=", "zoo3")[::2], (0, ""))
+        self.ok(folder, "down")
+        self.assertTrue(self.check(folder, "outage", "<", "1h")[0])
+
+    def test_a_znode_with_an_acl(self):
+        folder = self.up(1)
+        self.ok(folder, "cli", "create", "/secret", "x", "world:anyone:c")
+        self.ok(folder, "cli", "create", "/secret/child")
+        self.assertEqual(self.check(folder, "znode", "/secret", "=", "x"), (True, "'x'"))
+        self.assertEqual(self.check(folder, "znode", "/secret", "absent"), (False, "'x'"))
+        self.assertEqual(self.check(folder, "children", "/secret", "1"), (True, "1"))
+
+    def test_the_difference_of_long_data(self):
+        folder, same = self.up(1), "x" * 300
+        self.ok(folder, "cli", "create", "/long", same + "9090" + same)
+        for end, shown in ("8080", "x8080'"), ("", "x'"):
+            _, out, err = self.pc(folder, "--json", "assert", "znode", "/long", "=", same + end)
+            self.assertRegex(json.loads(out)["expected"], f"^.{{,40}}{shown}$")
+            self.assertRegex(json.loads(out)["actual"], "^.{,40}9090.{,40}$")
+            self.assertIn("offset 300", err)
+
     def test_what_cannot_be_waited_for(self):
         folder = self.up(1)
         for words in (), ("bogus",), ("role", "1", "folower"), ("znode",), ("znode", "a"), ("children", "/a"):

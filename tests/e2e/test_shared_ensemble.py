@@ -1,5 +1,6 @@
 """Tests the commands that give each test its own faults, verdict and report: --no-wait, `heal --armed` and `timeline --brief`."""
 
+import json
 import time
 
 import harness
@@ -27,7 +28,7 @@ class Verdict(launcher_case.Case):
         self.pc(at, "cli", "create", "/a")
         self.assertEqual(self.pc(at, "heal", "--armed")[::2], (0, ""))
         self.ok(at, "drop-reply", "--no-wait")
-        self.assertIn("module", self.done(at, "heal", "--armed", code=1)["error"])
+        self.assertIn("drop-reply", self.done(at, "heal", "--armed", code=1)["error"])
 
     def test_run_judges_only_the_later_faults(self):
         first = '"$0" drop-reply --no-wait && "$0" heal --armed --allow-missed-faults'
@@ -35,6 +36,54 @@ class Verdict(launcher_case.Case):
             script = f'{first} && "$0" {later}'
             status, _, err = self.pc(None, "run", "-q", "-n", "1", "--", "sh", "-c", script, program("pseudo-cluster"))
             self.assertEqual((status, err.count("drop-reply")), (code, 1), err)
+
+
+class Scopes(launcher_case.Case):
+    def test_a_fault_of_a_setup_lasts_until_the_end_of_its_scope(self):
+        at = self.up(3)
+        faults = "drop-reply --no-wait", "kill leader --at propose", "pause next-leader --at elected"
+        for of_setup, of_test in zip(faults, faults[1:] + faults[:1]):
+            self.ok(at, *of_setup.split())
+            armed = self.status(at)["faults"]
+            self.ok(at, "heal", "--armed", "--defer", "module")
+            self.ok(at, *of_test.split())
+            for scope, missed, left in ("test", of_test, armed), ("module", of_setup, []):
+                error = self.done(at, "heal", "--armed", "--scope", scope, code=1)["error"]
+                self.assertEqual([fault for fault in faults if fault.split()[-1] in error], [missed])
+                self.assertEqual(self.status(at)["faults"], left)
+
+    def test_run_ends_all_scopes(self):
+        for later, code in ("true", 1), ('! "$0" cli create /a', 0):
+            script = f'"$0" drop-reply --no-wait && "$0" heal --armed --defer module && {later} && "$0" heal --armed || exit 9'
+            status, _, err = self.pc(None, "run", "-q", "-n", "1", "--", "sh", "-c", script, program("pseudo-cluster"))
+            self.assertEqual(status, code, err)
+
+    @harness.slow
+    def test_a_session_belongs_to_the_tests_in_which_it_was_connected(self):
+        for fault in "restart", "kill", "drop-clients":
+            at = self.up(3)
+            self.ok(at, "heal", "--armed")
+            host, port = self.status(at)["servers"][0]["client"].split(":")
+            client = self.conn((host, int(port)))
+            client.get("/", watch=True)
+            self.ok(at, fault, "1")
+
+            def is_known(*filters, at=at):
+                return "unknown" not in json.loads(self.pc(at, "--json", "assert", "--timeout", "1ms", "watches", *filters, "0")[1])
+
+            self.assertFalse(is_known(), "its own test")
+            self.ok(at, "heal", "--armed", "--scope", "test")
+            self.assertFalse(is_known(), "a shared teardown")
+            self.ok(at, "heal", "--armed", "--defer", "module")
+            self.assertTrue(is_known(), "the next test")
+            self.assertFalse(is_known(f"session:{client.session.id:#x}"))
+            self.assertEqual(self.ok(at, "--json", "sessions", "--exact"), "")
+
+    @harness.slow
+    def test_the_exact_list_of_sessions_needs_each_server(self):
+        at = self.up(3)
+        self.ok(at, "pause", "follower")
+        self.assertEqual([self.pc(at, "sessions", *words)[0] for words in ([], ["--exact"])], [0, 1])
 
 
 class NoWait(launcher_case.Case):

@@ -241,6 +241,7 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
     *s = (struct sessions){.n_listings = status->n, .leader = status->leader};
     json_t *end = status->attached ? NULL : ask_servers(cluster, "usage");
     s->is_other_release = is_other_release(end);
+    s->test_began_us = FIELD(end, result_line, test_began_us);
 
     /* The servers without a report are asked in parallel. */
     struct event_base *base = event_base_new();

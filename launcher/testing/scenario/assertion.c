@@ -8,6 +8,7 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/incidents/incidents.h"
@@ -81,7 +82,7 @@ static bool contains_reset(const struct incident *v, const struct events_log *lo
 }
 
 /* Returns the index of the incident with which the measured time begins: the last reset of the run, else its first
- * incident. The outage of a start or a reset is removed. */
+ * incident. The outage of a start or a reset is removed if it has ended. */
 static size_t measured_since(struct incidents *in, const struct events_log *log)
 {
     const struct events_run *run = &log->runs[log->n_runs - 1];
@@ -91,13 +92,20 @@ static size_t measured_since(struct incidents *in, const struct events_log *log)
         i--;
         begins = strcmp(in->all[i].kind, "boot") == 0 || contains_reset(&in->all[i], log);
     }
-    if (begins) in->all[i].stopped = false;
+    if (begins && in->all[i].over) in->all[i].stopped = false;
     return i;
 }
 
+/* A figure from the event log. */
+struct measured {
+    int64_t is;
+    bool is_in_outage; /* the last outage has not ended */
+    bool is_running;   /* the cluster has not been stopped */
+};
+
 /* Applies measure() to the incidents of the last run, which may be the current one, since its start or its last reset.
  * Returns an exit code; EXIT_FAILED with *why if events of that time are missing. */
-static int with_incidents(struct globals *g, int64_t (*measure)(const struct incident *, size_t), int64_t *is,
+static int with_incidents(struct globals *g, int64_t (*measure)(const struct incident *, size_t), struct measured *m,
                           char **why)
 {
     struct cluster_handle ensemble;
@@ -113,7 +121,12 @@ static int with_incidents(struct globals *g, int64_t (*measure)(const struct inc
 
     incidents_find(&in, &log);
     size_t first = log.n_runs ? measured_since(&in, &log) : in.n;
-    *is = measure(in.all + first, in.n - first);
+    *m = (struct measured){.is = measure(in.all + first, in.n - first)};
+    if (first < in.n) {
+        const struct incident *last = &in.all[in.n - 1];
+        m->is_in_outage = last->stopped && !last->over && incident_outage_us(last) < 0;
+        m->is_running = last->run->ended_us == 0;
+    }
     incidents_free(&in);
     events_log_free(&log);
     cluster_handle_close(&ensemble);
@@ -160,30 +173,45 @@ static int64_t last_outage(const struct incident *all, size_t n)
 
 static int check_leader_changes(struct globals *g, struct condition *w, struct assertion *a, char **why)
 {
-    int64_t is;
-    int code = with_incidents(g, leader_changes, &is, why);
-    if (code == EXIT_DONE) judge_number(w, a, is);
-    return code;
+    struct measured m;
+    int code = with_incidents(g, leader_changes, &m, why);
+    if (code) return code;
+
+    judge_number(w, a, m.is);
+    if (m.is_in_outage && !is_decided(w, m.is, INT64_MAX))
+        a->warning = "writes are unavailable, so an election may still follow. To include it, use `wait leader` first";
+    return EXIT_DONE;
 }
 
 static int check_outage(struct globals *g, struct condition *w, struct assertion *a, char **why)
 {
-    int64_t is;
+    struct measured m;
     struct bytes text = {0};
-    int code = with_incidents(g, w->id == CONDITION_OUTAGE ? longest_outage : last_outage, &is, why);
+    int code = with_incidents(g, w->id == CONDITION_OUTAGE ? longest_outage : last_outage, &m, why);
     if (code) return code;
-    if (is == OUTAGE_UNKNOWN) {
+    if (m.is == OUTAGE_UNKNOWN) {
         *why = xstrdup(
             "there was no leader for some time, but the length of the write outage was not measured; to measure "
             "it, use `attach --probe`");
         return EXIT_FAILED;
     }
-    if (is)
-        put_duration(&text, is);
+
+    if (m.is_in_outage) bytes_printf(&text, "at least ");
+    if (m.is || m.is_in_outage)
+        put_duration(&text, m.is);
     else
         bytes_printf(&text, "none");
+
+    if (m.is_in_outage && !is_decided(w, m.is, INT64_MAX)) {
+        *why = xasprintf("the condition cannot be checked, because the outage has not ended: %s; it is %s", a->text,
+                         bytes_text(&text));
+        a->is_transient = a->is_growing = m.is_running;
+        bytes_free(&text);
+        return EXIT_FAILED;
+    }
+    if (m.is_in_outage) a->hint = xstrdup("Writes are still unavailable");
     a->is = bytes_text(&text);
-    judge_number(w, a, is);
+    judge_number(w, a, m.is);
     return EXIT_DONE;
 }
 
@@ -244,6 +272,9 @@ static int check_leader(struct globals *g, struct condition *w, const struct clu
     } else {
         a->is = cluster->leader ? xasprintf("zoo%" PRId64, cluster->leader) : xstrdup("none");
         judge_number(w, a, cluster->leader);
+        if (!cluster->leader && w->relation == RELATION_OTHER)
+            a->warning = "there is no leader. To check for a new leader, use `wait leader` first: "
+                         "wait(\"leader\") or untilLeader() in a fixture";
     }
     return EXIT_DONE;
 }
@@ -323,12 +354,37 @@ static struct slice expected_data(const struct condition *w)
     return w->data.len > 0 ? bytes_slice(&w->data) : SLICE_OF("");
 }
 
+enum { CONTEXT_BYTES = 30 };
+
+/* Returns the data around an offset of at least CONTEXT_BYTES, which the caller frees. */
+static char *excerpt_text(struct slice data, int32_t offset)
+{
+    int32_t from = offset - CONTEXT_BYTES, to = data.len - offset > CONTEXT_BYTES ? offset + CONTEXT_BYTES : data.len;
+    char *part = data_text(slice_of(data.p + from, (size_t)(to - from)));
+    char *text = xasprintf("...%s%s", part, to < data.len ? "..." : "");
+    free(part);
+    return text;
+}
+
+/* Points out the first difference if a long common prefix hides it. */
+static void explain_difference(struct assertion *a, struct slice expected, struct slice actual)
+{
+    int32_t offset = 0;
+    while (offset < expected.len && offset < actual.len && expected.p[offset] == actual.p[offset]) offset++;
+    if (offset <= CONTEXT_BYTES) return;
+
+    a->expected = excerpt_text(expected, offset);
+    a->actual = excerpt_text(actual, offset);
+    a->hint = xasprintf("The data differ at offset %" PRId32 ": expected %s, found %s", offset, a->expected, a->actual);
+}
+
 static void judge_data(const struct condition *w, struct assertion *a, struct slice data)
 {
     if (slice_is_null(data)) data = slice_str(""); /* clients that create a znode without data send null */
     a->is = w->options.value_is_file ? short_data_text(data) : data_text(data);
     bool same = w->text && !w->value.is_absent && slice_equal(data, expected_data(w));
     a->holds = !w->text || same == (w->relation == RELATION_EQUAL);
+    if (!a->holds && !same) explain_difference(a, expected_data(w), data);
 }
 
 static void judge_absent(const struct condition *w, struct assertion *a)
@@ -338,10 +394,11 @@ static void judge_absent(const struct condition *w, struct assertion *a)
     a->holds = has_data && w->value.is_absent == (w->relation == RELATION_EQUAL);
 }
 
-static int check_znode(struct condition *w, const struct cluster_status *cluster, struct assertion *a, char **why)
+static int check_znode(struct globals *g, struct condition *w, const struct cluster_status *cluster,
+                       struct assertion *a, char **why)
 {
     bool children = w->id == CONDITION_CHILDREN;
-    const struct zk_reply *r = znode_read(&w->znode, cluster, w->of, !children, w->until_us, why);
+    const struct zk_reply *r = znode_read(&w->znode, g, cluster, w->of, !children, w->until_us, why);
     if (!r) return EXIT_FAILED;
 
     if (r->err == ZK_NO_NODE)
@@ -378,7 +435,7 @@ static int check_usage(struct globals *g, struct condition *w, const struct clus
     if (code) return code;
 
     struct usage_count count;
-    code = usage_count(&count, &w->filter, &ensemble.cluster, cluster, why);
+    code = usage_count(&count, &w->filter, &ensemble, cluster, why);
     if (code == EXIT_DONE && !is_decided(w, count.least, count.most)) {
         *why =
             xasprintf("the condition cannot be checked, because the number of %s is unknown: %s", w->what, count.doubt);
@@ -422,7 +479,7 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
     if (w->kind->subject == SUBJECT_SERVER)
         code = check_server(g, w, &cluster, a, why);
     else if (w->kind->subject == SUBJECT_ZNODE)
-        code = check_znode(w, &cluster, a, why);
+        code = check_znode(g, w, &cluster, a, why);
     else if (w->kind->counts)
         code = check_usage(g, w, &cluster, a, why);
     else if (w->id == CONDITION_SERVING || w->id == CONDITION_RUNNING)
@@ -527,6 +584,8 @@ void assertion_free(struct assertion *a)
     free(a->is);
     free(a->unknown);
     free(a->hint);
+    free(a->expected);
+    free(a->actual);
     *a = (struct assertion){0};
 }
 
@@ -536,13 +595,18 @@ char *assertion_failure(const struct assertion *a)
     return xasprintf("%s; it is %s", a->text, a->is);
 }
 
+void assertion_warn(const struct assertion *a)
+{
+    if (a->holds && a->warning) terminal_line(stderr, "pseudo-cluster: warning: %s holds, but %s", a->text, a->warning);
+}
+
 /* The output of `assert --json`. */
 struct assertion_object {
     const char *assert;
     bool holds;
     const char *is;
     int64_t count;
-    const char *unknown;
+    const char *unknown, *expected, *actual;
 };
 
 json_t *assertion_json(const struct assertion *a)
@@ -550,6 +614,7 @@ json_t *assertion_json(const struct assertion *a)
     json_t *line = OBJECT(assertion_object, (assert, a->text), (holds, a->holds), (is, a->is));
     if (a->has_count) FIELD_SET(line, assertion_object, count, NULL_UNLESS(a->count >= 0, a->count));
     if (a->unknown) FIELD_SET(line, assertion_object, unknown, a->unknown);
+    if (!a->holds) FIELDS_SET(line, assertion_object, (expected, a->expected), (actual, a->actual ? a->actual : a->is));
     return line;
 }
 
@@ -582,11 +647,25 @@ char *condition_text(const struct condition *w)
     return bytes_text(&b);
 }
 
+/* Returns the expected value, after its relation unless that is "=". The caller frees it. */
+static char *expected_text(const struct condition *w)
+{
+    if (!w->text) return xstrdup("present");
+
+    struct bytes b = {0};
+    char *data = w->kind->type == VALUE_DATA && !w->value.is_absent ? short_data_text(expected_data(w)) : NULL;
+    if (w->relation != RELATION_EQUAL) bytes_printf(&b, "%s ", relation_text(w->relation));
+    bytes_printf(&b, "%s", data ? data : w->text);
+    free(data);
+    return bytes_text(&b);
+}
+
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why)
 {
     *a = (struct assertion){.text = condition_text(w)};
     w->until_us = until_us;
     int code = check(g, w, a, why);
+    if (!a->expected) a->expected = expected_text(w);
     if (code == EXIT_FAILED && *why) {
         a->is = xstrdup("unknown");
         a->unknown = xstrdup(*why);

@@ -9,6 +9,10 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/testing/scenario/condition_rows.h"
 
+/* How long a command waits for an unknown value, and its pause between two checks. A client reconnects within about two
+ * seconds. */
+enum { KNOWN_WITHIN_MS = 5000, RECHECK_PAUSE_MS = 20 };
+
 /* A condition, which can be checked several times. */
 struct condition;
 
@@ -39,10 +43,16 @@ struct assertion {
     bool
         is_transient; /* the value may be known in a moment, because it lacks only the answer of a server or a client */
     char *hint;       /* a likely cause of a false condition and its remedy, or NULL */
+    bool is_growing;  /* the value is transient, because an outage has not ended */
+    const char *warning;     /* why a true condition may prove less than the test intends, or NULL */
+    char *expected, *actual; /* the two sides for a test runner; of long data, the parts that differ. actual: NULL if it
+                                equals `is` */
 };
 void assertion_free(struct assertion *a);
 /* Returns the message for a false condition, which the caller frees: "watches = 0; it is 1 (data /a)". */
 char *assertion_failure(const struct assertion *a);
+/* Prints the warning of a true condition to standard error, if it has one. */
+void assertion_warn(const struct assertion *a);
 /* Returns the object that --json prints, a new reference. */
 json_t *assertion_json(const struct assertion *a);
 
@@ -58,13 +68,15 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
 struct znode_reader {
     struct zk *zk; /* NULL before the first read */
     struct zk_answer answer;
+    struct state *files; /* the tree from which the last reply borrows its data, or NULL */
 };
 
-/* Reads the stat of a znode, and with `data` also its data, which needs the permission to read. cluster: from the
- * response to a status request. Returns the reply, which is valid until the next call; its err is ZK_OK or ZK_NO_NODE.
- * Returns NULL with *why, which the caller frees, if the znode could not be read until until_us (clock_us()). */
-const struct zk_reply *znode_read(struct znode_reader *r, const struct cluster_status *cluster, const char *path,
-                                  bool data, int64_t until_us, char **why);
+/* Reads the stat of a znode, and with `data` also its data. If its ACL forbids that, the znode is read from the files
+ * of a server. cluster: from the response to a status request. Returns the reply, which is valid until the next call;
+ * its err is ZK_OK or ZK_NO_NODE. Returns NULL with *why, which the caller frees, if the znode could not be read until
+ * until_us (clock_us()). */
+const struct zk_reply *znode_read(struct znode_reader *r, const struct globals *g, const struct cluster_status *cluster,
+                                  const char *path, bool data, int64_t until_us, char **why);
 void znode_reader_close(struct znode_reader *r);
 
 #endif

@@ -13,6 +13,7 @@
 #include "control/request_trace.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/scenario/condition_rows.h"
+#include "launcher/testing/scenario/earlier_sessions.h"
 #include "wire/proto.h"
 
 /* --- filters --- */
@@ -455,9 +456,10 @@ static int read_and_count_requests(struct counting *c, const struct cluster *clu
     return EXIT_DONE;
 }
 
-int usage_count(struct usage_count *count, const struct usage_filter *f, const struct cluster *cluster,
+int usage_count(struct usage_count *count, const struct usage_filter *f, struct cluster_handle *ensemble,
                 const struct cluster_status *status, char **why)
 {
+    const struct cluster *cluster = &ensemble->cluster;
     struct counting c = {.filter = f, .status = status, .result = count};
     int exit = EXIT_DONE;
     *count = (struct usage_count){0};
@@ -467,6 +469,11 @@ int usage_count(struct usage_count *count, const struct usage_filter *f, const s
         sessions_read(&c.sessions, cluster, status);
         request_counts_read(&c.counts, status->dir);
     }
+
+    /* A test that names a session waits for it, even if an earlier test has disconnected it. */
+    bool names_session = f->client.by == CLIENT_BY_SESSION || f->client.by == CLIENT_BY_OWNER;
+    bool needs_connections = f->counts == USAGE_WATCH || f->counts == USAGE_CONNECTION;
+    if (needs_connections && !names_session) earlier_sessions_remove(&c.sessions, &c.counts, ensemble);
 
     if (f->client.by && !find_clients(&c)) {
         *why = no_client_text(f->client, cluster->call);

@@ -4,6 +4,7 @@
 #define LAUNCHER_ASSERTION_USAGE_H
 
 #include "launcher/cluster/members/sessions.h"
+#include "launcher/supervisor/cluster_handle.h"
 
 /* Set `counts`, and initialise the other members with zeros, which selects everything. The texts are borrowed. */
 struct usage_filter {
@@ -31,7 +32,7 @@ struct usage_count {
 
 /* Counts what the filter selects. Returns an exit code. If it is not EXIT_DONE, *why is the reason. In each case, the
  * caller calls usage_count_free(). */
-int usage_count(struct usage_count *count, const struct usage_filter *f, const struct cluster *cluster,
+int usage_count(struct usage_count *count, const struct usage_filter *f, struct cluster_handle *ensemble,
                 const struct cluster_status *status, char **why);
 void usage_count_free(struct usage_count *count);
 

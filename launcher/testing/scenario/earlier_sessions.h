@@ -1,0 +1,13 @@
+/* The sessions that earlier tests have left on a shared ensemble. A client that is closed between two connections
+ * cannot close its session, which then lives until its timeout. */
+#ifndef LAUNCHER_EARLIER_SESSIONS_H
+#define LAUNCHER_EARLIER_SESSIONS_H
+
+#include "launcher/cluster/members/sessions.h"
+#include "launcher/supervisor/cluster_handle.h"
+
+/* Removes a session from s->disconnected if the event log proves that it has had no connection during the current test.
+ */
+void earlier_sessions_remove(struct sessions *s, const struct request_counts *counts, struct cluster_handle *ensemble);
+
+#endif
