@@ -19,7 +19,7 @@ TOP = Path(__file__).resolve().parents[2]
 INSTALLED = TOP / "linters"
 PATH = os.pathsep.join([*(str(INSTALLED / folder) for folder in ("bin", "node_modules/.bin", "eslint/node_modules/.bin")), os.environ["PATH"]])
 JARS = Path(os.environ.get("ZOOKEEPER_JARS", "/usr/share/java"))
-JAVA_LIBRARIES = ("junit-platform-console-standalone", "junit4", "hamcrest", "zookeeper", "zookeeper-jute", "slf4j-api", "guava",
+JAVA_LIBRARIES = ("junit-platform-console-standalone", "junit4", "testng", "hamcrest", "zookeeper", "zookeeper-jute", "slf4j-api", "guava",
                   "curator-client", "curator-framework", "curator-recipes")
 
 
