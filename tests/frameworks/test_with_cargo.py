@@ -3,8 +3,9 @@
 import harness
 import user_project
 from examples import example
-from user_project import replaced
+from user_project import forms, replaced
 
+ARM = "ensemble.drop_reply_with(pseudo_cluster::typed::DropReplyOptions::new().no_wait());"
 ADDS_JOB = """
 let create = || client.create("/job", vec![], Acl::open_unsafe().clone(), CreateMode::PersistentSequential);
 create().or_else(|_| create()).unwrap();
@@ -25,10 +26,14 @@ class Cargo(user_project.Case):
         first = example("rust", "rust")
         explored = replaced(example("rust", "rust,ignore", "Every fault at every request"), r"// \.\.\.", ADDS_JOB)
         explored = replaced(explored, r"ExploreOptions::new\(\)", 'pseudo_cluster::typed::ExploreOptions::new().only("create /job#:reply lost")')
-        cls.write("tests/example.rs", f"{first}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
 
-    def test_alone(self):
-        self.assertIn("ok. 1 passed", self.shell("cargo test --test example -- --exact survives_its_leader"))
+        own = forms(first[first.index("#[test]") :].replace("survives_its_leader", "own_form"), "own_form", ARM)
+        static, lock = example("rust", "rust,ignore").splitlines()
+        shared = static + replaced(own, "let ensemble = .*", lock + "let ensemble = &zk; ensemble.reset();").replace("own_form", "shared_form")
+        cls.write("tests/example.rs", f"{first}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
+
+    def test_green_and_red(self):
+        self.assert_forms(self.shell("cargo test --test example _form_", status=101), r"^---- \w*", sets=2)
 
     def test_in_parallel(self):
         self.assertIn("ok. 2 passed", self.shell("cargo test --test example -- --test-threads 2 survives"))

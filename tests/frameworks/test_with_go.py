@@ -1,10 +1,13 @@
 """Follows the README for Go."""
 
+import re
+
 import harness
 import user_project
 from examples import example
-from user_project import replaced
+from user_project import forms, replaced
 
+ARM = "ensemble.DropReply(zktest.DropReplyOptions{NoWait: true})"
 ADDS_JOB = """
 if err != nil {
     t.Fatal(err)
@@ -32,13 +35,18 @@ class Go(user_project.Case):
         first = example("go", "go")
         parallel = replaced(first[first.index("func Test") :], r"^func Test.*", "func TestParallelN(t *testing.T) {\nt.Parallel()")
         explored = replaced(example("go", "go", "Every fault at every request"), r"^\s*\.\.\.$", ADDS_JOB)
-        cls.write("service_test.go", first + parallel + parallel.replace("ParallelN", "ParallelM") + explored)
+
+        own = forms(first[first.index("func Test") :].replace("SurvivesItsLeader", "Form"), "TestForm", ARM)
+        shared = replaced(own, r"zktest\.Start.*", "ensemble.In(t)\nensemble.Reset()")
+        shared = re.sub(r"(?ms)^func (\w+)(.*?^})", r't.Run("\1", func\2)', shared)
+        shared = f"func TestFormShared(t *testing.T) {{\nensemble := zktest.Start(t, 3)\n{shared}}}\n"
+        cls.write("service_test.go", first + own + shared + parallel + parallel.replace("ParallelN", "ParallelM") + explored)
 
     def assert_passes(self, flags, tests=1):
         self.assertEqual(self.shell(f"go test -v -count=1 -vet=off {flags}").count("--- PASS"), tests)
 
-    def test_alone(self):
-        self.assert_passes("-run Survives")
+    def test_green_and_red(self):
+        self.assert_forms(self.shell("go test -vet=off -run Form", status=1), r"--- FAIL: \S*", sets=2)
 
     def test_in_parallel(self):
         self.assert_passes("-run Parallel -parallel 2", tests=2)

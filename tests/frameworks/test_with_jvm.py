@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import zipfile
 from pathlib import Path
 
 import ensemble
@@ -10,7 +11,7 @@ import harness
 import maven
 import user_project
 from examples import example
-from user_project import NEWEST, TOP, replaced
+from user_project import NEWEST, TOP, forms, replaced
 
 GRADLE = "9.3.1"
 FAST_START = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
@@ -45,10 +46,26 @@ class LeakTest {
 }
 """
 
+KOTLIN = """
+fun main() = pseudocluster.Ensemble.start(1).use { zk ->
+    zk.expect().requests("/a").during { zk.verb("cli", "create", "/a") }.isEqualTo(1)
+    zk.expectRequests({ }, "=", 0)
+    println("requests: " + zk.countRequests({ zk.verb("cli", "set", "/a", "x") }, "/a"))
+}
+"""
+
 
 def copies(heading="", language="java"):
-    """Returns an example as two classes. They would fail on a shared ensemble."""
-    return {name: replaced(example("junit5", language, heading), "SurvivalTest", name) for name in ("FirstTest", "SecondTest")}
+    """Returns an example as two classes, which would fail on a shared ensemble, and as a class with its green and red forms."""
+    text = example("junit5", language, heading)
+    test = re.search(r"(?ms)^( +)(@Test|test\().*?^\1}\n", text)[0]
+    arm = ("ZK" if "ZK" in test else "zk") + ".dropReply(new pseudocluster.DropReplyOptions().noWait());"
+    with_forms = text.replace(test, forms(test, "ItsLeader" if language == "java" else "its leader", arm))
+    classes = {"FirstTest": text, "SecondTest": text, "FormsTest": with_forms}
+    if not heading:
+        field = "static PseudoCluster zk = PseudoCluster.of(3);\n@org.junit.jupiter.api.BeforeEach void reset() { zk.reset(); }"
+        classes["SharedFormsTest"] = replaced(with_forms, "PseudoCluster zk = .*", field)
+    return {name: replaced(source, "SurvivalTest", name) for name, source in classes.items()}
 
 
 @harness.peers
@@ -88,10 +105,17 @@ class Jvm(user_project.Case):
         self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
 
         passed = "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0\n"
-        self.assertIn(passed, self.shell("mvn -B test -Dtest=FirstTest,LeakTest"))
+        out = self.shell("mvn -B test -Dtest=FormsTest,SharedFormsTest,LeakTest", status=1)
+        self.assert_forms(out, r"^\[ERROR\] \w+\.\w+", sets=2)
+        self.assertRegex(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0.* LeakTest")
         self.assertIn(passed, self.shell(f"mvn -B test -Dtest=FirstTest,SecondTest -D{PARALLEL}.enabled=true -D{PARALLEL}.mode.default=concurrent"))
         for selection in "annotated", f"unchanged {EXPLORES}":
             self.assertRegex(self.shell(f"mvn -B test -Dtest=JobTest#{selection}", status=1), "again: mvn .*" + user_project.FINDING)
+
+    def test_the_sources_are_installed(self):
+        [path] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*-sources.jar")
+        with zipfile.ZipFile(path) as jar:
+            self.assertIn("pseudocluster/KillOptions.java", jar.namelist())
 
     def test_maven_with_the_replacement_of_curator_test(self):
         self.follow_readme("junit5", "Replacing curator-test")
@@ -122,9 +146,9 @@ class Jvm(user_project.Case):
         def results():
             return "".join(path.read_text() for path in self.folder.glob("build/test-results/test/*.xml"))
 
-        for count, selection in enumerate(("FirstTest", "FirstTest --tests SecondTest"), 1):
-            self.shell(f"{test} --tests {selection}")
-            self.assertEqual(results().count('tests="1" skipped="0" failures="0" errors="0"'), count)
+        self.assert_forms(self.shell(f"{test} --tests FormsTest", status=1), r"^(?=.*FAILED)FormsTest > \w+")
+        self.shell(f"{test} --tests FirstTest --tests SecondTest")
+        self.assertEqual(results().count('tests="1" skipped="0" failures="0" errors="0"'), 2)
         for selection in "annotated", f"unchanged {EXPLORES}":
             out = self.shell(f"{test} --tests JobTest.{selection}", status=1)
             self.assertRegex(out + results(), "again: gradle .*" + user_project.FINDING)
@@ -138,7 +162,7 @@ class Jvm(user_project.Case):
             name, artifacts = str(self.root / name), [artifact.rpartition(":")[0] + ":RELEASE" for artifact in artifacts]
         for test, text in copies(heading, language).items():
             self.write(f"{test}.{language}", text)
-        [jar] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*.jar")
+        [jar] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*[0-9].jar")
         return "-cp '" + os.pathsep.join([".", str(jar), *maven.jars(name, *artifacts)]) + "'"
 
     def test_junit_4(self):
@@ -147,26 +171,34 @@ class Jvm(user_project.Case):
             var result = org.junit.runner.JUnitCore.runClasses(org.junit.experimental.ParallelComputer.classes(), FirstTest.class, SecondTest.class);
             System.out.println(result.getRunCount() + " run, failures: " + result.getFailures());
         } }""")
-        self.assertIn("OK (1 test)", self.shell(f"javac {path} *.java; java {path} org.junit.runner.JUnitCore FirstTest"))
+        self.assert_forms(self.shell(f"javac {path} *.java; java {path} org.junit.runner.JUnitCore FormsTest", status=1), r"^\d\) \w+")
         self.assertIn("2 run, failures: []", self.shell(f"java {path} Both"))
         self.assertIn("junit-vintage-engine", self.shell(f"java -Dpseudo-cluster.explore {path} org.junit.runner.JUnitCore FirstTest", status=1))
 
     def test_testng(self):
         path = self.prepare("TestNG", "org.testng:testng:7.5.1")
-        run = f"java {path} org.testng.TestNG -testclass FirstTest"
-        self.assertIn("run: 1, Passes: 1", self.shell(f"javac {path} *.java; {run}"))
-        self.assertIn("run: 2, Passes: 2", self.shell(f"{run},SecondTest -parallel classes"))
+        run = f"java {path} org.testng.TestNG -testclass"
+        self.assert_forms(self.shell(f"javac {path} *.java; {run} FormsTest -verbose 2", status=1), r"^FAILED: \S+")
+        self.assertIn("run: 2, Passes: 2", self.shell(f"{run} FirstTest,SecondTest -parallel classes"))
 
     def test_scalatest(self):
         # The compiler comes first, so that Maven takes its version of Scala's libraries.
         path = self.prepare("ScalaTest", "org.scala-lang:scala-compiler:2.13.10", "org.scalatest:scalatest_2.13:3.2.19", language="scala")
-        run = f"java {path} org.scalatest.tools.Runner -R . -oW -s FirstTest"
-        self.assertIn("succeeded 1, failed 0", self.shell(f"java {path} scala.tools.nsc.Main -usejavacp *.scala; {run}"))
-        self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s SecondTest -P2"))
+        run = f"java {path} org.scalatest.tools.Runner -R . -oW"
+        out = self.shell(f"java {path} scala.tools.nsc.Main -usejavacp *.scala; {run} -s FormsTest", status=1)
+        self.assert_forms(out, "^(?=.*FAILED)- .*")
+        self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s FirstTest -s SecondTest -P2"))
 
     def test_spring(self):
         spring = "org.springframework:spring-test:5.3.39", "org.springframework:spring-context:5.3.39"
         path = self.prepare("Spring", *spring, "org.junit.platform:junit-platform-console-standalone:1.10.1")
-        run = f"java {path} org.junit.platform.console.ConsoleLauncher execute -c FirstTest"
-        self.assertIn(" 1 tests successful", self.shell(f"javac {path} *.java; {run}"))
+        run = f"java {path} org.junit.platform.console.ConsoleLauncher execute"
+        self.assert_forms(self.shell(f"javac {path} *.java; {run} -c FormsTest", status=1), r"methodName = '\w+")
+        run += " -c FirstTest"
         self.assertIn(" 2 tests successful", self.shell(f"{run} -c SecondTest --config {PARALLEL}.enabled=true --config {PARALLEL}.mode.default=concurrent"))
+
+    def test_a_block_in_kotlin(self):
+        path = self.prepare("", "org.jetbrains.kotlin:kotlin-compiler-embeddable:2.0.21")
+        self.write("Block.kt", KOTLIN)
+        self.shell(f"java {path} org.jetbrains.kotlin.cli.jvm.K2JVMCompiler -no-stdlib -no-reflect {path} Block.kt")
+        self.assertIn("requests: 1", self.shell(f"java {path} BlockKt"))

@@ -5,11 +5,14 @@ import re
 import harness
 import user_project
 from examples import example
-from user_project import replaced
+from user_project import forms, replaced
 
-VERSIONS = {"vitest": "3.2.4", "vite": "6.3.5", "mocha": "10.8.2", "jest": "29.7.0"}
+VERSIONS = {"vitest": "3.2.4", "vite": "6.3.5", "mocha": "10.8.2", "jest": "29.7.0", "typescript": "5.9.3"}
 HEAD_OF_TEST = r"^test\('survives.*\n.*\n"
 CLOSES_CLIENT = r"t\.after\(\(\) => client\.close\(\)\)"
+
+TIMES_OUT = "test('times out', () => zk.wait('znode', '/never'), 500)\n"
+PENDING = "still pending: wait znode /never"
 
 ADD_JOB = """
 import assert from 'node:assert'
@@ -41,6 +44,17 @@ def with_hooks(head):
     return replaced(replaced(text, HEAD_OF_TEST, head), CLOSES_CLIENT, "cleanUp = () => client.close()")
 
 
+def with_forms(text):
+    start = re.search(r"(?m)^(test|it)\('survives", text).start()
+    return text[:start] + forms(text[start:], "its leader", "await zk.dropReply({wait: false})")
+
+
+def on_shared_ensemble(imports=""):
+    """Returns the first example with the hooks of the README. They are global unless there are imports."""
+    text = with_hooks(block_with("beforeAll") + "test('survives its leader', async () => {\n")
+    return imports + "\n" + replaced(text, r"=> zk\)", "=> zk, {beforeEach, afterEach})") if imports else text
+
+
 def with_require(text):
     return re.sub(r"(?m)^import (.*) from (.*)", r"const \1 = require(\2)", text)
 
@@ -59,11 +73,17 @@ class Npm(user_project.Case):
         cls.env["PATH"] = f"{cls.folder}/node_modules/.bin:{cls.env['PATH']}"
 
     def assert_passes(self, text, suffix, command, parallel, passed):
-        """Runs one copy of a test, and then two copies in parallel. They would fail on a shared ensemble."""
+        """Runs two copies of a test in parallel. They would fail on a shared ensemble."""
         for name in "first", "second":
             self.write(name + suffix, text)
-        self.assertRegex(self.shell(f"{command} first{suffix}"), passed % 1)
         self.assertRegex(self.shell(f"{command} {parallel} first{suffix} second{suffix}"), passed % 2)
+
+    def run_forms(self, texts, suffix, command, status=1, more=""):
+        """Runs the forms of each text, and returns the output. `more` follows the last text."""
+        names = [f"forms{i}{suffix}" for i in range(len(texts))]
+        for name, text in zip(names, texts):
+            self.write(name, with_forms(text) + more * (name == names[-1]))
+        return self.shell(" ".join([command, *names]), status)
 
     def assert_explored(self, text, name, command):
         self.write(name, text)
@@ -74,6 +94,8 @@ class Npm(user_project.Case):
     def test_node_test(self):
         has_option = "--test-concurrency" in self.shell("node --help")
         self.assert_passes(example("node", "js"), ".node.mjs", "node --test", "--test-concurrency=2" if has_option else "", r"pass %d\n")
+        shared = on_shared_ensemble("import {test, before as beforeAll, beforeEach, afterEach, after as afterAll} from 'node:test'")
+        self.assert_forms(self.run_forms([example("node", "js"), shared], ".node.mjs", "node --test --test-reporter=tap"), "not ok .*", sets=2)
         self.write("explored.mjs", ADD_JOB + "import test from 'node:test'\nimport {explore} from 'pseudo-cluster'\n"
                    "test('adds one job', t => explore(t, (t, zk) => addJob(zk.hosts), {requests: '/job*'}))\n")
         self.assertRegex(self.shell("node --test-reporter=tap explored.mjs", status=1), r"not ok \d+ - " + user_project.FINDING)
@@ -82,6 +104,10 @@ class Npm(user_project.Case):
         text = replaced(example("node", "js"), "^import test .*", "import {test} from 'vitest'")
         text = replaced(text, r"t\.after", "t.onTestFinished")
         self.assert_passes(text, ".test.mjs", "vitest run", "--maxWorkers=2", r"Tests +%d passed")
+        shared = on_shared_ensemble("import {test, beforeAll, beforeEach, afterEach, afterAll} from 'vitest'")
+        out = self.run_forms([text, shared], ".test.mjs", "vitest run --testTimeout=60000", more=TIMES_OUT)
+        self.assert_forms(out, "FAIL .*", sets=2)
+        self.assertIn(PENDING, out)
         self.write("concurrent.test.mjs", text + text[text.index("test('") :])
         self.assertRegex(self.shell("vitest run --sequence.concurrent concurrent.test.mjs"), r"Tests +2 passed")
         self.assert_explored(ADDS_JOB, "job.test.mjs", "vitest run --globals --testTimeout=60000")
@@ -89,9 +115,20 @@ class Npm(user_project.Case):
     def test_mocha(self):
         head = block_with("ensemble(this").removesuffix("})\n")
         self.assert_passes(with_hooks(head), ".mocha.mjs", "mocha --timeout 60s", "--parallel --jobs 2", r" %d passing")
+        shared = "let zk\nbefore(async function () { zk = await ensemble(this) })\nbeforeEach(() => zk.reset())\n" + head.splitlines(True)[0]
+        for start in head, shared:
+            self.assert_forms(self.run_forms([with_hooks(start)], ".mocha.mjs", "mocha --timeout 60s -R tap", status=2), "^not ok .*")
         self.assert_explored(ADDS_JOB, "job.mocha.mjs", "mocha --timeout 60s")
 
     def test_jest(self):
-        text = with_require(with_hooks(block_with("beforeAll") + "test('survives its leader', async () => {\n"))
+        text = with_require(on_shared_ensemble())
+        out = self.run_forms([text], ".spec.js", "jest --testTimeout=60000", more=TIMES_OUT)
+        self.assert_forms(out, "\u25cf .*")
+        self.assertRegex(out, r'Expected.*\s*"7"\s+Received:\s+"1"')
+        self.assertIn(PENDING, out)
         self.assert_passes(text, ".spec.js", "jest --testTimeout=60000", "--maxWorkers=2 --no-cache", r"Tests: +%d passed")
         self.assert_explored(with_require(ADDS_JOB), "job.spec.js", "jest --testTimeout=60000")
+
+    def test_typescript_with_commonjs(self):
+        self.write("hosts.ts", "import {ensemble} from 'pseudo-cluster'\nexport const hosts: Promise<string> = ensemble().then(zk => zk.hosts)\n")
+        self.assertEqual(self.shell("tsc --noEmit --strict --skipLibCheck --target es2022 --lib es2022 --module commonjs hosts.ts"), "")

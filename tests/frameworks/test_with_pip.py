@@ -5,17 +5,16 @@ import sys
 import harness
 import user_project
 from examples import example
+from user_project import forms
 
-UNITTEST = """
-import unittest
+ARM = "zookeeper.drop_reply(wait=False)"
+SHARED = """
+import pytest
 
-class Survival(unittest.TestCase):
-    def setUp(self):
-        self.zookeeper = Ensemble(3)
-        self.addCleanup(self.zookeeper.close)
-
-    def test_example(self):
-        test_survives_its_leader(self.zookeeper)
+@pytest.fixture
+def zookeeper(zookeeper_module):
+    zookeeper_module.reset()
+    return zookeeper_module
 """
 
 
@@ -33,8 +32,11 @@ class Pip(user_project.Case):
         for name in "test_first.py", "test_second.py":
             cls.write(name, example("pytest", "python"))
 
-    def test_alone(self):
-        self.assertIn("1 passed", self.shell("pytest test_first.py"))
+    def test_green_and_red(self):
+        tests = forms(example("pytest", "python"), "its_leader", ARM)
+        self.write("test_own.py", tests)
+        self.write("test_shared.py", tests + SHARED)
+        self.assert_forms(self.shell("pytest test_own.py test_shared.py", status=1), r"^(?:FAILED|ERROR) \S*", sets=2)
 
     def test_in_parallel(self):
         self.assertIn("2 passed", self.shell("pytest -n 2 test_first.py test_second.py"))
@@ -45,5 +47,6 @@ class Pip(user_project.Case):
         self.assertIn("[set /visits:reply lost] FAILED", out)
 
     def test_unittest(self):
-        self.write("survival.py", example("pytest", "python") + UNITTEST)
-        self.assertIn("Ran 1 test", self.shell("python -m unittest survival"))
+        head, start, test = example("pytest", "python", "unittest").partition("    def test_")
+        self.write("survival.py", example("pytest", "python") + head + forms(start + test, "its_leader", "self." + ARM))
+        self.assert_forms(self.shell("python -m unittest survival", status=1), r"^(?:FAIL|ERROR): \w*")

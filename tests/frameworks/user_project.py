@@ -27,6 +27,14 @@ def replaced(text, pattern, new):
     return result
 
 
+def forms(test, name, arm):
+    """Returns four copies of a test: two unchanged ones, one with a false assertion, and one whose statement `arm` never strikes."""
+    false = re.sub(r"(?i)(leader.?changes.*)1\)", r"\g<1>7)", test)
+    missed = re.sub(r"(?im)^([ \t]*).*leader.?changes.*$", lambda line: f"{line[0]}\n{line[1]}{arm}", test)
+    copies = {"first": test, "second": test, "untrue": false, "unstruck": missed}
+    return "".join(replaced(text, name, f"{name}_{form}") for form, text in copies.items())
+
+
 class Case(harness.Case):
     """The tests of a class share the project, because its installation takes most of the time."""
 
@@ -65,6 +73,13 @@ class Case(harness.Case):
                               stderr=subprocess.STDOUT, text=True, timeout=600, check=False)
         assert done.returncode == status, f"{commands} exited with {done.returncode}:\n{done.stdout[-6000:]}"
         return done.stdout
+
+    def assert_forms(self, out, failed, sets=1):
+        """Checks the output for so many results of forms(). `failed` matches the name of a failed test, up to its form."""
+        found = re.findall(failed + "_(first|second|untrue|unstruck)", out, re.MULTILINE)
+        self.assertEqual(sorted(found), ["unstruck"] * sets + ["untrue"] * sets, out)
+        for text in "leader-changes = 7; it is 1", "(leader) killed with SIGKILL", "never triggered":
+            self.assertGreaterEqual(out.count(text), sets, f"{text} is missing in {out}")
 
     @classmethod
     def write(cls, name, text):
