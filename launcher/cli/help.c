@@ -17,7 +17,8 @@ const struct option_row command_global_options[] = {
 
 static const char cluster_help[] =
     "Without -C and --name, the cluster is in $PSEUDO_CLUSTER_DIR. If that is not set, the cluster is in the current "
-    "folder\nor the nearest parent that contains confs/zoo1.cfg. If no such folder exists, the cluster named `default` "
+    "folder\nor the nearest parent that contains confs/zoo1.cfg, or in which you ran `up FOLDER`. If no such folder "
+    "exists, the cluster named `default` "
     "is used.\n"
     "Your state folder is $XDG_STATE_HOME/pseudo-cluster (~/.local/state/pseudo-cluster).\n";
 

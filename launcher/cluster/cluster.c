@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
@@ -22,6 +23,7 @@
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
 #include "os/process/home.h"
+#include "store/dir.h"
 #include "wire/membership.h"
 
 void cluster_note_made(const struct cluster *c, const char *inside)
@@ -79,16 +81,20 @@ static char *absolute(const char *path)
     return getcwd(cwd, sizeof cwd) ? xasprintf("%s/%s", cwd, path) : xstrdup(path);
 }
 
+static bool contains(const char *folder, const char *inside)
+{
+    char *path = xasprintf("%s/%s", folder, inside);
+    bool exists = access(path, F_OK) == 0;
+    free(path);
+    return exists;
+}
+
 static char *find_upwards(void)
 {
-    char at[PATH_MAX + 16];
+    char at[PATH_MAX];
     if (!getcwd(at, PATH_MAX)) return NULL;
     for (;;) {
-        size_t len = strlen(at);
-        struct stat st;
-        strcpy(at + len, "/confs/zoo1.cfg");
-        bool found = stat(at, &st) == 0;
-        at[len] = '\0';
+        bool found = contains(at, OWN_CONFS "/zoo1.cfg") || contains(at, CONF_FILES_NOTE);
         if (found) return xstrdup(*at ? at : "/");
         char *slash = strrchr(at, '/');
         if (!slash || !*at) return NULL;
@@ -98,7 +104,7 @@ static char *find_upwards(void)
 
 /* --- paths and addresses --- */
 
-int cluster_locate(struct cluster *c, const struct globals *g, char **why)
+static int locate(struct cluster *c, const struct globals *g, bool is_here, char **why)
 {
     *c = (struct cluster){0};
     const char *from_env = getenv("PSEUDO_CLUSTER_DIR");
@@ -110,13 +116,31 @@ int cluster_locate(struct cluster *c, const struct globals *g, char **why)
     if (g->dir || (from_env && *from_env)) {
         c->dir = absolute(g->dir ? g->dir : from_env);
     } else {
-        c->dir = find_upwards();
+        c->dir = is_here ? absolute(".") : find_upwards();
         if (!c->dir) return locate_named(c, g, "default", why);
         c->fixed = true;
     }
     c->name = xstrdup(c->dir);
     c->call = call_with("-C", g->dir);
     return 0;
+}
+
+int cluster_locate(struct cluster *c, const struct globals *g, char **why)
+{
+    return locate(c, g, false, why);
+}
+
+int cluster_locate_here(struct cluster *c, const struct globals *g, char **why)
+{
+    return locate(c, g, true, why);
+}
+
+void cluster_put_folder(struct bytes *b, const struct cluster *c)
+{
+    if (dir_same(c->dir, ".")) return;
+    bytes_printf(b, "folder   ");
+    line_put(b, c->dir, strlen(c->dir));
+    bytes_u8(b, '\n');
 }
 
 char *cluster_state_path(const char *inside)

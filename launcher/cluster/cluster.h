@@ -40,6 +40,8 @@ struct cluster {
     /* Relays for servers that cannot inject network faults themselves; borrowed; NULL: none are created */
     struct relays *relays;
     struct topology topology;
+    /* The configurations that this `up` names (setup/conf_files.h); borrowed; NULL: those of the previous start */
+    const struct conf_files *files;
     char *attached;         /* addresses given to `attach`; NULL if the launcher runs the servers */
     bool probes;            /* only for an attached ensemble: sessions may be opened to test its availability */
     uint16_t list_port;     /* port for the revocation list of --tls; 0 if there is none */
@@ -59,10 +61,16 @@ struct cluster {
 /* Environment variable for commands that another command starts: the command line prefix for suggested commands. */
 #define CALL_VARIABLE "PSEUDO_CLUSTER_CALL"
 
-/* Finds the folder: -C, --name, $PSEUDO_CLUSTER_DIR, the nearest parent folder with confs/zoo1.cfg, or `default` in the
- * user's state folder. It may not exist yet. Returns -1 with *why on failure, which the caller frees. */
+/* Finds the folder: -C, --name, $PSEUDO_CLUSTER_DIR, the nearest parent folder with confs/zoo1.cfg or CONF_FILES_NOTE,
+ * or `default` in the user's state folder. It may not exist yet. Returns -1 with *why on failure, which the caller
+ * frees. */
 int cluster_locate(struct cluster *c, const struct globals *g, char **why);
+/* Does the same, but takes the current folder unless an option or the variable selects one. */
+int cluster_locate_here(struct cluster *c, const struct globals *g, char **why);
 void cluster_free(struct cluster *c);
+
+/* Appends a line that names the cluster's folder, unless it is the current one. */
+void cluster_put_folder(struct bytes *b, const struct cluster *c);
 
 /* Returns a path in the user's state folder, which the caller frees; NULL if the environment defines no such folder. */
 char *cluster_state_path(const char *inside);
@@ -105,6 +113,10 @@ void cluster_add_notice(struct cluster *c, char *line);
 /* Returns the command that starts the servers of the previous start again, without the prefix: "up" or "up 5". Returns
  * NULL if there was no start. The caller frees it. */
 char *cluster_restart_words(const struct cluster *c);
+
+/* Returns true if the last start had generated configurations in place of the user's, as after `up` with another
+ * number. */
+bool cluster_replaces_users_confs(const struct cluster *c);
 
 /* Adds a path in the folder to the list of files that the launcher has created. */
 void cluster_note_made(const struct cluster *c, const char *inside);

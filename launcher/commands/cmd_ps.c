@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
@@ -14,8 +15,20 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "os/clock.h"
+#include "store/dir.h"
 
-enum { COLUMNS = 6, ANSWER_WITHIN_MS = 5000 };
+enum { ANSWER_WITHIN_MS = 5000 };
+
+static struct {
+    bool all;
+} given;
+
+static const struct option_row option_rows[] = {OPT_FLAG("a,all", &given.all,
+                                                         "also list the stopped clusters in your state folder, with "
+                                                         "their sizes. `--name NAME down --clean` deletes one"),
+                                                {0}};
+
+/* --- running clusters --- */
 
 /* Requests the status of a cluster. Returns false if it has been stopped in the meantime. */
 static bool ask(struct control *control, const char *dir)
@@ -63,70 +76,153 @@ static char *name_of(const char *dir)
     return xstrdup(named ? dir + len : "-");
 }
 
-static void put_row(const char **cells, char **made, const json_t *object)
+static void add_row(struct text_table *table, const json_t *object)
 {
     const struct cluster_status cluster = cluster_status_of(object);
     size_t serving = 0;
     servers_each(server, &cluster) serving += server->serving;
 
-    cells[0] = made[0] = name_of(cluster.dir);
-    cells[1] = made[1] = xasprintf("%zu of %zu", serving, cluster.n);
-    cells[2] = made[2] = cluster.leader ? xasprintf("zoo%" PRId64, cluster.leader) : xstrdup("-");
-    cells[3] = made[3] = xasprintf("%" PRId64, cluster.supervisor);
-    cells[4] = cluster.connect;
-    cells[5] = cluster.dir;
+    text_table_add(table, name_of(cluster.dir));
+    text_table_add(table, xasprintf("%zu of %zu", serving, cluster.n));
+    text_table_add(table, cluster.leader ? xasprintf("zoo%" PRId64, cluster.leader) : xstrdup("-"));
+    text_table_add(table, xasprintf("%" PRId64, cluster.supervisor));
+    text_table_add(table, xstrdup(cluster.connect));
+    text_table_add(table, xstrdup(cluster.dir));
+}
+
+static void print_running(const struct globals *g, char **dirs)
+{
+    size_t n = 0, running = 0;
+    while (dirs[n]) n++;
+
+    /* All clusters are asked first, so that those that do not answer share one deadline. */
+    struct control *controls = xcalloc(n + 1, sizeof *controls);
+    for (size_t i = 0; i < n; i++) {
+        controls[i].fd = -1;
+        running += ask(&controls[i], dirs[i]);
+    }
+
+    struct text_table table = text_table_begin("NAME SERVERS LEADER PID CONNECT FOLDER");
+    int64_t deadline_us = clock_us() + ANSWER_WITHIN_MS * 1000;
+    for (size_t i = 0; i < n; i++) {
+        json_t *status = controls[i].fd < 0 ? NULL : await_status(&controls[i], dirs[i], deadline_us);
+        if (status && g->json) talk_json(status);
+        if (status && !g->json) add_row(&table, status);
+        json_decref(status);
+    }
+    free(controls);
+
+    struct bytes b = {0};
+    text_table_end(&table, &b);
+    char *program = program_call("pseudo-cluster");
+    if (!g->json && running == 0) bytes_printf(&b, "no cluster is running; to start a cluster: %s up 3\n", program);
+    free(program);
+    talk_print(&b);
+}
+
+/* --- stopped clusters --- */
+
+/* A line of --json. */
+struct stopped_cluster {
+    const char *name, *dir;
+    bool stopped;
+    int64_t members, bytes;
+};
+
+/* Returns the disk space of a file or folder. Does not follow symbolic links. Hard links share the space. */
+static int64_t disk_bytes(const char *path)
+{
+    enum { BLOCK = 512 };
+    struct stat st;
+    if (lstat(path, &st) != 0) return 0;
+    int64_t bytes = (int64_t)st.st_blocks * BLOCK;
+    if (!S_ISDIR(st.st_mode)) return st.st_nlink > 1 ? bytes / (int64_t)st.st_nlink : bytes;
+
+    struct folder_list entries = folder_list(path);
+    for (size_t i = 0; i < entries.n; i++) {
+        char *inner = xasprintf("%s/%s", path, entries.names[i]);
+        bytes += disk_bytes(inner);
+        free(inner);
+    }
+    folder_list_free(&entries);
+    return bytes;
+}
+
+static bool is_stopped(const struct cluster *c, char **running)
+{
+    for (char **dir = running; *dir; dir++)
+        if (dir_same(*dir, c->dir)) return false;
+
+    struct stat st;
+    return stat(c->dir, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* Prints the line of --json, or adds a row to the table. */
+static void report_stopped(const struct globals *g, struct text_table *table, struct cluster *c)
+{
+    char *unreadable = NULL;
+    bool has_members = cluster_read_members(c, &unreadable) == 0;
+    int64_t bytes = disk_bytes(c->dir);
+    free(unreadable);
+
+    if (g->json) {
+        json_t *line = OBJECT(stopped_cluster, (name, c->name), (dir, c->dir), (stopped, true),
+                              (members, NULL_UNLESS(has_members, (int64_t)c->n)), (bytes, bytes));
+        talk_json(line);
+        json_decref(line);
+        return;
+    }
+
+    text_table_add(table, xstrdup(c->name));
+    text_table_add(table, xstrdup("stopped"));
+    text_table_add(table, has_members ? xasprintf("%zu", c->n) : xstrdup("-"));
+    text_table_add(table, xasprintf("%.1f MB", (double)bytes / 1e6));
+    text_table_add(table, xstrdup(c->dir));
+}
+
+static void print_stopped(const struct globals *g, char **running)
+{
+    struct text_table table = text_table_begin("NAME STATE SERVERS SIZE FOLDER");
+    char *state = cluster_state_path("");
+    struct folder_list names = state ? folder_list(state) : (struct folder_list){0};
+    for (size_t i = 0; i < names.n; i++) {
+        struct cluster c;
+        char *invalid = NULL;
+        bool is_name = cluster_locate(&c, &(struct globals){.name = names.names[i]}, &invalid) == 0;
+        if (is_name && is_stopped(&c, running)) report_stopped(g, &table, &c);
+        cluster_free(&c);
+        free(invalid);
+    }
+    folder_list_free(&names);
+    free(state);
+
+    struct bytes b = {0};
+    bytes_u8(&b, '\n');
+    if (text_table_end(&table, &b)) talk_print(&b);
+    bytes_free(&b);
 }
 
 static int run_ps(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    char **dirs = running_list();
-    size_t n = 0;
-    while (dirs[n]) n++;
-    json_t **all = xcalloc(n + 1, sizeof(json_t *));
-    const char **cells = xcalloc((n + 1) * COLUMNS, sizeof *cells);
-    char **made = xcalloc((n + 1) * COLUMNS, sizeof *made);
-    static const char *const headings[COLUMNS] = {"NAME", "SERVERS", "LEADER", "PID", "CONNECT", "FOLDER"};
-    memcpy(cells, headings, sizeof headings);
 
-    /* All clusters are asked first, so that those that do not answer share one deadline. */
-    struct control *controls = xcalloc(n + 1, sizeof *controls);
-    size_t rows = 1, running = 0;
-    for (size_t i = 0; i < n; i++) {
-        controls[i].fd = -1;
-        running += ask(&controls[i], dirs[i]);
-    }
-    int64_t deadline_us = clock_us() + ANSWER_WITHIN_MS * 1000;
-    for (size_t i = 0; i < n; i++) {
-        if (controls[i].fd < 0 || !(all[i] = await_status(&controls[i], dirs[i], deadline_us))) continue;
-        if (g->json) talk_json(all[i]);
-        put_row(cells + rows * COLUMNS, made + rows * COLUMNS, all[i]);
-        rows++;
-    }
-    struct bytes b = {0};
-    if (!g->json && rows > 1) table_put(&b, cells, COLUMNS, rows);
-    char *program = program_call("pseudo-cluster");
-    if (!g->json && running == 0) bytes_printf(&b, "no cluster is running; to start a cluster: %s up 3\n", program);
-    free(program);
-    talk_print(&b);
-    for (size_t i = 0; i < rows * COLUMNS; i++) free(made[i]);
-    for (size_t i = 0; i < n; i++) json_decref(all[i]);
-    free(controls);
-    free(made);
-    free(cells);
-    free(all);
-    running_free(dirs);
+    char **running = running_list();
+    print_running(g, running);
+    if (given.all) print_stopped(g, running);
+    running_free(running);
     return EXIT_DONE;
 }
 
 const struct command cmd_ps = {
     .name = "ps",
-    .args = "",
+    .args = "[--all]",
     .summary = "List your running clusters, including those that `run` started.",
-    .help = "Examples\n"
-            "  pseudo-cluster ps\n"
-            "\n"
-            "Exit codes: 0 done, 1 failed, 2 usage.\n",
+    .help = "",
+    .options = option_rows,
+    .notes = "Examples\n"
+             "  pseudo-cluster ps\n"
+             "\n"
+             "Exit codes: 0 done, 1 failed, 2 usage.\n",
     .run = run_ps,
 };

@@ -1,4 +1,5 @@
 /* Implements `pseudo-cluster up`. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,9 @@
 static struct {
     struct topology topology;
     struct twin_setup twin;
+    char **paths; /* the operands that name files or folders */
+    int n_paths;
+    struct conf_files files;
     long voters, timeout_ms;
     const char *engine, *pace;
     bool foreground, page, fast, dry, no_start;
@@ -97,11 +101,38 @@ static int parse_count(const struct command *self, const char *word)
 
     long voters;
     if (!parse_number(word, 1, MEMBERS_MOST, &voters))
-        return command_usage(self, "'%s' is not a number of servers from 1 to %d", word, MEMBERS_MOST);
+        return command_usage(self, "'%s' is not a number of servers from 1 to %d, a file or a folder", word,
+                             MEMBERS_MOST);
     if (given.voters && given.voters != voters)
         return command_usage(self, "-n %ld and %ld both give the number of servers; give one of them", given.voters,
                              voters);
     given.voters = voters;
+    return EXIT_DONE;
+}
+
+/* A number is never a path, even if a folder has this name. */
+static bool is_path(const char *word)
+{
+    if (!word[strspn(word, "0123456789.")] && *word != '.') return false;
+    return strpbrk(word, "./") || access(word, F_OK) == 0;
+}
+
+static int parse_operands(const struct command *self, char **operands, int n)
+{
+    int n_paths = 0;
+    for (int i = 0; i < n; i++) n_paths += is_path(operands[i]);
+    if (n_paths == 0 && n > 1) return command_usage(self, "unexpected argument '%s'", operands[1]);
+    if (n_paths == 0) return n ? parse_count(self, operands[0]) : EXIT_DONE;
+
+    for (int i = 0; i < n; i++) {
+        if (parse_number(operands[i], 1, MEMBERS_MOST, &given.voters)) break;
+        if (access(operands[i], F_OK) != 0) return command_usage(self, "%s: %s", operands[i], strerror(errno));
+    }
+    if (given.voters || given.twin.source.n)
+        return command_usage(self, "the files define the servers; leave out the number of servers and --like");
+
+    given.paths = operands;
+    given.n_paths = n;
     return EXIT_DONE;
 }
 
@@ -110,7 +141,7 @@ static int parse(const struct command *self, char **operands, int n)
 {
     if (given.pace && strcmp(given.pace, "apache") != 0)
         return command_usage(self, "--pace takes apache, not '%s'", given.pace);
-    int exit = n > 0 ? parse_count(self, operands[0]) : EXIT_DONE;
+    int exit = parse_operands(self, operands, n);
     if (exit) return exit;
 
     given.twin.data |= given.twin.data_from != NULL;
@@ -126,7 +157,7 @@ static int parse(const struct command *self, char **operands, int n)
 
 /* --- plan --- */
 
-/* Finds the cluster, and gives it the options or the members of a twin. Returns an exit code. */
+/* Finds the cluster, and gives it the options, and the user's files or the members of a twin. Returns an exit code. */
 static int plan(const struct globals *g, struct cluster *cluster, struct boot *boot)
 {
     *boot = (struct boot){.cluster = cluster,
@@ -136,8 +167,10 @@ static int plan(const struct globals *g, struct cluster *cluster, struct boot *b
                           .no_start = given.no_start};
 
     char *why = NULL;
-    if (cluster_locate(cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
+    int located = given.n_paths ? cluster_locate_here(cluster, g, &why) : cluster_locate(cluster, g, &why);
+    if (located != 0) return talk_fail(EXIT_USAGE, why);
     cluster->topology = given.topology;
+    if (given.n_paths) return up_take_files(cluster, &given.files, given.paths, given.n_paths);
     if (!given.twin.source.n) return EXIT_DONE;
 
     struct twin_setup *setup = &given.twin;
@@ -187,6 +220,7 @@ static void report(const struct globals *g, const struct cluster *cluster, const
     } else {
         connect_put(&b, &status, cluster->call);
     }
+    cluster_put_folder(&b, cluster);
     talk_print(&b);
 }
 
@@ -224,7 +258,11 @@ static int run_up(const struct command *self, struct globals *g, int argc, char 
     struct cluster cluster;
     struct boot boot;
     exit = plan(g, &cluster, &boot);
-    if (exit == EXIT_DONE) exit = given.dry ? up_dry_run(g, &boot, &given.twin) : start(g, &boot);
+    if (exit == EXIT_DONE) {
+        exit = given.dry ? up_dry_run(g, &boot, &given.twin) : start(g, &boot);
+        if (!given.twin.source.n) up_suggest_files(&cluster);
+    }
+    conf_files_free(&given.files);
     cluster_free(&cluster);
     twin_setup_free(&given.twin);
     if (exit || given.dry) return exit;
@@ -235,24 +273,33 @@ static int run_up(const struct command *self, struct globals *g, int argc, char 
 
 const struct command cmd_up = {
     .name = "up",
-    .args = "[N | --like SOURCE [--data]] [--fast] [--tls] [--sasl] [--kerberos] [--pace apache] [--observers M] "
+    .args = "[N | FOLDER | FILE... | --like SOURCE [--data]] [--fast] [--tls] [--sasl] [--kerberos] [--pace apache] "
+            "[--observers M] "
             "[--engine ENGINE] "
             "[--foreground] [--ui]",
     .summary = "Start N servers and return when the ensemble accepts writes.",
-    .help = "Without N, `up` starts the servers that are configured in confs/, or 3 servers if there are none. If the "
-            "cluster is already running, `up` starts the servers that are down, and rejects options that would change "
-            "the cluster. It reports edits in confs/ that the running servers lack; `restart` applies them.\n",
+    .help =
+        "Without N, `up` starts the servers that are configured in confs/, or 3 servers if there are none. If the "
+        "cluster is already running, `up` starts the servers that are down, and rejects options that would change "
+        "the cluster. It reports edits in confs/ that the running servers lack; `restart` applies them.\n"
+        "\n"
+        "With a FOLDER or FILEs, `up` runs your own configurations, with their ports and dataDirs. The current folder "
+        "then becomes the cluster's folder until `down --clean`, unless you use -C or --name. The servers need the ids "
+        "1 to N and addresses of this machine. zoo_sample.cfg and standalone configurations beside them are skipped.\n",
     .options = option_rows,
     .notes =
         "Examples\n"
         "  pseudo-cluster up                        # three servers\n"
+        "  pseudo-cluster up conf/                  # your own zoo1.cfg, zoo2.cfg, ...\n"
         "  pseudo-cluster up 5 --fast\n"
         "  pseudo-cluster up 3 --tick 200ms --set maxClientCnxns=0\n"
         "  pseudo-cluster --name prod up --like compose.yaml\n"
         "  pseudo-cluster --name prod up --like zk1:2181 --data\n"
         "\n"
         "If you give no option that changes a setting, `up` reuses the settings of the previous `up`. Without N, `up` "
-        "keeps the membership changes made by `add` and `remove`, and completes an interrupted change.\n"
+        "keeps the membership changes made by `add` and `remove`, and completes an interrupted change. With new "
+        "options, `up` keeps only the voters. If you have your own configurations, it returns to their servers "
+        "instead.\n"
         "\n"
         "`up` never changes the files in confs/. It copies them to run/confs/ and adds the options there. If N differs "
         "from the number of files in confs/, `up` generates new files in run/confs/. The server with id i then has "
@@ -264,7 +311,8 @@ const struct command cmd_up = {
         "\n"
         "Exit codes: 0 all servers serve, 1 failed, 2 usage, 5 timeout (the servers keep running), 6 a port is in "
         "use.\n",
-    .operands = 1,
-    .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("servers", PARAM_NUMBER)),
+    .operands = OPERANDS_MANY,
+    .operand_rows =
+        OPERAND_ROWS(OPTIONAL_OPERAND("servers", PARAM_NUMBER), OPTIONAL_OPERAND("files", PARAM_FILE, .repeats = true)),
     .run = run_up,
 };

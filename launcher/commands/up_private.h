@@ -2,6 +2,7 @@
 #ifndef LAUNCHER_UP_PRIVATE_H
 #define LAUNCHER_UP_PRIVATE_H
 
+#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/supervisor/boot.h"
 #include "launcher/twin/setup.h"
 
@@ -9,6 +10,12 @@
 struct like_fields {
     json_t *like;
 };
+
+/* Makes the cluster use the configurations in these files and folders. It borrows *files, which the caller frees.
+ * Returns 0, or an exit code after printing the error. */
+int up_take_files(struct cluster *c, struct conf_files *files, char **operands, int n);
+/* Prints the command that runs the configurations in the current folder, if the cluster uses generated ones. */
+void up_suggest_files(const struct cluster *c);
 
 /* Prints the plan of this boot without carrying it out. Returns an exit code. */
 int up_dry_run(const struct globals *g, const struct boot *boot, const struct twin_setup *twin);

@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/fields.h"
@@ -106,6 +107,16 @@ static json_t *request_up(const struct boot *b, struct control *control)
     return end;
 }
 
+/* Returns why a running cluster cannot take this request, or NULL. The supervisor checks the other options. */
+static const char *needs_stop(const struct boot *b)
+{
+    if (b->no_start) return "--no-start needs a cluster that is down";
+    if (!b->cluster->files) return NULL;
+
+    bool has_other_files = conf_files_are_new(b->cluster) || cluster_replaces_users_confs(b->cluster);
+    return has_other_files ? "the cluster is already running with other configurations" : NULL;
+}
+
 static int reach_or_launch(const struct boot *b, struct control *control, json_t **end)
 {
     char *why = NULL;
@@ -113,11 +124,10 @@ static int reach_or_launch(const struct boot *b, struct control *control, json_t
     if (exit_code && exit_code != EXIT_NO_CLUSTER) return talk_fail(exit_code, why);
     free(why);
 
-    if (exit_code == 0 && b->no_start) {
+    const char *obstacle = exit_code == 0 ? needs_stop(b) : NULL;
+    if (obstacle) {
         control_close(control);
-        return talk_fail(
-            EXIT_FAILED,
-            xasprintf("--no-start needs a cluster that is down; stop the cluster first: %s down", b->cluster->call));
+        return talk_fail(EXIT_FAILED, xasprintf("%s; stop the cluster first: %s down", obstacle, b->cluster->call));
     }
 
     if (exit_code == 0) {

@@ -10,6 +10,7 @@
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/running.h"
+#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/security.h"
 #include "launcher/supervisor/boot.h"
@@ -186,11 +187,9 @@ int cluster_request_if_running(const struct cluster *c, json_t *request, json_t 
 
 bool cluster_has_own_confs(const struct cluster *c)
 {
-    bool ours = true;
-    char *confs = cluster_path(c, "confs");
-    for (int id = 1; id <= MEMBERS_MOST && ours; id++) conf_exists(confs, id, &ours);
-    free(confs);
-    return !ours;
+    for (int id = 1; id <= MEMBERS_MOST; id++)
+        if (cluster_has_users_conf(c, id)) return true;
+    return false;
 }
 
 int cluster_refuse_attached(const struct globals *g, const char *what)

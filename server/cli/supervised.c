@@ -12,9 +12,7 @@
 #include "os/files/text.h"
 #include "runtime/call.h"
 #include "runtime/pidfile.h"
-
-/* A configuration is in confs/ or in run/confs/, so the cluster's folder is at most this far above its folder. */
-enum { LEVELS_MOST = 2 };
+#include "store/dir.h"
 
 struct owner {
     pid_t supervisor; /* 0: the configuration belongs to no running cluster */
@@ -32,18 +30,43 @@ static pid_t supervisor_in(const char *folder)
     return pid > 0 && kill((pid_t)pid, 0) == 0 ? (pid_t)pid : 0;
 }
 
+/* Returns the id of the server if `up FOLDER` has given this file to the cluster, or 0. The launcher's note has a line
+ * with its format, and then one path for each id (launcher/cluster/setup/conf_files.h). */
+static long listed_id(const char *folder, const char *cfg)
+{
+    char *note = xasprintf("%s/run/conf-files", folder);
+    struct bytes text;
+    bool is_read = text_read(&text, note, "list of configurations", NULL) == 0;
+
+    long found = 0;
+    struct slice rest = bytes_slice(&text), line;
+    for (long id = 0; is_read && !found && text_line(&rest, &line); id++) {
+        char *path = xasprintf("%s/%.*s", folder, SLICE_ARG(line));
+        if (dir_same(path, cfg)) found = id;
+        free(path);
+    }
+
+    text_free(&text);
+    free(note);
+    return found;
+}
+
 /* The caller frees `restart` in the result. */
 static struct owner find_owner(const struct conf *c)
 {
     struct owner owner = {0};
     const char *slash = strrchr(c->path, '/'), *name = slash ? slash + 1 : c->path;
-    long id = strncmp(name, "zoo", strlen("zoo")) == 0 ? strtol(name + strlen("zoo"), NULL, 10) : 0;
-    if (id <= 0) return owner;
+    long named_id = strncmp(name, "zoo", strlen("zoo")) == 0 ? strtol(name + strlen("zoo"), NULL, 10) : 0;
 
-    for (int level = 1; level <= LEVELS_MOST && !owner.supervisor; level++) {
-        char *above = xasprintf("%.*s%s", (int)(name - c->path), c->path, level == 1 ? ".." : "../..");
+    /* A configuration is in the cluster's folder, or in a subfolder such as confs/, run/confs/ or zk1/conf/. */
+    static const char *const levels[] = {".", "..", "../.."};
+    for (size_t i = 0; i < sizeof levels / sizeof *levels && !owner.supervisor; i++) {
+        char *above = xasprintf("%.*s%s", (int)(name - c->path), c->path, levels[i]);
         char *folder = path_real(above);
-        owner.supervisor = folder ? supervisor_in(folder) : 0;
+        long id = listed_id(above, c->path);
+        if (!id && i > 0) id = named_id;
+
+        owner.supervisor = folder && id > 0 ? supervisor_in(folder) : 0;
         if (owner.supervisor) owner.restart = call_launcher_restart(folder, id);
         free(folder);
         free(above);

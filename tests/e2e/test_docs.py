@@ -144,6 +144,7 @@ class Docs(transcript_player.Player):
         status, out = super().shell(self.with_free_ports(command))
         for port, free in self.free_ports.items():
             out = re.sub(r"\b%s\b" % free, port, out)
+        out = out.replace(self.env["XDG_STATE_HOME"] + "/pseudo-cluster/", "~/.local/state/pseudo-cluster/")
         return status, out.replace(self.place, HOME)
 
     def compare(self, command, expected, status, out):

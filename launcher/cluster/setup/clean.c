@@ -29,6 +29,7 @@ struct made {
 
 struct cleaning {
     struct cluster last; /* has the members of the last start */
+    struct conf_files files;
     struct made *made;
     size_t n_made;
     char **data; /* the absolute paths of the folders in which the files of a server are deleted */
@@ -270,6 +271,7 @@ static bool has_data(const char *path)
 static void list_kept(const struct cleaning *w, json_t *kept)
 {
     add_if_kept(w, OWN_CONFS, kept);
+    for (size_t i = 0; i < w->files.n; i++) add_once(kept, w->files.paths[i]);
     for (size_t i = 0; i < w->last.n; i++) {
         const struct member *m = &w->last.members[i];
         if (!m->data_dir) continue;
@@ -316,6 +318,7 @@ static void cleaning_free(struct cleaning *w)
     for (size_t i = 0; i < w->n_data; i++) free(w->data[i]);
     free(w->made);
     free(w->data);
+    conf_files_free(&w->files);
     cluster_free(&w->last);
 }
 
@@ -333,7 +336,7 @@ bool cluster_clean(const struct cluster *c, json_t *deleted, json_t *kept, char 
     }
 
     /* The configurations name the data folders, so they are read first. */
-    struct cleaning w = {.last = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)}};
+    struct cleaning w = {.last = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)}, .files = conf_files_of(c)};
     char *unknown = NULL;
     cluster_read_members(&w.last, &unknown);
     free(unknown);

@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/kerberos.h"
 #include "launcher/cluster/setup/reconfig.h"
 #include "launcher/cluster/setup/release.h"
@@ -119,15 +120,13 @@ int member_take(struct member *m, struct conf *conf, int id, char **why)
     return 0;
 }
 
-int member_read(struct member *m, const char *dir, int id, char **why)
+int member_read(struct member *m, const char *cfg, int id, char **why)
 {
     struct conf conf;
     *m = (struct member){.id = id};
-    char *cfg = xasprintf("%s/zoo%d.cfg", dir, id);
     int result = conf_read(&conf, cfg, why);
     if (result == 0) result = member_take(m, &conf, id, why);
     conf_free(&conf);
-    free(cfg);
     return result;
 }
 
@@ -342,7 +341,9 @@ bool conf_exists(const char *dir, int id, bool *ours)
 
 size_t cluster_conf_count(const struct cluster *c)
 {
-    char *path = cluster_path(c, "confs/zoo1.cfg");
+    char *path = cluster_own_conf(c, 1);
+    if (!path) return 0;
+
     struct conf conf;
     bool ok = conf_read(&conf, path, NULL) == 0;
     size_t n = ok ? (conf.membership.n_servers ? conf.membership.n_servers : 1) : 0;

@@ -20,8 +20,8 @@ void member_take_changes(struct member *m, const struct member *from);
 /* Copies tickTime, initLimit, syncLimit and forceSync. */
 void member_take_pace(struct member *m, const struct member *from);
 
-/* Reads <dir>/zoo<id>.cfg as the configuration of server id. Returns -1 with *why on failure. */
-int member_read(struct member *m, const char *dir, int id, char **why);
+/* Reads a file as the configuration of server id. Returns -1 with *why on failure. */
+int member_read(struct member *m, const char *cfg, int id, char **why);
 /* Does the same for a configuration that has been read. */
 struct conf;
 int member_take(struct member *m, struct conf *conf, int id, char **why);
@@ -71,6 +71,8 @@ bool folder_make(const char *path, char **why);
 /* Writes a file atomically. Returns false with *why on failure. */
 bool file_write(const char *path, const struct bytes *text, char **why);
 
+/* Returns the folder of a configuration, or "." if its path has none. The caller frees it. */
+char *conf_folder(const char *cfg);
 /* Deletes the lists of members that a server has written next to its configuration. */
 void conf_drop_lists(const char *cfg);
 

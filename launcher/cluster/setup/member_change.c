@@ -135,12 +135,11 @@ static bool change_file(const char *from, const char *to, const struct setting_m
 }
 
 /* Gives the member a copy of its configuration if the user has written it. */
-static bool use_copy(struct member *m, char **why)
+static bool use_copy(const struct cluster *c, struct member *m, char **why)
 {
     /* The user may have taken over a generated file by removing its first line. */
-    bool is_ours = m->conf != PLAN_CONF_KEEP;
-    if (is_ours && strncmp(m->cfg, OWN_CONFS, strlen(OWN_CONFS)) == 0) conf_exists(OWN_CONFS, m->id, &is_ours);
-    if (is_ours) return true;
+    bool is_taken_over = !conf_is_in_copies(m->cfg) && cluster_has_users_conf(c, m->id);
+    if (m->conf != PLAN_CONF_KEEP && !is_taken_over) return true;
 
     char *copy = xasprintf(COPIED_CONFS "/zoo%d.cfg", m->id);
     if (!folder_make(COPIED_CONFS, why) || !change_file(m->cfg, copy, &(struct setting_map){0}, why)) {
@@ -247,7 +246,7 @@ bool member_change_apply(struct cluster *c, size_t at, const struct member_chang
     struct member *m = &c->members[at];
     if (change->moves && !change_address(c, at, ports, why)) return false;
     if (!change->settings.n && !change->has_engine) return true;
-    if (!use_copy(m, why)) return false;
+    if (!use_copy(c, m, why)) return false;
     if (member_change_empties(m, change) && !change_engine(c, at, change->engine, ports, why)) return false;
     if (change->has_engine) {
         free(m->home);

@@ -143,10 +143,15 @@ bool file_write(const char *path, const struct bytes *text, char **why)
     return ok;
 }
 
+char *conf_folder(const char *cfg)
+{
+    return strchr(cfg, '/') ? dir_parent(cfg) : xstrdup(".");
+}
+
 void conf_drop_lists(const char *cfg)
 {
     const char *slash = strrchr(cfg, '/');
-    char *dir = slash ? xasprintf("%.*s", (int)(slash - cfg), cfg) : xstrdup(".");
+    char *dir = conf_folder(cfg);
     char *prefix = xasprintf("%s.", slash ? slash + 1 : cfg);
 
     struct folder_list files = folder_list(dir);

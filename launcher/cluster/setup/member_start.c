@@ -75,7 +75,7 @@ static bool read_back(const struct cluster *c, struct member *m, struct ports *p
 static bool take_users_port(const struct cluster *c, struct member *m, struct ports *ports, char **why)
 {
     struct member own;
-    bool ok = member_read(&own, OWN_CONFS, m->id, why) == 0;
+    bool ok = member_read(&own, m->own, m->id, why) == 0;
     if (ok && member_follows_port(c, m))
         ok = move_client_port(c, m, c->topology.listen ? m->client_host : own.client_host, own.client_port, ports, why);
     member_free(&own);
@@ -86,7 +86,7 @@ static bool write_again(const struct cluster *c, size_t at, char **why)
 {
     const struct member *m = &c->members[at];
     struct bytes planned = {0}, text = {0};
-    char *present = conf_text(m->cfg), *folder = xasprintf("%.*s", (int)(strrchr(m->cfg, '/') - m->cfg), m->cfg);
+    char *present = conf_text(m->cfg), *folder = conf_folder(m->cfg);
     bool ok = conf_put(&planned, c, at, why);
 
     /* A server that changes its members without restarts maintains its own list. */

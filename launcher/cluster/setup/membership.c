@@ -97,6 +97,23 @@ char *cluster_restart_words(const struct cluster *c)
     return needs_number ? xasprintf("up %zu", voters) : xstrdup("up");
 }
 
+bool cluster_replaces_users_confs(const struct cluster *c)
+{
+    char dir[32];
+    if (read_note(c, dir) == 0 || strcmp(dir, COPIED_CONFS) != 0) return false;
+
+    struct topology t;
+    topology_load(&t, c->dir);
+    bool replaces = false;
+    for (size_t i = 0; i < t.n_members; i++) replaces |= t.members[i].ours;
+
+    char *copies = cluster_path(c, COPIED_CONFS);
+    if (t.n_members == 0) conf_exists(copies, 1, &replaces);
+    free(copies);
+    topology_free(&t);
+    return replaces;
+}
+
 int cluster_read_members(struct cluster *c, char **why)
 {
     char dir[32] = OWN_CONFS;
@@ -111,17 +128,16 @@ int cluster_read_members(struct cluster *c, char **why)
         *why = xasprintf("there is no cluster in %s; to start a cluster: %s up 3", c->dir, c->call);
         result = -1;
     } else {
-        char *confs = cluster_path(c, dir), *copies = cluster_path(c, COPIED_CONFS);
-        bool ours;
         c->members = xcalloc(MEMBERS_MOST, sizeof *c->members);
         for (c->n = 0; c->n < n && result == 0; c->n++) {
             int id = t.n_members ? t.members[c->n].id : (int)c->n + 1;
             /* The configuration of a server that was added to a running cluster is in the launcher's folder. */
-            result = member_read(&c->members[c->n], conf_exists(confs, id, &ours) ? confs : copies, id, why);
+            char *path = strcmp(dir, COPIED_CONFS) == 0 ? NULL : cluster_own_conf(c, id);
+            if (!path) path = xasprintf("%s/" COPIED_CONFS "/zoo%d.cfg", c->dir, id);
+            result = member_read(&c->members[c->n], path, id, why);
+            free(path);
         }
         if (result == 0) result = cluster_read_quorum(c, why);
-        free(confs);
-        free(copies);
     }
     topology_free(&t);
     return result;
@@ -129,10 +145,9 @@ int cluster_read_members(struct cluster *c, char **why)
 
 /* Returns true if the member has a generated configuration in place of the user's, as after `up` with another number of
  * servers. The next `up` must not switch to the user's file, whose dataDir can contain older data. */
-static bool replaces_users_conf(const struct member *m)
+static bool replaces_users_conf(const struct cluster *c, const struct member *m)
 {
-    bool is_generated = !m->own && strncmp(m->cfg, COPIED_CONFS, strlen(COPIED_CONFS)) == 0, is_ours = true;
-    return is_generated && conf_exists(OWN_CONFS, m->id, &is_ours) && !is_ours;
+    return !m->own && conf_is_in_copies(m->cfg) && cluster_has_users_conf(c, m->id);
 }
 
 /* Copies the present members to the topology. */
@@ -148,7 +163,7 @@ static void list_members(struct cluster *c)
         t->observers += m->observer;
         t->members[t->n_members] = (struct member){.id = m->id,
                                                    .standalone = m->standalone,
-                                                   .ours = replaces_users_conf(m),
+                                                   .ours = replaces_users_conf(c, m),
                                                    .observer = m->observer,
                                                    .engine = m->engine,
                                                    .group = m->group,
@@ -169,11 +184,8 @@ static bool store_member(struct cluster *c, size_t leaving, bool keep_data, char
     list_members(c);
     t->leaving = leaving == SIZE_MAX ? 0 : c->members[leaving].id;
     t->leaving_keeps_data = keep_data;
-    const struct member *first = cluster_first(c);
-    char *dir = xasprintf("%.*s", (int)(strrchr(first->cfg, '/') - first->cfg), first->cfg);
-    bool ok = note_members(dir, t->n_members, why) && topology_store(t, ".", why);
-    free(dir);
-    return ok;
+    const char *dir = conf_is_in_copies(cluster_first(c)->cfg) ? COPIED_CONFS : OWN_CONFS;
+    return note_members(dir, t->n_members, why) && topology_store(t, ".", why);
 }
 
 bool membership_store(struct cluster *c, char **why)
@@ -201,7 +213,7 @@ static bool add_member(struct cluster *c, const struct member *wanted, struct po
 {
     struct site site;
     char *client_host = plan_client_host(c);
-    site_read(&site, ".");
+    site_read(&site, c, ".");
     struct plan p = {.site = &site, .client_host = client_host};
     struct member *m = &c->members[c->n];
     *exit = EXIT_REFUSED;
@@ -243,7 +255,7 @@ int membership_add(struct cluster *c, const struct member *wanted, struct ports 
 bool membership_write(struct cluster *c, size_t leaving, bool keep_data, char **why)
 {
     struct site site;
-    site_read(&site, ".");
+    site_read(&site, c, ".");
     struct plan p = {.site = &site};
     plan_lists(&p, c);
     bool ok = plan_apply_lists(c, &p, why);

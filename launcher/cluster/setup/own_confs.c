@@ -7,8 +7,6 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/plan.h"
 
-#define CONF_NAME OWN_CONFS "/zoo%d.cfg"
-
 static bool is_comparable(const struct site *s, int id)
 {
     return s->own[id].id && !s->own[id].problem;
@@ -49,10 +47,10 @@ static char *list_problem(const struct site *s, int id, int usual)
 {
     const struct membership *own = &s->lists[id], *others = &s->lists[usual];
     if (s->own[id].standalone)
-        return xasprintf(CONF_NAME " does not belong to the ensemble of " CONF_NAME
-                                   ": the first file lists no other servers, so zoo%d would be a standalone server "
-                                   "with its own data; copy the server.N lines from the second file",
-                         id, usual, id);
+        return xasprintf("%s does not belong to the ensemble of %s"
+                         ": the first file lists no other servers, so zoo%d would be a standalone server "
+                         "with its own data; copy the server.N lines from the second file",
+                         s->paths[id], s->paths[usual], id);
     /* After a reconfiguration, a server that was down has an older list, which its leader replaces. */
     int64_t sid = own->version || others->version ? -1 : differing_line(own, others);
     if (sid < 0) return NULL;
@@ -62,9 +60,17 @@ static char *list_problem(const struct site *s, int id, int usual)
                       : here->quorum_port != there->quorum_port || here->election_port != there->election_port
                           ? "has other ports"
                           : "has another role, group or weight";
-    return xasprintf(CONF_NAME " does not belong to the ensemble of " CONF_NAME ": server.%" PRId64
-                               " %s; use the same list of servers in all files",
-                     id, usual, sid, how);
+    return xasprintf("%s does not belong to the ensemble of %s: server.%" PRId64
+                     " %s; use the same list of servers in all files",
+                     s->paths[id], s->paths[usual], sid, how);
+}
+
+char *site_missing_text(const struct site *s, int id, int by)
+{
+    if (!s->paths[id])
+        return xasprintf("%s lists server.%d, which has no file yet; run `up` with the folder or all files",
+                         s->paths[by], id);
+    return xasprintf("%s is missing, but %s lists server.%d; create the file", s->paths[id], s->paths[by], id);
 }
 
 /* Checks that each server in the list of this configuration has one itself, and that the ids have no gaps. */
@@ -73,13 +79,11 @@ static char *ids_problem(const struct site *s, int id)
     const struct membership *list = &s->lists[id];
     for (size_t i = 0; i < list->n_servers && !list->version; i++) {
         if (list->servers[i].sid != (int64_t)i + 1)
-            return xasprintf(CONF_NAME " lists server.%" PRId64
-                                       ", but the ids must be 1 to %zu; change the ids, or start a renumbered copy of "
-                                       "the ensemble: pseudo-cluster --name NAME up --like " OWN_CONFS,
-                             id, list->servers[i].sid, list->n_servers);
-        if (!s->own[i + 1].id)
-            return xasprintf(CONF_NAME " is missing, but " CONF_NAME " lists server.%zu; create the file", (int)i + 1,
-                             id, i + 1);
+            return xasprintf("%s lists server.%" PRId64
+                             ", but the ids must be 1 to %zu; change the ids, or start a renumbered copy of "
+                             "the ensemble: pseudo-cluster --name NAME up --like FILE",
+                             s->paths[id], list->servers[i].sid, list->n_servers);
+        if (!s->own[i + 1].id) return site_missing_text(s, (int)i + 1, id);
     }
     return NULL;
 }
@@ -88,9 +92,9 @@ static char *ensemble_problem(const struct site *s, int last)
 {
     int usual = usual_conf(s, last);
     if (!usual)
-        return xstrdup("no configuration in " OWN_CONFS
-                       "/ lists other servers, so each server would run standalone with its own data; add the same "
-                       "server.N=127.0.0.1:PORT:PORT lines to every file");
+        return xasprintf("%s and the other configurations list no servers, so each server would run standalone with "
+                         "its own data; add the same server.N=127.0.0.1:PORT:PORT lines to every file",
+                         s->paths[1]);
     char *problem = NULL;
     for (int id = 1; id <= last && !problem; id++)
         if (is_comparable(s, id)) problem = list_problem(s, id, usual);
@@ -113,7 +117,7 @@ char *site_problem(const struct site *s, size_t n)
         const struct membership *list = &s->lists[first];
         if (first > last && (!list->n_servers || membership_find(list, 1))) return NULL;
         char *problem = ids_problem(s, first);
-        return problem ? problem : xasprintf(CONF_NAME " is missing, but " CONF_NAME " exists; create it", 1, first);
+        return problem ? problem : xasprintf("%s is missing, but %s exists; create it", s->paths[1], s->paths[first]);
     }
     if (first > last || s->own[1].problem) return NULL;
     if (s->own[1].standalone) {

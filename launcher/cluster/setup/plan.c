@@ -1,7 +1,6 @@
 /* Computes the plan of a cluster. */
 #include "launcher/cluster/setup/plan.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,9 +79,7 @@ static bool take_users(const struct plan *p, struct member *m, int id, char **wh
         m->exact_ports = true;
         return true;
     }
-    *why = own->id ? xstrdup(own->problem)
-                   : xasprintf("%s/zoo%d.cfg: cannot read: %s; specify an existing zoo.cfg", OWN_CONFS, id,
-                               strerror(ENOENT));
+    *why = own->id ? xstrdup(own->problem) : site_missing_text(p->site, id, 1);
     return false;
 }
 
@@ -373,7 +370,7 @@ void plan_lists(struct plan *p, struct cluster *c)
         m->conf = m->membership != MEMBER_IN ? PLAN_CONF_KEEP : m->own ? PLAN_CONF_COPY : PLAN_CONF_WRITE;
 
         /* The user may have taken over a generated file in OWN_CONFS by removing its first line. */
-        bool is_taken_over = site_is_users(p->site, m->id) && strncmp(m->cfg, OWN_CONFS, strlen(OWN_CONFS)) == 0;
+        bool is_taken_over = site_is_users(p->site, m->id) && !conf_is_in_copies(m->cfg);
         if (m->conf == PLAN_CONF_WRITE && is_taken_over) use_copy(m, COPIED_CONFS);
     }
 }

@@ -10,16 +10,14 @@
 #define LAUNCHER_PLAN_H
 
 #include "launcher/cluster/cluster.h"
+#include "launcher/cluster/setup/conf_files.h"
 #include "wire/membership.h"
 
 /* --- the configurations in a cluster's folder, from which a plan is computed (site.c) --- */
 
-/* The folder of the configurations, and the one for copies if the user has written the former. */
-#define OWN_CONFS    "confs"
-#define COPIED_CONFS "run/confs"
-
 struct site {
-    struct member own[MEMBERS_MOST + 1], copies[MEMBERS_MOST + 1]; /* by id: OWN_CONFS, COPIED_CONFS */
+    char *paths[MEMBERS_MOST + 1];                                 /* by id: conf_files_path() */
+    struct member own[MEMBERS_MOST + 1], copies[MEMBERS_MOST + 1]; /* by id: in `paths`, COPIED_CONFS */
     struct membership lists[MEMBERS_MOST + 1];                     /* by id: the servers that `own` lists */
     bool has_copies;                                               /* the folder COPIED_CONFS exists */
     size_t listed;          /* number of servers in the list of zoo1.cfg, at least 1; 0 if it cannot be read */
@@ -27,13 +25,15 @@ struct site {
 };
 
 /* Reads the configurations in the cluster's folder `at`, "." or an absolute path. */
-void site_read(struct site *s, const char *at);
+void site_read(struct site *s, const struct cluster *c, const char *at);
 void site_free(struct site *s);
 /* Returns true if the user has written the configuration of this server. */
 bool site_is_users(const struct site *s, int id);
 
 /* Returns the lowest id whose configuration the user has written, or 0 (own_confs.c). */
 int site_first_users(const struct site *s);
+/* Returns the error for a server without a configuration, which that of `by` lists. The caller frees it. */
+char *site_missing_text(const struct site *s, int id, int by);
 /* Returns why the user's configurations cannot be started as n servers of one ensemble, or NULL. The caller frees the
  * text. */
 char *site_problem(const struct site *s, size_t n);

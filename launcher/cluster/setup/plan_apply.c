@@ -347,7 +347,7 @@ static bool write_conf(const struct cluster *c, size_t at, char **why)
 {
     const struct member *m = &c->members[at];
     struct bytes text = {0};
-    char *dir = xasprintf("%.*s", (int)(strrchr(m->cfg, '/') - m->cfg), m->cfg);
+    char *dir = conf_folder(m->cfg);
     bool ok = folder_make(dir, why) && conf_put(&text, c, at, why) && file_write(m->cfg, &text, why);
     if (ok) conf_drop_lists(m->cfg);
     if (ok) start_record_generated(c, m, bytes_slice(&text));
@@ -359,11 +359,9 @@ static bool write_conf(const struct cluster *c, size_t at, char **why)
 bool member_read_back(struct member *m, char **why)
 {
     struct member read;
-    char *dir = xasprintf("%.*s", (int)(strrchr(m->cfg, '/') - m->cfg), m->cfg);
-    bool ok = member_read(&read, dir, m->id, why) == 0;
+    bool ok = member_read(&read, m->cfg, m->id, why) == 0;
     if (ok) member_take_pace(m, &read);
     member_free(&read);
-    free(dir);
     return ok;
 }
 
@@ -394,8 +392,7 @@ bool member_drop_data(const struct cluster *c, const struct member *m, char **wh
 
 bool member_drop_files(const struct cluster *c, const struct member *m, bool keep_data, char **why)
 {
-    bool ours = false;
-    if (strncmp(m->cfg, COPIED_CONFS, strlen(COPIED_CONFS)) == 0 || !conf_exists(OWN_CONFS, m->id, &ours) || ours) {
+    if (conf_is_in_copies(m->cfg) || !cluster_has_users_conf(c, m->id)) {
         unlink(m->cfg);
         conf_drop_lists(m->cfg);
     }
@@ -455,9 +452,10 @@ static bool drop_leaving(struct cluster *c, const struct plan *p, char **why)
     const struct member *m = &p->leaving;
     bool is_doubtful = !p->leaving_keeps_data && !member_owns_folders(c, m);
     if (is_doubtful)
-        cluster_add_notice(c, xasprintf("the data of the removed zoo%d are kept, because the folders in " OWN_CONFS
-                                        "/ have changed",
-                                        m->id));
+        cluster_add_notice(
+            c,
+            xasprintf("the data of the removed zoo%d are kept, because the folders in the configurations have changed",
+                      m->id));
     return member_drop_files(c, m, p->leaving_keeps_data || is_doubtful, why);
 }
 
@@ -475,7 +473,7 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
 
     /* The data are handed over while the files still describe the previous members, so a crash only repeats it. */
     if (!handover_data(c, why) || !write_members(c, p, ports, why)) return false;
-    if (!note_headless(c, why)) return false;
+    if (!note_headless(c, why) || !conf_files_store(c, why)) return false;
 
     for (int id = 1; id <= MEMBERS_MOST; id++)
         if (plan_drops_conf(p, c, id)) drop_conf(p->dir, id);
@@ -492,7 +490,7 @@ int cluster_prepare(struct cluster *c, size_t n, struct ports *ports, char **why
     }
     struct site site;
     char *client_host = plan_client_host(c);
-    site_read(&site, ".");
+    site_read(&site, c, ".");
     start_records_new(c);
     struct plan p = {.site = &site, .client_host = client_host};
     bool ok = plan_cluster(&p, c, n, why, exit) && start_members(c, &p, ports, why, exit);
@@ -507,12 +505,8 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine, char **why)
     struct topology former;
     topology_load(&former, c->dir);
 
-    char *confs = cluster_path(c, OWN_CONFS);
-    bool ours = true;
-    conf_exists(confs, 1, &ours);
-    free(confs);
     struct plan_request request = {.voters = voters, .has_engine = engine};
-    if (ours)
+    if (!cluster_has_users_conf(c, 1))
         request.generated_servers = cluster_conf_count(c);
     else
         request.users_servers = cluster_conf_count(c);
@@ -524,10 +518,13 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine, char **why)
     bool had_changes = former.n_members > 0;
     char *again = cluster_restart_words(c);
     size_t n = plan_choose(&c->topology, &former, &request, why);
-    if (voters == 0 && !had_changes && !c->topology.n_members && again && strcmp(again, "up") != 0)
-        cluster_add_notice(c, xasprintf("without a number, `up` starts the servers of " OWN_CONFS
-                                        "/; the previous start was `%s`",
-                                        again));
+    bool is_plain = voters == 0 && !c->files && !had_changes && !c->topology.n_members;
+    if (is_plain && again && strcmp(again, "up") != 0) {
+        char *name = cluster_confs_name(c);
+        cluster_add_notice(
+            c, xasprintf("without a number, `up` starts the servers of %s; the previous start was `%s`", name, again));
+        free(name);
+    }
     free(again);
     c->topology.apaches = c->apaches;
     return n;
@@ -538,7 +535,7 @@ bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, cha
     struct site site;
     struct relays relays = {0};
     char *client_host = plan_client_host(c);
-    site_read(&site, c->dir);
+    site_read(&site, c, c->dir);
     struct plan p = {.site = &site, .client_host = client_host};
     c->relays = &relays;
     bool is_planned = plan_cluster(&p, c, n, why, exit);

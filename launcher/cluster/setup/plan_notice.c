@@ -146,13 +146,16 @@ static void put_confs(struct bytes *b, const struct cluster *c, const struct pla
         if (m->conf == PLAN_CONF_WRITE && generated) add_unused(overwritten, c, i, generated);
     }
 
+    char *name = cluster_confs_name(c), *override = xasprintf("the options override these settings in %s: ", name);
     if (!takes_users && site_is_users(p->site, 1)) {
-        begin_clause(b, OWN_CONFS "/ is not used, because it describes ");
-        bytes_printf(b, "%zu server%s", p->site->listed, plural(p->site->listed));
+        begin_clause(b, name);
+        bytes_printf(b, " is not used, because it describes %zu server%s", p->site->listed, plural(p->site->listed));
     }
-    put_keys(b, "the options override these settings in " OWN_CONFS "/: ", overridden);
+    put_keys(b, override, overridden);
     put_keys(b, "your edits of generated files are overwritten (remove the first line of a file to keep them): ",
              overwritten);
+    free(override);
+    free(name);
 }
 
 void plan_add_notice(struct cluster *c, const struct plan *p)

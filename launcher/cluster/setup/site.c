@@ -26,9 +26,9 @@ static void copy_list(struct membership *to, const struct membership *from)
     free(text);
 }
 
-static void read_conf(struct site *s, struct member *to, const char *dir, int id)
+static void read_conf(struct site *s, struct member *to, const char *cfg, int id)
 {
-    char *problem = NULL, *cfg = xasprintf("%s/zoo%d.cfg", dir, id);
+    char *problem = NULL;
     struct conf conf;
     if (conf_read(&conf, cfg, &problem) == 0) {
         if (to == &s->own[1]) s->listed = conf.membership.n_servers ? conf.membership.n_servers : 1;
@@ -38,38 +38,59 @@ static void read_conf(struct site *s, struct member *to, const char *dir, int id
     }
     to->id = id;
     to->problem = problem;
-    conf_exists(dir, id, &to->ours);
     conf_free(&conf);
-    free(cfg);
+}
+
+/* The caller frees the path. */
+static char *path_at(const char *at, const char *inside)
+{
+    return strcmp(at, ".") == 0 || *inside == '/' ? xstrdup(inside) : xasprintf("%s/%s", at, inside);
 }
 
 /* Reads all zooN.cfg of a folder. Returns false if the folder does not exist. */
 static bool read_folder(struct site *s, struct member *to, const char *at, const char *inside)
 {
-    char *dir = strcmp(at, ".") == 0 ? xstrdup(inside) : xasprintf("%s/%s", at, inside);
+    char *dir = path_at(at, inside);
     struct folder_list files = folder_list(dir);
     bool exists = files.error == 0;
     for (size_t i = 0; i < files.n; i++) {
         char name[32];
         int id = strncmp(files.names[i], "zoo", 3) == 0 ? atoi(files.names[i] + 3) : 0;
         snprintf(name, sizeof name, "zoo%d.cfg", id);
-        if (id >= 1 && id <= MEMBERS_MOST && strcmp(files.names[i], name) == 0) read_conf(s, &to[id], dir, id);
+        if (id < 1 || id > MEMBERS_MOST || strcmp(files.names[i], name) != 0) continue;
+
+        char *cfg = path_at(dir, name);
+        read_conf(s, &to[id], cfg, id);
+        conf_exists(dir, id, &to[id].ours);
+        free(cfg);
     }
     folder_list_free(&files);
     free(dir);
     return exists;
 }
 
-void site_read(struct site *s, const char *at)
+void site_read(struct site *s, const struct cluster *c, const char *at)
 {
     *s = (struct site){0};
-    read_folder(s, s->own, at, OWN_CONFS);
+    struct conf_files files = conf_files_of(c);
+    for (int id = 1; id <= MEMBERS_MOST; id++) s->paths[id] = conf_files_path(&files, id);
+
+    /* A file that the user has named is never overwritten, even if it is the copy of a generated one. */
+    for (int id = 1; id <= (int)files.n; id++) {
+        char *cfg = path_at(at, s->paths[id]);
+        read_conf(s, &s->own[id], cfg, id);
+        free(cfg);
+    }
+    if (files.n == 0) read_folder(s, s->own, at, OWN_CONFS);
+    conf_files_free(&files);
+
     s->has_copies = read_folder(s, s->copies, at, COPIED_CONFS);
 }
 
 void site_free(struct site *s)
 {
     for (int id = 1; id <= MEMBERS_MOST; id++) {
+        free(s->paths[id]);
         member_free(&s->own[id]);
         member_free(&s->copies[id]);
         membership_free(&s->lists[id]);

@@ -80,7 +80,7 @@ static void put_list(struct bytes *b, const struct cluster *c, const struct memb
 
     /* Different lists are no error here, because a rolling change edits one file after the other. */
     struct site site;
-    site_read(&site, ".");
+    site_read(&site, c, ".");
     char *problem = site_problem(&site, site.listed);
     if (problem) bytes_printf(b, "warning: %s\n", problem);
     free(problem);
@@ -178,9 +178,11 @@ void start_report_changes(struct bytes *b, const struct cluster *c, const struct
 void start_report_pending(struct bytes *b, const struct cluster *c, const struct member *m)
 {
     /* After `up` with another number of servers, no edit of the user's files has an effect. */
-    bool is_ours = true;
-    if (m->id == 1 && strncmp(member_source(m), OWN_CONFS, strlen(OWN_CONFS)) != 0) conf_exists(OWN_CONFS, 1, &is_ours);
-    if (!is_ours) bytes_printf(b, OWN_CONFS "/ is not used; the servers run with the files in " COPIED_CONFS "/\n");
+    if (m->id == 1 && conf_is_in_copies(member_source(m)) && cluster_has_users_conf(c, 1)) {
+        char *name = cluster_confs_name(c);
+        bytes_printf(b, "%s is not used; the servers run with the files in " COPIED_CONFS "/\n", name);
+        free(name);
+    }
 
     /* A restart writes a deleted file again if the launcher has generated it. */
     json_t *before = start_record_settings(c, m);

@@ -1,0 +1,42 @@
+/* The paths of a cluster's own configurations. These are confs/zooN.cfg, unless the user has given other files to `up`.
+ * CONF_FILES_NOTE then lists those files, and marks the folder as that of a cluster. */
+#ifndef LAUNCHER_CONF_FILES_H
+#define LAUNCHER_CONF_FILES_H
+
+#include "launcher/cluster/cluster.h"
+
+/* The folder of the configurations, and the one for copies if the user has written the former. */
+#define OWN_CONFS    "confs"
+#define COPIED_CONFS "run/confs"
+
+/* The first line is "format 1". Each further line is the path for the next id. */
+#define CONF_FILES_NOTE "run/conf-files"
+
+struct conf_files {
+    char *paths[MEMBERS_MOST]; /* of the ids from 1; relative to the cluster's folder, or absolute */
+    size_t n;                  /* 0: the files are in OWN_CONFS */
+};
+
+/* Returns the files of this command (cluster.files), or else the stored ones. Call conf_files_free() afterwards. */
+struct conf_files conf_files_of(const struct cluster *c);
+void conf_files_free(struct conf_files *files);
+
+/* Returns true if this command names other files than the previous start. */
+bool conf_files_are_new(const struct cluster *c);
+/* Stores the files of this command. The current directory must be the cluster's folder. Returns false with *why on
+ * failure. */
+bool conf_files_store(const struct cluster *c, char **why);
+
+/* Returns the path for an id, which the caller frees. Returns NULL if the files contain none for this id. */
+char *conf_files_path(const struct conf_files *files, int id);
+/* Returns a name of all files for messages, such as "confs/". The caller frees it. */
+char *cluster_confs_name(const struct cluster *c);
+
+/* Returns the absolute path of a server's own configuration, which the caller frees. Returns NULL if there is none. */
+char *cluster_own_conf(const struct cluster *c, int id);
+/* Returns true if the server has a configuration that the user has written or has given to `up`. */
+bool cluster_has_users_conf(const struct cluster *c, int id);
+/* Returns true if this path of a member's configuration is in COPIED_CONFS. */
+bool conf_is_in_copies(const char *path);
+
+#endif
