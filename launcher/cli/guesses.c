@@ -58,8 +58,6 @@ static const struct {
     {"tutorial demo lesson lessons", "`learn` runs lessons on a temporary ensemble"},
 };
 
-#define ANY_SERVER "[0-9] [0-9][0-9] [0-9],* zoo[0-9] zoo[0-9][0-9] leader follower followers"
-
 static const struct {
     const char *commands, *words, *advice;
 } other_arguments[] = {
@@ -74,10 +72,9 @@ static const struct {
     {"start", "-n --servers --nodes cluster", "`up 3` starts a cluster of three servers"},
     {"up", "-d --detach --daemon", "`up` starts the servers in the background without an option"},
     {"up", "--nodes* --size* --count* --replicas* --scale*", "`up 5` starts five servers"},
-    {"up", "zoo[0-9] zoo[0-9][0-9] all", "`start TARGET` starts servers that are down"},
     {"down", "-v --volumes --purge --rm", "`down --clean` stops the cluster and deletes its data"},
-    {"down", ANY_SERVER, "`stop TARGET` stops single servers"},
-    {"add", ANY_SERVER, "`add` adds one server with the next free id, and `start TARGET` starts one that is down"},
+    {"add", "[0-9] [0-9][0-9] zoo[0-9]*",
+     "`add` adds one server with the next free id, and `start TARGET` starts one that is down"},
     {"watch", "/*", "`cli` opens a shell, in which `addWatch /path` watches a znode"},
 };
 

@@ -265,7 +265,7 @@ class Commands(Case):
         self.ok(folder, "pause", "2")
         self.assertTrue(self.ok(folder, "status").startswith("1 of 3 servers"))
         self.ok(folder, "slow", "3", "--delay", "1ms")
-        self.assertIn("zoo1, zoo2", self.ok(folder, "heal"))
+        self.assertRegex(self.ok(folder, "heal"), r"(?s) start 1\n.* resume 2\n")
         self.assertEqual(self.states(folder)[:2], ["down", "paused"])
         self.assertEqual(self.done(folder, "heal")["targets"], [1, 2])
         self.assertEqual(self.states(folder), ["serving"] * 3)
@@ -297,7 +297,7 @@ class Commands(Case):
     def test_a_wrong_verb_names_the_right_one(self):
         folder = self.fast()
         self.ok(folder, "stop", "zoo1")
-        for wrong, right in (("start zoo1", "restart zoo1"), ("up zoo1", "restart zoo1"), ("resume zoo1", "restart zoo1"), ("down zoo1", "`stop`"),
+        for wrong, right in (("revive zoo1", "`start TARGET`"), ("up zoo1", "restart zoo1"), ("resume zoo1", "restart zoo1"), ("down zoo1", "`stop`"),
                              ("stop", "`down`")):
             status, _, err = self.pc(folder, *wrong.split())
             self.assertIn(status, (2, 4))

@@ -85,7 +85,7 @@ class Learn(launcher_case.Case):
         os.write(terminal, b"q\n")
         self.assertEqual(wait_for("the command to end", lambda: self.ended(pid)), [0])
         self.assertLessEqual(max(page.count(b"\n") for page in pages), 24)
-        self.assertIn(b"You were right", b"".join(pages))
+        self.assertIn(b"twice", b"".join(pages))  # the end of the explanation
         self.assertNotRegex(b"".join(pages), rb"\n +[a-z]+\r\n +[a-z]+ [a-z]")  # a single word in the middle of a sentence
 
     def test_the_lines_fit_80_columns(self):

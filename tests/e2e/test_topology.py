@@ -324,7 +324,7 @@ class Finding(launcher_case.Case):
                                (("--name", "=", "named", "reset", "b"), ["base"]), (("-C", folder, "kill", "zoo"), ["zoo1"]),
                                (("up", "--engine", "a"), ["apache"]), (("up", "--engine", "=", "a"), ["apache"]),
                                (("--name", "named", "cli", "ls", "/a"), ["/apples"]), (("disk", "1", "f"), ["full"]),
-                               (("--name", "=", "named", "sta"), ["status"]), (("-C", folder, "kill", "--po"), ["--power-loss"])):
+                               (("--name", "=", "named", "stat"), ["status"]), (("-C", folder, "kill", "--po"), ["--power-loss"])):
             self.assertEqual(self.complete(me, *words), offered, words)
             line = " ".join((me, *words)).replace(" = ", "=")
             if shutil.which("fish"):

@@ -301,13 +301,9 @@ class Run:
             ("resume", (PAUSED,), UP), ("restart", (UP, DOWN, PAUSED), UP)])
         ids = self.some()
         possible = all(self.model.states[i] in allowed for i in ids)
-        if self.do(verb, ",".join(map(str, ids)), expect={DONE} if possible else {REFUSED}):
+        only_starts = verb == "restart" and all(self.model.states[i] == DOWN for i in ids)
+        if self.do("start" if only_starts else verb, ",".join(map(str, ids)), expect={DONE} if possible else {REFUSED}):
             self.model.set(ids, result, new_process=verb == "restart")
-
-    def step_start(self) -> None:
-        ids = self.some()
-        if self.do("start", *ids):
-            self.model.set([i for i in ids if self.model.states[i] == DOWN], UP, new_process=True)
 
     def step_timed_fault(self) -> None:
         """Injects a fault with --for, and may end it by hand for one of the servers. All of them are back afterwards."""
