@@ -102,6 +102,11 @@ class ExpectedAnswers(Case):
             self.assertEqual((len(answer["logs"]), answer["notes"]), (1, []))
             self.assertIn("myid file is missing", answer["rest"]["causes"][0]["text"])
 
+    def test_an_outage_that_a_new_epoch_proves_is_not_doubted(self):
+        script = ["1 0 starts; looks; vote 1 LOOKING 3 0; follows; serves", "1 60 loses EOF; looks", "1 160 wins", "1 165 admits 2; leads 1,2 2"]
+        limit, = (text for text in self.answer_to(written_logs(script))["limits"] if "unavailable" in text)
+        self.assertNotIn("whether", limit)
+
     def test_only_the_extension_of_a_file_shows_a_rotation(self):
         named, = written_logs(["1 60 loses EOF"])
         unnamed, = written_logs(["c 70 WARN [LearnerHandler-/192.0.2.1:40000] ******* GOODBYE /192.0.2.1:40000 ********"])

@@ -95,7 +95,9 @@ static void add_unproven_outages(json_t *limits, const struct story *s)
     if (!first) return;
 
     struct bytes text = {0};
-    bytes_printf(&text, "whether and for how long writes were unavailable around %s", CLOCK(first->logged_us));
+    bool has_proven_end = times_overlap(&s->unavailable, first->until_us - 1, first->until_us - 1);
+    bytes_printf(&text, "%s how long writes were unavailable around %s", has_proven_end ? "for" : "whether and for",
+                 CLOCK(first->logged_us));
     if (n > 1) bytes_printf(&text, " (and at %zu later time%s)", n - 1, plural(n - 1));
     bytes_printf(&text, ", because ");
     claim_put_reason(&text, s, first->rule, first->at_us);

@@ -302,9 +302,8 @@ static void find_step_down(const struct story *s, const struct outage *o, struct
     const struct log_record *error = story_first(s, LINE_FATAL, f->server, from_us, to_us);
     if (error && error->line.failure == FAILURE_ROLLOVER) rollover = error;
 
-    /* A leader that logs too few followers has stated its reason, even shortly after a `reconfig`. */
-    if (!rollover && term_has_starved(t)) return;
-
+    /* A leader that loses its quorum by a `reconfig` detects that in its next tick. */
+    if (term_has_starved(t)) from_us = o->since_us - s->tick_ms * 1000 - REACTION_US;
     const struct log_record *r = rollover ? rollover : story_first(s, LINE_RECONFIG, ANY_AUTHOR, from_us, to_us);
     const char *reason = rollover ? rollover_reason : "the members were changed";
     struct short_text stated;

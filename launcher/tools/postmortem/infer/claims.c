@@ -358,6 +358,6 @@ void story_add_undecided(struct story *s, const struct claim *c, const struct cl
     enum question_kind kind = c->loss ? ABOUT_CAUSE : ABOUT_SESSION;
     if (c->outage) kind = ABOUT_OUTAGE;
     s->undecided = array_room(s->undecided, s->n_undecided, sizeof *s->undecided);
-    s->undecided[s->n_undecided++] =
-        (struct undecided){kind, c->server, c->since_us, c->line ? c->line->at_us : c->since_us, c->line, rule};
+    s->undecided[s->n_undecided++] = (struct undecided){
+        kind, c->server, c->since_us, c->line ? c->line->at_us : c->since_us, c->line, rule, c->until_us};
 }

@@ -84,7 +84,7 @@ static bool accept_wait(struct story *s, struct outage *o)
     for (size_t i = 0; i < o->evidence.n; i++)
         shortest_us = earlier_us(shortest_us, o->evidence.lines[i]->at_us - delay_begin_us(o->evidence.lines[i]));
     bool has_stalled = later_us(shortest_us, o->until_us - o->since_us) >= STALLED_DISK_US;
-    if (!has_stalled && !times_overlap(&s->unavailable, o->since_us + 1, o->until_us)) return false;
+    if (!has_stalled && !times_overlap(&s->unavailable, o->since_us + 1, o->until_us - 1)) return false;
 
     struct claim claim = claim_of_outage(s, o);
     const struct claim_rule *rule = claim_check(s, &claim);

@@ -41,6 +41,7 @@ struct undecided {
     int64_t at_us, logged_us;      /* the begin of the claim; the time of `line`, or that begin without one */
     const struct log_record *line; /* the line that raises it, or NULL */
     const struct claim_rule *rule; /* the rule that has rejected the claim */
+    int64_t until_us;              /* the end of the claim */
 };
 
 /* The time of one leader. */
