@@ -60,6 +60,12 @@ AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat warnings as errors (CI does)])])
 
 WARN_CFLAGS="-Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wstrict-prototypes -Wmissing-prototypes -Wvla"
+dnl Older releases of gcc warn about a designated initializer that ends with a compound literal.
+former_cflags=$CFLAGS
+CFLAGS="$CFLAGS -Werror=missing-field-initializers"
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[struct a { int x, y; }; struct b { struct a a; int z; };]],
+  [[struct b b = {.a = (struct a){1, 2}}; return b.z;]])], [], [WARN_CFLAGS="$WARN_CFLAGS -Wno-missing-field-initializers"])
+CFLAGS=$former_cflags
 AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AS_IF([test "x$enable_sanitizers" = xyes && test "x$enable_tsan" = xyes],
   [AC_MSG_ERROR([--enable-sanitizers and --enable-tsan exclude each other: choose one])])

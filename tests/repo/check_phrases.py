@@ -46,7 +46,7 @@ OWN = {
     "check_store_quarantine.c": ("rename to", ", sync "),
     "check_weak.c": ("BB Aa",),
     "machine.py": ("after the leader's death",),
-    "test_bootstrap.py": ("brew install", "libedit ncurses check", "E: no such package"),
+    "test_bootstrap.py": ("apk add", "zypper install", "brew install", "libedit ncurses check", "E: no such package"),
     "test_page.py": ("cluster kill leader",),
     "test_page_reports.py": ("SNAP leader sync", "ok reply lost"),
     "test_read_only.py": ("ok get x",),

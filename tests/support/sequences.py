@@ -11,6 +11,8 @@ The model contains the state of each server, the isolated servers, and the ackno
 - no command deletes the data of a server that was started by hand.
 
 The seed determines the commands. Timing decides only which of two simultaneous commands is first."""
+from __future__ import annotations
+
 import contextlib
 import glob
 import json

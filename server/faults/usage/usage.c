@@ -232,7 +232,7 @@ static void put_watch(void *report, struct slice path, unsigned data_modes, unsi
 static uint8_t connection_flags(const struct usage_link *link, const struct core_client_status *client)
 {
     enum { IDLE_US = 1000 * 1000 };
-    uint8_t flags = (link->is_first ? USAGE_FIRST_CONNECTION : 0) | (link->is_own ? USAGE_OF_LAUNCHER : 0);
+    uint8_t flags = (uint8_t)((link->is_first ? USAGE_FIRST_CONNECTION : 0) | (link->is_own ? USAGE_OF_LAUNCHER : 0));
 
     /* A frame with watches may have arrived, and still wait for its execution. */
     bool has_queued_watches = !link->is_first && link->state == LINK_IS_CONNECTED && client->queued > 0;
