@@ -304,12 +304,12 @@ class Remedies(Case):
         pid = self.servers(self.dir)["zoo2"]["pid"]
         status, _, err = zkserver("restart", "confs/zoo2.cfg", cwd=self.dir)
         self.assertEqual((status, self.servers(self.dir)["zoo2"]["pid"]), (1, pid))
-        self.assertRegex(err, "pseudo-cluster -C .* restart zoo2")
+        self.assertRegex(err, "pseudo-cluster'? -C .* restart zoo2")
 
         self.assertEqual(zkserver("stop", "confs/zoo2.cfg", cwd=self.dir)[0], 0)
         wait_for("the exit", lambda: self.servers(self.dir)["zoo2"]["state"] == "down")
         self.assertEqual([c["cause"] for c in self.why()["causes"]], ["stopped"])
-        self.assertRegex(zkserver("start", "confs/zoo2.cfg", cwd=self.dir)[2], "pseudo-cluster -C .* restart zoo2")
+        self.assertRegex(zkserver("start", "confs/zoo2.cfg", cwd=self.dir)[2], "pseudo-cluster'? -C .* restart zoo2")
         self.repair()
 
     def test_a_damaged_log(self):
@@ -321,7 +321,7 @@ class Remedies(Case):
 
         # Without a leader, an empty zoo2 could help to lose writes.
         self.ok(self.dir, "stop", "3")
-        self.assertRegex("".join(self.why()["remedies"]), r"^\S+ -C \S+ restart 3$")
+        self.assertRegex("".join(self.why()["remedies"]), r"^(\S+|'.+') -C \S+ restart 3$")
         self.ok(self.dir, "restart", "3")
         self.repair()
 

@@ -3,6 +3,7 @@ import importlib.util
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import sys
 import unittest
@@ -69,7 +70,7 @@ def test_second(zk):
 NODE = """
 import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, test } from "node:test";
-const zk = (...words) => { execFileSync(process.env.ZKCLI, words); };
+const zk = (...words) => { execFileSync("zkcli", words); };
 beforeEach(() => zk("create", "/a"));
 afterEach(() => zk("delete", "/a"));
 test("set", () => zk("set", "/a", "1"));
@@ -83,7 +84,7 @@ class Case(explore_case.Case):
             with open(os.path.join(self.folder, name), "w") as f:
                 f.write(text)
         at = words.index("--") + 1
-        start = ["sh", "-c", 'cd "$0" && exec env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$@"', self.folder, "ZKCLI=" + program("zkcli")]
+        start = ["sh", "-c", 'cd "$0" && exec env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$@"', self.folder, "PATH=%s:%s" % (os.path.dirname(program("zkcli")), self.env["PATH"])]
         status, out, err = self.pc(None, "explore", "--json", *words[:at], *start, *words[at:], timeout=600)
         self.assertTrue(out, err)
         *rows, end = map(json.loads, out.splitlines())
@@ -93,9 +94,9 @@ class Case(explore_case.Case):
 class Marks(Case):
     def test_the_marks_of_a_script(self):
         script = """
-            $ZKCLI create /q; echo test >>$PSEUDO_CLUSTER_MARKS
-            $ZKCLI create -s /q/j || $ZKCLI create /q/other
-            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI deleteall /q"""
+            zkcli create /q; echo test >>$PSEUDO_CLUSTER_MARKS
+            zkcli create -s /q/j || zkcli create /q/other
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; zkcli deleteall /q"""
         path = os.path.join(self.folder, "runs.jsonl")
         status, results, gaps = self.explore_in_folder({}, "--record", path, "--faults", "reply-lost", "--", "sh", "-c", script)
         self.assertEqual((status, results), (1, {"create /q/j#:reply lost": "wrong data"}))
@@ -107,39 +108,39 @@ class Marks(Case):
         self.assertEqual((status, "/q/other exists" in out), (1, True), out)
 
     def test_a_test_without_marks_is_reported(self):
-        script = "$ZKCLI create /a; $ZKCLI delete /a; echo PASS"
+        script = "zkcli create /a; zkcli delete /a; echo PASS"
         status, results, gaps = self.explore_in_folder({}, "--faults", "request-lost", "--requests", "delete *", "--", "sh", "-c", script)
         self.assertEqual((status, results, "unmarked" in gaps), (1, {"delete /a:request lost": "wrong data"}, True))
 
     def test_a_test_without_marks_follows_a_marked_one(self):
-        marked = "echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a; echo teardown >>$PSEUDO_CLUSTER_MARKS"
+        marked = "echo test >>$PSEUDO_CLUSTER_MARKS; zkcli create /a; echo teardown >>$PSEUDO_CLUSTER_MARKS"
         for end in ":", "echo setup >>$PSEUDO_CLUSTER_MARKS":
-            script = f"{marked}; {end}; $ZKCLI create -s /j || $ZKCLI create -s /j"
+            script = f"{marked}; {end}; zkcli create -s /j || zkcli create -s /j"
             status, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
             self.assertEqual((status, results.get("create /j#:reply lost"), "open-marks" in gaps), (1, "wrong data", True), end)
 
     def test_a_teardown_that_has_ended_gets_no_faults(self):
         script = """
-            echo test >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /a
-            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI create /b
-            echo setup >>$PSEUDO_CLUSTER_MARKS; $ZKCLI delete /b"""
+            echo test >>$PSEUDO_CLUSTER_MARKS; zkcli create /a
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; zkcli create /b
+            echo setup >>$PSEUDO_CLUSTER_MARKS; zkcli delete /b"""
         _, results, gaps = self.explore_in_folder({}, "--faults", "reply-lost", "--", "sh", "-c", script)
         self.assertEqual((list(results), "open-marks" in gaps), (["create /a:reply lost"], False))
 
     def test_a_teardown_that_creates_a_znode_hides_no_data(self):
         script = """
-            $ZKCLI create /a; echo test >>$PSEUDO_CLUSTER_MARKS
-            $ZKCLI set /a 1
-            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI delete /a; $ZKCLI create /a"""
+            zkcli create /a; echo test >>$PSEUDO_CLUSTER_MARKS
+            zkcli set /a 1
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; zkcli delete /a; zkcli create /a"""
         status, results, _ = self.explore_in_folder({}, "--faults", "request-lost", "--requests", "set *", "--", "sh", "-c", script)
         self.assertEqual((status, results), (1, {"set /a:request lost": "wrong data"}))
 
     @harness.slow
     def test_the_setup_of_a_killed_script_changes_the_data(self):
         script = """
-            $ZKCLI create /old; echo test >>$PSEUDO_CLUSTER_MARKS
-            $ZKCLI delete /old; $ZKCLI create /new; $ZKCLI set /new 1
-            echo teardown >>$PSEUDO_CLUSTER_MARKS; $ZKCLI delete /new; echo setup >>$PSEUDO_CLUSTER_MARKS"""
+            zkcli create /old; echo test >>$PSEUDO_CLUSTER_MARKS
+            zkcli delete /old; zkcli create /new; zkcli set /new 1
+            echo teardown >>$PSEUDO_CLUSTER_MARKS; zkcli delete /new; echo setup >>$PSEUDO_CLUSTER_MARKS"""
         _, results, gaps = self.explore_in_folder({}, "--faults", "killed", "--requests", "create *", "--", "sh", "-ec", script)
         self.assertEqual((results, "open-marks" in gaps), ({"create /new:killed": "test-killed"}, False))
 
@@ -179,7 +180,7 @@ class Runners(Case):
         for folder in "mocha/lib", "_pytest":
             os.makedirs(os.path.join(self.folder, folder))
         files = {"mocha/lib/mocha.js": "module.exports = null;", "_pytest/__init__.py": "", "_pytest/runner.py": ""}
-        script = 'node mocha/lib/mocha.js && "$0" -B -c "import _pytest.runner" && { $ZKCLI create /a; echo PASS; }'
+        script = 'node mocha/lib/mocha.js && "$0" -B -c "import _pytest.runner" && { zkcli create /a; echo PASS; }'
         status, _, gaps = self.explore_in_folder(files, "--faults", "reply-lost", "--", "sh", "-c", script, sys.executable)
         self.assertEqual((status, "unmarked" in gaps), (0, True))
 
@@ -228,7 +229,7 @@ for _ in range(5):
     zk.exists("/provider")
 zk.stop()
 """
-        command = f"{sys.executable} {self.folder}/service.py"
+        command = f"{shlex.quote(sys.executable)} {self.folder}/service.py"
         status, results, _ = self.explore_in_folder({"service.py": service, "check.py": test}, "--only", "create /provider:quick restart", "--service", command,
                                                     "--", sys.executable, "check.py")
         self.assertEqual((status, results), (1, {"create /provider:quick restart": "wrong data"}))

@@ -2,6 +2,7 @@
 own server. Only a sandbox uses port 2181."""
 import json
 import os
+import shlex
 import shutil
 import signal
 import socket
@@ -190,12 +191,12 @@ raise SystemExit(7)
         test = 'until [ -e "$TMPDIR/done" ]; do sleep 0.02; done'
         service = self.script("service.py", STORES_ITS_PID)
         status, out, err = self.pc(None, "explore", "--sandbox", "--faults", "killed", "--requests", "create /started", "--service",
-                                   f"exec {sys.executable} {service}", "--", "sh", "-c", test, timeout=600)
+                                   f"exec {shlex.quote(sys.executable)} {service}", "--", "sh", "-c", test, timeout=600)
         self.assertEqual(status, 0, out + err)
 
     @harness.slow
     def test_explore_kills_a_service(self):
-        service = f"{sys.executable} {self.script('service.py', SERVICE)} 8080"
+        service = f"{shlex.quote(sys.executable)} {self.script('service.py', SERVICE)} 8080"
         _, results, _ = self.results(VISIT % 8080, "--sandbox", "--service", service, "--faults", "killed", "--requests", "set *")
         self.assertEqual([row["result"] for row in results.values()], ["handled"])
 
@@ -232,7 +233,7 @@ class Ports(Base):
     def test_a_test_never_reaches_the_service_of_another_run(self):
         self.need_linux()
         port = self.reserved_port()
-        service = f"{sys.executable} {self.script('service.py', SERVICE)} {port}"
+        service = f"{shlex.quote(sys.executable)} {self.script('service.py', SERVICE)} {port}"
         status, out, err = self.explore(VISIT % port, "--service", service, *LOST)
         self.assertEqual(status, 1, err)
         self.assertIn("set /visits", out)
@@ -313,7 +314,7 @@ client.retry(client.set, "/", b"last")
 
     @harness.slow
     def test_a_test_that_stops_the_server_of_its_run(self):
-        write = f'{program("zkcli")} -server "$ZOOKEEPER_CONNECT" set / x; {program("pseudo-cluster")} '
+        write = f'{shlex.quote(program("zkcli"))} -server "$ZOOKEEPER_CONNECT" set / x; {shlex.quote(program("pseudo-cluster"))} '
         status, _, err = self.pc(None, "explore", *LOST, "--", "sh", "-c", write + "kill all")
         self.assertEqual(status, 125)
         self.assertRegex(err, r"one\s+server")
@@ -341,6 +342,6 @@ if subprocess.run([sys.executable, {worker!r}, open(conf).read()]).returncode ==
     def test_run_and_the_fixtures_hand_out_the_server_of_the_run(self):
         """The second `run` would count 2 on the data of the first one."""
         count = self.script("count.py", 'import os\nhosts = os.environ["ZOOKEEPER_CONNECT"]' + COUNT)
-        run = f"{program('pseudo-cluster')} run -- {sys.executable} {count}"
+        run = f"{shlex.quote(program('pseudo-cluster'))} run -- {shlex.quote(sys.executable)} {count}"
         status, out, err = self.pc(None, "explore", "--json", *LOST, "--", "sh", "-c", f"{run} && {run}", timeout=600)
         self.assertEqual((status, json.loads(out.splitlines()[-1])["faults"]), (1, 2), err)

@@ -21,7 +21,7 @@ class Page(Browser):
         self.assertNotEqual(new, old)
         self.assertEqual(seen["leader"], new)
         self.assertLessEqual(seen["below"], 0, "the result is not in view")
-        self.assertRegex(seen["command"], rf"pseudo-cluster -C \S+ kill {old}$")
+        self.assertRegex(seen["command"], rf"pseudo-cluster'? -C \S+ kill {old}$")
         self.assertRegex(seen["incident"], rf"zoo{old} \(leader\) .*SIGKILL")
 
     def test_the_first_minute_of_a_newcomer(self):
@@ -254,7 +254,7 @@ class Page(Browser):
     def test_a_tab_reconnects_after_down_and_up(self):
         folder = self.page(3)
         seen = self.see("again", program("pseudo-cluster"), "-C", folder)
-        self.assertRegex(seen["told"], r"pseudo-cluster -C \S+ up$")
+        self.assertRegex(seen["told"], r"pseudo-cluster'? -C \S+ up$")
         self.assertEqual(seen["before"], self.address)
         self.assertEqual(seen["after"], self.ok(folder, "ui", "--no-browser").strip())
 

@@ -3,6 +3,7 @@ import json
 import os
 import re
 import resource
+import shlex
 import subprocess
 import sys
 import xml.etree.ElementTree as xml
@@ -133,7 +134,7 @@ class Modes(Case):
                     "db = sqlite3.connect(folder + '/run/events.db', isolation_level=None)\ndb.execute('begin immediate')\n"
                     "print(flush=True)\nwhile os.path.exists(folder):\n    time.sleep(0.05)\n")
         with open(os.path.join(self.folder, "faults.sh"), "w") as f:
-            f.write(f"timeline\n({sys.executable} lock.py &) | read -r locked\nkill leader\nassert leader-changes = 0\n")
+            f.write(f"timeline\n({shlex.quote(sys.executable)} lock.py &) | read -r locked\nkill leader\nassert leader-changes = 0\n")
         status, tap, err = self.pc(None, "run", "--tap", "--faults", "faults.sh")
         self.assertEqual(status, 1, err)
         self.assertRegex(tap, r"not ok 1 - leader-changes = 0\n(  .*\n)*not ok 2 - faults.sh\n(  .*\n)*ok 3 - event log # SKIP .*events.db")

@@ -182,7 +182,7 @@ class Terminal(Case):
 
     def test_ctrl_z(self):
         """The shell sees that the job has stopped, and gets its terminal back as it was."""
-        shell = "sh -ic '%s run -q -n 1 --report %s -- sh -c \"echo ready; read x; echo x=\\$x\"; stty -a; fg'"
+        shell = "sh -ic '\"%s\" run -q -n 1 --report %s -- sh -c \"echo ready; read x; echo x=\\$x\"; stty -a; fg'"
         pid, fd = pty.fork()
         if pid == 0:
             os.execve("/bin/sh", ["sh", "-c", shell % (program("pseudo-cluster"), self.page)], self.env)

@@ -1,6 +1,7 @@
 """Tests scenarios: run --faults, assert, and reports as TAP and JUnit, which an independent XML parser must accept."""
 import glob
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -61,7 +62,7 @@ class Scenario(Case):
             f.write("import os, sys\nsys.path.insert(0, %r)\nimport wire\nhost, port = os.environ['ZOOKEEPER_CONNECT'].split(',')[0].rsplit(':', 1)\n"
                     "c = wire.Conn((host, int(port)))\nc.connect()\nfor i, d in enumerate(%r):\n    c.create('/d%%d' %% i, d)\n" % (os.path.dirname(wire.__file__), data))
         asserted = "".join("assert znode /d%d = x || :\n" % i for i in range(len(data)))
-        status, out, err = self.run_script("%s %s\n%sassert znode /d1 \"$(printf '\\377\\376')\" >/dev/null\nfalse\n" % (sys.executable, script, asserted),
+        status, out, err = self.run_script("%s %s\n%sassert znode /d1 \"$(printf '\\377\\376')\" >/dev/null\nfalse\n" % (shlex.quote(sys.executable), script, asserted),
                                            "--tap", "--junit", junit)
         self.assertEqual(status, 1, err)
         lines = out.splitlines()

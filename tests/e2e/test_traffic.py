@@ -1,6 +1,7 @@
 """Tests traffic: clients beside the faults, the samples of what they experience, and the outages in the summary."""
 import json
 import os
+import shlex
 import signal
 import socket
 import sqlite3
@@ -125,7 +126,7 @@ class Traffic(data_case.Case):
         def run(*args):
             return subprocess.run([program("pseudo-cluster"), "run"] + list(args), env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                   text=True, timeout=DEADLINE)
-        script = '%s kill leader >&2 && %s traffic --for 300ms --json' % ((program("pseudo-cluster"),) * 2)
+        script = '%s kill leader >&2 && %s traffic --for 300ms --json' % ((shlex.quote(program("pseudo-cluster")),) * 2)
         done = run("--traffic", "rate=200,sessions=3", "--", "sh", "-c", script)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(json.loads(done.stdout.splitlines()[-1])["fact"], "traffic")
@@ -141,7 +142,7 @@ class Traffic(data_case.Case):
         def run(path, script):
             return subprocess.run([program("pseudo-cluster"), "run", "-q", "--traffic", "rate=200", "--report", path, "--", "sh", "-c", script], env=env,
                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
-        done = run(path, "(%s kill leader; %s traffic --for 300ms) >&2; exit 3" % ((program("pseudo-cluster"),) * 2))
+        done = run(path, "(%s kill leader; %s traffic --for 300ms) >&2; exit 3" % ((shlex.quote(program("pseudo-cluster")),) * 2))
         self.assertEqual((done.returncode, done.stdout), (3, ""), done.stderr)
         with open(path, encoding="utf-8") as page:
             recorded, _ = json.JSONDecoder().raw_decode(next(line for line in page if line.startswith('{"name"')))

@@ -7,6 +7,7 @@ import os
 import pty
 import re
 import select
+import shlex
 import shutil
 import signal
 import struct
@@ -27,7 +28,7 @@ class Terminal:
 
     def __init__(self, case, folder, width=80, height=24, env=()):
         self.case, self.socket = case, os.path.join(folder, "tmux%d" % next(COUNT))
-        command = "exec env %s %s -C %s watch" % (" ".join(env), program("pseudo-cluster"), folder)
+        command = "exec env %s %s -C %s watch" % (" ".join(env), shlex.quote(program("pseudo-cluster")), folder)
         # The output after its end and the terminal's settings stay visible.
         shell = "trap : INT HUP; stty -a > before; (%s); echo exit=$?; stty -a > after; echo over; exec cat" % command
         self.folder = folder

@@ -7,6 +7,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+import unittest
 
 import ensemble
 
@@ -29,6 +30,8 @@ def run(*command):
 
 
 def openssl(*args):
+    if not have_openssl():
+        raise unittest.SkipTest("the openssl command is not here")
     run("openssl", *args)
 
 
