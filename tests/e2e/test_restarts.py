@@ -86,6 +86,23 @@ class DataWin(Case):
         log.write_bytes(intact)
         self.assert_zoo1_wins(folder, "up")
 
+    def test_an_isolated_empty_server_does_not_block_the_others(self):
+        folder = self.with_znode()
+        self.ok(folder, "kill", "all")
+        self.ok(folder, "isolate", "3")
+        self.empty(folder, 2, 3)
+        self.assert_zoo1_wins(folder, "start", "all")
+
+    def test_no_empty_quorum_if_the_only_data_are_cut_off(self):
+        folder = self.with_znode()
+        self.ok(folder, "stop", "all")
+        self.ok(folder, "isolate", "1")
+        self.empty(folder, 2, 3)
+        code, _, err = self.pc(folder, "restart", "all")
+        self.assertEqual((code, "zoo2 stays down" in err), (1, True), err)
+        self.ok(folder, "heal", "--all")
+        self.ok(folder, "cli", "get", "/paid")
+
     def test_a_deferred_server_can_be_killed(self):
         folder = self.with_slow_zoo1()
         self.ok(folder, "stop", "all")

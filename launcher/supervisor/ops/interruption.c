@@ -7,6 +7,7 @@
 char *op_overtaken(const struct server *v)
 {
     if (v->state != SERVER_DOWN && v->state != SERVER_PAUSED) return NULL;
+    if (!v->begun_us) return xasprintf("zoo%d was not started", v->member->id);
     const char *action = v->state == SERVER_DOWN ? "stopped" : "paused";
     return xasprintf("another command has %s zoo%d in the meantime", action, v->member->id);
 }

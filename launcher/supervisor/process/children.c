@@ -76,15 +76,6 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
-void server_fail_start(struct server *v, char *why)
-{
-    fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
-    free(v->last_words);
-    v->last_words = why;
-    v->ended = false; /* the exit of the previous process is not the cause */
-    v->state = SERVER_CRASHED;
-}
-
 static bool is_deferred(const struct server *v)
 {
     return (v->of->start_order.deferred & member_bit((int)server_index(v))) != 0;
@@ -115,7 +106,10 @@ void server_spawn(struct server *v)
     if (why) {
         if (pair[0] >= 0) close(pair[0]);
         if (pair[1] >= 0) close(pair[1]);
-        server_fail_start(v, why);
+        fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
+        v->last_words = why;
+        v->ended = false; /* the exit of the previous process is not the cause */
+        v->state = SERVER_CRASHED;
         return;
     }
     channel_open(v, pair[0]);

@@ -23,7 +23,7 @@ struct server {
     enum server_state state;
     struct view view;
     pid_t pid;                   /* 0 without a process */
-    int64_t begun_us;            /* when the process was requested; its first events may come before its pid */
+    int64_t begun_us;            /* when the process was requested, or 0; its first events may come before its pid */
     struct {
         int64_t recovery_us, write_us, request_us;
     } armed; /* when it has last received a fault that waits for each of these */
@@ -73,8 +73,6 @@ enum obstacle server_obstacle(const struct server *v);
 
 /* Starts the process of a server in the state SERVER_STARTING, or the monitoring of an attached one. */
 void server_spawn(struct server *v);
-/* Ends the start of a server that has no process. Takes ownership of the reason. */
-void server_fail_start(struct server *v, char *why);
 /* Stores the pid of its new process and records the event. */
 void server_started(struct server *v, pid_t pid);
 /* Starts its process with this end of the channel. Returns NULL, or the error text, which the caller frees. */

@@ -74,7 +74,7 @@ static struct disk_survey survey_disks(const struct supervisor *s, member_set vo
 static void announce(struct supervisor *s, member_set empty, member_set sources)
 {
     char *receivers = names_text(s, empty), *from = names_text(s, sources);
-    starts_notify_all(s, xasprintf("%s %s no data, so the ensemble starts with the data of %s", receivers,
+    starts_notify_all(s, xasprintf("%s %s no data, so the data of %s take precedence", receivers,
                                    member_count(empty) == 1 ? "has" : "have", from));
     free(receivers);
     free(from);
@@ -83,7 +83,7 @@ static void announce(struct supervisor *s, member_set empty, member_set sources)
 member_set start_order_begin(struct supervisor *s, const bool *starting)
 {
     const struct quorum *quorum = &s->cluster->quorum;
-    member_set loaded = voters_in_state(s, SERVER_UP), running = loaded | voters_loading(s), joining = 0;
+    member_set running = voters_in_state(s, SERVER_UP) | voters_loading(s), joining = 0;
     for (size_t i = 0; i < s->n; i++) {
         if (!starting[i] || !member_can_lead(s->servers[i].member)) continue;
         if (supervise_alive(s->servers[i].state))
@@ -92,9 +92,11 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
             joining |= member_bit((int)i);
     }
 
-    bool is_race = joining && member_count((running | joining) & ~loaded) > 1;
-    bool restores_quorum = !is_quorum(quorum, loaded) && is_quorum(quorum, running | joining);
-    if (s->cluster->attached || s->start_order.deferred || !restores_quorum || !is_race) return 0;
+    bool restores_quorum = joining && !leader_id(s) && is_quorum(quorum, running | joining);
+    if (s->cluster->attached || s->start_order.deferred || !restores_quorum) return 0;
+
+    /* The usual end of an outage needs no look at the disks: one server completes a quorum whose votes are cast. */
+    if (member_count(joining) == 1 && !voters_loading(s) && !is_quorum(quorum, running)) return 0;
 
     const struct disk_survey disks = survey_disks(s, running | joining);
     struct start_order plan = {.sources = disks.newest | disks.unknown, .risks_all = is_quorum(quorum, disks.empty)};
@@ -115,15 +117,25 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
 
 /* --- the deferred starts --- */
 
-/* Returns why an empty server stays down, which the caller frees. */
-static char *refusal_text(const struct supervisor *s)
+/* Returns the servers that reach one of these sources, including the sources. */
+static member_set reaching(const struct supervisor *s, member_set sources)
+{
+    member_set set = sources;
+    for (size_t source = 0; source < s->n; source++)
+        for (size_t i = 0; i < s->n; i++)
+            if (contains(sources, source) && links_joined(&s->links, i, source)) set |= member_bit((int)i);
+    return set;
+}
+
+static void leave_down(struct supervisor *s, struct server *v)
 {
     char *sources = names_text(s, s->start_order.sources);
-    char *text = xasprintf("it was not started, because a quorum of empty servers would replace the data of %s; start "
-                           "%s first",
-                           sources, sources);
+    starts_notify_all(s, xasprintf("zoo%d stays down, because a quorum of empty servers would replace the data of %s. "
+                                   "Start it when it can reach a running server with data",
+                                   v->member->id, sources));
     free(sources);
-    return text;
+    v->state = SERVER_DOWN;
+    v->begun_us = 0;
 }
 
 void start_order_end_iteration(struct supervisor *s)
@@ -131,18 +143,21 @@ void start_order_end_iteration(struct supervisor *s)
     const struct start_order plan = s->start_order;
     if (!plan.deferred || voters_loading(s)) return;
 
-    /* An election waits only 200 ms for the vote of a running server. The whole tree must not depend on that. */
-    member_set loaded = voters_in_state(s, SERVER_UP);
-    if (plan.risks_all && is_quorum(&s->cluster->quorum, loaded) && !leader_id(s)) return;
+    /* An election waits only 200 ms for the vote of a running server. The whole tree must not depend on that, so the
+     * loaded servers elect their leader first if they can. */
+    member_set loaded = voters_in_state(s, SERVER_UP), near_data = reaching(s, loaded & plan.sources);
+    bool can_elect = is_quorum(&s->cluster->quorum, loaded & near_data);
+    if (plan.risks_all && can_elect && !leader_id(s)) return;
 
-    bool would_lose_all = plan.risks_all && !(loaded & plan.sources);
     s->start_order.deferred = 0;
     for (size_t i = 0; i < s->n; i++) {
         /* A command can fail before it has started all its servers. */
         if (!contains(plan.deferred, i) || s->servers[i].state != SERVER_STARTING) continue;
-        if (would_lose_all)
-            server_fail_start(&s->servers[i], refusal_text(s));
-        else
+
+        bool is_safe = !plan.risks_all || can_elect || contains(near_data, i);
+        if (is_safe)
             server_spawn(&s->servers[i]);
+        else
+            leave_down(s, &s->servers[i]);
     }
 }

@@ -11,12 +11,12 @@
 #include "launcher/supervisor/process/children.h"
 
 /* Chooses the servers to defer, and adds a notice if only some voters have data. Call it before the servers that are
- * marked in `starting`, by index, get their event. It does nothing if a quorum is running. Returns the voters with the
+ * marked in `starting`, by index, get their event. It does nothing if there is a leader. Returns the voters with the
  * newest data, or 0 if they are unknown. */
 member_set start_order_begin(struct supervisor *s, const bool *starting);
 
 /* Starts the deferred servers when they can no longer outvote the newest data. If the only servers with data have
- * failed, the deferred ones fail instead. */
+ * failed or are cut off, the deferred ones stay down. */
 void start_order_end_iteration(struct supervisor *s);
 
 #endif
