@@ -78,7 +78,7 @@ class Width(launcher_case.Case):
         folder = self.cluster()
         for words in ("up 3", "kill next-leader --at sync-sent", "status", "kill leader", "why"):
             long = [line for line in self.ok(folder, *words.split()).splitlines() if len(line) > 80]
-            self.assertEqual([line for line in long if program("pseudo-cluster") not in line and "zkcli -server" not in line], [], words)
+            self.assertEqual([line for line in long if program("pseudo-cluster") not in line and program("zkcli") not in line], [], words)
 
 
 class Text(launcher_case.Case):

@@ -589,6 +589,7 @@ class TestDeployment(harness.Case):
                                    SERVER_JVMFLAGS="-javaagent:/x.jar=9404 -Dcom.sun.management.jmxremote.port=9")[0], 0)
         with open(os.path.join(self.folder, "data", "zkserver.log")) as f:
             warnings = [line for line in f if " WARN " in line]
-        for word, line in zip(("JMXPORT", "-javaagent", "-Dcom.sun.management.jmxremote.port", "-agentpath"), warnings, strict=True):
+        self.assertEqual(len(warnings), 4, warnings)
+        for word, line in zip(("JMXPORT", "-javaagent", "-Dcom.sun.management.jmxremote.port", "-agentpath"), warnings):
             self.assertIn(word, line)
             self.assertNotIn("secret", line)

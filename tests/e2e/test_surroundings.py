@@ -17,11 +17,11 @@ class SharedFolder(launcher_case.Case):
     def setUp(self):
         super().setUp()
         try:
-            library = program("shared_folder.so")
+            self.preload("shared_folder.so")
         except ensemble.NotAvailable as e:
             self.skipTest(str(e))
         self.shared = self.cluster()
-        self.env.update(LD_PRELOAD=library, SHARED_FOLDER=self.shared, ASAN_OPTIONS="verify_asan_link_order=0")
+        self.env.update(SHARED_FOLDER=self.shared, ASAN_OPTIONS="verify_asan_link_order=0")
 
     @harness.slow
     def test_the_commands_reach_the_cluster(self):

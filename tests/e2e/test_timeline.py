@@ -58,7 +58,8 @@ class Records(Case):
         shift = os.path.join(self.folder, "shift")
         with open(shift, "wb") as f:
             f.write(bytes(1 << 16))
-        self.env.update(LD_PRELOAD=program("wallclock.so"), PSEUDO_CLUSTER_CLOCK=shift)
+        self.preload("wallclock.so")
+        self.env.update(PSEUDO_CLUSTER_CLOCK=shift)
         folder = self.up(3)
         for hours in (5, -2):
             with open(shift, "r+b") as f:
@@ -567,9 +568,10 @@ class WhySession(Case):
     def test_drop_clients_disconnected_its_client(self):
         folder = self.up(3)
         c = self.session(self.address(folder, "zoo1"), self.TIMEOUT)
+        lasting = self.session(self.address(folder, "zoo1"), 40000)
         self.ok(folder, "drop-clients", "all", "--refuse")
-        self.wait_facts(folder, "session-left", self.hexed(c))
-        text, told = self.why(folder, self.hexed(c))
+        self.wait_facts(folder, "session-left", self.hexed(lasting))
+        text, told = self.why(folder, self.hexed(lasting))
         self.assertFalse(told["well"])
         self.assertIn("`drop-clients --refuse all`", text)
         self.assertLessEqual({("dropped", 1), ("refuses-clients", 3)}, self.causes(told))

@@ -10,7 +10,7 @@ import struct
 import subprocess
 
 import launcher_case
-from ensemble import DEADLINE, program
+from ensemble import DEADLINE, built_with, program
 from zkserver_case import zkserver
 
 
@@ -165,7 +165,7 @@ class Data(Case):
 
     def test_no_command_touches_files_of_the_user(self):
         folder = self.cluster()
-        self.ok(folder, "up", "3", "--fast", "--tls", "--sasl")
+        self.ok(folder, "up", "3", "--fast", "--tls", *(["--sasl"] if built_with("GSASL") else []))
         self.ok(folder, "save", "a")
         mine = self.plant(folder)
         for command in ("save a", "reset a", "lose-data 1", "down", "up 1", "down", "up 3", "remove 3", "down --clean", "up 3", "down --clean"):

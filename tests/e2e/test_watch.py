@@ -17,7 +17,7 @@ import time
 
 import harness
 import network_case
-from ensemble import DEADLINE, Timeout, program, wait_for
+from ensemble import DEADLINE, Timeout, built_with, program, wait_for
 
 
 COUNT = itertools.count()
@@ -83,6 +83,8 @@ class Case(network_case.Case):
     def watch(self, folder, **kw):
         if not shutil.which("tmux"):
             self.skipTest("tmux is not here")
+        if not built_with("NCURSES"):
+            self.skipTest("the build has no ncurses")
         t = Terminal(self, folder, **kw)
         t.see("TIMELINE")
         return t

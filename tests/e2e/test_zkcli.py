@@ -646,6 +646,7 @@ class Json(harness.Case):
 # -- interactive use ---------------------------------------------------------------------------------------------------
 
 class AtATerminal(harness.Case):
+    edits_lines = unittest.skipUnless(ensemble.built_with("LIBEDIT"), "the build has no libedit")
 
     def terminal(self, hosts, env=None, options=()):
         folder = tempfile.TemporaryDirectory(prefix="pseudo-cluster-zkcli-")
@@ -687,6 +688,7 @@ class AtATerminal(harness.Case):
             self.assertEqual(zkcli(ens.hosts, "get", "/\u00fc")[1], "\u65e5\u672c\n")
             zkcli(ens.hosts, "delete", "/\u00fc")
 
+    @edits_lines
     def test_completion(self):
         ens = self.one()
         for path in ("/apples", "/apples/red", "/apples/green", "/bread"):
@@ -717,6 +719,7 @@ class AtATerminal(harness.Case):
         t.line("quit")
         self.assertEqual(t.end(), 0)
 
+    @edits_lines
     def test_history(self):
         ens = self.one()
         t = self.terminal(ens.hosts)
@@ -746,6 +749,7 @@ class AtATerminal(harness.Case):
         t.type("\x04")
         self.assertEqual(t.end(), 0)
 
+    @edits_lines
     def test_control_c_drops_the_line(self):
         ens = self.one()
         t = self.terminal(ens.hosts)
@@ -766,6 +770,7 @@ class AtATerminal(harness.Case):
         t.type("\x04")
         self.assertEqual(t.end(), 0)
 
+    @edits_lines
     def test_control_c_ends_a_command(self):
         ens = self.one()
         t = self.terminal(ens.hosts)
@@ -782,6 +787,7 @@ class AtATerminal(harness.Case):
         t.type("\x04")
         self.assertEqual(t.end(), 0)
 
+    @edits_lines
     def test_a_watch_leaves_the_line_whole(self):
         ens = self.one()
         t = self.terminal(ens.hosts)
@@ -849,6 +855,7 @@ class AtATerminal(harness.Case):
         t.line("quit")
         t.end()
 
+    @edits_lines
     def test_all_servers_die_and_return(self):
         ens = self.one()
         t = self.terminal(ens.hosts)

@@ -34,8 +34,8 @@ def main(python: str, build: str, *files: str) -> int:
         command = ["clang", "-target", "arm64-apple-macosx13.0", "-std=gnu11", "-fsyntax-only", "-Werror", "-Wall", "-Wextra", "-nostdlibinc",
                    "-isystem", headers, "-isystem", libc + "include/any-darwin-any", "-isystem", libc + "darwin",
                    "-DHAVE_CONFIG_H", "-D_DARWIN_C_SOURCE", "-I" + build, "-Ilib", "-Iserver", "-I."]
-        sources = files or [path for folder in ("lib", "server", "client", "launcher")
-                            for path in sorted(glob.glob(folder + "/**/*.c", root_dir=TOP, recursive=True))]
+        sources = files or [os.path.relpath(path, TOP) for folder in ("lib", "server", "client", "launcher")
+                            for path in sorted(glob.glob(os.path.join(glob.escape(TOP), folder, "**/*.c"), recursive=True))]
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             bad = [path for path, good in zip(sources, pool.map(lambda path: reads(command, path), sources)) if not good]
     print(f"macOS: {len(sources) - len(bad)} of {len(sources)} files compile")

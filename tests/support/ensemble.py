@@ -74,6 +74,15 @@ def program(name):
     raise NotAvailable("%s is not in %s (set %s)" % (name, builddir(), name.upper().replace("-", "_")))
 
 
+def built_with(library):
+    """Returns whether configure has found an optional library, such as GSASL. Programs outside a build folder are taken to have all."""
+    try:
+        with open(os.path.join(builddir(), "config.h")) as f:
+            return "#define HAVE_%s 1" % library in f.read()
+    except FileNotFoundError:
+        return True
+
+
 def seeded_program(bug, name):
     """Builds one of our programs with a seeded bug of tests/bugs, and returns its path."""
     build = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "bugs", "build")

@@ -13,8 +13,7 @@ def lacks_kerberos():
     """Returns why `up --kerberos` cannot run here, or None."""
     if not KDC:
         return "there is no krb5kdc (Debian: krb5-admin-server)"
-    with open(os.path.join(ensemble.builddir(), "config.h")) as f:
-        return None if "#define HAVE_GSSAPI 1" in f.read() else "built without Kerberos"
+    return None if ensemble.built_with("GSSAPI") else "built without Kerberos"
 
 
 def need_kdc(test):

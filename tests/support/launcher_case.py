@@ -32,6 +32,11 @@ class Case(harness.Case):
         self.env["SERVER_JVMFLAGS"] = " ".join(package_flags())
         self.limit = 180  # a command may start several JVMs in succession, and each takes 15 s on a busy machine
 
+    def preload(self, library):
+        """Loads one of our libraries into all commands. It uses a link, because LD_PRELOAD cannot contain a space."""
+        self.env["LD_PRELOAD"] = os.path.join(self.folder, library)
+        os.symlink(program(library), self.env["LD_PRELOAD"])
+
     def cluster(self, name="c"):
         """Returns a folder for a cluster, which is stopped at the end of the test."""
         folder = os.path.join(self.folder, name)

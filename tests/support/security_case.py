@@ -145,11 +145,4 @@ def jaas_file(suffix="", text=JAAS):
 
 def have_sasl():
     """Returns whether zkserver was built with SASL."""
-    if ENGINE == "apache":
-        return True
-    try:
-        config = os.path.join(ensemble.builddir(), "config.h")
-        with open(config) as f:
-            return "#define HAVE_GSASL 1" in f.read()
-    except OSError:
-        return True
+    return ENGINE == "apache" or ensemble.built_with("GSASL")

@@ -292,7 +292,8 @@ class Trace:
         """Takes the output of `explore --json --replay`. Returns a line for each result that is not the expected one."""
         *rows, end = map(json.loads, output.splitlines())
         wrong = []
-        for (place, expected), row in zip(self.expected, rows, strict=True):
+        assert len(rows) == len(self.expected), output
+        for (place, expected), row in zip(self.expected, rows):
             facts = [row["result"], row.get("reason")]
             if row["finding"]:
                 facts += [row.get("rule", "no mistake"), "cause " + row["cause"]["key"], f"defect {row['defect']}"]
