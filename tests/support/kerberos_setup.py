@@ -1,5 +1,4 @@
 """The requirements of tests with Kerberos."""
-import os
 import shutil
 
 import ensemble
