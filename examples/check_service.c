@@ -1,4 +1,5 @@
 // Generated from the manual by `make update`.
+#define THREADED /* selects the synchronous functions of the client */
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
