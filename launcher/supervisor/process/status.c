@@ -370,12 +370,12 @@ json_t *server_json(const struct server *v, bool silent)
     return row;
 }
 
-/* Reads the last zxid from the files of a server that has exited, because the last one it reported may be older. Does
+/* Reads the last zxid from the files of a server that is down, because the last one it reported may be older. Does
  * this only once. */
 static void read_last_zxid(struct server *v)
 {
     const struct member *m = v->member;
-    if (v->zxid_read || supervise_alive(v->state) || !v->ended || v->of->cluster->attached) return;
+    if (v->zxid_read || supervise_alive(v->state) || v->of->cluster->attached) return;
     v->zxid_read = true;
     struct store_reader *reader = reader_open(m->data_dir, m->log_dir, NULL);
     if (!reader) return;
@@ -386,7 +386,8 @@ static void read_last_zxid(struct server *v)
 json_t *cluster_json(struct supervisor *s, int64_t status_id)
 {
     /* Not during an election, because reading files would delay the event loop, which measures the outage. */
-    for (size_t i = 0; i < s->n && !outage_ends_soon(s); i++) read_last_zxid(&s->servers[i]);
+    bool is_electing = outage_ends_soon(s) && quorum_is_possible(s);
+    for (size_t i = 0; i < s->n && !is_electing; i++) read_last_zxid(&s->servers[i]);
     struct server *leader = leader_now(s);
     json_t *rows = json_array();
     for (size_t i = 0; i < s->n; i++) {
