@@ -1,5 +1,4 @@
 /* Implements `pseudo-cluster cli`. */
-#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -85,9 +84,8 @@ static int resolve_server(char **value, const struct cluster_status *status, uin
     int wrong = targets_choose_in_status(target, status, all, &(struct rnd){seed}, &why);
     free(target);
 
-    /* Any other text is an address for zkcli, even a number that is not the id of a server. */
-    bool is_address = wrong == -1 || (wrong && isdigit((unsigned char)**value));
-    if (is_address) {
+    /* A text that is no TARGET is an address for zkcli. */
+    if (wrong == -1) {
         free(why);
         return EXIT_DONE;
     }

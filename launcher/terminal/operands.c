@@ -32,17 +32,32 @@ static bool resembles_target(const char *word)
     return digits > 0 && strchr(",-", word[digits]) != NULL;
 }
 
+static bool ends_with_comma(const char *word)
+{
+    return *word && word[strlen(word) - 1] == ',';
+}
+
+/* Returns why the word does not continue the TARGET before it, or NULL if it does. The caller frees the text. */
+static char *continuation_problem(const char *before, const char *word)
+{
+    if (!resembles_target(word)) return xasprintf("unexpected argument '%s'", word);
+
+    /* "follower 2" can mean one server, "2 followers" a number of servers, and "leader 2" a time. */
+    bool is_mixed = !isdigit((unsigned char)*before) != !isdigit((unsigned char)*word);
+    if (!is_mixed || ends_with_comma(before)) return NULL;
+    return xasprintf("'%s %s' is ambiguous; write %s,%s for both targets. One server is written as 2 or follower:2",
+                     before, word, before, word);
+}
+
 char *target_of_operands(size_t n, char *const *words, char **why)
 {
+    for (size_t i = 1; i < n && !*why; i++) *why = continuation_problem(words[i - 1], words[i]);
+    if (*why) return NULL;
+
     struct bytes target = {0};
     for (size_t i = 0; i < n; i++) {
-        if (i > 0 && !resembles_target(words[i])) {
-            *why = take_none(NULL, n - i, words + i);
-            bytes_free(&target);
-            return NULL;
-        }
-        bool has_comma = target.len > 0 && target.data[target.len - 1] == ',';
-        bytes_printf(&target, "%s%s", i == 0 || has_comma ? "" : ",", words[i]);
+        bool needs_comma = i > 0 && !ends_with_comma(words[i - 1]);
+        bytes_printf(&target, "%s%s", needs_comma ? "," : "", words[i]);
     }
     return bytes_text(&target);
 }

@@ -12,7 +12,7 @@ char *take_target(json_t *request, size_t n, char *const *words);
 char *take_target_or_all(json_t *request, size_t n, char *const *words);
 
 /* Joins operands such as "1" and "2" into the TARGET "1,2", which the caller frees. Returns NULL with *why if a further
- * operand does not have the form of a TARGET. */
+ * operand does not have the form of a TARGET, or if ids and words are mixed. */
 char *target_of_operands(size_t n, char *const *words, char **why);
 
 /* Returns true if the word is "reset" or begins with a sign and a digit. */

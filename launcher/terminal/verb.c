@@ -231,7 +231,7 @@ void verb_put_notes(struct bytes *b, const struct verb *v)
                         "select the server that "
                         "a client is connected to, use session:0x..., owner:/path (the owner of an ephemeral znode) or "
                         "client:PID. Separate several targets with commas (1,leader). If TARGET is the only operand, "
-                        "you can use spaces instead.\n");
+                        "spaces can separate ids (1 2) or words (leader zoo1).\n");
     bytes_printf(b, "\nExit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such target, "
                     "or its state does not "
                     "allow this, 5 timeout.\n");

@@ -34,6 +34,14 @@ class Start(Case):
         self.assertEqual(results, [("no-quorum", None), ("no-quorum", None), ("write", 3), ("untouched", 3), ("untouched", 3)])
         self.assertEqual(self.column(folder, "role"), ["follower", "follower", "leader", "follower", "follower"])
 
+    def test_servers_that_have_not_started_show_the_zxid_of_their_data(self):
+        folder = self.up(1)
+        zxids = self.column(folder, "zxid")
+        self.assertNotIn("0x0", zxids)
+        self.ok(folder, "down")
+        self.ok(folder, "up", "--no-start")
+        self.assertEqual(self.column(folder, "zxid"), zxids)
+
     def test_running_and_paused_servers_are_not_changed(self):
         folder = self.up(5)
         self.ok(folder, "pause", "2")
@@ -41,7 +49,7 @@ class Start(Case):
         for target in "all", "1,2,3", "down", "random":
             self.ok(folder, "kill", "1")
             self.assertEqual(self.done(folder, "start", target)["targets"], [1])
-        for target in "all", "2", "leader":
+        for target in "all", "2", "leader", "down":
             self.assertEqual(self.done(folder, "start", target)["outcome"], "nothing")
         self.assertEqual(self.column(folder, "pid")[1:], pids[1:])
         self.assertEqual(self.column(folder, "state")[:3], ["serving", "paused", "serving"])
@@ -66,14 +74,14 @@ class Words(Case):
     def test_targets(self):
         folder = self.up(5)
         for line, targets in (("kill 1 2", [1, 2]), ("start zoo1, 2", [1, 2]), ("kill -9 1", [1]), ("kill --no-wait -KILL 2", [2]),
-                              ("start 1 down", [1, 2]), ("pause 1", [1]), ("pause followers", [2, 3, 4]), ("resume followers", [1, 2, 3, 4])):
+                              ("start zoo1 down", [1, 2]), ("pause 1", [1]), ("pause followers", [2, 3, 4]), ("resume followers", [1, 2, 3, 4])):
             self.assertEqual(self.done(folder, *line.split())["targets"], targets, line)
-        for line in "kill 1 5s", "kill 1 x", "kill -9", "kill -15 1", "stop -9 1", "status 1 x":
+        for line in "kill 1 5s", "kill 1 x", "kill -9", "kill -15 1", "stop -9 1", "status 1 x", "lose-data follower 2", "kill 2 followers":
             self.assertEqual(self.pc(folder, *line.split())[0], 2, line)
         for line in "kill 1 9", "kill observers":
             self.assertEqual(self.pc(folder, *line.split())[0], 4, line)
         self.assertEqual(self.column(folder, "state"), ["serving"] * 5)
-        self.assertEqual([server["id"] for server in self.objects(folder, "status", "1", "leader")[0]["servers"]], [1, 5])
+        self.assertEqual([server["id"] for server in self.objects(folder, "status", "zoo1", "leader")[0]["servers"]], [1, 5])
 
     def test_tail(self):
         folder = self.up()

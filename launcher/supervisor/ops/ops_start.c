@@ -1,4 +1,7 @@
 /* `start`: starts the targets that are down, and waits until they serve or have voted. */
+#include <string.h>
+
+#include "base/xalloc.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
 #include "launcher/supervisor/process/status.h"
@@ -15,7 +18,7 @@ struct starting {
 
 /* --- choose and start --- */
 
-/* Marks the targets. `random` selects a server that is down, if there is one. */
+/* Marks the targets. `random` prefers a server that is down. Returns false if the operation has ended. */
 static bool choose(struct op *o, const json_t *request)
 {
     const struct supervisor *s = o->supervisor;
@@ -25,10 +28,17 @@ static bool choose(struct op *o, const json_t *request)
         eligible[i] = v->member->membership != MEMBER_GONE && supervise_down(v->state);
         any_is_down |= eligible[i];
     }
+
+    /* A script can repeat `start down` and `start all`. */
+    const char *target = FIELD(request, target_request, target);
+    if (!any_is_down && strcmp(target, "down") == 0) {
+        op_nothing(o, xstrdup("no server is down"));
+        return false;
+    }
     if (!any_is_down) return op_begin_targets(o, request);
 
     char *why = NULL;
-    int exit_code = op_choose_among(o, FIELD(request, target_request, target), eligible, &why);
+    int exit_code = op_choose_among(o, target, eligible, &why);
     if (exit_code) return op_refuse(o, exit_code, why);
     return true;
 }

@@ -33,8 +33,8 @@ static bool fits(const struct pager *p, struct slice text)
 /* Returns the text before the next empty line. */
 static struct slice first_paragraph(struct slice text)
 {
-    for (size_t i = 1; i < (size_t)text.len; i++)
-        if (text.p[i - 1] == '\n' && text.p[i] == '\n') return slice_of(text.p, i);
+    for (struct slice rest = text, line; text_line(&rest, &line);)
+        if (line.len == 0 && line.p > text.p) return slice_of(text.p, (size_t)(line.p - text.p));
     return text;
 }
 
