@@ -61,7 +61,7 @@ int main(void)
     Suite *suite = suite_create("service");
     suite_add_tcase(suite, faults);
     SRunner *runner = srunner_create(suite);
-    zoo_set_debug_level(0); /* the client logs each lost connection as an error */
+    zoo_set_debug_level(ZOO_LOG_LEVEL_ERROR);
     srunner_run_all(runner, CK_ENV);
 
     int failed = srunner_ntests_failed(runner);
