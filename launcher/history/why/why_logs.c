@@ -134,6 +134,8 @@ static char *outage_summary(const struct event_line *event, const struct events_
     if (!until_us && !is_shorter && FIELD(event, inferred_event, may_begin_earlier)) bytes_printf(&b, " or earlier");
     bytes_printf(&b, !until_us ? ". The logs end at " : is_shorter ? " and " : " to ");
     put_milliseconds(&b, until_us ? until_us : run->ended_us, run);
+    bool may_end_later = is_longer && !is_shorter && !FIELD(event, inferred_event, leader);
+    if (until_us && may_end_later) bytes_printf(&b, " or later");
     if (!until_us) bytes_printf(&b, ", and do not show a new leader");
     if (FIELD(event, inferred_event, assumed_timeout_us)) {
         bytes_printf(&b, ". The start of the outage is calculated on the assumption that syncLimit * tickTime is ");

@@ -73,7 +73,7 @@ static json_t *outage_json(const struct story *story, const struct outage *o, co
 {
     bool has_end = o->until_us < FOREVER;
     int before = o->term == NO_TERM ? 0 : story->terms[o->term].leader;
-    int after = has_end ? story_leader_at(story, o->until_us) : 0;
+    int after = story_leader_after(story, o);
     json_t *one = OBJECT(outage_fields, (since, utc_json(o->since_us)), (until, utc_json(has_end ? o->until_us : 0)),
                          (lasted_us, NULL_UNLESS(has_end, o->until_us - o->since_us)),
                          (leader_before, NULL_UNLESS(before, story_id(story, before))),

@@ -169,11 +169,10 @@ static void emit_outages(struct event_maker *m, int64_t first_us)
         emit_unavailable(m, &(struct outage){first_us, s->terms[0].since_us, NO_TERM, .first_loss = 0}, json_object());
     for (size_t i = 0; i < s->n_outages; i++) {
         const struct outage *o = &s->outages[i];
-        json_t *fields =
-            OBJECT(inferred_event, (outage, (int64_t)i + 1), (until, NULL_UNLESS(o->until_us < FOREVER, o->until_us)),
-                   (certain, true), (may_be_shorter, o->may_be_shorter), (may_be_longer, o->may_be_longer),
-                   (leader_before, o->term == NO_TERM ? 0 : s->terms[o->term].leader),
-                   (leader, o->until_us < FOREVER ? story_leader_at(s, o->until_us) : 0));
+        json_t *fields = OBJECT(
+            inferred_event, (outage, (int64_t)i + 1), (until, NULL_UNLESS(o->until_us < FOREVER, o->until_us)),
+            (certain, true), (may_be_shorter, o->may_be_shorter), (may_be_longer, o->may_be_longer),
+            (leader_before, o->term == NO_TERM ? 0 : s->terms[o->term].leader), (leader, story_leader_after(s, o)));
         FIELD_SET(fields, inferred_event, may_begin_earlier, o->may_begin_earlier);
         FIELDS_SET(fields, inferred_event, (lines, evidence_json(s, &o->evidence, m->quotes)),
                    (leader_lines, line_json(m, line_of_leader_after(s, o))));

@@ -42,13 +42,19 @@ static struct outage wait_of_write(const struct story *s, size_t term, int64_t a
         ready_us[id] = connected_from(s, t, id, at_us);
         if (ready_us[id] > at_us)
             shows_absences &= story_log_covers(s, t->leader, at_us) || story_log_covers(s, id, at_us);
-        else if (!story_log_begins_by(s, id, at_us) && !fsync_at(s, id, at_us))
-            o.may_begin_earlier = o.may_be_longer = true; /* its disk may have stalled without a line in these logs */
 
+        /* The disk of a connected server may have stalled before its log begins. */
         const struct log_record *fsync = fsync_at(s, id, at_us);
+        bool was_connected = connected_from(s, t, id, at_us - REACTION_US) <= at_us;
+        o.may_begin_earlier |= was_connected && !fsync && !story_log_begins_by(s, id, at_us);
+
         if (fsync) ready_us[id] = later_us(ready_us[id], fsync->at_us);
         cite(&o.evidence, fsync);
     }
+
+    /* A follower that the leader drops has withheld its acknowledgement since an earlier time. */
+    if (story_first(s, LINE_LAGGING, ANY_AUTHOR, at_us - REACTION_US, at_us + REACTION_US)) o.may_begin_earlier = true;
+    o.may_be_longer = o.may_begin_earlier;
 
     /* Without the leader's count, a voter that no line mentions is assumed to have acknowledged the write. */
     int unmentioned = story_voters(s) - s->voters;

@@ -202,6 +202,13 @@ int story_leader_at(const struct story *s, int64_t at_us)
     return low ? s->terms[low - 1].leader : 0;
 }
 
+int story_leader_after(const struct story *s, const struct outage *o)
+{
+    bool ends_in_term = o->term != NO_TERM && o->until_us < story_next_term_us(s, o->term);
+    bool may_continue = ends_in_term && times_overlap(&s->unproven, o->until_us, o->until_us);
+    return o->until_us == FOREVER || may_continue ? 0 : story_leader_at(s, o->until_us);
+}
+
 size_t story_outage_in(const struct story *s, int64_t since_us, int64_t until_us)
 {
     size_t low = 0, high = s->n_outages;

@@ -285,6 +285,8 @@ int64_t story_next_term_us(const struct story *s, size_t term);
 int64_t story_detected_us(const struct story *s, int64_t lost_us);
 /* Returns the leader at a time, or 0. */
 int story_leader_at(const struct story *s, int64_t at_us);
+/* Returns the leader after an outage. Returns 0 if it is unknown, or if the outage may have continued. */
+int story_leader_after(const struct story *s, const struct outage *o);
 /* Returns the number of the last outage that overlaps an interval, from 1; 0 if there is none. If the begin of an
  * outage is only bounded, the time long before its latest begin does not count. */
 size_t story_outage_in(const struct story *s, int64_t since_us, int64_t until_us);

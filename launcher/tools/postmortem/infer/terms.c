@@ -127,6 +127,9 @@ static void take_vote_line(struct joining *j, const struct log_record *r)
     } else if (l->state != LOGGED_LOOKING) {
         j->is_disputed |= j->settled && j->settled->leader != l->leader;
         j->settled = l;
+    } else if (j->settled && l->peer == j->settled->leader && l->round > j->settled->round) {
+        /* The named leader has begun another election since. */
+        j->settled = NULL;
     }
 }
 
