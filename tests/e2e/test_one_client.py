@@ -218,7 +218,7 @@ class OneClient(Rules, launcher_case.Case):
             self.assertEqual(self.pc(folder, verb, *args)[0], code, args)
         self.assertEqual(self.causes(folder), [])
         for words, hint in (("slow leader 50ms", "--delay 50ms"), ("slow-clients all 1s", "--delay 1s"), ("pause leader 5s", "--for 5s"),
-                            ("isolate leader in", "unexpected argument 'in'"), ("kill 1 2", "1,2")):
+                            ("isolate leader in", "unexpected argument 'in'"), ("kill follower 2", "follower,2")):
             status, _, err = self.pc(folder, *words.split())
             self.assertEqual(status, 2)
             self.assertIn(hint, " ".join(err.split()))
