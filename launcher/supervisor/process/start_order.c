@@ -12,7 +12,9 @@
 
 /* The voters, by the content of their disks. */
 struct disk_survey {
-    member_set empty, unknown, newest;
+    member_set empty, unknown;
+    member_set newest;   /* they would win an election */
+    member_set complete; /* they have the same transactions as these, but possibly an earlier epoch */
 };
 
 static bool contains(member_set set, size_t index)
@@ -53,10 +55,12 @@ static struct disk_survey survey_disks(const struct supervisor *s, member_set vo
 {
     struct disk_survey found = {0};
     struct history_end newest = {0};
+    int64_t zxids[MEMBERS_MOST] = {0};
     for (size_t i = 0; i < s->n; i++) {
         if (!contains(voters, i)) continue;
 
         struct history_end end = history_end_read(s->servers[i].member);
+        zxids[i] = end.zxid;
         if (end.is_unknown) {
             found.unknown |= member_bit((int)i);
         } else if (end.zxid == 0) {
@@ -68,6 +72,9 @@ static struct disk_survey survey_disks(const struct supervisor *s, member_set vo
             found.newest |= member_bit((int)i);
         }
     }
+
+    for (size_t i = 0; i < s->n; i++)
+        if (zxids[i] != 0 && zxids[i] == newest.zxid) found.complete |= member_bit((int)i);
     return found;
 }
 
@@ -99,7 +106,7 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
     if (member_count(joining) == 1 && !voters_loading(s) && !is_quorum(quorum, running)) return 0;
 
     const struct disk_survey disks = survey_disks(s, running | joining);
-    struct start_order plan = {.sources = disks.newest | disks.unknown, .risks_all = is_quorum(quorum, disks.empty)};
+    struct start_order plan = {.sources = disks.complete | disks.unknown, .risks_all = is_quorum(quorum, disks.empty)};
     if (!plan.sources) return disks.empty;
     if (disks.empty) announce(s, disks.empty, plan.sources);
 
@@ -111,7 +118,9 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
         else
             early |= one;
     }
-    s->start_order = plan;
+
+    bool are_loaded = !disks.unknown && (disks.complete & voters_in_state(s, SERVER_UP));
+    if (plan.risks_all || !are_loaded) s->start_order = plan;
     return disks.unknown ? 0 : disks.newest;
 }
 
