@@ -92,7 +92,7 @@ static struct setting *append(struct setting_map *map, const char *key)
     if (!map->index) map->index = json_object();
     json_object_set_new_nocheck(map->index, setting_plain_key(key), json_integer((json_int_t)map->n));
 
-    bool is_full = (map->n & (map->n - 1)) == 0; /* the array grows at each power of two */
+    bool is_full = !map->items || (map->n & (map->n - 1)) == 0; /* the array grows at each power of two */
     if (is_full) map->items = xrealloc(map->items, (2 * map->n + 1) * sizeof *map->items);
     map->items[map->n] = (struct setting){0};
     return &map->items[map->n++];

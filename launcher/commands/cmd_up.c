@@ -284,7 +284,8 @@ const struct command cmd_up = {
         "the cluster. It reports edits in confs/ that the running servers lack; `restart` applies them.\n"
         "\n"
         "With a FOLDER or FILEs, `up` runs your own configurations, with their ports and dataDirs. The current folder "
-        "then becomes the cluster's folder until `down --clean`, unless you use -C or --name. The servers need the ids "
+        "then becomes the cluster's folder until `down --clean`, unless you use -C, --name or $PSEUDO_CLUSTER_DIR. The "
+        "servers need the ids "
         "1 to N and addresses of this machine. zoo_sample.cfg and standalone configurations beside them are skipped.\n",
     .options = option_rows,
     .notes =

@@ -68,13 +68,14 @@ static void report_unused(struct cluster *c, const struct conf_search *found, co
     }
 }
 
-/* Returns true for confs/zoo1.cfg and so on, which a plain `up` uses. */
-static bool are_usual(const struct conf_files *files)
+/* Returns true for confs/zoo1.cfg and so on, if a plain `up` uses them without overwriting them. */
+static bool are_usual(const struct cluster *c, const struct conf_files *files)
 {
+    const struct cluster plain = {.dir = c->dir, .files = &(struct conf_files){.n = 0}};
     bool are = true;
     for (size_t i = 0; i < files->n; i++) {
-        char *usual = conf_files_path(&(struct conf_files){0}, (int)i + 1);
-        are &= strcmp(files->paths[i], usual) == 0;
+        char *usual = conf_files_path(plain.files, (int)i + 1);
+        are &= strcmp(files->paths[i], usual) == 0 && cluster_has_users_conf(&plain, (int)i + 1);
         free(usual);
     }
     return are;
@@ -89,7 +90,7 @@ int up_take_files(struct cluster *c, struct conf_files *files, char **operands, 
     conf_search_free(&found);
     if (!ok) return talk_fail(EXIT_FAILED, why);
 
-    if (are_usual(files)) conf_files_free(files);
+    if (are_usual(c, files)) conf_files_free(files);
     c->files = files;
 
     /* The options and members of other files must not change the ports or the members of these. */

@@ -56,3 +56,7 @@ class Options(launcher_case.Case):
         servers = self.objects(folder, "up", "--fast")[0]["servers"]
         self.assertEqual([(s["id"], s["force_sync"]) for s in servers], [(1, False), (3, False), (4, False)])
         self.assertEqual(self.ok(folder, "cli", "get", "/a").strip(), "kept")
+
+        self.ok(folder, "add", "--observer")
+        self.ok(folder, "down")
+        self.assertRegex(self.pc(folder, "up", "2")[2], "kept[^;]*--observers 1")

@@ -105,6 +105,35 @@ class Tutorial(Case):
         self.assertEqual(self.client_ports(), self.ports)
         self.assertEqual(self.pc(None, "up", "my conf")[::2], (0, ""))
 
+    def test_named_files_are_never_overwritten(self):
+        self.ok(".", "up", "2", "--fast", "--no-start")
+        self.ok(".", "down")
+        edited = (self.here / "confs/zoo1.cfg").read_text().splitlines(True)[0] + self.conf(1)
+        self.layout("confs/zoo{}.cfg")
+        self.write("confs/zoo1.cfg", edited)
+        self.ok(None, "up", "confs")
+        self.ok(None, "down", "--clean")
+        self.assertEqual((self.here / "confs/zoo1.cfg").read_text(), edited)
+
+    def test_no_start_shows_the_data(self):
+        self.layout()
+        self.ok(None, "up", "conf")
+        self.ok(None, "down")
+        for sid, warns in (2, False), (3, True):
+            shutil.rmtree(self.here / f"d{sid}")
+            self.assertEqual("quorum" in self.pc(None, "up", "--no-start")[2], warns)
+            self.assertNotEqual(self.servers(None)["zoo1"]["zxid"], "0x0")
+            self.ok(None, "down")
+
+    @harness.slow
+    def test_a_moved_folder_ignores_older_copies(self):
+        self.layout()
+        for words in ["conf"], ["4", "--fast", "--ports", "auto"], ["conf"]:
+            self.ok(None, "up", *words)
+            self.ok(None, "down")
+        (self.here / "conf").rename(self.here / "moved")
+        self.assertEqual(self.pc(None, "up", "moved")[::2], (0, ""))
+
 
 class Choice(Case):
     def test_layouts(self):

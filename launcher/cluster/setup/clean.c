@@ -63,6 +63,10 @@ static void add_made(struct cleaning *w, const char *name)
     bool is_inside = *name && *name != '/' && strcmp(name, ".") != 0 && !strstr(name, "..");
     if (!is_inside || is_taken_over(&w->last, name)) return;
 
+    /* A generated configuration becomes the user's when the user gives it to `up`. */
+    for (size_t i = 0; i < w->files.n; i++)
+        if (strcmp(w->files.paths[i], name) == 0) return;
+
     /* The launcher creates no links, so a link is the user's replacement. */
     struct stat st;
     char *path = cluster_path(&w->last, name);

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
@@ -86,10 +85,7 @@ char *cluster_own_conf(const struct cluster *c, int id)
     char *inside = conf_files_path(&files, id), *path = inside ? cluster_path(c, inside) : NULL;
     conf_files_free(&files);
     free(inside);
-
-    if (path && access(path, R_OK) == 0) return path;
-    free(path);
-    return NULL;
+    return path;
 }
 
 bool cluster_has_users_conf(const struct cluster *c, int id)

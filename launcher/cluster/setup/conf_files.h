@@ -32,7 +32,7 @@ char *conf_files_path(const struct conf_files *files, int id);
 /* Returns a name of all files for messages, such as "confs/". The caller frees it. */
 char *cluster_confs_name(const struct cluster *c);
 
-/* Returns the absolute path of a server's own configuration, which the caller frees. Returns NULL if there is none. */
+/* Returns conf_files_path() for the files of the cluster, as an absolute path. */
 char *cluster_own_conf(const struct cluster *c, int id);
 /* Returns true if the server has a configuration that the user has written or has given to `up`. */
 bool cluster_has_users_conf(const struct cluster *c, int id);

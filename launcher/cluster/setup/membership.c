@@ -114,6 +114,19 @@ bool cluster_replaces_users_confs(const struct cluster *c)
     return replaces;
 }
 
+/* Returns the path of a member's configuration at the last start, which the caller frees. dir is that of MEMBERS_NOTE.
+ */
+static char *last_conf(const struct cluster *c, const char *dir, int id, bool has_changes)
+{
+    char *own = strcmp(dir, COPIED_CONFS) == 0 ? NULL : cluster_own_conf(c, id);
+
+    /* The configuration of a server that was added to a running cluster is in the launcher's folder. Without such
+     * changes, a file there belongs to an older start. */
+    if (own && (!has_changes || access(own, R_OK) == 0)) return own;
+    free(own);
+    return xasprintf("%s/" COPIED_CONFS "/zoo%d.cfg", c->dir, id);
+}
+
 int cluster_read_members(struct cluster *c, char **why)
 {
     char dir[32] = OWN_CONFS;
@@ -131,9 +144,7 @@ int cluster_read_members(struct cluster *c, char **why)
         c->members = xcalloc(MEMBERS_MOST, sizeof *c->members);
         for (c->n = 0; c->n < n && result == 0; c->n++) {
             int id = t.n_members ? t.members[c->n].id : (int)c->n + 1;
-            /* The configuration of a server that was added to a running cluster is in the launcher's folder. */
-            char *path = strcmp(dir, COPIED_CONFS) == 0 ? NULL : cluster_own_conf(c, id);
-            if (!path) path = xasprintf("%s/" COPIED_CONFS "/zoo%d.cfg", c->dir, id);
+            char *path = last_conf(c, dir, id, t.n_members > 0);
             result = member_read(&c->members[c->n], path, id, why);
             free(path);
         }

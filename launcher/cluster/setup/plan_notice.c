@@ -56,13 +56,14 @@ static bool has_restart_changes(const struct topology *t)
     return false;
 }
 
-/* Returns the options of a topology, as a new reference. only_ids: the plan keeps only the ids of the previous voters,
- * so the other properties of the members are listed separately. */
-static json_t *options_of(const struct topology *t, bool only_ids)
+/* Returns the options of a topology, as a new reference. If the plan keeps only the ids of the previous voters,
+ * the other properties of the members are listed separately. */
+static json_t *options_of(const struct topology *t, const struct topology *planned)
 {
     json_t *o = json_object();
-    bool has_list = t->n_members && !only_ids;
-    if (t->observers && !has_list) add_option(o, "--observers", xasprintf("%ld", t->observers));
+    bool only_ids = planned->keeps_only_ids, has_list = t->n_members && !only_ids;
+    bool observers_are_listed = has_list && planned->n_members;
+    if (t->observers && !observers_are_listed) add_option(o, "--observers", xasprintf("%ld", t->observers));
     if (t->first_port) add_option(o, "--port", xasprintf("%ld", t->first_port));
     if (t->port_base == PORTS_AUTO) add_option(o, "--ports", xstrdup("auto"));
     if (t->port_base > 0) add_option(o, "--ports", xasprintf("%ld", t->port_base));
@@ -162,11 +163,10 @@ void plan_add_notice(struct cluster *c, const struct plan *p)
 {
     struct topology former;
     topology_load(&former, ".");
-    bool only_ids = c->topology.keeps_only_ids;
-    json_t *previous = options_of(&former, only_ids), *present = options_of(&c->topology, only_ids);
+    json_t *previous = options_of(&former, &c->topology), *present = options_of(&c->topology, &c->topology);
 
     struct bytes b = {0};
-    if (only_ids) begin_clause(&b, "the voters are those that `add` and `remove` have left");
+    if (c->topology.keeps_only_ids) begin_clause(&b, "the voters are those that `add` and `remove` have left");
     size_t kept = c->topology.said ? 0 : put_options(&b, "kept from the previous `up`: ", previous, present, true);
     put_options(&b, "dropped from the previous `up`: ", previous, present, false);
     put_confs(&b, c, p);
