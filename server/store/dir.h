@@ -37,6 +37,9 @@ int dir_copy(const char *from, const char *to, char **why);
 /* Returns 0 if two files have the same content, 1 if they differ, or -1 with a line in *why. */
 int dir_compare(const char *one, const char *other, char **why);
 
+/* Sets the modification time of a file, or of a link itself, in seconds since 1970. Ignores a failure. */
+void dir_set_time(const char *path, int64_t seconds);
+
 /* Returns the part of a path before its last slash, which must exist. The caller frees it. */
 char *dir_parent(const char *path);
 /* Returns the text of a symbolic link, which the caller frees, or NULL with errno. */

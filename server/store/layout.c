@@ -170,11 +170,20 @@ static int examine_folder(const char *what, const char *dir, unsigned *kinds, ch
     return rc;
 }
 
+static bool has_saved_log(const char *log_dir)
+{
+    return has_file(log_dir, "replaced-1/" LOG_LINK);
+}
+
 static char *warn_of_missing_log(const struct folder_survey *s)
 {
     const char *dir = s->log_dir;
     bool has_snapshot = server_files_exist(s->data_dir, FILES_SNAPSHOT);
     const char *result = has_snapshot ? "without the writes after its newest snapshot" : "without data";
+    if (has_saved_log(dir))
+        return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s. An earlier run has "
+                                         "saved a log in %s/replaced-*, and has logged how to restore it",
+                         dir, result, dir);
     if (s->db.state != OUTER_LINK)
         return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s", dir, result);
 
@@ -202,8 +211,10 @@ static char *link_and_warn(const struct folder_survey *s, enum folder_action act
                                   "server starts with all data in %s/" VERSION_2,
                          s->data_dir);
 
+    if (s->db.has_inner) return NULL;
+
     bool was_used = (in_data & FILES_FOLDER) || ((in_data | in_log) & (FILES_DATA | FILES_MARKER));
-    return was_used && !s->db.has_inner ? warn_of_missing_log(s) : NULL;
+    return was_used || has_saved_log(s->log_dir) ? warn_of_missing_log(s) : NULL;
 }
 
 /* Creates and locks the folders version-2, and moves the data into them. */
@@ -269,10 +280,7 @@ void layout_close(const char *log_dir)
     if (fd >= 0) close(fd);
 
     /* A script that keeps only the newest `log.*` must keep the database. */
-    if (fd >= 0 && !has_file(log_dir, VERSION_2 "/" LOG_FILE "-wal")) {
-        const struct timespec earlier[2] = {{.tv_sec = st.st_mtime - 1}, {.tv_sec = st.st_mtime - 1}};
-        utimensat(AT_FDCWD, wal, earlier, 0);
-    }
+    if (fd >= 0 && !has_file(log_dir, VERSION_2 "/" LOG_FILE "-wal")) dir_set_time(wal, st.st_mtime - 1);
     free(db);
     free(wal);
 }

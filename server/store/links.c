@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -89,7 +90,8 @@ static enum link_result add_link(const char *dir, const char *name, const char *
     char *path = xasprintf("%s/%s", dir, name), *target = xasprintf(INNER "%s", to);
     char *present = dir_link_target(path);
     enum link_result result = LINK_FAILED;
-    if (present && strcmp(present, target) == 0) {
+    bool is_present = present && strcmp(present, target) == 0;
+    if (is_present) {
         result = LINK_FOUND;
     } else if (symlink(target, path) == 0) {
         result = LINK_CREATED;
@@ -98,6 +100,10 @@ static enum link_result add_link(const char *dir, const char *name, const char *
         bool has_no_data = state == OUTER_LINK || state == OUTER_EMPTY;
         if (has_no_data && replace(path, target)) result = state == OUTER_LINK ? LINK_FOUND : LINK_CREATED;
     }
+
+    /* A script that keeps the newest `log.*` below dataDir must keep the files instead of the links. */
+    enum { AGE_S = 120 };
+    if (!is_present && result != LINK_FAILED) dir_set_time(path, time(NULL) - AGE_S);
     free(path);
     free(target);
     free(present);

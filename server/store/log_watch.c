@@ -7,12 +7,14 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/cursor.h"
 #include "base/xalloc.h"
 #include "os/clock.h"
 #include "store/dir.h"
 #include "store/links.h"
+#include "store/server_files.h"
 #include "store/start/advice.h"
 #include "store/store_private.h"
 
@@ -191,8 +193,10 @@ static int give_up(struct store *s, const enum name_state *states, char **why)
     bytes_printf(&b, "the log %s was %s while in use, so the server exits. ", l->path,
                  is_deleted ? "deleted or moved" : "replaced");
     if (folder) {
-        bytes_printf(&b, "A copy with all transactions is in %s. ", folder);
+        bytes_printf(&b, "A copy of the log is in %s. ", folder);
         advise_on_restoring(&b, s->data_dir, s->log_dir, folder, &range);
+    } else if (access(s->log_dir, F_OK) != 0) {
+        bytes_printf(&b, "If you have moved %s, start the server with the new folder, which has all data", s->log_dir);
     } else {
         bytes_printf(&b, "No copy could be saved: %s", problem);
     }
@@ -245,7 +249,8 @@ int log_watch_check(struct store *s, bool is_last, char **why)
     if (is_overwritten(l))
         return fail_with(why,
                          "the log %s was replaced by a write of another program, so the server exits. To restore a "
-                         "backup, move %s* away while the server is stopped, and copy the backup again",
+                         "backup, move " LOG_FILE "* and " WAL_LINK
+                         " out of that folder, and then copy the backup to %s",
                          l->path, l->path);
     for (enum watched_file f = 0; f < WATCHED_FILES; f++)
         if (states[f] != NAME_OURS) return write_again(l, endings[f], why);

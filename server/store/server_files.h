@@ -17,7 +17,7 @@
 /* Two files in version-2 (links.h, wal.c). They do not match `log.*`, because scripts keep only three such files. */
 #define WAL_LINK   "wal.link"
 #define WAL_SYNCED "wal.synced"
-#define PID_FILE "zookeeper_server.pid"
+#define PID_FILE   "zookeeper_server.pid"
 
 /* The kinds of files, as bits. Files are processed in this order. */
 enum server_file_kind {

@@ -130,6 +130,11 @@ class OuterPaths(Case):
         self.check("true START cp backup/data/log.db* data", "a")
         self.check("true START rm -r data/version-2; cp -R backup/data/version-2 data", "a")
 
+    def test_a_cleanup_deletes_the_links_first(self):
+        self.prepare()
+        self.is_killed = True
+        self.check("true START rm $(ls -dt $(find data -name 'log.*') | tail -n +4)", "abc")
+
     def test_a_copy_of_the_link_is_named(self):
         self.prepare()
         self.check("rm -r data/*; cp -P backup/data/log.db data", "", "data/log.db")
@@ -206,7 +211,9 @@ class Remedies(Case):
         self.follow("true START rm data/log.db*; cp backup/data/log.db data", "a", first="abc")
         self.follow("true START rm data/log.db-*; cp backup/data/log.db data", "a", first="abc")
         self.follow("true START rm data/log.db-*", "ab", first="abc")
-        self.follow("true START rm data/version-2/log.*; cp backup/data/version-2/log.* data/version-2", "abc", first="a")
+        restore = "true START rm data/version-2/log.*; cp backup/data/version-2/log.* data/version-2; "
+        self.follow(restore, "abc", first="a")
+        self.follow(restore + "mv data original; cp -RL original data", "abc", first="a")
         self.follow("true START mkdir copy; cp data/log.db* copy; " + READ + "cp copy/* data", "abc", first="ab")
 
     def test_histories_that_differ(self):
@@ -328,6 +335,7 @@ class WhileRunning(Case):
             self.read_output()
             restore, = self.commands()
             self.assertEqual(self.run_server(), znodes)
+            self.assertEqual("replaced-" in self.output, not znodes)
             self.sh(restore)
             self.assertEqual(self.run_server(), "abc")
 
@@ -339,6 +347,8 @@ class WhileRunning(Case):
             wait_for("the exit", lambda: not self.m.running())
             self.m.kill()
             self.assertIn("replaced", self.read_output())
+            self.sh("mv data/version-2/log.sqlite* data/version-2/wal.link .; cp backup/data/log.db data/version-2/log.sqlite")
+            self.assertEqual(self.run_server(), "a")
 
     def test_a_checkpoint_by_another_program_is_no_replacement(self):
         self.prepare(tickTime=10, maxSessionTimeout=60000)

@@ -325,11 +325,13 @@ void advise_on_restoring(struct bytes *b, const char *data_dir, const char *log_
     /* The command must work after later runs of the server, which create and purge snapshots. */
     bytes_printf(b, "To restore it, run this while the server is stopped: ");
     struct shell_command c = shell_begin(b, log_dir);
-    shell_step(c, "mkdir -p " VERSION_2 " @/" VERSION_2, data_dir);
-    shell_step(c,
-               "find " VERSION_2 "/ @/" VERSION_2 "/ -maxdepth 1 \\( -name '" LOG_FILE "*' -o -name " WAL_LINK
-               " -o -name '" SNAPSHOTS "' \\)" MOVE_FOUND,
-               data_dir);
+    if (dir_same(data_dir, log_dir))
+        shell_step(c, "mkdir -p " VERSION_2 " && find " VERSION_2 "/");
+    else
+        shell_step(c, "mkdir -p " VERSION_2 " @/" VERSION_2 " && find " VERSION_2 "/ @/" VERSION_2 "/", data_dir,
+                   data_dir);
+    bytes_printf(b, " -maxdepth 1 \\( -name '" LOG_FILE "*' -o -name " WAL_LINK " -o -name '" SNAPSHOTS
+                    "' \\)" MOVE_FOUND);
     shell_step(c, "cp @/" LOG_LINK " " VERSION_2 "/" LOG_FILE, folder);
     if (log->base > 0) shell_step(c, "cp @/" SNAPSHOTS " @/" VERSION_2, folder, data_dir);
 

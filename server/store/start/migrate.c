@@ -146,7 +146,8 @@ static int remove_log(const char *dir, const char *first, const char *second, ch
 
 static int drop_outer(const struct folder_survey *s, char **why)
 {
-    if (s->found & FOUND_DETACHED_WAL) return dir_remove(s->wal.source, why);
+    bool has_only_links = (s->found & FOUND_DETACHED_WAL) && !s->db.source;
+    if (has_only_links) return dir_remove(s->wal.source, why);
 
     if (sync_inner(&s->db, why) != 0 || sync_inner(&s->wal, why) != 0 || sync_both(s->log_dir, why) != 0) return -1;
 
@@ -168,6 +169,7 @@ static int keep_unused(const struct folder_survey *s, const struct log_files *lo
 
     bool is_outer = log == &s->outer;
     const char *unused = is_outer ? s->db.outer : s->db.inner, *used = is_outer ? s->db.inner : s->db.outer;
+    if (is_outer && !s->db.source && s->wal.source) unused = s->wal.source;
     if (s->found & FOUND_OUTER_DAMAGED) {
         bytes_printf(report, "%s is not a valid log, and was moved to %s. The server starts with %s", unused, folder,
                      used);

@@ -87,6 +87,19 @@ static int compare_optional(const char *a, const char *b, char **why)
     return a && b ? dir_compare(a, b, why) : a != b;
 }
 
+/* A copy that has followed the links must start with the same data as its original. */
+static int find_copied_wal_link(struct folder_survey *s, char **why)
+{
+    if (!s->db.source || !s->wal.source) return 0;
+
+    char *path = xasprintf("%s/" VERSION_2 "/" WAL_LINK, s->log_dir);
+    int differs = access(path, F_OK) == 0 ? dir_compare(s->wal.source, path, why) : 1;
+    if (differs == 0) differs = dir_compare(s->db.source, s->db.inner, why);
+    if (differs == 0) s->found |= FOUND_DETACHED_WAL;
+    free(path);
+    return differs < 0 ? -1 : 0;
+}
+
 /* Most copies have the same bytes, which is faster to check than the rows. */
 static int compare_logs(struct folder_survey *s, char **why)
 {
@@ -98,7 +111,7 @@ static int compare_logs(struct folder_survey *s, char **why)
     enum log_relation relation = LOGS_SAME;
     if (differs && log_files_compare(&s->outer, &s->inner, &relation, why) != 0) return -1;
     s->found |= 1u << relation;
-    return 0;
+    return relation == LOGS_SAME ? 0 : find_copied_wal_link(s, why);
 }
 
 int folder_survey_log(struct folder_survey *s, const char *log_dir, char **why)

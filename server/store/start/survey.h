@@ -15,7 +15,7 @@
 
 /* The findings, as bits. A file counts only if it contains data. */
 enum folder_finding {
-    /* One of these is set if there are two logs. */
+    /* One of these bits is set if there are two logs. */
     FOUND_SAME = 1 << LOGS_SAME,
     FOUND_OUTER_OLDER = 1 << LOGS_OUTER_OLDER,
     FOUND_OUTER_NEWER = 1 << LOGS_OUTER_NEWER,
@@ -33,9 +33,9 @@ enum folder_finding {
     FOUND_USERS_LINK = 1 << 13, /* log.db is a link to another file */
     FOUND_UNUSABLE = 1 << 14,   /* a folder or a user's broken link has the name of a data file */
 
-    /* Only folder_survey_all() sets these. */
+    /* folder_survey_log() can omit these findings. */
     FOUND_NO_DATABASE = 1 << 15,  /* log.db has no SQLite header */
-    FOUND_DETACHED_WAL = 1 << 16, /* wal.link (links.h) is a file of its own */
+    FOUND_DETACHED_WAL = 1 << 16, /* the logs differ only because of wal.link (links.h) */
     FOUND_OPEN_DB = 1 << 17,      /* another process has log.db open */
     FOUND_RIVAL_SNAPSHOT = 1 << 18,
     FOUND_OUTER_BASELESS = 1 << 19, /* the outer log needs a snapshot that does not exist */

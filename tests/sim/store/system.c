@@ -202,7 +202,8 @@ int sim_access(const char *path, int mode)
 int sim_utimensat(int dir, const char *path, const struct timespec *times, int flags)
 {
     (void)times;
-    assert(dir == AT_FDCWD && flags == 0);
+    (void)flags;
+    assert(dir == AT_FDCWD);
     return sim_access(path, F_OK);
 }
 
