@@ -229,6 +229,11 @@ void log_line(enum log_level level, const char *format, ...)
     (void)format;
 }
 
+bool log_is_awaited(void)
+{
+    return false;
+}
+
 void refusal_report(struct zkserver *s, const struct trace_event *e)
 {
     (void)s;
