@@ -79,6 +79,18 @@ class Scopes(launcher_case.Case):
             self.assertFalse(is_known(f"session:{client.session.id:#x}"))
             self.assertEqual(self.ok(at, "--json", "sessions", "--exact"), "")
 
+    def test_a_session_of_a_setup_belongs_to_each_test_of_its_scope(self):
+        at = self.up(1)
+        self.ok(at, "heal", "--armed")
+        host, port = self.status(at)["connect"].split(":")
+        self.conn((host, int(port))).get("/", watch=True)
+        self.ok(at, "heal", "--armed", "--defer", "class")
+        self.ok(at, "drop-clients")
+        for ended, code in ("test", 1), ("class", 0):
+            self.ok(at, "heal", "--armed", "--scope", ended)
+            self.ok(at, "heal", "--armed", "--defer", "module")
+            self.assertEqual(self.pc(at, "assert", "--timeout", "1ms", "watches", "0")[0], code)
+
     @harness.slow
     def test_the_exact_list_of_sessions_needs_each_server(self):
         at = self.up(3)

@@ -88,6 +88,16 @@ static void add_period(struct missed_faults *m, const struct events_log *log, in
     }
 }
 
+bool fault_periods_contain(const json_t *periods, int64_t at_us)
+{
+    for (size_t i = 0; i < json_array_size(periods); i++) {
+        const json_t *period = json_array_get(periods, i);
+        if (at_us > FIELD(period, fault_period, since_us) && at_us <= FIELD(period, fault_period, until_us))
+            return true;
+    }
+    return false;
+}
+
 struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us, const json_t *deferred)
 {
     struct missed_faults m = {0};

@@ -22,6 +22,9 @@ struct fault_period {
     int64_t since_us, until_us; /* by the clock of events; since_us is excluded */
 };
 
+/* Returns true if a time lies in one of the periods of this array, which may be NULL. */
+bool fault_periods_contain(const json_t *periods, int64_t at_us);
+
 /* Judges the faults that were requested after since_us, by the clock of events, or in one of the periods of the array
  * `deferred`, which may be NULL. The caller calls missed_faults_free(). */
 struct missed_faults missed_faults_find(const struct events_log *log, int64_t since_us, const json_t *deferred);

@@ -2,7 +2,8 @@
  * test. The command then judges the faults from the event log (cli/fault_verdict.h).
  *
  * Each call ends a period. With --defer, the period is stored under the name of a scope, such as a test class, and its
- * faults stay armed. --scope ends the stored periods of that name together with the current one. */
+ * faults stay armed. --scope ends the stored periods of that name together with the current one. The sessions that
+ * were opened in a stored period belong to its scope (testing/scenario/earlier_sessions.h). */
 #include <string.h>
 
 #include "base/xalloc.h"
@@ -17,7 +18,7 @@
 static void begin_period(struct supervisor *s)
 {
     s->judged_us = clock_us();
-    s->is_disturbed = false;
+    s->is_disturbed = s->has_new_session = false;
 }
 
 /* --- with --defer --- */
@@ -31,11 +32,11 @@ static bool begin_defer(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     int64_t since_us = s->judged_us;
-    bool has_faults = s->is_disturbed;
+    bool is_needed = s->is_disturbed || s->has_new_session;
     begin_period(s);
 
     if (!s->deferred) s->deferred = json_array();
-    if (has_faults)
+    if (is_needed)
         json_array_append_new(s->deferred, OBJECT(fault_period, (scope, FIELD(request, heal_request, defer)),
                                                   (since_us, since_us), (until_us, s->judged_us)));
 
@@ -76,16 +77,6 @@ static json_t *remove_periods(struct supervisor *s, const char *scope)
     return removed;
 }
 
-static bool is_deferred(const struct supervisor *s, int64_t armed_us)
-{
-    for (size_t i = 0; i < json_array_size(s->deferred); i++) {
-        const json_t *period = json_array_get(s->deferred, i);
-        if (armed_us > FIELD(period, fault_period, since_us) && armed_us <= FIELD(period, fault_period, until_us))
-            return true;
-    }
-    return false;
-}
-
 static bool begin(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
@@ -97,9 +88,11 @@ static bool begin(struct op *o, const json_t *request)
         const struct server *v = &s->servers[i];
         const struct fault *at_request = at_request_armed(s->faults.faults[i]);
         bool waits_for_write = *FIELD(s->faults.faults[i], status_faults, dies_at);
-        if (at_request && !is_deferred(s, v->armed.request_us)) injected_heal(&s->faults, i, at_request->verb.name);
-        if (waits_for_write && !is_deferred(s, v->armed.write_us)) injected_heal(&s->faults, i, "kill");
-        if (!is_deferred(s, v->armed.recovery_us)) injected_heal(&s->faults, i, "at-step");
+        if (at_request && !fault_periods_contain(s->deferred, v->armed.request_us))
+            injected_heal(&s->faults, i, at_request->verb.name);
+        if (waits_for_write && !fault_periods_contain(s->deferred, v->armed.write_us))
+            injected_heal(&s->faults, i, "kill");
+        if (!fault_periods_contain(s->deferred, v->armed.recovery_us)) injected_heal(&s->faults, i, "at-step");
     }
     faults_apply(s);
     return true;

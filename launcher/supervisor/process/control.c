@@ -203,6 +203,7 @@ void tell(struct supervisor *s, const struct event_line *event)
                    event->kind != TRACE_PEER_REJECTED;
     sleep_observe(s);
     ops_on_event(s, event);
+    s->has_new_session |= event->kind == TRACE_SESSION_OPENED;
     if (s->events) events_add(s->events, event);
     list_each(l, &s->clients) {
         struct command_client *c = list_entry(l, struct command_client, link);

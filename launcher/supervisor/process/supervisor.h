@@ -117,6 +117,7 @@ struct supervisor {
     const struct op *acting; /* the operation being started, or NULL; its events contain its id */
     int64_t op_serial;
     bool is_disturbed;     /* a command has caused an event since the boot, or since `heal --armed` */
+    bool has_new_session;  /* a client has opened a session in the same time */
     int64_t judged_us;     /* the time of the last `heal --armed`, or 0 */
     int64_t test_began_us; /* the start of the current test on a shared ensemble, or 0 */
     json_t *deferred;      /* the periods whose scopes have not ended (struct fault_period), or NULL */
