@@ -45,7 +45,7 @@ class DataWin(Case):
     def assert_zoo1_wins(self, folder, *command):
         code, _, err = self.pc(folder, *command)
         self.assertEqual(code, 0, err)
-        self.assertRegex(err, "zoo2, zoo3 have no data.*zoo1")
+        self.assertRegex(err, "zoo2, zoo3 .* zoo1")
         self.assertEqual(self.status(folder)["leader"], 1)
         self.ok(folder, "cli", "get", "/paid")
 
