@@ -39,7 +39,7 @@ static bool parse_since(const char *text, int64_t *since_us)
         char *end;
         double seconds = strtod(text + 1, &end);
         bool is_valid = !*end && seconds > 0 && seconds <= UINT32_MAX;
-        if (is_valid) *since_us = (int64_t)(seconds * US_PER_S);
+        if (is_valid) *since_us = (int64_t)(seconds * (double)US_PER_S);
         return is_valid;
     }
     if (parse_duration(text, US_PER_S, &ago_us)) {

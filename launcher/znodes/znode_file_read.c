@@ -329,7 +329,7 @@ static char *check_head(const struct znode_file_reader *r)
     /* Some editors change the number to 1.0 or "1". */
     double number = json_number_value(version);
     if (json_is_string(version) && strcmp(json_string_value(version), "1") == 0) number = 1;
-    if (number == ZNODES_VERSION) return NULL;
+    if (number == (double)ZNODES_VERSION) return NULL;
     return json_is_number(version)
                ? xasprintf("%s: version %g is not supported; this version of pseudo-cluster reads version %d", r->file,
                            number, ZNODES_VERSION)

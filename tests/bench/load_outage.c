@@ -11,7 +11,8 @@
 #include "os/clock.h"
 #include "tests/bench/loadgen.h"
 
-enum { MS = 1000000, QUIET_LIMIT = 5000 };
+static const int MS = 1000000;
+enum { QUIET_LIMIT = 5000 };
 
 /* A server and the connection attempts to it. */
 struct slot {

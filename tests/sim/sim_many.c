@@ -55,7 +55,7 @@ static void take(struct crew *c, const struct run_report *r)
 static void tell_progress(struct crew *c)
 {
     double now = seconds_now();
-    if (c->m->quiet || now - c->told < PROGRESS_S) return;
+    if (c->m->quiet || now - c->told < (double)PROGRESS_S) return;
     c->told = now;
     double took = now - c->from, runs = (double)c->totals->runs;
     fprintf(stderr, "%" PRIu64 " of %" PRIu64 " runs, violations %" PRIu64 ", %.0f simulated seconds a second",

@@ -8,7 +8,6 @@
 
 static struct driver d;
 static struct bytes b;
-static int64_t session;
 
 /* Client 0 sends the requests, and client 1 changes znodes. /a has data and two children, /a/b and the ephemeral /a/e.
  * /shut has no READ permission. */
@@ -16,7 +15,7 @@ static void setup(void)
 {
     driver_new(&d, 1, 0, 0);
     driver_boot(&d, -1, -1);
-    session = client_connects(&d, 0);
+    client_connects(&d, 0);
     client_connects(&d, 1);
     b = (struct bytes){0};
     ask_create(&d, 1, 1, "/a", "data", MODE_PERSISTENT);

@@ -55,7 +55,7 @@ static void describe(json_t *lines, const json_t *faults)
     put_duration(&b, FIELD(faults, status_faults, disk_slow_us));
     bytes_printf(&b, " per fsync");
     fault_line_take(lines, "disk-slow", &b);
-    fault_brief(lines, "disk slow by %g ms", (double)FIELD(faults, status_faults, disk_slow_us) / US_PER_MS);
+    fault_brief(lines, "disk slow by %g ms", (double)FIELD(faults, status_faults, disk_slow_us) / (double)US_PER_MS);
 }
 
 static void headline(struct bytes *b, const char *who, const json_t *request)

@@ -15,7 +15,7 @@ static void describe(json_t *lines, const json_t *faults)
     latency_put(&b, FIELD(faults, status_faults, delay_us), FIELD(faults, status_faults, jitter_us));
     bytes_printf(&b, " to and from other servers");
     fault_line_take(lines, "slow", &b);
-    fault_brief(lines, "latency +%g ms", (double)FIELD(faults, status_faults, delay_us) / US_PER_MS);
+    fault_brief(lines, "latency +%g ms", (double)FIELD(faults, status_faults, delay_us) / (double)US_PER_MS);
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)

@@ -14,13 +14,13 @@ bool parse_duration(const char *text, int64_t bare_us, int64_t *us)
         const char *unit;
         double us;
     } units[] = {{"", (double)bare_us}, {"us", 1}, {"ms", 1e3}, {"s", 1e6}, {"m", 60e6}, {"min", 60e6}, {"h", 3600e6}};
-    enum { DAY_US_E6 = 86400 };
+    const double day_us = 86400e6;
     char *end;
     if (!isdigit((unsigned char)*text) || strlen(text) > 16 || strpbrk(text, "xXeEpP")) return false;
     double number = strtod(text, &end);
     bool ok = false;
     for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (strcmp(end, units[i].unit) != 0 || number * units[i].us > DAY_US_E6 * 1e6) continue;
+        if (strcmp(end, units[i].unit) != 0 || number * units[i].us > day_us) continue;
         *us = (int64_t)(number * units[i].us + 0.5);
         ok = true;
     }

@@ -6,7 +6,7 @@ void estimate_put(struct bytes *b, int64_t us)
 {
     enum { SECONDS_MOST = 100, MINUTES_MOST = 100 };
     double seconds = us < 1000000 ? 1 : (double)us / 1e6;
-    if (seconds < SECONDS_MOST)
+    if (seconds < (double)SECONDS_MOST)
         bytes_printf(b, "%.0f s", seconds);
     else if (seconds < 60 * MINUTES_MOST)
         bytes_printf(b, "%.0f min", seconds / 60);

@@ -147,7 +147,7 @@ static bool parse_only(const char *only, struct selection s[2], bool *pairs, cha
 
 /* --- lists --- */
 
-enum { TRAPS_MOST = STRIKE_COUNT * SIDE_COUNT * STEP_COUNT };
+enum { TRAPS_MOST = (int)STRIKE_COUNT * SIDE_COUNT * STEP_COUNT };
 
 /* Returns the number of selected traps with this fault. kind: KIND_COUNT if it is not known. */
 static size_t list_traps(struct step_trap *to, const struct selection *s, enum recovery_kind kind,
