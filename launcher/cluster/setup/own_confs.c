@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan.h"
 
 static bool is_comparable(const struct site *s, int id)
@@ -88,13 +89,20 @@ static char *ids_problem(const struct site *s, int id)
     return NULL;
 }
 
+static char *all_standalone_text(const struct site *s)
+{
+    char *folder = conf_folder(s->paths[1]);
+    char *text = xasprintf("no configuration in %s/ lists other servers, so each server would run standalone with its "
+                           "own data; add the same server.N=127.0.0.1:PORT:PORT lines to every file",
+                           folder);
+    free(folder);
+    return text;
+}
+
 static char *ensemble_problem(const struct site *s, int last)
 {
     int usual = usual_conf(s, last);
-    if (!usual)
-        return xasprintf("%s and the other configurations list no servers, so each server would run standalone with "
-                         "its own data; add the same server.N=127.0.0.1:PORT:PORT lines to every file",
-                         s->paths[1]);
+    if (!usual) return all_standalone_text(s);
     char *problem = NULL;
     for (int id = 1; id <= last && !problem; id++)
         if (is_comparable(s, id)) problem = list_problem(s, id, usual);
