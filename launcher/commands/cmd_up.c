@@ -96,8 +96,7 @@ static int parse_count(const struct command *self, const char *word)
 {
     if (strncmp(word, "zoo", 3) == 0)
         return command_usage(
-            self, "`up` takes a number of servers, not a target; to start a server that is down, use `restart %s`",
-            word);
+            self, "`up` takes a number of servers, not a target; to start a server that is down, use `start %s`", word);
 
     long voters;
     if (!parse_number(word, 1, MEMBERS_MOST, &voters))

@@ -61,6 +61,7 @@ class BesideConfs(Case):
         commands = re.findall(r"^  pseudo-cluster (up[^#\n]*)", self.ok(None, "help", "up"), re.M)
         commands += re.findall(r"`(up --[^`]*)`", read(ROOT, "docs", "troubleshooting.md"))
         self.assertGreater(len(commands), 6)
+        os.symlink(os.path.join(folder, "confs"), os.path.join(self.folder, "conf"))  # for `up conf/`
         for command in commands:
             words = shlex.split(command)
             fixed_ports = ["--ports", "auto"] if "5" in words else []
