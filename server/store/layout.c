@@ -182,7 +182,7 @@ static char *warn_of_missing_log(const struct folder_survey *s)
     const char *result = has_snapshot ? "without the writes after its newest snapshot" : "without data";
     if (has_saved_log(dir))
         return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s. An earlier run has "
-                                         "saved a log in %s/replaced-*, and has logged how to restore it",
+                         "saved a log in %s/replaced-*, and has logged how to restore it",
                          dir, result, dir);
     if (s->db.state != OUTER_LINK)
         return xasprintf("%s/" VERSION_2 " contains no transaction log, so the server starts %s", dir, result);
