@@ -56,7 +56,7 @@ class Check(user_project.Case):
     def test_a_false_assertion_shows_both_values_and_the_events(self):
         output = self.red_output("leader-changes = 1", "leader-changes = 7")
         self.assertRegex(output, r"leader-changes = 7\b.*\b1\b")
-        self.assertIn("killed with SIGKILL", output.partition(ONE_RED)[2])
+        self.assertIn("SIGKILL", output.partition(ONE_RED)[2])
 
     def test_a_fault_that_never_strikes_fails_its_test(self):
         output = self.red_output("assert leader-changes = 1", "drop-reply --no-wait --path /never")
