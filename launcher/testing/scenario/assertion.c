@@ -614,7 +614,7 @@ json_t *assertion_json(const struct assertion *a)
     json_t *line = OBJECT(assertion_object, (assert, a->text), (holds, a->holds), (is, a->is));
     if (a->has_count) FIELD_SET(line, assertion_object, count, NULL_UNLESS(a->count >= 0, a->count));
     if (a->unknown) FIELD_SET(line, assertion_object, unknown, a->unknown);
-    if (!a->holds) FIELDS_SET(line, assertion_object, (expected, a->expected), (actual, a->actual ? a->actual : a->is));
+    if (a->actual) FIELDS_SET(line, assertion_object, (expected, a->expected), (actual, a->actual));
     return line;
 }
 
@@ -647,25 +647,11 @@ char *condition_text(const struct condition *w)
     return bytes_text(&b);
 }
 
-/* Returns the expected value, after its relation unless that is "=". The caller frees it. */
-static char *expected_text(const struct condition *w)
-{
-    if (!w->text) return xstrdup("present");
-
-    struct bytes b = {0};
-    char *data = w->kind->type == VALUE_DATA && !w->value.is_absent ? short_data_text(expected_data(w)) : NULL;
-    if (w->relation != RELATION_EQUAL) bytes_printf(&b, "%s ", relation_text(w->relation));
-    bytes_printf(&b, "%s", data ? data : w->text);
-    free(data);
-    return bytes_text(&b);
-}
-
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why)
 {
     *a = (struct assertion){.text = condition_text(w)};
     w->until_us = until_us;
     int code = check(g, w, a, why);
-    if (!a->expected) a->expected = expected_text(w);
     if (code == EXIT_FAILED && *why) {
         a->is = xstrdup("unknown");
         a->unknown = xstrdup(*why);

@@ -45,8 +45,7 @@ struct assertion {
     char *hint;       /* a likely cause of a false condition and its remedy, or NULL */
     bool is_growing;  /* the value is transient, because an outage has not ended */
     const char *warning;     /* why a true condition may prove less than the test intends, or NULL */
-    char *expected, *actual; /* the two sides for a test runner; of long data, the parts that differ. actual: NULL if it
-                                equals `is` */
+    char *expected, *actual; /* the parts of long data that differ, or NULL */
 };
 void assertion_free(struct assertion *a);
 /* Returns the message for a false condition, which the caller frees: "watches = 0; it is 1 (data /a)". */
