@@ -208,8 +208,8 @@ class Partitions(Case):
         self.refused(folder, "isolate", "zoo9")
         self.refused(folder, "partition", "1", "/", "9")
         for args in (("partition", "1"), ("partition",), ("partition", "1", "/", "1,2"), ("isolate",), ("slow", "1"),
-                     ("isolate", "1", "--one-way", "up"), ("slow", "1", "--delay", "3x"), ("heal", "1", "x"),
-                     ("slow", "1", "--delay", "10ms", "--jitter", "20ms"), ("drop-clients", "1", "x"), ("isolate", "nobody")):
+                     ("isolate", "1", "--one-way", "up"), ("slow", "1", "--delay", "3x"), ("heal", "1", "2"),
+                     ("slow", "1", "--delay", "10ms", "--jitter", "20ms"), ("drop-clients",), ("isolate", "nobody")):
             self.refused(folder, *args, code=2)
         self.assert_faults(folder)
 

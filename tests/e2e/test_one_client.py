@@ -213,7 +213,7 @@ class OneClient(Rules, launcher_case.Case):
         folder = self.up(1)
         for code, verb, *args in ((4, "drop-clients", "--cut", "--session", "0x1"), (4, "drop-clients", "--cut", "--client", "1"),
                                   (4, "slow-clients", "--delay", "1s", "--owner", "/nothing"), (4, "slow-clients", "--session", "0x1"),
-                                  (2, "drop-clients", "--owner", "/a", "--client", "1"),
+                                  (2, "drop-clients", "--cut"), (2, "drop-clients", "--owner", "/a", "--client", "1"),
                                   (2, "drop-clients", "--owner", "/a", "--share", "30%")):
             self.assertEqual(self.pc(folder, verb, *args)[0], code, args)
         self.assertEqual(self.causes(folder), [])

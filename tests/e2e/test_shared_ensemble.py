@@ -85,7 +85,7 @@ class Scopes(launcher_case.Case):
         host, port = self.status(at)["connect"].split(":")
         self.conn((host, int(port))).get("/", watch=True)
         self.ok(at, "heal", "--armed", "--defer", "class")
-        self.ok(at, "drop-clients")
+        self.ok(at, "drop-clients", "all")
         for ended, code in ("test", 1), ("class", 0):
             self.ok(at, "heal", "--armed", "--scope", ended)
             self.ok(at, "heal", "--armed", "--defer", "module")

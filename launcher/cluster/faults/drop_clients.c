@@ -6,7 +6,6 @@
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/terminal/fields.h"
-#include "launcher/terminal/operands.h"
 
 static const char *check(json_t *request)
 {
@@ -135,7 +134,7 @@ static void refuses(struct rnd *rnd, json_t *request)
 const struct fault fault_drop_clients = {
     .verb = {.name = "drop-clients",
              .operands = ONE_CLIENT_OPERANDS,
-             .take = take_target_or_all,
+             .take = one_client_take,
              .summary = "Reset or block the connections between servers and all or some clients.",
              .help = "Sessions survive if their clients reconnect within the session timeout.\n\n" ONE_CLIENT_HELP,
              .examples = "drop-clients all              # each client reconnects\n"

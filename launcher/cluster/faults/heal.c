@@ -1,9 +1,19 @@
 /* Removes the faults. */
 #include <string.h>
 
+#include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
+
+/* `heal 1 2` could mean only the link between the two servers. */
+static char *take(json_t *request, size_t n, char *const *words)
+{
+    char *why = take_target_or_all(request, n, words);
+    if (why || n <= 1) return why;
+    return xasprintf("TARGET must be a single argument; separate several servers with commas: heal %s",
+                     FIELD(request, heal_request, target));
+}
 
 /* Tools that keep servers down on purpose build their requests without this field. */
 static const char *check(json_t *request)
@@ -26,7 +36,7 @@ const struct fault fault_heal = {
     .verb =
         {.name = "heal",
          .operands = "[TARGET]",
-         .take = take_target_or_all,
+         .take = take,
          .summary = "Remove all injected network, disk, client, name, clock, certificate and Kerberos faults.",
          .help =
              "`heal` delivers the packets that network faults have held back. It restarts servers that exited after a "

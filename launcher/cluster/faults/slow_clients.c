@@ -8,7 +8,6 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
-#include "launcher/terminal/operands.h"
 
 enum { GB = 1000 * 1000 * 1000 };
 
@@ -172,7 +171,7 @@ static void paces(struct rnd *rnd, json_t *request)
 const struct fault fault_slow_clients = {
     .verb = {.name = "slow-clients",
              .operands = ONE_CLIENT_OPERANDS,
-             .take = take_target_or_all,
+             .take = one_client_take,
              .summary = "Delay, throttle or block the responses that servers send to clients, until `heal`.",
              .help = "The fault applies to existing and new connections. Each call replaces the previous settings. A "
                      "call without options removes the fault.\n\n" ONE_CLIENT_HELP,

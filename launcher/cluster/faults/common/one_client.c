@@ -22,6 +22,11 @@ bool one_client_is_named(const json_t *request)
     return count_names(request) > 0;
 }
 
+char *one_client_take(json_t *request, size_t n, char *const *words)
+{
+    return (one_client_is_named(request) ? take_target_or_all : take_target)(request, n, words);
+}
+
 const char *one_client_check(const json_t *request)
 {
     if (count_names(request) > 1)

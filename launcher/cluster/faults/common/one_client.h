@@ -23,12 +23,14 @@
                                        .help = "affect only the clients in the process PID"                            \
     }
 #define ONE_CLIENT_HELP                                                                                                \
-    "The default TARGET is all servers. With --session, --owner or --client, the fault affects only the selected "     \
-    "client. Sessions that the client's process opens later are also affected. Only --client also "                    \
+    "With --session, --owner or --client, the fault affects only the selected client, on every server in TARGET "      \
+    "(default: all servers). Sessions that the client's process opens later are also affected. Only --client also "    \
     "affects the other sessions that the process already has.\n"
 
 /* Returns true if the request names a client. */
 bool one_client_is_named(const json_t *request);
+/* The function `take` of the verbs: the target is optional if the request names a client. */
+char *one_client_take(json_t *request, size_t n, char *const *words);
 /* Returns NULL, or an error message if the options that select connections do not fit together. */
 const char *one_client_check(const json_t *request);
 /* Appends the client of a request, and the targets: "process 4711 (python3) on zoo1-3". */
