@@ -70,6 +70,10 @@ static struct machine *machine_of(struct sim_server *s)
     m->tuning.idle_ms = between(w, 1, 100);
     m->tuning.prefill = between(w, 0, 2) * 64 * 1024;
     if (!world_once_in(w, 3)) s->config.window_max = between(w, 1, 8);
+
+    /* This run needs a disk that can establish an epoch within initLimit. The fsyncs of a checkpoint take longer, so
+     * checkpoints must be as rare as in a real server. */
+    if (w->plan.lasting == LASTING_NEEDED_DISK) m->tuning.checkpoint_idle = m->tuning.checkpoint_now = 1000;
     return m;
 }
 
