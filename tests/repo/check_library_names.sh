@@ -29,7 +29,7 @@ archives() {
 
 # names_in ARGUMENT...: prints "NAME FILE" for each global definition. Names with an underscore at the start belong to the compiler.
 names_in() {
-    "${NM:-nm}" -A -P --defined-only --extern-only "$@" 2>/dev/null | sed -n 's/^\(.*\): \([A-Za-z][A-Za-z0-9_]*\)[@ ].*/\2 \1/p'
+    "${NM:-nm}" -A -P --defined-only --extern-only "$@" 2>/dev/null | awk -F ': ' '$2 ~ /^[A-Za-z]/ { sub(/[@ ].*/, "", $2); print $2, $1 }'
 }
 
 # clashes FILE: prints each name of this list that a library defines
