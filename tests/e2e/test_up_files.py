@@ -125,6 +125,18 @@ class Tutorial(Case):
             self.assertNotEqual(self.servers(None)["zoo1"]["zxid"], "0x0")
             self.ok(None, "down")
 
+    def test_start_keeps_the_only_copy_of_the_data(self):
+        self.layout()
+        self.ok(None, "up", "conf")
+        self.ok(None, "cli", "-server", "zoo1", "create", "/mine", "x")
+        self.ok(None, "down")
+        for sid in 2, 3:
+            shutil.rmtree(self.here / f"d{sid}")
+
+        self.ok(None, "up", "--no-start")
+        self.assertEqual([self.pc(None, "start", target)[0] for target in ("2,3", "2", "3", "1", "3")], [4, 0, 4, 0, 0])
+        self.assertEqual(self.ok(None, "cli", "-server", "zoo3", "get", "/mine"), "x\n")
+
     @harness.slow
     def test_a_moved_folder_ignores_older_copies(self):
         self.layout()

@@ -1,9 +1,11 @@
 /* `start`: starts the targets that are down, and waits until they serve or have voted. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
@@ -59,6 +61,15 @@ static bool begin(struct op *o, const json_t *request)
         return false;
     }
     bytes_free(&skipped);
+
+    char *at_risk = start_order_data_at_risk(o->supervisor, o->target);
+    if (at_risk) {
+        char *why = xasprintf("a quorum of empty servers would replace the data of %s. Start a server with data first, "
+                              "or use `restart` to accept the loss",
+                              at_risk);
+        free(at_risk);
+        return op_refuse(o, EXIT_REFUSED, why);
+    }
 
     op_signal_targets(o, SUPERVISE_RESTART);
     return true;

@@ -124,6 +124,20 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
     return disks.unknown ? 0 : disks.newest;
 }
 
+char *start_order_data_at_risk(struct supervisor *s, const bool *starting)
+{
+    member_set voters = 0, voting = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        if (!member_can_lead(s->servers[i].member)) continue;
+        voters |= member_bit((int)i);
+        if (starting[i] || supervise_alive(s->servers[i].state)) voting |= member_bit((int)i);
+    }
+    if (s->cluster->attached || leader_id(s) || !is_quorum(&s->cluster->quorum, voting)) return NULL;
+
+    member_set with_data = voters & ~survey_disks(s, voters).empty;
+    return with_data && !(with_data & voting) ? names_text(s, with_data) : NULL;
+}
+
 /* --- the deferred starts --- */
 
 /* Returns the servers that reach one of these sources, including the sources. */

@@ -4,7 +4,7 @@
  * a leader meanwhile. So the processes of some of them are deferred, and the rest have no quorum without the newest
  * data. This works for each engine, and changes no file. A deferred server is in the state SERVER_STARTING.
  *
- * Only the servers that run or start together are compared. A user who starts only the empty ones gets their tree. */
+ * Only the servers that run or start together are compared. A `restart` of only the empty ones keeps their tree. */
 #ifndef LAUNCHER_START_ORDER_H
 #define LAUNCHER_START_ORDER_H
 
@@ -14,6 +14,10 @@
  * marked in `starting`, by index, get their event. It does nothing if there is a leader. Returns the voters with the
  * newest data, or 0 if they are unknown. */
 member_set start_order_begin(struct supervisor *s, const bool *starting);
+
+/* Returns the names of the voters with data if all of them stay down while the start creates a quorum of empty servers.
+ * Otherwise returns NULL. The caller frees the text. */
+char *start_order_data_at_risk(struct supervisor *s, const bool *starting);
 
 /* Starts the deferred servers when they can no longer outvote the newest data. If the only servers with data have
  * failed or are cut off, the deferred ones stay down. */
