@@ -70,7 +70,7 @@ def ruff(files: list[Path]) -> str:
     sources = [file for file in files if not is_test(file)]
     found = findings(run("ruff", *command, *sources)) if sources else ""
     if tests:
-        found += findings(run("ruff", *command, "--select", "E4,E7,E9,F,B,FA102", "--ignore", "E402", *tests))
+        found += findings(run("ruff", *command, "--target-version", "py39", "--select", "E4,E7,E9,F,B,FA102", "--ignore", "E402", *tests))
     return found
 
 
