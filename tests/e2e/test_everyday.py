@@ -298,7 +298,7 @@ class Commands(Case):
     def test_a_wrong_verb_names_the_right_one(self):
         folder = self.fast()
         self.ok(folder, "stop", "zoo1")
-        for wrong, right in (("revive zoo1", "`start TARGET`"), ("up zoo1", "restart zoo1"), ("resume zoo1", "restart zoo1"), ("down zoo1", "`stop`"),
+        for wrong, right in (("revive zoo1", "`start TARGET`"), ("up zoo1", "`start zoo1`"), ("resume zoo1", "restart zoo1"), ("down zoo1", "`stop`"),
                              ("stop", "`down`")):
             status, _, err = self.pc(folder, *wrong.split())
             self.assertIn(status, (2, 4))
