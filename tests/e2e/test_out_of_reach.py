@@ -2,7 +2,9 @@
 them as stopped."""
 import json
 import os
+import pathlib
 import shutil
+import signal
 import subprocess
 import unittest
 
@@ -40,12 +42,21 @@ class OutOfReach(launcher_case.Case):
         status, out, err = self.as_nobody(folder, "up", "1")
         self.assertEqual((status, "-C DIR" in err), (1, True), err)
 
+    @unittest.skipUnless(os.path.exists("/proc/self/stat"), "the state of a process is read from /proc")
     def test_down_without_the_control_socket(self):
         for args in (("down",), ("down", "--clean")):
             folder = self.up(3)
             status = self.status(folder)
+
+            # The supervisor exits when it detects the deletion, so it is paused until the command waits for it.
+            os.kill(status["supervisor"], signal.SIGSTOP)
             os.unlink(os.path.join(folder, "run", "control.sock"))
-            self.assertTrue(json.loads(self.ok(folder, "--json", *args))["ran"])
+            with subprocess.Popen([program("pseudo-cluster"), "-C", folder, "--json", *args], env=self.env, stdout=subprocess.PIPE) as down:
+                stat = pathlib.Path("/proc/%d/stat" % down.pid)
+                wait_for("the command to wait or exit", lambda: stat.read_text().rpartition(") ")[2][0] in "SZ")
+                os.kill(status["supervisor"], signal.SIGCONT)
+                self.assertTrue(json.load(down.stdout)["ran"])
+            self.assertEqual(down.returncode, 0)
             for pid in [status["supervisor"]] + [s["pid"] for s in status["servers"]]:
                 wait_for("process %d to exit" % pid, lambda: not alive(pid))
 
