@@ -286,6 +286,12 @@ AS_IF([test "x$linux$BUILT_IN_LIBS" = xyes], [
 AC_SUBST([PIE_CFLAGS])
 AC_SUBST([PIE_LDFLAGS])
 
+dnl The loader searches the libraries in their order, so those with most symbols come first. With lazy binding, each forked server would
+dnl repeat the searches.
+FIRST_LIBS=
+AS_IF([test "x$linux$BUILT_IN_LIBS" = xyes], [FIRST_LIBS="-Wl,-z,now $CRYPTO_LIBS $SQLITE_LIBS $SSL_LIBS"])
+AC_SUBST([FIRST_LIBS])
+
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
 AS_IF([test "x$silent" != xyes || test "x$have_gsasl" = xno],

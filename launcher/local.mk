@@ -8,7 +8,7 @@ bin_PROGRAMS += pseudo-cluster
 pseudo_cluster_SOURCES = launcher/main.c
 LAUNCHER_ARCHIVES = liblauncher.a libconf.a libclient.a libstore.a libcore.a
 LAUNCHER_LIBS = $(LAUNCHER_ARCHIVES) $(SECURE_LIBS) $(LIBEVENT_LIBS) $(JANSSON_LIBS) $(YAML_LIBS) $(SQLITE_LIBS) $(NCURSES_LIBS)
-pseudo_cluster_LDADD = $(LAUNCHER_ARCHIVES) $(SECURE_ARCHIVES) $(BUILT_IN_LIBS) $(LAUNCHER_LIBS)
+pseudo_cluster_LDADD = $(LAUNCHER_ARCHIVES) $(SECURE_ARCHIVES) $(BUILT_IN_LIBS) $(FIRST_LIBS) $(LAUNCHER_LIBS)
 
 # The faults in the order of the help. launcher/cluster/faults/NAME.c contains fault_NAME. at_step is a fault without a command.
 FAULTS = kill stop start restart lose_data pause resume partition isolate slow slow_clients drop_clients drop_links drop_name

@@ -11,7 +11,7 @@ libfaults_a_SOURCES = $(server_faults)
 
 bin_PROGRAMS += zkserver
 zkserver_SOURCES = server/cli/main.c $(server_cli) $(server_runtime)
-zkserver_LDADD = libfaults.a libadmin.a libnet.a libstore.a libcore.a libconf.a $(SECURE_ARCHIVES) $(BUILT_IN_LIBS) \
+zkserver_LDADD = libfaults.a libadmin.a libnet.a libstore.a libcore.a libconf.a $(SECURE_ARCHIVES) $(BUILT_IN_LIBS) $(FIRST_LIBS) \
 	$(SECURE_LIBS) $(LIBEVENT_LIBS) $(SQLITE_LIBS)
 
 # The files with control messages. server/faults/NAME.c contains NAME_messages.
