@@ -64,6 +64,7 @@ static void client_free(struct command_client *c)
     if (c->call == c->of->cluster->call) c->of->cluster->call = c->of->boot_call;
     free(c->call);
     list_remove(&c->link);
+    if (c->batch_end) event_free(c->batch_end);
     bufferevent_free(c->wire);
     free(c);
 }
@@ -171,8 +172,30 @@ void client_send(struct command_client *c, json_t *line)
     free(text);
 }
 
+static void on_batch_end(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct command_client *c = arg;
+    bufferevent_enable(c->wire, EV_WRITE);
+}
+
+/* Collects the lines for a command until its result, or for BATCH_MS. A command that woke for each event of an election
+ * would compete with the servers for the processors, and lengthen the outage. */
+static void begin_batch(struct command_client *c)
+{
+    enum { BATCH_MS = 20 };
+    if (c->batch_end) return;
+
+    c->batch_end = evtimer_new(c->of->base, on_batch_end, c);
+    evtimer_add(c->batch_end, &(struct timeval){.tv_usec = BATCH_MS * 1000});
+    bufferevent_disable(c->wire, EV_WRITE);
+}
+
 void client_leave(struct command_client *c)
 {
+    bufferevent_enable(c->wire, EV_WRITE); /* ends a batch */
+
     /* The command that owns an ephemeral ensemble stays connected, because the ensemble ends with it. */
     c->listening = false;
     c->leaving = !c->owner || !c->of->ephemeral;
@@ -208,6 +231,7 @@ void tell(struct supervisor *s, const struct event_line *event)
     list_each(l, &s->clients) {
         struct command_client *c = list_entry(l, struct command_client, link);
         if (!c->listening || c->leaving || (traffic && !c->hears_all) || (sample && !c->hears_samples)) continue;
+        if (event->kind == TRACE_KILLED && c->op && c->op == s->acting) begin_batch(c);
         client_send(c, c->hears_now ? with_state(s, event) : json_incref(event->line));
     }
     /* The event after a sleep is the one that has changed the state. */

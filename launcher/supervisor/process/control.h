@@ -12,6 +12,8 @@ struct command_client {
     struct list link;
     struct supervisor *of;
     struct bufferevent *wire;
+    /* The timer that sends the lines after the command's first kill. It is NULL before that kill. */
+    struct event *batch_end;
     struct op *op;      /* the operation it waits for, or NULL */
     char *call;         /* the command line prefix there, for suggested commands; NULL: that of the boot */
     bool listening;     /* it receives events */
