@@ -205,12 +205,15 @@ static void end_flush_fire(struct world *w, struct timer *t)
     struct end *e = timer_entry(t, struct end, flush);
     if (!e->server || !e->server->core || !e->told) return;
     struct bytes *out = core_output(e->server->core, e->kind, e->id);
-    if (!out || bytes_waiting(out) > 0 || !core_more(e->server->core, e->kind, e->id))
+    if (!out || bytes_waiting(out) > 0 || !core_more(e->server->core, e->kind, e->id)) {
         link_flush(e, false);
-    else if (server_is_paused(e->server))
+    } else if (server_is_paused(e->server)) {
         timer_set(w, t, e->server->paused_until + world_below(w, 100));
-    else
-        server_step(e->server, &(struct event){.type = EV_LINK_MORE, .kind = e->kind, .id = e->id});
+    } else {
+        struct sim_server *s = e->server; /* The step can close the link. */
+        server_step(s, &(struct event){.type = EV_LINK_MORE, .kind = e->kind, .id = e->id});
+        server_end_iteration(s);
+    }
 }
 
 /* --- creating and removing ends --- */

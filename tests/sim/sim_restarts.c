@@ -106,9 +106,6 @@ struct sim_plan restarts_plan(uint64_t seed)
 
 void restarts_run(struct world *w)
 {
-    /* Snapshots have the pieces of zkserver. A simulated link may hold a later piece until the server's next event. */
-    for (int i = 0; i < w->n_servers; i++) w->servers[i].config.snap_piece = 0;
-
     for (int i = 0; i < ACTIONS && !w->violation; i++) {
         /* The server of the last step is in the middle of an exchange. */
         struct sim_server *s = w->moved;
