@@ -208,7 +208,6 @@ void leader_on_ackepoch(struct zab *z, struct learner_peer *p)
         sync_send(z, p);
     else if (p->epoch_counts)
         leader_progress(z);
-    else /* The learner had accepted this epoch already, for example before a restart. Only a later epoch can count it.
-          */
-        election_remove_supporter(z, p->index);
+    else
+        election_remove_supporter(z, p->index); /* It had accepted this epoch before, so only a later one counts it. */
 }

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -13,7 +14,7 @@ from pathlib import Path
 import harness
 import launcher_case
 import wire
-from ensemble import program, wait_for
+from ensemble import DEADLINE, Ensemble, program, wait_for
 
 
 class Case(launcher_case.Case):
@@ -173,6 +174,27 @@ class Restarts(Case):
         self.ok(folder, "up", "3", "--fast", "--observers", "1", "--set", "observerWait=500")
         end = self.done(folder, "kill", "leader")
         self.assertEqual([s["role"] for s in end["servers"] if s["id"] == 4], ["observer"])
+
+    def test_an_observer_whose_request_to_connect_back_was_lost(self):
+        ensemble = Ensemble(4, options={"cnxTimeout": 600000})
+        self.addCleanup(ensemble.close)
+        observer, killed = ensemble[1], ensemble[4]
+        observer.observer = True
+        for member in ensemble.members:
+            ensemble.write_cfg(member)
+
+        # No kill can be timed between the request and the connection, so the test receives the request in place of zoo4.
+        with socket.create_server(("127.0.0.1", killed.election_port)) as listener:
+            listener.settimeout(DEADLINE)
+            observer.start()
+            with listener.accept()[0] as request, request.makefile("rb") as hello:
+                request.settimeout(DEADLINE)
+                self.assertTrue(hello.read())
+
+        ensemble[3].start()
+        killed.start()
+        observer.wait_serving()
+        self.assertEqual(observer.mode(), "observer")
 
     def test_an_outage_can_begin_with_a_power_failure(self):
         end = self.done(self.with_znode(), "kill", "leader", "--outage", "100ms", "--power-loss")
