@@ -64,6 +64,14 @@ class DataWin(Case):
             self.empty(folder, 2, 3)
             self.assert_zoo1_wins(folder, *start.split())
 
+    def test_a_rolling_restart_begins_with_the_data(self):
+        folder = self.with_znode()
+        self.ok(folder, "stop", "all")
+        self.empty(folder, 1, 2)
+        steps = self.done(folder, "restart", "all", "--rolling")["steps"]
+        self.ok(folder, "cli", "get", "/paid")
+        self.assertEqual([step["id"] for step in steps], [3, 1, 2])
+
     def test_older_data_wait_for_a_slow_server(self):
         folder = self.with_slow_zoo1()
         self.ok(folder, "stop", "2")
@@ -103,6 +111,15 @@ class DataWin(Case):
         self.assertEqual((code, "zoo2 stays down" in err), (1, True), err)
         self.ok(folder, "heal", "--all")
         self.ok(folder, "cli", "get", "/paid")
+
+    def test_start_refuses_an_empty_quorum_while_the_only_data_are_paused(self):
+        folder = self.with_znode()
+        self.ok(folder, "stop", "1,2")
+        self.ok(folder, "pause", "3")
+        self.empty(folder, 1, 2)
+        self.assertEqual(self.pc(folder, "start", "1,2")[0], 4)
+        for command in "resume 3", "start 1,2", "cli get /paid":
+            self.ok(folder, *command.split())
 
     def test_a_deferred_server_can_be_killed(self):
         folder = self.with_slow_zoo1()

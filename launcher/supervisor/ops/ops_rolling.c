@@ -105,19 +105,25 @@ static char *refusal(const struct op *o)
 
 /* --- a step --- */
 
-/* Returns the index of the next server. Servers that are down come first, because they add to the quorum. The leader
- * comes last, so that there is only one election. */
+/* Returns the index of the next server. Servers that are down come first, because they add to the quorum. Among them,
+ * those with the newest data come first. The leader comes last, so that there is only one election. */
 static size_t next_server(const struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    const struct server *leader = leader_now(s), *next = NULL;
+    const member_set first = start_order_first(s);
+    const struct server *leader = leader_now(s), *down = NULL, *running = NULL;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (rolling(o)->progress[i] != SERVER_WAITS) continue;
-        if (v->state != SERVER_UP) return i;
-        if (!next || next == leader) next = v;
+
+        if (v->state != SERVER_UP) {
+            if (first & member_bit((int)i)) return i;
+            if (!down) down = v;
+        } else if (!running || running == leader) {
+            running = v;
+        }
     }
-    return (size_t)(next - s->servers);
+    return (size_t)((down ? down : running) - s->servers);
 }
 
 static void announce(struct op *o, const struct server *v)

@@ -64,8 +64,8 @@ static bool begin(struct op *o, const json_t *request)
 
     char *at_risk = start_order_data_at_risk(o->supervisor, o->target);
     if (at_risk) {
-        char *why = xasprintf("a quorum of empty servers would replace the data of %s. Start a server with data first, "
-                              "or use `restart` to accept the loss",
+        char *why = xasprintf("a quorum of empty servers would replace the data of %s. Start or resume a server with "
+                              "data first, or use `restart` to accept the loss",
                               at_risk);
         free(at_risk);
         return op_refuse(o, EXIT_REFUSED, why);

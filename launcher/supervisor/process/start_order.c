@@ -35,6 +35,14 @@ static char *names_text(const struct supervisor *s, member_set set)
     return bytes_text(&text);
 }
 
+static member_set all_voters(const struct supervisor *s)
+{
+    member_set set = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (member_can_lead(s->servers[i].member)) set |= member_bit((int)i);
+    return set;
+}
+
 /* Returns the voters in this state that are not deferred. */
 static member_set voters_in_state(const struct supervisor *s, enum server_state state)
 {
@@ -124,14 +132,20 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
     return disks.unknown ? 0 : disks.newest;
 }
 
+member_set start_order_first(struct supervisor *s)
+{
+    if (s->cluster->attached || leader_id(s)) return 0;
+
+    const struct disk_survey disks = survey_disks(s, all_voters(s));
+    return disks.complete | disks.unknown;
+}
+
 char *start_order_data_at_risk(struct supervisor *s, const bool *starting)
 {
-    member_set voters = 0, voting = 0;
-    for (size_t i = 0; i < s->n; i++) {
-        if (!member_can_lead(s->servers[i].member)) continue;
-        voters |= member_bit((int)i);
+    member_set voters = all_voters(s), voting = 0;
+    for (size_t i = 0; i < s->n; i++)
         if (starting[i] || supervise_alive(s->servers[i].state)) voting |= member_bit((int)i);
-    }
+    voting &= voters & ~voters_in_state(s, SERVER_PAUSED);
     if (s->cluster->attached || leader_id(s) || !is_quorum(&s->cluster->quorum, voting)) return NULL;
 
     member_set with_data = voters & ~survey_disks(s, voters).empty;

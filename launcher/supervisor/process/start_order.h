@@ -15,8 +15,12 @@
  * newest data, or 0 if they are unknown. */
 member_set start_order_begin(struct supervisor *s, const bool *starting);
 
-/* Returns the names of the voters with data if all of them stay down while the start creates a quorum of empty servers.
- * Otherwise returns NULL. The caller frees the text. */
+/* Returns the voters that a command must start first if it starts the servers one by one: those that have the newest
+ * data, or may have them. Returns 0 if there is a leader. */
+member_set start_order_first(struct supervisor *s);
+
+/* Returns the names of the voters with data if all of them stay down or paused while the start creates a quorum of
+ * empty servers. Otherwise returns NULL. The caller frees the text. */
 char *start_order_data_at_risk(struct supervisor *s, const bool *starting);
 
 /* Starts the deferred servers when they can no longer outvote the newest data. If the only servers with data have
