@@ -127,7 +127,7 @@ void up_suggest_files(const struct cluster *c)
 {
     if (c->files || cluster_has_users_conf(c, 1)) return;
 
-    struct conf_search found = {.skips_usual = true};
+    struct conf_search found = {.is_for_hint = true};
     conf_search_add_folder(&found, ".");
 
     if (found.n_members > 1) {

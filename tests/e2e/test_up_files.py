@@ -105,6 +105,13 @@ class Tutorial(Case):
         self.assertEqual(self.client_ports(), self.ports)
         self.assertEqual(self.pc(None, "up", "my conf")[::2], (0, ""))
 
+    def test_a_large_folder_is_searched_only_on_request(self):
+        files = self.layout("large/zoo{}.cfg")
+        for i in range(1000):
+            self.write(f"large/{i}.jpg", "")
+        self.assertEqual(self.planned("."), files)
+        self.assertEqual(self.pc(self.folder, "up", "1", "--fast", "--ports", "auto")[::2], (0, ""))
+
     def test_named_files_are_never_overwritten(self):
         self.ok(".", "up", "2", "--fast", "--no-start")
         self.ok(".", "down")

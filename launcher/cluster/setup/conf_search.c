@@ -1,6 +1,8 @@
 /* Lists the files in a folder that can be the zoo.cfg of a server. */
+#define _GNU_SOURCE /* FNM_CASEFOLD */
 #include "launcher/cluster/setup/conf_search.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +13,11 @@
 #include "store/dir.h"
 #include "store/server_files.h"
 
-/* A folder with more entries is not that of a tutorial, and a search of its subfolders would delay `up`. */
-enum { ENTRIES_MOST = 200 };
+/* A folder with more entries is not that of a tutorial, and the search would delay `up`. */
+enum {
+    ENTRIES_MOST = 200,      /* for a search of its subfolders */
+    HINT_ENTRIES_MOST = 1000 /* for a search that the user has not requested */
+};
 
 static bool matches(const char *pattern, const char *name)
 {
@@ -56,14 +61,14 @@ void conf_search_add_file(struct conf_search *s, const char *path)
 static bool add_files(struct conf_search *s, const char *folder)
 {
     size_t before = s->n_members;
-    struct folder_list files = folder_list(folder);
+    struct folder_list files = s->is_for_hint ? folder_list_at_most(folder, HINT_ENTRIES_MOST) : folder_list(folder);
     for (size_t i = 0; i < files.n; i++) {
         const char *name = files.names[i];
         if (!matches("*.cfg", name) && !matches("z*.conf", name) && !matches("z*.properties", name)) continue;
 
         struct stat st;
         char *path = join(folder, name);
-        bool is_skipped = s->skips_usual && file_name_matches("confs/zoo#.cfg", path);
+        bool is_skipped = s->is_for_hint && file_name_matches("confs/zoo#.cfg", path);
         if (!is_skipped && stat(path, &st) == 0 && S_ISREG(st.st_mode)) conf_search_add_file(s, path);
         free(path);
     }
@@ -88,12 +93,12 @@ void conf_search_add_folder(struct conf_search *s, const char *folder)
 {
     if (add_installation(s, folder)) return;
 
-    struct folder_list entries = folder_list(folder);
-    for (size_t i = 0; entries.n <= ENTRIES_MOST && i < entries.n; i++) {
+    struct folder_list entries = folder_list_at_most(folder, ENTRIES_MOST);
+    for (size_t i = 0; i < entries.n; i++) {
         /* The files of another cluster, and the launcher's copies in run/, are no part of the user's ensemble. */
         char *path = join(folder, entries.names[i]), *mark = join(path, "confs/zoo1.cfg");
         struct stat st;
-        if (*entries.names[i] != '.' && stat(mark, &st) != 0) add_installation(s, path);
+        if (*entries.names[i] != '.' && stat(mark, &st) != 0 && errno == ENOENT) add_installation(s, path);
         free(mark);
         free(path);
     }

@@ -21,7 +21,8 @@ struct found_conf {
 struct conf_search {
     struct found_conf *items;
     size_t n, n_members;
-    bool skips_usual; /* omit confs/zooN.cfg in the current directory, which a plain `up` finds by itself */
+    /* Omits large folders, and confs/zooN.cfg in the current directory, which a plain `up` finds by itself. */
+    bool is_for_hint;
 };
 
 /* Adds one file, unless it has been added before. */

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +21,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-struct folder_list folder_list(const char *path)
+struct folder_list folder_list_at_most(const char *path, size_t most)
 {
     size_t cap = 16;
     struct folder_list l = {.names = xcalloc(cap, sizeof *l.names)};
@@ -31,12 +32,12 @@ struct folder_list folder_list(const char *path)
     }
 
     /* readdir() returns NULL both at the end and after an error. Only errno distinguishes them. */
-    for (const struct dirent *e; errno = 0, e = readdir(d);) {
+    for (const struct dirent *e; l.n <= most && (errno = 0, e = readdir(d));) {
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0) continue;
         if (l.n + 1 == cap) l.names = xrealloc(l.names, (cap *= 2) * sizeof *l.names);
         l.names[l.n++] = xstrdup(e->d_name);
     }
-    l.error = errno;
+    l.error = l.n > most ? E2BIG : errno;
     closedir(d);
 
     /* A caller could take a part of the names for all of them. */
@@ -44,6 +45,11 @@ struct folder_list folder_list(const char *path)
     l.names[l.n] = NULL;
     qsort(l.names, l.n, sizeof *l.names, by_name);
     return l;
+}
+
+struct folder_list folder_list(const char *path)
+{
+    return folder_list_at_most(path, SIZE_MAX);
 }
 
 void folder_list_free(struct folder_list *l)

@@ -14,6 +14,8 @@ struct folder_list {
 
 /* Lists a folder. The caller may change the folder while it uses the list, and calls folder_list_free(). */
 struct folder_list folder_list(const char *path);
+/* Does the same, but fails with E2BIG as soon as it has read more than `most` names. */
+struct folder_list folder_list_at_most(const char *path, size_t most);
 void folder_list_free(struct folder_list *l);
 
 /* Creates a folder and its missing parents. Returns 0 if the folder then exists, or else -1 with errno. ENOTDIR means
