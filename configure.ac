@@ -21,6 +21,7 @@ AC_SUBST([ARFLAGS])
 AC_PROG_RANLIB
 AC_PROG_LN_S
 AC_CHECK_TOOL([NM], [nm], [nm])
+AC_CHECK_TOOL([OBJDUMP], [objdump], [objdump])
 AC_CHECK_TOOL([OBJCOPY], [objcopy], [objcopy])
 m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: install it or pkgconf, and run autoreconf again])])
 PKG_PROG_PKG_CONFIG
@@ -274,6 +275,17 @@ AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
   AS_IF([test "x$with_built_in_libs$built_in_libs" = xyesno], [AC_MSG_ERROR([--with-built-in-libs needs GNU ld and the archives of$inside; config.log names the missing one])])])
 AC_SUBST([BUILT_IN_LIBS])
 AC_SUBST([INSTALLS_LICENCES])
+
+dnl A shared GNU SASL is loaded on demand (lib/secure/digest_library.c), by the name that the linker would record.
+AS_IF([test "x$linux$have_gsasl$BUILT_IN_LIBS" = xyesyes], [
+  former_libs=$LIBS soname=
+  LIBS="$GSASL_LIBS $LIBS"
+  AC_LINK_IFELSE([AC_LANG_CALL([], [gsasl_init])],
+    [soname=`$OBJDUMP -p conftest$EXEEXT 2>&AS_MESSAGE_LOG_FD | sed -n 's/^ *NEEDED  *libgsasl/libgsasl/p'`])
+  LIBS=$former_libs
+  AS_IF([test "x$soname" != x], [
+    AC_DEFINE_UNQUOTED([GSASL_SONAME], ["$soname"], [The file of GNU SASL, if the programs load it on demand.])
+    GSASL_LIBS=])])
 
 dnl Most compilers make position-independent programs by default. Fedora's needs flags.
 PIE_CFLAGS= PIE_LDFLAGS=

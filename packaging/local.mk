@@ -113,12 +113,13 @@ portable/program: $(libportable_a_OBJECTS) portable/zkserver.o portable/pseudo-c
 	    -Wl,--whole-archive `sed 1q portable/kerberos` -Wl,--no-whole-archive `sed 1d portable/kerberos` $(STATIC_LIBS) -lresolv
 
 make_part = CC='$(CC)' OBJCOPY='$(OBJCOPY)' $(SHELL) $(srcdir)/packaging/portable/part
+portable/zkserver.o portable/pseudo-cluster.o portable/zkcli.o: portable/digest_library.o
 portable/zkserver.o: portable/version.o $(zkserver_OBJECTS) $(zkserver_DEPENDENCIES) packaging/portable/part
-	$(AM_V_GEN)$(make_part) $@ zkserver portable/version.o $(zkserver_OBJECTS) $(zkserver_LDADD)
+	$(AM_V_GEN)$(make_part) $@ zkserver portable/digest_library.o portable/version.o $(zkserver_OBJECTS) $(zkserver_LDADD)
 portable/pseudo-cluster.o: $(pseudo_cluster_OBJECTS) $(pseudo_cluster_DEPENDENCIES) packaging/portable/part
-	$(AM_V_GEN)$(make_part) $@ pseudo_cluster $(pseudo_cluster_OBJECTS) $(pseudo_cluster_LDADD)
+	$(AM_V_GEN)$(make_part) $@ pseudo_cluster portable/digest_library.o $(pseudo_cluster_OBJECTS) $(pseudo_cluster_LDADD)
 portable/zkcli.o: $(zkcli_OBJECTS) $(zkcli_DEPENDENCIES) packaging/portable/part
-	$(AM_V_GEN)$(make_part) $@ zkcli $(zkcli_OBJECTS) $(zkcli_LDADD)
+	$(AM_V_GEN)$(make_part) $@ zkcli portable/digest_library.o $(zkcli_OBJECTS) $(zkcli_LDADD)
 else
 # Programs for macOS are linked with static libraries, but not into one: there is no `part` for its objects.
 portable/program: zkserver$(EXEEXT) pseudo-cluster$(EXEEXT) zkcli$(EXEEXT)
@@ -126,6 +127,8 @@ portable/program: zkserver$(EXEEXT) pseudo-cluster$(EXEEXT) zkcli$(EXEEXT)
 endif
 portable/version.o: server/admin/version.c config.h portable/date
 	$(AM_V_CC)$(SOURCE_DATE) && $(COMPILE) -c -o $@ $(srcdir)/server/admin/version.c
+portable/digest_library.o: lib/secure/digest_library.c config.h
+	$(AM_V_CC)$(MKDIR_P) $(@D) && $(COMPILE) $(GSASL_CFLAGS) -DSTATIC_PROGRAM -c -o $@ $(srcdir)/lib/secure/digest_library.c
 
 # make image: a container image with only the programs, for docker load, podman load and skopeo.
 IMAGE = $(PACKAGE)-$(VERSION)-image-$(host_cpu).tar

@@ -26,9 +26,10 @@
 
 #ifdef HAVE_GSASL
 
-#include <gsasl.h>
+#include "secure/digest_library.h"
 
 static const char mechanism[] = "DIGEST-MD5";
+static struct digest_library gsasl; /* The first side loads it. */
 
 struct digest_side {
     Gsasl *lib;
@@ -49,7 +50,7 @@ struct digest_exchange {
 static void side_free(void *side)
 {
     struct digest_side *s = side;
-    gsasl_done(s->lib);
+    gsasl.done(s->lib);
     sasl_users_free(&s->users);
     if (s->password) secret_clear(s->password, strlen(s->password));
     free(s->user);
@@ -60,8 +61,8 @@ static void side_free(void *side)
 /* Callback of GNU SASL: provides the property `what`. */
 static int answer(Gsasl *lib, Gsasl_session *session, Gsasl_property what)
 {
-    const struct digest_side *s = gsasl_callback_hook_get(lib);
-    const char *user = gsasl_property_fast(session, GSASL_AUTHID), *realm = gsasl_property_fast(session, GSASL_REALM);
+    const struct digest_side *s = gsasl.callback_hook_get(lib);
+    const char *user = gsasl.property_fast(session, GSASL_AUTHID), *realm = gsasl.property_fast(session, GSASL_REALM);
     const struct sasl_user *known;
     const char *give = NULL;
     switch (what) {
@@ -78,26 +79,28 @@ static int answer(Gsasl *lib, Gsasl_session *session, Gsasl_property what)
     default: break;
     }
     if (!give) return GSASL_NO_CALLBACK;
-    (void)gsasl_property_set(session, what, give);
+    (void)gsasl.property_set(session, what, give);
     return GSASL_OK;
 }
 
 static struct digest_side *side_new(const struct sasl_names *names, bool server, char **why)
 {
+    if (!gsasl.init && !digest_library_load(&gsasl, why)) return NULL;
+
     Gsasl *lib = NULL;
-    int rc = gsasl_init(&lib);
-    if (rc != GSASL_OK || !(server ? gsasl_server_support_p(lib, mechanism) : gsasl_client_support_p(lib, mechanism))) {
-        fail_with(why, "SASL: GNU SASL %s: %s; install a version with DIGEST-MD5", gsasl_check_version(NULL),
-                  rc != GSASL_OK ? gsasl_strerror(rc) : "built without DIGEST-MD5");
-        if (rc == GSASL_OK) gsasl_done(lib);
+    int rc = gsasl.init(&lib);
+    if (rc != GSASL_OK || !(server ? gsasl.server_support_p(lib, mechanism) : gsasl.client_support_p(lib, mechanism))) {
+        fail_with(why, "SASL: GNU SASL %s: %s; install a version with DIGEST-MD5", gsasl.check_version(NULL),
+                  rc != GSASL_OK ? gsasl.strerror(rc) : "built without DIGEST-MD5");
+        if (rc == GSASL_OK) gsasl.done(lib);
         return NULL;
     }
     struct digest_side *s = xcalloc(1, sizeof *s);
     s->lib = lib;
     s->names = names;
     s->server = server;
-    gsasl_callback_hook_set(lib, s);
-    gsasl_callback_set(lib, answer);
+    gsasl.callback_hook_set(lib, s);
+    gsasl.callback_set(lib, answer);
     return s;
 }
 
@@ -131,8 +134,8 @@ static void *begin(void *side, const char *host)
     (void)host;
     struct digest_exchange *x = xcalloc(1, sizeof *x);
     const struct digest_side *s = x->side = side;
-    int rc = s->server ? gsasl_server_start(s->lib, mechanism, &x->session)
-                       : gsasl_client_start(s->lib, mechanism, &x->session);
+    int rc = s->server ? gsasl.server_start(s->lib, mechanism, &x->session)
+                       : gsasl.client_start(s->lib, mechanism, &x->session);
     if (rc != GSASL_OK) x->session = NULL;
     return x;
 }
@@ -144,9 +147,9 @@ static int lib_step(struct digest_exchange *x, const struct sasl_message *m, str
     char *text = NULL;
     size_t len = 0;
     if (m) sasl_message_put(m, &tidy);
-    int rc = gsasl_step(x->session, (const char *)tidy.data, tidy.len, &text, &len);
+    int rc = gsasl.step(x->session, (const char *)tidy.data, tidy.len, &text, &len);
     if (rc == GSASL_OK || rc == GSASL_NEEDS_MORE) bytes_put(out, text, len);
-    gsasl_free(text);
+    gsasl.free(text);
     bytes_free(&tidy);
     return rc;
 }
@@ -189,7 +192,7 @@ static enum sasl_result server_step(struct digest_exchange *x, struct slice toke
     bool good = sasl_message_read(&m, token) && is_for_us(&m, x->side->names) && lib_step(x, &m, out) == GSASL_OK;
     sasl_message_free(&m);
     if (!good) return SASL_REFUSED;
-    const char *name = gsasl_property_fast(x->session, GSASL_AUTHID);
+    const char *name = gsasl.property_fast(x->session, GSASL_AUTHID);
     outcome->user = xstrdup(name ? name : "");
     return SASL_DONE;
 }
@@ -224,7 +227,7 @@ static enum sasl_result step(void *exchange, struct slice token, struct bytes *o
 static void end(void *exchange)
 {
     struct digest_exchange *x = exchange;
-    if (x->session) gsasl_finish(x->session);
+    if (x->session) gsasl.finish(x->session);
     free(x);
 }
 

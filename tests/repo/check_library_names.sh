@@ -18,6 +18,7 @@ find_library() {
 # Prints the shared libraries of the programs, including those for dlopen().
 shared_libraries() {
     ldd ./zkserver ./pseudo-cluster ./zkcli | sed -n 's|.* => \(/.*\) (0x.*|\1|p'
+    find_library libgsasl.so
     find_library libsnappy.so
     find_library libgssapi_krb5.so
 }
