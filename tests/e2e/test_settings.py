@@ -10,6 +10,7 @@ import json
 import os
 import re
 import socket
+import ssl
 import subprocess
 import tempfile
 import unittest
@@ -261,6 +262,15 @@ class TestHttps(harness.Case):
         port = self.pages(forceHttps="true")
         self.assertEqual(json.loads(self.get("https", port, "alice"))["command"], "ruok")
         self.refused("http", port)
+
+    def test_close_notify_is_answered(self):
+        port = self.pages(forceHttps="true")
+        self.get("https", port)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)  # it would take a plain close for the answer
+        with context.wrap_socket(socket.create_connection(("127.0.0.1", port), timeout=15)) as s:
+            self.assertEqual(s.unwrap().recv(1), b"")
 
     def test_client_certificates(self):
         port = self.pages(forceHttps="true", needClientAuth="true")
