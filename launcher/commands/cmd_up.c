@@ -273,9 +273,7 @@ static int run_up(const struct command *self, struct globals *g, int argc, char 
 const struct command cmd_up = {
     .name = "up",
     .args = "[N | FOLDER | FILE... | --like SOURCE [--data]] [--fast] [--tls] [--sasl] [--kerberos] [--pace apache] "
-            "[--observers M] "
-            "[--engine ENGINE] "
-            "[--foreground] [--ui]",
+            "[--observers M] [--engine ENGINE] [--foreground] [--ui]",
     .summary = "Start N servers and return when the ensemble accepts writes.",
     .help =
         "Without N, `up` starts the servers that are configured in confs/, or 3 servers if there are none. If the "
@@ -284,8 +282,8 @@ const struct command cmd_up = {
         "\n"
         "With a FOLDER or FILEs, `up` runs your own configurations, with their ports and dataDirs. The current folder "
         "then becomes the cluster's folder until `down --clean`, unless you use -C, --name or $PSEUDO_CLUSTER_DIR. The "
-        "servers need the ids "
-        "1 to N and addresses of this machine. zoo_sample.cfg and standalone configurations beside them are skipped.\n",
+        "servers need the ids 1 to N and addresses of this machine. zoo_sample.cfg and standalone configurations "
+        "beside them are skipped.\n",
     .options = option_rows,
     .notes =
         "Examples\n"
