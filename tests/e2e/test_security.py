@@ -198,6 +198,7 @@ class TestTls(SecurityCase):
         c.drop()
         self.tls("alice").get("/")
 
+    @unittest.skipIf(ENGINE == "apache", "Apache ZooKeeper does not answer a client without a session")
     def test_close_notify_is_answered(self):
         context = TlsConn.context("alice")
         context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)  # it would take a plain close for the answer
