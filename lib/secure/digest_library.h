@@ -23,7 +23,7 @@
     F(step)                                                                                                            \
     F(strerror)
 
-/* The field NAME points to gsasl_NAME(). */
+/* Each field has the name of its function without the prefix of the library. */
 struct digest_library {
 #define DIGEST_FIELD(name) __typeof__(&gsasl_##name) name;
     DIGEST_FUNCTIONS(DIGEST_FIELD)
