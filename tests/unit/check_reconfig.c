@@ -495,6 +495,17 @@ TEST(a_change_in_the_log_is_proposed_again_after_a_crash)
     ck_lists(&d, "proposes 5:1");
 }
 
+/* The table of members keeps the entry of server 1, but the events of a channel to it would go to unlisted.c. */
+TEST(a_start_connects_to_an_observer_but_not_to_a_former_member)
+{
+    driver_new(&d, 4, 4, 0);
+    d.config.next_text = "server.2=10.0.0.2:2888:3888:observer;2181\n" JOINS(3) "\n" JOINS(4) "\nversion=400000001";
+    d.config.next_is_active = true;
+    driver_reconfig(&d);
+    driver_boot(&d, 4, 4);
+    ck_links(&d, "open election 3, open election 2");
+}
+
 /* Otherwise this server could be elected, and activate a change that is in no log. */
 TEST(a_truncated_change_is_withdrawn_before_the_next_election)
 {
