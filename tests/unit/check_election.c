@@ -967,6 +967,33 @@ TEST_LOOP(a_failure_needs_a_supporter_and_some_time, 0, sizeof attempts / sizeof
     expect_to_stand(attempts[_i].wait_us, 2);
 }
 
+/* Each row: why server 3 cannot connect to the servers 4 and 5, and its wait in the next round. */
+static const struct {
+    enum reason reason;
+    int64_t wait_us;
+} absences[] = {
+    {REASON_REFUSED, 0},       /* too few servers were running */
+    {REASON_TIMEOUT, STEP_US}, /* the servers 1, 4 and 5 may have waited for server 3 */
+};
+
+TEST_LOOP(only_servers_that_are_down_excuse_a_long_attempt, 0, sizeof absences / sizeof *absences)
+{
+    driver_new(&d, 3, 5, 0);
+    driver_boot(&d, 1, 1);
+    driver_up(&d, LINK_ELECTION, 1);
+    hear_vote(&d, 1, PEER_LOOKING, 3, 0, 1, 1);
+    driver_time(&d, 300 * 1000);
+
+    driver_down(&d, LINK_ELECTION, 2, REASON_REFUSED);
+    for (int64_t sid = 4; sid <= 5; sid++) driver_down(&d, LINK_ELECTION, sid, absences[_i].reason);
+    driver_up(&d, LINK_ELECTION, 2);
+    driver_up(&d, LINK_ELECTION, 4);
+
+    driver_forget(&d);
+    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 2);
+    expect_to_stand(absences[_i].wait_us, 2);
+}
+
 /* Server 3 has a supporter, and much later a better vote arrives. The quorum may have waited for server 3 meanwhile. */
 TEST(a_late_change_of_the_vote_is_a_failure)
 {
