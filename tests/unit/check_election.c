@@ -967,6 +967,19 @@ TEST_LOOP(a_failure_needs_a_supporter_and_some_time, 0, sizeof attempts / sizeof
     expect_to_stand(attempts[_i].wait_us, 2);
 }
 
+/* With a short cnxTimeout, the followers give up an unreachable leader in less time than an election takes. */
+TEST(short_attempts_in_a_row_are_a_failure)
+{
+    start_with_five(3);
+    for (int64_t round = 1; round <= 2; round++) {
+        hear_vote(&d, 1, PEER_LOOKING, 3, 0, 1, round);
+        driver_time(&d, 150 * 1000);
+    }
+    driver_forget(&d);
+    hear_vote(&d, 1, PEER_LOOKING, 1, 0, 0, 3);
+    expect_to_stand(STEP_US, 3);
+}
+
 /* Each row: why server 3 cannot connect to the servers 4 and 5, and its wait in the next round. */
 static const struct {
     enum reason reason;
