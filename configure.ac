@@ -220,7 +220,9 @@ AS_IF([test "x$cross_compiling" = xno], [
 
 dnl Apache's C client and kazoo are only needed by the end-to-end tests. Those call each function of the C client.
 ZOOKEEPER_C_CFLAGS=-DTHREADED ZOOKEEPER_C_LIBS=-lzookeeper_mt
-TRY_LIBRARY([ZOOKEEPER_C], [zookeeper/zookeeper.h], [zoo_set_servers_resolution_delay], [have_zookeeper_c=yes], [have_zookeeper_c=no])
+have_zookeeper_c=yes
+m4_foreach_w([client_function], [zoo_create2_ttl zoo_set_servers_resolution_delay],
+  [TRY_LIBRARY([ZOOKEEPER_C], [zookeeper/zookeeper.h], client_function, [], [have_zookeeper_c=no])])
 AM_CONDITIONAL([HAVE_ZOOKEEPER_C], [test "x$have_zookeeper_c" = xyes])
 
 dnl The first Python that has kazoo, else the first Python; the system's own may have it where the one in PATH has not.
