@@ -29,7 +29,7 @@
 #include "secure/digest_library.h"
 
 static const char mechanism[] = "DIGEST-MD5";
-static struct digest_library gsasl; /* The first side loads it. */
+static struct digest_library gsasl; /* The first call of side_new() fills it. */
 
 struct digest_side {
     Gsasl *lib;

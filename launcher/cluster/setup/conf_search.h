@@ -21,7 +21,7 @@ struct found_conf {
 struct conf_search {
     struct found_conf *items;
     size_t n, n_members;
-    /* Omits large folders, and confs/zooN.cfg in the current directory, which a plain `up` finds by itself. */
+    /* The search for a hint omits large folders. It omits ./confs/zooN.cfg, because a plain `up` uses these files. */
     bool is_for_hint;
 };
 
