@@ -25,7 +25,8 @@ class Browser(ui_case.Case):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        browser = shutil.which("chromium")
+        # The full browser also draws a window for each test, so it needs about 1.5 times the processor time.
+        browser = shutil.which("chromium-headless-shell") or shutil.which("chromium")
         module = next((p for p in places() if os.path.isdir(os.path.join(p, "playwright-core"))), None)
         if not shutil.which("node") or not browser or not module:
             raise unittest.SkipTest("a browser needs node, chromium (Debian's package) and playwright-core (npm); CI=1 ./bootstrap tests installs them")
