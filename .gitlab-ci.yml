@@ -23,7 +23,7 @@ check:
     when: on_failure
     paths: [ci-logs]
 
-# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only the next two jobs.
+# GitLab has no schedules in this file. Create one under Build > Pipeline schedules; its pipelines run only the next three jobs.
 nightly:
   stage: check
   timeout: 150 minutes
@@ -36,6 +36,13 @@ nightly:
   artifacts:
     when: on_failure
     paths: [ci-logs]
+
+nightly-ring:
+  extends: check
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script:
+    - LOGS=$PWD/ci-logs .ci/run --nightly
 
 # The exit code 77 means that the runner does not allow namespaces.
 laptop:

@@ -1,8 +1,9 @@
-# Three rings of tests: quick runs before each commit, the others before a push.
+# Four rings of tests: quick runs before each commit, peers and slow before a push, and nightly each night and before a release.
 #   make check          the tests of the ring quick
 #   make check-peers    tests that start a JVM, a browser or another project's suite
 #   make check-slow     2,000 seeds, seeded bugs, long kill tests, torture and packages
-#   make check-all      all three
+#   make check-nightly  expensive variants of other tests: another processor, release or framework, or a longer search
+#   make check-all      all four
 # Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are the C_TESTS. They are quick,
 # except for the SLOW_C_TESTS. This is the list of all other test programs. Programs that take long come first.
 SLOW_C_TESTS = $(filter check_powerloss check_store,$(C_TESTS))
@@ -27,8 +28,6 @@ QUICK_TESTS = \
 	tests/sim/check_sim.sh \
 	tests/sim/check_sweep.sh \
 	tests/unit/check_series.sh
-# check_arm64.py builds and tests the packages for Linux on x86-64 and arm64. No test builds the programs for macOS, because their libraries
-# are compiled from source, which takes a quarter of an hour. `make packages` builds them.
 PEERS_TESTS = \
 	tests/check_peers.py \
 	tests/lint/check_lint.py \
@@ -44,19 +43,23 @@ SLOW_TESTS = \
 	tests/sim/check_seeds_1.sh \
 	tests/sim/check_seeds_2.sh \
 	tests/bugs/check_bugs.sh \
-	tests/sim/check_search_late.sh \
 	tests/sim/check_search.sh \
 	tests/sim/check_restarts_more.sh \
 	$(SLOW_C_TESTS) \
 	tests/sim/check_sweep_pairs.sh \
-	tests/interop/check_diff_previous.py \
-	tests/packages/check_reproducible.py \
 	tests/packages/check_portable.py \
 	tests/packages/check_image.py \
 	tests/packages/check_install.py \
 	tests/packages/check_workflows.py \
-	tests/packages/check_arm64.py \
 	tests/e2e/test_torture.sh
+# check_arm64.py builds and tests the packages for Linux on x86-64 and arm64. No test builds the programs for macOS, because their libraries
+# are compiled from source, which takes a quarter of an hour. `make packages` builds them.
+NIGHTLY_TESTS = \
+	tests/check_nightly.py \
+	tests/packages/check_arm64.py \
+	tests/packages/check_reproducible.py \
+	tests/sim/check_search_late.sh \
+	tests/interop/check_diff_previous.py
 
 # Automake writes the rule of a program only if it finds the program in TESTS. So make removes the slow ones when it reads the next rule.
 remove_slow_c_tests = $(eval TESTS := $(filter-out $(SLOW_C_TESTS),$(TESTS)))
@@ -65,7 +68,7 @@ remove_slow_c_tests = $(eval TESTS := $(filter-out $(SLOW_C_TESTS),$(TESTS)))
 # A C test is built when its turn comes, so `make check TESTS=check_tree` links one program. A script may start any of the TEST_HELPERS.
 # No quick test starts one of the LATER_HELPERS. `make check TESTS=` builds all programs and runs none.
 test_scripts = $(filter %.py %.sh,$(TESTS))
-needed_helpers = $(if $(test_scripts),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS),$(test_scripts)),$(LATER_HELPERS))
+needed_helpers = $(if $(test_scripts),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS) $(NIGHTLY_TESTS),$(test_scripts)),$(LATER_HELPERS))
 check_SCRIPTS = $(if $(strip $(TESTS)),$(needed_helpers),$(TEST_HELPERS) $(LATER_HELPERS) $(C_TESTS))
 test-helpers: all-am $(TEST_HELPERS)
 quick-programs: test-helpers $(filter-out $(SLOW_C_TESTS),$(C_TESTS))
@@ -77,19 +80,22 @@ check-peers:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(PEERS_TESTS)'
 check-slow:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(SLOW_TESTS)'
+check-nightly:
+	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(NIGHTLY_TESTS)'
 # The rings run in succession. A failure in one does not prevent the next one.
 check-all:
-	@failed=; for ring in check check-peers check-slow; do \
+	@failed=; for ring in check check-peers check-slow check-nightly; do \
 	    $(MAKE) $(AM_MAKEFLAGS) RINGS=all $$ring || failed="$$failed $$ring"; \
 	done; \
 	test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
-.PHONY: test-helpers quick-programs check-unit check-peers check-slow check-all
+.PHONY: test-helpers quick-programs check-unit check-peers check-slow check-nightly check-all
 
 # The ring of each test program, for tests/repo/check_rings.py.
 rings:
 	@for test in $(TESTS); do echo "quick $$test"; done
 	@for test in $(PEERS_TESTS); do echo "peers $$test"; done
 	@for test in $(SLOW_TESTS); do echo "slow $$test"; done
+	@for test in $(NIGHTLY_TESTS); do echo "nightly $$test"; done
 .PHONY: rings
 
 # The number of tests that `make check` omits, as counted by tests/run. RINGS has another value if more rings run, or if the caller prints

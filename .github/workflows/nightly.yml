@@ -1,4 +1,4 @@
-# Searches for defects with new seeds each night, and follows the README on older and newer systems.
+# Searches for defects with new seeds each night, runs the ring nightly, and follows the README on older and newer systems.
 name: nightly
 on:
   schedule:
@@ -23,6 +23,22 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: nightly-logs
+          path: ci-logs
+
+  ring:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: debian:bookworm
+      options: --privileged # the tests create namespaces
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git sudo
+      - uses: actions/checkout@v4
+      - run: LOGS=$PWD/ci-logs .ci/run --nightly
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ring-logs
           path: ci-logs
 
   laptop:

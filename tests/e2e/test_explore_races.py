@@ -138,11 +138,11 @@ class Races(explore_case.Case):
     def test_a_change_before_the_watch(self):
         self.assert_race(WATCHES_LATE, WATCHES_AT_ONCE, "wrong data")
 
-    @harness.slow
+    @harness.nightly
     def test_the_same_job_twice(self):
         self.assert_race(TAKES_A_JOB, TAKES_ANOTHER_JOB, "failed")
 
-    @harness.slow
+    @harness.nightly
     def test_a_guest_in_an_empty_room(self):
         self.assert_race(CLEANS_UP, CLEANS_UP_IF_EMPTY, "failed")
 

@@ -134,6 +134,7 @@ class Jvm(user_project.Case):
             self.skipTest("no Gradle 8 or later, and no micromamba to install it")
         return "gradle"
 
+    @harness.nightly
     def test_gradle(self):
         # The registry is private, so that --stop reaches no daemon of another build.
         home = Path(ensemble.cache_folder(), "gradle-home")
@@ -175,12 +176,14 @@ class Jvm(user_project.Case):
         self.assertIn("2 run, failures: []", self.shell(f"java {path} Both"))
         self.assertIn("junit-vintage-engine", self.shell(f"java -Dpseudo-cluster.explore {path} org.junit.runner.JUnitCore FirstTest", status=1))
 
+    @harness.nightly
     def test_testng(self):
         path = self.prepare("TestNG", "org.testng:testng:7.5.1")
         run = f"java {path} org.testng.TestNG -testclass"
         self.assert_forms(self.shell(f"javac {path} *.java; {run} FormsTest -verbose 2", status=1), r"^FAILED: \S+")
         self.assertIn("run: 2, Passes: 2", self.shell(f"{run} FirstTest,SecondTest -parallel classes"))
 
+    @harness.nightly
     def test_scalatest(self):
         # The compiler comes first, so that Maven takes its version of Scala's libraries.
         path = self.prepare("ScalaTest", "org.scala-lang:scala-compiler:2.13.10", "org.scalatest:scalatest_2.13:3.2.19", language="scala")
@@ -189,6 +192,7 @@ class Jvm(user_project.Case):
         self.assert_forms(out, "^(?=.*FAILED)- .*")
         self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s FirstTest -s SecondTest -P2"))
 
+    @harness.nightly
     def test_spring(self):
         spring = "org.springframework:spring-test:5.3.39", "org.springframework:spring-context:5.3.39"
         path = self.prepare("Spring", *spring, "org.junit.platform:junit-platform-console-standalone:1.10.1")
@@ -197,6 +201,7 @@ class Jvm(user_project.Case):
         run += " -c FirstTest"
         self.assertIn(" 2 tests successful", self.shell(f"{run} -c SecondTest --config {PARALLEL}.enabled=true --config {PARALLEL}.mode.default=concurrent"))
 
+    @harness.nightly
     def test_a_block_in_kotlin(self):
         path = self.prepare("", "org.jetbrains.kotlin:kotlin-compiler-embeddable:2.0.21")
         self.write("Block.kt", KOTLIN)

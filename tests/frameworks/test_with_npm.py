@@ -100,6 +100,7 @@ class Npm(user_project.Case):
                    "test('adds one job', t => explore(t, (t, zk) => addJob(zk.hosts), {requests: '/job*'}))\n")
         self.assertRegex(self.shell("node --test-reporter=tap explored.mjs", status=1), r"not ok \d+ - " + user_project.FINDING)
 
+    @harness.nightly
     def test_vitest(self):
         text = replaced(example("node", "js"), "^import test .*", "import {test} from 'vitest'")
         text = replaced(text, r"t\.after", "t.onTestFinished")
@@ -112,6 +113,7 @@ class Npm(user_project.Case):
         self.assertRegex(self.shell("vitest run --sequence.concurrent concurrent.test.mjs"), r"Tests +2 passed")
         self.assert_explored(ADDS_JOB, "job.test.mjs", "vitest run --globals --testTimeout=60000")
 
+    @harness.nightly
     def test_mocha(self):
         head = block_with("ensemble(this").removesuffix("})\n")
         self.assert_passes(with_hooks(head), ".mocha.mjs", "mocha --timeout 60s", "--parallel --jobs 2", r" %d passing")
@@ -120,6 +122,7 @@ class Npm(user_project.Case):
             self.assert_forms(self.run_forms([with_hooks(start)], ".mocha.mjs", "mocha --timeout 60s -R tap", status=2), "^not ok .*")
         self.assert_explored(ADDS_JOB, "job.mocha.mjs", "mocha --timeout 60s")
 
+    @harness.nightly
     def test_jest(self):
         text = with_require(on_shared_ensemble())
         out = self.run_forms([text], ".spec.js", "jest --testTimeout=60000", more=TIMES_OUT)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs tests/interop/check_diff.py with the previous release of Apache ZooKeeper, for make check-slow."""
+"""Runs tests/interop/check_diff.py with the previous release of Apache ZooKeeper, for make check-nightly."""
 import os
 import sys
 

@@ -24,7 +24,7 @@ import harness
 RUNNER = runpy.run_path(os.path.join(TESTS, "run"))
 MODULES = RUNNER["modules"](None)
 BUILD = os.environ.get("top_builddir", ".")
-RINGS = ("quick", "peers", "slow")
+RINGS = ("quick", "peers", "slow", "nightly")
 # Files that look like test programs but are run by another one.
 RUN_BY = {"tests/fixtures/test_zookeeper.py": "tests/fixtures/check_pytest.py"}
 

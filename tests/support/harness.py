@@ -140,8 +140,8 @@ class Undisturbed:
 
 # -- marks -------------------------------------------------------------------------------------------------------------
 
-# Each test belongs to one ring, whichever program runs it: `make check` runs quick, `make check-peers` peers, and `make check-slow` slow.
-RINGS = ("quick", "peers", "slow")
+# Each test belongs to one ring, whichever program runs it: `make check` runs quick, and `make check-RING` each of the others.
+RINGS = ("quick", "peers", "slow", "nightly")
 
 
 def peers(test):
@@ -156,10 +156,16 @@ def slow(test):
     return test
 
 
+def nightly(test):
+    """Marks an expensive variant of a test. A cheaper test of the same feature must remain in another ring."""
+    test.nightly = True
+    return test
+
+
 def ring(test):
-    """Returns the ring of a test case. A mark on the test or on its class counts, and slow has priority over peers."""
+    """Returns the ring of a test case. A mark on the test or on its class counts, and a later ring has priority."""
     marked = (getattr(test, test._testMethodName, None), type(test))
-    return next((mark for mark in ("slow", "peers") if any(getattr(m, mark, False) for m in marked)), "quick")
+    return next((mark for mark in ("nightly", "slow", "peers") if any(getattr(m, mark, False) for m in marked)), "quick")
 
 
 # -- test cases --------------------------------------------------------------------------------------------------------
