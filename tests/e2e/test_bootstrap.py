@@ -145,9 +145,18 @@ class Bootstrap(harness.Case):
         shutil.copy(TOP / "tests/count", self.top / "tests")
         self.imitate(python3=":", tmux=":", patch=":", openssl=":", make=f'case "$*" in *RINGS*) {ring} ;; esac')
 
-    def check(self, stdout):
-        return subprocess.Popen([shutil.which("sh"), self.top / "bootstrap", "check"], env={"PATH": str(self.bin)}, stdin=subprocess.DEVNULL,
+    def check(self, stdout, *words):
+        return subprocess.Popen([shutil.which("sh"), self.top / "bootstrap", "check", *words], env={"PATH": str(self.bin)}, stdin=subprocess.DEVNULL,
                                 stdout=stdout, stderr=subprocess.DEVNULL, text=True)
+
+    def test_check_runs_the_chosen_rings(self):
+        self.prepare_check('for goal; do :; done; echo "ran $goal"; : >a.log; echo ":global-test-result: PASS" >a.trs')
+        rest = ["check-" + ring for ring in harness.RINGS[1:]]
+        cases = {"": ["check"], "--all": ["check", *rest], "--rest": rest, "slow quick": ["check-slow", "check"], "peers sloww": []}
+        for words, goals in cases.items():
+            with self.subTest(words), self.check(subprocess.PIPE, *words.split()) as process:
+                self.assertEqual(re.findall(r"(?m)^ran (.*)", process.stdout.read()), goals)
+                self.assertEqual(process.wait(), 0 if goals else 1)
 
     def test_check_ends_with_failures_skips_commands_and_the_count(self):
         logs = {"check_a": "tests/unit/check_a.c:7:F:limits:test_is_small:0: wrong\n0%: Checks: 1, Failures: 1, Errors: 0\n",
