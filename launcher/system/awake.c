@@ -16,7 +16,14 @@ enum { SLEPT_LEAST_US = 5000000, MOVED_LEAST_US = 1000000 };
 
 struct awake_clocks awake_clocks(void)
 {
-    return (struct awake_clocks){clock_us(), clock_read_us(STEADY_CLOCK), clock_read_us(CLOCK_REALTIME)};
+    /* A pause between two readings would look like a clock that has stopped or moved. */
+    struct awake_clocks now;
+    do {
+        now.steady_us = clock_read_us(STEADY_CLOCK);
+        now.event_us = clock_us();
+        now.wall_us = clock_read_us(CLOCK_REALTIME);
+    } while (clock_read_us(STEADY_CLOCK) - now.steady_us >= MOVED_LEAST_US / 2);
+    return now;
 }
 
 struct awake awake_begin(struct awake_clocks now)

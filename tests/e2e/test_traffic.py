@@ -7,6 +7,7 @@ import socket
 import sqlite3
 import subprocess
 import threading
+import time
 
 import data_case
 import harness
@@ -47,6 +48,29 @@ class Traffic(data_case.Case):
             process.stdout.close()
         self.addCleanup(end)
         return process, seen
+
+    @harness.slow
+    def test_a_pause_of_the_clients_is_in_no_sample(self):
+        """Several busy processes are paused, so that some of them are between two polls."""
+        pause_s = 6
+        folder = self.up(1)
+        loads = [self.follow(folder, "traffic", "--sessions", "6", "--reads", "100") for _ in range(8)]
+        wait_for("operations", lambda: all(any(s["operations"] for s in seen) for _, seen in loads))
+
+        for process, _ in loads:
+            process.send_signal(signal.SIGSTOP)
+        time.sleep(pause_s)  # The length of the pause is the input of this test.
+
+        for process, seen in loads:
+            before = len(seen)
+            process.send_signal(signal.SIGCONT)
+            wait_for("more samples", lambda seen=seen, before=before: len(seen) > before + 2)
+            process.send_signal(signal.SIGINT)
+            wait_for("the summary", lambda seen=seen: seen[-1]["fact"] == "traffic")
+            *samples, summary = seen
+            self.assertGreater(summary["slept_us"], 0)
+            self.assertEqual([s for s in samples if not 0 < s["span_us"] < (pause_s - 1) * 1e6], [])
+            self.assertLess(summary["max_us"], (pause_s - 1) * 1e6)
 
     @harness.slow
     def test_a_killed_leader(self):

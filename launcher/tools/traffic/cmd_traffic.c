@@ -15,7 +15,6 @@
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/system/awake.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
@@ -67,7 +66,6 @@ struct traffic_report {
     bool live;                    /* lines are updated on a terminal */
     bool ascii;
     int64_t began_us;
-    int64_t slept_us; /* excluded from latencies and outages */
     struct sample total;
     struct ensemble_outage ensemble;
     /* The line that is being updated: */
@@ -196,7 +194,7 @@ static void take_sample(struct traffic_report *r, int64_t now)
 /* Reports the rest of an interval, unless it is too short for a rate. */
 static void take_last_sample(struct traffic_report *r)
 {
-    int64_t now = clock_us();
+    int64_t now = traffic_clock_us(r->load);
     if (now - r->total.at_us >= SAMPLE_EVERY_US / 2) {
         take_sample(r, now);
     } else {
@@ -238,7 +236,7 @@ static void print_summary_json(const struct traffic_report *r, struct client_out
     json_t *ensemble = outage_json(e->since_us, e->lasted_us, over);
     if (e->lasted_us) FIELD_SET(ensemble, traffic_outage, cause, outage_cause_name(e->cause));
     FIELD_SET(line, traffic_summary, ensemble_outage, ensemble);
-    FIELD_SET(line, traffic_summary, slept_us, r->slept_us);
+    FIELD_SET(line, traffic_summary, slept_us, traffic_slept_us(r->load));
     talk_json(line);
     json_decref(line);
 }
@@ -279,9 +277,9 @@ static void print_summary(const struct traffic_report *r)
     put_outage(&b, "of a client", client.until_us - client.since_us, client_over);
     put_outage(&b, ", of the ensemble", e.lasted_us, over);
     if (e.lasted_us) bytes_printf(&b, " (%s)", outage_cause_text(e.cause));
-    if (r->slept_us) {
+    if (traffic_slept_us(r->load)) {
         bytes_printf(&b, "\nthe machine slept or was paused for ");
-        put_duration(&b, r->slept_us);
+        put_duration(&b, traffic_slept_us(r->load));
         bytes_printf(&b, "; this time is not included in the latencies and outages");
     }
     const char *problem;
@@ -330,11 +328,10 @@ static void run_load(struct traffic_report *r)
 {
     r->began_us = clock_us();
     r->load = traffic_new(&r->o->load);
-    struct awake awake = awake_begin(awake_clocks());
     size_t n = traffic_fds(r->load);
     struct pollfd *fds = xcalloc(n + 1, sizeof *fds);
     int64_t due = r->began_us + SAMPLE_EVERY_US, until = r->o->for_us ? r->began_us + r->o->for_us : INT64_MAX;
-    for (int64_t now = r->began_us; !interrupted() && !r->gone && now < until; now = clock_us()) {
+    for (int64_t now = r->began_us; !interrupted() && !r->gone && now < until; now = traffic_clock_us(r->load)) {
         int wait = traffic_polls(r->load, fds);
         int64_t left = (due < until ? due : until) - now;
         int most = left > 0 ? (int)((left + 999) / 1000) : 0;
@@ -342,13 +339,9 @@ static void run_load(struct traffic_report *r)
         if (poll(fds, (nfds_t)n + 1, wait < most ? wait : most) < 0) {
             for (size_t i = 0; i <= n; i++) fds[i].revents = 0;
         }
-        /* Before the clients, which would report timeouts. */
-        const struct awake_change change = awake_check(&awake, awake_clocks());
-        if (change.slept_us) traffic_skip(r->load, change.slept_us - change.missed_us);
-        r->slept_us += change.slept_us;
         traffic_iterate(r->load, fds);
         if (fds[n].revents) hear(r);
-        now = clock_us();
+        now = traffic_clock_us(r->load);
         if (now >= due) take_sample(r, now);
         while (due <= now) due += SAMPLE_EVERY_US;
     }

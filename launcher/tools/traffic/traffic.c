@@ -18,7 +18,41 @@ enum {
     /* A client that waits longer than this for a response has an outage, even if no request fails. The supervisor has
      * the same limit for writes. */
     UNANSWERED_US = 250000,
+    AWAKE_EVERY_US = 1000, /* The check for a sleep reads several clocks, which is too slow for each operation. */
 };
+
+/* --- time --- */
+
+static void skip_time(struct traffic *t, int64_t us)
+{
+    t->now.since_us += us;
+    for (size_t i = 0; i < t->o.sessions; i++) {
+        struct traffic_client *c = &t->list[i];
+        c->begun_us += us;
+        if (c->trying_us) c->trying_us += us;
+    }
+}
+
+int64_t traffic_clock_us(struct traffic *t)
+{
+    int64_t previous_us = t->clock_us;
+    t->clock_us = clock_us();
+    if (t->clock_us - t->awake.last.event_us < AWAKE_EVERY_US) return t->clock_us;
+
+    const struct awake_clocks now = awake_clocks();
+    const struct awake_change change = awake_check(&t->awake, now);
+    t->clock_us = now.event_us;
+    t->slept_us += change.slept_us;
+
+    /* One microsecond remains, because a sample without a length has no rate. */
+    if (change.slept_us) skip_time(t, t->clock_us - previous_us - 1);
+    return t->clock_us;
+}
+
+int64_t traffic_slept_us(const struct traffic *t)
+{
+    return t->slept_us;
+}
 
 /* --- sessions --- */
 
@@ -55,7 +89,7 @@ static bool is_outage(const struct traffic_client *c, int64_t now)
 void traffic_end(struct traffic_client *c, int32_t err, int64_t *counter)
 {
     struct sample *s = &c->of->now;
-    int64_t now = clock_us();
+    int64_t now = traffic_clock_us(c->of);
     c->busy = false;
     clients_answered(c->of->clients, c->i);
     if (err) {
@@ -109,7 +143,7 @@ static void act(void *arg, size_t i)
     const struct zk_watcher watcher = {on_watch, t};
     clients_sent(t->clients, i);
     c->busy = true;
-    c->begun_us = clock_us();
+    c->begun_us = traffic_clock_us(t);
     if (!c->trying_us) c->trying_us = c->begun_us;
     if (!c->prepared) traffic_prepare(c);
     if (t->o.lock)
@@ -121,16 +155,6 @@ static void act(void *arg, size_t i)
 }
 
 /* --- results --- */
-
-void traffic_skip(struct traffic *t, int64_t us)
-{
-    t->now.since_us += us;
-    for (size_t i = 0; i < t->o.sessions; i++) {
-        struct traffic_client *c = &t->list[i];
-        c->begun_us += us;
-        if (c->trying_us) c->trying_us += us;
-    }
-}
 
 size_t traffic_unconnected(const struct traffic *t, const char **problem)
 {
@@ -177,7 +201,8 @@ struct traffic *traffic_new(const struct traffic_options *o)
 {
     struct traffic *t = xcalloc(1, sizeof *t);
     t->o = *o;
-    t->now.since_us = clock_us();
+    t->awake = awake_begin(awake_clocks());
+    t->now.since_us = t->clock_us = t->awake.last.event_us;
     t->list = xcalloc(o->sessions, sizeof *t->list);
     snprintf(t->root, sizeof t->root, TRAFFIC_ROOT, (long)getpid());
     const struct clients_options clients = {.workload = &workload,

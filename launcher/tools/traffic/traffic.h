@@ -28,8 +28,12 @@ size_t traffic_fds(const struct traffic *t);
 int traffic_polls(const struct traffic *t, struct pollfd *fds);
 void traffic_iterate(struct traffic *t, const struct pollfd *fds);
 
-/* Excludes this time from the results, because this process did not run, for example because the machine slept. */
-void traffic_skip(struct traffic *t, int64_t us);
+/* Returns clock_us(). If the machine has slept or this process was paused since the last call, that time is excluded
+ * from the results. A pause can begin anywhere, so each `now_us` must come from this function.
+ * Must be called at least once a second. */
+int64_t traffic_clock_us(struct traffic *t);
+/* Returns the sum of these sleeps and pauses. */
+int64_t traffic_slept_us(const struct traffic *t);
 
 /* Returns the number of clients that are not connected. *problem is then why the first one is not, or "". */
 size_t traffic_unconnected(const struct traffic *t, const char **problem);

@@ -5,6 +5,7 @@
 #ifndef LAUNCHER_TRAFFIC_PRIVATE_H
 #define LAUNCHER_TRAFFIC_PRIVATE_H
 
+#include "launcher/system/awake.h"
 #include "launcher/testing/workload/clients.h"
 #include "launcher/tools/traffic/traffic.h"
 #include "tree/acl.h"
@@ -32,6 +33,9 @@ struct traffic {
     struct traffic_client *list;
     char root[TRAFFIC_PATH_MOST / 2]; /* the container */
     struct sample now;
+    struct awake awake;
+    int64_t clock_us; /* the last result of traffic_clock_us() */
+    int64_t slept_us;
 };
 
 /* Ends the operation of a client with the error of its last request. counter: the field of the sample that counts it if
