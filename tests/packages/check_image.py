@@ -17,7 +17,7 @@ from typing import Any
 
 import machine
 
-machine.enter()
+machine.enter(target="portable")
 
 import harness
 from ensemble import builddir, wait_for

@@ -13,7 +13,7 @@ import threading
 
 import machine
 
-machine.enter()
+machine.enter(target="portable")
 
 import harness
 from ensemble import builddir
@@ -51,7 +51,6 @@ class Portable(harness.Case):
 
     @classmethod
     def setUpClass(cls) -> None:
-        machine.make("portable")
         cls.archive, = glob.glob(builddir() + "/pseudo-cluster-*-linux-*.tar.gz")
 
     def setUp(self) -> None:

@@ -23,9 +23,10 @@ MARK = "PACKAGES_INSIDE"
 CHROOT = shutil.which("chroot") or "/usr/sbin/chroot"
 
 
-def enter(own_user: bool = False) -> None:
+def enter(own_user: bool = False, target: str | None = None) -> None:
     """Restarts the program in the namespaces and returns there. If the system does not allow it, prints the reason and exits with 77. With
-    own_user there is also a namespace for users, in which the kernel can start programs for other processors."""
+    own_user there is also a namespace for users, in which the kernel can start programs for other processors. `target` is made first,
+    because it may need a download, and the namespaces have no network."""
     if os.environ.pop(MARK, None):
         bring_up_loopback()
         return
@@ -37,6 +38,14 @@ def enter(own_user: bool = False) -> None:
     if status != 0:
         print("1..0 # SKIP no namespaces here: " + said.strip())
         sys.exit(77)
+
+    try:
+        if target:
+            make(target)
+    except unittest.SkipTest as reason:
+        print(f"1..0 # SKIP {reason}")
+        sys.exit(77)
+
     os.environ[MARK] = "yes"
     os.execvp(command[0], command + [sys.executable, "-B"] + sys.argv)
 
