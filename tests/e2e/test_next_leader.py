@@ -172,7 +172,7 @@ class Pace(Case):
     """Compares the outage after a killed leader between Apache ZooKeeper and `up --pace apache`, in one run."""
     KILLS = 20
 
-    @harness.peers
+    @harness.nightly
     def test_elections_take_as_long_as_those_of_apache(self):
         self.need_apache()
         folder = self.cluster()

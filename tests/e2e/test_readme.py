@@ -58,7 +58,7 @@ def script(commands):
     return "\n".join(lines)
 
 
-@harness.slow
+@harness.nightly
 class Readme(launcher_case.Case):
     def with_free_ports(self, text):
         return PORT.sub(lambda port: self.free.setdefault(port[0], str(ports.take())), text)

@@ -54,6 +54,7 @@ class Go(user_project.Case):
     def test_explored(self):
         self.assertRegex(self.shell("go test -vet=off -run 'AddsOneJob/create_/job#:reply'", status=1), r"FAIL: .*create_/job#:reply")
 
+    @harness.nightly
     def test_trimpath(self):
         self.assert_passes("-run Survives -trimpath")
 
