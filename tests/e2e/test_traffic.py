@@ -72,6 +72,19 @@ class Traffic(data_case.Case):
             self.assertEqual([s for s in samples if not 0 < s["span_us"] < (pause_s - 1) * 1e6], [])
             self.assertLess(summary["max_us"], (pause_s - 1) * 1e6)
 
+    def test_a_client_of_the_lock_has_an_outage_without_a_connection(self):
+        """At this rate, the kill rarely meets a pending request, which would fail."""
+        folder = self.up(1)
+        process, seen = self.follow(folder, "traffic", "--lock", "--rate", "5", "--sessions", "1")
+        wait_for("operations", lambda: any(s["operations"] for s in seen))
+        self.ok(folder, "kill", "all")
+        before = len(seen)
+        wait_for("a long wait", lambda: any(s["waiting_us"] > 500000 for s in seen[before:]))
+
+        process.send_signal(signal.SIGINT)
+        wait_for("the summary", lambda: seen[-1]["fact"] == "traffic")
+        self.assertIs(seen[-1]["client_outage"]["over"], False)
+
     @harness.slow
     def test_a_killed_leader(self):
         """The clients' outage and that of the ensemble have the same cause and are both in the summary and in the event log."""

@@ -185,8 +185,12 @@ struct sample traffic_sample(struct traffic *t, int64_t now_us)
     struct sample s = t->now;
     s.at_us = now_us;
     for (size_t i = 0; i < t->o.sessions; i++) {
-        const struct traffic_client *c = &t->list[i];
-        if (c->trying_us && now_us - c->trying_us > s.waiting_us) s.waiting_us = now_us - c->trying_us;
+        struct traffic_client *c = &t->list[i];
+        int64_t waiting_us = c->trying_us ? now_us - c->trying_us : 0;
+        if (waiting_us > s.waiting_us) s.waiting_us = waiting_us;
+
+        /* A long wait for the lock is normal, but only with a connection. */
+        if (waiting_us >= UNANSWERED_US && zk_state(clients_zk(t->clients, i)) != ZK_STATE_CONNECTED) c->failed = true;
     }
     t->now = (struct sample){.since_us = now_us};
     return s;

@@ -17,7 +17,7 @@ struct traffic_client {
     size_t i;
     bool busy;                    /* an operation is in progress */
     bool prepared;                /* its znodes exist */
-    bool failed;                  /* a request has failed since trying_us */
+    bool failed;                  /* a request or the connection has failed since trying_us */
     int64_t begun_us;             /* start of the operation */
     int64_t trying_us;            /* start of the first operation since the last successful one; 0: none */
     char path[TRAFFIC_PATH_MOST]; /* its znode; with a lock, the one that represents its request for the lock, or "" */
