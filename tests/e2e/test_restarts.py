@@ -112,14 +112,34 @@ class DataWin(Case):
         self.ok(folder, "heal", "--all")
         self.ok(folder, "cli", "get", "/paid")
 
-    def test_start_refuses_an_empty_quorum_while_the_only_data_are_paused(self):
+    def assert_refused_until(self, folder, refused, remedy):
+        for command in refused:
+            code, _, err = self.pc(folder, *command.split())
+            self.assertEqual((code, "zoo3" in err), (1 if command == "up" else 4, True), (command, err))
+        for command in *remedy, "cli get /paid":
+            self.ok(folder, *command.split())
+
+    def test_no_empty_quorum_while_the_only_data_are_paused(self):
         folder = self.with_znode()
         self.ok(folder, "stop", "1,2")
         self.ok(folder, "pause", "3")
         self.empty(folder, 1, 2)
-        self.assertEqual(self.pc(folder, "start", "1,2")[0], 4)
-        for command in "resume 3", "start 1,2", "cli get /paid":
+        self.assert_refused_until(folder, ["start 1,2", "up", "heal 1,2"], ["resume 3", "start 1,2"])
+
+    def test_a_paused_empty_server_can_complete_an_empty_quorum(self):
+        folder = self.with_znode()
+        self.ok(folder, "kill", "all")
+        self.empty(folder, 1, 2)
+        self.ok(folder, "start", "1")
+        self.ok(folder, "pause", "1")
+        self.assert_refused_until(folder, ["start 2"], ["start 2,3", "resume 1"])
+
+    def test_an_empty_server_does_not_elect_older_data(self):
+        folder = self.with_znode()
+        for command in "kill 1", "cli create /newest 1", "kill all":
             self.ok(folder, *command.split())
+        self.empty(folder, 2)
+        self.assert_refused_until(folder, ["start 1,2"], ["start 3", "start 1,2", "cli get /newest"])
 
     def test_a_deferred_server_can_be_killed(self):
         folder = self.with_slow_zoo1()

@@ -238,9 +238,12 @@ static bool choose_returning(struct op *o, bool all)
     return true;
 }
 
-/* Resumes or starts the targets. */
-static void return_servers(struct op *o)
+/* Resumes or starts the targets. Returns false with o->error if that would lose data. */
+static bool return_servers(struct op *o)
 {
+    char *refusal = start_order_refusal(o->supervisor, o->target);
+    if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
+
     char *who = op_targets_text(o);
     op_headline(o, "healed: %s", who);
     free(who);
@@ -251,6 +254,7 @@ static void return_servers(struct op *o)
         const char *refused;
         if (o->target[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_RESTART, &refused);
     }
+    return true;
 }
 
 static bool begin_heal(struct op *o, const json_t *request)
@@ -280,12 +284,9 @@ static bool begin_heal(struct op *o, const json_t *request)
      * if the command would otherwise do nothing. */
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
     bool returns = may_return && choose_returning(o, all);
-    if (returns)
-        return_servers(o);
-    else if (!any)
-        refuse_whole(o, who);
+    if (!returns && !any) refuse_whole(o, who);
     free(who);
-    return any || returns;
+    return returns ? return_servers(o) : any;
 }
 
 bool op_settled(struct op *o)

@@ -1,5 +1,4 @@
 /* `start`: starts the targets that are down, and waits until they serve or have voted. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
@@ -62,14 +61,8 @@ static bool begin(struct op *o, const json_t *request)
     }
     bytes_free(&skipped);
 
-    char *at_risk = start_order_data_at_risk(o->supervisor, o->target);
-    if (at_risk) {
-        char *why = xasprintf("a quorum of empty servers would replace the data of %s. Start or resume a server with "
-                              "data first, or use `restart` to accept the loss",
-                              at_risk);
-        free(at_risk);
-        return op_refuse(o, EXIT_REFUSED, why);
-    }
+    char *refusal = start_order_refusal(o->supervisor, o->target);
+    if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
     op_signal_targets(o, SUPERVISE_RESTART);
     return true;

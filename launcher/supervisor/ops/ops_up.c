@@ -61,6 +61,9 @@ static bool begin(struct op *o, const json_t *request)
 
     for (size_t i = 0; i < s->n; i++)
         o->target[i] = s->servers[i].member->membership == MEMBER_IN && supervise_down(s->servers[i].state);
+
+    char *refusal = start_order_refusal(s, o->target);
+    if (refusal) return op_refuse(o, EXIT_FAILED, refusal);
     start_order_begin(s, o->target);
 
     bool has_started = false;

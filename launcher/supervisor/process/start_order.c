@@ -140,16 +140,33 @@ member_set start_order_first(struct supervisor *s)
     return disks.complete | disks.unknown;
 }
 
-char *start_order_data_at_risk(struct supervisor *s, const bool *starting)
+char *start_order_refusal(struct supervisor *s, const bool *starting)
 {
-    member_set voters = all_voters(s), voting = 0;
-    for (size_t i = 0; i < s->n; i++)
-        if (starting[i] || supervise_alive(s->servers[i].state)) voting |= member_bit((int)i);
-    voting &= voters & ~voters_in_state(s, SERVER_PAUSED);
-    if (s->cluster->attached || leader_id(s) || !is_quorum(&s->cluster->quorum, voting)) return NULL;
+    const struct quorum *quorum = &s->cluster->quorum;
+    member_set voters = all_voters(s), joining = 0, alive = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        if (!contains(voters, i)) continue;
+        if (starting[i]) joining |= member_bit((int)i);
+        if (starting[i] || supervise_alive(s->servers[i].state)) alive |= member_bit((int)i);
+    }
 
-    member_set with_data = voters & ~survey_disks(s, voters).empty;
-    return with_data && !(with_data & voting) ? names_text(s, with_data) : NULL;
+    /* A paused server cannot defend its data, but it can complete a quorum as soon as it is resumed. */
+    member_set voting = joining | (alive & ~voters_in_state(s, SERVER_PAUSED));
+    if (s->cluster->attached || leader_id(s) || !joining || voting == voters || !is_quorum(quorum, alive)) return NULL;
+
+    const struct disk_survey disks = survey_disks(s, voters);
+    member_set sources = disks.complete | disks.unknown, behind = alive & ~sources;
+    if (!sources || (sources & voting) || !is_quorum(quorum, behind)) return NULL;
+
+    /* A quorum of servers that have kept their data contains each committed transaction. */
+    if (!(behind & disks.empty) || is_quorum(quorum, voting & ~disks.empty)) return NULL;
+
+    char *names = names_text(s, sources);
+    char *why = xasprintf("a quorum with empty servers would replace the newer data of %s. Start or resume a server "
+                          "with these data first, or use `restart` to accept the loss",
+                          names);
+    free(names);
+    return why;
 }
 
 /* --- the deferred starts --- */

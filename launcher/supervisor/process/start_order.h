@@ -4,7 +4,7 @@
  * a leader meanwhile. So the processes of some of them are deferred, and the rest have no quorum without the newest
  * data. This works for each engine, and changes no file. A deferred server is in the state SERVER_STARTING.
  *
- * Only the servers that run or start together are compared. A `restart` of only the empty ones keeps their tree. */
+ * The order covers only the servers that run or start. A `restart` of only the empty ones keeps their tree. */
 #ifndef LAUNCHER_START_ORDER_H
 #define LAUNCHER_START_ORDER_H
 
@@ -19,9 +19,9 @@ member_set start_order_begin(struct supervisor *s, const bool *starting);
  * data, or may have them. Returns 0 if there is a leader. */
 member_set start_order_first(struct supervisor *s);
 
-/* Returns the names of the voters with data if all of them stay down or paused while the start creates a quorum of
- * empty servers. Otherwise returns NULL. The caller frees the text. */
-char *start_order_data_at_risk(struct supervisor *s, const bool *starting);
+/* Returns why a command must not start or resume these servers: empty servers would complete a quorum while the newest
+ * data stay down or paused. Otherwise returns NULL. The caller frees the text. */
+char *start_order_refusal(struct supervisor *s, const bool *starting);
 
 /* Starts the deferred servers when they can no longer outvote the newest data. If the only servers with data have
  * failed or are cut off, the deferred ones stay down. */
