@@ -48,8 +48,8 @@ static member_set voters_in_state(const struct supervisor *s, enum server_state 
 {
     member_set set = 0;
     for (size_t i = 0; i < s->n; i++)
-        if (member_can_lead(s->servers[i].member) && s->servers[i].state == state) set |= member_bit((int)i);
-    return set & ~s->start_order.deferred;
+        if (s->servers[i].state == state) set |= member_bit((int)i);
+    return set & all_voters(s) & ~s->start_order.deferred;
 }
 
 static member_set voters_loading(const struct supervisor *s)
@@ -110,7 +110,7 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
     bool restores_quorum = joining && !leader_id(s) && is_quorum(quorum, running | joining);
     if (s->cluster->attached || s->start_order.deferred || !restores_quorum) return 0;
 
-    /* The usual end of an outage needs no look at the disks: one server completes a quorum whose votes are cast. */
+    /* Usually one server completes a quorum whose other members have voted. The disks need not be read then. */
     if (member_count(joining) == 1 && !voters_loading(s) && !is_quorum(quorum, running)) return 0;
 
     const struct disk_survey disks = survey_disks(s, running | joining);
@@ -150,7 +150,7 @@ char *start_order_refusal(struct supervisor *s, const bool *starting)
         if (starting[i] || supervise_alive(s->servers[i].state)) alive |= member_bit((int)i);
     }
 
-    /* A paused server cannot defend its data, but it can complete a quorum as soon as it is resumed. */
+    /* A paused server does not vote for its data now, but it can complete a quorum as soon as it is resumed. */
     member_set voting = joining | (alive & ~voters_in_state(s, SERVER_PAUSED));
     if (s->cluster->attached || leader_id(s) || !joining || voting == voters || !is_quorum(quorum, alive)) return NULL;
 
