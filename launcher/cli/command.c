@@ -15,6 +15,7 @@
 #include "launcher/cluster/topology.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/operands.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/verb.h"
@@ -215,8 +216,8 @@ void command_interruptible(const struct command *c, const struct globals *g, con
     const char *left =
         g->for_ms ? "the fault stays active for the time given with --for; to revert the fault at once" : c->left;
     assert(left);
-    interrupt_report(c->undo ? xasprintf("interrupted; %s: %s %s", left, call, c->undo)
-                             : xasprintf("interrupted; %s", left));
+    char *message = xasprintf("interrupted; %s", left);
+    interrupt_report(c->undo ? advice_after(message, advice_parse(call, c->undo)) : message);
 }
 
 int command_usage(const struct command *c, const char *format, ...)

@@ -19,6 +19,7 @@
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -70,7 +71,8 @@ char *whose_server(const struct cluster *c, const char *target, char **why)
         if (client.by == CLIENT_NONE)
             bytes_printf(&b, "%s%s", b.len ? "," : "", word);
         else if (!put_servers(&b, &sessions, client) && !(*why = sessions_problem(&sessions)))
-            *why = xasprintf("no connected client matches %s; list the clients: %s sessions", word, c->call);
+            *why = advice_after(xasprintf("no connected client matches %s; list the clients", word),
+                                advice_new(c->call, "sessions"));
     }
     free(copy);
     sessions_free(&sessions);

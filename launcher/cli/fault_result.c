@@ -13,6 +13,7 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/history/why/return.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/outcome.h"
 #include "launcher/terminal/wrap.h"
@@ -41,7 +42,7 @@ static void put_too_few(struct bytes *b, const json_t *end)
 
 static void put_help(struct bytes *b, const struct cluster *c, char *verb)
 {
-    if (verb) bytes_printf(b, "to fix: %s %s\n", c->call, verb);
+    if (verb) advice_put_line(b, "to fix", advice_parse(c->call, verb));
     free(verb);
 }
 
@@ -103,7 +104,8 @@ static void put_paused(struct bytes *b, const json_t *end, const struct cluster 
     if (outcome == OUTCOME_PENDING) {
         bytes_printf(b, "the other servers detect the loss of the leader within syncLimit (");
         put_duration(b, FIELD(end, result_line, notice_ms) * 1000);
-        bytes_printf(b, ") and then start an election\nto wait for the new leader: %s wait leader\n", c->call);
+        bytes_printf(b, ") and then start an election\n");
+        advice_put_line(b, "to wait for the new leader", advice_new(c->call, "wait leader"));
     }
     if (outcome != OUTCOME_NO_QUORUM) return;
     if (leader < 0) {
@@ -173,9 +175,12 @@ static void put_still(struct bytes *b, const json_t *end, enum server_state stat
 
     put_server_names(b, ids, n);
     bytes_printf(b, " %s still %s\n", n == 1 ? "is" : "are", server_state_name(state));
-    bytes_printf(b, "to %s %s: %s %s", verb, n == 1 ? "it" : "them", call, verb);
-    for (size_t i = 0; i < n; i++) bytes_printf(b, "%c%d", i ? ',' : ' ', ids[i]);
-    bytes_printf(b, "\n");
+
+    struct bytes target = {0};
+    for (size_t i = 0; i < n; i++) bytes_printf(&target, "%s%d", i ? "," : "", ids[i]);
+    bytes_printf(b, "to %s ", verb);
+    advice_put_line(b, n == 1 ? "it" : "them", advice_new(call, "%s %s", verb, bytes_text(&target)));
+    bytes_free(&target);
 }
 
 /* Appends the servers that the command has not brought back, and the commands for them. */
@@ -193,7 +198,8 @@ static void put_absent(struct bytes *b, const struct fault *f, const json_t *end
     size_t n = servers_in_state(end, SERVER_CRASHED, ids);
     if (n == 0) return;
     put_server_names(b, ids, n);
-    bytes_printf(b, " %s crashed\nfind out why: %s why\n", n == 1 ? "has" : "have", c->call);
+    bytes_printf(b, " %s crashed\n", n == 1 ? "has" : "have");
+    advice_put_line(b, "find out why", advice_new(c->call, "why"));
 }
 
 static void put_result(struct bytes *b, enum fault_result shows, const json_t *end, const struct cluster *c)

@@ -12,6 +12,7 @@
 #include "launcher/cluster/engine.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
+#include "launcher/terminal/advice.h"
 #include "store/dir.h"
 
 enum program_age { PROGRAM_UNKNOWN, PROGRAM_CURRENT, PROGRAM_OLDER };
@@ -67,9 +68,9 @@ void older_programs_warn(const struct cluster *c, const json_t *end)
     const struct cluster_status status = cluster_status_in(end);
     if (status.supervisor == 0 || !has_older_programs(c, &status)) return;
 
-    fprintf(stderr, "warning: the cluster runs older programs than this command. To use the new ones, run ");
-    if (status.attached)
-        fprintf(stderr, "`%s down`, and attach again\n", c->call);
-    else
-        fprintf(stderr, "`%s down && %s up`, which keeps the data\n", c->call, c->call);
+    struct advice again = advice_new(c->call, "down");
+    if (!status.attached) advice_then(&again, c->call, "up");
+    fprintf(stderr, "warning: the cluster runs older programs than this command. To use the new ones, run `%s`, %s\n",
+            advice_text(&again), status.attached ? "and attach again" : "which keeps the data");
+    advice_free(&again);
 }

@@ -20,6 +20,7 @@
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "os/clock.h"
@@ -83,19 +84,21 @@ static char *why_none(const struct cluster *cluster, int lock)
     char *sock = cluster_path(cluster, SOCKET_PATH), *up = cluster_restart_words(cluster), *why;
     if (lock >= 0 && access(sock, F_OK) == 0) {
         if (flock(lock, LOCK_EX | LOCK_NB) == 0) clear_stale(cluster);
-        why = xasprintf("the cluster %s is not running: its supervisor process was killed, so the servers stopped; to "
-                        "start the cluster again: %s %s",
-                        cluster->name, cluster->call, up ? up : "up");
+        why = advice_after(xasprintf("the cluster %s is not running: its supervisor process was killed, so the servers "
+                                     "stopped; to start the cluster again",
+                                     cluster->name),
+                           advice_parse(cluster->call, up ? up : "up"));
     } else if (attached_is(cluster)) {
         char *to = attached_to(cluster);
-        why = xasprintf("the external ensemble %s is not attached; to monitor it again: %s attach %s", cluster->name,
-                        cluster->call, to);
+        why = advice_after(xasprintf("the external ensemble %s is not attached; to monitor it again", cluster->name),
+                           advice_new(cluster->call, "attach %s", to));
         free(to);
     } else if (up) {
-        why = xasprintf("no cluster is running in %s; to start the cluster again: %s %s", cluster->dir, cluster->call,
-                        up);
+        why = advice_after(xasprintf("no cluster is running in %s; to start the cluster again", cluster->dir),
+                           advice_parse(cluster->call, up));
     } else {
-        why = xasprintf("no cluster is running in %s; to start a cluster: %s up 3", cluster->dir, cluster->call);
+        why = advice_after(xasprintf("no cluster is running in %s; to start a cluster", cluster->dir),
+                           advice_new(cluster->call, "up 3"));
     }
     free(up);
     free(sock);

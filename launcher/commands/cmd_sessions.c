@@ -14,6 +14,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -224,8 +225,8 @@ static void answers_read(struct answers *a, struct cluster_handle *ensemble)
 
     a->problem = sessions_problem(&a->sessions);
     if (!a->problem && !has_answer(&a->sessions))
-        a->problem = xasprintf("the sessions are unknown, because no server answers; see the servers: %s status",
-                               ensemble->cluster.call);
+        a->problem = advice_after(xstrdup("the sessions are unknown, because no server answers; see the servers"),
+                                  advice_new(ensemble->cluster.call, "status"));
     a->omission = a->problem ? NULL : omission_text(&a->sessions, &a->counts);
 }
 

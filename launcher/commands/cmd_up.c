@@ -213,7 +213,9 @@ static void report(const struct globals *g, const struct cluster *cluster, const
     const struct cluster_status status = cluster_status_of(object);
     if (FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE) put_headline(&b, g, end, &status);
     servers_put(&b, &status);
-    if (given.no_start) {
+    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) != EXIT_DONE) {
+        addresses_put(&b, &status);
+    } else if (given.no_start) {
         addresses_put(&b, &status);
         bytes_printf(&b, "try      %s start %d\n", cluster->call, (int)status.servers[0].id);
     } else {

@@ -13,6 +13,7 @@
 #include "launcher/cluster/setup/conf_files.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/program.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -53,7 +54,8 @@ int boot_choose_servers(const struct boot *b, size_t *n)
     size_t voters = *n - (size_t)topology->observers;
     bool observes_standalone = voters == 1 && topology->observers > 0 && !topology->n_members;
     if (observes_standalone)
-        why = xasprintf("observers need at least two voters; for example: %s up 2 --observers 1", cluster->call);
+        why = advice_after(xstrdup("observers need at least two voters; for example"),
+                           advice_new(cluster->call, "up 2 --observers 1"));
     else if (*n > MEMBERS_MOST)
         why = xasprintf("%zu servers are too many; the limit is %d", *n, MEMBERS_MOST);
     return why ? talk_fail(EXIT_USAGE, why) : 0;
@@ -100,8 +102,8 @@ static json_t *request_up(const struct boot *b, struct control *control)
         OBJECT(up_request, (cmd, "up"), (n, (int64_t)b->n), (timeout_ms, b->timeout_ms), (engine, b->engine != NULL),
                (topology, topology->said), (options, topology_options_json(topology)));
 
-    interrupt_report(
-        xasprintf("interrupted; servers continue to start; check their state: %s status", b->cluster->call));
+    interrupt_report(advice_after(xstrdup("interrupted; servers continue to start; check their state"),
+                                  advice_new(b->cluster->call, "status")));
     json_t *end = control_run(control, request, NULL);
     interrupt_release();
     return end;
@@ -127,7 +129,8 @@ static int reach_or_launch(const struct boot *b, struct control *control, json_t
     const char *obstacle = exit_code == 0 ? needs_stop(b) : NULL;
     if (obstacle) {
         control_close(control);
-        return talk_fail(EXIT_FAILED, xasprintf("%s; stop the cluster first: %s down", obstacle, b->cluster->call));
+        return talk_fail(EXIT_FAILED, advice_after(xasprintf("%s; stop the cluster first", obstacle),
+                                                   advice_new(b->cluster->call, "down")));
     }
 
     if (exit_code == 0) {

@@ -11,6 +11,7 @@
 #include "client/hosts.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
@@ -45,17 +46,19 @@ static int check_cluster(struct cluster *c, char **why)
     int reached = cluster_request_if_running(c, OBJECT(any_request, (cmd, "status")), &status, why);
     if (reached == 0) {
         json_decref(status);
-        *why = xasprintf("%s is running; stop it first (%s down), or choose another cluster with --name", c->name,
-                         c->call);
+        *why = advice_after(xasprintf("%s is running; choose another cluster with --name, or stop it first", c->name),
+                            advice_new(c->call, "down"));
     } else if (reached == EXIT_NO_CLUSTER) {
         if (cluster_has_own_confs(c))
             *why = xasprintf("%s contains configurations that you wrote, which --like does not overwrite; choose "
                              "another cluster with --name",
                              confs);
         else if (has_data(c))
-            *why = xasprintf("%s already has data; start this cluster with `up` without --like, choose another cluster "
-                             "with --name, or delete the data: %s down --clean",
-                             c->name, c->call);
+            *why = advice_after(
+                xasprintf("%s already has data; start this cluster with `up` without --like, choose another cluster "
+                          "with --name, or delete the data",
+                          c->name),
+                advice_new(c->call, "down --clean"));
     }
     free(confs);
     return *why ? (reached && reached != EXIT_NO_CLUSTER ? reached : EXIT_REFUSED) : 0;

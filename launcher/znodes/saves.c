@@ -17,6 +17,7 @@
 #include "launcher/cluster/setup/own_files.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/files/folder.h"
@@ -303,7 +304,9 @@ static int place(struct replacement *r, char **why)
         parts[n++] = (struct image_part){r->of[i].log_version_2, -1};
     }
     if (rc == 0 && !r->image.relaxed) rc = image_force(parts, n, &problem);
-    if (rc) *why = xasprintf("%s; the reset is not complete; to complete it, run: %s up", problem, r->c->call);
+    if (rc)
+        *why = advice_after(xasprintf("%s; the reset is not complete; to complete it, run", problem),
+                            advice_new(r->c->call, "up"));
     free(problem);
     free(parts);
     return rc;
@@ -535,7 +538,10 @@ char *save_missing(const struct cluster *c, const char *name)
     bytes_printf(&b, "there is no save '%s'", name);
     for (size_t i = 0; i < json_array_size(list); i++)
         bytes_printf(&b, "%s%s", i ? ", " : "; existing saves: ", field_string(json_array_get(list, i), "name"));
-    if (!json_array_size(list)) bytes_printf(&b, "; create one: %s save before", c->call);
+    if (!json_array_size(list)) {
+        bytes_printf(&b, "; create one: ");
+        advice_put(&b, advice_new(c->call, "save %s", name));
+    }
     json_decref(list);
     return bytes_text(&b);
 }

@@ -15,6 +15,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/targets.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/apache.h"
@@ -157,7 +158,8 @@ static int choose_leader(const struct sources *s, const struct cluster *cluster,
         if (leads || (!*chosen && all[i].role != ROLE_NONE)) *chosen = &s->list[i];
     }
     if (*chosen) return 0;
-    *why = xasprintf("no server of %s is serving; see: %s status", cluster->name, cluster->call);
+    *why = advice_after(xasprintf("no server of %s is serving; find out why", cluster->name),
+                        advice_new(cluster->call, "why"));
     return EXIT_REFUSED;
 }
 

@@ -14,6 +14,7 @@
 #include "launcher/cluster/setup/apache_conf.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan_apply.h"
+#include "launcher/terminal/advice.h"
 #include "store/server_files.h"
 
 /* --- quorum --- */
@@ -138,7 +139,8 @@ int cluster_read_members(struct cluster *c, char **why)
     if (n == 0) n = cluster_conf_count(c);
     int result = 0;
     if (n == 0 || n > MEMBERS_MOST) {
-        *why = xasprintf("there is no cluster in %s; to start a cluster: %s up 3", c->dir, c->call);
+        *why = advice_after(xasprintf("there is no cluster in %s; to start a cluster", c->dir),
+                            advice_new(c->call, "up 3"));
         result = -1;
     } else {
         c->members = xcalloc(MEMBERS_MOST, sizeof *c->members);

@@ -11,6 +11,7 @@
 #include "launcher/cluster/setup/settings.h"
 #include "launcher/cluster/setup/start_check.h"
 #include "launcher/cluster/setup/start_record.h"
+#include "launcher/terminal/advice.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "wire/properties.h"
@@ -59,10 +60,11 @@ static void put_ignored(struct bytes *b, const struct cluster *c, const struct m
     if (json_object_size(ignored) > 0) {
         bytes_printf(b, "warning: zoo%d does not take ", m->id);
         settings_put_keys(b, ignored);
-        bytes_printf(b,
-                     " from %s, because an option overrides the value or it cannot change while the cluster runs; to "
-                     "apply it: %s down && %s up --defaults\n",
-                     member_source(m), c->call, c->call);
+        bytes_printf(b, " from %s, because an option overrides the value or it cannot change while the cluster runs; ",
+                     member_source(m));
+        struct advice again = advice_new(c->call, "down");
+        advice_then(&again, c->call, "up --defaults");
+        advice_put_line(b, "to apply it", again);
     }
     json_decref(effective);
     json_decref(ignored);
@@ -75,8 +77,10 @@ static void put_list(struct bytes *b, const struct cluster *c, const struct memb
 
     bytes_printf(b, "warning: the list of servers in %s has changed (", member_source(m));
     settings_put_keys(b, edited);
-    bytes_printf(b, "), but %s the previous list; to apply it: %s down && %s up\n",
-                 keeps ? "the server keeps" : "`status` and `why` use", c->call, c->call);
+    bytes_printf(b, "), but %s the previous list; ", keeps ? "the server keeps" : "`status` and `why` use");
+    struct advice again = advice_new(c->call, "down");
+    advice_then(&again, c->call, "up");
+    advice_put_line(b, "to apply it", again);
 
     /* Different lists are no error here, because a rolling change edits one file after the other. */
     struct site site;
@@ -203,7 +207,7 @@ void start_report_pending(struct bytes *b, const struct cluster *c, const struct
     if (json_object_size(edited) > 0) {
         bytes_printf(b, "warning: zoo%d runs without the edits in %s: ", m->id, member_source(m));
         settings_put_edits(b, edited, before, now);
-        bytes_printf(b, "; to apply them: %s restart zoo%d\n", c->call, m->id);
+        advice_put_line(b, "; to apply them", advice_new(c->call, "restart zoo%d", m->id));
     }
     json_decref(edited);
     json_decref(list);

@@ -16,6 +16,7 @@
 #include "launcher/history/incidents/incident_verdict.h"
 #include "launcher/history/incidents/incident_writes.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 
@@ -236,7 +237,8 @@ static void put_outage(struct bytes *s, const struct incident *i, const char *ca
     } else if (outage < 0 && i->run->ended_us) {
         bytes_printf(s, "writes were still unavailable when the cluster was stopped");
     } else if (outage < 0) {
-        bytes_printf(s, "no write has been acknowledged since then; find out why: %s why", call);
+        bytes_printf(s, "no write has been acknowledged since then; find out why: ");
+        advice_put(s, advice_new(call, "why"));
     } else {
         put_unavailable_for(s, outage);
     }
@@ -255,7 +257,8 @@ static void put_asked(struct bytes *s, const struct incident *i, const char *cal
     } else if (!i->over && i->run->ended_us) {
         bytes_printf(s, "the servers still reported no leader when the monitoring ended");
     } else if (!i->over) {
-        bytes_printf(s, "no server has reported a leader since then; find out why: %s why", call);
+        bytes_printf(s, "no server has reported a leader since then; find out why: ");
+        advice_put(s, advice_new(call, "why"));
     } else {
         bytes_printf(s, i->leaderless_us > 0 ? "there was no leader for "
                                              : "the leader changed between two polls of the servers");

@@ -100,27 +100,31 @@ void why_print(struct why *w, bool well, char *summary)
     w->well = well;
 }
 
-void why_remedy(struct why *w, const struct why_scene *s, char *command)
+void why_suggest(struct why *w, const struct why_scene *s, struct advice advice)
 {
-    /* For an attached ensemble, the only useful command is `wait`. */
-    if (why_is_attached(s) && !begins(command, "wait ")) {
-        free(command);
+    /* An attached ensemble cannot be changed, so the only useful command is `wait`. */
+    if (why_is_attached(s) && !begins(advice_text(&advice) + strlen(s->call), " wait ")) {
+        advice_free(&advice);
         return;
     }
-    why_command(w, xasprintf("%s %s", s->call, command));
-    free(command);
+    w->remedies = xrealloc(w->remedies, (w->n_remedies + 1) * sizeof *w->remedies);
+    w->remedies[w->n_remedies++] = advice;
 }
 
-void why_command(struct why *w, char *command)
+void why_remedy(struct why *w, const struct why_scene *s, const char *format, ...)
 {
-    w->remedies = xrealloc(w->remedies, (w->n_remedies + 1) * sizeof *w->remedies);
-    w->remedies[w->n_remedies++] = command;
+    struct advice advice = {0};
+    va_list ap;
+    va_start(ap, format);
+    advice_vthen(&advice, s->call, format, ap);
+    va_end(ap);
+    why_suggest(w, s, advice);
 }
 
 void why_free(struct why *w)
 {
     for (size_t i = 0; i < w->n; i++) free(w->causes[i].text);
-    for (size_t i = 0; i < w->n_remedies; i++) free(w->remedies[i]);
+    for (size_t i = 0; i < w->n_remedies; i++) advice_free(&w->remedies[i]);
     free(w->causes);
     free(w->remedies);
     free(w->summary);
@@ -135,15 +139,17 @@ static void help(struct why *w, const struct why_scene *s, struct return_verbs b
 {
     bool has_faults = json_array_size(s->cluster->broken) > 0;
     if (has_faults && (back.resume || back.restart) && heal_returns_all(s->cluster)) {
-        why_remedy(w, s, xstrdup("heal --all"));
+        why_remedy(w, s, "heal --all");
         free(back.resume);
         free(back.restart);
         return;
     }
 
-    if (back.resume) why_remedy(w, s, back.resume);
-    if (has_faults) why_remedy(w, s, xstrdup("heal"));
-    if (back.restart) why_remedy(w, s, back.restart);
+    if (back.resume) why_suggest(w, s, advice_parse(s->call, back.resume));
+    if (has_faults) why_remedy(w, s, "heal");
+    if (back.restart) why_suggest(w, s, advice_parse(s->call, back.restart));
+    free(back.resume);
+    free(back.restart);
     servers_each(row, s->cluster) why_remove_obstacle(w, s, row);
 }
 
@@ -174,7 +180,7 @@ static void explain_unattached(struct why *w, const struct why_scene *s, const s
     else
         why_add(w, "supervisor-killed", 0, 0,
                 xasprintf("the supervisor (pid %" PRId64 ") that monitored the ensemble was killed", run->supervisor));
-    why_remedy(w, s, xasprintf("attach %s", to));
+    why_remedy(w, s, "attach %s", to);
 }
 
 static void explain_down(struct why *w, const struct why_scene *s)
@@ -206,7 +212,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
                                   FIELD(f, TRACE_EXITED, last)));
         }
     }
-    why_remedy(w, s, xstrdup(s->up ? s->up : "up"));
+    why_suggest(w, s, advice_parse(s->call, s->up ? s->up : "up"));
 }
 
 /* Appends the reason why writes are unavailable although there is a leader. */
@@ -249,7 +255,7 @@ static void explain_leader(struct why *w, const struct why_scene *s, int64_t lea
 
     bool needs_new_members = false;
     servers_each(row, s->cluster) needs_new_members |= elects_with_other_members(s->cluster, row);
-    if (needs_new_members) why_remedy(w, s, xstrdup("up"));
+    if (needs_new_members) why_remedy(w, s, "up");
 }
 
 /* Describes attached servers that do not belong together. Returns false if there are none. */
@@ -353,8 +359,8 @@ static void explain_undetected(struct why *w, const struct why_scene *s, const s
     bytes_printf(&text, ") and then start an election");
     why_print(w, false, bytes_text(&text));
     why_gone(w, s, lost);
-    why_remedy(w, s, xasprintf("%s zoo%" PRId64, lost->state == SERVER_PAUSED ? "resume" : "restart", lost->id));
-    why_remedy(w, s, xstrdup("wait leader"));
+    why_remedy(w, s, "%s zoo%" PRId64, lost->state == SERVER_PAUSED ? "resume" : "restart", lost->id);
+    why_remedy(w, s, "wait leader");
 }
 
 /* Returns true if `kill --outage` prevents an election. */
@@ -374,7 +380,7 @@ static void explain_outage(struct why *w, const struct why_scene *s)
     why_print(w, false, xstrdup("there is no leader: `kill --outage` prevents the election of a leader"));
     add_gone_voters(w, s);
     help(w, s, (struct return_verbs){NULL, NULL});
-    why_remedy(w, s, xstrdup("wait leader"));
+    why_remedy(w, s, "wait leader");
 }
 
 static void explain_election(struct why *w, const struct why_scene *s)
@@ -390,7 +396,7 @@ static void explain_election(struct why *w, const struct why_scene *s)
                 xasprintf("lost the leader: %s", FIELD(&s->log->events[at], TRACE_LOST_LEADER, reason)));
     add_gone_voters(w, s);
     help(w, s, (struct return_verbs){NULL, NULL});
-    why_remedy(w, s, xstrdup("wait leader"));
+    why_remedy(w, s, "wait leader");
 }
 
 static bool uses_old_members(const struct server_status *server)
@@ -416,7 +422,7 @@ static void explain_incomplete_change(struct why *w, const struct why_scene *s)
 
     add_gone_voters(w, s);
     help(w, s, (struct return_verbs){NULL, NULL});
-    why_remedy(w, s, xstrdup("up"));
+    why_remedy(w, s, "up");
 }
 
 void why_leaderless(struct why *w, const struct why_scene *s)

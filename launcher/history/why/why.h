@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/history/events/events.h"
+#include "launcher/terminal/advice.h"
 
 /* A cause. It owns all texts except the code. */
 struct why_cause {
@@ -29,7 +30,7 @@ struct why {
     char *summary; /* one sentence */
     struct why_cause *causes;
     size_t n;
-    char **remedies; /* suggested commands, in this order */
+    struct advice *remedies; /* suggested commands, in this order */
     size_t n_remedies;
     json_t *unknown;     /* strings, or NULL: what the events do not show, and what would show it */
     json_t *advice;      /* strings, or NULL: remedies that are not commands, such as a setting or a ticket */
@@ -92,8 +93,8 @@ void why_put_cause(struct bytes *b, const struct why_cause *c, const struct why_
 void why_put_causes(struct bytes *b, const struct why *w, const struct why_scene *s);
 void why_put_history(struct bytes *b, const struct why_scene *s, int64_t session);
 void why_put_remedies(struct bytes *b, const struct why *w);
-/* Return an object with well, summary, causes, remedies, unknown and advice; and the events of a session. Both are new
- * references. */
+/* Return an object with well, summary, causes, remedies, commands, unknown and advice; and the events of a session.
+ * Both are new references. */
 json_t *why_json(const struct why *w, const struct why_scene *s);
 json_t *why_history_json(const struct why_scene *s, int64_t session);
 
@@ -102,10 +103,11 @@ json_t *why_history_json(const struct why_scene *s, int64_t session);
 /* Add a cause, or set the summary. Take ownership of the text. */
 struct why_cause *why_add(struct why *w, const char *code, int64_t server, int64_t since_us, char *text);
 void why_print(struct why *w, bool well, char *summary);
-/* Suggests a verb with its arguments, to which the prefix is added. Takes ownership of the text. */
-void why_remedy(struct why *w, const struct why_scene *s, char *command);
-/* Suggests a complete command line. Takes ownership of the text. */
-void why_command(struct why *w, char *command);
+/* Suggests a verb with its arguments, which are formatted as by advice_new(). */
+void why_remedy(struct why *w, const struct why_scene *s, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Suggests these commands, and takes ownership of them. */
+void why_suggest(struct why *w, const struct why_scene *s, struct advice advice);
 
 /* Returns the index of the last event of this kind about this server (0: any) in the last run and before index `before`
  * (SIZE_MAX: the end). Returns SIZE_MAX if there is none. */

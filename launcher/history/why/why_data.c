@@ -35,15 +35,18 @@ void why_add_other_data(struct why *w, const struct why_scene *s, const struct s
 /* The command must run in the cluster's folder, because paths in a configuration can be relative to it. */
 void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb)
 {
-    int64_t id = row->id;
-    struct bytes command = {0};
-    if (!server_is_gone(row)) bytes_printf(&command, "%s stop zoo%" PRId64 " && ", s->call, id);
-    bytes_printf(&command, "(cd ");
-    put_word(&command, s->cluster->dir);
-    bytes_printf(&command, " && ");
-    put_word(&command, s->zkserver);
-    bytes_printf(&command, " %s ", verb);
-    put_word(&command, row->cfg);
-    bytes_printf(&command, ") && %s restart zoo%" PRId64, s->call, id);
-    why_command(w, bytes_text(&command));
+    struct bytes script = {0};
+    bytes_printf(&script, "cd ");
+    put_word(&script, s->cluster->dir);
+    bytes_printf(&script, " && ");
+    put_word(&script, s->zkserver);
+    bytes_printf(&script, " %s ", verb);
+    put_word(&script, row->cfg);
+
+    struct advice advice = {0};
+    if (!server_is_gone(row)) advice_then(&advice, s->call, "stop zoo%" PRId64, row->id);
+    advice_then(&advice, "sh", "-c %s", bytes_text(&script));
+    advice_then(&advice, s->call, "restart zoo%" PRId64, row->id);
+    why_suggest(w, s, advice);
+    bytes_free(&script);
 }

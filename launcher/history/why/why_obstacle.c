@@ -15,8 +15,8 @@ void why_add_locked(struct why *w, const struct server_status *row)
 
 static void advise(struct why *w, const struct why_scene *s, const struct server_status *row, const char *action)
 {
-    char *text = xasprintf("zoo%" PRId64 " cannot start until you %s. Then run: %s restart zoo%" PRId64, row->id,
-                           action, s->call, row->id);
+    char *text = advice_after(xasprintf("zoo%" PRId64 " cannot start until you %s. Then run", row->id, action),
+                              advice_new(s->call, "restart zoo%" PRId64, row->id));
     why_add_once(&w->advice, text);
     free(text);
 }

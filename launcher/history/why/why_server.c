@@ -68,7 +68,7 @@ static void explain_service(struct why *w, const struct why_scene *s, const stru
     why_put_since(&text, s, id);
     if (shut) bytes_printf(&text, ", but it accepts no clients");
     why_broken(w, s, id);
-    if (w->n) why_remedy(w, s, xasprintf("heal zoo%" PRId64, id));
+    if (w->n) why_remedy(w, s, "heal zoo%" PRId64, id);
     why_add_mismatch(w, s, row);
     why_print(w, w->n == 0, bytes_text(&text));
 }
@@ -82,32 +82,32 @@ static void help(struct why *w, const struct why_scene *s, const struct server_s
         return;
     }
     bool paused = row->state == SERVER_PAUSED, broken = json_object_size(row->faults) > 0;
-    if (paused) why_remedy(w, s, xasprintf("resume zoo%" PRId64, id));
-    if (broken) why_remedy(w, s, xasprintf("heal zoo%" PRId64, id));
+    if (paused) why_remedy(w, s, "resume zoo%" PRId64, id);
+    if (broken) why_remedy(w, s, "heal zoo%" PRId64, id);
     if (why_remove_obstacle(w, s, row)) return;
     if (row->undo) {
         struct bytes command = {0};
         bytes_printf(&command, "restart zoo%" PRId64, id);
         return_put_undo(&command, row);
-        why_remedy(w, s, bytes_text(&command));
+        why_suggest(w, s, advice_parse(s->call, bytes_text(&command)));
+        bytes_free(&command);
         return;
     }
     if (elects_with_other_members(s->cluster, row)) {
-        why_remedy(w, s, xstrdup("up"));
+        why_remedy(w, s, "up");
         return;
     }
     if (server_is_gone(row)) {
         if (!paused && !is_ended_by_fault(row) && !has_epoch_behind_log(row))
-            why_remedy(w, s, xasprintf("restart zoo%" PRId64, id));
+            why_remedy(w, s, "restart zoo%" PRId64, id);
         return;
     }
     struct bytes what = {0};
-    if (links_put_latency(&what, NULL, faults_of(s, leader), leader))
-        why_remedy(w, s, xasprintf("heal zoo%" PRId64, leader));
+    if (links_put_latency(&what, NULL, faults_of(s, leader), leader)) why_remedy(w, s, "heal zoo%" PRId64, leader);
     bytes_free(&what);
     if (row->state == SERVER_SILENT) return;
     bool observer = row->observer;
-    why_remedy(w, s, xasprintf("wait role %" PRId64 " %s", id, observer ? "observer" : "follower"));
+    why_remedy(w, s, "wait role %" PRId64 " %s", id, observer ? "observer" : "follower");
 }
 
 bool why_server(struct why *w, const struct why_scene *s, int64_t id)

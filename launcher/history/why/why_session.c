@@ -253,11 +253,11 @@ static void add_present_faults(struct why *w, const struct why_scene *s, const s
     int64_t server = l->left == SIZE_MAX ? server_at(s, l->attached) : 0;
     const struct server_status *row = server ? why_row(s, server) : NULL;
     size_t before = w->n;
-    if (row && why_gone(w, s, row) && row->state == SERVER_PAUSED)
-        why_remedy(w, s, xasprintf("resume zoo%" PRId64, server));
+    if (row && why_gone(w, s, row) && row->state == SERVER_PAUSED) why_remedy(w, s, "resume zoo%" PRId64, server);
     size_t gone = w->n;
     why_broken(w, s, server);
-    if (w->n > gone) why_remedy(w, s, server ? xasprintf("heal zoo%" PRId64, server) : xstrdup("heal"));
+    if (w->n > gone && server) why_remedy(w, s, "heal zoo%" PRId64, server);
+    if (w->n > gone && !server) why_remedy(w, s, "heal");
     if (w->n > before) w->well = false;
 }
 

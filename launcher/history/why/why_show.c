@@ -104,7 +104,7 @@ void why_put_remedies(struct bytes *b, const struct why *w)
     put_labelled(b, "not known: ", w->unknown);
     put_labelled(b, "advice: ", w->advice);
     for (size_t i = 0; i < w->n_remedies; i++)
-        bytes_printf(b, "%s%s\n", i == 0 ? "to fix: " : "        ", w->remedies[i]);
+        bytes_printf(b, "%s%s\n", i == 0 ? "to fix: " : "        ", advice_text(&w->remedies[i]));
 }
 
 /* An element of `causes`. */
@@ -135,17 +135,20 @@ static json_t *cause_json(const struct why_cause *c, const struct why_scene *s)
 struct why_object {
     bool well;
     const char *summary;
-    json_t *causes, *remedies, *unknown, *advice;
+    json_t *causes, *remedies, *unknown, *advice, *commands;
 };
 
 json_t *why_json(const struct why *w, const struct why_scene *s)
 {
-    json_t *causes = json_array(), *remedies = json_array();
+    json_t *causes = json_array(), *remedies = json_array(), *commands = json_array();
     for (size_t i = 0; i < w->n; i++) json_array_append_new(causes, cause_json(&w->causes[i], s));
-    for (size_t i = 0; i < w->n_remedies; i++) json_array_append_new(remedies, json_string(w->remedies[i]));
+    for (size_t i = 0; i < w->n_remedies; i++) {
+        json_array_append_new(remedies, json_string(advice_text(&w->remedies[i])));
+        json_array_extend(commands, w->remedies[i].commands);
+    }
     return OBJECT(why_object, (well, w->well), (summary, w->summary), (causes, causes), (remedies, remedies),
                   (unknown, w->unknown ? json_incref(w->unknown) : json_array()),
-                  (advice, w->advice ? json_incref(w->advice) : json_array()));
+                  (advice, w->advice ? json_incref(w->advice) : json_array()), (commands, commands));
 }
 
 json_t *why_history_json(const struct why_scene *s, int64_t session)

@@ -34,7 +34,6 @@ void interruption_take_event(struct interruption *at_step, const struct op *o, c
 bool op_is_interrupted(struct op *o, const struct interruption *at_step)
 {
     /* A requested fault does not excuse a crash. */
-    struct supervisor *s = o->supervisor;
     if (!at_step->server_id || op_any_target_is(o, SERVER_CRASHED)) return op_targets_failed(o);
 
     /* The user's next command must find a killed server down. */
@@ -43,8 +42,7 @@ bool op_is_interrupted(struct op *o, const struct interruption *at_step)
     struct step_trap trap = at_step->trap;
     const char *remedy = verb_find(step_fault_verb(trap.fault))->reverts_by;
     o->outcome = OUTCOME_STEP;
-    o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s %s zoo%d", at_step->server_id,
-                        step_fault_done(trap.fault), recovery_step_name(trap.step), s->cluster->call, remedy,
-                        at_step->server_id);
+    o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s", at_step->server_id, step_fault_done(trap.fault),
+                        recovery_step_name(trap.step), op_advise(o, "%s zoo%d", remedy, at_step->server_id));
     return true;
 }

@@ -109,8 +109,7 @@ static const struct server *leader_for(struct supervisor *s, enum supervise_even
 }
 
 /* Returns why the state of the server does not allow the event, and what is possible instead. The caller frees it. */
-static char *wrong_state_text(const struct op *o, const struct server *v, enum supervise_event event,
-                              const bool *eligible)
+static char *wrong_state_text(struct op *o, const struct server *v, enum supervise_event event, const bool *eligible)
 {
     const struct supervisor *s = o->supervisor;
     int others[MEMBERS_MOST];
@@ -121,7 +120,7 @@ static char *wrong_state_text(const struct op *o, const struct server *v, enum s
     struct bytes text = {0};
     bytes_printf(&text, "zoo%d %s", v->member->id, supervise_next(v->state, event).why);
     if (event == SUPERVISE_RESUME && !supervise_alive(v->state)) {
-        bytes_printf(&text, "; start it: %s restart zoo%d", s->cluster->call, v->member->id);
+        bytes_printf(&text, "; start it: %s", op_advise(o, "restart zoo%d", v->member->id));
     } else if (n > 0) {
         bytes_printf(&text, "; `%s` applies to ", o->name);
         put_server_names(&text, others, n);

@@ -213,6 +213,41 @@ static void record_miss(struct op *o, enum miss miss, const char *reason)
     o->supervisor->acting = NULL;
 }
 
+const char *op_suggest(struct op *o, struct advice advice)
+{
+    for (size_t i = 0; i < o->n_advice; i++) {
+        if (!json_equal(o->advice[i].commands, advice.commands)) continue;
+        advice_free(&advice);
+        return advice_text(&o->advice[i]);
+    }
+    o->advice = xrealloc(o->advice, (o->n_advice + 1) * sizeof *o->advice);
+    o->advice[o->n_advice++] = advice;
+    return advice_text(&advice);
+}
+
+const char *op_advise(struct op *o, const char *format, ...)
+{
+    struct advice advice = {0};
+    va_list ap;
+    va_start(ap, format);
+    advice_vthen(&advice, o->supervisor->cluster->call, format, ap);
+    va_end(ap);
+    return op_suggest(o, advice);
+}
+
+/* Returns the commands that the error message suggests, or NULL. An operation prepares its hint before it knows how it
+ * ends, so the message need not contain each piece of advice. */
+static json_t *suggested_commands(const struct op *o)
+{
+    json_t *commands = NULL;
+    for (size_t i = 0; o->error && i < o->n_advice; i++) {
+        if (!strstr(o->error, advice_text(&o->advice[i]))) continue;
+        if (!commands) commands = json_array();
+        json_array_extend(commands, o->advice[i].commands);
+    }
+    return commands;
+}
+
 /* Sends the last line and frees the operation. */
 static void op_end(struct op *o)
 {
@@ -228,6 +263,7 @@ static void op_end(struct op *o)
     if (reports && !o->refused) add_report(line, o);
     if (o->ends_with_status && o->exit_code != EXIT_REFUSED)
         FIELD_SET(line, result_line, cluster, cluster_json(s, o->status_id));
+    FIELD_SET(line, result_line, commands, suggested_commands(o));
 
     /* Writes the event log, because the user may read it after the command. This is not needed for an ephemeral
      * ensemble, which may be deleted before. */
@@ -432,6 +468,8 @@ void op_drop(struct op *o)
     free(o->note);
     json_decref(o->fields);
     free(o->hint);
+    for (size_t i = 0; i < o->n_advice; i++) advice_free(&o->advice[i]);
+    free(o->advice);
     free(o->line);
     free(o->state);
     free(o);

@@ -7,6 +7,7 @@
 
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/outcome.h"
 
 /* The phases that all operations pass. */
@@ -53,7 +54,9 @@ struct op {
     char *note;       /* lines shown at the end */
     json_t *fields;   /* the fields that only this command adds to the last line */
     enum op_outcome outcome;
-    char *hint;  /* suggested command if it times out, or NULL */
+    char *hint;            /* what to do if it times out, or NULL */
+    struct advice *advice; /* the commands of op_advise() */
+    size_t n_advice;
     void *state; /* of its verb: op_type.state_size bytes, zero at first */
 };
 
@@ -128,6 +131,12 @@ bool ops_ending(const struct supervisor *s);
 
 /* Ends the operation with an error, and frees the operation and why. Returns false, as `begin` must then do. */
 bool op_refuse(struct op *o, int exit_code, char *why);
+
+/* Returns the text of a command for `error`, `hint` or `note`, which is formatted as by advice_new(). The text belongs
+ * to the operation. The last line lists the commands that `error` contains, in the order of the calls. */
+const char *op_advise(struct op *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Does the same for a list that the caller has built. Takes ownership of it. */
+const char *op_suggest(struct op *o, struct advice advice);
 
 /* Ends the operation with exit code 0 because there is nothing to do; takes ownership of note. `begin` must then return
  * false. */

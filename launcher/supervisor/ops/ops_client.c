@@ -191,21 +191,19 @@ static bool choose(struct op *o)
 static char *refusal(struct op *o)
 {
     const struct following *f = following(o);
-    const char *call = o->supervisor->cluster->call;
     if (*FIELD(f->request, clients_request, owner) && !f->session)
         return xstrdup("the leader exited before it answered the command");
     if (!choose(o))
-        return f->session ? xasprintf("no client with the session 0x%" PRIx64 " is connected; list the clients: %s "
-                                      "sessions",
-                                      (uint64_t)f->session, call)
+        return f->session ? xasprintf("no client with the session 0x%" PRIx64 " is connected; list the clients: %s",
+                                      (uint64_t)f->session, op_advise(o, "sessions"))
                           : xasprintf("process %" PRId64 " has no connection to a server, or the operating system does "
-                                      "not show the connection; list the clients: %s sessions",
-                                      FIELD(f->request, clients_request, pid), call);
+                                      "not show the connection; list the clients: %s",
+                                      FIELD(f->request, clients_request, pid), op_advise(o, "sessions"));
     for (size_t i = 0; i < o->supervisor->n && !followed_already(o); i++)
         if (json_array_size(json_object_get(o->supervisor->faults.faults[i], o->fault->clients_field)) >= CHOSEN_MOST)
             return xasprintf("`%s` already affects %d individually selected clients, which is the limit; remove these "
-                             "faults first: %s heal",
-                             o->name, CHOSEN_MOST, call);
+                             "faults first: %s",
+                             o->name, CHOSEN_MOST, op_advise(o, "heal"));
     return NULL;
 }
 
@@ -293,8 +291,8 @@ static bool begin_following(struct op *o, const json_t *request)
     if (!op_begin_targets(o, request)) return false;
     if (*owner && !leader) {
         op_refuse(o, EXIT_REFUSED,
-                  xasprintf("--owner needs a leader, and there is none now; wait for the election: %s wait leader",
-                            s->cluster->call));
+                  xasprintf("--owner needs a leader, and there is none now; wait for the election: %s",
+                            op_advise(o, "wait leader")));
         return false;
     }
     f->request = json_deep_copy(request);

@@ -51,11 +51,10 @@ static bool begin_attach(struct op *o, const json_t *request)
     if (same && probes == c->probes) return true;
     char *why =
         !c->attached ? xasprintf("%s is a running local cluster; choose another --name", c->name)
-        : same
-            ? xasprintf("%s is already attached, %s --probe; to change this option, detach the ensemble first: %s down",
-                        c->name, c->probes ? "with" : "without", c->call)
-            : xasprintf("%s is already attached to %s; detach it first (%s down), or choose another --name", c->name,
-                        c->attached, c->call);
+        : same ? xasprintf("%s is already attached, %s --probe; to change this option, detach the ensemble first: %s",
+                           c->name, c->probes ? "with" : "without", op_advise(o, "down"))
+               : xasprintf("%s is already attached to %s; choose another --name, or detach it first: %s", c->name,
+                           c->attached, op_advise(o, "down"));
     op_refuse(o, EXIT_REFUSED, why);
     return false;
 }

@@ -91,8 +91,8 @@ bool op_begin_fault(struct op *o, const json_t *request)
     if (!f->cuts && removes(o, &present)) {
         if (f->none && !present) {
             char *example = xasprintf("%.*s", (int)strcspn(f->verb.examples, "#\n"), f->verb.examples);
-            for (size_t n = strlen(example); n && example[n - 1] == ' ';) example[--n] = '\0';
-            op_refuse(o, EXIT_REFUSED, xasprintf("%s: %s %s", f->none, o->supervisor->cluster->call, example));
+            const char *command = op_suggest(o, advice_parse(o->supervisor->cluster->call, example));
+            op_refuse(o, EXIT_REFUSED, xasprintf("%s: %s", f->none, command));
             free(example);
             return false;
         }
@@ -296,8 +296,9 @@ bool op_settled(struct op *o)
     return all;
 }
 
-const char *heal_remedy(const struct supervisor *s)
+const char *op_advise_heal(struct op *o)
 {
+    const struct supervisor *s = o->supervisor;
     bool has_faults = injected_any(&s->faults, WHOLE_CLUSTER), has_away = false;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
@@ -305,7 +306,7 @@ const char *heal_remedy(const struct supervisor *s)
         has_faults |= injected_any(&s->faults, i);
         has_away |= is_away(v) && !is_revived;
     }
-    return has_faults && has_away ? "heal --all" : "heal";
+    return has_faults && has_away ? op_advise(o, "heal --all") : op_advise(o, "heal");
 }
 
 static bool heal_done(struct op *o)

@@ -32,7 +32,7 @@ void op_injected(struct op *o, const char *who, const json_t *request);
 bool op_settled(struct op *o);
 /* Returns the command that repairs the whole cluster: "heal --all" if it has faults and servers that are down or
  * paused, else "heal". */
-const char *heal_remedy(const struct supervisor *s);
+const char *op_advise_heal(struct op *o);
 /* Whether an operation that has removed a disk fault is about to restart a server that exited because of it. */
 bool ops_will_revive(const struct supervisor *s);
 

@@ -70,9 +70,9 @@ static bool done(struct op *o)
 
     const char *trigger = *step == CRASH_RECONFIG ? "the membership changes" : "a client writes";
     o->note = xasprintf("the leader will be killed when %s\n"
-                        "to wait for the next leader: %s wait leader\n"
-                        "to cancel: %s heal",
-                        trigger, s->cluster->call, s->cluster->call);
+                        "to wait for the next leader: %s\n"
+                        "to cancel: %s",
+                        trigger, op_advise(o, "wait leader"), op_advise(o, "heal"));
     return true;
 }
 

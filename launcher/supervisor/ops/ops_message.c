@@ -40,8 +40,8 @@ static bool message_leader(struct op *o, json_t *message)
         }
         char *who = not_serving_text(s);
         op_refuse(o, EXIT_REFUSED,
-                  xasprintf("there is no leader now%s%s; wait for a leader: %s wait leader", *who ? ": " : "", who,
-                            s->cluster->call));
+                  xasprintf("there is no leader now%s%s; wait for a leader: %s", *who ? ": " : "", who,
+                            op_advise(o, "wait leader")));
         free(who);
         json_decref(message);
         return false;

@@ -85,8 +85,8 @@ static void cut_begins(struct op *o, int ways)
         struct bytes note = {0};
         bytes_printf(&note, "writes are unavailable: no server can reach ");
         put_votes(&note, s, voters_needed(s));
-        bytes_printf(&note, "%s%s\nto fix: %s %s", leader ? ". The leader steps down " : "", leader ? limit : "",
-                     s->cluster->call, heal_remedy(s));
+        bytes_printf(&note, "%s%s\nto fix: %s", leader ? ". The leader steps down " : "", leader ? limit : "",
+                     op_advise_heal(o));
         o->note = bytes_text(&note);
         outage_begin(s, o->since_us);
     } else if (o->outcome == OUTCOME_UNTOUCHED && leader) {
@@ -100,8 +100,8 @@ static void cut_begins(struct op *o, int ways)
                             ", which was not started by pseudo-cluster. Disconnected followers start an election %s",
                             leader_id(s), limit);
     } else if (o->outcome == OUTCOME_PENDING) {
-        o->note = xasprintf("the other servers detect the fault %s\nto see how they react: %s watch", limit,
-                            s->cluster->call);
+        o->note =
+            xasprintf("the other servers detect the fault %s\nto see how they react: %s", limit, op_advise(o, "watch"));
         outage_begin(s, o->since_us);
     } else {
         op_headline(o, "the other servers detect the fault %s and then start an election", limit);

@@ -114,8 +114,8 @@ static bool targets_are_free(struct op *o, const json_t *request)
         if (!other) continue;
         op_refuse(o, EXIT_REFUSED,
                   xasprintf("`%s` is still armed in zoo%d, and a server can wait for only one such fault; trigger that "
-                            "fault first, or cancel it: %s heal",
-                            other->verb.name, o->supervisor->servers[i].member->id, o->supervisor->cluster->call));
+                            "fault first, or cancel it: %s",
+                            other->verb.name, o->supervisor->servers[i].member->id, op_advise(o, "heal")));
         return false;
     }
     return true;
@@ -193,7 +193,7 @@ static bool at_request_done(struct op *o)
     bool has_ended = aiming(o)->is_hit || o->error;
     if (!has_ended && (aiming(o)->waits || !messages_answered(o->supervisor))) return false;
     o->outcome = has_ended ? OUTCOME_DONE : OUTCOME_PENDING;
-    if (!has_ended) o->note = xasprintf("the fault is armed\nto cancel: %s heal", o->supervisor->cluster->call);
+    if (!has_ended) o->note = xasprintf("the fault is armed\nto cancel: %s", op_advise(o, "heal"));
     return true;
 }
 

@@ -63,7 +63,7 @@ bool ops_are_rolling(const struct supervisor *s)
 
 /* Returns why a server cannot start without data, or NULL. A quorum that includes an empty server could elect a leader
  * that lacks acknowledged writes, so all other voters must be running. */
-static char *emptying_problem(const struct op *o, const struct server *v)
+static char *emptying_problem(struct op *o, const struct server *v)
 {
     const struct supervisor *s = o->supervisor;
     bool others = false;
@@ -75,8 +75,8 @@ static char *emptying_problem(const struct op *o, const struct server *v)
                            "running servers; add --rolling");
         if (other->state != SERVER_UP || !other->view.serving)
             return xasprintf("to switch between zkserver and Apache ZooKeeper, zoo%d must copy its data from the other "
-                             "servers, but zoo%d does not serve clients; find out why: %s why %d",
-                             v->member->id, other->member->id, s->cluster->call, other->member->id);
+                             "servers, but zoo%d does not serve clients; find out why: %s",
+                             v->member->id, other->member->id, op_advise(o, "why %d", other->member->id));
         others = true;
     }
     return others ? NULL
@@ -86,14 +86,14 @@ static char *emptying_problem(const struct op *o, const struct server *v)
 }
 
 /* Returns why the restart is impossible, or NULL. The caller frees the text. */
-static char *refusal(const struct op *o)
+static char *refusal(struct op *o)
 {
     const struct supervisor *s = o->supervisor;
     const struct member_change *change = &rolling(o)->change;
     if (ops_are_rolling(s))
         return xstrdup("another `restart` is still changing the servers; try again when it is done");
     if (op_change_is_pending(s))
-        return xasprintf("a membership change is not complete; to complete it: %s up", s->cluster->call);
+        return xasprintf("a membership change is not complete; to complete it: %s", op_advise(o, "up"));
     char *why = change->has_engine ? member_kind_missing(change->engine, change->home) : NULL;
     for (size_t i = 0; i < s->n && !why; i++) {
         const struct server *v = &s->servers[i];
@@ -306,8 +306,7 @@ static bool begin_rolling(struct op *o, const json_t *request)
     r->steps = json_array();
     FIELD_SET(o->fields, result_line, steps, r->steps);
     if (r->change.settings.n)
-        o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s why",
-                            o->supervisor->cluster->call);
+        o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s", op_advise(o, "why"));
     return true;
 }
 

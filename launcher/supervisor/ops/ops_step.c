@@ -65,16 +65,17 @@ static void announce(struct op *o, struct step_trap trap)
 }
 
 /* Returns the lines that say how to cause the recovery, which the caller frees. */
-static char *next_commands(const struct op *o, struct step_trap trap)
+static char *next_commands(struct op *o, struct step_trap trap)
 {
-    const char *call = o->supervisor->cluster->call;
     size_t first = 0;
     while (!o->target[first]) first++;
     bool needs_election =
         trap.side != SIDE_ANY || recovery_step_trigger(trap.step, SIDE_LEARNER).timing == TIMING_NEVER;
-    if (needs_election) return xasprintf("to start an election: %s kill leader\nto cancel: %s heal", call, call);
-    return xasprintf("to start a recovery: %s restart zoo%d\nto cancel: %s heal", call,
-                     o->supervisor->servers[first].member->id, call);
+    const char *cancel = op_advise(o, "heal");
+    if (needs_election)
+        return xasprintf("to start an election: %s\nto cancel: %s", op_advise(o, "kill leader"), cancel);
+    return xasprintf("to start a recovery: %s\nto cancel: %s",
+                     op_advise(o, "restart zoo%d", o->supervisor->servers[first].member->id), cancel);
 }
 
 static bool begin(struct op *o, const json_t *request)

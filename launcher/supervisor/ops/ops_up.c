@@ -24,9 +24,9 @@ static bool has_options(const struct cluster *c, const json_t *options)
 }
 
 /* Returns how the request differs from the running cluster, or NULL if it does not. The caller frees the text. */
-static char *difference_text(const struct supervisor *s, const json_t *request)
+static char *difference_text(struct op *o, const json_t *request)
 {
-    const char *call = s->cluster->call;
+    const struct supervisor *s = o->supervisor;
 
     /* Users count the servers with or without the observers. */
     int64_t wanted = FIELD(request, up_request, n);
@@ -34,26 +34,26 @@ static char *difference_text(const struct supervisor *s, const json_t *request)
     bool has_size = wanted == member_count(s->cluster->quorum.voters) || (size_t)wanted == members;
     if (wanted && !has_size)
         return xasprintf("the cluster is already running with %zu server%s, not %" PRId64
-                         "; use `add` or `remove`, or stop it first: %s down",
-                         members, plural(members), wanted, call);
+                         "; use `add` or `remove`, or stop it first: %s",
+                         members, plural(members), wanted, op_advise(o, "down"));
 
     if (FIELD(request, up_request, engine))
         return xasprintf("`up --engine` cannot change a running cluster; use `restart all --rolling --engine ENGINE`, "
-                         "or stop the cluster first: %s down",
-                         call);
+                         "or stop the cluster first: %s",
+                         op_advise(o, "down"));
 
     bool gives_options = FIELD(request, up_request, topology);
     if (gives_options && !has_options(s->cluster, FIELD(request, up_request, options)))
         return xasprintf("the options of `up` cannot change a running cluster; change a setting with "
-                         "`restart all --rolling --set KEY=VALUE`, or stop the cluster first: %s down",
-                         call);
+                         "`restart all --rolling --set KEY=VALUE`, or stop the cluster first: %s",
+                         op_advise(o, "down"));
     return NULL;
 }
 
 static bool begin(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
-    char *difference = difference_text(s, request);
+    char *difference = difference_text(o, request);
     if (difference) return op_refuse(o, EXIT_FAILED, difference);
 
     /* `up` restarts no running server, so it names the edits that these servers lack. */
@@ -75,7 +75,7 @@ static bool begin(struct op *o, const json_t *request)
     o->outcome = has_started ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
 
     if (op_change_is_pending(s)) op_begin_finish(o);
-    if (!o->hint) o->hint = xasprintf("find out why: %s why", s->cluster->call);
+    if (!o->hint) o->hint = xasprintf("find out why: %s", op_advise(o, "why"));
     return true;
 }
 

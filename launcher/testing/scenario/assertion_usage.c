@@ -12,6 +12,7 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/system/exits.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/testing/scenario/condition_rows.h"
 #include "launcher/testing/scenario/earlier_sessions.h"
 #include "wire/proto.h"
@@ -438,8 +439,9 @@ static char *no_client_text(struct client_word client, const char *call)
     const char *what = "no session of the process";
     if (client.by == CLIENT_BY_SESSION) what = "no session";
     if (client.by == CLIENT_BY_OWNER) what = "no owner of";
-    return xasprintf("the condition cannot be checked, because %s %s is known; list the clients: %s sessions", what,
-                     client.value, call);
+    return advice_after(
+        xasprintf("the condition cannot be checked, because %s %s is known; list the clients", what, client.value),
+        advice_new(call, "sessions"));
 }
 
 /* Counts the requests after the mark of the filter, or all of them. Returns an exit code. */

@@ -13,6 +13,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/tools/data/reset.h"
@@ -75,11 +76,8 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
         const struct import *im = &job->im;
         bool changed = im->created || im->changed || im->removed;
         if (exit && changed) {
-            struct bytes word = {0};
-            put_word(&word, former);
-            char *told = xasprintf("%s; the previous znodes were saved to %s; restore them: %s import --replace %.*s",
-                                   *why, former, job->ensemble.cluster.call, SLICE_ARG(bytes_slice(&word)));
-            bytes_free(&word);
+            char *told = advice_after(xasprintf("%s; the previous znodes were saved to %s; restore them", *why, former),
+                                      advice_new(job->ensemble.cluster.call, "import --replace %s", former));
             free(*why);
             *why = told;
         } else {
@@ -149,9 +147,11 @@ static int install(struct reset *r, const struct state *s, const char *from, cha
     }
     /* From here on, the import cannot be interrupted. */
     if (!exit && (exit = reset_cluster(r, why)) == EXIT_FAILED) {
-        char *told = xasprintf("%s; at the next start, the import takes effect either on all servers or on none; to "
-                               "start the servers: %s up",
-                               *why, cluster->call);
+        char *told = advice_after(
+            xasprintf(
+                "%s; at the next start, the import takes effect either on all servers or on none; to start the servers",
+                *why),
+            advice_new(cluster->call, "up"));
         free(*why);
         *why = told;
     }

@@ -8,6 +8,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -61,7 +62,7 @@ static int save(const struct globals *g, const struct cluster *c, const struct s
         put_duration(&b, clock_us() - g->started_us);
         bytes_printf(&b, ": %zu znodes, zxid 0x%" PRIx64 ", from %s", state_znodes(&s), (uint64_t)s.zxid, from->name);
         if (sessions) bytes_printf(&b, "; %zu session%s left out", sessions, plural(sessions));
-        bytes_printf(&b, "\nrestore it: %s reset %s\n", c->call, name);
+        advice_put_line(&b, "\nrestore it", advice_new(c->call, "reset %s", name));
         talk_print(&b);
     }
     return EXIT_DONE;
@@ -97,7 +98,8 @@ static int list(const struct globals *g, const struct cluster *c)
         bytes_u8(&b, '\n');
     }
     if (!g->json && !json_array_size(all))
-        bytes_printf(&b, "there are no saved states; to save the current znodes, run: %s save NAME\n", c->call);
+        advice_put_line(&b, "there are no saved states; to save the current znodes, run",
+                        advice_new(c->call, "save NAME"));
     talk_print(&b);
     json_decref(all);
     return EXIT_DONE;

@@ -9,6 +9,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/saves.h"
@@ -80,7 +81,7 @@ int reset_print(const struct globals *g, const struct reset *r)
         if (cluster.n > 1) bytes_printf(&b, ", leader zoo%" PRId64 ", epoch %" PRId64, cluster.leader, cluster.epoch);
         bytes_printf(&b, "\nall sessions have expired (%s)\n", FIELD(r->end, result_line, note));
     } else {
-        bytes_printf(&b, "; the cluster is down: %s up\n", r->cluster->call);
+        advice_put_line(&b, "; the cluster is down", advice_new(r->cluster->call, "up"));
     }
     talk_print(&b);
     return EXIT_DONE;

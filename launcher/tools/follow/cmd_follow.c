@@ -8,6 +8,7 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/incident_writes.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/follow/recording.h"
 #include "wire/proto.h"
@@ -144,9 +145,10 @@ static int read_incident(struct way *w, const struct command *self, const struct
         way_of_fate(w, &log, f, interruption_us(&in, f));
     else
         exit = talk_fail(EXIT_REFUSED,
-                         xasprintf("no %swrite was interrupted by %s%s; `%s timeline` lists the incidents",
-                                   plan.path || plan.session ? "such " : "", number ? "incident " : "an incident",
-                                   number ? incident_text : "", ensemble.cluster.call));
+                         advice_after(xasprintf("no %swrite was interrupted by %s%s; list the incidents",
+                                                plan.path || plan.session ? "such " : "",
+                                                number ? "incident " : "an incident", number ? incident_text : ""),
+                                      advice_new(ensemble.cluster.call, "timeline")));
     incidents_free(&in);
     events_log_free(&log);
     cluster_handle_close(&ensemble);

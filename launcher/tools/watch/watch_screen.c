@@ -1,4 +1,5 @@
 /* Draws the screen of `watch` with ncurses and handles keys. Without ncurses, `watch` prints lines. */
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/outcome.h"
 #include "launcher/tools/watch/watch.h"
 
@@ -309,8 +310,8 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 {
     struct screen s = {.ensemble = ensemble};
     if (!begin(&s)) {
-        *why = xasprintf("unknown terminal type %s; set TERM, or run: %s watch --lines", getenv("TERM"),
-                         ensemble->cluster.call);
+        *why = advice_after(xasprintf("unknown terminal type %s; set TERM, or run", getenv("TERM")),
+                            advice_new(ensemble->cluster.call, "watch --lines"));
         return EXIT_FAILED;
     }
     while (!s.over) {

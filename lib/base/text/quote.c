@@ -38,3 +38,35 @@ void put_quoted(struct bytes *b, const char *text)
     }
     bytes_u8(b, '\'');
 }
+
+/* Appends the content of the quotes that begin before p, and returns the position behind them. has_escapes: they have
+ * the form $'...'. */
+static const char *take_quoted(struct bytes *word, const char *p, bool has_escapes)
+{
+    while (*p && *p != '\'') {
+        bool is_octal = has_escapes && *p == '\\' && strspn(p + 1, "01234567") >= 3;
+        bytes_u8(word, (uint8_t)(is_octal ? (p[1] - '0') * 64 + (p[2] - '0') * 8 + (p[3] - '0') : *p));
+        p += is_octal ? 4 : 1;
+    }
+    return *p ? p + 1 : p;
+}
+
+char *take_word(const char **text)
+{
+    const char *p = *text + strspn(*text, " ");
+    if (!*p) return NULL;
+
+    struct bytes word = {0};
+    while (*p && *p != ' ') {
+        if (*p == '\'') {
+            p = take_quoted(&word, p + 1, false);
+        } else if (*p == '$' && p[1] == '\'') {
+            p = take_quoted(&word, p + 2, true);
+        } else {
+            if (*p == '\\' && p[1]) p++;
+            bytes_u8(&word, (uint8_t)*p++);
+        }
+    }
+    *text = p;
+    return bytes_text(&word);
+}

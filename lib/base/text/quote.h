@@ -9,4 +9,8 @@ void put_word(struct bytes *b, const char *text);
 /* Appends the text in single quotes, which sh and fish both accept. */
 void put_quoted(struct bytes *b, const char *text);
 
+/* Reverses put_word() for the next word of *text, and moves *text behind it. Returns the word, which the caller frees,
+ * or NULL at the end of the text. */
+char *take_word(const char **text);
+
 #endif

@@ -77,7 +77,7 @@ enum cause_fault {
 enum absence { IS_PRESENT, IS_ENDED, IS_PAUSED, IS_CUT_OFF, IS_UNREACHABLE };
 
 /* Releases are numbers such as 30508 for 3.5.8. */
-struct advice {
+struct cause_advice {
     const char *text;
     enum line_failure failure; /* it applies only to this one; FAILURE_NONE: to all */
     int from;                  /* it does not apply to a release that is known to be older */
@@ -101,7 +101,7 @@ struct cause_row {
     enum absence absence;
     bool is_own_fault; /* the server has failed by itself, and not because it has lost others */
     enum cause_fault fault;
-    const struct advice *advice; /* ends with an element without a text; or NULL */
+    const struct cause_advice *advice; /* ends with an element without a text; or NULL */
 };
 
 const struct cause_row *cause_row(enum cause cause);

@@ -5,7 +5,7 @@
 #include "launcher/tools/postmortem/infer/cause.h"
 
 #define ADVICE(...)                                                                                                    \
-    .advice = (const struct advice[])                                                                                  \
+    .advice = (const struct cause_advice[])                                                                                  \
     {                                                                                                                  \
         __VA_ARGS__,                                                                                                   \
         {                                                                                                              \
@@ -14,7 +14,7 @@
     }
 
 /* clang-format off */
-static const struct advice of_pauses[] = {
+static const struct cause_advice of_pauses[] = {
     {.text = "check the GC log, swapping and CPU throttling. The followers wait for a frozen leader for up to "
              "syncLimit * tickTime"},
     {"set jvm.pause.monitor=true to log JVM pauses", .from = 30510, .needs_unmeasured = true},
@@ -24,7 +24,7 @@ static const struct advice of_pauses[] = {
     {.text = "check the network on the quorum and election ports. The servers close a silent connection after " \
              "syncLimit * tickTime"}
 
-static const struct advice of_disks[] = {
+static const struct cause_advice of_disks[] = {
     {.text = "put dataLogDir on a dedicated disk, and monitor the latency of that disk"},
     {"monitor zk_avg_fsynctime and zk_max_fsynctime, which `mntr` reports in 3.6 and later", .from = 30600},
     {0}};
@@ -32,7 +32,7 @@ static const struct advice of_disks[] = {
 #define COPY_DATA "if the other servers have a leader, move this server's version-2 folders to a backup location. At " \
                   "its next start, the server copies the leader's data"
 
-static const struct advice of_errors[] = {
+static const struct cause_advice of_errors[] = {
     {"free disk space, and set autopurge.purgeInterval and autopurge.snapRetainCount", .failure = FAILURE_NO_SPACE},
     {"raise -Xmx, and monitor zk_approximate_data_size and zk_watch_count", .failure = FAILURE_NO_MEMORY},
     {"raise the limit of open files, and monitor zk_open_file_descriptor_count", .failure = FAILURE_NO_FILES},
@@ -78,16 +78,16 @@ static const struct advice of_errors[] = {
 #define CHECK_QUORUM "check with `srvr` whether the server is serving. A server without a leader closes each client " \
                      "connection immediately"
 
-static const struct advice of_paused_clients[] = {
+static const struct cause_advice of_paused_clients[] = {
     {.text = "check the client's GC log, swapping and CPU throttling, and choose a session timeout above its longest pause"},
     {0}};
 
-static const struct advice of_lost_servers[] = {
+static const struct cause_advice of_lost_servers[] = {
     {"list all servers in the connect string, and choose a session timeout well above syncLimit * tickTime",
      .needs_ensemble = true},
     {0}};
 
-static const struct advice of_connections[] = {
+static const struct cause_advice of_connections[] = {
     {"check that the server runs, and that the connect string has the right host and port. In a container, localhost is the "
      "container itself", .failure = FAILURE_REFUSED},
     {"check the names in the connect string, and that the client's machine resolves them. On Java 14 and later, "
@@ -229,7 +229,7 @@ const struct cause_row *cause_row(enum cause cause)
     return row;
 }
 
-static bool advice_applies(const struct advice *a, const struct advice_case *c)
+static bool advice_applies(const struct cause_advice *a, const struct advice_case *c)
 {
     return (!a->failure || a->failure == c->failure) && (!c->release || c->release >= a->from) &&
            (!a->fixed_in || (c->release && c->release < a->fixed_in)) && !(a->needs_ensemble && c->is_standalone) &&
@@ -239,7 +239,7 @@ static bool advice_applies(const struct advice *a, const struct advice_case *c)
 json_t *cause_advice(enum cause cause, const struct advice_case *c)
 {
     json_t *texts = json_array();
-    for (const struct advice *a = cause_row(cause)->advice; a && a->text; a++)
+    for (const struct cause_advice *a = cause_row(cause)->advice; a && a->text; a++)
         if (advice_applies(a, c)) json_array_append_new(texts, json_string(a->text));
     return texts;
 }
