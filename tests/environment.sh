@@ -22,6 +22,12 @@ unset CLIENT_JVMFLAGS JVMFLAGS KAFKA_OPTS LOG_DIR SERVER_JVMFLAGS ZOOCFG ZOOCFGD
 unset CDPATH COLUMNS FORCE_COLOR LINES NO_COLOR PYTEST_ADDOPTS PYTHONIOENCODING PYTHONOPTIMIZE PYTHONSAFEPATH PYTHONWARNINGS TMUX
 export PYTHONDONTWRITEBYTECODE=1
 
+# The programs print paths without symlinks, and tests compare them with their own. On macOS, TMPDIR is behind the symlink /var.
+real_tmpdir=$(cd "${TMPDIR:-/tmp}" && pwd -P) && export TMPDIR="$real_tmpdir"
+
+# Maven runs only for seconds, and would spend most of its processor time in the optimizing compiler.
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
+
 # Tests compare the permissions of new files.
 umask 022
 

@@ -11,6 +11,7 @@ import sys
 import tempfile
 
 import harness
+import needs
 from ensemble import program, wait_for
 from explore_case import CLIENT, Case
 
@@ -107,8 +108,7 @@ class Base(Case):
         return s.getsockname()[1]
 
     def need_linux(self):
-        if not sys.platform.startswith("linux"):
-            self.skipTest("only Linux reports the processes of a run")
+        needs.LINUX.require()
 
 
 class Sandbox(Base):

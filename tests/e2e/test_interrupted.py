@@ -4,6 +4,7 @@ import signal
 import subprocess
 
 import launcher_case
+import needs
 from ensemble import DEADLINE, program, wait_for
 
 
@@ -37,8 +38,7 @@ class Interrupted(launcher_case.Case):
 
     def setUp(self):
         super().setUp()
-        if not os.path.exists("/proc/self/status"):
-            self.skipTest("it cannot be seen here whether a process handles a signal")
+        needs.PROC.require()
 
     def test_faults(self):
         folder = self.up(3)

@@ -16,6 +16,7 @@ import sys
 import unittest
 
 import harness
+import needs
 from ensemble import DEADLINE, program, wait_for
 from zkserver_case import alive
 from launcher_case import Case
@@ -152,7 +153,7 @@ class Boot(Case):
         folder = self.up(3)
         self.assertEqual({s["state"] for s in self.status(folder)["servers"]}, {"serving"})
 
-    @unittest.skipUnless(os.path.isdir("/proc/self/fd"), "needs /proc")
+    @needs.PROC.required
     def test_up_waits_while_another_command_probes_the_lock(self):
         folder = self.cluster()
         lock = os.path.join(os.path.realpath(folder), "run", "supervisor.pid")
@@ -295,7 +296,7 @@ class Faults(Case):
         self.ok(folder, "up", "3")
         self.write_and_read(folder)
 
-    @unittest.skipUnless(sys.platform == "linux", "only Linux ends children with their parent")
+    @needs.LINUX.required
     def test_a_killed_supervisor_leaves_no_server_that_stands_still(self):
         folder = self.up(3)
         self.ok(folder, "pause", "all")

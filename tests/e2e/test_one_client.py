@@ -9,6 +9,7 @@ import time
 
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, wait_for
 
 # Opens a session for each line of its input, and prints the id.
@@ -163,8 +164,7 @@ class Rules:
 class OneClient(Rules, launcher_case.Case):
     def setUp(self):
         super().setUp()
-        if not os.path.exists("/proc/net/tcp"):
-            self.skipTest("only Linux reports the process of a connection")
+        needs.PROC.require()
 
     def up(self, n=3, name="c"):
         folder = self.cluster(name)
@@ -228,8 +228,7 @@ class OneClient(Rules, launcher_case.Case):
 class OneClientOfApache(Rules, launcher_case.Case):
     def test_the_relays_follow_one_client(self):
         self.need_apache()
-        if not os.path.exists("/proc/net/tcp"):
-            self.skipTest("only Linux reports the process of a connection")
+        needs.PROC.require()
         folder = self.cluster()
         self.ok(folder, "up", "1", "--fast", "--engine", "apache", "--tick", "200ms", "--set", "maxSessionTimeout=20000", "--timeout", "120s")
         self.check_the_holder_of_a_lock_is_cut_off(folder)

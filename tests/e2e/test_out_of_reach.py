@@ -9,6 +9,7 @@ import subprocess
 import unittest
 
 import launcher_case
+import needs
 from ensemble import program, wait_for
 from zkserver_case import alive
 
@@ -42,7 +43,7 @@ class OutOfReach(launcher_case.Case):
         status, out, err = self.as_nobody(folder, "up", "1")
         self.assertEqual((status, "-C DIR" in err), (1, True), err)
 
-    @unittest.skipUnless(os.path.exists("/proc/self/stat"), "the state of a process is read from /proc")
+    @needs.PROC.required
     def test_down_without_the_control_socket(self):
         for args in (("down",), ("down", "--clean")):
             folder = self.up(3)

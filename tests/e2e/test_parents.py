@@ -15,6 +15,7 @@ import unittest
 
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, ports, program, wait_for
 from zkserver_case import alive
 
@@ -123,7 +124,7 @@ class Signals(Case):
         p.terminate()
         self.assertEqual(p.wait(DEADLINE), 3)
 
-    @unittest.skipUnless(os.path.exists("/proc/self/status"), "the mask of a process cannot be read here")
+    @needs.PROC.required
     def test_the_command_of_run_begins_with_the_usual_signals(self):
         mask = "grep -Eq '^SigBlk:[[:space:]]*0+$' /proc/self/status"
         self.assertEqual(self.run_with(block_all, "sh", "-c", mask), 0)
@@ -159,7 +160,7 @@ class Signals(Case):
         self.assertEqual(p.wait(DEADLINE), 3)
 
 
-@unittest.skipUnless(os.path.exists("/proc/self/exe"), "only Linux has /proc and seccomp")
+@needs.PROC.required
 class Containers(Case):
     def test_a_system_call_that_an_older_engine_does_not_know(self):
         faccessat2, clone3 = 439, 435  # the same numbers on all architectures
@@ -255,11 +256,12 @@ class Descriptors(Case):
                 os.set_blocking(write, False)
                 self.assertEqual(self.read_slowly(read, write, command), whole, "%s into a %s" % (command, make.__name__))
             read, write = os.pipe()
-            if os.path.exists("/proc/self/fd"):
+            if needs.PROC.present:
                 # Node.js does this to a pipe that it shares with its children.
                 got = self.read_slowly(read, write, command, lambda: os.set_blocking(write, False))
                 self.assertEqual(got, whole, "%s, while another process changes the pipe" % command)
 
+    @needs.PROC.required
     def test_slow_input_from_what_does_not_block(self):
         connect = self.status(self.up(1))["connect"]
         for i, make in enumerate((os.pipe, lambda: tuple(s.detach() for s in socket.socketpair()))):
@@ -278,7 +280,7 @@ class Descriptors(Case):
         with open("/proc/%d/stat" % pid) as f:
             return f.read().rsplit(")", 1)[1].split()[0] in "SZ"
 
-    @unittest.skipUnless(os.path.exists("/dev/full"), "no /dev/full here")
+    @needs.DEV_FULL.required
     def test_lost_output_is_a_failure(self):
         folder = self.up(1)
         with open("/dev/full", "w") as full:

@@ -113,10 +113,12 @@ class Shell(Case):
 
     def each_shell(self, text, expected, shells=SHELLS):
         for first in shells:
-            if all(shutil.which(name) for name in ("bash", "dash", "zsh") if name in first):
-                with self.subTest(first.strip()):
-                    status, _, err = self.run_script(first + text, "-n", "1")
-                    self.assertEqual(status, expected, err)
+            with self.subTest(first.strip()):
+                for name in ("bash", "dash", "zsh"):
+                    if name in first and not shutil.which(name):
+                        self.skipTest(name + " is not installed")
+                status, _, err = self.run_script(first + text, "-n", "1")
+                self.assertEqual(status, expected, err)
 
     @harness.slow
     def test_the_language_of_bash(self):

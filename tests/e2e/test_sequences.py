@@ -1,15 +1,14 @@
 """Runs random sequences of the launcher's commands against a model. tests/e2e/sequences runs many more."""
-import sys
 
 import harness
 import launcher_case
+import needs
 import sequences
 
 
 class Sequences(launcher_case.Case):
     def run_seeds(self, seeds):
-        if sys.platform != "linux":
-            self.skipTest("reads the states of processes from /proc")
+        needs.LINUX.require()
         for seed in seeds:
             report = sequences.run(seed)
             self.assertIsNone(report, "\n" + str(report))

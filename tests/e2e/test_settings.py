@@ -20,6 +20,7 @@ import urllib.request
 import certs
 import ensemble
 import harness
+import needs
 import security_case
 import wire
 from ensemble import ENGINE, Ensemble, NotAvailable, apache_jars, ports, program
@@ -40,14 +41,6 @@ def run(*command, given=b"", **env):
     done = subprocess.run([program(command[0])] + list(command[1:]), input=given, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60,
                           env=dict(os.environ, **env))
     return done.returncode, done.stdout.decode(), done.stderr.decode()
-
-
-def need_ipv6(test):
-    try:
-        with socket.socket(socket.AF_INET6) as s:
-            s.bind(("::1", 0))
-    except OSError:
-        test.skipTest("this machine has no IPv6")
 
 
 class TestDynamicFile(harness.Case):
@@ -155,7 +148,7 @@ class TestValues(harness.Case):
             self.assertIn("~/zk", f.read())
 
     def test_address_in_brackets(self):
-        need_ipv6(self)
+        needs.IPV6.require()
         for address in "[::1]", "::1%%%s" % LOOPBACK:
             ens = self.ensemble(1, options={"4lw.commands.whitelist": "*"})
             m = ens[1]
@@ -357,7 +350,7 @@ class TestAsSaved(harness.Case):
 
     def test_forms_of_an_address(self):
         """The shell and the launcher accept the same addresses."""
-        need_ipv6(self)
+        needs.IPV6.require()
         with open(os.path.join(self.folder, "zoo.cfg"), "a") as f:
             f.write("clientPortAddress=[::1]\n4lw.commands.whitelist=*\n")
         self.started()

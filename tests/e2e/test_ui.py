@@ -7,6 +7,7 @@ import re
 import socket
 
 import harness
+import needs
 from ensemble import DEADLINE, wait_for
 from ui_case import Case
 
@@ -65,6 +66,7 @@ class Guards(Case):
         self.assertEqual(self.ask(Host="localhost:" + port)[0], 200)
         for name in ("example.org", "example.org:" + port, "127.0.0.1", "127.0.0.1:1", f"127.0.0.1:{port}.example.org"):
             self.assertEqual(self.ask(Host=name)[0], 403, name)
+        needs.SECOND_LOOPBACK.require()
         with socket.socket(socket.AF_INET, socket.SOCK_STREAM) as s:
             s.bind(("127.0.0.2", int(port)))  # the port is free, so the server does not listen on all addresses
 

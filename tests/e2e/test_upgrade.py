@@ -7,6 +7,7 @@ import subprocess
 
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, program
 
 
@@ -27,8 +28,7 @@ class Upgrade(launcher_case.Case):
 
     @harness.slow
     def test_up_and_status_report_older_programs(self):
-        if not os.path.exists("/proc/self/exe"):
-            self.skipTest("this system has no /proc")
+        needs.PROC.require()
         folder = self.cluster()
         os.makedirs(folder, exist_ok=True)
         for name in ("pseudo-cluster", "zkserver"):

@@ -9,6 +9,7 @@ import sys
 
 import harness
 import launcher_case
+import needs
 from ensemble import program, wait_for
 
 ADD_WATCH, PERSISTENT, RECURSIVE = 106, 0, 1
@@ -193,8 +194,7 @@ class Servers(Case):
             self.objects(self.at, "assert", "--timeout", "1ms", *condition.split(), code=1)
 
     def test_the_name_of_a_process_stays_text(self):
-        if sys.platform != "linux":
-            self.skipTest("only Linux reports the process of a connection")
+        needs.LINUX.require()
         self.at = self.up(1)
         name = os.path.join(self.at, "\x1b[31ma\rb")
         os.symlink(program("zkcli"), name)
@@ -320,8 +320,7 @@ class Requests(Case):
         self.assertEqual([self.count("requests", "session:%#x" % zk.client_id[0]) for zk in (first, second)], [2, 3])
 
     def test_a_process_that_has_exited(self):
-        if sys.platform != "linux":
-            self.skipTest("only Linux reports the process of a connection")
+        needs.LINUX.require()
         self.start().exists("/mine")
         other = subprocess.Popen([sys.executable, "-c", OTHER_PROCESS, self.connect])
         self.assertEqual(other.wait(self.limit), 0)

@@ -14,6 +14,7 @@ sys.dont_write_bytecode = True
 import ensemble  # noqa: E402
 import harness  # noqa: E402
 import shells  # noqa: E402
+import needs
 from ensemble import wait_for  # noqa: E402
 from shells import zkcli  # noqa: E402
 
@@ -503,6 +504,7 @@ class Scripts(harness.Case):
         self.assertEqual(self.cli("ls", "/", options=["-timeout", "5s"])[0], 0)
         self.assertEqual(self.cli("ls", "/", options=["-timeout", "5x"])[0], 2)
 
+    @needs.DEV_FULL.required
     def test_output_that_cannot_be_written(self):
         with open("/dev/full", "w") as full:
             r = subprocess.run([ensemble.program("zkcli"), "-server", self.ens.hosts, "ls", "/"], stdout=full,

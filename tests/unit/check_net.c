@@ -23,6 +23,7 @@
 #include "net/net.h"
 #include "os/clock.h"
 #include "secure/sasl.h"
+#include "tests/unit/needs.h"
 #include "tests/unit/unit.h"
 #include "wire/client_records.h"
 #include "wire/proto.h"
@@ -778,7 +779,7 @@ TEST(a_port_moves)
 /* --- name lookups --- */
 
 /* The name has a new address, like that of a restarted container. */
-TEST(a_peer_that_moves_is_found)
+TEST_IF(a_peer_that_moves_is_found, machine_has_address("127.0.0.2"), "this machine has no address 127.0.0.2")
 {
     uint16_t port = port_of(peer_listener[1]);
     peers[0].host = peers[2].host = "a-name";
@@ -872,6 +873,10 @@ TEST(leader)
     expect(EV_LINK_FRAME, LINK_LEADER, 3, 0);
     ask(LINK_CLOSE, LINK_LEADER, 3);
     expect_end(fd);
+}
+
+TEST_IF(a_leader_that_does_not_listen, machine_refuses_at_bound_port(), "this machine has no Linux kernel")
+{
     ask(LINK_OPEN, LINK_LEADER, 1);
     expect(EV_LINK_DOWN, LINK_LEADER, 1, REASON_REFUSED);
 }
