@@ -1,11 +1,13 @@
 # Generated from the manual by `make update`.
+import fcntl
 import os
-import subprocess
+import time
 
 from kazoo.client import KazooClient
 
 client = KazooClient(os.environ["ZOOKEEPER_CONNECT"])
 client.start()
-with client.Lock("/lock"):
-    subprocess.run('flock -n "$TMPDIR/owner" sleep 5', shell=True, check=True)  # the work
+with client.Lock("/lock"), open(os.environ["TMPDIR"] + "/owner", "w") as owner:
+    fcntl.flock(owner, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    time.sleep(5)  # the work
 client.stop()

@@ -91,9 +91,11 @@ static int find(struct bytes *list, const char *name, const struct record *with)
     return error;
 }
 
+#define NO_RESOLVER "this resolver cannot select a name server"
+
 CASE("SRV", serve, stop)
 
-TEST(servers_of_a_service)
+TEST_IF(servers_of_a_service, services_have_full_resolver(), NO_RESOLVER)
 {
     static const struct record some[] = {{2181, "\3zk1\7example"}, {0, "\3zk2"}, {2182, "\3zk3"}, {0, NULL}};
     struct bytes list = {0};
@@ -102,7 +104,7 @@ TEST(servers_of_a_service)
     bytes_free(&list);
 }
 
-TEST(a_name_without_records)
+TEST_IF(a_name_without_records, services_have_full_resolver(), NO_RESOLVER)
 {
     static const struct record none[] = {{0, NULL}};
     struct bytes list = {0};
@@ -111,7 +113,7 @@ TEST(a_name_without_records)
 }
 
 /* As in a pod of Kubernetes. LOCALDOMAIN replaces the line `search` of resolv.conf. */
-TEST(a_short_name_is_found_in_the_search_domains)
+TEST_IF(a_short_name_is_found_in_the_search_domains, services_have_full_resolver(), NO_RESOLVER)
 {
     static const struct record some[] = {{2181, "\3zk1"}, {0, NULL}};
     struct bytes list = {0};

@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Called after each command: its command line, its output, and its exit code. */
 typedef void lesson_heard(void *arg, const char *command, const char *output, int exit);

@@ -34,11 +34,22 @@ static bool make_page_private(void *page)
     return true;
 }
 
+/* Returns whether an access to a mapped page can have caused the signal. On Apple's processors, each SIGBUS has the code
+ * BUS_ADRALN. */
+static bool is_page_error(const siginfo_t *info)
+{
+#if defined(__APPLE__) && defined(__aarch64__)
+    return info->si_code == BUS_ADRALN;
+#else
+    return info->si_code == BUS_ADRERR;
+#endif
+}
+
 /* The failed write is repeated when this handler returns. */
 static void on_bus_error(int signo, siginfo_t *info, void *context)
 {
     (void)context;
-    if (info->si_code == BUS_ADRERR) {
+    if (is_page_error(info)) {
         /* If the file was truncated or the disk has failed, this read fails, too, and SIGBUS ends the process. */
         volatile uint8_t *at = info->si_addr;
         uint8_t readable = *at;

@@ -8,6 +8,9 @@
 #include <resolv.h>
 #include <string.h>
 
+/* __RES is the revision of the interface in resolv.h. */
+#define HAS_RES_NINIT (__RES >= 19991006)
+
 enum {
     ANSWER_MAX = 65535,
     HEAD = 12,       /* of a message; the numbers of questions and of answers are at 4 and 6 */
@@ -53,9 +56,10 @@ static void add_servers(struct bytes *list, const unsigned char *message, const 
     }
 }
 
-int services_find(struct bytes *list, const char *name, const struct sockaddr_in *from)
+/* Stores the answer and its length. Returns 0, or an error for names_problem(). */
+static int query(const char *name, const struct sockaddr_in *from, unsigned char *answer, int *len)
 {
-    static unsigned char answer[ANSWER_MAX];
+#if HAS_RES_NINIT
     struct __res_state resolver;
     memset(&resolver, 0, sizeof resolver);
     if (res_ninit(&resolver) != 0) return EAI_AGAIN;
@@ -63,9 +67,29 @@ int services_find(struct bytes *list, const char *name, const struct sockaddr_in
         resolver.nsaddr_list[0] = *from;
         resolver.nscount = 1;
     }
-    int len = res_nsearch(&resolver, name, ns_c_in, ns_t_srv, answer, sizeof answer), error = resolver.res_h_errno;
+    *len = res_nsearch(&resolver, name, ns_c_in, ns_t_srv, answer, ANSWER_MAX);
+    int error = resolver.res_h_errno;
     res_nclose(&resolver);
-    if (len < 0) return error_of(error);
+#else
+    if (from) return EAI_FAIL;
+    *len = res_search(name, ns_c_in, ns_t_srv, answer, ANSWER_MAX);
+    int error = h_errno;
+#endif
+    return *len < 0 ? error_of(error) : 0;
+}
+
+bool services_have_full_resolver(void)
+{
+    return HAS_RES_NINIT;
+}
+
+int services_find(struct bytes *list, const char *name, const struct sockaddr_in *from)
+{
+    static unsigned char answer[ANSWER_MAX];
+    int len = 0;
+    int error = query(name, from, answer, &len);
+    if (error != 0) return error;
+
     size_t before = list->len;
     if (len >= HEAD && len <= ANSWER_MAX) add_servers(list, answer, answer + len);
     return list->len > before ? 0 : EAI_NONAME;
