@@ -66,7 +66,7 @@ packages:
     PSEUDO_CLUSTER_CROSS: $CI_PROJECT_DIR/cross-cache
   cache:
     key:
-      files: [packaging/cross/build, packaging/cross/macos_libraries]
+      files: [packaging/cross/build, packaging/cross/libraries]
     paths: [cross-cache]
   script:
     - ./bootstrap packages && make release-check

@@ -128,6 +128,16 @@ esac
 dnl extra: HTTP. Both are in the package of libevent itself.
 REQUIRE_LIBRARY([LIBEVENT], [libevent_core >= 2.1 libevent_extra >= 2.1], [event2/http.h], [evhttp_set_bevcb])
 REQUIRE_LIBRARY([SQLITE], [sqlite3 >= 3.31], [sqlite3.h], [sqlite3_prepare_v3])
+dnl Apple's SQLite rejects a connection after one of its open files has been linked, renamed or deleted. The store does all three.
+dnl Any other SQLite on a Mac is in a folder that the linker must be given.
+AS_CASE([$host_os], [darwin*], [
+  sqlite_of_apple=yes
+  for flag in $SQLITE_LIBS; do
+    AS_CASE([$flag], [-L/usr/lib | -L*.sdk/usr/lib], [], [-L* | /*], [sqlite_of_apple=no])
+  done
+  AS_IF([test "x$sqlite_of_apple" = xyes],
+    [AC_MSG_ERROR([the SQLite of macOS cannot be used: it reports a disk I/O error after a server has made a hard link to its open log.
+Run "brew install sqlite" and ./bootstrap, or add the folder lib/pkgconfig of another SQLite to PKG_CONFIG_PATH.])])])
 dnl Apache ZooKeeper's files have zlib's checksum, and can be compressed. All programs that open a store need both libraries.
 PKG_CHECK_MODULES([ZLIB], [zlib], [:], [ZLIB_LIBS=-lz])
 TRY_LIBRARY([ZLIB], [zlib.h], [adler32_z], [], [AC_MSG_ERROR([zlib 1.2.9 or later is missing; ./bootstrap names its package])])

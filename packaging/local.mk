@@ -165,6 +165,13 @@ release-check: packages
 	$(AM_V_at)rm -rf cross/again && $(MAKE_PACKAGES) cross/again $$programs
 	$(AM_V_at)$(PYTHON) $(srcdir)/packaging/release_check.py dist cross/again
 
+# The programs with the C library of Alpine, in cross/musl, for tests/packages/check_musl_runs.py.
+.PHONY: musl
+musl: $(LAUNCHER)
+	$(AM_V_at)$(SHELL) $(srcdir)/bootstrap packages --tools
+	$(AM_V_at)$(MKDIR_P) cross && $(MAKE) -s $(AM_MAKEFLAGS) distdir distdir=cross/sources && \
+	    LAUNCHER='$(abs_builddir)/pseudo-cluster' $(SHELL) $(srcdir)/packaging/cross/build musl cross/sources cross/musl
+
 cross: $(LAUNCHER) portable/date
 	$(AM_V_at)$(SHELL) $(srcdir)/bootstrap packages --tools
 	$(AM_V_at)$(MKDIR_P) cross && $(SOURCE_DATE) && for machine in $(MACHINES); do test $$machine != linux-$(host_cpu) || continue; \

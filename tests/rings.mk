@@ -23,6 +23,7 @@ QUICK_TESTS = \
 	tests/repo/check_mentions.py \
 	tests/repo/check_phrases.py \
 	tests/repo/check_rings.py \
+	tests/repo/check_top.py \
 	tests/sim/check_restarts.sh \
 	tests/sim/check_seeds.sh \
 	tests/sim/check_sim.sh \
@@ -47,6 +48,7 @@ SLOW_TESTS = \
 	tests/sim/check_restarts_more.sh \
 	$(SLOW_C_TESTS) \
 	tests/sim/check_sweep_pairs.sh \
+	tests/packages/check_musl_headers.py \
 	tests/packages/check_portable.py \
 	tests/packages/check_image.py \
 	tests/packages/check_install.py \
@@ -58,6 +60,7 @@ NIGHTLY_TESTS = \
 	tests/check_nightly.py \
 	tests/packages/check_arm64.py \
 	tests/packages/check_reproducible.py \
+	tests/packages/check_musl_runs.py \
 	tests/sim/check_search_late.sh \
 	tests/interop/check_diff_previous.py
 
@@ -67,11 +70,13 @@ remove_slow_c_tests = $(eval TESTS := $(filter-out $(SLOW_C_TESTS),$(TESTS)))
 
 # A C test is built when its turn comes, so `make check TESTS=check_tree` links one program. A script may start any of the TEST_HELPERS.
 # No quick test starts one of the LATER_HELPERS. `make check TESTS=` builds all programs and runs none.
+bug_finders = $(filter $(shell sed -n 's/^Found by: //p' $(srcdir)/tests/bugs/*.patch),$(C_TESTS))
 test_scripts = $(filter %.py %.sh,$(TESTS))
-needed_helpers = $(if $(test_scripts),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS) $(NIGHTLY_TESTS),$(test_scripts)),$(LATER_HELPERS))
+needed_helpers = $(if $(test_scripts),$(TEST_HELPERS)) $(if $(filter $(PEERS_TESTS) $(SLOW_TESTS) $(NIGHTLY_TESTS),$(test_scripts)),$(LATER_HELPERS) $(bug_finders))
 check_SCRIPTS = $(if $(strip $(TESTS)),$(needed_helpers),$(TEST_HELPERS) $(LATER_HELPERS) $(C_TESTS))
 test-helpers: all-am $(TEST_HELPERS)
 quick-programs: test-helpers $(filter-out $(SLOW_C_TESTS),$(C_TESTS))
+later-programs: test-helpers $(LATER_HELPERS) $(SLOW_C_TESTS) $(bug_finders)
 
 # Only the C tests, which are worth running again under a sanitizer.
 check-unit:
@@ -88,7 +93,7 @@ check-all:
 	    $(MAKE) $(AM_MAKEFLAGS) RINGS=all $$ring || failed="$$failed $$ring"; \
 	done; \
 	test -z "$$failed" || { echo "failed:$$failed"; exit 1; }
-.PHONY: test-helpers quick-programs check-unit check-peers check-slow check-nightly check-all
+.PHONY: test-helpers quick-programs later-programs check-unit check-peers check-slow check-nightly check-all
 
 # The ring of each test program, for tests/repo/check_rings.py.
 rings:

@@ -85,9 +85,13 @@ jobs:
     runs-on: macos-latest
     steps:
       - uses: actions/checkout@v4
-      - run: brew install autoconf automake check gsasl jansson krb5 libedit libevent libyaml ncurses openssl@3 pkgconf snappy sqlite tmux
-      - run: python3 -m pip install --break-system-packages kazoo prometheus_client pure-sasl pytest
-      - run: ./bootstrap check
+      # Like a user, the job installs only what ./bootstrap names: first for the build, then for the tests.
+      - run: |
+          ./bootstrap 2>named || cat named
+          eval "$(grep -E '^  brew install ' named)"
+          ./bootstrap tests quick 2>named || cat named
+          eval "$(grep -E '^  (brew install|python3 -m) ' named)"
+          ./bootstrap check
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

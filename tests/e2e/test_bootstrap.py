@@ -13,7 +13,7 @@ from ensemble import wait_for
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = ("awk", "tr", "grep", "sed", "cat", "dirname", "tail", "rm", "find", "env", "chmod", "sh", "sort", "head", "uniq", "wc", "sleep", "touch")
-SHELLS = [words for words in (["sh"], ["bash", "--posix"], ["busybox", "sh"]) if shutil.which(words[0])]
+SHELLS = (["sh"], ["bash", "--posix"], ["busybox", "sh"])
 
 
 class Bootstrap(harness.Case):
@@ -49,6 +49,8 @@ class Bootstrap(harness.Case):
         self.imitate(uname="echo Darwin", brew=f"echo {self.folder}/brew")
 
     def bootstrap(self, status=0, shell=("sh",), goal="build", stdin=subprocess.DEVNULL, **env):
+        if not shutil.which(shell[0]):
+            self.skipTest(shell[0] + " is not installed")
         done = subprocess.run([shutil.which(shell[0]), *shell[1:], self.top / "bootstrap", goal], env={"PATH": str(self.bin), **env}, stdin=stdin,
                               capture_output=True, text=True, timeout=120)
         self.assertEqual((done.returncode, done.stdout), (status, ""), done.stderr)
@@ -90,6 +92,34 @@ class Bootstrap(harness.Case):
         self.lack()
         self.bootstrap()
         self.assertEqual(self.configurations(), 2)
+
+    def test_the_sqlite_of_apple_is_not_enough(self):
+        self.imitate_mac()
+        self.imitate(pkg_config='case "$*" in *libdir*sqlite3) echo /usr/lib ;; esac')
+        self.assertIn("brew install sqlite ", self.bootstrap(3))
+        self.imitate(pkg_config='case "$*" in *libdir*sqlite3) echo /opt/homebrew/opt/sqlite/lib ;; esac')
+        self.assertNotIn("sqlite", self.bootstrap())
+
+    @harness.slow
+    def test_the_workflow_for_macos_installs_what_bootstrap_names(self):
+        job = (TOP / ".github/workflows/packages.yml").read_text().partition("\n  macos:\n")[2]
+        script = re.search(r"- run: \|\n((?: {10}.*\n)+)", job)[1]
+        self.prepare_check(': >a.log; echo ":global-test-result: PASS" >a.trs')
+        (self.bin / "tmux").unlink()
+        self.imitate(uname="echo Darwin", brew='[ "$1" != install ] || { shift; touch "$@"; echo "$*" >>installed; }',
+                     pkg_config='case "$*" in *libdir*) [ -f sqlite ] || echo /usr/lib ;; *jansson | *snappy) [ -f "$2" ] ;; esac')
+        subprocess.run([shutil.which("sh"), "-ec", script], cwd=self.top, env={"PATH": str(self.bin)}, stdin=subprocess.DEVNULL, capture_output=True,
+                       check=True, timeout=120)
+        self.assertEqual((self.top / "installed").read_text().split(), ["sqlite", "jansson", "snappy", "tmux"])
+
+    def test_only_developers_need_the_second_file(self):
+        """The other tests run without it."""
+        (self.top / "packaging").mkdir()
+        shutil.copy(TOP / "packaging/developer_tools.sh", self.top / "packaging")
+        self.imitate(dpkg_query="exit 1", apt_get='echo "$*" >>installed', python3=":", tmux=":", patch=":", openssl=":")
+        for goal, env, package in ("packages", {}, "dpkg-dev"), ("lint", {}, "shellcheck"), ("tests", {"CI": "1"}, "musl-tools"):
+            self.assertIn("not usable", self.bootstrap(3, goal=goal, **env))
+            self.assertIn(package, (self.top / "installed").read_text().split())
 
     def test_a_required_library_stops_it(self):
         self.imitate_mac()

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Tests the workflow files of GitHub and GitLab: with actionlint, with the schemas in check-jsonschema, and that the job on macOS installs the
-packages that ./bootstrap requires. Missing tools and files are skipped."""
+"""Tests the workflow files of GitHub and GitLab: with actionlint, and with the schemas in check-jsonschema. test_bootstrap.py runs the
+job for macOS. Missing tools and files are skipped."""
 import os
 import re
 import shutil
@@ -44,15 +44,6 @@ class Workflows(unittest.TestCase):
             file.write(re.search(r"```yaml\n(.*?)```", page, re.DOTALL)[1])
             file.flush()
             self.run_tool("check-jsonschema", "pip install check-jsonschema", "--builtin-schema", "vendor.github-workflows", file.name)
-
-    def test_macos_gets_the_packages_of_bootstrap(self):
-        tables = re.findall(r"(?ms)^(?:test_)?needs\(\) \{\n.*?'END'\n(.*?)^END", (TOP / "bootstrap").read_text(encoding="utf-8"))
-        formulas = {row.split()[2] for row in "".join(tables).splitlines()} - {"-", "python"}  # the machine has Python
-        self.assertLessEqual({"libevent", "pip:kazoo"}, formulas)
-        text = GITHUB.read_text(encoding="utf-8")
-        installed = set(re.search(r"brew install (.*)", text)[1].split())
-        installed |= {"pip:" + name for name in re.search(r"pip install .*?packages (.*)", text)[1].split()}
-        self.assertEqual(formulas - installed, set())
 
 
 if __name__ == "__main__":
