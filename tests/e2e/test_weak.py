@@ -20,6 +20,10 @@ from ensemble import DEADLINE, wait_for
 RATES = bool(os.environ.get("RATES"))
 
 
+class Disturbed(Exception):
+    """The machine was too slow for the preparation of an attempt."""
+
+
 class Ensemble(launcher_case.Case):
     """An ensemble with the usual settings, and its clients."""
 
@@ -66,11 +70,15 @@ class Ensemble(launcher_case.Case):
         wait_for("the server to read the request", lambda: self.received(server, client) > before, interval=0.001)
 
     def see(self, attempt, most):
-        """Calls attempt() until it returns True, at most so many times."""
-        seen = tried = 0
+        """Calls attempt() until it returns True, at most so many times. An attempt that raises Disturbed is no result."""
+        seen = tried = disturbed = 0
         while tried < most and (RATES or not seen):
-            seen += attempt()
-            tried += 1
+            try:
+                seen += attempt()
+                tried += 1
+            except Disturbed as cause:
+                disturbed += 1
+                self.assertLess(disturbed, most, "the machine has disturbed too many attempts: %s" % cause)
         if RATES:
             print("# %-8s %s: %d of %d" % (self.engine, self._testMethodName, seen, tried), flush=True)
         self.assertGreater(seen, 0, "not seen in %d attempts" % tried)
@@ -254,14 +262,31 @@ class Faults(Ensemble):
         self.begin("tickTime=500")
         _, one, _ = self.roles()
 
+        def leave_znodes(count):
+            """Returns clients that have just left, and their ephemeral znodes. The servers are slow afterwards."""
+            began = time.monotonic()
+            try:
+                owners = [self.client(one, timeout=4000) for _ in range(count)]
+                paths = [c.create(self.root + "/own-", b"", wire.EPHEMERAL_SEQUENTIAL) for c in owners]
+                self.ok(self.folder, "slow", "all", "--delay", "100ms")
+                for c in owners:
+                    c.ping()
+                    c.drop()
+            except wire.Closed:
+                if time.monotonic() - began < 3.5:  # the timeout less one tick: no session can have expired
+                    raise
+                self.ok(self.folder, "heal")
+                raise Disturbed("a session has expired before its client left") from None
+            return owners, paths
+
         def attempt():
-            owners = [self.client(one, timeout=4000) for _ in range(20)]
-            paths = [c.create(self.root + "/own-", b"", wire.EPHEMERAL_SEQUENTIAL) for c in owners]
-            readers = [self.client(one) for _ in owners]
-            self.ok(self.folder, "slow", "all", "--delay", "100ms")
-            for c in owners:
-                c.ping()
-                c.drop()
+            readers = [self.client(one) for _ in range(20)]
+            try:
+                owners, paths = leave_znodes(len(readers))
+            except Disturbed:
+                for c in readers:
+                    c.drop()
+                raise
 
             def come_back(n):
                 time.sleep(3.7 + 0.09 * n)  # the absence is the fault; one client returns when it has just expired
