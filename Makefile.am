@@ -37,7 +37,9 @@ FUZZERS =
 TEST_EXTENSIONS = .sh .py
 SH_LOG_COMPILER = $(SHELL)
 PY_LOG_COMPILER = $(SHELL) $(srcdir)/tests/with_python.sh
-AM_TESTS_ENVIRONMENT = export CC='$(CC)' NM='$(NM)' PYTHON='$(PYTHON)' top_builddir="$$PWD"; . $(srcdir)/tests/environment.sh;
+AM_TESTS_ENVIRONMENT = export CC='$(CC)' NM='$(NM)' PYTHON='$(PYTHON)' top_builddir="$$PWD"; . $(srcdir)/tests/environment.sh; $(RECORD_TIMES);
+# Appends the processor time of a test program to its result, for `tests/count --costs`.
+RECORD_TIMES = trap 'times >>$(@:.log=.trs)' EXIT
 
 # The lists of C files. Each start of make detects new files.
 include sources.mk

@@ -38,7 +38,7 @@ def jar(name):
 
 def run(folder, servers, jars):
     classes = ":".join(jars + [folder])
-    subprocess.run(["javac", "-cp", classes, "-d", folder, os.path.join(HERE, "CuratorFlows.java")], check=True, timeout=240)
+    subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-cp", classes, "-d", folder, os.path.join(HERE, "CuratorFlows.java")], check=True, timeout=240)
     servers.start()
     return subprocess.run(ensemble.with_parent(["java", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
                                                 "-cp", classes, "CuratorFlows", servers.hosts]), timeout=240).returncode

@@ -107,5 +107,25 @@ expect 0 "   2 there is no go
    1 needs root
    1 no reason in $tmp/tests/away.log" --skips
 
+plant check_whole PASS </dev/null
+plant check_part PASS <<'END'
+ok - test_a # SKIP needs root
+100%: Checks: 2, Failures: 0, Errors: 0
+END
+expect 0 "$tmp/check_part.log" --skipping
+
+# A program that reports the time of its tests is not listed itself.
+plant tests/check_slow FAIL <<'END'
+ok 1 - f.A.test_a (9.00 s) (1.50 s of processor time)
+not ok 2 - f.A.test_b (9.00 s) (70.00 s of processor time)
+# f.B: 3.00 s of processor time
+END
+plant check_one PASS </dev/null
+printf '0m0.00s 0m0.00s\n1m2.50s 0m1.50s\n' | tee -a "$tmp/check_one.trs" >>"$tmp/tests/check_slow.trs"
+expect 0 "   70.0 s  f.A.test_b
+   64.0 s  $tmp/check_one
+    3.0 s  f.B
+    1.5 s  f.A.test_a" --costs
+
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

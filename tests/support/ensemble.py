@@ -17,6 +17,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -26,6 +27,7 @@ from releases import PREVIOUS, REFERENCE
 ENGINE = os.environ.get("ENGINE", "ours")
 DEADLINE = float(os.environ.get("E2E_DEADLINE", "30"))
 jvm_allowed = True  # harness.py sets it for each test
+PACKAGE_JAR = "/usr/share/java/zookeeper.jar"
 JARS = ("zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-simple", "netty-all", "netty-buffer", "netty-codec",
         "netty-common", "netty-handler", "netty-resolver", "netty-transport", "snappy-java", "metrics-core",
         "commons-cli", "commons-io")
@@ -39,10 +41,12 @@ class NotAvailable(Exception):
     """The engine, or a program that a test needs, is missing on this machine."""
 
 
-def wait_for(what, condition, timeout=DEADLINE, interval=0.01):
+def wait_for(what, condition, timeout=DEADLINE, interval=None):
     """Returns the first true value of condition(). Raises Timeout, which names `what`, after `timeout` seconds. The calls take at most a
-    third of the time, because the observed process needs the rest, for example a JVM that starts."""
-    end = time.monotonic() + timeout
+    third of the time, because the observed process needs the rest, for example a JVM that starts. Without an `interval`, the pauses grow
+    from 10 ms to 100 ms, and are a twentieth of the time so far, so that a long wait needs few calls."""
+    first = time.monotonic()
+    end = first + timeout
     while True:
         began = time.monotonic()
         value = condition()
@@ -51,7 +55,8 @@ def wait_for(what, condition, timeout=DEADLINE, interval=0.01):
         now = time.monotonic()
         if now >= end:
             raise Timeout("waited %.0f s for %s; last value: %r" % (timeout, what, value))
-        time.sleep(max(interval, min(2 * (now - began), 0.2)))
+        pause = min(max(0.01, (now - first) / 20), 0.1) if interval is None else interval
+        time.sleep(max(pause, min(2 * (now - began), 0.2)))
 
 
 # -- programs ----------------------------------------------------------------------------------------------------------
@@ -122,6 +127,7 @@ def apache_home(release):
         fcntl.flock(lock, fcntl.LOCK_EX)  # tests run in parallel
         if os.path.isdir(home):
             return home
+        print("# downloading Apache ZooKeeper %s into %s" % (release, cache_folder()), file=sys.stderr, flush=True)
         done = subprocess.run([program("pseudo-cluster"), "run", "-n", "1", "--engine", "apache@" + release, "--", "printenv", "ZOOKEEPER_HOME"],
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     if done.returncode != 0:
@@ -197,8 +203,21 @@ def jvm_flags(release=None):
 
 def package_flags():
     """Returns the same for the system's package, with the class path that the launcher uses."""
-    class_path = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar"
+    class_path = PACKAGE_JAR + ":/usr/share/java/slf4j-simple.jar"
     return jvm.flags(class_path, os.path.join(ports.folder, "classes-package.jsa"), ports.take)
+
+
+def prepare_apache():
+    """Downloads the releases that the rings use, and creates their archives of classes, so that no test spends its time limit on that. If a
+    release is not available, its tests report the cause."""
+    if not shutil.which("java"):
+        return
+    if os.path.exists(PACKAGE_JAR):
+        package_flags()
+    with contextlib.suppress(NotAvailable):
+        if apache_release() != "system":
+            for release in dict.fromkeys((apache_release(), PREVIOUS)):
+                jvm_flags(release)
 
 
 def java_command(main, arguments, properties=(), release=None):

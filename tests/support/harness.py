@@ -306,7 +306,7 @@ def run(tests):
 
 
 def run_side_by_side(tests, jobs):
-    """Runs these tests in `jobs` parallel processes. Returns the exit status."""
+    """Runs these tests in parallel processes, as many as the spread.Jobs allow. Returns the exit status."""
     began = time.monotonic()
 
     def run_unit(unit):
@@ -351,7 +351,7 @@ def main(*modules):
 
 
 def run_and_exit(tests, jobs=None):
-    """Runs these tests and exits with their status, or with 99 if there is no server to run. `jobs` is the number of parallel processes."""
+    """Runs these tests and exits with their status, or with 99 if there is no server to run. With spread.Jobs, they run in parallel."""
     try:
         ensemble.server_command("zoo.cfg")
     except ensemble.NotAvailable as e:

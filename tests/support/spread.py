@@ -23,8 +23,53 @@ import ensemble
 LIMIT = float(os.environ.get("E2E_LIMIT", "900"))  # time limit in seconds for one test; a test that hangs ends with its stack trace
 FAILED = 3  # exit status of a process that has run all of its tests, of which some failed
 LEFT_ALONE = 10.0
+POLL_S = 0.02
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 LINE = re.compile(r"(ok|not ok) \d+ - (.*)")
+
+
+class Jobs:
+    """Decides whether another process of tests may start.
+
+    `usual` processes always run. Up to `extra` more start one by one while the processors are idle, which only Linux reports. No extra
+    process starts while a test runs whose name begins with one of `timed`. Those tests run first."""
+
+    SAMPLE_S = 0.2
+    IDLE_SHARE = 0.1
+
+    def __init__(self, usual, extra=0, timed=()):
+        self.usual, self.extra, self.timed = usual, extra, timed
+        self.sampled_at, self.ticks = time.monotonic(), processor_ticks()
+
+    def is_timed(self, unit):
+        return unit[0].id().startswith(self.timed)
+
+    def may_start(self, unit, running):
+        """`running` are the units that have a process."""
+        if len(running) < self.usual:
+            return True
+        if len(running) >= self.usual + self.extra or any(map(self.is_timed, [unit, *running])):
+            return False
+        return self.sample_shows_idle_time()
+
+    def sample_shows_idle_time(self):
+        """Ends the current sample if it is long enough. Each sample permits at most one start."""
+        if time.monotonic() - self.sampled_at < self.SAMPLE_S:
+            return False
+        earlier, self.ticks, self.sampled_at = self.ticks, processor_ticks(), time.monotonic()
+        idle, total = (now - before for now, before in zip(self.ticks, earlier))
+        return idle > self.IDLE_SHARE * total
+
+
+def processor_ticks():
+    """Returns the idle time and the whole time of the processors that this process may use, or zeros."""
+    try:
+        with open("/proc/stat") as f:
+            usable = {"cpu%d" % number for number in os.sched_getaffinity(0)}
+            rows = [[int(word) for word in line.split()[1:9]] for line in f if line.split()[0] in usable]
+    except OSError:
+        return 0, 0
+    return sum(row[3] + row[4] for row in rows), sum(map(sum, rows))  # the columns idle and iowait
 
 
 def units(tests):
@@ -37,21 +82,24 @@ def units(tests):
 
 
 def run(tests, jobs, run_unit):
-    """Runs the tests in `jobs` parallel processes. run_unit(tests) runs some of them and prints TAP to standard output.
+    """Runs the tests in parallel processes, as many as `jobs` allows. run_unit(tests) runs some of them and prints TAP to standard output.
 
     Prints one TAP report, which ends with the command that repeats each failure. Returns the numbers of passed, failed and skipped tests."""
     print("1..%d" % len(tests), flush=True)
-    count, waiting, running, failures = collections.Counter(), units(tests), {}, []
+    count, running, failures = collections.Counter(), {}, []
+    waiting = sorted(units(tests), key=jobs.is_timed, reverse=True)
     gc.freeze()  # keeps the memory shared between all processes
     os.environ["E2E_SHARED"] = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-shared-")
     try:
         while waiting or running:
-            while waiting and len(running) < jobs:
+            while waiting and jobs.may_start(waiting[0], [unit for unit, _, _ in running.values()]):
                 unit, out = waiting.pop(0), tempfile.TemporaryFile("w+", errors="replace")
                 running[start(unit, out, run_unit)] = unit, out, time.monotonic()
-            pid, status, used = os.wait4(-1, 0)
+            pid, status, used = os.wait4(-1, os.WNOHANG if waiting and jobs.extra else 0)
             if pid in running:
                 failures += report(*running.pop(pid), status, used, count)
+            elif not pid:
+                time.sleep(POLL_S)
     finally:
         for pid in running:
             os.kill(pid, signal.SIGTERM)
