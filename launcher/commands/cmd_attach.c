@@ -76,7 +76,12 @@ static void note_roster(struct attaching *a, char *twice)
     struct bytes unnamed = {0};
     bool ordered = false;
     for (size_t i = 0; i < r->n; i++) {
-        ordered |= r->n > 1 && r->list[i].from == ROSTER_OF_ORDER;
+        const struct member *m = &r->list[i].member;
+        bool is_guess = r->n > 1 && r->list[i].from >= ROSTER_OF_REST;
+        ordered |= is_guess && !m->problem;
+        if (is_guess && m->problem)
+            note(a, xasprintf("the id of zoo%d is a guess, because %s:%u does not answer", m->id, m->client_host,
+                              m->client_port));
         if (!r->list[i].named) bytes_printf(&unnamed, "%szoo%d", unnamed.len ? ", " : "", r->list[i].member.id);
     }
     if (ordered)

@@ -104,6 +104,29 @@ TEST(who_cannot_be_asked_is_mentioned)
     free(unknown);
 }
 
+TEST(a_server_that_is_down_gets_the_remaining_id)
+{
+    roster_name(&r, "h", 2181);
+    roster_name(&r, "h", 2183);
+    ck_assert(roster_take_conf(&r, 1, CONF("3", "server.1=h:1:2\nserver.3=h:5:6\n")));
+    roster_complete(&r, &twice);
+    ck_assert_int_eq(r.list[0].member.id, 1);
+    ck_assert_uint_eq(r.list[0].member.client_port, 2181);
+    ck_assert_ptr_null(roster_unknown(&r));
+}
+
+TEST(several_remaining_ids_are_a_guess)
+{
+    roster_name(&r, "h", 2181);
+    roster_name(&r, "h", 2182);
+    roster_name(&r, "h", 2183);
+    ck_assert(roster_take_conf(&r, 1, CONF("12", "server.11=h:1:2\nserver.12=h:3:4\nserver.13=h:5:6\n")));
+    roster_complete(&r, &twice);
+    ck_assert_int_eq(r.list[2].member.id, 13);
+    ck_assert_int_eq(r.list[2].from, ROSTER_OF_REST);
+    ck_assert_ptr_null(roster_unknown(&r));
+}
+
 TEST(two_names_of_one_server)
 {
     roster_name(&r, "a", 2181);

@@ -56,6 +56,33 @@ static bool id_taken(const struct roster *r, int id)
     return false;
 }
 
+/* Pairs the remaining addresses with the remaining lines, in their order, if there are equally many. A server that is
+ * down cannot report its id, and its line often has no client port. */
+static void match_rest(struct roster *r)
+{
+    struct roster_server *servers[ROSTER_MOST];
+    const struct membership_server *lines[ROSTER_MOST];
+    size_t n_servers = 0, n_lines = 0;
+    for (size_t i = 0; i < r->n; i++)
+        if (r->list[i].from == ROSTER_OF_ORDER) servers[n_servers++] = &r->list[i];
+    for (size_t i = 0; i < r->membership.n_servers; i++) {
+        if (id_taken(r, (int)r->membership.servers[i].sid)) continue;
+        if (n_lines == n_servers) return;
+        lines[n_lines++] = &r->membership.servers[i];
+    }
+    if (n_lines != n_servers) return;
+
+    /* A line with another client port describes another server. */
+    for (size_t i = 0; i < n_lines; i++)
+        if (lines[i]->client_port && lines[i]->client_port != servers[i]->member.client_port) return;
+
+    for (size_t i = 0; i < n_lines; i++) {
+        servers[i]->from = n_lines == 1 ? ROSTER_OF_MEMBERSHIP : ROSTER_OF_REST;
+        servers[i]->member.id = (int)lines[i]->sid;
+        servers[i]->member.observer |= lines[i]->observer;
+    }
+}
+
 /* Adds servers that only the membership contains. If the id of a server that the user named is unknown, it adds none,
  * because one server could then be listed twice. */
 static void add_unnamed(struct roster *r)
@@ -197,6 +224,7 @@ void roster_complete(struct roster *r, char **twice)
     mark_other_ensembles(r);
     drop_twice(r, twice);
     bool matched = has_known_ids(r);
+    if (matched) match_rest(r);
     int next = 1;
     for (size_t i = 0; i < r->n; i++) {
         if (r->list[i].from != ROSTER_OF_ORDER) continue;
