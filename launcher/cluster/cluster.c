@@ -22,6 +22,7 @@
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
+#include "os/files/remedy.h"
 #include "os/process/home.h"
 #include "store/dir.h"
 #include "wire/membership.h"
@@ -177,10 +178,8 @@ void cluster_add_notice(struct cluster *c, char *line)
 int cluster_make_dir(struct cluster *c, char **why)
 {
     if (folder_create(c->dir) == 0) return 0;
-    return fail_with(why,
-                     "cannot create the folder %s: %s; check the owner of its parent folder, or choose another folder "
-                     "with -C DIR",
-                     c->dir, strerror(errno));
+    return fail_with(why, "cannot create the folder %s: %s; %s, or choose another folder with -C DIR", c->dir,
+                     strerror(errno), file_remedy(errno));
 }
 
 char *cluster_path(const struct cluster *c, const char *inside)

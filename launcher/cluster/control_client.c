@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +23,7 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "os/clock.h"
+#include "os/files/remedy.h"
 #include "os/process/platform.h"
 
 /* Events that belong together arrive through several sockets. After this many milliseconds without an event, they are
@@ -31,11 +31,11 @@
 enum { LULL_MS = 30 };
 
 /* While a supervisor starts or exits, it holds the lock but has no socket. A supervisor that has lost its socket exits
- * within seconds. */
+ * or creates a new one within seconds. */
 enum { REACH_MS = 10000, REACH_EVERY_MS = 5 };
 
-/* Reason of a failed connection: there is no supervisor, a supervisor holds the lock, or only the owner has access. */
-enum connect_result { REACH_NONE, REACH_BUSY, REACH_DENIED };
+/* Reason of a failed connection: there is no supervisor, a supervisor holds the lock, or the lock is unreadable. */
+enum connect_result { REACH_NONE, REACH_BUSY, REACH_UNKNOWN };
 
 /* --- connecting --- */
 
@@ -56,21 +56,15 @@ static char *why_busy(const struct cluster *cluster, int lock)
     char text[24] = "";
     long pid = read(lock, text, sizeof text - 1) > 0 ? strtol(text, NULL, 10) : 0;
     if (!pid) return xasprintf("the cluster %s is starting or stopping; try again", cluster->name);
-    return xasprintf("the cluster %s is starting or stopping, so its supervisor (process %ld) does not accept "
-                     "commands; try again, or stop the supervisor: kill %ld",
+    return xasprintf("the supervisor of the cluster %s (process %ld) runs, but does not accept commands. It may be "
+                     "starting or stopping; try again, or stop the supervisor: kill %ld",
                      cluster->name, pid, pid);
 }
 
-/* Resumes stopped servers of a killed supervisor and deletes its files. On systems where a stopped server is not killed
- * with its supervisor, it then detects this and exits. */
+/* Deletes the files of a killed supervisor. */
 static void clear_stale(const struct cluster *cluster)
 {
     char *pids = cluster_path(cluster, PIDS_PATH), *sock = cluster_path(cluster, SOCKET_PATH);
-    FILE *f = fopen(pids, "r");
-    for (long pid; f && fscanf(f, "%ld", &pid) == 1;) {
-        if (pid > 1) kill((pid_t)pid, SIGCONT);
-    }
-    if (f) fclose(f);
     unlink(pids);
     unlink(sock);
     free(pids);
@@ -84,8 +78,8 @@ static char *why_none(const struct cluster *cluster, int lock)
     char *sock = cluster_path(cluster, SOCKET_PATH), *up = cluster_restart_words(cluster), *why;
     if (lock >= 0 && access(sock, F_OK) == 0) {
         if (flock(lock, LOCK_EX | LOCK_NB) == 0) clear_stale(cluster);
-        why = advice_after(xasprintf("the cluster %s is not running: its supervisor process was killed, so the servers "
-                                     "stopped; to start the cluster again",
+        why = advice_after(xasprintf("the cluster %s is not running: its supervisor process was killed, or the machine "
+                                     "was reset; to start the cluster again",
                                      cluster->name),
                            advice_parse(cluster->call, up ? up : "up"));
     } else if (attached_is(cluster)) {
@@ -111,15 +105,26 @@ static int explain(const struct cluster *cluster, enum connect_result *reach, ch
 {
     char *path = cluster_path(cluster, LOCK_PATH);
     int lock = open(path, O_RDWR | O_CLOEXEC);
-    *reach = lock < 0 && errno == EACCES                        ? REACH_DENIED
-             : lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) != 0 ? REACH_BUSY
-                                                                : REACH_NONE;
-    if (*reach == REACH_DENIED)
+    if (lock < 0 && errno == EROFS) lock = open(path, O_RDONLY | O_CLOEXEC);
+    int error = lock < 0 || flock(lock, LOCK_SH | LOCK_NB) != 0 ? errno : 0;
+
+    if (error == 0 || error == ENOENT || error == ENOTDIR) {
+        *reach = REACH_NONE;
+        *why = why_none(cluster, lock);
+    } else if (error == EWOULDBLOCK) {
+        *reach = REACH_BUSY;
+        *why = why_busy(cluster, lock);
+    } else if (error == EACCES) {
+        *reach = REACH_UNKNOWN;
         *why = xasprintf("the cluster in %s belongs to another user; run this command as the owner of %s/run, or "
                          "choose another folder with -C DIR",
                          cluster->dir, cluster->dir);
-    else
-        *why = *reach == REACH_BUSY ? why_busy(cluster, lock) : why_none(cluster, lock);
+    } else {
+        *reach = REACH_UNKNOWN;
+        *why = xasprintf("cannot find out whether the cluster runs: %s: %s; %s", path, strerror(error),
+                         file_remedy(error));
+    }
+
     if (lock >= 0) close(lock);
     free(path);
     return *reach == REACH_NONE ? EXIT_NO_CLUSTER : EXIT_FAILED;

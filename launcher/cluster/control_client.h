@@ -18,7 +18,7 @@ struct control {
  * running, after deleting the files of a killed one. Returns EXIT_FAILED with *why if the supervisor cannot be reached:
  * it belongs to another user, is starting or exiting, or has no socket. */
 int control_open(struct control *c, const struct cluster *cluster, char **why);
-/* The same for commands that start, end or replace the cluster: waits up to 10 s while a supervisor starts or exits.
+/* The same, but waits up to 10 s while a supervisor starts or exits.
  * With EXIT_NO_CLUSTER, *ended is set to true if one exited in the meantime; ended may be NULL. */
 int control_reach(struct control *c, const struct cluster *cluster, bool *ended, char **why);
 /* Takes ownership of an open connection. */

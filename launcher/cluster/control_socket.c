@@ -126,6 +126,12 @@ int control_socket_connect(void)
     return fd;
 }
 
+bool control_socket_is_lost(void)
+{
+    char path[sizeof((struct sockaddr_un *)NULL)->sun_path];
+    return read_path(path, sizeof path) && access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 void control_socket_remove(void)
 {
     char path[sizeof((struct sockaddr_un *)NULL)->sun_path];

@@ -16,6 +16,7 @@
 #include "launcher/system/sandbox.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"
+#include "store/dir.h"
 
 /* Folder of the list in the state folder. Names of clusters cannot begin with a dot. */
 #define LIST ".running"
@@ -49,6 +50,16 @@ void running_note(const struct cluster *c)
     if (f) fprintf(f, "%s\n", c->dir);
     if (f) fclose(f);
     free(folder);
+}
+
+void running_follow(struct cluster *c)
+{
+    /* The previous path is not freed, because the web server has borrowed it. */
+    static char renamed[PATH_MAX];
+    char here[PATH_MAX];
+    if (dir_same(c->dir, ".") || !getcwd(here, sizeof here) || strcmp(here, c->dir) == 0) return;
+    c->dir = strcpy(renamed, here);
+    running_note(c);
 }
 
 /* Also deletes the folders that are empty afterwards. */
@@ -95,6 +106,14 @@ static char *read_folder(const char *list, const char *pid)
     if (f && !fgets(dir, sizeof dir, f)) *dir = '\0';
     if (f) fclose(f);
     dir[strcspn(dir, "\n")] = '\0';
+
+    /* The supervisor updates the list within a second of a rename. Linux has the new path at once. */
+    char *link = xasprintf("/proc/%s/cwd", pid);
+    char *renamed = *dir && access(dir, F_OK) != 0 ? dir_link_target(link) : NULL;
+    if (renamed && is_held(renamed, LOCK_PATH)) snprintf(dir, sizeof dir, "%s", renamed);
+    free(renamed);
+    free(link);
+
     bool gone = (kill((pid_t)strtol(pid, NULL, 10), 0) != 0 && errno == ESRCH) || !is_held(dir, LOCK_PATH);
     if (gone && sweep(dir)) unlink(path);
     free(path);

@@ -8,6 +8,9 @@
 /* Called by a supervisor: add it to the list, and remove it. Without a state folder there is no list. */
 void running_note(const struct cluster *c);
 void running_remove(void);
+/* Called by a supervisor, whose current folder is the cluster's. If that folder has been renamed, updates c->dir and
+ * the list. */
+void running_follow(struct cluster *c);
 
 /* Makes this process the owner of the folder. When both the owner and the supervisor have exited, running_list()
  * deletes the folder. Returns a descriptor, or -1. Closing it has the same effect as the exit of this process. */

@@ -12,6 +12,7 @@
 #include "launcher/cluster/running.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/program.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "os/clock.h"
@@ -115,7 +116,8 @@ static void print_running(const struct globals *g, char **dirs)
     struct bytes b = {0};
     text_table_end(&table, &b);
     char *program = program_call("pseudo-cluster");
-    if (!g->json && running == 0) bytes_printf(&b, "no cluster is running; to start a cluster: %s up 3\n", program);
+    if (!g->json && running == 0)
+        advice_put_line(&b, "no cluster is running; to start a cluster", advice_new(program, "up 3"));
     free(program);
     talk_print(&b);
 }

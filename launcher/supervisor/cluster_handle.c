@@ -18,6 +18,7 @@
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
+#include "os/files/remedy.h"
 
 /* --- begin and end --- */
 
@@ -34,7 +35,8 @@ static int locate_temporary(struct cluster_handle *e, const struct globals *g, c
         result = cluster_locate(&e->cluster, &there, why);
         e->owner_fd = running_own(folder);
     } else {
-        *why = xasprintf("cannot create the folder %s: %s; set TMPDIR to a writable folder", folder, strerror(errno));
+        *why = xasprintf("cannot create the folder %s: %s; %s, or set TMPDIR to another folder", folder,
+                         strerror(errno), file_remedy(errno));
     }
     free(folder);
     return result;
@@ -74,9 +76,9 @@ static int open_selected(struct cluster_handle *e, const struct globals *g, char
 {
     *e = (struct cluster_handle){.link = HANDLE_CONNECTED};
     if (cluster_locate(&e->cluster, g, why) != 0) return EXIT_USAGE;
-    if (control_open(&e->control, &e->cluster, why) == 0) return EXIT_DONE;
-    cluster_free(&e->cluster);
-    return EXIT_NO_CLUSTER;
+    int exit = control_reach(&e->control, &e->cluster, NULL, why);
+    if (exit) cluster_free(&e->cluster);
+    return exit;
 }
 
 int cluster_handle_open(struct cluster_handle *e, const struct globals *g)

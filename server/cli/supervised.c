@@ -1,10 +1,12 @@
 /* Finds the running cluster to which a configuration belongs. */
 #include "cli/supervised.h"
 
-#include <signal.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -19,15 +21,20 @@ struct owner {
     char *restart;    /* the command that restarts the server, or NULL */
 };
 
-/* Returns the supervisor of the cluster in this folder, or 0. A supervisor empties its pid file when it exits. */
+/* Returns the supervisor of the cluster in this folder, or 0. The pid of a killed supervisor stays in the
+ * file, so only the lock shows that it runs. */
 static pid_t supervisor_in(const char *folder)
 {
     char *path = xasprintf("%s/run/supervisor.pid", folder);
     struct bytes text;
     long pid = text_read(&text, path, "pid file", NULL) == 0 ? strtol((char *)text.data + text.head, NULL, 10) : 0;
     text_free(&text);
+
+    int fd = pid > 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    bool is_locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    if (fd >= 0) close(fd);
     free(path);
-    return pid > 0 && kill((pid_t)pid, 0) == 0 ? (pid_t)pid : 0;
+    return is_locked ? (pid_t)pid : 0;
 }
 
 /* Returns the id of the server if `up FOLDER` has given this file to the cluster, or 0. The launcher's note has a line

@@ -21,6 +21,7 @@
 #include "control/exit_code.h"
 #include "os/clock.h"
 #include "os/files/real_path.h"
+#include "os/files/remedy.h"
 #include "os/process/process.h"
 #include "runtime/call.h"
 #include "runtime/forkserver.h"
@@ -199,11 +200,10 @@ static int open_disk(struct zkserver *s)
 
     s->pid_path = pidfile_path(s->conf->data_dir);
     s->pid_fd = pidfile_take(s->pid_path);
-    if (s->pid_fd < 0)
-        return server_fail(s, EXIT_DATA_DIR,
-                           "%s: %s; check whether another server uses this folder, and check the owner of the file",
-                           s->pid_path, strerror(errno));
-    return 0;
+    if (s->pid_fd >= 0) return 0;
+
+    const char *remedy = errno == EWOULDBLOCK ? "stop the other server that uses this folder" : file_remedy(errno);
+    return server_fail(s, EXIT_DATA_DIR, "%s: %s; %s", s->pid_path, strerror(errno), remedy);
 }
 
 /* Frees the text. */

@@ -36,6 +36,14 @@ class SharedFolder(launcher_case.Case):
         self.ok(self.shared, "up")
         self.assertEqual(self.ok(self.shared, "cli", "get", "/a"), "x\n")
 
+    @harness.slow
+    def test_the_socket_is_deleted_from_the_private_folder(self):
+        self.ok(self.shared, "up", "1")
+        with open(os.path.join(self.shared, "run", "control.sock")) as f:
+            os.unlink(f.read())
+        self.assertTrue(self.objects(self.shared, "why")[0]["well"])
+        self.ok(self.shared, "down")
+
     def test_a_message_if_no_folder_can_have_the_socket(self):
         self.env.update(SHARED_FOLDER="/")
         status, _, err = self.pc(self.shared, "up", "1")

@@ -13,6 +13,7 @@
 #include "launcher/cluster/setup/data_folder.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
+#include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
@@ -123,9 +124,7 @@ bool folder_make(const char *path, char **why)
     if (errno == ENOTDIR)
         *why = xasprintf("%s is a file where a folder is needed; move it away", failed);
     else
-        *why = xasprintf("cannot create the folder %s: %s; check the owner of its parent folder, and check that no "
-                         "file has the same name",
-                         failed, strerror(errno));
+        *why = xasprintf("cannot create the folder %s: %s; %s", failed, strerror(errno), file_remedy(errno));
     free(failed);
     return false;
 }
@@ -135,10 +134,7 @@ bool file_write(const char *path, const struct bytes *text, char **why)
     struct stat st;
     bool was_there = stat(path, &st) == 0;
     bool ok = file_replace(path, text->data, text->len, 0666);
-    if (!ok)
-        *why = xasprintf(
-            "cannot write %s: %s; check the owner of its folder, and check that the path itself is not a folder", path,
-            strerror(errno));
+    if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
     if (ok && !was_there) note_made(path);
     return ok;
 }

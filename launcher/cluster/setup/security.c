@@ -17,6 +17,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/setup/confs.h"
+#include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "os/names/address.h"
 #include "secure/authority.h"
@@ -32,7 +33,7 @@ static bool put_file(const char *name, struct slice content, mode_t mode, char *
 {
     char *path = xasprintf(SECURITY_FOLDER "/%s", name);
     bool ok = file_replace(path, content.p, (size_t)content.len, mode);
-    if (!ok) *why = xasprintf("cannot write %s: %s; check the owner of its folder", path, strerror(errno));
+    if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
     free(path);
     return ok;
 }

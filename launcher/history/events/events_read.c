@@ -11,6 +11,7 @@
 #include "launcher/history/events/events_schema.h"
 #include "launcher/history/events/fates_table.h"
 #include "launcher/terminal/fields.h"
+#include "os/files/remedy.h"
 
 /* --- events --- */
 
@@ -151,14 +152,26 @@ static bool read_pruned(struct events_log *log, sqlite3 *db)
     return sqlite3_finalize(st) == SQLITE_OK;
 }
 
+/* Returns the message for the last error, which the caller frees. Even a reader needs space, for the file -shm. */
+static char *unreadable_text(sqlite3 *db, const char *path)
+{
+    int code = sqlite3_errcode(db) & 0xff;
+    int error = code == SQLITE_IOERR || code == SQLITE_CANTOPEN ? sqlite3_system_errno(db) : 0;
+    if (error) return xasprintf("cannot read %s: %s; %s", path, strerror(error), file_remedy(error));
+    return xasprintf("cannot read %s: %s", path, sqlite3_errmsg(db));
+}
+
 bool events_read(struct events_log *log, const char *path, bool traffic, int64_t session, char **why)
 {
     enum { BUSY_MS = 2000 };
     *log = (struct events_log){0};
     sqlite3 *db = NULL;
     if (access(path, R_OK) != 0) {
-        *why = xasprintf("there are no recorded events: %s: %s; recording begins with the first `up`", path,
-                         strerror(errno));
+        if (errno == ENOENT)
+            *why = xasprintf("there are no recorded events: %s: %s; recording begins with the first `up`", path,
+                             strerror(errno));
+        else
+            *why = xasprintf("cannot read %s: %s; %s", path, strerror(errno), file_remedy(errno));
         return false;
     }
     bool ok = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK;
@@ -178,7 +191,7 @@ bool events_read(struct events_log *log, const char *path, bool traffic, int64_t
              read_clocks(log, db) && (version >= 2 || events_derive_outages(db, "temp")) && read_outages(log, db) &&
              (!has_table(db, "fate") || fates_read(log, db)) && read_events(log, db, traffic, session) &&
              read_pruned(log, db);
-        if (!ok) *why = xasprintf("cannot read %s: %s", path, sqlite3_errmsg(db));
+        if (!ok) *why = unreadable_text(db, path);
     }
     sqlite3_close(db);
     if (!ok) events_log_free(log);
@@ -298,7 +311,7 @@ bool events_read_samples(struct events_log *log, const char *path, char **why)
     bool ok = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK;
     sqlite3_busy_timeout(db, BUSY_MS);
     if (ok && has_table(db, "sample")) ok = add_samples(log, db);
-    if (!ok) *why = xasprintf("cannot read %s: %s", path, sqlite3_errmsg(db));
+    if (!ok) *why = unreadable_text(db, path);
     sqlite3_close(db);
     return ok;
 }

@@ -12,6 +12,7 @@
  * operation the command receives events, and once a second {"waiting":"zoo1 is electing"}. The last line is
  * {"end":<cmd>,"exit":<code>, ...}, with "error" if the code is not 0. */
 #include "launcher/supervisor/ops/ops.h"
+#include "launcher/cluster/running.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -434,6 +435,7 @@ void op_begin(struct command_client *c, const json_t *request)
     free(c->call);
     c->call = *call ? xstrdup(call) : NULL;
     make_current(c);
+    running_follow(c->of->cluster);
     c->listening = !(verb->flags & VERB_QUIET);
 
     struct op *o = op_new(c, name, verb);

@@ -30,7 +30,7 @@ static void on_accept_again(evutil_socket_t fd, short what, void *arg)
     struct supervisor *s = arg;
     (void)fd;
     (void)what;
-    event_add(s->listener, NULL);
+    if (s->listener) event_add(s->listener, NULL);
 }
 
 static void on_connection(evutil_socket_t listen_fd, short what, void *arg)
@@ -56,6 +56,22 @@ int control_listen(struct supervisor *s, char **why)
     evutil_make_socket_nonblocking(s->listen_fd);
     s->listener = event_new(s->base, s->listen_fd, EV_READ | EV_PERSIST, on_connection, s);
     return event_add(s->listener, NULL);
+}
+
+void control_keep_socket(struct supervisor *s)
+{
+    if (s->ending || !control_socket_is_lost()) return;
+
+    event_free(s->listener);
+    s->listener = NULL;
+    close(s->listen_fd);
+    control_socket_remove();
+
+    char *why = NULL;
+    if (control_listen(s, &why) == 0) return;
+    if (why) fprintf(stderr, "%s\n", why);
+    free(why);
+    supervisor_end(s, "its control socket was deleted");
 }
 
 static void client_free(struct command_client *c)

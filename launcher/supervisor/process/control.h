@@ -35,6 +35,8 @@ void client_send(struct command_client *c, json_t *line);
 void client_leave(struct command_client *c);
 /* Returns 0, or -1 with *why. */
 int control_listen(struct supervisor *s, char **why);
+/* Creates the socket again if a cleanup of $TMPDIR has deleted it. Ends the supervisor if that fails. */
+void control_keep_socket(struct supervisor *s);
 /* Records an event and sends it to all commands that listen. */
 void tell(struct supervisor *s, const struct event_line *event);
 /* The same for an event of the supervisor, which is logged as well. more: its other fields; the reference is stolen. */

@@ -31,6 +31,7 @@
 #include "os/clock.h"
 #include "os/files/lock.h"
 #include "os/files/mapped.h"
+#include "os/files/remedy.h"
 #include "os/process/child.h"
 #include "os/process/platform.h"
 
@@ -62,8 +63,8 @@ static void detach(int fd)
 static int enter_folder(const struct supervisor *s, char **why)
 {
     if (chdir(s->cluster->dir) == 0 && (mkdir("run", 0700) == 0 || errno == EEXIST)) return 0;
-    *why = xasprintf("cannot use the folder %s: %s; check its owner, or choose another folder with -C DIR",
-                     s->cluster->dir, strerror(errno));
+    *why = xasprintf("cannot use the folder %s: %s; %s, or choose another folder with -C DIR", s->cluster->dir,
+                     strerror(errno), file_remedy(errno));
     return -1;
 }
 
@@ -73,11 +74,10 @@ static int take_folder(struct supervisor *s, char **why)
     chmod("run", 0700);
     s->lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (s->lock_fd < 0 || !lock_exclusively(s->lock_fd)) {
-        *why =
-            errno == EWOULDBLOCK
-                ? xasprintf("another command is starting or stopping the cluster in %s; try again", s->cluster->dir)
-                : xasprintf("cannot lock %s/%s: %s; check the owner of the folder, or choose another one with -C DIR",
-                            s->cluster->dir, LOCK_PATH, strerror(errno));
+        *why = errno == EWOULDBLOCK
+                   ? xasprintf("another command is starting or stopping the cluster in %s; try again", s->cluster->dir)
+                   : xasprintf("cannot lock %s/%s: %s; %s, or choose another folder with -C DIR", s->cluster->dir,
+                               LOCK_PATH, strerror(errno), file_remedy(errno));
         return -1;
     }
     control_socket_remove();
@@ -85,8 +85,8 @@ static int take_folder(struct supervisor *s, char **why)
     char pid[32];
     int len = snprintf(pid, sizeof pid, "%ld\n", (long)getpid());
     if (ftruncate(s->lock_fd, 0) != 0 || write(s->lock_fd, pid, (size_t)len) != len) {
-        *why = xasprintf("cannot write %s/%s: %s; check the owner of the folder, or choose another one with -C DIR",
-                         s->cluster->dir, LOCK_PATH, strerror(errno));
+        *why = xasprintf("cannot write %s/%s: %s; %s, or choose another folder with -C DIR", s->cluster->dir, LOCK_PATH,
+                         strerror(errno), file_remedy(errno));
         return -1;
     }
     return 0;
@@ -156,6 +156,8 @@ static void on_folder_due(evutil_socket_t fd, short what, void *arg)
     (void)what;
     struct supervisor *s = arg;
     sleep_observe(s);
+    running_follow(s->cluster);
+    control_keep_socket(s);
     if (!s->hosts) hostnames_publish(s); /* the disk may have been full */
     bool found = has_folder(s) && (!s->listener || access(SOCKET_PATH, F_OK) == 0);
     if (!found) supervisor_end(s, "its folder was deleted");

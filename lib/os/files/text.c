@@ -16,6 +16,7 @@
 #include "os/files/file.h"
 #include "os/files/permissions.h"
 #include "os/files/real_path.h"
+#include "os/files/remedy.h"
 
 /* Returns the size of a buffer for the file and a terminating zero. */
 static size_t room_for(const char *path)
@@ -35,8 +36,10 @@ int text_read(struct bytes *text, const char *path, const char *kind, char **why
     errno = error;
     if (error == EACCES)
         fail_with(why, "%s: cannot read: %s; check the permissions of the file and its folders", path, strerror(error));
-    else if (error != 0)
+    else if (error == ENOENT || error == ENOTDIR || error == EISDIR)
         fail_with(why, "%s: cannot read: %s; specify an existing %s", path, strerror(error), kind);
+    else if (error != 0)
+        fail_with(why, "%s: cannot read: %s; %s", path, strerror(error), file_remedy(error));
     else if (text->len == TEXT_MOST)
         fail_with(why, "%s: larger than 1 MiB, so it is not a valid %s; specify another file", path, kind);
     else if (utf16_begins(text->data, text->len, &big_endian) && !utf16_to_utf8(text, big_endian))

@@ -7,6 +7,7 @@
 
 #include "base/cursor.h"
 #include "base/xalloc.h"
+#include "os/files/remedy.h"
 #include "store/faults.h"
 #include "store/store.h"
 
@@ -137,7 +138,7 @@ void db_file_close(sqlite3_file *file)
 /* system_error: the errno behind rc, or 0. It is more precise than the code of SQLite. */
 static const char *fix_text(int rc, int system_error)
 {
-    if (system_error == EMFILE || system_error == ENFILE) return "raise the limit on open files (ulimit -n)";
+    if (system_error != 0 && system_error != ENOSPC) return file_remedy(system_error);
     switch (system_error == ENOSPC ? SQLITE_FULL : rc & 0xff) {
     case SQLITE_NOTADB:
     case SQLITE_CORRUPT: return db_damaged();
