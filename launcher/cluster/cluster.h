@@ -113,6 +113,8 @@ void cluster_add_notice(struct cluster *c, char *line);
 /* Returns the command that starts the servers of the previous start again, without the prefix: "up" or "up 5". Returns
  * NULL if there was no start. The caller frees it. */
 char *cluster_restart_words(const struct cluster *c);
+/* Returns the number in that command; 0 if it needs none. */
+size_t cluster_restart_voters(const struct cluster *c);
 
 /* Returns true if the last start had generated configurations in place of the user's, as after `up` with another
  * number. */

@@ -20,6 +20,7 @@ enum obstacle {
     OBSTACLE_LOCKED, /* another server uses its dataDir */
     OBSTACLE_FOLDER, /* its dataDir is not writable, or belongs to another server or engine */
     OBSTACLE_DAMAGED,
+    OBSTACLE_PROGRAM, /* zkserver has been moved or deleted since the start of the supervisor */
     OBSTACLES
 };
 const char *obstacle_name(enum obstacle obstacle);

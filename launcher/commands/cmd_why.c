@@ -164,19 +164,28 @@ static int run_why(const struct command *self, struct globals *g, int argc, char
     struct events_log log;
     char *why = NULL;
     if (cluster_locate(&cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
-    json_t *status = control_status(&cluster);
+
+    /* A supervisor that cannot be reached may still run its servers. */
+    json_t *end = NULL;
+    if (cluster_request_if_running(&cluster, OBJECT(any_request, (cmd, "status")), &end, &why) == EXIT_FAILED) {
+        cluster_free(&cluster);
+        return talk_fail(EXIT_FAILED, why);
+    }
+    json_t *status = json_incref(FIELD(end, result_line, cluster));
+    json_decref(end);
+
     struct cluster_handle same;
     exit = recorded_open(g, &same, &log, a.session ? a.session : EVENTS_REFUSALS);
     if (exit == EXIT_FAILED && !status) exit = EXIT_NO_CLUSTER;
     if (exit == EXIT_DONE) {
-        char *zkserver = program_beside("zkserver"), *up = status ? NULL : cluster_restart_words(&cluster);
+        char *zkserver = program_beside("zkserver");
         const struct cluster_status running = cluster_status_of(status);
-        struct why_scene scene = {status ? &running : NULL,         &log, cluster.call, clock_us(),
-                                  zkserver ? zkserver : "zkserver", up};
+        struct why_scene scene = {
+            status ? &running : NULL,        &log, cluster.call, clock_us(), zkserver ? zkserver : "zkserver",
+            cluster_restart_voters(&cluster)};
         exit = log.n_runs ? explain(&a, g, &scene)
                           : talk_fail(EXIT_NO_CLUSTER, xstrdup("there are no recorded events yet"));
         free(zkserver);
-        free(up);
         events_log_free(&log);
         cluster_handle_close(&same);
     }

@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 
+import advice
 import harness
 import launcher_case
 from ensemble import DEADLINE, program, wait_for
@@ -36,9 +37,7 @@ class Case(launcher_case.Case):
 
     def follow(self, folder, why):
         """Runs the command that `why` suggests for zoo3. It then has the data of the others, and its own are saved."""
-        done = subprocess.run(["sh", "-c", why["remedies"][0]], cwd="/", env=self.env, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=DEADLINE)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        advice.follow(why, self.env, cwd="/")
         self.assert_replaced(folder)
 
     def assert_replaced(self, folder):

@@ -6,8 +6,8 @@ import shutil
 import signal
 import socket
 import struct
-import subprocess
 
+import advice
 import harness
 import launcher_case
 from ensemble import DEADLINE, ports, wait_for
@@ -241,10 +241,9 @@ class Remedies(Case):
         self.assertEqual(self.servers(self.dir)["zoo2"]["obstacle"], obstacle)
 
     def repair(self):
-        remedies = self.why()["remedies"]
-        self.assertEqual(len(remedies), len(self.objects(self.dir, "why", "2")[0]["remedies"]))
-        for remedy in remedies:
-            subprocess.run(["sh", "-c", remedy], env=self.env, check=True, capture_output=True, timeout=self.limit)
+        why = self.why()
+        self.assertEqual(len(why["remedies"]), len(self.objects(self.dir, "why", "2")[0]["remedies"]))
+        advice.follow(why, self.env)
         self.assertTrue(self.why()["well"])
 
     def test_a_deleted_folder_needs_none(self):

@@ -9,6 +9,7 @@ import socket
 import sqlite3
 import subprocess
 
+import advice
 import harness
 import launcher_case
 from ensemble import DEADLINE, ports, wait_for
@@ -47,9 +48,9 @@ class Case(launcher_case.Case):
 
     def repair(self, folder, *about):
         """Pastes the remedies of `why` into a shell, and checks that they have helped."""
-        for remedy in self.objects(folder, "why", *about)[0]["remedies"]:
-            done = subprocess.run(["sh", "-c", remedy], env=self.env, capture_output=True, text=True, timeout=self.limit)
-            self.assertEqual(done.returncode, 0, remedy + "\n" + done.stderr)
+        why = self.objects(folder, "why", *about)[0]
+        if why["remedies"]:
+            advice.follow(why, self.env)
         self.assertTrue(self.objects(folder, "why")[0]["well"])
 
 

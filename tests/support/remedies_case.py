@@ -1,19 +1,17 @@
 """The base class of tests that paste a suggested command into a shell."""
 import os
 import re
-import subprocess
 import tempfile
 
+import advice
 import zkserver_case
-from ensemble import DEADLINE
 
 
 class Case(zkserver_case.Case):
     def paste(self, command):
         """Runs the command in a temporary folder, where it must leave no files. Returns its output."""
         with tempfile.TemporaryDirectory() as elsewhere:
-            done = subprocess.run(["sh", "-c", command], cwd=elsewhere, stdin=subprocess.DEVNULL,
-                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
+            done = advice.paste(command, cwd=elsewhere)
             self.assertEqual(done.returncode, 0, "%s: %s" % (command, done.stdout + done.stderr))
             self.assertEqual(os.listdir(elsewhere), [])
         return done.stdout

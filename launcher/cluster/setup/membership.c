@@ -83,11 +83,11 @@ static size_t read_note(const struct cluster *c, char dir[32])
     return n;
 }
 
-char *cluster_restart_words(const struct cluster *c)
+size_t cluster_restart_voters(const struct cluster *c)
 {
     char dir[32];
     size_t n = read_note(c, dir);
-    if (n == 0) return NULL;
+    if (n == 0) return 0;
 
     /* Without a number, `up` would start the servers of the user's configurations. */
     struct topology t;
@@ -95,7 +95,15 @@ char *cluster_restart_words(const struct cluster *c)
     size_t voters = n - (size_t)t.observers;
     bool needs_number = strcmp(dir, COPIED_CONFS) == 0 && t.n_members == 0 && voters != cluster_conf_count(c);
     topology_free(&t);
-    return needs_number ? xasprintf("up %zu", voters) : xstrdup("up");
+    return needs_number ? voters : 0;
+}
+
+char *cluster_restart_words(const struct cluster *c)
+{
+    char dir[32];
+    if (read_note(c, dir) == 0) return NULL;
+    size_t voters = cluster_restart_voters(c);
+    return voters ? xasprintf("up %zu", voters) : xstrdup("up");
 }
 
 bool cluster_replaces_users_confs(const struct cluster *c)

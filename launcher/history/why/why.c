@@ -194,7 +194,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
     if (!run->ended_us) {
         why_print(w, false,
                   xasprintf("the cluster is not running: its supervisor (pid %" PRId64
-                            ") was killed, and the servers stopped with it",
+                            ") was killed, or the machine was reset",
                             run->supervisor));
         why_add(w, "supervisor-killed", 0, 0, xstrdup("the event log does not show what killed the supervisor"));
     } else {
@@ -212,7 +212,10 @@ static void explain_down(struct why *w, const struct why_scene *s)
                                   FIELD(f, TRACE_EXITED, last)));
         }
     }
-    why_suggest(w, s, advice_parse(s->call, s->up ? s->up : "up"));
+
+    struct advice up = advice_new(s->call, "up");
+    if (s->voters_of_up) advice_add(&up, "%zu", s->voters_of_up);
+    why_suggest(w, s, up);
 }
 
 /* Appends the reason why writes are unavailable although there is a leader. */

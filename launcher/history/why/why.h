@@ -44,7 +44,7 @@ struct why_scene {
     const char *call; /* command line prefix for suggested commands */
     int64_t now_us;
     const char *zkserver; /* path of the program zkserver */
-    const char *up;       /* the command that starts the cluster again, without the prefix; NULL: "up" */
+    size_t voters_of_up;  /* the number that `up` needs to start the same servers again; 0: none */
 };
 
 /* Explains why there is no leader. If there is one, reports problems of the ensemble. */

@@ -21,6 +21,17 @@ static void advise(struct why *w, const struct why_scene *s, const struct server
     free(text);
 }
 
+/* A new supervisor searches for zkserver again. It helps all servers, so it replaces the other remedies. */
+static void advise_new_supervisor(struct why *w, const struct why_scene *s)
+{
+    while (w->n_remedies > 0) advice_free(&w->remedies[--w->n_remedies]);
+
+    struct advice again = advice_new(s->call, "down");
+    advice_then(&again, s->call, "up");
+    if (s->voters_of_up) advice_add(&again, "%zu", s->voters_of_up);
+    why_suggest(w, s, again);
+}
+
 bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct server_status *row)
 {
     if (!has_obstacle(row)) return false;
@@ -35,6 +46,7 @@ bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct 
         if (can_copy) why_zkserver_remedy(w, s, row, "rebuild");
         if (!can_copy) advise(w, s, row, "restore its files from a backup, or move them away with `zkserver rebuild`");
         break;
+    case OBSTACLE_PROGRAM: advise_new_supervisor(w, s); break;
     case OBSTACLE_NONE:
     case OBSTACLES: break;
     }

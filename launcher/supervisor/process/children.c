@@ -128,8 +128,8 @@ char *server_execute(struct server *v, int channel)
     return pid > 0 ? NULL : why;
 }
 
-/* Records the pid. If the supervisor is killed and the system does not kill its children, the next command finds them
- * in this file (see control_client.c). */
+/* Records the pid for the user's scripts. The launcher never reads the file, because a number identifies no process
+ * after a reboot. */
 static void note_pid(pid_t pid)
 {
     int fd = open(PIDS_PATH, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -156,12 +156,16 @@ static void pass_channel(const void *arg)
     if (channel > CHANNEL_FD) close(channel);
 }
 
+/* Some systems cannot kill a child with its parent. There, a server exits when its channel closes, which a paused
+ * server cannot detect. So each child gets a process group: the death of the supervisor makes it an orphan, and POSIX
+ * then resumes its stopped processes. */
 pid_t child_start(char **command, const char *log, int channel, char **why)
 {
     const struct spawn child = {.argv = command,
                                 .log = log,
                                 .ignores_none = true,
                                 .dies_with_parent = true,
+                                .own_group = true,
                                 .prepare = pass_channel,
                                 .arg = &channel};
     return spawn(&child, why);
@@ -333,12 +337,15 @@ enum obstacle server_obstacle(const struct server *v)
     if (is_locked && !has_conflict) return OBSTACLE_LOCKED;
     if (v->state != SERVER_CRASHED) return OBSTACLE_NONE;
 
+    /* A server that could not be executed has the shell's exit code. */
+    int exit = v->ended && WIFEXITED(v->wait_status) ? WEXITSTATUS(v->wait_status) : EXIT_FINISHED;
+    if (exit == EXIT_NO_COMMAND && access(v->of->zkserver, F_OK) != 0) return OBSTACLE_PROGRAM;
+
     /* The user may have removed the cause since the failure, so the files decide. */
     if (start_is_edited(v)) return OBSTACLE_NONE;
     if (!v->has_bad_source && !member_has_usable_folders(m)) return OBSTACLE_FOLDER;
     if (v->has_bad_source || server_rejected_settings(v)) return OBSTACLE_SETTINGS;
 
-    int exit = v->ended && WIFEXITED(v->wait_status) ? WEXITSTATUS(v->wait_status) : EXIT_FINISHED;
     if (exit == EXIT_SNAPSHOT_LOAD && store_has_own(m->data_dir, m->log_dir)) return OBSTACLE_DAMAGED;
     return exit == EXIT_DATA_DIR && member_has_unreadable_log(m) ? OBSTACLE_DAMAGED : OBSTACLE_NONE;
 }
