@@ -84,11 +84,11 @@ void headline_put(struct bytes *out, const struct cluster_status *cluster)
     int64_t leader = cluster->leader;
     bool all_up = server_count_put(out, cluster);
     bytes_printf(out, all_up ? ", " : " up, ");
-    if (cluster->n == 1 && leader > 0 && cluster->servers[0].role == ROLE_STANDALONE) {
+    if (cluster->n == 1 && leader != NO_SERVER && cluster->servers[0].role == ROLE_STANDALONE) {
         bytes_printf(out, "standalone");
     } else if (cluster_follows_another(cluster)) {
         bytes_printf(out, "the leader is another server");
-    } else if (leader > 0) {
+    } else if (leader != NO_SERVER) {
         bool outside = cluster->leader_outside;
         bytes_printf(out, "leader zoo%" PRId64 "%s, epoch %" PRId64, leader,
                      outside ? " (not run by pseudo-cluster)" : "", cluster->epoch);

@@ -46,7 +46,7 @@ static struct server_status server_status_of(const json_t *row)
         .role = role_parse(FIELD(row, status_server, role)),
         .serving = FIELD(row, status_server, serving),
         .pid = FIELD(row, status_server, pid),
-        .leader = FIELD(row, status_server, leader),
+        .leader = FIELD_SERVER(row, status_server, leader),
         .epoch = FIELD(row, status_server, epoch),
         .zxid = FIELD(row, status_server, zxid),
         .reach = FIELD(row, status_server, reach),
@@ -79,7 +79,7 @@ struct cluster_status cluster_status_of(const json_t *object)
         .supervisor = FIELD(object, status_cluster, supervisor),
         .sync_limit_ms = FIELD(object, status_cluster, sync_limit_ms),
 
-        .leader = FIELD(object, status_cluster, leader),
+        .leader = FIELD_SERVER(object, status_cluster, leader),
         .epoch = FIELD(object, status_cluster, epoch),
         .leader_outside = FIELD(object, status_cluster, leader_outside),
         .voters = FIELD(object, status_cluster, voters),
@@ -136,5 +136,5 @@ bool cluster_follows_another(const struct cluster_status *s)
 {
     bool served = false;
     servers_each(server, s) served |= server_has_role(server);
-    return served && s->attached && s->leader == 0;
+    return served && s->attached && s->leader == NO_SERVER;
 }

@@ -2,7 +2,7 @@
  * docs/json.md describes its fields. Pure.
  *
  * Texts and arrays are borrowed from that object, so nothing has to be freed. A text that is missing is "", an array is
- * NULL, and a number is 0 unless its comment says otherwise. */
+ * NULL, a leader is NO_SERVER, and another number is 0 unless its comment says otherwise. */
 #ifndef LAUNCHER_CLUSTER_STATUS_H
 #define LAUNCHER_CLUSTER_STATUS_H
 

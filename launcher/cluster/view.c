@@ -37,8 +37,12 @@ bool view_follows(const struct view *v, const struct view *leader)
 
 void view_reset(struct view *v)
 {
-    *v = (struct view){
-        .epoch = v->epoch, .zxid = v->zxid, .leader = -1, .status_id = v->status_id, .answered = v->answered};
+    *v = (struct view){.epoch = v->epoch,
+                       .zxid = v->zxid,
+                       .leader = NO_SERVER,
+                       .vote = NO_SERVER,
+                       .status_id = v->status_id,
+                       .answered = v->answered};
 #define UNKNOWN(name, member, help) v->name = -1;
     STATUS_NUMBERS(UNKNOWN)
 }
@@ -77,8 +81,8 @@ static void take_status(struct view *v, const struct event_line *told, bool alon
     v->read_only = FIELD(event, TRACE_STATUS, read_only);
     v->epoch = FIELD_OR(event, TRACE_STATUS, epoch, v->epoch);
     v->zxid = FIELD_OR(event, TRACE_STATUS, zxid, v->zxid);
-    v->leader = FIELD_OR(event, TRACE_STATUS, leader, -1);
-    if (v->leader > 0) v->vote = v->leader;
+    v->leader = FIELD_SERVER(event, TRACE_STATUS, leader);
+    if (v->leader != NO_SERVER) v->vote = v->leader;
 #define READ(name, member, help) v->name = field_number(event, #name, -1);
     STATUS_NUMBERS(READ)
     v->status_id = FIELD_OR(event, TRACE_STATUS, id, v->status_id);
@@ -111,11 +115,10 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
         v->zxid = FIELD_OR(f, TRACE_SERVING, zxid, v->zxid);
         break;
     case TRACE_NOT_SERVING: set_serving(v, false, event->at_us); break;
-    case TRACE_VOTE: v->vote = FIELD(f, TRACE_VOTE, leader); break;
-    case TRACE_ELECTED: v->vote = v->leader = FIELD_OR(f, TRACE_ELECTED, leader, -1); break;
+    case TRACE_VOTE: v->vote = FIELD_SERVER(f, TRACE_VOTE, leader); break;
+    case TRACE_ELECTED: v->vote = v->leader = FIELD_SERVER(f, TRACE_ELECTED, leader); break;
     case TRACE_LOST_LEADER:
-        v->leader = -1;
-        v->vote = 0;
+        v->leader = v->vote = NO_SERVER;
         v->role = ROLE_LOOKING; /* its next event says so, too */
         set_serving(v, false, event->at_us);
         break;

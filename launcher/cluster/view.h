@@ -16,7 +16,7 @@ enum role role_parse(const char *name);
 
 #define VIEW_FIELD(name, member, help) int64_t name;
 
-/* Zero-initialised: nothing is known. Numbers are -1 until the server reports its status. */
+/* Begin with view_reset() of a struct with zeros. Numbers are -1 until the server reports its status. */
 struct view {
     enum role role;
     bool ready;                    /* it has opened its ports */
@@ -25,8 +25,8 @@ struct view {
     bool serving;                  /* it processes client requests */
     bool read_only;                /* it has no leader and serves reads to clients that allow read-only mode */
     int64_t epoch, zxid;           /* zxid: the highest that it has reported */
-    int64_t leader;                /* id of its leader, or -1 */
-    int64_t vote;                  /* id of the server that it voted for last; 0 if there is none */
+    int64_t leader;                /* id of its leader, or NO_SERVER */
+    int64_t vote;                  /* id of the server that it voted for last; NO_SERVER if there is none */
     STATUS_NUMBERS(VIEW_FIELD) /* requests: number answered since the start; latency_us: the sum of their latencies */
     int64_t status_id;         /* id of the last status request that it answered */
     int64_t answered;          /* id of the last control message that it answered */

@@ -50,7 +50,7 @@ static const struct option_row option_rows[] = {
 static size_t find_logs(const struct cluster *c, struct candidate *all)
 {
     size_t n = 0;
-    for (int id = 1; id <= MEMBERS_MOST; id++) {
+    for (int id = 0; id <= SERVER_ID_MOST && n < MEMBERS_MOST; id++) {
         char *path = xasprintf("%s/logs/zoo%d.log", c->dir, id);
         if (access(path, R_OK) == 0) all[n++] = (struct candidate){.id = id, .able = true};
         free(path);

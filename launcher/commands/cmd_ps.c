@@ -85,7 +85,7 @@ static void add_row(struct text_table *table, const json_t *object)
 
     text_table_add(table, name_of(cluster.dir));
     text_table_add(table, xasprintf("%zu of %zu", serving, cluster.n));
-    text_table_add(table, cluster.leader ? xasprintf("zoo%" PRId64, cluster.leader) : xstrdup("-"));
+    text_table_add(table, cluster.leader != NO_SERVER ? xasprintf("zoo%" PRId64, cluster.leader) : xstrdup("-"));
     text_table_add(table, xasprintf("%" PRId64, cluster.supervisor));
     text_table_add(table, xstrdup(cluster.connect));
     text_table_add(table, xstrdup(cluster.dir));

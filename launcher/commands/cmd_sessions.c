@@ -193,7 +193,7 @@ static char *omission_text(const struct sessions *s, const struct request_counts
     size_t n = 0;
     usage_each(item, &s->disconnected) n += usage_list_of(&counts->own, item->session).n == 0;
     if (n > 0) return xasprintf("the list omits %zu live %s without a connection", n, n == 1 ? "session" : "sessions");
-    return s->leader ? NULL : xstrdup("the list may omit live sessions, because there is no leader");
+    return s->leader != NO_SERVER ? NULL : xstrdup("the list may omit live sessions, because there is no leader");
 }
 
 /* A server without a role answers, although it has no clients. */

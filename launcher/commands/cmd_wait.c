@@ -112,7 +112,7 @@ static void print_end(const struct globals *g, const json_t *end)
 
     const struct cluster_status status = cluster_status_of(cluster);
     print_broken(&status);
-    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) != EXIT_DONE || !status.leader) return;
+    if (FIELD_OR(end, result_line, exit, EXIT_FAILED) != EXIT_DONE || status.leader == NO_SERVER) return;
     printf("leader zoo%" PRId64 ", epoch %" PRId64 "\n", status.leader, status.epoch);
 }
 
@@ -187,7 +187,7 @@ static json_t *make_request(int argc, char **argv, long timeout_ms)
     if (role || (argc == 2 && strcmp(what, "read-only") == 0)) {
         long id;
         const char *digits = strncmp(argv[1], "zoo", 3) == 0 ? argv[1] + 3 : argv[1];
-        if (parse_number(digits, 1, 255, &id)) {
+        if (parse_number(digits, 0, SERVER_ID_MOST, &id)) {
             FIELD_SET(request, wait_request, id, id);
             if (role) FIELD_SET(request, wait_request, role, argv[2]);
             return request;

@@ -25,12 +25,17 @@ struct why_target {
     bool leader;
 };
 
+static bool is_about_server(const struct why_target *a)
+{
+    return a->server != NO_SERVER || a->leader;
+}
+
 /* Parses the argument: a server or a session. A number is a server if it is small enough. */
 static bool parse_asked(const char *text, struct why_target *a)
 {
     long id;
     if (strcmp(text, "leader") == 0) return a->leader = true;
-    if (parse_number(strncmp(text, "zoo", 3) == 0 ? text + 3 : text, 1, 255, &id)) {
+    if (parse_number(strncmp(text, "zoo", 3) == 0 ? text + 3 : text, 0, SERVER_ID_MOST, &id)) {
         a->server = id;
         return true;
     }
@@ -98,7 +103,7 @@ static void print_text(const struct why *w, const struct why_scene *s, const str
     why_put_causes(&b, w, s);
     if (a->session) why_put_history(&b, s, a->session);
     why_put_remedies(&b, w);
-    if (!a->server && !a->leader) print_writes(&b, s, a->session);
+    if (!is_about_server(a)) print_writes(&b, s, a->session);
     talk_print(&b);
 }
 
@@ -110,14 +115,14 @@ struct why_context {
 
 static void print_json(const struct why *w, const struct why_scene *s, const struct why_target *a)
 {
-    json_t *all = OBJECT(why_context, (about, a->session ? "session" : a->server || a->leader ? "server" : "ensemble"));
+    json_t *all = OBJECT(why_context, (about, a->session ? "session" : is_about_server(a) ? "server" : "ensemble"));
     json_t *answer = why_json(w, s);
     json_object_update(all, answer);
     enum outage_cause cause = s->cluster ? s->cluster->stopped_cause : OUTAGE_NONE;
     FIELD_SET(all, why_context, stopped_cause, NULL_UNLESS(cause != OUTAGE_NONE, outage_cause_name(cause)));
     if (a->session) FIELD_SET(all, why_context, facts, why_history_json(s, a->session));
     const struct incident_writes writes = find_writes(s->log, a->session);
-    if (!a->server && !a->leader) FIELD_SET(all, why_context, writes, incident_writes_json(&writes));
+    if (!is_about_server(a)) FIELD_SET(all, why_context, writes, incident_writes_json(&writes));
     talk_json(all);
     json_decref(answer);
     json_decref(all);
@@ -126,12 +131,12 @@ static void print_json(const struct why *w, const struct why_scene *s, const str
 static int explain(const struct why_target *a, const struct globals *g, const struct why_scene *s)
 {
     struct why w = {0};
-    int64_t leader = s->cluster ? s->cluster->leader : 0;
+    int64_t leader = s->cluster ? s->cluster->leader : NO_SERVER;
     bool known = true;
     if (a->session)
         known = why_session(&w, s, a->session);
-    else if (a->server || (a->leader && leader))
-        known = why_server(&w, s, a->server ? a->server : leader);
+    else if (a->server != NO_SERVER || (a->leader && leader != NO_SERVER))
+        known = why_server(&w, s, a->server != NO_SERVER ? a->server : leader);
     else
         why_ensemble(&w, s);
     if (!known) {
@@ -156,7 +161,7 @@ static int run_why(const struct command *self, struct globals *g, int argc, char
 {
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    struct why_target a = {0};
+    struct why_target a = {.server = NO_SERVER};
     if (argc - optind > 1) return command_usage(self, "too many arguments; give one server or one session");
     if (optind < argc && !parse_asked(argv[optind], &a))
         return command_usage(self, "'%s' is neither a server (2, zoo2, leader) nor a session (0x...)", argv[optind]);

@@ -6,7 +6,7 @@
 
 static bool is_sid(int32_t id)
 {
-    return id > 0 && id < APACHE_SIDS;
+    return id >= 0 && id < APACHE_SIDS;
 }
 
 /* A server logs each notification that it receives, and it sends its own vote to itself. */
@@ -14,9 +14,9 @@ static json_t *event_of_vote(struct apache_events *e, const struct apache_line *
 {
     if (!is_sid(l->peer) || !is_sid(l->leader)) return NULL;
     e->failure[l->peer] = 0;
-    e->votes[l->peer] = l->leader;
+    e->votes[l->peer] = l->leader + 1;
     if (l->peer != e->id) {
-        if (l->state == LOGGED_LEADING || l->state == LOGGED_FOLLOWING) e->settled = l->leader;
+        if (l->state == LOGGED_LEADING || l->state == LOGGED_FOLLOWING) e->settled = l->leader + 1;
         return NULL;
     }
     const struct apache_line *own = &e->own_vote;
@@ -28,9 +28,11 @@ static json_t *event_of_vote(struct apache_events *e, const struct apache_line *
 
 static json_t *event_of_result(struct apache_events *e, const struct apache_line *l)
 {
-    int32_t leader = l->state == LOGGED_LEADING ? e->id : e->settled ? e->settled : e->own_vote.leader, votes = 0;
+    int32_t leader = e->own_vote.kind == LINE_VOTE ? e->own_vote.leader : NO_ID, votes = 0;
+    if (e->settled) leader = e->settled - 1;
+    if (l->state == LOGGED_LEADING) leader = e->id;
     if (!is_sid(leader) || (leader == e->id && l->state != LOGGED_LEADING)) return NULL;
-    for (int id = 1; id < APACHE_SIDS; id++) votes += e->votes[id] == leader;
+    for (int id = 0; id < APACHE_SIDS; id++) votes += e->votes[id] == leader + 1;
     if (votes == 0) return NULL; /* the log does not contain the election */
     return EVENT_OBJECT(TRACE_ELECTED, (leader, leader), (votes, votes),
                         (voters, e->voters > votes ? e->voters : votes), (round, e->own_vote.round));

@@ -13,8 +13,8 @@ enum { APACHE_SIDS = 256 };
 struct apache_events {
     int32_t id, voters;
     struct apache_line own_vote;
-    int32_t votes[APACHE_SIDS];   /* by server: its choice in the present election; 0: none */
-    int32_t settled;              /* the leader that other servers already follow; 0: none */
+    int32_t votes[APACHE_SIDS];   /* by server: 1 + its choice in the present election; 0: none */
+    int32_t settled;              /* 1 + the leader that other servers already follow; 0: none */
     uint8_t failure[APACHE_SIDS]; /* by server: 1 + the reason why it has been unreachable; 0: it has been reached */
 };
 

@@ -2,6 +2,8 @@
 #ifndef LAUNCHER_LIMITS_H
 #define LAUNCHER_LIMITS_H
 
+#include "launcher/system/server_id.h"
+
 /* Maximum number of servers in an ensemble. */
 enum { MEMBERS_MOST = 64 };
 

@@ -6,11 +6,28 @@
 #include "base/text/utf8.h"
 #include "launcher/terminal/fields.h"
 
+int64_t event_sid(const json_t *line)
+{
+    int64_t sid = FIELD(line, any_event, sid);
+    return sid != 0 || FIELD(line, any_event, of_server) ? sid : NO_SERVER;
+}
+
+int64_t sid_as_written(int64_t sid)
+{
+    return sid == NO_SERVER ? 0 : sid;
+}
+
+void event_set_sid(json_t *line, int64_t sid)
+{
+    FIELD_SET(line, any_event, sid, sid_as_written(sid));
+    if (sid == 0) FIELD_SET(line, any_event, of_server, true);
+}
+
 struct event_line event_line_of(const json_t *line)
 {
     return (struct event_line){.kind = trace_kind_named(FIELD(line, any_event, fact)),
                                .at_us = FIELD(line, any_event, t),
-                               .sid = FIELD(line, any_event, sid),
+                               .sid = event_sid(line),
                                .line = (json_t *)line};
 }
 

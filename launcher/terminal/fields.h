@@ -39,6 +39,8 @@
 
 /* Returns the JSON value of a field of any type, or NULL. */
 #define FIELD_JSON(from, tag, key) json_object_get(OBJECT_OF(from), FIELD_KEY(tag, key))
+/* Returns the id of a server, or NO_SERVER if the field is null or missing. */
+#define FIELD_SERVER(from, tag, key) FIELD_OR(from, tag, key, NO_SERVER)
 #define FIELD_HAS(from, tag, key)  (FIELD_JSON(from, tag, key) != NULL)
 /* Returns a zxid or a session id as it is written: "0x1f". */
 #define FIELD_TEXT(from, tag, key) field_string(OBJECT_OF(from), FIELD_KEY(tag, key))
@@ -69,6 +71,8 @@ static inline const json_t *plain_object(const json_t *object)
 #define EVENT_OBJECT(kind, ...) OBJECT(kind, (fact, trace_name(kind)), __VA_ARGS__)
 /* Stands for a value that is JSON's null unless the condition is true. The value is evaluated only in that case. */
 #define NULL_UNLESS(condition, value) value, condition
+/* Stands for the id of a server, which is null for NO_SERVER. The id is evaluated twice. */
+#define SERVER_OR_NULL(id) NULL_UNLESS((id) != NO_SERVER, id)
 
 /* Returns a zxid or a session id as a string; a new reference. */
 json_t *hex_json(int64_t value);

@@ -141,7 +141,8 @@ int source_of_folder(struct source *s, const char *path, char **why)
         free(log_dir);
         return -1;
     }
-    *s = (struct source){.name = xstrdup(path), .data_dir = xstrdup(path), .log_dir = log_dir, .apache = !ours};
+    *s = (struct source){
+        .id = NO_SERVER, .name = xstrdup(path), .data_dir = xstrdup(path), .log_dir = log_dir, .apache = !ours};
     return 0;
 }
 
@@ -345,7 +346,7 @@ static int read_files(struct state *s, const struct source *from, int64_t at, ch
         *why = xasprintf("%s: the stored data at zxid 0x%" PRIx64 " is invalid", from->name, (uint64_t)l.zxid);
     } else if (loaded) {
         s->zxid = tree_zxid(s->tree);
-        bool whole = from->id || layout_has_log(from->log_dir) || is_folder(from->data_dir, "save.json");
+        bool whole = from->id != NO_SERVER || layout_has_log(from->log_dir) || is_folder(from->data_dir, "save.json");
         if (!whole)
             terminal_line(stderr,
                           "pseudo-cluster: there is no log.db in %s: transactions after the snapshot (zxid 0x%" PRIx64

@@ -16,7 +16,7 @@
 
 /* A server or a folder from which a state can be read. */
 struct source {
-    int id;     /* 0 if it is not a server of the cluster */
+    int id;     /* NO_SERVER if it is not a server of the cluster */
     char *name; /* "zoo2", or the folder as the user typed it */
     char *data_dir, *log_dir;
     bool observer;

@@ -111,8 +111,8 @@ EVENT(TRACE_RECONFIG, "reconfig", 'i', SERVER, VALUE(HEX, version) VALUE(NUMBER,
 EVENT(TRACE_RECONFIGURED, "reconfigured", 'i', SERVER,
       VALUE(HEX, version) VALUE(NUMBER, voters) VALUE(NUMBER, observers) VALUE(NUMBER, leader),
       "the server activated a configuration. `leader` is the server that the reconfiguration names as the next "
-      "leader, or 0 if it names none. In the initial configuration, the lower 32 bits of `version` are 0, as in "
-      "0x100000000")
+      "leader, or 0 if it names none (-1 if a server has the id 0). In the initial configuration, the lower 32 bits "
+      "of `version` are 0, as in 0x100000000")
 EVENT(TRACE_UNAUTHENTICATED, "unauthenticated", 'd', SERVER,
       VALUE(NUMBER, server) VALUE(NUMBER, to) VALUE(REASON, reason),
       "SASL authentication between two servers failed. Both servers report the failure, at most once a minute")

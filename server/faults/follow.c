@@ -29,7 +29,7 @@ struct waypoint {
     uint64_t ticket; /* PROPOSAL, DURABLE */
     int32_t cxid;
     int16_t error;  /* PROPOSAL: the code of a transaction that rejects the request, or 0 */
-    uint8_t leader; /* REQUEST: the sid of the leader of this server, or 0 */
+    int16_t leader; /* REQUEST: the sid of the leader of this server, or -1 */
     uint8_t kind;   /* enum waypoint_kind */
 };
 
@@ -109,7 +109,7 @@ static void focus_report(struct recorder *r, const struct waypoint *w)
     struct json_writer *line = report_begin(r, waypoint_name(w->kind), w->at_us);
     if (f->zxid != 0) FIELD_PUT(line, waypoint_line, zxid, f->zxid);
     if (w->kind == WAYPOINT_FORWARDED || w->kind == WAYPOINT_ACK) FIELD_PUT(line, waypoint_line, peer, w->link);
-    if (w->leader) FIELD_PUT(line, waypoint_line, leader, w->leader);
+    if (w->kind == WAYPOINT_REQUEST && w->leader >= 0) FIELD_PUT(line, waypoint_line, leader, w->leader);
     if (w->error) FIELD_PUT(line, waypoint_line, code, w->error);
     control_end(line);
 }
@@ -214,7 +214,7 @@ static void observe_client(struct recorder *r, const struct event *e)
     if (!core_client_status(r->of->core, e->id, &client) || !client.session || !request_header_get(&c, &h)) return;
     core_status(r->of->core, &now);
     struct waypoint w = {.kind = WAYPOINT_REQUEST,
-                         .leader = (uint8_t)(now.leader > 0 && !now.standalone ? now.leader : 0),
+                         .leader = (int16_t)(now.standalone ? -1 : now.leader),
                          .at_us = e->now_us,
                          .session = client.session,
                          .cxid = h.xid,

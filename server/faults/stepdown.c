@@ -13,7 +13,7 @@ static void step_down(struct messages *o, struct slice line)
                                       : "it is not the leader");
         return;
     }
-    struct event e = {.type = EV_STEP_DOWN, .id = message_number(line, "to", 0)};
+    struct event e = {.type = EV_STEP_DOWN, .id = message_number(line, "to", -1)};
     net_step(o->net, &e);
     message_done(o, line);
 }

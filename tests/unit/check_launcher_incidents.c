@@ -615,7 +615,7 @@ TEST(the_state_after_each_event)
     ck_assert(now.ensemble.leader == 3 && now.ensemble.epoch == 1 && now.ensemble.stopped_us == 0);
     event(100, 3, "paused", "{\"signal\":\"SIGSTOP\",\"op\":2,\"verb\":\"pause\"}");
     now = last_moment();
-    ck_assert(now.server.state == SERVER_PAUSED && now.ensemble.leader == 0 && now.ensemble.epoch == 1);
+    ck_assert(now.server.state == SERVER_PAUSED && now.ensemble.leader == NO_SERVER && now.ensemble.epoch == 1);
     event(100, 0, "unavailable", "{\"cause\":\"no-leader\"}");
     now = last_moment();
     ck_assert(now.ensemble.stopped_us == 100000 && now.ensemble.cause == OUTAGE_NO_LEADER);
@@ -642,7 +642,7 @@ TEST(a_log_without_its_beginning)
     event(201, 3, "exited", "{\"state\":\"down\",\"signal\":\"SIGKILL\"}");
     event(202, 3, "snapshot", "{\"zxid\":\"0x400000001\"}");
     struct moment now = last_moment();
-    ck_assert(now.server.state == SERVER_DOWN && now.ensemble.leader == 0);
+    ck_assert(now.server.state == SERVER_DOWN && now.ensemble.leader == NO_SERVER);
 }
 
 /* The replay of an incident begins with the state before it. */

@@ -150,7 +150,7 @@ TEST(one_without_an_ensemble)
 TEST(what_makes_no_sense_is_passed_over)
 {
     static const char *const lines[] = {
-        "server.=a:1:2",   "server.0=a:1:2",    "server.1=a:1",     "server.1=:1:2",
+        "server.=a:1:2",   "server.-1=a:1:2",   "server.1=a:1",     "server.1=:1:2",
         "server.x=a:1:2",  "server.1=a:b:c",    "server.999=a:1:2", "server.1=a:1:99999",
         "server.1=[a:1:2", "version=100000000", "server.1"};
     roster_name(&r, "a", 2181);

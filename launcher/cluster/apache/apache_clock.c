@@ -29,7 +29,7 @@
 
 char *apache_clock_path(int id)
 {
-    return xasprintf("%s/zoo%d", CLOCKS, id);
+    return id == NO_SERVER ? xasprintf("%s/kdc", CLOCKS) : xasprintf("%s/zoo%d", CLOCKS, id);
 }
 
 /* Makes LIBRARY a link to the library. A link that leads there stays: another server may be starting, and would run

@@ -81,8 +81,9 @@ static void tell_members(struct apache *a, const struct membership *list, const 
 {
     int voters = count_voters(list), observers = (int)list->n_servers - voters;
     bool leads = a->now.serving && strcmp(a->now.state, "leading") == 0 && self && !self->observer;
+    int unnamed = a->member->id == 0 || membership_find(list, 0) ? NO_SERVER : 0;
     adapter_event(a->channel, EVENT_OBJECT(TRACE_RECONFIGURED, (version, list->version), (voters, voters),
-                                           (observers, observers), (leader, leads ? a->member->id : 0)));
+                                           (observers, observers), (leader, leads ? a->member->id : unnamed)));
 }
 
 /* Takes a newer list of members, and reports it if `tell`. Returns false if this is too early. */

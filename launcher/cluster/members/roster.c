@@ -11,8 +11,6 @@
 #include "os/files/text.h"
 #include "os/names/address.h"
 
-enum { ID_MOST = 255 };
-
 /* --- matching --- */
 
 /* Returns the host for clients. A line without one, or with one that means all addresses, has that for servers. */
@@ -157,8 +155,8 @@ static void take_line(struct membership *m, char *line)
 {
     const char *problem;
     char *value = strchr(line, '='), *other = strchr(line, '|'), *client = strchr(line, ';');
-    long id = strncmp(line, "server.", 7) == 0 ? strtol(line + 7, NULL, 10) : 0;
-    if (!value || id < 1 || id > ID_MOST) return;
+    long id = strncmp(line, "server.", 7) == 0 ? strtol(line + 7, NULL, 10) : NO_SERVER;
+    if (!value || id < 0 || id > SERVER_ID_MOST) return;
     *value++ = '\0';
     if (other && client) memmove(other, client, strlen(client) + 1);
     if (other && !client) *other = '\0';
@@ -197,8 +195,8 @@ bool roster_take_conf(struct roster *r, size_t at, const char *text)
     if (!id) return false;
     struct roster_server *s = &r->list[at];
     s->member.id = (int)strtol(id + sizeof id_label - 1, NULL, 10);
-    /* A standalone server reports id 0. */
-    if (s->member.id > 0 && s->member.id <= ID_MOST) s->from = ROSTER_OF_ITSELF;
+    /* A standalone server reports id 0, and no membership. */
+    if (s->member.id >= (list ? 0 : 1) && s->member.id <= SERVER_ID_MOST) s->from = ROSTER_OF_ITSELF;
     if (list && !s->listed.n_servers) take_lines(&s->listed, list + sizeof list_label - 1);
     if (list) roster_take_membership(r, list + sizeof list_label - 1);
     return true;

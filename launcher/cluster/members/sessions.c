@@ -311,7 +311,7 @@ const struct server_listing *sessions_of_leader(const struct sessions *s)
 bool connection_is_counted(const struct connection *c, const struct request_counts *counts)
 {
     usage_each(gap, &counts->uncounted)
-        if (!c->is_first || gap->server == 0 || gap->server == c->at->server->id) return false;
+        if (!c->is_first || gap->server == NO_SERVER || gap->server == c->at->server->id) return false;
     return true;
 }
 

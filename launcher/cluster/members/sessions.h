@@ -44,7 +44,7 @@ struct sessions {
     struct usage_list disconnected; /* merged; the live sessions for which no server has listed a connection */
     struct server_listing listings[MEMBERS_MOST];
     size_t n_listings;
-    int64_t leader; /* its id, or 0 */
+    int64_t leader;        /* its id, or NO_SERVER */
     int64_t test_began_us; /* the start of the current test on a shared ensemble, by the clock of events; or 0 */
     bool is_other_release; /* the supervisor has another USAGE_FORMAT */
 };

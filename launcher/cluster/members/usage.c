@@ -132,12 +132,12 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
     struct folder_list files = folder_list(folder);
-    if (files.error && files.error != ENOENT) usage_list_add(&c->uncounted, (struct usage_item){0});
+    if (files.error && files.error != ENOENT) usage_list_add(&c->uncounted, (struct usage_item){.server = NO_SERVER});
     for (size_t i = 0; i < files.n; i++) {
         char *suffix;
         int64_t server = strtoll(files.names[i], &suffix, 10);
         bool is_unreadable = strcmp(suffix, USAGE_COUNTS) == 0 &&
-                             read_after_mark(dir, files.names[i], 0, mark_number(mark, server), lists) != 0;
+                             read_after_mark(dir, files.names[i], NO_SERVER, mark_number(mark, server), lists) != 0;
         if (is_unreadable || strcmp(suffix, USAGE_UNCOUNTED) == 0)
             usage_list_add(&c->uncounted, (struct usage_item){.server = server});
     }

@@ -4,6 +4,7 @@
 #define LAUNCHER_USAGE_H
 
 #include "control/usage_record.h"
+#include "launcher/system/server_id.h"
 
 /* A record in memory. usage_record.h gives the meaning of the members for each kind. */
 struct usage_item {

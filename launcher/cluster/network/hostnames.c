@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
+#include "launcher/system/server_id.h"
 #include "launcher/system/plain_path.h"
 #include "launcher/system/preload.h"
 #include "launcher/system/text.h"
@@ -57,7 +58,7 @@ char *hostnames_next_address(const char *address)
 int hostnames_id(const char *address)
 {
     unsigned moves, id;
-    return read_address(address, &moves, &id) ? (int)id : 0;
+    return read_address(address, &moves, &id) ? (int)id : NO_SERVER;
 }
 
 char *hostnames_read_headless(const char *dir)
@@ -73,7 +74,7 @@ char *hostnames_connect(const char *connect)
     char *copy = xstrdup(connect), *rest = copy;
     for (const char *server; (server = strsep(&rest, ","));) {
         const char *port = strchr(server, ':');
-        if (port && hostnames_id(server))
+        if (port && hostnames_id(server) != NO_SERVER)
             bytes_printf(&b, "zoo%d" HOSTNAMES_DOMAIN "%s", hostnames_id(server), port);
         else
             bytes_printf(&b, "%s", server);

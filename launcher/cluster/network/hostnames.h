@@ -33,7 +33,8 @@ char *hostnames_library(void);
 /* Return the first address of a server, and the one that follows an address. The caller frees the text. */
 char *hostnames_first_address(int id);
 char *hostnames_next_address(const char *address);
-/* Returns the id of the server to which an address belongs; 0 for other addresses. A port may follow the address. */
+/* Returns the id of the server to which an address belongs; NO_SERVER for other addresses. A port may follow the
+ * address. */
 int hostnames_id(const char *address);
 /* Returns a connect string with the names of the servers instead of their addresses. The caller frees it. */
 char *hostnames_connect(const char *connect);

@@ -275,7 +275,8 @@ static bool issue(const struct authority *a, const struct member *m, enum certif
         put_machine(&hosts);
     else
         put_host(&hosts, m->client_host);
-    if (hostnames_id(m->client_host)) bytes_printf(&hosts, ",DNS:%s" HOSTNAMES_DOMAIN ",DNS:" HOSTNAMES_ALL, name);
+    if (hostnames_id(m->client_host) != NO_SERVER)
+        bytes_printf(&hosts, ",DNS:%s" HOSTNAMES_DOMAIN ",DNS:" HOSTNAMES_ALL, name);
     if (!address_is_wildcard(m->quorum_host)) put_host(&hosts, m->quorum_host);
     char *list = list_url();
     struct certificate c = {.name = name, .hosts = bytes_text(&hosts), .list = list, .days = VALID_DAYS};

@@ -358,7 +358,7 @@ static bool write_one(struct events *e, const struct queued_event *n)
     sqlite3_stmt *st = n->traffic ? e->traffic : e->event;
     sqlite3_bind_int64(st, 1, e->run);
     sqlite3_bind_int64(st, 2, n->at_us);
-    sqlite3_bind_int64(st, 3, n->server);
+    sqlite3_bind_int64(st, 3, sid_as_written(n->server));
     sqlite3_bind_text(st, 4, n->kind, -1, SQLITE_STATIC);
     sqlite3_bind_text(st, 5, n->more, -1, SQLITE_STATIC);
     if (n->traffic && n->session) sqlite3_bind_int64(st, 6, n->session);

@@ -30,7 +30,7 @@ const char events_schema[] =
     "drop view if exists happened;"
     "create view happened (at, run, server, kind, more) as"
     " select strftime('%Y-%m-%d %H:%M:%S', wall / 1000000, 'unixepoch') || printf('.%06d', wall % 1000000),"
-    " run, nullif(server, 0), kind, more from"
+    " run, case when server <> 0 or instr(more, '\"of_server\":true') then server end, kind, more from"
     " (select coalesce((select c.wall_us - c.t from clock c where c.run = e.run and c.t <= e.t order by c.t desc"
     " limit 1), r.wall_us - r.clock_us) + e.t as wall, e.run as run, server, kind, more from"
     " (select run, t, server, kind, more from fact union all select run, t, server, kind, more from traffic) e"

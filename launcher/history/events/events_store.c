@@ -22,7 +22,7 @@ static bool store_event(sqlite3 *db, const struct event_line *event)
     json_object_del(more, "sid");
     json_object_del(more, "fact");
     char *text = json_dumps(more, JSON_COMPACT);
-    long long at_us = event->at_us, sid = event->sid, session = FIELD(event, any_event, session);
+    long long at_us = event->at_us, sid = sid_as_written(event->sid), session = FIELD(event, any_event, session);
     bool ok = run_made(
         db, trace_is_traffic(event->kind)
                 ? sqlite3_mprintf(

@@ -50,7 +50,7 @@ void fate_free(struct write_fate *w)
 json_t *fate_servers_json(const struct write_fate *w)
 {
     json_t *all = json_array();
-    for (int sid = 1; sid < SIDS; sid++)
+    for (int sid = 0; sid < SIDS; sid++)
         if (fate_is_on(w, sid)) json_array_append_new(all, json_integer(sid));
     return all;
 }
@@ -104,10 +104,10 @@ static void put_what(struct bytes *b, const struct write_fate *w)
 static void put_servers(struct bytes *b, const struct write_fate *w, const char *before, const char *after)
 {
     int n = 0, at = 0;
-    for (int sid = 1; sid < SIDS; sid++) n += fate_is_on(w, sid);
+    for (int sid = 0; sid < SIDS; sid++) n += fate_is_on(w, sid);
     if (n == 0) return;
     bytes_printf(b, "%s", before);
-    for (int sid = 1; sid < SIDS; sid++)
+    for (int sid = 0; sid < SIDS; sid++)
         if (fate_is_on(w, sid)) bytes_printf(b, "%szoo%d", at++ == 0 ? "" : at == n ? " and " : ", ", sid);
     bytes_printf(b, "%s", after);
 }
@@ -115,7 +115,7 @@ static void put_servers(struct bytes *b, const struct write_fate *w, const char 
 static void put_discarded(struct bytes *b, const struct write_fate *w)
 {
     bool logged = false;
-    for (int sid = 1; sid < SIDS; sid++) logged |= fate_is_on(w, sid);
+    for (int sid = 0; sid < SIDS; sid++) logged |= fate_is_on(w, sid);
     if (w->zxid) bytes_printf(b, " (0x%" PRIx64 ")", (uint64_t)w->zxid);
     if (!w->zxid) {
         bytes_printf(b, " did not reach the leader, so it was lost");

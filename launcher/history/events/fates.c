@@ -47,14 +47,16 @@ struct fates {
     struct stop stops[SIDS];
     struct inheritance leaders[LEADERS_KEPT]; /* in order of arrival */
     size_t n_leaders;
-    int64_t leader, epoch; /* the leader that serves; 0 if there is none */
+    int64_t leader, epoch; /* the leader that serves; NO_SERVER if there is none */
 };
 
 /* --- what the events say --- */
 
 struct fates *fates_new(void)
 {
-    return xcalloc(1, sizeof(struct fates));
+    struct fates *f = xcalloc(1, sizeof *f);
+    f->leader = NO_SERVER;
+    return f;
 }
 
 void fates_free(struct fates *f)
@@ -73,7 +75,8 @@ void fates_free(struct fates *f)
 void fates_begin(struct fates *f, int64_t run)
 {
     f->run = run;
-    f->leader = f->epoch = 0;
+    f->leader = NO_SERVER;
+    f->epoch = 0;
 }
 
 static struct write_fate *add_write(struct fates *f, const struct write_fate *w)
@@ -184,6 +187,7 @@ static void take_connection(struct fates *f, const struct event_line *event)
     }
     if (!c) {
         c = xcalloc(1, sizeof *c);
+        c->now.sid = NO_SERVER;
         map_put(&f->connections, session, c);
     }
     c->before = c->now;
@@ -290,9 +294,9 @@ static void decide(const struct fates *f, struct write_fate *w)
                                           : FATE_DISCARDED;
         w->decided = later_of(heir->at, w->since);
         w->settled = w->zxid && heir->known; /* a later history can be longer, but it never contains the write again */
-    } else if (w->zxid && f->leader && f->epoch == zxid_epoch(w->zxid)) {
+    } else if (w->zxid && f->leader != NO_SERVER && f->epoch == zxid_epoch(w->zxid)) {
         w->fate = FATE_SURVIVED; /* the leader that has proposed it continues */
-    } else if (!w->zxid && f->leader) {
+    } else if (!w->zxid && f->leader != NO_SERVER) {
         w->fate = FATE_DISCARDED; /* only a learner was lost, and the leader would have reported the write */
     } else {
         w->fate = FATE_OPEN;
@@ -309,14 +313,14 @@ static void conclude_reply(struct fates *f, struct write_fate *w)
     if (w->reply == REPLY_CONNECTION_LOSS || w->since.run != f->run || !c) return;
     bool former = c->now.since_us > w->since.at_us;
     int64_t sid = former ? c->before.sid : c->now.sid, since_us = former ? c->before.since_us : c->now.since_us;
-    if (!sid) return;
+    if (sid == NO_SERVER) return;
     const struct stop *s = &f->stops[sid];
     /* A later process of the server says nothing about this write. */
     if (w->since.at_us <= s->exited_before_us) return;
     w->reply = REPLY_UNKNOWN; /* an earlier conclusion may not hold any longer */
     bool ended = s->run == f->run && s->exited_us >= since_us;
     /* The other servers elect a leader before the supervisor reports that a killed one has ended. */
-    bool continues = f->leader && f->epoch == zxid_epoch(w->zxid),
+    bool continues = f->leader != NO_SERVER && f->epoch == zxid_epoch(w->zxid),
          stopped = s->run == f->run && s->not_serving_us >= since_us;
     if (ended ? !s->applied : !continues && !stopped) return;
     if (ended && w->zxid > s->applied && w->zxid <= s->answering) return;
@@ -334,7 +338,7 @@ static void conclude(struct fates *f)
     for (size_t i = 0; i < f->n; i++) {
         struct write_fate *w = f->writes[i];
         const struct write_fate before = *w;
-        for (int sid = 1; sid < SIDS && w->zxid; sid++) {
+        for (int sid = 0; sid < SIDS && w->zxid; sid++) {
             const struct stop *s = &f->stops[sid];
             if (s->run == w->since.run && w->zxid > s->committed && w->zxid <= s->logged) fate_set_on(w, sid);
         }
@@ -369,7 +373,7 @@ bool fates_uses(enum trace_kind kind)
 
 void fates_take(struct fates *f, const struct event_line *event)
 {
-    if (event->sid <= 0 || event->sid >= SIDS) return;
+    if (event->sid < 0 || event->sid >= SIDS) return;
     struct stop *s = &f->stops[event->sid];
     switch (event->kind) {
     case TRACE_UNFINISHED:
@@ -386,7 +390,7 @@ void fates_take(struct fates *f, const struct event_line *event)
     case TRACE_INHERITED: add_leader(f, event, true); break;
     case TRACE_SERVING: take_serving(f, event); break;
     case TRACE_KILLED: /* the others report their writes before the supervisor reports that it has ended */
-        if (f->leader == event->sid) f->leader = 0;
+        if (f->leader == event->sid) f->leader = NO_SERVER;
         break;
     case TRACE_EXITED:
         s->exited_before_us = s->run == f->run ? s->exited_us : 0;
@@ -395,13 +399,13 @@ void fates_take(struct fates *f, const struct event_line *event)
         s->applied = FIELD(event, TRACE_EXITED, applied);
         s->answering = FIELD(event, TRACE_EXITED, answering);
         take_committed(f, s->applied);
-        if (f->leader == event->sid) f->leader = 0;
+        if (f->leader == event->sid) f->leader = NO_SERVER;
         break;
     case TRACE_LAST_WRITE: take_committed(f, FIELD(event, TRACE_LAST_WRITE, zxid)); break;
     case TRACE_NOT_SERVING:
         s->run = f->run;
         s->not_serving_us = event->at_us;
-        if (f->leader == event->sid) f->leader = 0;
+        if (f->leader == event->sid) f->leader = NO_SERVER;
         break;
     default: take_connection(f, event); return;
     }

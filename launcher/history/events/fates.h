@@ -61,7 +61,7 @@ struct write_fate {
 
 static inline bool fate_is_on(const struct write_fate *w, int64_t sid)
 {
-    return sid > 0 && sid < 256 && (w->on[sid / 8] >> sid % 8 & 1);
+    return sid >= 0 && sid < 256 && (w->on[sid / 8] >> sid % 8 & 1);
 }
 
 /* Returns true if the first report about the write is its deletion. No event then shows which other servers had it. */
@@ -72,7 +72,7 @@ static inline bool fate_begins_with_removal(const struct write_fate *w)
 
 static inline void fate_set_on(struct write_fate *w, int64_t sid)
 {
-    if (sid > 0 && sid < 256) w->on[sid / 8] = (uint8_t)(w->on[sid / 8] | 1 << sid % 8);
+    if (sid >= 0 && sid < 256) w->on[sid / 8] = (uint8_t)(w->on[sid / 8] | 1 << sid % 8);
 }
 
 /* Appends the sentence: "create /lost (0x2900000003) was on zoo1 only, so it was discarded; its client got

@@ -26,7 +26,9 @@ struct model {
 
 struct model *model_new(void)
 {
-    return xcalloc(1, sizeof(struct model));
+    struct model *m = xmalloc(sizeof *m);
+    model_begin(m, false);
+    return m;
 }
 
 void model_free(struct model *m)
@@ -38,6 +40,8 @@ void model_begin(struct model *m, bool alone)
 {
     memset(m, 0, sizeof *m);
     m->alone = alone;
+    m->ensemble.leader = NO_SERVER;
+    for (size_t id = 0; id < MODEL_SIDS; id++) m->servers[id].view.leader = m->servers[id].view.vote = NO_SERVER;
 }
 
 static void take_server(struct server_past *p, const struct event_line *event, bool alone)
@@ -89,8 +93,8 @@ static void take_ensemble(struct model *m, const struct event_line *event)
         break;
     default: break;
     }
-    e->leader = 0;
-    for (int64_t id = 1; id <= m->last; id++) {
+    e->leader = NO_SERVER;
+    for (int64_t id = 0; id <= m->last; id++) {
         const struct server_past *p = &m->servers[id];
         if (p->view.epoch > e->epoch) e->epoch = p->view.epoch;
         if (p->process != SERVER_UP || !view_leads(&p->view, leader)) continue;
@@ -101,12 +105,12 @@ static void take_ensemble(struct model *m, const struct event_line *event)
 
 struct moment model_take(struct model *m, const struct event_line *event)
 {
-    struct moment now = {0};
-    if (event->sid > 0 && event->sid < MODEL_SIDS) {
+    struct moment now = {.server = {.leader = NO_SERVER, .vote = NO_SERVER}};
+    if (event->sid >= 0 && event->sid < MODEL_SIDS) {
         struct server_past *p = &m->servers[event->sid];
         take_server(p, event, m->alone);
         if (event->sid > m->last) m->last = event->sid;
-        const struct server_past *leader = m->ensemble.leader > 0 ? &m->servers[m->ensemble.leader] : NULL;
+        const struct server_past *leader = m->ensemble.leader >= 0 ? &m->servers[m->ensemble.leader] : NULL;
         last_writes_update(&p->writes, event, leader ? &leader->writes : NULL);
         now.writes = p->writes;
         now.server = server_now(p->process, &p->view);
@@ -151,8 +155,8 @@ struct server_now server_now(enum server_state process, const struct view *v)
                                .role = role_in_state(state, v),
                                .epoch = v->epoch,
                                .zxid = v->zxid,
-                               .leader = runs && v->leader > 0 ? v->leader : 0,
-                               .vote = runs ? v->vote : 0};
+                               .leader = runs ? v->leader : NO_SERVER,
+                               .vote = runs ? v->vote : NO_SERVER};
 }
 
 bool server_now_leads(const struct server_now *s)
@@ -166,16 +170,15 @@ json_t *server_now_json(const struct server_now *s)
                          (serving, s->state == SERVER_SERVING));
     FIELD_SET(all, status_server, epoch, s->epoch);
     FIELD_SET(all, status_server, zxid, s->zxid);
-    FIELD_SET(all, status_server, leader, NULL_UNLESS(s->leader > 0, s->leader));
-    FIELD_SET(all, status_server, vote, NULL_UNLESS(s->vote > 0, s->vote));
+    FIELD_SET(all, status_server, leader, SERVER_OR_NULL(s->leader));
+    FIELD_SET(all, status_server, vote, SERVER_OR_NULL(s->vote));
     return all;
 }
 
 json_t *ensemble_now_json(const struct ensemble_now *e)
 {
     bool stopped = e->stopped_us != 0;
-    return OBJECT(status_cluster, (leader, NULL_UNLESS(e->leader > 0, e->leader)),
-                  (epoch, NULL_UNLESS(e->epoch > 0, e->epoch)),
+    return OBJECT(status_cluster, (leader, SERVER_OR_NULL(e->leader)), (epoch, NULL_UNLESS(e->epoch > 0, e->epoch)),
                   (stopped_us, NULL_UNLESS(e->stopped_us > 0, e->stopped_us)),
                   (stopped_cause, NULL_UNLESS(stopped, outage_cause_name(e->cause))),
                   (stopped_text, NULL_UNLESS(stopped, outage_cause_text(e->cause))));

@@ -20,12 +20,12 @@ struct server_now {
     enum server_state state;
     enum role role;      /* a standalone server counts as a leader */
     int64_t epoch, zxid; /* the highest ones that it has reported; 0 if unknown */
-    int64_t leader;      /* id of the leader that it has elected; 0 if there is none */
-    int64_t vote;        /* id of the server that it voted for last; 0 if there is none */
+    int64_t leader;      /* id of the leader that it has elected; NO_SERVER if there is none */
+    int64_t vote;        /* id of the server that it voted for last; NO_SERVER if there is none */
 };
 
 struct ensemble_now {
-    int64_t leader;          /* id of the leader that serves; 0 if there is none */
+    int64_t leader;          /* id of the leader that serves; NO_SERVER if there is none */
     int64_t epoch;           /* the highest epoch that a server has reported; 0 if unknown */
     int64_t stopped_us;      /* since when writes are unavailable, by the clock of events; 0 if they are available */
     enum outage_cause cause; /* the reason; OUTAGE_NONE if they are available */

@@ -38,6 +38,8 @@ void trace_plural(struct bytes *b, const char *sentence);
  * be; all false at first, and updated by each call. */
 enum { SENTENCE_SIDS = 256 };
 void trace_explain(json_t *line, bool leading[SENTENCE_SIDS]);
+/* Updates `leading` from an event. Returns true if the event's server is the leader, or about to be. */
+bool trace_follow_leader(const struct event_line *event, bool leading[SENTENCE_SIDS]);
 
 /* The severity of an event, for coloured output. */
 enum severity {

@@ -18,7 +18,7 @@ enum { VOTERS_SHOWN = 9 };
 
 struct timeline_entry {
     int64_t at_us;
-    int64_t sid; /* 0 for events of the whole ensemble */
+    int64_t sid; /* NO_SERVER for events of the whole ensemble */
     char *text;
     enum severity severity;
     bool vote;
@@ -59,28 +59,20 @@ void timeline_free(struct timeline *t)
     free(t);
 }
 
-/* Updates whether the server is the leader. The result of an election comes before the change of its state. */
-static void follow_leader(struct timeline *t, const struct event_line *event)
-{
-    bool *leading = &t->leading[event->sid];
-    if (event->kind == TRACE_ELECTED) *leading = FIELD_OR(event, TRACE_ELECTED, leader, -1) == event->sid;
-    if (event->kind == TRACE_STATE) *leading = strcmp(FIELD(event, TRACE_STATE, state), "leading") == 0;
-}
-
 void timeline_add(struct timeline *t, const struct event_line *event)
 {
     int64_t sid = event->sid;
-    if (sid < 0 || sid >= SIDS) return;
-    follow_leader(t, event);
+    if (sid < NO_SERVER || sid >= SIDS) return;
+    bool leading = trace_follow_leader(event, t->leading);
     struct bytes text = {0};
-    if (!trace_sentence(&text, event, t->leading[sid], t->detail)) return;
+    if (!trace_sentence(&text, event, leading, t->detail)) return;
     if (t->count == t->cap) {
         t->cap = t->cap ? t->cap * 2 : 32;
         t->entries = xrealloc(t->entries, t->cap * sizeof *t->entries);
     }
     bool whole = event->kind == TRACE_WRITE;
     t->entries[t->count++] = (struct timeline_entry){.at_us = event->at_us,
-                                                     .sid = whole ? 0 : sid,
+                                                     .sid = whole ? NO_SERVER : sid,
                                                      .text = bytes_text(&text),
                                                      .severity = trace_severity(event),
                                                      .vote = event->kind == TRACE_VOTE,
@@ -110,16 +102,16 @@ static int by_time(const void *pa, const void *pb)
 }
 
 /* Formats a list of servers so that it fits the column: all names, numbers with ranges, or only the number of servers.
- * named: by id, from 1. */
+ * named: by id. */
 static void servers_short(const bool *named, size_t n, char names[NAMES_COLUMN + 1])
 {
     struct bytes all = {0}, ranges = {0};
     uint8_t count = 0;
-    for (size_t id = 1; id < n; id++) {
+    for (size_t id = 0; id < n; id++) {
         if (!named[id]) continue;
         count++;
         bytes_printf(&all, "%szoo%zu", all.len ? ", " : "", id);
-        if (named[id - 1] && ranges.len) continue;
+        if (ranges.len && named[id - 1]) continue;
         size_t last = id;
         while (last + 1 < n && named[last + 1]) last++;
         bytes_printf(&ranges, "%s%zu", ranges.len ? "," : "zoo", id);
@@ -142,10 +134,11 @@ static size_t names_of_line(struct timeline *t, size_t first, size_t end, char *
     size_t n = 1;
     const struct timeline_entry *e = &t->entries[first];
     bool named[SIDS] = {false}, spoke[SIDS] = {false};
-    if (e->sid) named[e->sid] = spoke[e->sid] = true;
-    for (size_t j = first + 1; e->sid && j < end && t->entries[j].at_us - e->at_us <= TOGETHER_US; j++) {
+    bool has_server = e->sid != NO_SERVER;
+    if (has_server) named[e->sid] = spoke[e->sid] = true;
+    for (size_t j = first + 1; has_server && j < end && t->entries[j].at_us - e->at_us <= TOGETHER_US; j++) {
         struct timeline_entry *other = &t->entries[j];
-        if (!other->text || spoke[other->sid]) continue;
+        if (!other->text || other->sid == NO_SERVER || spoke[other->sid]) continue;
         spoke[other->sid] = true;
         if (strcmp(other->text, e->text) != 0) continue;
         named[other->sid] = true;
@@ -165,12 +158,14 @@ static void keep_last_votes(struct timeline *t, size_t end)
     if (t->detail >= DETAIL_ALL) return;
     for (size_t i = 0; i < end; i++) {
         const struct timeline_entry *e = &t->entries[i];
+        if (e->sid == NO_SERVER) continue;
         voters += e->vote && !voted[e->sid];
         voted[e->sid] |= e->vote;
     }
     if (voters <= VOTERS_SHOWN) return;
     for (size_t i = end; i-- > 0;) {
         struct timeline_entry *e = &t->entries[i];
+        if (e->sid == NO_SERVER) continue;
         if (e->vote && replaced[e->sid]) {
             free(e->text);
             e->text = NULL;

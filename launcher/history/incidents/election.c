@@ -34,7 +34,7 @@ static void find_positions(struct position_in_election all[SIDS], const struct i
 {
     for (size_t k = i->first; k < i->end; k++) {
         const struct event_line *event = &log->events[k];
-        if (event->sid <= 0 || event->sid >= SIDS) continue;
+        if (event->sid < 0 || event->sid >= SIDS) continue;
         struct position_in_election *own = &all[event->sid];
         bool in_time = event->at_us <= i->marks[MARK_ELECTED];
         if (event->kind == TRACE_EXITED && in_time) own->stands = false;
@@ -78,12 +78,12 @@ bool election_reason(struct bytes *b, const struct incident *i, const struct eve
 {
     struct position_in_election all[SIDS] = {{0}};
     int64_t winner = i->leader_after;
-    if (!i->rounds || i->asked || winner <= 0 || winner >= SIDS || !i->marks[MARK_ELECTED]) return false;
+    if (!i->rounds || i->asked || winner < 0 || winner >= SIDS || !i->marks[MARK_ELECTED]) return false;
     find_positions(all, i, log);
     struct rivals n = {0};
     int late[SIDS]; /* servers whose votes would have changed the result */
     size_t n_late = 0;
-    for (int id = 1; id < SIDS; id++) {
+    for (int id = 0; id < SIDS; id++) {
         if (id == winner || !all[id].stands) continue;
         int newer = compare(&all[id], &all[winner]);
         if (newer > 0 || (newer == 0 && logged_id(log, id) > logged_id(log, winner))) {

@@ -46,7 +46,7 @@ static void put_incident(struct bytes *b, const struct incident *incident, const
 static void put_event(struct bytes *b, const struct event_line *event)
 {
     struct bytes sentence = {0};
-    if (event->sid) bytes_printf(&sentence, "zoo%" PRId64 ": ", event->sid);
+    if (event->sid != NO_SERVER) bytes_printf(&sentence, "zoo%" PRId64 ": ", event->sid);
     trace_sentence(&sentence, event, false, DETAIL_SESSIONS);
     line_put(b, sentence.data, sentence.len);
     bytes_u8(b, '\n');

@@ -249,7 +249,7 @@ static void put_asked(struct bytes *s, const struct incident *i, const char *cal
 {
     int64_t outage = incident_outage_us(i);
     if (!i->stopped) {
-        if (i->leader_after) bytes_printf(s, "every poll found a leader");
+        if (i->leader_after != NO_SERVER) bytes_printf(s, "every poll found a leader");
     } else if (outage >= 0) {
         bytes_printf(s, "a probe's write was acknowledged ");
         put_duration(s, outage);
@@ -382,7 +382,7 @@ static json_t *events_json(const struct incident *i, const struct events_log *lo
     json_t *all = json_array();
     for (size_t k = i->first; k < i->end; k++) {
         json_t *one = json_copy(log->events[k].line);
-        if (log->events[k].sid > 0) FIELD_SET(one, any_event, now, now_json(&i->moments[k]));
+        if (log->events[k].sid != NO_SERVER) FIELD_SET(one, any_event, now, now_json(&i->moments[k]));
         FIELD_SET(one, any_event, ensemble, ensemble_now_json(&i->moments[k].ensemble));
         trace_explain(one, leading);
         json_array_append_new(all, one);
@@ -400,14 +400,14 @@ struct incident_before {
 static json_t *before_json(const struct incident *i, const struct events_log *log)
 {
     const struct moment *moments[MODEL_SIDS] = {NULL};
-    static const struct moment unknown;
+    static const struct moment unknown = {.server = {.leader = NO_SERVER, .vote = NO_SERVER}};
     bool seen[MODEL_SIDS] = {false};
     const struct event_line *fault = NULL; /* the last one before the incident */
     struct last_writes committed = {0};
     size_t first = i->first, at = i->end;
     for (; at > 0 && events_run_of(log, &log->events[at - 1]) == i->run; at--) {
         const struct event_line *event = &log->events[at - 1];
-        bool is_before = at <= first, is_server = event->sid > 0 && event->sid < MODEL_SIDS;
+        bool is_before = at <= first, is_server = event->sid >= 0 && event->sid < MODEL_SIDS;
         if (is_server) seen[event->sid] = true;
         if (is_server && is_before && !moments[event->sid]) moments[event->sid] = &i->moments[at - 1];
         if (is_before && !fault && event->kind == TRACE_FAULT) fault = event;
@@ -417,7 +417,7 @@ static json_t *before_json(const struct incident *i, const struct events_log *lo
     }
     const json_t *cut = fault ? FIELD(fault, TRACE_FAULT, cut) : NULL;
     json_t *servers = json_array();
-    for (int id = 1; id < MODEL_SIDS; id++) {
+    for (int id = 0; id < MODEL_SIDS; id++) {
         if (!seen[id]) continue;
         struct moment before = moments[id] ? *moments[id] : unknown;
         if (before.writes.n == 0 && moments[id]) before.writes = committed;
@@ -512,8 +512,8 @@ json_t *incident_json(const struct incident *i, const struct events_log *log, co
         FIELD_SET(all, incident_object, within_us, i->within_us);
         FIELD_SET(all, incident_object, leaderless_us, micros(i->leaderless_us));
     }
-    FIELD_SET(all, incident_object, leader_before, NULL_UNLESS(i->leader_before > 0, i->leader_before));
-    FIELD_SET(all, incident_object, leader, NULL_UNLESS(i->leader_after > 0, i->leader_after));
+    FIELD_SET(all, incident_object, leader_before, SERVER_OR_NULL(i->leader_before));
+    FIELD_SET(all, incident_object, leader, SERVER_OR_NULL(i->leader_after));
     FIELD_SET(all, incident_object, epoch, NULL_UNLESS(i->epoch > 0, i->epoch));
     FIELD_SET(all, incident_object, elections, i->rounds);
     FIELD_SET(all, incident_object, outages, outages);

@@ -47,11 +47,12 @@ static struct sequel find_sequel(const struct events_log *log, size_t at)
 
 static void put_received(struct bytes *b, const struct sequel *s)
 {
-    int64_t n = FIELD_OR(s->synced, TRACE_SYNCED, transactions, -1), leader = FIELD(s->synced, TRACE_SYNCED, leader);
+    int64_t n = FIELD_OR(s->synced, TRACE_SYNCED, transactions, -1),
+            leader = FIELD_SERVER(s->synced, TRACE_SYNCED, leader);
     bytes_printf(b, "received a %s", FIELD(s->synced, TRACE_SYNCED, mode));
     if (n >= 0 && strcmp(FIELD(s->synced, TRACE_SYNCED, mode), "DIFF") == 0)
         bytes_printf(b, " with %" PRId64 " transaction%s", n, plural(n));
-    if (leader > 0) bytes_printf(b, " from zoo%" PRId64, leader);
+    if (leader != NO_SERVER) bytes_printf(b, " from zoo%" PRId64, leader);
     if (s->truncated) bytes_printf(b, ", and truncated its log to remove transactions that the leader did not have");
 }
 

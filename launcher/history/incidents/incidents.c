@@ -77,10 +77,10 @@ static void put_hit(struct bytes *b, const struct events_log *log, const struct 
     for (size_t at = i->cause; at < i->end; at++) {
         const struct event_line *f = &log->events[at];
         int64_t sid = f->sid;
-        if (sid <= 0 || sid >= SIDS || (at != i->cause && (!op || FIELD(f, any_event, op) != op))) continue;
+        if (sid < 0 || sid >= SIDS || (at != i->cause && (!op || FIELD(f, any_event, op) != op))) continue;
         named[sid] = true;
     }
-    for (int64_t sid = 1; sid < SIDS; sid++) {
+    for (int64_t sid = 0; sid < SIDS; sid++) {
         if (!named[sid]) continue;
         bytes_printf(b, "%szoo%" PRId64, b->len ? ", " : "", sid);
         if (sid == i->leader_before && i->run->servers > 1) bytes_printf(b, " (leader)");
@@ -189,10 +189,10 @@ static bool is_cause(struct incident_search *w, const struct event_line *event)
 {
     int64_t sid = event->sid;
     if (event->kind == TRACE_EXITED) {
-        if (sid > 0 && sid < SIDS) w->restarting[sid] = server_state_after_exit(event) == SERVER_STARTING;
+        if (sid >= 0 && sid < SIDS) w->restarting[sid] = server_state_after_exit(event) == SERVER_STARTING;
         return event_is_crash(event);
     }
-    if (event->kind == TRACE_STARTED && sid > 0 && sid < SIDS && w->restarting[sid]) {
+    if (event->kind == TRACE_STARTED && sid >= 0 && sid < SIDS && w->restarting[sid]) {
         w->restarting[sid] = false;
         return false;
     }
@@ -240,7 +240,7 @@ static bool joins(const struct incident_search *w, const struct event_line *even
 static int64_t leader_before(const struct incident_search *w, size_t at)
 {
     const struct event_line *event = &w->log->events[at];
-    return at > 0 && event->run == event[-1].run ? w->in->moments[at - 1].ensemble.leader : 0;
+    return at > 0 && event->run == event[-1].run ? w->in->moments[at - 1].ensemble.leader : NO_SERVER;
 }
 
 static void begin(struct incident_search *w, size_t first, size_t cause)
@@ -261,7 +261,8 @@ static void begin(struct incident_search *w, size_t first, size_t cause)
                                 .at_us = w->log->events[first].at_us,
                                 .over = true,
                                 .leaderless_us = -1,
-                                .leader_before = leader_before(w, first)};
+                                .leader_before = leader_before(w, first),
+                                .leader_after = NO_SERVER};
     const struct event_word *word = word_of(event);
     bool boot = event->kind == TRACE_STARTED && !same_run;
     w->now->kind = boot                             ? "boot"
@@ -289,11 +290,12 @@ static bool ends_leadership(const struct incident_search *w, size_t at)
     const struct event_line *event = &w->log->events[at];
     const struct moment *after = &w->in->moments[at];
     int64_t leader = leader_before(w, at), sid = event->sid;
-    if (leader && after->ensemble.leader != leader) return true;
-    if (leader == sid) return leader && event->kind == TRACE_LOST_QUORUM;
+    bool had_leader = leader != NO_SERVER;
+    if (had_leader && after->ensemble.leader != leader) return true;
+    if (leader == sid) return had_leader && event->kind == TRACE_LOST_QUORUM;
     /* While another server leads, an election alone ends nothing: a former leader can win it by old votes, but no
      * quorum accepts its epoch. A former leader that still reports its role has an old epoch. */
-    if (leader) return leads(w->in, event, at) && after->server.epoch >= after->ensemble.epoch;
+    if (had_leader) return leads(w->in, event, at) && after->server.epoch >= after->ensemble.epoch;
     return event->kind == TRACE_ELECTED && FIELD_OR(event, TRACE_ELECTED, leader, -1) == sid && w->now->over;
 }
 
@@ -370,12 +372,12 @@ static void finish_marks(struct incident_search *w, struct incident *i)
     for (size_t at = i->end; at-- > i->first;) {
         const struct event_line *f = &log->events[at];
         int64_t t = f->at_us, sid = f->sid;
-        if (leads(w->in, f, at) && !i->leader_after) {
+        if (leads(w->in, f, at) && i->leader_after == NO_SERVER) {
             i->leader_after = sid;
             i->epoch = FIELD(f, any_event, epoch);
             marks[MARK_SYNCHRONISED] = t;
         }
-        if (!i->leader_after) continue;
+        if (i->leader_after == NO_SERVER) continue;
         if (f->kind == TRACE_EPOCH && sid == i->leader_after && !marks[MARK_ESTABLISHED]) marks[MARK_ESTABLISHED] = t;
         if (f->kind == TRACE_ELECTED && sid == i->leader_after && FIELD(f, TRACE_ELECTED, leader) == sid &&
             !marks[MARK_ELECTED])
@@ -469,7 +471,7 @@ static void finish(struct incident_search *w, struct incident *i)
     if (i->n_outages)
         i->marks[MARK_WRITTEN] = i->over ? w->log->outages[i->first_outage + i->n_outages - 1].until_us : 0;
     if (written && !i->n_outages) i->over = true;
-    if (!i->stopped || (i->over && !i->leader_after)) i->leader_after = i->leader_before;
+    if (!i->stopped || (i->over && i->leader_after == NO_SERVER)) i->leader_after = i->leader_before;
     i->what = what_text(w->log, i);
 }
 

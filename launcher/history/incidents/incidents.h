@@ -58,7 +58,7 @@ struct incident {
     int64_t unavailable_us;              /* total length of those that have ended */
     int64_t open_us;                     /* begin of the outage that has not ended; 0 if there is none */
     bool over;                           /* writes are available again, or always were */
-    int64_t leader_before, leader_after; /* ids; 0 if there was none */
+    int64_t leader_before, leader_after; /* ids; NO_SERVER if there was none */
     int64_t epoch;                       /* epoch of the new leader; 0 if there is none */
     int64_t rounds;                      /* number of election rounds; 0 without an election */
     /* Attached ensemble without probes: time without a leader; -1 if it is unknown */

@@ -34,8 +34,9 @@ static char *missed_reason(const struct waiting_fault *f, bool is_covered)
         bytes_printf(&b, "no server wrote to the faulty disk");
     } else {
         bytes_printf(&b, "%s before ", f->state == FAULT_CANCELLED ? "it was cancelled" : "the test ended");
-        if (f->server) bytes_printf(&b, "zoo%" PRId64, f->server);
-        bytes_printf(&b, "%s reached the step `%s`", f->server ? "" : "a server", FIELD(f->request, TRACE_FAULT, at));
+        if (f->server != NO_SERVER) bytes_printf(&b, "zoo%" PRId64, f->server);
+        bytes_printf(&b, "%s reached the step `%s`", f->server != NO_SERVER ? "" : "a server",
+                     FIELD(f->request, TRACE_FAULT, at));
     }
 
     if (!is_covered) bytes_printf(&b, ". %s", remedies[f->waits_for]);

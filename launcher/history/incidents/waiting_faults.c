@@ -22,7 +22,8 @@ static bool is_same_fault(const struct event_line *a, const struct event_line *b
 static bool waits_in(const struct waiting_fault *f, int64_t server)
 {
     if (f->state != FAULT_WAITS) return false;
-    return f->server ? f->server == server : numbers_contain(FIELD(f->request, TRACE_FAULT, targets), server);
+    return f->server != NO_SERVER ? f->server == server
+                                  : numbers_contain(FIELD(f->request, TRACE_FAULT, targets), server);
 }
 
 /* --- requests --- */
@@ -55,7 +56,8 @@ static void add_for_each_target(struct waiting_faults *w, struct waiting_fault f
 static void add_at_step(struct waiting_faults *w, const struct event_line *request)
 {
     bool of_recovery = recovery_step_named(slice_str(FIELD(request, TRACE_FAULT, at))) != STEP_NONE;
-    struct waiting_fault f = {.waits_for = of_recovery ? WAITS_FOR_RECOVERY : WAITS_FOR_WRITE, .request = request};
+    struct waiting_fault f = {
+        .waits_for = of_recovery ? WAITS_FOR_RECOVERY : WAITS_FOR_WRITE, .request = request, .server = NO_SERVER};
 
     /* The targets next-leader and next-follower are one fault. Named servers have one each. */
     if (recovery_side_named(slice_str(FIELD(request, TRACE_FAULT, as))) != SIDE_ANY)
@@ -74,8 +76,8 @@ static bool strike(struct waiting_faults *w, const struct event_line *event)
         struct waiting_fault *f = &w->all[i];
         if (f->state == FAULT_STRUCK || f->waits_for == WAITS_FOR_DISK) continue;
 
-        bool is_target =
-            f->server ? f->server == event->sid : numbers_contain(FIELD(f->request, TRACE_FAULT, targets), event->sid);
+        bool is_target = f->server != NO_SERVER ? f->server == event->sid
+                                                : numbers_contain(FIELD(f->request, TRACE_FAULT, targets), event->sid);
         bool fits = f->waits_for == WAITS_FOR_REQUEST ? same_text(f->request, event, FIELD_KEY(any_event, verb))
                                                       : same_text(f->request, event, FIELD_KEY(TRACE_FAULT, at));
         if (!is_target || !fits || (f->waits_for == WAITS_FOR_REQUEST) != (event->kind == TRACE_HIT)) continue;
@@ -119,7 +121,7 @@ static bool take_fault(struct waiting_faults *w, const struct event_line *event)
         return false;
     }
     if (fault && fault->at_request) {
-        add(w, (struct waiting_fault){.waits_for = WAITS_FOR_REQUEST, .request = event});
+        add(w, (struct waiting_fault){.waits_for = WAITS_FOR_REQUEST, .request = event, .server = NO_SERVER});
         return false;
     }
     if (FIELD(event, TRACE_FAULT, fatal))

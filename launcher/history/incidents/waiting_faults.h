@@ -18,7 +18,7 @@ struct waiting_fault {
     enum waiting_for waits_for;
     enum waiting_state state;
     const struct event_line *request; /* its event `fault` in the log */
-    int64_t server;                   /* 0: the first of the targets that gets there */
+    int64_t server;                   /* NO_SERVER: the first of the targets that gets there */
 };
 
 /* Zero-initialised is valid and empty. */

@@ -100,7 +100,7 @@ static int64_t choose(const struct cluster_status *cluster, bool (*holds)(const 
     int64_t n = 0;
     servers_each(server, cluster) {
         int64_t id = server->id;
-        if (n == most || id <= 0 || id > MEMBERS_MOST || chosen[id] || !holds(server)) continue;
+        if (n == most || id < 0 || id > SERVER_ID_MOST || chosen[id] || !holds(server)) continue;
         if (paused_only && server->state != SERVER_PAUSED) continue;
         chosen[id] = true;
         n++;
@@ -117,7 +117,7 @@ static int choose_in_group(const struct cluster_status *cluster, const json_t *g
     while (running <= FIELD(group, status_group, weight) / 2) {
         const struct server_status *best = NULL;
         servers_each(server, cluster) {
-            if (server->id <= 0 || server->id > MEMBERS_MOST || ids[server->id]) continue;
+            if (server->id < 0 || server->id > SERVER_ID_MOST || ids[server->id]) continue;
             bool fits = server->group == number && is_voter_gone(server);
             if (fits && server->weight > (best ? best->weight : 0)) best = server;
         }
@@ -132,13 +132,13 @@ static int choose_in_group(const struct cluster_status *cluster, const json_t *g
 
 /* Marks the voters that a quorum of groups needs. Prefers the groups that need the fewest, and in them the highest
  * weights. */
-static void choose_groups(const struct cluster_status *cluster, bool ids[MEMBERS_MOST + 1])
+static void choose_groups(const struct cluster_status *cluster, bool ids[SERVER_IDS])
 {
     const json_t *groups = cluster->votes.groups;
     int64_t missing = cluster->votes.needed - cluster->votes.running;
     if (json_array_size(groups) == 1) missing = 1;
     for (; missing > 0; missing--) {
-        bool best[MEMBERS_MOST + 1], tried[MEMBERS_MOST + 1];
+        bool best[SERVER_IDS], tried[SERVER_IDS];
         int fewest = 0;
         for (size_t g = 0; g < json_array_size(groups); g++) {
             memcpy(tried, ids, sizeof tried);
@@ -154,14 +154,14 @@ static void choose_groups(const struct cluster_status *cluster, bool ids[MEMBERS
 
 struct return_verbs return_of_all(const struct cluster_status *cluster)
 {
-    bool chosen[MEMBERS_MOST + 1] = {false};
+    bool chosen[SERVER_IDS] = {false};
     choose(cluster, needs_return, false, MEMBERS_MOST, chosen);
     return verbs_for(cluster, chosen);
 }
 
 struct return_verbs return_of_quorum(const struct cluster_status *cluster)
 {
-    bool chosen[MEMBERS_MOST + 1] = {false};
+    bool chosen[SERVER_IDS] = {false};
     int64_t running = cluster->votes.running, missing = cluster->votes.needed - running;
     if (running == 0) return return_of_all(cluster);
     if (cluster->votes.groups) {

@@ -44,7 +44,7 @@ size_t why_last(const struct events_log *log, enum trace_kind kind, int64_t serv
     for (size_t at = before; at-- > 0;) {
         const struct event_line *f = &log->events[at];
         if (events_run_of(log, f) != &log->runs[log->n_runs - 1]) break;
-        if (f->kind == kind && (!server || f->sid == server)) return at;
+        if (f->kind == kind && (server == NO_SERVER || f->sid == server)) return at;
     }
     return SIZE_MAX;
 }
@@ -74,10 +74,10 @@ void why_put_since(struct bytes *text, const struct why_scene *s, int64_t server
 
 size_t why_last_fault(const struct events_log *log, const char *verb, int64_t server)
 {
-    for (size_t at = SIZE_MAX; (at = why_last(log, TRACE_FAULT, 0, at)) != SIZE_MAX;) {
+    for (size_t at = SIZE_MAX; (at = why_last(log, TRACE_FAULT, NO_SERVER, at)) != SIZE_MAX;) {
         const struct event_line *f = &log->events[at];
         if (strcmp(FIELD(f, any_event, verb), verb) == 0 &&
-            (!server || numbers_contain(FIELD(f, TRACE_FAULT, targets), server)))
+            (server == NO_SERVER || numbers_contain(FIELD(f, TRACE_FAULT, targets), server)))
             return at;
         if (at == 0) break;
     }
@@ -176,9 +176,9 @@ static void explain_unattached(struct why *w, const struct why_scene *s, const s
 {
     why_print(w, false, xasprintf("the state of %s is unknown: it is not attached", to));
     if (run->ended_us)
-        why_add(w, "taken-down", 0, run->ended_us, xasprintf("the monitoring ended: %s", run->why));
+        why_add(w, "taken-down", NO_SERVER, run->ended_us, xasprintf("the monitoring ended: %s", run->why));
     else
-        why_add(w, "supervisor-killed", 0, 0,
+        why_add(w, "supervisor-killed", NO_SERVER, 0,
                 xasprintf("the supervisor (pid %" PRId64 ") that monitored the ensemble was killed", run->supervisor));
     why_remedy(w, s, "attach %s", to);
 }
@@ -186,7 +186,7 @@ static void explain_unattached(struct why *w, const struct why_scene *s, const s
 static void explain_down(struct why *w, const struct why_scene *s)
 {
     const struct events_run *run = &s->log->runs[s->log->n_runs - 1];
-    size_t attached = why_last(s->log, TRACE_ATTACHED, 0, SIZE_MAX);
+    size_t attached = why_last(s->log, TRACE_ATTACHED, NO_SERVER, SIZE_MAX);
     if (attached != SIZE_MAX) {
         explain_unattached(w, s, run, FIELD(&s->log->events[attached], TRACE_ATTACHED, to));
         return;
@@ -196,11 +196,12 @@ static void explain_down(struct why *w, const struct why_scene *s)
                   xasprintf("the cluster is not running: its supervisor (pid %" PRId64
                             ") was killed, or the machine was reset",
                             run->supervisor));
-        why_add(w, "supervisor-killed", 0, 0, xstrdup("the event log does not show what killed the supervisor"));
+        why_add(w, "supervisor-killed", NO_SERVER, 0,
+                xstrdup("the event log does not show what killed the supervisor"));
     } else {
         bool asked = strcmp(run->why, "asked to") == 0;
         why_print(w, false, xasprintf("the cluster is not running: %s", asked ? "it was stopped" : run->why));
-        why_add(w, asked ? "taken-down" : "supervisor-ended", 0, run->ended_us,
+        why_add(w, asked ? "taken-down" : "supervisor-ended", NO_SERVER, run->ended_us,
                 asked ? xstrdup("stopped with `down`") : xasprintf("its supervisor exited: %s", run->why));
         for (size_t at = 0; !asked && at < s->log->n_events; at++) {
             const struct event_line *f = &s->log->events[at];
@@ -252,7 +253,7 @@ static void explain_leader(struct why *w, const struct why_scene *s, int64_t lea
         if (!server_has_role(other)) why_not_serving(w, s, other);
         why_add_mismatch(w, s, other);
     }
-    why_broken(w, s, 0);
+    why_broken(w, s, NO_SERVER);
     why_print(w, s->cluster->stopped_cause == OUTAGE_NONE && w->n == 0, bytes_text(&text));
     help(w, s, return_of_all(s->cluster));
 
@@ -283,14 +284,14 @@ void why_ensemble(struct why *w, const struct why_scene *s)
         why_logged_ensemble(w, s);
     else if (!s->cluster)
         explain_down(w, s);
-    else if (s->cluster->leader)
+    else if (s->cluster->leader != NO_SERVER)
         explain_leader(w, s, s->cluster->leader);
     else if (cluster_follows_another(s->cluster) && all_have_roles(s))
         explain_another(w);
     else
         why_leaderless(w, s);
-    why_delays(w, s, 0);
-    why_refusals(w, s, 0);
+    why_delays(w, s, NO_SERVER);
+    why_refusals(w, s, NO_SERVER);
 }
 
 /* Returns a text such as "there is no leader: 1 of 3 voters run, and 2 are needed". The caller frees it. */
@@ -318,7 +319,7 @@ static void add_groups(struct why *w, const struct why_scene *s)
     votes_put_groups(&b, &s->cluster->votes, "");
     char *rest = bytes_text(&b);
     for (char *line; (line = strsep(&rest, "\n"));)
-        if (*line) why_add(w, "group", 0, 0, xstrdup(line));
+        if (*line) why_add(w, "group", NO_SERVER, 0, xstrdup(line));
     bytes_free(&b);
 }
 
@@ -388,7 +389,7 @@ static void explain_outage(struct why *w, const struct why_scene *s)
 
 static void explain_election(struct why *w, const struct why_scene *s)
 {
-    size_t at = why_last(s->log, TRACE_LOST_LEADER, 0, SIZE_MAX);
+    size_t at = why_last(s->log, TRACE_LOST_LEADER, NO_SERVER, SIZE_MAX);
     why_print(w, false,
               why_is_attached(s)
                   ? running_text(s, "there is no leader: ", ", but none of them is the leader", false)
@@ -447,7 +448,7 @@ void why_leaderless(struct why *w, const struct why_scene *s)
         explain_incomplete_change(w, s);
     else
         explain_election(w, s);
-    why_broken(w, s, 0);
+    why_broken(w, s, NO_SERVER);
     servers_each(row, s->cluster) {
         int64_t id = row->id;
         if (!server_is_gone(row)) why_unauthenticated(w, s, id);

@@ -16,7 +16,7 @@
 /* A cause. It owns all texts except the code. */
 struct why_cause {
     const char *code;             /* "killed", "paused", "cut", ...; docs/json.md lists them */
-    int64_t server;               /* the affected server; 0: the whole ensemble */
+    int64_t server;               /* the affected server; NO_SERVER: the whole ensemble */
     int64_t since_us;             /* by the clock of events; 0: unknown */
     const struct events_run *run; /* the run to which since_us belongs; NULL: the last one */
     char *text;                   /* does not contain the server's name */
@@ -124,8 +124,8 @@ size_t why_last_fault(const struct events_log *log, const char *verb, int64_t se
 const struct server_status *why_row(const struct why_scene *s, int64_t id);
 
 /* Add causes: why there is no leader; why a server has exited or is paused (false if neither is true); why it does not
- * serve although there is a leader; and the faults of a server, or of all servers (0), except those that are already
- * included. */
+ * serve although there is a leader; and the faults of a server, or of all servers (NO_SERVER), except those that are
+ * already included. */
 void why_leaderless(struct why *w, const struct why_scene *s);
 bool why_gone(struct why *w, const struct why_scene *s, const struct server_status *row);
 void why_not_serving(struct why *w, const struct why_scene *s, const struct server_status *row);
@@ -144,8 +144,8 @@ bool why_logged_session(struct why *w, const struct why_scene *s, int64_t sessio
 void why_delays(struct why *w, const struct why_scene *s, int64_t server);
 void why_add_delay(struct why *w, const struct why_scene *s, const struct event_line *event);
 
-/* Implemented in why_refusals.c. Adds the recent reasons for which a server, or any server (0), has refused clients.
- * Does not change w->well, because the servers work as they should. */
+/* Implemented in why_refusals.c. Adds the recent reasons for which a server, or any server (NO_SERVER), has refused
+ * clients. Does not change w->well, because the servers work as they should. */
 void why_refusals(struct why *w, const struct why_scene *s, int64_t server);
 
 /* Implemented in why_advice.c. Adds the advice for a cause and the reason in its event, unless it is there already. */

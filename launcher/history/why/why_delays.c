@@ -46,7 +46,7 @@ void why_delays(struct why *w, const struct why_scene *s, int64_t server)
 
     servers_each(row, s->cluster) {
         int64_t id = row->id;
-        if (server && id != server) continue;
+        if (server != NO_SERVER && id != server) continue;
         for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
             size_t at = why_last(s->log, kinds[k], id, SIZE_MAX);
             if (at != SIZE_MAX && s->now_us - why_time(s, at) < RECENT_US) why_add_delay(w, s, &s->log->events[at]);

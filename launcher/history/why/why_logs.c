@@ -68,7 +68,7 @@ static size_t count_unexplained(const struct why_scene *s, int64_t server)
     const json_t *all = FIELD(why_logs_event(s->log), TRACE_LOGS, unexplained);
     size_t n = 0;
     for (size_t i = 0; i < json_array_size(all); i++)
-        n += !server || field_number(json_array_get(all, i), "server", 0) == server;
+        n += server == NO_SERVER || field_number(json_array_get(all, i), "server", 0) == server;
     return n;
 }
 
@@ -164,9 +164,9 @@ static void add_election(struct why_outage *o, const struct why_scene *s, const 
     bool is_guess = FIELD(o->event, inferred_event, lacks_lines);
     if (!is_guess && i && i->leader_after == leader && i->marks[MARK_SYNCHRONISED] == until_us &&
         election_reason(&text, i, s->log))
-        why_add(&o->why, "elected", 0, 0, xasprintf("%.*s", SLICE_ARG(bytes_slice(&text))));
+        why_add(&o->why, "elected", NO_SERVER, 0, xasprintf("%.*s", SLICE_ARG(bytes_slice(&text))));
     else
-        why_add(&o->why, "elected", 0, 0,
+        why_add(&o->why, "elected", NO_SERVER, 0,
                 xasprintf("zoo%" PRId64 " was %sthe leader afterwards", logged_id(s->log, leader),
                           is_guess ? "probably " : ""));
     o->why.causes[o->why.n - 1].is_guess = is_guess;
@@ -206,7 +206,7 @@ static void add_sessions(struct why *w, const struct why_scene *s, json_t *group
         const char *id = FIELD_TEXT(first, any_event, session),
                    *verb = first->kind == TRACE_SESSION_EXPIRED ? "expired" : "ended";
         int64_t n = json_integer_value(json_array_get(group, 1));
-        add_conclusion(w, s, "sessions", 0, first,
+        add_conclusion(w, s, "sessions", NO_SERVER, first,
                        n == 1 ? xasprintf("session %s %s: %s", id, verb, text)
                               : xasprintf("%" PRId64 " sessions %s, first %s: %s", n, verb, id, text));
     }
@@ -263,7 +263,7 @@ static void add_all_sessions(struct outage_search *x, const struct why_scene *s)
     for (size_t i = 0; i < s->log->n_events; i++) {
         /* The finding about a client already says what only that client has logged. */
         const struct event_line *event = &s->log->events[i];
-        size_t place = has_verdict(event) && event->sid ? place_of(x, event) : SIZE_MAX;
+        size_t place = has_verdict(event) && event->sid != NO_SERVER ? place_of(x, event) : SIZE_MAX;
         if (place != SIZE_MAX) count_session(&groups[place], event, i);
     }
     for (size_t place = 0; place <= x->found->n; place++) add_sessions(answer_at(x->found, place), s, groups[place]);
@@ -285,7 +285,7 @@ static void summarise_rest(struct why_outages *o, const struct why_scene *s)
 {
     const struct event_line *logs = why_logs_event(s->log);
     bool is_partial = json_array_size(FIELD(logs, TRACE_LOGS, limits)) > 0;
-    bool has_warnings = count_unexplained(s, 0) > 0;
+    bool has_warnings = count_unexplained(s, NO_SERVER) > 0;
     bool is_open = o->n == 0 && FIELD(logs, TRACE_LOGS, has_open_question);
     bool is_well = o->rest.n == 0 && !has_warnings && !is_open;
 
@@ -351,7 +351,7 @@ bool why_logged_server(struct why *w, const struct why_scene *s, int64_t id)
     const json_t *logs = FIELD(why_logs_event(s->log), TRACE_LOGS, logs), *own = NULL;
     for (size_t i = 0; i < json_array_size(logs); i++)
         if (field_number(json_array_get(logs, i), "server", 0) == id) own = json_array_get(logs, i);
-    if (!own) return false;
+    if (!own || id == 0) return false; /* `postmortem` numbers the servers from 1, and the logs of clients have 0 */
     for (size_t i = 0; i < s->log->n_events; i++)
         if (s->log->events[i].sid == id && is_finding(&s->log->events[i])) add_finding(w, s, &s->log->events[i]);
     if (!*field_string(own, "files"))
@@ -377,7 +377,7 @@ static void explain_verdict(struct why *w, const struct why_scene *s, const stru
                         : strcmp(blame, "ensemble") == 0
                             ? ". The cause was in the ensemble"
                             : ". The logs do not show whether the client or the ensemble was the cause"));
-    add_conclusion(w, s, cause, 0, end, xstrdup(FIELD(end, inferred_event, text)));
+    add_conclusion(w, s, cause, NO_SERVER, end, xstrdup(FIELD(end, inferred_event, text)));
 
     for (size_t i = 0; outage && strcmp(blame, "ensemble") == 0 && i < s->log->n_events; i++) {
         const struct event_line *event = &s->log->events[i];

@@ -37,7 +37,7 @@ bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct 
     if (!has_obstacle(row)) return false;
 
     /* A rebuilt server is empty. Without a leader, it could help to elect one that lacks acknowledged writes. */
-    bool can_copy = s->cluster->leader != 0 && s->cluster->stopped_cause == OUTAGE_NONE;
+    bool can_copy = s->cluster->leader != NO_SERVER && s->cluster->stopped_cause == OUTAGE_NONE;
     switch (row->obstacle) {
     case OBSTACLE_LOCKED: why_zkserver_remedy(w, s, row, "stop"); break;
     case OBSTACLE_SETTINGS: advise(w, s, row, "correct the setting that its message names"); break;

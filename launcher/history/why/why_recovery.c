@@ -53,7 +53,7 @@ bool why_gone_at_step(struct why *w, const struct why_scene *s, const struct ser
 static void suggest_copy(struct why *w, const struct why_scene *s, int64_t id)
 {
     int64_t leader = s->cluster->leader;
-    if (leader && leader != id) why_remedy(w, s, "lose-data zoo%" PRId64, id);
+    if (leader != NO_SERVER && leader != id) why_remedy(w, s, "lose-data zoo%" PRId64, id);
 }
 
 void why_add_epoch_behind(struct why *w, const struct why_scene *s, const struct server_status *row)

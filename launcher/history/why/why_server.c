@@ -125,14 +125,14 @@ bool why_server(struct why *w, const struct why_scene *s, int64_t id)
         why_ensemble(w, s); /* the cause of the outage is usually another server */
         return true;
     }
-    const struct server_status *gone = leader ? NULL : gone_leader(s, row);
+    const struct server_status *gone = leader != NO_SERVER ? NULL : gone_leader(s, row);
     if (server_has_role(row) && !gone && row->state != SERVER_SILENT) {
         explain_service(w, s, row);
         why_delays(w, s, id);
         why_refusals(w, s, id);
         return true;
     }
-    if (!leader && !server_is_gone(row) && row->state != SERVER_SILENT) {
+    if (leader == NO_SERVER && !server_is_gone(row) && row->state != SERVER_SILENT) {
         explain_leaderless(w, s, id);
     } else {
         why_not_serving(w, s, row);
@@ -328,7 +328,7 @@ bool why_gone(struct why *w, const struct why_scene *s, const struct server_stat
 bool why_unauthenticated(struct why *w, const struct why_scene *s, int64_t id)
 {
     size_t served = why_last(s->log, TRACE_SERVING, id, SIZE_MAX), at = SIZE_MAX;
-    while ((at = why_last(s->log, TRACE_UNAUTHENTICATED, 0, at)) != SIZE_MAX) {
+    while ((at = why_last(s->log, TRACE_UNAUTHENTICATED, NO_SERVER, at)) != SIZE_MAX) {
         const struct event_line *e = &s->log->events[at];
         if (served != SIZE_MAX && at < served) return false;
         if (FIELD(e, TRACE_UNAUTHENTICATED, server) != id) continue;
@@ -358,10 +358,10 @@ void why_broken(struct why *w, const struct why_scene *s, int64_t server)
     {
         const json_t *at = FIELD(fault, status_broken, servers);
         const char *cause = FIELD(fault, status_broken, cause), *verb = FIELD(fault, status_broken, verb);
-        int64_t first = json_integer_value(json_array_get(at, 0)), one = json_array_size(at) == 1 ? first : 0;
-        if ((server && !numbers_contain(FIELD(fault, status_broken, servers), server)) || is_reported(w, cause, one))
-            continue;
-        why_add(w, cause, one, why_time(s, why_last_fault(s->log, verb, server ? server : first)),
+        int64_t first = json_array_size(at) > 0 ? json_integer_value(json_array_get(at, 0)) : NO_SERVER;
+        int64_t one = json_array_size(at) == 1 ? first : NO_SERVER;
+        if ((server != NO_SERVER && !numbers_contain(at, server)) || is_reported(w, cause, one)) continue;
+        why_add(w, cause, one, why_time(s, why_last_fault(s->log, verb, server != NO_SERVER ? server : first)),
                 *verb ? xasprintf("%s; injected with `%s`", FIELD(fault, status_broken, what), verb)
                       : xstrdup(FIELD(fault, status_broken, what)));
     }

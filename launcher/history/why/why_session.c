@@ -32,7 +32,7 @@ static int64_t time_at(const struct why_scene *s, size_t at)
 
 static int64_t server_at(const struct why_scene *s, size_t at)
 {
-    return at == SIZE_MAX ? 0 : s->log->events[at].sid;
+    return at == SIZE_MAX ? NO_SERVER : s->log->events[at].sid;
 }
 
 /* Adds a cause with the time and the server of an event. */
@@ -217,7 +217,7 @@ static void explain_expired(struct why *w, const struct why_scene *s, const stru
     bytes_u8(&text, 0);
     why_print(w, false, (char *)text.data);
     if (l->attached == SIZE_MAX) {
-        why_add(w, "unknown", 0, 0,
+        why_add(w, "unknown", NO_SERVER, 0,
                 xstrdup("the recorded events do not show which server the client was connected to"));
     } else if (!add_server_cause(w, s, l)) {
         add_client_cause(w, s, l);
@@ -250,14 +250,14 @@ static void add_disconnect(struct why *w, const struct why_scene *s, const struc
 /* Adds the present faults that affect the client: those of its server, or of all servers if it is disconnected. */
 static void add_present_faults(struct why *w, const struct why_scene *s, const struct life *l)
 {
-    int64_t server = l->left == SIZE_MAX ? server_at(s, l->attached) : 0;
-    const struct server_status *row = server ? why_row(s, server) : NULL;
+    int64_t server = l->left == SIZE_MAX ? server_at(s, l->attached) : NO_SERVER;
+    const struct server_status *row = why_row(s, server);
     size_t before = w->n;
     if (row && why_gone(w, s, row) && row->state == SERVER_PAUSED) why_remedy(w, s, "resume zoo%" PRId64, server);
     size_t gone = w->n;
     why_broken(w, s, server);
-    if (w->n > gone && server) why_remedy(w, s, "heal zoo%" PRId64, server);
-    if (w->n > gone && !server) why_remedy(w, s, "heal");
+    if (w->n > gone && server != NO_SERVER) why_remedy(w, s, "heal zoo%" PRId64, server);
+    if (w->n > gone && server == NO_SERVER) why_remedy(w, s, "heal");
     if (w->n > before) w->well = false;
 }
 
@@ -293,7 +293,7 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
     struct life l = {session, 0, SIZE_MAX, SIZE_MAX, SIZE_MAX, SIZE_MAX};
     follow_life(&l, s->log);
     if (l.attached == SIZE_MAX && l.end == SIZE_MAX && l.left == SIZE_MAX && l.refused == SIZE_MAX) {
-        why_refusals(w, s, 0);
+        why_refusals(w, s, NO_SERVER);
         if (w->n) why_print(w, false, xasprintf("the client of session 0x%" PRIx64 " was refused", (uint64_t)session));
         return w->n > 0;
     }
@@ -315,6 +315,6 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
         explain_expired(w, s, &l);
     }
     add_weak(w, s, session);
-    why_refusals(w, s, 0);
+    why_refusals(w, s, NO_SERVER);
     return true;
 }

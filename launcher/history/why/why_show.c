@@ -49,12 +49,12 @@ void why_put_cause(struct bytes *b, const struct why_cause *c, const struct why_
     struct bytes line = {0};
     bytes_printf(&line, "%s", c->text);
     if (c->since_us) put_cause_time(&line, s, c);
-    if (c->server)
+    if (c->server != NO_SERVER)
         bytes_printf(b, "  zoo%-3" PRId64 " ", logged_id(s->log, c->server));
     else
         bytes_printf(b, "  ");
-    put_wrapped(b, bytes_text(&line), c->server ? 9 : 2, c->server ? 9 : 4);
-    why_put_lines(b, c->lines, c->server ? 9 : 4);
+    put_wrapped(b, bytes_text(&line), c->server != NO_SERVER ? 9 : 2, c->server != NO_SERVER ? 9 : 4);
+    why_put_lines(b, c->lines, c->server != NO_SERVER ? 9 : 4);
     bytes_free(&line);
 }
 
@@ -81,7 +81,7 @@ void why_put_history(struct bytes *b, const struct why_scene *s, int64_t session
         if (is_of_session(f, session) && trace_sentence(&said, f, false, DETAIL_SESSIONS)) {
             bytes_printf(b, "  ");
             put_date(b, events_wall_us(events_run_of(s->log, f), f->at_us));
-            if (f->sid)
+            if (f->sid != NO_SERVER)
                 bytes_printf(b, "  zoo%-3" PRId64 "  ", logged_id(s->log, f->sid));
             else
                 bytes_printf(b, "%10s", "");
@@ -121,10 +121,10 @@ static json_t *cause_json(const struct why_cause *c, const struct why_scene *s)
 {
     struct bytes at = {0};
     if (c->since_us) put_utc(&at, events_wall_us(run_of_cause(s, c), c->since_us));
-    json_t *one =
-        OBJECT(why_cause_object, (cause, c->code), (server, NULL_UNLESS(c->server, logged_id(s->log, c->server))),
-               (text, c->text), (since, NULL_UNLESS(c->since_us, bytes_text(&at))),
-               (ago_us, NULL_UNLESS(c->since_us && is_now(s, c), s->now_us - c->since_us)));
+    json_t *one = OBJECT(why_cause_object, (cause, c->code),
+                         (server, NULL_UNLESS(c->server != NO_SERVER, logged_id(s->log, c->server))), (text, c->text),
+                         (since, NULL_UNLESS(c->since_us, bytes_text(&at))),
+                         (ago_us, NULL_UNLESS(c->since_us && is_now(s, c), s->now_us - c->since_us)));
     if (why_logs_event(s->log)) FIELD_SET(one, why_cause_object, guess, c->is_guess);
     if (c->lines) FIELD_SET(one, why_cause_object, lines, json_incref((json_t *)c->lines));
     bytes_free(&at);

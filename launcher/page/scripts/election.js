@@ -1,5 +1,6 @@
 // The section beside the diagram that explains an election: why its winner was elected, and its steps. During a replay, the step
 // that the diagram shows is marked.
+import { isId } from "./model.js";
 import { at, duration, html, prose, timeOfDay } from "./show.js";
 
 /** @typedef {{fact: string, sid: number, t: number, says?: string, leader?: number, peer?: number, mode?: string}} Event */
@@ -18,7 +19,7 @@ function nameServers(ids) {
 
 /** Returns true if an incident has ended with a newly elected leader.
  * @param {Incident} incident */
-export const hasElection = ({ elections, leader }) => elections > 0 && Boolean(leader);
+export const hasElection = ({ elections, leader }) => elections > 0 && isId(leader);
 
 /** Returns the steps of an election in their order. A step without a time is omitted, because no server has reported it.
  * @param {Incident} incident

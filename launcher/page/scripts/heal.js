@@ -2,7 +2,7 @@
 // button adds `resume` and `restart` for the servers that need them.
 import { carryOut } from "./actions.js";
 import { showOutcome, withCommands } from "./command_bar.js";
-import { runs } from "./model.js";
+import { isId, runs } from "./model.js";
 import { at } from "./show.js";
 
 // A command can wait for the servers that the next command repairs, so the next one starts after this time at the latest.
@@ -27,7 +27,7 @@ const STEPS = [
 
 /** Returns true if all servers serve, writes are available, and no fault is active. */
 export const isHealthy = ({ servers, leader, stopped, cluster }) =>
-  Boolean(leader) && !stopped && cluster.broken.length === 0 && [...servers.values()].every(({ serving, state }) => serving && state !== "paused");
+  isId(leader) && !stopped && cluster.broken.length === 0 && [...servers.values()].every(({ serving, state }) => serving && state !== "paused");
 
 /** Runs the steps, and waits until the ensemble is healthy. Rejects with the error of a command if it does not become healthy. */
 async function heal(model) {

@@ -1,6 +1,7 @@
 // The lanes of an incident: the state of each server over time, the outage of writes, and the events. The time axis has a
 // uniform scale, except for long intervals without events, which are shortened.
 import { CHARACTER } from "./series.js";
+import { isId, serverOf } from "./model.js";
 import { duration, html, svg } from "./show.js";
 
 // Sizes in pixels. CUT: width of a shortened interval. EDGE: the part of the width before the first event and after the last.
@@ -88,7 +89,7 @@ function drawServer(incident, server, y, scale) {
   const end = (until) => bars.push(...drawBar(scale, y, since, until, look[0], `${server.name} ${look[1]} for ${duration(until - since)}`, look[1]));
   for (const fact of incident.facts) {
     const at = fact.t - incident.t;
-    if (fact.sid !== server.id || !fact.now || at > to) continue;
+    if (serverOf(fact) !== server.id || !fact.now || at > to) continue;
     const next = lookOf(fact.now);
     if (next[1] === look[1]) continue;
     if (at > since) {
@@ -104,7 +105,7 @@ function drawServer(incident, server, y, scale) {
 /** Draws the events of a server. A mark is moved down if it would cover the previous one. */
 function drawDots(incident, server, y, { place, to }) {
   let [last, level] = [-100, 0];
-  return incident.facts.filter((fact) => fact.sid === server.id && DOTS[fact.fact] && fact.says && fact.t - incident.t <= to).map((fact) => {
+  return incident.facts.filter((fact) => serverOf(fact) === server.id && DOTS[fact.fact] && fact.says && fact.t - incident.t <= to).map((fact) => {
     const [kind, large] = DOTS[fact.fact];
     const cx = place(fact.t - incident.t);
     level = cx - last < 5 ? (level + 1) % 3 : 0;
@@ -186,4 +187,4 @@ export function drawLanes(incident) {
 /** Lists all events of an incident that have a sentence. */
 export const drawEvents = (incident) =>
   html("ol", { class: "log" }, ...incident.facts.filter((fact) => fact.says).map((fact) =>
-    html("li", {}, html("span", { class: "when" }, offset(fact.t - incident.t)), html("b", {}, fact.sid > 0 ? `zoo${fact.sid}` : ""), html("span", {}, fact.says))));
+    html("li", {}, html("span", { class: "when" }, offset(fact.t - incident.t)), html("b", {}, isId(serverOf(fact)) ? `zoo${fact.sid}` : ""), html("span", {}, fact.says))));

@@ -1,9 +1,15 @@
 // The state of the ensemble. Each line of the supervisor contains it (`now`, `ensemble`), live and in a replay; only the
 // sessions and the partitioned links are computed here. Pure.
 
+/** Returns true for the id of a server, which can be 0. */
+export const isId = (id) => typeof id === "number";
+
+/** Returns the id of an event's server, or null for an event of the whole ensemble. */
+export const serverOf = (event) => (event?.sid > 0 || event?.of_server ? event.sid : null);
+
 export const newModel = () => ({
   servers: new Map(), // by id: the row of the status, updated by the field `now` of each event; and `highest`, see zxidOf()
-  sessions: new Map(), // "0x...": id of the server to which it is connected, or 0
+  sessions: new Map(), // "0x...": id of the server to which it is connected, or null
   programs: new Map(), // "0x...": the process that has the session, as text, or "" if it is unknown
   leader: null,
   epoch: null,
@@ -19,7 +25,7 @@ export function take(model, line) {
   if (line.t > model.now) model.now = line.t;
   if (line.fact === "cluster") return takeCluster(model, line);
   if (line.ensemble) setEnsemble(model, line.ensemble);
-  const server = model.servers.get(line.sid);
+  const server = model.servers.get(serverOf(line));
   if (server && line.now) setServer(model, server, line.now);
   events[line.fact]?.(model, line);
 }
@@ -36,7 +42,7 @@ function takeCluster(model, line) {
 
 /** Sets the leader, its epoch, and the outage. */
 export function setEnsemble(model, { leader, epoch, stopped_us: stopped, stopped_cause: kind, stopped_text: cause }) {
-  const recovering = Boolean(leader) && kind === "no-leader";
+  const recovering = isId(leader) && kind === "no-leader";
   Object.assign(model, { leader, epoch: epoch ?? model.epoch, stopped, recovering, cause: recovering ? `zoo${leader} leads, writes are not yet available` : (cause ?? "") });
 }
 
@@ -47,7 +53,7 @@ function setServer(model, server, now) {
   Object.assign(server, now, { lag: null });
   if (runs(server)) return;
   server.highest = null;
-  for (const [session, at] of model.sessions) if (at === server.id) model.sessions.set(session, 0);
+  for (const [session, at] of model.sessions) if (at === server.id) model.sessions.set(session, null);
 }
 
 /** Sets all servers to "down", because the supervisor has exited. */
@@ -71,7 +77,7 @@ const events = {
   fault: (model, line) => breakLinks(model, line.cut),
   "session-opened": (model, line) => model.sessions.set(line.session, line.sid),
   "session-resumed": (model, line) => model.sessions.set(line.session, line.sid),
-  "session-left": (model, line) => model.sessions.get(line.session) === line.sid && model.sessions.set(line.session, 0),
+  "session-left": (model, line) => model.sessions.get(line.session) === line.sid && model.sessions.set(line.session, null),
   "session-closed": (model, line) => model.sessions.delete(line.session),
   "session-expired": (model, line) => model.sessions.delete(line.session),
 };
@@ -104,7 +110,7 @@ export function zxidOf(server) {
 }
 
 /** Returns the id of the server that has won an election and does not serve yet; undefined if there is none. */
-export const electedOf = ({ leader, servers }) => (leader ? undefined : [...servers.values()].find(({ state }) => state === "elected")?.id);
+export const electedOf = ({ leader, servers }) => (isId(leader) ? undefined : [...servers.values()].find(({ state }) => state === "elected")?.id);
 
 /** Returns true if packets from one server to the other are lost. */
 export const isLost = (from, to) => Boolean(from.faults?.cut_out?.includes(to.id) || to.faults?.cut_in?.includes(from.id));

@@ -8,7 +8,7 @@ import { beginFollow } from "./follow.js";
 import { beginHeal, isHealthy } from "./heal.js";
 import { drawIncident, lengthOf, readIncidents, saveIncidents } from "./incidents.js";
 import { beginLessons } from "./lessons.js";
-import { electedOf, leaveAll, nearest, newModel, take } from "./model.js";
+import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { findPage } from "./rejoin.js";
 import { countSessions, nameSessions } from "./sessions.js";
@@ -213,8 +213,8 @@ function showHead() {
   const seen = replay ? replay.model : model;
   const stopped = seen.stopped ? (replay ? seen.now : present) - seen.stopped : null;
   if (!connected) setText(at("writes"), "Disconnected: the cluster is not running", "bad");
-  else if (stopped === null) setText(at("writes"), seen.leader ? "Writes available" : "Waiting for a leader", seen.leader ? "good" : "warn");
-  else if (electedOf(seen)) setText(at("writes"), `zoo${electedOf(seen)} is elected, writes are not yet available (${duration(Math.max(stopped, 0))})`, "bad");
+  else if (stopped === null) setText(at("writes"), isId(seen.leader) ? "Writes available" : "Waiting for a leader", isId(seen.leader) ? "good" : "warn");
+  else if (isId(electedOf(seen))) setText(at("writes"), `zoo${electedOf(seen)} is elected, writes are not yet available (${duration(Math.max(stopped, 0))})`, "bad");
   else if (seen.recovering) setText(at("writes"), `${seen.cause} (${duration(Math.max(stopped, 0))})`, "bad");
   else setText(at("writes"), `Writes unavailable for ${duration(Math.max(stopped, 0))}${seen.cause && `: ${seen.cause}`}`, "bad");
   const leader = model.servers.get(model.leader);
@@ -228,7 +228,7 @@ function choose(what) {
   if (what && stage.isAutomatic) stage.stop(); // the actions apply to the present state
   panel.choose(what);
   changed = true;
-  if (what?.server && matchMedia("(max-width: 900px)").matches) keepInView(document.querySelector(`[data-server="${what.server}"]`));
+  if (isId(what?.server) && matchMedia("(max-width: 900px)").matches) keepInView(document.querySelector(`[data-server="${what.server}"]`));
 }
 
 /** Scrolls so that a server is above the sheet with its actions. */
@@ -328,9 +328,9 @@ function drawRemedies(texts) {
 /** Returns each fault once: { names, text }. Servers with the same text share an entry. A partition is listed for the ensemble, and not
  * again for each server that it disconnects. */
 function mergeCauses(causes) {
-  const hasPartition = causes.some(({ server, cause }) => !server && cause === "cut");
-  const kept = causes.filter(({ server, cause }) => !(hasPartition && server && cause === "cut"));
-  const namesOf = (same) => same.filter(({ server }) => server).map(({ server }) => `zoo${server}`).join(", ");
+  const hasPartition = causes.some(({ server, cause }) => !isId(server) && cause === "cut");
+  const kept = causes.filter(({ server, cause }) => !(hasPartition && isId(server) && cause === "cut"));
+  const namesOf = (same) => same.filter(({ server }) => isId(server)).map(({ server }) => `zoo${server}`).join(", ");
   return [...Map.groupBy(kept, ({ text }) => text)].map(([text, same]) => ({ names: namesOf(same), text }));
 }
 

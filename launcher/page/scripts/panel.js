@@ -2,7 +2,7 @@
 import { carryOut, newAction, ofEnsemble, ofLink, ofServer, ofSession, searchActions } from "./actions.js";
 import { refuseClick } from "./clicks.js";
 import { showOutcome, withCommands } from "./command_bar.js";
-import { linkOf } from "./model.js";
+import { isId, linkOf } from "./model.js";
 import { clientOf } from "./sessions.js";
 import { at, duration, html, prose, read } from "./show.js";
 
@@ -38,7 +38,7 @@ export class Panel {
   /** Returns the title, the facts and the actions for the selection; null if it does not exist any more. */
   describe() {
     const { server, link, session } = this.chosen ?? {};
-    if (server) return this.describeServer(this.model.servers.get(server));
+    if (isId(server)) return this.describeServer(this.model.servers.get(server));
     if (link) return this.describeLink(...link.map((id) => this.model.servers.get(id)));
     if (session) return this.describeSession(session);
     return { title: "Inject a fault", facts: [], ...ofEnsemble(this.model) };
@@ -60,16 +60,16 @@ export class Panel {
   describeSession(session) {
     const holder = this.model.sessions.get(session);
     const client = clientOf(session);
-    const facts = [...labelled("connected to", holder ? `zoo${holder}` : "no server"), ...labelled("program", this.model.programs.get(session)), ...labelled("from", client?.remote_socket_address), ...labelled("timeout", client && duration(client.session_timeout * 1000)), ...labelled("last request", client?.last_operation)];
+    const facts = [...labelled("connected to", isId(holder) ? `zoo${holder}` : "no server"), ...labelled("program", this.model.programs.get(session)), ...labelled("from", client?.remote_socket_address), ...labelled("timeout", client && duration(client.session_timeout * 1000)), ...labelled("last request", client?.last_operation)];
     return { title: `Session ${session}`, state: holder, facts, ...(holder === undefined ? { usual: [], groups: [] } : ofSession(session, this.model)) };
   }
 
   /** Shows the result of `why` for the selected server or session. */
   async tellStory() {
     const { chosen } = this;
-    if (!chosen?.server && !chosen?.session) return;
+    if (!isId(chosen?.server) && !chosen?.session) return;
     const about = chosen.session ?? `zoo${chosen.server}`;
-    const nameOf = (server) => (server && `zoo${server}` !== about ? `zoo${server}: ` : "");
+    const nameOf = (server) => (isId(server) && `zoo${server}` !== about ? `zoo${server}: ` : "");
     const story = await read("why", { about }).then(([why]) => [{ text: why.summary }, ...why.causes], (error) => [{ text: error.message }]);
     if (this.chosen !== chosen) return;
     this.story = story.map(({ server, text }) => ({ text, sentence: nameOf(server) + text }));
@@ -112,7 +112,7 @@ export class Panel {
     this.showGroups(what);
     at("chosen").replaceChildren(
       html("div", { class: "title" }, html("h2", {}, what.title), close),
-      watched ? "" : this.drawButtons(what.usual, !this.chosen?.server),
+      watched ? "" : this.drawButtons(what.usual, !isId(this.chosen?.server)),
       watched || what.groups.length === 0 ? "" : html("div", {}, this.search, this.groups),
       html("dl", { id: "facts" }),
       html("div", { id: "story" }),

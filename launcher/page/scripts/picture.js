@@ -1,7 +1,7 @@
 // The diagram of the ensemble: servers in a ring, their links, and the messages between them.
 import { wrap } from "./series.js";
 import { duration, svg } from "./show.js";
-import { electedOf, illsOf, isLost, linkOf, runs, zxidOf } from "./model.js";
+import { electedOf, illsOf, isId, isLost, linkOf, runs, zxidOf } from "./model.js";
 
 const CROWN = "M-11 5 L-13 -7 L-5.5 -1 L0 -10 L5.5 -1 L13 -7 L11 5 Z";
 const FLIGHT_MS = 750;
@@ -167,10 +167,10 @@ export class Picture {
     this.centre.classList.toggle("alone", alone);
     this.epochText.textContent = model.epoch === null ? "" : `epoch ${model.epoch}`;
     const elected = electedOf(model);
-    const leaderless = elected ? `zoo${elected} is elected` : "no leader";
-    this.stateText.textContent = model.leader ? "" : leaderless;
-    this.centre.classList.toggle("elected", Boolean(elected));
-    this.centre.classList.toggle("leaderless", !model.leader);
+    const leaderless = isId(elected) ? `zoo${elected} is elected` : "no leader";
+    this.stateText.textContent = isId(model.leader) ? "" : leaderless;
+    this.centre.classList.toggle("elected", isId(elected));
+    this.centre.classList.toggle("leaderless", !isId(model.leader));
   }
 
   drawNodes(model, ids, roles, ills) {
@@ -229,7 +229,7 @@ export class Picture {
     const bottom = top + BOX + (stuck ? LINE : 0);
     node.label.setAttribute("transform", hasTextAbove(angle) ? `translate(${8 * Math.cos(angle)} ${-bottom - r - 14 - 8 * Math.abs(Math.cos(angle))})` : "");
 
-    node.ballot.classList.toggle("shown", state === "looking" && Boolean(server.vote));
+    node.ballot.classList.toggle("shown", state === "looking" && isId(server.vote));
     node.ballot.setAttribute("transform", `translate(${r * 1.2 * Math.cos(BALLOT)} ${r * 1.2 * Math.sin(BALLOT)})`);
     node.ballot.lastChild.textContent = server.vote ?? "";
     node.group.setAttribute("aria-label", `${server.name}: ${[...new Set([roleOf(server, true), server.state, ...illsOf(server)])].join(", ")}`);

@@ -2,6 +2,7 @@
 import { listenToKeys } from "./keys.js";
 import { Picture } from "./picture.js";
 import { Replay } from "./replay.js";
+import { isId, serverOf } from "./model.js";
 import { at, dateAndTime, duration, html, prose, setText } from "./show.js";
 
 const AUTOMATIC_MOST_MS = 20e3; // a replay that starts by itself hides the present state for at most this time
@@ -87,7 +88,7 @@ export class Stage {
   caption(line, since = null) {
     const when = since === null || !line?.t ? null : html("span", { class: "when" }, `+${duration(line.t - since)}`);
     at("caption").classList.toggle("result", Boolean(line) && !line.t);
-    const server = line?.sid > 0 ? html("b", {}, `zoo${line.sid}`) : null;
+    const server = isId(serverOf(line)) ? html("b", {}, `zoo${line.sid}`) : null;
     at("caption").replaceChildren(...[when, server].filter(Boolean).flatMap((part) => [part, " "]), ...prose(line?.says ?? ""));
   }
 

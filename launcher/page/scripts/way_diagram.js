@@ -1,7 +1,7 @@
 // The diagram of the way of a request (`follow --json`): a row for the client and for each server, and a column for each step.
 import { duration, svg } from "./show.js";
 
-/** @typedef {{from: number, to: number, took_us: ?number, late: boolean}} Part A message, or the work of one server. 0 is the client. */
+/** @typedef {{from: number, to: number, took_us: ?number, late: boolean}} Part A message, or the work of one server. The client is 0, or -1 if zoo0 exists. */
 /** @typedef {{step: string, says: string, took_us: ?number, spent: ?string, awaited: boolean, kill_at: ?string, parts: Part[]}} Step */
 /** @typedef {{id: number, role: string, reports: boolean, before: ?{says: string}, after: ?{write: string, says: string}}} Member */
 /** @typedef {{request: string, kind: string, says: string, fate: ?string, leader: ?number, through: ?number, interrupted: boolean, took_us: ?number,
@@ -46,24 +46,27 @@ function statesOf({ steps, fate, kind }) {
  * @param {Way} way
  * @param {number} width */
 function layOut(way, width) {
-  const ids = [0, ...way.members.map(({ id }) => id)];
+  const servers = way.members.map(({ id }) => id);
+  const ids = [servers.includes(0) ? -1 : 0, ...servers];
   const row = ids.length <= 4 ? (width < 520 ? 66 : 88) : ids.length <= 6 ? (width < 520 ? 48 : 58) : Math.max(17, Math.floor(300 / ids.length));
   const left = width < 520 ? 50 : row < 36 ? 104 : 88;
   const column = (width - left - 4) / way.steps.length;
   return { ids, row, left, column, width, height: HEAD + ids.length * row + 6, x: (i) => left + i * column, y: (id) => HEAD + (ids.indexOf(id) + 0.5) * row };
 }
 
+const nameOfLane = (place, id) => (id === place.ids[0] ? "client" : `zoo${id}`);
+
 function drawLane(place, id, role) {
   const y = place.y(id);
-  const name = svg("text", { class: "name", x: 4, y: y + (role && place.row >= 36 ? -1 : 4) }, id ? `zoo${id}` : "client");
+  const name = svg("text", { class: "name", x: 4, y: y + (role && place.row >= 36 ? -1 : 4) }, nameOfLane(place, id));
   const below = role && place.row >= 36 ? svg("text", { class: "role", x: 4, y: y + 13 }, role) : null;
   const beside = role === "leader" && place.row < 36 && place.left > 60 ? svg("text", { class: "role", x: 52, y: y + 4 }, role) : null;
   return svg("g", { class: "lane" }, svg("line", { x1: place.left, x2: place.width - 4, y1: y, y2: y }), name, below, beside);
 }
 
 /** @param {Part} part */
-function tooltipOf({ from, to, took_us: us, late }) {
-  const name = (id) => (id ? `zoo${id}` : "client");
+function tooltipOf(place, { from, to, took_us: us, late }) {
+  const name = (id) => nameOfLane(place, id);
   return svg("title", {}, `${name(from)}${from === to ? "" : ` → ${name(to)}`}${us === null ? "" : `: ${shortDuration(us)}`}${late ? ", after the quorum" : ""}`);
 }
 
@@ -73,13 +76,13 @@ function drawMessage(place, i, name, part) {
   const angle = (Math.atan2(y2 - y1, x2 - x1) * 180) / Math.PI;
   const head = name === "lost" ? svg("path", { class: "cross", d: SYMBOLS.crash, transform: `translate(${x2} ${y2})` })
     : svg("path", { class: "head", d: "M0 0 l-9 -4 v8 Z", transform: `translate(${x2} ${y2}) rotate(${angle}) scale(${place.row < 30 ? 0.7 : 1})` });
-  return svg("g", { class: part.late ? "packet late" : "packet", "data-step": name }, tooltipOf(part), svg("path", { class: "shaft", d: `M${x1} ${y1} L${x2} ${y2}`, pathLength: 1 }), head);
+  return svg("g", { class: part.late ? "packet late" : "packet", "data-step": name }, tooltipOf(place, part), svg("path", { class: "shaft", d: `M${x1} ${y1} L${x2} ${y2}`, pathLength: 1 }), head);
 }
 
 function drawWork(place, i, name, part) {
   const scale = Math.min(1, place.row / 32, place.column / 32);
   const transform = `translate(${place.x(i + 0.5)} ${place.y(part.from)}) scale(${scale})`;
-  return svg("g", { class: part.late ? "work late" : "work", "data-step": name, transform }, tooltipOf(part), svg("circle", { r: 14 }), svg("path", { d: SYMBOLS[name] ?? SYMBOLS.other }));
+  return svg("g", { class: part.late ? "work late" : "work", "data-step": name, transform }, tooltipOf(place, part), svg("circle", { r: 14 }), svg("path", { d: SYMBOLS[name] ?? SYMBOLS.other }));
 }
 
 /** Draws the bands that show what the servers have. A band changes in the middle of a column. */
@@ -113,6 +116,6 @@ export function drawWay(way, width, choose) {
       ...drawTitle(place, i, step),
       svg("g", { class: "parts" }, ...drawBands(place, i, states[i - 1] ?? new Map(), states[i]),
         ...step.parts.filter(({ from, to }) => place.ids.includes(from) && place.ids.includes(to)).map((part) => (part.from === part.to ? drawWork : drawMessage)(place, i, step.step, part)))));
-  const lanes = [drawLane(place, 0, ""), ...way.members.map(({ id, role }) => drawLane(place, id, role))];
+  const lanes = [drawLane(place, place.ids[0], ""), ...way.members.map(({ id, role }) => drawLane(place, id, role))];
   return svg("svg", { viewBox: `0 0 ${width} ${place.height}`, role: "img", "aria-label": `The steps of ${way.request}`, class: place.row < 30 ? "dense" : "" }, ...lanes, ...columns);
 }

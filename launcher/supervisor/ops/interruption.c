@@ -27,14 +27,14 @@ void interruption_take_event(struct interruption *at_step, const struct op *o, c
 {
     if (event->kind != TRACE_STEP) return;
     targets_each(v, o) {
-        if (v->member->id == event->sid) *at_step = (struct interruption){v->member->id, at_step_of(event->line)};
+        if (v->member->id == event->sid) *at_step = (struct interruption){true, v->member->id, at_step_of(event->line)};
     }
 }
 
 bool op_is_interrupted(struct op *o, const struct interruption *at_step)
 {
     /* A requested fault does not excuse a crash. */
-    if (!at_step->server_id || op_any_target_is(o, SERVER_CRASHED)) return op_targets_failed(o);
+    if (!at_step->has_happened || op_any_target_is(o, SERVER_CRASHED)) return op_targets_failed(o);
 
     /* The user's next command must find a killed server down. */
     if (op_any_target_is(o, SERVER_KILLING)) return false;

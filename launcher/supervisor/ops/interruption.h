@@ -8,6 +8,7 @@
 
 /* The last fault at a step of a target's recovery. Zero-initialised: there was none. */
 struct interruption {
+    bool has_happened;
     int server_id;
     struct step_trap trap;
 };

@@ -49,7 +49,7 @@ static int choose(struct op *o, const char *text, const bool *eligible, const st
     if (result == -1) return EXIT_USAGE;
 
     /* `status` shows a leader, so the message must explain why no server matches. */
-    bool leader_is_foreign = !leader && leader_id(s);
+    bool leader_is_foreign = !leader && has_leader(s);
     if (leader_is_foreign && strstr(text, "leader")) {
         char *cause = *why;
         *why =
@@ -169,7 +169,7 @@ void op_signal_targets(struct op *o, enum supervise_event event)
     }
 
     /* Writes are unavailable from now on, although no server has detected it yet. */
-    bool loses_quorum = leader_id(s) && !quorum_is_possible(s);
+    bool loses_quorum = has_leader(s) && !quorum_is_possible(s);
     if (loses_leader || loses_quorum) outage_begin(s, o->since_us);
 }
 

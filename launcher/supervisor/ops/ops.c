@@ -192,7 +192,7 @@ static void add_report(json_t *line, const struct op *o)
     set_votes(s, line);
 
     int64_t leader = leader_id(s);
-    FIELDS_SET(line, result_line, (leader, NULL_UNLESS(leader, leader)), (outcome, op_outcome_name(o->outcome)),
+    FIELDS_SET(line, result_line, (leader, SERVER_OR_NULL(leader)), (outcome, op_outcome_name(o->outcome)),
                (note, o->note));
     json_object_update(line, o->fields);
 
@@ -209,8 +209,8 @@ enum miss { MISS_NO_EFFECT, MISS_UNDETECTED, MISS_FAILED };
 static void record_miss(struct op *o, enum miss miss, const char *reason)
 {
     o->supervisor->acting = o;
-    SEND_EVENT(o->supervisor, TRACE_MISSED, clock_us(), 0, (reason, reason), (undetected, miss == MISS_UNDETECTED),
-               (failed, miss == MISS_FAILED));
+    SEND_EVENT(o->supervisor, TRACE_MISSED, clock_us(), NO_SERVER, (reason, reason),
+               (undetected, miss == MISS_UNDETECTED), (failed, miss == MISS_FAILED));
     o->supervisor->acting = NULL;
 }
 

@@ -62,7 +62,7 @@ static enum boot_phase phase_now(struct op *o)
     struct supervisor *s = o->supervisor;
     if (op_any_target_is(o, SERVER_RESTARTING)) return BOOT_STARTING;
 
-    bool accepts_writes = leader_id(s) && !outage_ends_soon(s);
+    bool accepts_writes = has_leader(s) && !outage_ends_soon(s);
     bool is_ready = accepts_writes && all_running_serve(s) && op_settled(o);
     if (!op_any_target_is(o, SERVER_CRASHED)) return is_ready ? BOOT_SERVING : BOOT_STARTING;
 

@@ -65,7 +65,7 @@ static void take_answer(struct op *o, const json_t *answer)
 {
     struct following *f = following(o);
     int64_t id = FIELD_OR(answer, TRACE_ANSWER, id, -1), session;
-    const struct server *v = server_by_id(o->supervisor, FIELD(answer, any_event, sid));
+    const struct server *v = server_by_id(o->supervisor, event_sid(answer));
     if (id < o->messages.first || id > o->messages.last || !v) return;
     if (*FIELD(answer, TRACE_ANSWER, error)) op_on_answer(o, answer);
     if (*FIELD(answer, TRACE_ANSWER, znode) && parse_session(FIELD_TEXT(answer, TRACE_ANSWER, session), &f->session))

@@ -35,7 +35,7 @@ static bool begin_first_attach(struct op *o, const json_t *request)
     (void)request;
     struct supervisor *s = o->supervisor;
     outage_begin(s, 0); /* it is unknown whether writes were available before */
-    SEND_EVENT(s, TRACE_ATTACHED, o->since_us, 0, (to, s->cluster->attached));
+    SEND_EVENT(s, TRACE_ATTACHED, o->since_us, NO_SERVER, (to, s->cluster->attached));
     op_start_all(o);
     return true;
 }
@@ -197,7 +197,7 @@ static bool wait_done(struct op *o)
     switch (w->what) {
     case WAIT_LEADER:
         if (leader_is_unattached(s)) return true;
-        return leader_id(s) && !is_leader_to_fail(o);
+        return has_leader(s) && !is_leader_to_fail(o);
     case WAIT_SERVING: return !s->measuring && availability_now(s).cause == OUTAGE_NONE && all_running_serve(s);
     default: break;
     }

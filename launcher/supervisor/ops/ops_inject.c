@@ -325,7 +325,7 @@ static bool heal_done(struct op *o)
         o->note = bytes_text(&b);
         return true;
     }
-    if (!leader_id(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s) ||
+    if (!has_leader(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s) ||
         !all_running_serve(s))
         return false;
     bytes_printf(&b, "leader zoo%" PRId64 ", ", leader_id(s));

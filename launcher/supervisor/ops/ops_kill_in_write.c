@@ -50,7 +50,7 @@ static bool begin(struct op *o, const json_t *request)
     const char *power = FIELD(request, kill_request, power_loss) ? ", with a power failure" : "";
     char *headline = xasprintf("zoo%d will be killed at step `%s` of the next %s%s", leader->member->id, step_name,
                                crash_point_of(*step), power);
-    SEND_EVENT(s, TRACE_FAULT, o->since_us, 0, (verb, o->name), (text, headline), (at, step_name),
+    SEND_EVENT(s, TRACE_FAULT, o->since_us, NO_SERVER, (verb, o->name), (text, headline), (at, step_name),
                (targets, op_target_ids(o)), (cut, cut_links(s)));
     free(headline);
     return true;

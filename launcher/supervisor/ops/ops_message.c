@@ -15,7 +15,7 @@
 /* The state of `stepdown`. */
 struct stepping_down {
     bool done;       /* the leader has received the request */
-    int64_t to;      /* --to: the next leader; 0: any */
+    int64_t to;      /* --to: the next leader; NO_SERVER: any */
     int64_t epoch;   /* of the leader that steps down */
     bool is_to_lead; /* the voters prefer it */
 };
@@ -32,7 +32,7 @@ static bool message_leader(struct op *o, json_t *message)
     struct server *leader = leader_now(s);
     if (!leader) {
         int64_t outside = leader_id(s);
-        if (outside) {
+        if (outside != NO_SERVER) {
             op_refuse(o, EXIT_REFUSED,
                       xasprintf("the leader is zoo%" PRId64 ", which was not started by pseudo-cluster", outside));
             json_decref(message);
@@ -137,6 +137,7 @@ static bool begin_stepdown(struct op *o, const json_t *request)
 {
     struct server *leader = leader_now(o->supervisor);
     const char *to = FIELD(request, stepdown_request, to);
+    stepping_down(o)->to = NO_SERVER;
     if (leader && leader->member->standalone) {
         op_refuse(o, EXIT_REFUSED, xstrdup("the ensemble has only one server, so there is no other leader to elect"));
         return false;
@@ -144,9 +145,9 @@ static bool begin_stepdown(struct op *o, const json_t *request)
     if (leader && *to && !name_successor(o, to)) return false;
     if (leader) o->target[leader - o->supervisor->servers] = true;
     if (!op_able(o, ABLE_TO_LOSE_LINKS)) return false;
-    if (!stepping_down(o)->to && !message_leader(o, OBJECT(stepdown_message, (cmd, "stepdown")))) return false;
-    char *next = stepping_down(o)->to ? xasprintf("; zoo%" PRId64 " will be the next leader", stepping_down(o)->to)
-                                      : xstrdup("");
+    if (stepping_down(o)->to == NO_SERVER && !message_leader(o, OBJECT(stepdown_message, (cmd, "stepdown"))))
+        return false;
+    char *next = *to ? xasprintf("; zoo%" PRId64 " will be the next leader", stepping_down(o)->to) : xstrdup("");
     op_headline(o, "zoo%d (leader, epoch %" PRId64 ") steps down%s", leader->member->id, leader->view.epoch, next);
     free(next);
     stepping_down(o)->epoch = leader->view.epoch;
@@ -177,7 +178,7 @@ static bool stepdown_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     if (!stepping_down(o)->done) {
-        if (stepping_down(o)->to && !stepping_down(o)->is_to_lead && !follow_successor(o)) return false;
+        if (stepping_down(o)->to != NO_SERVER && !stepping_down(o)->is_to_lead && !follow_successor(o)) return false;
         if (!op_message_done(o)) return false;
         if (o->error) return true;
         stepping_down(o)->done = true;
@@ -187,7 +188,7 @@ static bool stepdown_done(struct op *o)
     }
     if (!has_new_epoch(o) || !op_writes_known(o) || !all_running_serve(s)) return false;
     o->outcome = op_outcome_after(o, IMPACT_REPLACES_LEADER);
-    if (!stepping_down(o)->to || leader_id(s) == stepping_down(o)->to) return true;
+    if (stepping_down(o)->to == NO_SERVER || leader_id(s) == stepping_down(o)->to) return true;
     o->exit_code = EXIT_FAILED;
     o->error =
         xasprintf("zoo%" PRId64 " was elected instead of zoo%" PRId64
@@ -205,7 +206,7 @@ void op_on_answer(struct op *o, const json_t *answer)
     o->messages.answered = true;
     const char *error = FIELD(answer, TRACE_ANSWER, error);
     if (*error && !o->error) {
-        o->error = xasprintf("zoo%" PRId64 ": %s", FIELD(answer, any_event, sid), error);
+        o->error = xasprintf("zoo%" PRId64 ": %s", event_sid(answer), error);
         o->exit_code = EXIT_REFUSED;
     }
     bool drops = FIELD_JSON(answer, TRACE_ANSWER, dropped);

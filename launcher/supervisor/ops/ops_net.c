@@ -41,7 +41,7 @@ void op_headline_of_client(struct op *o, const char *text, json_t *sessions)
         if (can_be_fatal && o->fault->fatal(s->faults.faults[server_index(v)]))
             FIELD_SET(event, TRACE_FAULT, fatal, true);
     }
-    send_own(s, TRACE_FAULT, o->since_us, 0, event);
+    send_own(s, TRACE_FAULT, o->since_us, NO_SERVER, event);
 }
 
 void op_headline(struct op *o, const char *format, ...)
@@ -166,7 +166,7 @@ static bool links_done(struct op *o)
     injecting(o)->begun = true;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && s->servers[i].view.status_id < o->status_id) return false;
-    if (!all_running_serve(s) || !leader_id(s) || outage_ends_soon(s)) return false;
+    if (!all_running_serve(s) || !has_leader(s) || outage_ends_soon(s)) return false;
     o->outcome = OUTCOME_DONE;
     return true;
 }

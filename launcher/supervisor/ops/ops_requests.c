@@ -169,7 +169,7 @@ void at_request_take_answer(struct supervisor *s, const json_t *answer)
 {
     const char *lost = FIELD(answer, TRACE_ANSWER, lost);
     const struct fault *f = *lost ? fault_with_point(FIELD(answer, TRACE_ANSWER, fault)) : NULL;
-    int64_t op = FIELD(answer, any_event, op), sid = FIELD(answer, any_event, sid);
+    int64_t op = FIELD(answer, any_event, op), sid = event_sid(answer);
     if (!f) return;
 
     /* The fault is triggered once, so the other targets must drop it before the client reconnects. */

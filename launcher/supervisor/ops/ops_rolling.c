@@ -133,7 +133,7 @@ static void announce(struct op *o, const struct server *v)
     struct bytes text = {0};
     bytes_printf(&text, "zoo%d restarts%s", v->member->id, r->description);
     if (r->one_by_one) bytes_printf(&text, " (%zu of %zu)", before + 1, all);
-    SEND_EVENT(o->supervisor, TRACE_FAULT, r->since_us, 0, (verb, o->name), (text, bytes_text(&text)),
+    SEND_EVENT(o->supervisor, TRACE_FAULT, r->since_us, NO_SERVER, (verb, o->name), (text, bytes_text(&text)),
                (targets, json_pack("[i]", v->member->id)));
     bytes_free(&text);
 }
@@ -225,7 +225,7 @@ static bool step_is_complete(struct op *o)
         const struct server *v = &s->servers[i];
         if (rolling(o)->progress[i] == SERVER_STARTS && (v->state != SERVER_UP || !v->view.ready)) return false;
     }
-    return !quorum_is_possible(s) || (leader_id(s) && all_running_serve(s) && !outage_ends_soon(s));
+    return !quorum_is_possible(s) || (has_leader(s) && all_running_serve(s) && !outage_ends_soon(s));
 }
 
 static void put_step(struct bytes *b, const struct op *o, size_t at, int64_t took_us, int64_t unavailable_us)

@@ -79,12 +79,12 @@ static void on_event(struct op *o, const struct event_line *event)
 /* Returns true if all running voters vote for the same candidate. */
 static bool votes_agree(const struct supervisor *s)
 {
-    int64_t candidate = 0;
+    int64_t candidate = NO_SERVER;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (v->state != SERVER_UP || v->member->observer) continue;
-        if (!candidate) candidate = v->view.vote;
-        if (!v->view.vote || v->view.vote != candidate) return false;
+        if (candidate == NO_SERVER) candidate = v->view.vote;
+        if (v->view.vote == NO_SERVER || v->view.vote != candidate) return false;
     }
     return true;
 }

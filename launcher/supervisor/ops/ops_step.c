@@ -58,7 +58,7 @@ static void announce(struct op *o, struct step_trap trap)
     if (trap.side != SIDE_ANY) bytes_printf(&b, "the next %s", trap.side == SIDE_LEADER ? "leader" : "follower");
     bytes_printf(&b, " will be %s at step `%s`: %s", step_fault_done(trap.fault), recovery_step_name(trap.step),
                  recovery_step_text(trap.step));
-    SEND_EVENT(o->supervisor, TRACE_FAULT, o->since_us, 0, (verb, o->name), (text, bytes_text(&b)),
+    SEND_EVENT(o->supervisor, TRACE_FAULT, o->since_us, NO_SERVER, (verb, o->name), (text, bytes_text(&b)),
                (at, recovery_step_name(trap.step)), (as, recovery_side_name(trap.side)), (targets, targets),
                (cut, cut_links(o->supervisor)));
     bytes_free(&b);
@@ -153,7 +153,7 @@ static void isolate_now(struct server *v, const struct event_line *event)
     injected_request(&s->faults, isolate, (size_t)(v - s->servers), request);
     faults_apply(s);
     fault_headline(&text, isolate, who, request);
-    SEND_EVENT(s, TRACE_FAULT, event->at_us, 0, (verb, "isolate"), (text, bytes_text(&text)),
+    SEND_EVENT(s, TRACE_FAULT, event->at_us, NO_SERVER, (verb, "isolate"), (text, bytes_text(&text)),
                (targets, json_pack("[i]", v->member->id)), (cut, cut_links(s)));
     bytes_free(&text);
     free(who);

@@ -79,7 +79,7 @@ void samples_take(struct command_client *c)
     for (char *line; (line = evbuffer_readln(in, &len, EVBUFFER_EOL_LF)); free(line)) {
         json_t *sample = json_loadb(line, len, 0, NULL);
         const struct event_line event = event_line_of(sample);
-        if (event.kind == TRACE_SAMPLE && event.sid == 0) tell(c->of, &event);
+        if (event.kind == TRACE_SAMPLE && event.sid == NO_SERVER) tell(c->of, &event);
         json_decref(sample);
     }
     if (evbuffer_get_length(in) > LINE_MOST) evbuffer_drain(in, evbuffer_get_length(in));

@@ -74,7 +74,8 @@ static void take_members(struct server *v, const struct event_line *event)
     else
         fprintf(stderr, "cannot read the new membership of zoo%d: %s\n", v->member->id, why);
     free(why);
-    if (leader && led && led->member->id != leader) outage_begin(s, event->at_us);
+    bool names_leader = leader > 0 || server_by_id(s, leader);
+    if (names_leader && led && led->member->id != leader) outage_begin(s, event->at_us);
 }
 
 /* A warning after the start is about the server's data, which any command may have caused to be replaced. */
@@ -134,7 +135,7 @@ static void take_line(struct server *v, const char *text, size_t len)
         json_decref(line);
         return;
     }
-    FIELD_SET(line, any_event, sid, v->member->id);
+    event_set_sid(line, v->member->id);
     const struct event_line event = event_line_of(line);
     view_take(&v->view, &event, v->member->standalone);
     if (event.kind == TRACE_STATUS) last_writes_take(v, FIELD(line, TRACE_STATUS, writes));

@@ -56,7 +56,7 @@ static bool hurried(void *server)
     enum { HURRIED_US = 30 * 1000 * 1000 };
     struct supervisor *s = ((struct server *)server)->of;
     if (s->cluster->attached) return s->measuring && clock_us() - s->outage_us < HURRIED_US;
-    return s->measuring || !list_empty(&s->ops) || !leader_id(s);
+    return s->measuring || !list_empty(&s->ops) || !has_leader(s);
 }
 
 static size_t reach_clients(void *server, int64_t share, bool drop)

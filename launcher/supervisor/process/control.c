@@ -256,7 +256,9 @@ void tell(struct supervisor *s, const struct event_line *event)
 
 void send_own(struct supervisor *s, enum trace_kind kind, int64_t at_us, int64_t sid, json_t *more)
 {
-    json_t *all = OBJECT(any_event, (t, at_us), (sid, sid), (fact, trace_name(kind)));
+    json_t *all = OBJECT(any_event, (t, at_us));
+    event_set_sid(all, sid);
+    FIELD_SET(all, any_event, fact, trace_name(kind));
     json_object_update(all, more);
     json_decref(more);
     ops_sign(s, all);
@@ -270,7 +272,7 @@ void send_own(struct supervisor *s, enum trace_kind kind, int64_t at_us, int64_t
     localtime_r(&now.tv_sec, &tm);
     strftime(stamp, sizeof stamp, "%Y-%m-%d %H:%M:%S", &tm);
     bytes_printf(&line, "%s.%03ld [supervisor] ", stamp, now.tv_nsec / 1000000);
-    if (sid > 0) bytes_printf(&line, "zoo%d ", (int)sid);
+    if (sid != NO_SERVER) bytes_printf(&line, "zoo%d ", (int)sid);
     if (trace_sentence(&line, &event, false, DETAIL_ALL)) fprintf(stderr, "%.*s\n", SLICE_ARG(bytes_slice(&line)));
     bytes_free(&line);
     tell(s, &event);

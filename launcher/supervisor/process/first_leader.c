@@ -14,7 +14,7 @@ bool member_can_lead(const struct member *m)
 
 void first_leader_begin(struct supervisor *s, member_set newest)
 {
-    struct first_leader plan = {0};
+    struct first_leader plan = {.id = NO_SERVER};
     member_set voters = 0;
     for (size_t i = 0; i < s->n; i++) {
         const struct member *m = s->servers[i].member;

@@ -21,7 +21,7 @@
 #define KDC_LOG "logs/kdc.log"
 
 /* The clock of the KDC is changed like that of an Apache ZooKeeper server. No server has this id. */
-static const struct member clock_owner = {.id = 0};
+static const struct member clock_owner = {.id = NO_SERVER};
 
 bool kdc_prepare(struct supervisor *s, char **why)
 {

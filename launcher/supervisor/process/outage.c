@@ -55,7 +55,7 @@ static void send_cause(struct supervisor *s, enum outage_cause cause, int64_t at
 {
     json_t *more = OBJECT(TRACE_UNAVAILABLE, (cause, outage_cause_name(cause)), (text, outage_cause_text(cause)));
     if (since_us) FIELD_SET(more, TRACE_UNAVAILABLE, since, since_us);
-    send_own(s, TRACE_UNAVAILABLE, at_us, 0, more);
+    send_own(s, TRACE_UNAVAILABLE, at_us, NO_SERVER, more);
 }
 
 /* Returns true if the present outage has got another cause. The cause of an outage stays until the end of the election

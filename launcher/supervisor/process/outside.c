@@ -3,11 +3,11 @@
 
 int64_t leader_outside(struct supervisor *s, int64_t *epoch)
 {
-    int64_t id = 0;
+    int64_t id = NO_SERVER;
     *epoch = -1;
     for (size_t i = 0; i < s->n && !s->cluster->attached; i++) {
         const struct view *w = &s->servers[i].view;
-        bool follows = s->servers[i].state == SERVER_UP && w->serving && w->leader > 0;
+        bool follows = s->servers[i].state == SERVER_UP && w->serving && w->leader != NO_SERVER;
         if (!follows || w->epoch <= *epoch || server_by_id(s, w->leader)) continue;
         id = w->leader;
         *epoch = w->epoch;
@@ -20,6 +20,11 @@ int64_t leader_id(struct supervisor *s)
     int64_t epoch;
     const struct server *leader = leader_now(s);
     return leader ? leader->member->id : leader_outside(s, &epoch);
+}
+
+bool has_leader(struct supervisor *s)
+{
+    return leader_id(s) != NO_SERVER;
 }
 
 /* A server that does not answer may have been the leader, and the others have not detected that yet. */
@@ -45,7 +50,7 @@ struct availability availability_outside(struct supervisor *s)
     int64_t epoch, id = leader_outside(s, &epoch);
     member_set reached = s->cluster->unlisted;
     if (leader_is_unattached(s)) return (struct availability){.cause = OUTAGE_NONE, .door = 0};
-    if (!id || s->n == MEMBERS_MAX)
+    if (id == NO_SERVER || s->n == MEMBERS_MAX)
         return (struct availability){.cause = leaderless_cause(&s->cluster->quorum, failing_disks(s)), .door = -1};
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];

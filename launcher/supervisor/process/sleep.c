@@ -20,10 +20,10 @@ void sleep_observe(struct supervisor *s)
         int64_t at_us = now.event_us - BEFORE_US > before_us ? now.event_us - BEFORE_US : before_us;
         json_t *more = OBJECT(TRACE_SLEPT, (lasted_us, c.slept_us), (missed_us, c.missed_us));
         if (c.moved_us) FIELD_SET(more, TRACE_SLEPT, wall_us, now.wall_us - now.event_us + at_us);
-        send_own(s, TRACE_SLEPT, at_us, 0, more);
+        send_own(s, TRACE_SLEPT, at_us, NO_SERVER, more);
     }
     int64_t set_us = c.moved_us - c.missed_us;
     if (c.moved_us && (set_us >= SET_LEAST_US || set_us <= -SET_LEAST_US))
-        SEND_EVENT(s, TRACE_CLOCK_SET, now.event_us, 0, (by_us, set_us), (wall_us, now.wall_us));
+        SEND_EVENT(s, TRACE_CLOCK_SET, now.event_us, NO_SERVER, (by_us, set_us), (wall_us, now.wall_us));
     s->acting = acting;
 }

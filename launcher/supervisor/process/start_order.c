@@ -107,7 +107,7 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
             joining |= member_bit((int)i);
     }
 
-    bool restores_quorum = joining && !leader_id(s) && is_quorum(quorum, running | joining);
+    bool restores_quorum = joining && !has_leader(s) && is_quorum(quorum, running | joining);
     if (s->cluster->attached || s->start_order.deferred || !restores_quorum) return 0;
 
     /* Usually one server completes a quorum whose other members have voted. The disks need not be read then. */
@@ -134,7 +134,7 @@ member_set start_order_begin(struct supervisor *s, const bool *starting)
 
 member_set start_order_first(struct supervisor *s)
 {
-    if (s->cluster->attached || leader_id(s)) return 0;
+    if (s->cluster->attached || has_leader(s)) return 0;
 
     const struct disk_survey disks = survey_disks(s, all_voters(s));
     return disks.complete | disks.unknown;
@@ -152,7 +152,7 @@ char *start_order_refusal(struct supervisor *s, const bool *starting)
 
     /* A paused server does not vote for its data now, but it can complete a quorum as soon as it is resumed. */
     member_set voting = joining | (alive & ~voters_in_state(s, SERVER_PAUSED));
-    if (s->cluster->attached || leader_id(s) || !joining || voting == voters || !is_quorum(quorum, alive)) return NULL;
+    if (s->cluster->attached || has_leader(s) || !joining || voting == voters || !is_quorum(quorum, alive)) return NULL;
 
     const struct disk_survey disks = survey_disks(s, voters);
     member_set sources = disks.complete | disks.unknown, behind = alive & ~sources;
@@ -201,7 +201,7 @@ void start_order_end_iteration(struct supervisor *s)
      * loaded servers elect their leader first if they can. */
     member_set loaded = voters_in_state(s, SERVER_UP), near_data = reaching(s, loaded & plan.sources);
     bool can_elect = is_quorum(&s->cluster->quorum, loaded & near_data);
-    if (plan.risks_all && can_elect && !leader_id(s)) return;
+    if (plan.risks_all && can_elect && !has_leader(s)) return;
 
     s->start_order.deferred = 0;
     for (size_t i = 0; i < s->n; i++) {

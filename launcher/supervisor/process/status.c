@@ -32,7 +32,7 @@ struct server *leader_now(struct supervisor *s)
         if (v->state == SERVER_UP && view_leads(&v->view, leader ? &leader->view : NULL)) leader = v;
     }
     int64_t epoch;
-    if (leader && leader_outside(s, &epoch) && epoch > leader->view.epoch) return NULL;
+    if (leader && leader_outside(s, &epoch) != NO_SERVER && epoch > leader->view.epoch) return NULL;
     return leader;
 }
 
@@ -126,7 +126,7 @@ bool quorum_is_possible(struct supervisor *s)
 static void member_ids(const struct supervisor *s, int ids[MEMBERS_MOST])
 {
     for (size_t i = 0; i < s->n; i++)
-        ids[i] = s->servers[i].member->membership == MEMBER_GONE ? 0 : s->servers[i].member->id;
+        ids[i] = s->servers[i].member->membership == MEMBER_GONE ? NO_SERVER : s->servers[i].member->id;
 }
 
 bool server_disk_works(const struct server *v)
@@ -345,8 +345,8 @@ json_t *server_json(const struct server *v, bool silent)
     FIELD_SET(row, status_server, epoch, w->epoch);
     FIELD_SET(row, status_server, zxid, w->zxid);
     FIELD_SET(row, status_server, reach, server_reach(v));
-    FIELD_SET(row, status_server, leader, NULL_UNLESS(w->leader > 0, w->leader));
-    FIELD_SET(row, status_server, vote, NULL_UNLESS(alive && w->vote > 0, w->vote));
+    FIELD_SET(row, status_server, leader, SERVER_OR_NULL(w->leader));
+    FIELD_SET(row, status_server, vote, NULL_UNLESS(alive && w->vote != NO_SERVER, w->vote));
 #define SET(name, member, help)                                                                                        \
     json_object_set_new(row, #name, w->name < 0 ? json_null() : json_integer((json_int_t)w->name));
     STATUS_NUMBERS(SET)
@@ -412,9 +412,9 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     json_t *broken = injected_report(&s->faults, &s->links, ids);
     FIELD_SET(all, status_cluster, faults, injected_sentences(broken));
     FIELD_SET(all, status_cluster, broken, broken);
-    int64_t epoch = leader ? leader->view.epoch : 0, outside = leader ? 0 : leader_outside(s, &epoch);
-    FIELD_SET(all, status_cluster, epoch, NULL_UNLESS(now.leader, epoch));
-    if (outside) FIELD_SET(all, status_cluster, leader_outside, true);
+    int64_t epoch = leader ? leader->view.epoch : 0, outside = leader ? NO_SERVER : leader_outside(s, &epoch);
+    FIELD_SET(all, status_cluster, epoch, NULL_UNLESS(now.leader != NO_SERVER, epoch));
+    if (outside != NO_SERVER) FIELD_SET(all, status_cluster, leader_outside, true);
     const char *tls = tls_mode_name(s->cluster->topology.tls);
     if (tls) FIELD_SET(all, status_cluster, tls, tls);
     if (s->cluster->topology.sasl) FIELD_SET(all, status_cluster, sasl, true);

@@ -8,12 +8,13 @@
 
 /* Returns the leader that serves, or NULL. A standalone server is its own leader. */
 struct server *leader_now(struct supervisor *s);
-/* The id and epoch of a leader that another program runs; 0 if there is none. Servers here follow it. */
+/* The id and epoch of a leader that another program runs; NO_SERVER if there is none. Servers here follow it. */
 int64_t leader_outside(struct supervisor *s, int64_t *epoch);
 /* Returns true if attached servers follow a leader that is not attached. */
 bool leader_is_unattached(struct supervisor *s);
-/* The id of the leader, even if another program runs it; 0 if there is none. */
+/* The id of the leader, even if another program runs it; NO_SERVER if there is none. */
 int64_t leader_id(struct supervisor *s);
+bool has_leader(struct supervisor *s);
 /* availability_now() if no server here leads. */
 struct availability availability_outside(struct supervisor *s);
 /* The leader, the epoch and the present outage. */

@@ -345,7 +345,7 @@ void supervisor_end(struct supervisor *s, const char *why)
     fprintf(stderr, "the supervisor exits: %s\n", why);
     s->ending = true;
     s->end_why = why;
-    SEND_EVENT(s, TRACE_DOWN, clock_us(), 0, (why, why));
+    SEND_EVENT(s, TRACE_DOWN, clock_us(), NO_SERVER, (why, why));
     /* If the folder will be deleted, servers do not need to write their data, so they are killed. */
     enum supervise_event end = folder_goes(s) ? SUPERVISE_KILL : SUPERVISE_STOP;
     for (size_t i = 0; i < s->n; i++) {

@@ -10,6 +10,8 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cli/recorded.h"
+#include "launcher/cluster/attached.h"
+#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -135,10 +137,10 @@ static int with_incidents(struct globals *g, int64_t (*measure)(const struct inc
 
 static int64_t leader_changes(const struct incident *all, size_t n)
 {
-    int64_t changes = 0, leader = 0;
+    int64_t changes = 0, leader = NO_SERVER;
     for (size_t i = 0; i < n; i++) {
-        if (all[i].leader_after == 0) continue;
-        changes += leader != 0 && all[i].leader_after != leader;
+        if (all[i].leader_after == NO_SERVER) continue;
+        changes += leader != NO_SERVER && all[i].leader_after != leader;
         leader = all[i].leader_after;
     }
     return changes;
@@ -259,20 +261,21 @@ static int check_leader(struct globals *g, struct condition *w, const struct clu
 
     if (w->id == CONDITION_WRITES) {
         judge_word(w, a, cluster->stopped_us == 0, writes_name(cluster->stopped_us == 0));
-    } else if (w->id == CONDITION_EPOCH && cluster->leader) {
+    } else if (w->id == CONDITION_EPOCH && cluster->leader != NO_SERVER) {
         judge_number(w, a, cluster->epoch);
     } else if (w->id == CONDITION_EPOCH) {
         *why = xstrdup("the condition cannot be checked, because there is no leader");
         a->is_transient = true;
         return EXIT_FAILED;
-    } else if (w->relation == RELATION_OTHER && w->value.number && !is_known_server(g, cluster, w->value.number)) {
+    } else if (w->relation == RELATION_OTHER && w->value.number != NO_SERVER &&
+               !is_known_server(g, cluster, w->value.number)) {
         /* `wait leader = zoo4` may precede `add`, but the opposite could never fail. */
         *why = xasprintf("there is no server %s", w->text);
         return EXIT_REFUSED;
     } else {
-        a->is = cluster->leader ? xasprintf("zoo%" PRId64, cluster->leader) : xstrdup("none");
+        a->is = cluster->leader != NO_SERVER ? xasprintf("zoo%" PRId64, cluster->leader) : xstrdup("none");
         judge_number(w, a, cluster->leader);
-        if (!cluster->leader && w->relation == RELATION_OTHER)
+        if (cluster->leader == NO_SERVER && w->relation == RELATION_OTHER)
             a->warning = "there is no leader. To check for a new leader, use `wait leader` first: "
                          "wait(\"leader\") or untilLeader() in a fixture";
     }
@@ -465,8 +468,25 @@ static int check_server(struct globals *g, struct condition *w, const struct clu
     return check_usage(g, w, cluster, a, why);
 }
 
+/* Returns true if zoo0 can exist. Only the user's own configurations contain the id 0. */
+static bool can_have_zoo0(const struct globals *g)
+{
+    struct cluster c;
+    char *why = NULL;
+    bool can = cluster_locate(&c, g, &why) != 0 || attached_is(&c) || cluster_has_users_conf(&c, 0);
+    cluster_free(&c);
+    free(why);
+    return can;
+}
+
 static int check(struct globals *g, struct condition *w, struct assertion *a, char **why)
 {
+    if (w->kind->type == VALUE_LEADER && w->value.number == 0 && !can_have_zoo0(g)) {
+        *why =
+            xasprintf("unknown value '%s'; no server of this cluster has the id 0. For no leader, write none", w->text);
+        return EXIT_USAGE;
+    }
+
     /* The event log can be read after the cluster has stopped. */
     if (w->id == CONDITION_LEADER_CHANGES) return check_leader_changes(g, w, a, why);
     if (w->id == CONDITION_OUTAGE || w->id == CONDITION_LAST_OUTAGE) return check_outage(g, w, a, why);

@@ -322,7 +322,7 @@ static const struct server_listing *need_leader(struct counting *c)
     if (!leader)
         doubt_for_now(
             c, xstrdup(
-                   c->status->leader
+                   c->status->leader != NO_SERVER
                        ? "the leader did not list its sessions; Apache ZooKeeper needs `dump` in 4lw.commands.whitelist"
                        : "there is no leader"));
     return leader;

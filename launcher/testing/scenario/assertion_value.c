@@ -79,9 +79,9 @@ bool value_is_state_of(const struct value *v, const struct server_status *server
 
 static char *parse_leader(struct value *v, const char *text)
 {
-    long id = 0;
+    long id = NO_SERVER;
     const char *digits = strncmp(text, "zoo", strlen("zoo")) == 0 ? text + strlen("zoo") : text;
-    if (strcmp(text, "none") != 0 && !parse_number(digits, 1, INT32_MAX, &id))
+    if (strcmp(text, "none") != 0 && !parse_number(digits, 0, INT32_MAX, &id))
         return xasprintf("unknown value '%s'; the leader is a server such as zoo2, or none", text);
     v->number = id;
     return NULL;

@@ -13,7 +13,7 @@ enum value_type {
     VALUE_NUMBER,
     VALUE_DURATION, /* microseconds */
     VALUE_WRITES,   /* 1 if they are available, else 0 */
-    VALUE_LEADER,   /* its id; 0: there is none */
+    VALUE_LEADER,   /* its id; NO_SERVER: there is none */
     VALUE_STATE,    /* enum server_state */
     VALUE_ROLE,     /* enum role */
     VALUE_DATA      /* unused; the text is the data of a znode */

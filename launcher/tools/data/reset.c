@@ -65,7 +65,7 @@ int reset_print(const struct globals *g, const struct reset *r)
         json_t *line = OBJECT(reset_result, (name, r->name), (running, r->end != NULL));
         if (r->end) {
             FIELD_SET(line, reset_result, took_us, clock_us() - g->started_us);
-            FIELD_SET(line, reset_result, leader, cluster.leader);
+            FIELD_SET(line, reset_result, leader, sid_as_written(cluster.leader));
             FIELD_SET(line, reset_result, epoch, cluster.epoch);
             FIELD_SET(line, reset_result, connect, cluster.connect);
         }

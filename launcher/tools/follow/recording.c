@@ -67,13 +67,13 @@ static const struct way_server *entry_choose(const struct way *w, const char *th
     const char *role = through ? through : can_enter(way_server(w, w->leader)) ? "leader" : "follower";
     const struct way_server *found = &w->unknown;
     long id = 0;
-    if (parse_number(role + (strncmp(role, "zoo", 3) == 0 ? 3 : 0), 1, INT32_MAX, &id)) found = way_server(w, (int)id);
+    if (parse_number(role + (strncmp(role, "zoo", 3) == 0 ? 3 : 0), 0, INT32_MAX, &id)) found = way_server(w, (int)id);
     for (const struct way_server *s = w->servers; s < w->servers + w->n && !can_enter(found); s++)
         if (strcmp(role, s->id == w->leader ? "leader" : s->observer ? "observer" : "follower") == 0) found = s;
     if (can_enter(found)) return found;
     if (!through)
         *why = xstrdup("no server is serving clients; run `pseudo-cluster why` to see the reason");
-    else if (!found->id)
+    else if (found->id == NO_SERVER)
         *why = xasprintf("--through %s: there is no such server; use an id, leader, follower or observer", through);
     else
         *why = xasprintf("--through %s: zoo%d %s", through, found->id,

@@ -23,7 +23,7 @@ static struct way_server *server_add(struct way *w, int64_t id)
     size_t at = 0;
     while (at < w->n && w->servers[at].id < id) at++;
     if (at < w->n && w->servers[at].id == id) return &w->servers[at];
-    if (id <= 0 || id > INT32_MAX || w->n == MEMBERS_MOST) return NULL;
+    if (id < 0 || id > INT32_MAX || w->n == MEMBERS_MOST) return NULL;
     memmove(&w->servers[at + 1], &w->servers[at], (w->n++ - at) * sizeof *w->servers);
     w->servers[at] = (struct way_server){.id = (int)id};
     return &w->servers[at];
@@ -31,20 +31,28 @@ static struct way_server *server_add(struct way *w, int64_t id)
 
 void way_check(const struct way *w)
 {
-    assert(w->n <= MEMBERS_MOST && w->unknown.id == 0);
-    for (size_t i = 0; i < w->n; i++) assert(w->servers[i].id > (i ? w->servers[i - 1].id : 0));
+    assert(w->n <= MEMBERS_MOST && w->unknown.id == NO_SERVER);
+    for (size_t i = 0; i < w->n; i++) assert(w->servers[i].id > (i ? w->servers[i - 1].id : NO_SERVER));
     assert((w->kind != WAY_NONE) == (w->type != NULL));
     assert(w->kind == WAY_NONE || w->path);
-    assert(!w->entry || !w->recorded || way_server(w, w->entry) != &w->unknown);
+    assert(w->entry == NO_SERVER || !w->recorded || way_server(w, w->entry) != &w->unknown);
     assert(!w->answered_us || (w->sent_us && w->sent_us <= w->answered_us));
     assert(!w->lost || w->answered_us);
     assert(w->recorded || (w->kind == WAY_WRITE && !w->sent_us));
     assert(!w->crashed_at || w->kind != WAY_NONE);
 }
 
+/* Returns a way in which no server is known. */
+static struct way way_unknown(void)
+{
+    return (struct way){.leader = NO_SERVER, .entry = NO_SERVER, .next_leader = NO_SERVER, .unknown.id = NO_SERVER};
+}
+
 void way_begin(struct way *w, const struct cluster_status *cluster)
 {
-    *w = (struct way){.recorded = true, .leader = (int)cluster->leader};
+    *w = way_unknown();
+    w->recorded = true;
+    w->leader = (int)cluster->leader;
     servers_each(row, cluster) {
         struct way_server *s = server_add(w, row->id);
         if (!s) continue;
@@ -82,7 +90,7 @@ static void take_server_waypoint(struct way *w, const json_t *line)
 {
     enum waypoint_kind kind = 0;
     while (kind < WAYPOINT_KINDS && strcmp(waypoint_name(kind), FIELD(line, waypoint_line, waypoint)) != 0) kind++;
-    struct way_server *s = server_add(w, field_number(line, kind == WAYPOINT_ACK ? "peer" : "sid", 0));
+    struct way_server *s = server_add(w, field_number(line, kind == WAYPOINT_ACK ? "peer" : "sid", NO_SERVER));
     if (!s || kind == WAYPOINT_KINDS) return;
     time_set_once(kind == WAYPOINT_ACK ? &s->acked_us : &s->at_us[kind], FIELD(line, waypoint_line, at_us));
     if (kind == WAYPOINT_REQUEST) w->entry = s->id;
@@ -130,7 +138,7 @@ static void take_succession(struct way *w, const struct event_line *e)
 {
     struct way_server *s = e->kind == TRACE_SERVING ? server_add(w, e->sid) : NULL;
     if (s) time_set_once(&s->rejoined_us, e->at_us);
-    if (e->kind != TRACE_INHERITED || w->next_leader) return;
+    if (e->kind != TRACE_INHERITED || w->next_leader != NO_SERVER) return;
     w->next_leader = (int)e->sid;
     w->next_epoch = FIELD(e, TRACE_INHERITED, epoch);
     w->elected_us = e->at_us;
@@ -216,8 +224,13 @@ void way_take_log(struct way *w, const struct events_log *log)
 
 void way_of_fate(struct way *w, const struct events_log *log, const struct write_fate *f, int64_t since_us)
 {
-    *w = (struct way){
-        .kind = WAY_WRITE, .type = xstrdup(f->type), .path = xstrdup(f->path), .session = f->session, .cxid = f->cxid};
+    *w = way_unknown();
+    w->kind = WAY_WRITE;
+    w->type = xstrdup(f->type);
+    w->path = xstrdup(f->path);
+    w->session = f->session;
+    w->cxid = f->cxid;
+
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *e = &log->events[i];
         if (events_run_of(log, e)->id != f->since.run) continue;
@@ -279,6 +292,6 @@ enum fate way_fate(const struct way *w)
     for (size_t i = 0; i < w->n; i++) committed |= w->servers[i].at_us[WAYPOINT_APPLIED] != 0;
     if (w->code) return FATE_REFUSED;
     if (committed) return FATE_SURVIVED;
-    if (w->logged_fate != FATE_OPEN || !w->next_leader || !w->zxid) return w->logged_fate;
+    if (w->logged_fate != FATE_OPEN || w->next_leader == NO_SERVER || !w->zxid) return w->logged_fate;
     return w->zxid <= w->inherited ? FATE_SURVIVED : FATE_DISCARDED;
 }

@@ -18,7 +18,7 @@
 enum way_kind { WAY_NONE, WAY_WRITE, WAY_READ, WAY_SYNC };
 
 struct way_server {
-    int id; /* 0 in way.unknown */
+    int id; /* NO_SERVER in way.unknown */
     bool observer;
     bool serving; /* when the request began */
     bool silent;  /* it does not run zkserver, so it reports no waypoints */
@@ -39,13 +39,13 @@ struct way {
     bool recorded; /* false: only the event log has described it, so the steps before the interruption have no times */
     struct way_server servers[MEMBERS_MOST], unknown;
     size_t n;
-    int leader, entry; /* ids of the leader and of the client's server; 0: unknown */
+    int leader, entry; /* ids of the leader and of the client's server; NO_SERVER: unknown */
     /* The client of this process, if the request is its own. */
     int64_t sent_us, answered_us;
     bool lost; /* it got ConnectionLoss */
     /* After an interruption. */
     enum crash_point crashed_at;
-    int next_leader;
+    int next_leader; /* or NO_SERVER */
     int64_t next_epoch, elected_us;
     int64_t inherited;     /* the end of the next leader's history */
     enum fate logged_fate; /* according to the event log */

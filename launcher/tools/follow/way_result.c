@@ -156,8 +156,8 @@ json_t *way_json(const struct way *w)
     bool has_crash_point = w->crashed_at && w->crashed_at < CRASH_STEPS;
     json_t *all = OBJECT(way_object, (request, request), (kind, kinds[w->kind]), (path, w->path),
                          (session, NULL_UNLESS(w->session, w->session)), (cxid, w->cxid),
-                         (zxid, NULL_UNLESS(w->zxid, w->zxid)), (through, NULL_UNLESS(w->entry, w->entry)),
-                         (leader, NULL_UNLESS(w->leader, w->leader)), (interrupted, way_is_interrupted(w)),
+                         (zxid, NULL_UNLESS(w->zxid, w->zxid)), (through, SERVER_OR_NULL(w->entry)),
+                         (leader, SERVER_OR_NULL(w->leader)), (interrupted, way_is_interrupted(w)),
                          (killed_at, NULL_UNLESS(has_crash_point, crash_point_name(w->crashed_at))),
                          (fate, NULL_UNLESS(w->kind == WAY_WRITE, fate_name(way_fate(w)))), (says, summary));
     free(request);

@@ -15,7 +15,6 @@
 #include "launcher/tools/follow/way.h"
 #include "launcher/tools/follow/way_fields.h"
 
-enum { CLIENT = 0 };     /* the id of the client in the parts of a step */
 enum { NAMED_MOST = 5 }; /* a sentence gives only the number of more servers */
 enum spent_on { ON_NETWORK, ON_DISK, ON_WAITING, SPENT_KINDS };
 static const char *const spent_names[SPENT_KINDS] = {"network", "disk", "waiting"};
@@ -87,11 +86,18 @@ static void step_awaited(struct story *s, enum spent_on on, int64_t until_us)
     s->chain_us = until_us;
 }
 
+/* Returns the number of a server in the parts of a step. The client, which is NO_SERVER, has 0 unless zoo0 exists. */
+static int part_number(const struct story *s, int id)
+{
+    bool has_zoo0 = way_server(s->w, 0)->id == 0;
+    return id == NO_SERVER && !has_zoo0 ? 0 : id;
+}
+
 /* Adds a message to the step, or with from == to, the work of one server. late: the quorum did not need it. */
 static void step_part(struct story *s, int from, int to, int64_t from_us, int64_t until_us, bool late)
 {
     json_array_append_new(FIELD(s->step, way_step_object, parts),
-                          OBJECT(way_part_object, (from, from), (to, to),
+                          OBJECT(way_part_object, (from, part_number(s, from)), (to, part_number(s, to)),
                                  (took_us, NULL_UNLESS(from_us && until_us, duration_us(from_us, until_us))),
                                  (late, late)));
 }
@@ -127,7 +133,7 @@ static void describe_request(struct story *s)
     step_begin(s, "request");
     SAY(s, "The client sends %s", request);
     free(request);
-    if (!s->entry->id) {
+    if (s->entry->id == NO_SERVER) {
         SAY(s, ".");
         return;
     }
@@ -136,13 +142,13 @@ static void describe_request(struct story *s)
         : s->entry->observer  ? "an observer"
                               : "a follower");
     step_awaited(s, ON_NETWORK, arrived_us);
-    step_part(s, CLIENT, s->entry->id, s->w->sent_us, arrived_us, false);
+    step_part(s, NO_SERVER, s->entry->id, s->w->sent_us, arrived_us, false);
 }
 
 static void describe_forward(struct story *s)
 {
     int64_t arrived_us = s->leader->at_us[WAYPOINT_FORWARDED];
-    if (!s->entry->id || !s->leader->id || s->entry == s->leader) return;
+    if (s->entry->id == NO_SERVER || s->leader->id == NO_SERVER || s->entry == s->leader) return;
     if (!arrived_us && !s->w->zxid && !s->leader->silent) return;
     step_begin(s, "forward");
     SAY(s, "zoo%d forwards the request to the leader, zoo%d%s.", s->entry->id, s->leader->id,
@@ -375,7 +381,7 @@ static void describe_reply(struct story *s)
     } else {
         return;
     }
-    if (s->entry->id) step_part(s, s->entry->id, CLIENT, replied_us, w->answered_us, false);
+    if (s->entry->id != NO_SERVER) step_part(s, s->entry->id, NO_SERVER, replied_us, w->answered_us, false);
 }
 
 /* --- the next leader --- */
@@ -449,7 +455,7 @@ void way_put_steps(json_t *object, const struct way *w)
     if (w->zxid) describe_write(&s);
     describe_failure(&s);
     describe_reply(&s);
-    if (w->zxid && w->next_leader && way_is_interrupted(w)) {
+    if (w->zxid && w->next_leader != NO_SERVER && way_is_interrupted(w)) {
         bool survives = w->code ? w->zxid <= w->inherited : way_fate(w) == FATE_SURVIVED;
         describe_election(&s, survives);
         describe_recovery(&s, survives);

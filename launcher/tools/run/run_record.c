@@ -69,7 +69,7 @@ void run_record_read(struct run_record *r, const char *folder, const char *traff
 {
     enum { IDS = 256 };
     *r = (struct run_record){.files = xcalloc(IDS, sizeof *r->files)};
-    for (int id = 1; id < IDS; id++) {
+    for (int id = 0; id < IDS; id++) {
         char *path = xasprintf("%s/run/requests.%d", folder, id);
         struct bytes *file = &r->files[r->n_files];
         file_read(file, path, FILE_ANY_SIZE); /* most ids have no server */

@@ -39,21 +39,18 @@ static void receive_text(void *arg, const json_t *heard)
     struct bytes line = {0};
     const struct event_line event = event_line_of(heard);
     int64_t sid = event.sid;
-    if (sid < 0 || sid > 255) return;
     if (event.kind == TRACE_CLUSTER) {
         const struct cluster_status cluster = cluster_status_of(heard);
         headline_put(&line, &cluster);
         talk_print(&line);
         return;
     }
-    if (event.kind == TRACE_ELECTED) w->leading[sid] = FIELD_OR(heard, TRACE_ELECTED, leader, -1) == sid;
-    if (event.kind == TRACE_STATE) w->leading[sid] = strcmp(FIELD(heard, TRACE_STATE, state), "leading") == 0;
     put_local_time(&line, event.at_us, 3);
-    if (sid > 0)
+    if (sid != NO_SERVER)
         bytes_printf(&line, "  zoo%-3" PRId64 "  ", sid);
     else
         bytes_printf(&line, "          ");
-    if (trace_sentence(&line, &event, w->leading[sid], DETAIL_ALL)) {
+    if (trace_sentence(&line, &event, trace_follow_leader(&event, w->leading), DETAIL_ALL)) {
         bytes_printf(&line, "\n");
         talk_print(&line);
     }

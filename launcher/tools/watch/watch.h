@@ -69,7 +69,7 @@ struct watch_model {
     char name[64];
     struct watch_server servers[MEMBERS_MOST];
     size_t n;
-    int64_t leader, epoch;           /* 0 if there is none */
+    int64_t leader, epoch;           /* NO_SERVER and 0 if there is none */
     int64_t voters, running, needed; /* in voters, weight or groups; see votes.h */
     char votes[64];                  /* "1 of 3 voters run" */
     /* Since when writes are unavailable, by the clock of events; 0 if they are available */

@@ -73,11 +73,11 @@ static enum style put_count(struct bytes *b, int64_t n)
 
 static enum style put_lag(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
 {
-    if (m->leader && v->id != m->leader && v->lag < 0 && !watch_down(m, v)) {
+    if (m->leader != NO_SERVER && v->id != m->leader && v->lag < 0 && !watch_down(m, v)) {
         bytes_printf(b, "epochs");
         return STYLE_WARN;
     }
-    put_count(b, m->leader && v->id != m->leader && !watch_down(m, v) ? v->lag : -1);
+    put_count(b, m->leader != NO_SERVER && v->id != m->leader && !watch_down(m, v) ? v->lag : -1);
     return v->lag > 0 ? STYLE_WARN : STYLE_PLAIN;
 }
 
@@ -311,8 +311,8 @@ static void bar_text(char *text, size_t size, const struct watch_model *m, bool 
     size_t n = (size_t)snprintf(text, size, "%.24s   ", m->name);
     if (count) n += (size_t)snprintf(text + n, size - n, "%zu server%s   ", m->n, plural(m->n));
     if (m->n == 1)
-        snprintf(text + n, size - n, "%s", m->leader ? "serving" : "not serving");
-    else if (m->leader)
+        snprintf(text + n, size - n, "%s", m->leader != NO_SERVER ? "serving" : "not serving");
+    else if (m->leader != NO_SERVER)
         snprintf(text + n, size - n, "leader zoo%" PRId64 ", epoch %" PRId64, m->leader, m->epoch);
     else
         snprintf(text + n, size - n, "no leader, %s", m->votes);
@@ -349,7 +349,7 @@ static void put_bar(const struct watch_model *m, struct cells *c)
     int column = put(c, 0, 1, room > 0 ? room : 0, STYLE_BAR, text) + GAP;
     if (*alarm)
         put(c, 0, column, c->width - column - CLOCK, STYLE_ALARM, alarm);
-    else if (m->leader)
+    else if (m->leader != NO_SERVER)
         put(c, 0, column, c->width - column - CLOCK - 1, STYLE_BAR, m->attached ? "read-only" : "writes available");
     if (c->width > 20) put_all(c, 0, c->width - 9, STYLE_BAR, clock);
 }

@@ -26,8 +26,8 @@ static void copy(char *to, size_t size, const char *from)
 /* Stores the leader and the outage. now: the field `ensemble` of an event. */
 static void take_ensemble(struct watch_model *m, const json_t *now)
 {
-    m->leader = FIELD(now, status_cluster, leader);
-    m->epoch = m->leader ? FIELD(now, status_cluster, epoch) : 0;
+    m->leader = FIELD_SERVER(now, status_cluster, leader);
+    m->epoch = m->leader != NO_SERVER ? FIELD(now, status_cluster, epoch) : 0;
     m->stopped_us = FIELD(now, status_cluster, stopped_us);
 }
 
@@ -114,7 +114,7 @@ static void take_cluster(struct watch_model *m, const json_t *object)
     m->attached = cluster->attached;
     m->probes = cluster->probes;
     m->leader = cluster->leader;
-    m->epoch = cluster->leader ? cluster->epoch : 0;
+    m->epoch = cluster->leader != NO_SERVER ? cluster->epoch : 0;
     m->stopped_us = cluster->stopped_us;
     m->voters = cluster->votes.all;
     m->running = cluster->votes.running;

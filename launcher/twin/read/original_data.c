@@ -270,7 +270,8 @@ static int read_running(struct state *s, struct original_data *d, char **why)
     for (size_t i = 0; i < d->hosts->count && exit == EXIT_REFUSED; i++) {
         const struct host *h = &d->hosts->list[i];
         char *name = xasprintf("%s:%s", h->name, h->port);
-        struct source from = {.name = name,
+        struct source from = {.id = NO_SERVER,
+                              .name = name,
                               .host = h->name,
                               .port = (uint16_t)strtoul(h->port, NULL, 10),
                               .auth = d->auth,

@@ -32,7 +32,7 @@ void injected_exited(struct injected *all, size_t server);
 /* Sets what the launcher does with the packets that it forwards. */
 void injected_affect(const struct injected *all, struct links *l);
 
-/* Returns `faults` of a server in `status --json`, a new reference. ids: by index; 0: not a member. */
+/* Returns `faults` of a server in `status --json`, a new reference. ids: by index; NO_SERVER: not a member. */
 json_t *injected_status(const struct injected *all, const struct links *l, size_t server, const int *ids);
 /* Returns all faults: of each "cause" (as in `why`), "verb", "servers" (ids) and "what", a text that follows the
  * server's name if the fault is of one server. A new reference. */

@@ -107,8 +107,8 @@ void links_status(const struct links *l, size_t self, const int *ids, json_t *fa
 {
     json_t *in = json_array(), *out = json_array();
     for (size_t i = 0; i < l->n; i++) {
-        if (ids[i] && links_cut(l, i, self)) json_array_append_new(in, json_integer(ids[i]));
-        if (ids[i] && links_cut(l, self, i)) json_array_append_new(out, json_integer(ids[i]));
+        if (ids[i] != NO_SERVER && links_cut(l, i, self)) json_array_append_new(in, json_integer(ids[i]));
+        if (ids[i] != NO_SERVER && links_cut(l, self, i)) json_array_append_new(out, json_integer(ids[i]));
     }
     if (json_array_size(in)) FIELD_SET(faults, status_faults, cut_in, json_incref(in));
     if (json_array_size(out)) FIELD_SET(faults, status_faults, cut_out, json_incref(out));

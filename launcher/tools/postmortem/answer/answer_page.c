@@ -48,14 +48,15 @@ struct page_mark {
 static json_t *mark_json(const struct event_line *e, int64_t end_us)
 {
     json_t *lines = FIELD(e, inferred_event, lines);
-    if (!lines || e->kind == TRACE_UNAVAILABLE || (!e->sid && !FIELD_HAS(e, inferred_event, finding))) return NULL;
+    if (!lines || e->kind == TRACE_UNAVAILABLE || (e->sid == NO_SERVER && !FIELD_HAS(e, inferred_event, finding)))
+        return NULL;
     bool is_open = json_is_null(FIELD_JSON(e, inferred_event, until));
     const char *state = e->kind == TRACE_STARTED ? "starting" : FIELD(e, TRACE_SERVING, state);
     const char *cause = FIELD_HAS(e, inferred_event, blame) ? "expired" : FIELD(e, inferred_event, finding);
-    return OBJECT(page_mark, (server, e->sid), (client, FIELD(e, inferred_event, client)), (from, e->at_us),
-                  (until, is_open ? end_us : FIELD_OR(e, inferred_event, until, e->at_us)), (state, state),
-                  (cause, cause), (text, FIELD(e, inferred_event, inferred)), (lines, json_incref(lines)),
-                  (absent, FIELD_HAS(e, inferred_event, brief)));
+    return OBJECT(page_mark, (server, sid_as_written(e->sid)), (client, FIELD(e, inferred_event, client)),
+                  (from, e->at_us), (until, is_open ? end_us : FIELD_OR(e, inferred_event, until, e->at_us)),
+                  (state, state), (cause, cause), (text, FIELD(e, inferred_event, inferred)),
+                  (lines, json_incref(lines)), (absent, FIELD_HAS(e, inferred_event, brief)));
 }
 
 /* near: the times to which the marks are limited if there are too many. */

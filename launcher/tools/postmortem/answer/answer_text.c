@@ -104,7 +104,7 @@ static void put_outage_row(struct screen *x, const struct outage *o, const struc
     bytes_free(&length);
 
     const char *brief = cause ? FIELD(cause, inferred_event, brief) : "no leader";
-    if (!*brief && cause->sid) bytes_printf(&x->text, "zoo%d: ", story_id(x->story, (int)cause->sid));
+    if (!*brief && cause->sid != NO_SERVER) bytes_printf(&x->text, "zoo%d: ", story_id(x->story, (int)cause->sid));
     bytes_printf(&x->text, "%s\n", *brief ? brief : FIELD(cause, inferred_event, finding));
 }
 

@@ -30,7 +30,7 @@ void violation_free(struct violation *v)
 
 static bool has_loaded_its_data(const struct rig *r, int64_t id)
 {
-    return r->servers[id].view.vote > 0 || r->servers[id].view.serving;
+    return r->servers[id].view.vote != NO_SERVER || r->servers[id].view.serving;
 }
 
 static void check_crashed(struct violation *v, struct rig *r, int id)
@@ -38,7 +38,7 @@ static void check_crashed(struct violation *v, struct rig *r, int id)
     char *first = xstrdup(r->servers[id].last_words);
     for (int other = 1; other <= r->n; other++) /* another crash would end the wait */
         if (r->servers[other].process == SERVER_CRASHED) r->servers[other].process = SERVER_DOWN;
-    r->servers[id].view.vote = 0;
+    r->servers[id].view.vote = NO_SERVER;
     if (rig_start(r, "restart", id)) rig_wait(r, has_loaded_its_data, id);
     if (r->servers[id].process == SERVER_CRASHED)
         *v = (struct violation){VIOLATED_START, id, xstrdup("cannot start again"), xstrdup(r->servers[id].last_words)};
