@@ -34,7 +34,7 @@ enum member_stay { MEMBER_IN, MEMBER_LEAVING, MEMBER_GONE, MEMBER_JOINING, MEMBE
 /* A server. Paths are relative to the cluster's folder, or absolute. Each source sets only the fields that it contains:
  * run/topology.json (topology.h), a zoo.cfg (site.c), or a server that another program has started (roster.h). */
 struct member {
-    int id; /* 0: there is no such server */
+    int id;
     bool observer, standalone;
     enum engine engine;
     enum member_stay membership;

@@ -40,7 +40,7 @@ static bool is_voter(const struct topology *t, size_t voters, long id)
 {
     for (size_t i = 0; i < t->n_members; i++)
         if (t->members[i].id == id) return !t->members[i].observer;
-    return t->n_members == 0 && id <= (long)voters;
+    return t->n_members == 0 && id >= 1 && id <= (long)voters;
 }
 
 /* Returns false with *why if the list of this option contains a server that is not a voter. */
@@ -79,7 +79,7 @@ bool topology_fits(const struct topology *t, size_t voters, char **why)
     if (!lists_only_voters(t, voters, &t->groups, "--groups", why)) return false;
 
     long total = 0;
-    for (int id = 1; id <= MEMBERS_MOST; id++) {
+    for (int id = 0; id < SERVER_IDS; id++) {
         if (!is_voter(t, voters, id)) continue;
         if (t->groups.n && !has_one_group(&t->groups, id, why)) return false;
         total += vote_list_get(&t->weights, id);
@@ -295,9 +295,9 @@ static void load_members(struct topology *t, const json_t *members)
     t->members = xcalloc(json_array_size(members) + 1, sizeof *t->members);
     json_array_foreach(members, i, m)
     {
-        json_int_t id = json_integer_value(json_object_get(m, "id"));
+        json_int_t id = FIELD_SERVER(m, topology_note_member, id);
         const char *engine = json_string_value(json_object_get(m, "engine"));
-        if (id < 1 || id > 64 || t->n_members == 64) continue;
+        if (id < 0 || id > SERVER_ID_MOST || t->n_members == MEMBERS_MOST) continue;
         t->members[t->n_members++] = (struct member){.id = (int)id,
                                                      .observer = json_is_true(json_object_get(m, "observer")),
                                                      .standalone = json_is_true(json_object_get(m, "standalone")),
@@ -361,6 +361,7 @@ void topology_load(struct topology *t, const char *dir)
     json_int_t apaches = json_integer_value(json_object_get(note, "apaches"));
     if (good && apaches >= ENGINE_ALL && apaches <= MEMBERS_MOST) t->apaches = (int)apaches;
     if (good) load_members(t, json_object_get(note, "members"));
+    t->has_leaving = json_is_integer(json_object_get(note, "leaving"));
     t->leaving = (int)json_integer_value(json_object_get(note, "leaving"));
     t->leaving_keeps_data = json_is_true(json_object_get(note, "leaving_keeps_data"));
     for (size_t i = 0; good && i < json_array_size(sets); i++) {
@@ -410,8 +411,8 @@ bool topology_store(const struct topology *t, const char *dir, char **why)
     if (t->apaches) FIELD_SET(note, topology_note, apaches, t->apaches);
     if (t->release) FIELD_SET(note, topology_note, apache_release, t->release);
     if (t->n_members) FIELD_SET(note, topology_note, members, members_json(t));
-    if (t->leaving) FIELD_SET(note, topology_note, leaving, t->leaving);
-    if (t->leaving) FIELD_SET(note, topology_note, leaving_keeps_data, t->leaving_keeps_data);
+    if (t->has_leaving) FIELD_SET(note, topology_note, leaving, t->leaving);
+    if (t->has_leaving) FIELD_SET(note, topology_note, leaving_keeps_data, t->leaving_keeps_data);
     char *text = json_dumps(note, JSON_COMPACT);
     bool ok = text && file_replace(path, text, strlen(text), 0666);
     if (!ok) *why = xasprintf("cannot write %s: %s", path, strerror(errno));

@@ -28,7 +28,7 @@ struct topology {
     /* PORTS_*, or the base: client ports are this number plus i, quorum ports are 100 higher, election ports 200
      * higher */
     long port_base;
-    long first_port;        /* client port of zoo1; the next servers have the next ports. 0: port_base applies */
+    long first_port; /* client port of the first server; the next servers have the next ports. 0: port_base applies */
     long port_step;         /* the distance between these ports; 0: 1 */
     struct setting_map settings;      /* for all configurations */
     struct vote_list groups, weights; /* both empty: a majority decides */
@@ -44,7 +44,8 @@ struct topology {
     struct member *members;
     size_t n_members;
     bool keeps_only_ids; /* the members have the ids of the previous voters, but the properties of the options */
-    int leaving; /* id of a member whose removal was interrupted, or 0 */
+    bool has_leaving;    /* the removal of a member was interrupted */
+    int leaving;         /* its id */
     bool leaving_keeps_data;
 };
 

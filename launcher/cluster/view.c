@@ -82,6 +82,7 @@ static void take_status(struct view *v, const struct event_line *told, bool alon
     v->epoch = FIELD_OR(event, TRACE_STATUS, epoch, v->epoch);
     v->zxid = FIELD_OR(event, TRACE_STATUS, zxid, v->zxid);
     v->leader = FIELD_SERVER(event, TRACE_STATUS, leader);
+    if (alone && v->leader != NO_SERVER) v->leader = told->sid; /* a standalone server ignores its myid */
     if (v->leader != NO_SERVER) v->vote = v->leader;
 #define READ(name, member, help) v->name = field_number(event, #name, -1);
     STATUS_NUMBERS(READ)

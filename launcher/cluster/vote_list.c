@@ -34,7 +34,7 @@ bool vote_list_parse_groups(struct vote_list *list, const char *text)
 {
     vote_list_free(list);
     char separator;
-    for (long id, group = 1; take_number(&text, ":,", MEMBERS_MOST, &id, &separator) && id > 0;) {
+    for (long id, group = 1; take_number(&text, ":,", SERVER_ID_MOST, &id, &separator);) {
         add(list, id, group);
         if (!separator) return true;
         if (separator == ',') group++;
@@ -52,7 +52,7 @@ bool vote_list_parse_weights(struct vote_list *list, const char *text)
         /* A weight without an id belongs to the server whose id is its position. */
         bool has_id = separator == '=';
         long id = has_id ? number : (long)list->n + 1;
-        if (id == 0 || (has_id && !take_number(&text, ",", WEIGHT_MOST, &number, &separator))) break;
+        if (has_id && !take_number(&text, ",", WEIGHT_MOST, &number, &separator)) break;
 
         add(list, id, number);
         if (!separator) return true;

@@ -284,7 +284,7 @@ const struct command cmd_up = {
         "\n"
         "With a FOLDER or FILEs, `up` runs your own configurations, with their ports and dataDirs. The current folder "
         "then becomes the cluster's folder until `down --clean`, unless you use -C, --name or $PSEUDO_CLUSTER_DIR. The "
-        "servers need the ids 1 to N and addresses of this machine. zoo_sample.cfg and standalone configurations "
+        "servers need ids up to 255 and addresses of this machine. zoo_sample.cfg and standalone configurations "
         "beside them are skipped.\n",
     .options = option_rows,
     .notes =

@@ -75,7 +75,8 @@ static bool are_usual(const struct cluster *c, const struct conf_files *files)
     bool are = true;
     for (size_t i = 0; i < files->n; i++) {
         char *usual = conf_files_path(plain.files, (int)i + 1);
-        are &= strcmp(files->paths[i], usual) == 0 && cluster_has_users_conf(&plain, (int)i + 1);
+        are &= files->ids[i] == (int)i + 1 && strcmp(files->paths[i], usual) == 0 &&
+               cluster_has_users_conf(&plain, (int)i + 1);
         free(usual);
     }
     return are;
@@ -125,7 +126,7 @@ static void put_operand(struct bytes *b, const struct conf_search *found)
 
 void up_suggest_files(const struct cluster *c)
 {
-    if (c->files || cluster_has_users_conf(c, 1)) return;
+    if (c->files || cluster_has_users_conf(c, cluster_id_at(c, 0))) return;
 
     struct conf_search found = {.is_for_hint = true};
     conf_search_add_folder(&found, ".");

@@ -189,8 +189,8 @@ int cluster_request_if_running(const struct cluster *c, json_t *request, json_t 
 
 bool cluster_has_own_confs(const struct cluster *c)
 {
-    for (int id = 1; id <= MEMBERS_MOST; id++)
-        if (cluster_has_users_conf(c, id)) return true;
+    for (size_t at = 0; at < MEMBERS_MOST; at++)
+        if (cluster_has_users_conf(c, cluster_id_at(c, at))) return true;
     return false;
 }
 

@@ -42,6 +42,16 @@ module.exports = {
     return { ...seen, steps, leader, marked: await page.evaluate(() => [...marked].filter(Boolean)), reason: await electionOf(page).locator(".reason").innerText() };
   },
 
+  /** Returns the page while zoo0 leads, and the panel after a click on that server. */
+  async zoo0(page) {
+    await page.locator('.server.leader[data-server="0"]').waitFor();
+    await page.locator("#writes", { hasText: "Writes available" }).waitFor();
+    await page.locator(".server.leader").press("Enter");
+    await page.locator("#story", { hasText: "zoo0" }).waitFor();
+    return { title: await page.locator("#chosen h2").first().innerText(), leaderless: await page.locator(".leaderless").count(),
+      reason: await electionOf(page).locator(".reason").innerText() };
+  },
+
   /** Kills the leader in a terminal, and the next one during the replay of its election. Returns the page without a quorum. */
   async noQuorum(page, command, ...rest) {
     await page.getByText("boot of").first().waitFor();

@@ -3,6 +3,7 @@ import os
 
 import browser
 import harness
+import own_ids
 from ensemble import program, wait_for
 
 STEPS = ["Detect", "Vote", "Elect", "Discover", "Synchronise", "First write"]
@@ -22,6 +23,14 @@ class Election(browser.Browser):
         # Two steps can end at the same time, and a busy browser omits frames.
         self.assertEqual(seen["marked"], [step for step in STEPS if step in seen["marked"]])
         self.assertGreater(len(seen["marked"]), 2)
+
+    def test_a_leader_with_the_id_0(self):
+        folder = self.cluster()
+        self.ok(folder, "up", own_ids.write(folder, [0, 1, 2]))
+        self.ok(folder, "stepdown", "--to", "0")
+        self.open(folder)
+        seen = self.see("zoo0")
+        self.assertEqual((seen["title"], seen["leaderless"], seen["reason"].split()[0]), ("zoo0", 0, "zoo0"))
 
     def test_another_fault_ends_the_replay_and_the_verdict_names_the_lost_quorum(self):
         seen = self.see("noQuorum", program("pseudo-cluster"), "-C", self.page(3))

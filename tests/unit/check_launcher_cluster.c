@@ -507,9 +507,9 @@ TEST(groups_and_weights_are_read)
     ck_assert(takes(&t, 'G', "1:2,3") && takes(&t, 'W', "0,0,3=0"));
     free(why);
     ck_assert(!topology_fits(&t, 3, &why));
-    static const char *const bad[] = {"", "1:", ":1", "1,,2", "a", "0:1", "1:2,", "1;2", "1:99999"};
+    static const char *const bad[] = {"", "1:", ":1", "1,,2", "a", "256:1", "1:2,", "1;2", "1:99999"};
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) ck_assert_msg(!takes(&t, 'G', bad[i]), "%s", bad[i]);
-    static const char *const heavy[] = {"", "1,", "=1", "1=", "1=2=3", "0=1", "-1", "1:2", "99999999"};
+    static const char *const heavy[] = {"", "1,", "=1", "1=", "1=2=3", "-1", "1:2", "99999999"};
     for (size_t i = 0; i < sizeof heavy / sizeof *heavy; i++) ck_assert_msg(!takes(&t, 'W', heavy[i]), "%s", heavy[i]);
     ck_assert(!takes(&t, 'S', "group.1=1") && !takes(&t, 'S', "weight.1=1"));
     topology_free(&t);
@@ -525,6 +525,7 @@ TEST(a_topology_is_remembered)
     t.members[0] = (struct member){.id = 1, .group = 1, .weight = 1};
     t.members[1] = (struct member){.id = 7, .observer = true, .engine = ENGINE_APACHE, .weight = 1};
     t.n_members = 2;
+    t.has_leaving = true;
     t.leaving = 3;
     t.leaving_keeps_data = true;
     ck_assert(topology_store(&t, ".", &why));

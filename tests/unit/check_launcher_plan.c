@@ -185,11 +185,12 @@ TEST(members_that_have_changed)
     put_confs(4, true);
     list_members(3, (int[]){1, 3, 9});
     c.topology.members[2].observer = true;
+    c.topology.has_leaving = true;
     c.topology.leaving = 4;
     plans(3);
     ck_plan("members that have changed");
     ck_assert_int_eq(c.members[1].tick_ms, 500);
-    ck_assert_int_eq(c.topology.leaving, 0);
+    ck_assert(!c.topology.has_leaving);
 }
 
 TEST(a_newcomer)

@@ -21,7 +21,7 @@ enum id_source { ID_MYID, ID_FILE_NAME, ID_DATA_DIR, ID_FOLDER, ID_SOURCES };
 
 struct member_file {
     struct conf conf;
-    int id; /* 0 until the file is chosen */
+    int id; /* NO_SERVER until the file is chosen */
 };
 
 struct conf_choice {
@@ -29,7 +29,7 @@ struct conf_choice {
     const struct conf_search *found;
     struct member_file *files;
     size_t n;
-    const struct conf *by_id[MEMBERS_MOST + 1];
+    const struct conf *by_id[SERVER_IDS];
 };
 
 static const char *file_name(const char *path)
@@ -114,9 +114,9 @@ static char *path_problem(const struct cluster *c, const struct conf *conf)
 /* A server with the address of another machine in its list would try to join the ensemble there. */
 static char *server_problem(const struct conf *conf, const struct membership_server *s)
 {
-    if (s->sid < 1 || s->sid > MEMBERS_MOST)
-        return xasprintf("%s:%d: server.%" PRId64 ": pseudo-cluster needs the ids 1 to %zu; " TWIN_ADVICE, conf->list,
-                         s->line, s->sid, conf->membership.n_servers);
+    if (s->sid < 0 || s->sid > SERVER_ID_MOST)
+        return xasprintf("%s:%d: server.%" PRId64 ": pseudo-cluster needs ids from 0 to %d; " TWIN_ADVICE, conf->list,
+                         s->line, s->sid, SERVER_ID_MOST);
 
     struct ports ports = {0};
     int error = ports_reserve(&ports, s->host, 0) ? 0 : errno;
@@ -133,6 +133,7 @@ static char *read_files(struct conf_choice *w)
         const struct found_conf *f = &w->found->items[i];
         if (f->kind != FOUND_MEMBER && w->found->n > 1) continue;
 
+        w->files[w->n].id = NO_SERVER;
         struct conf *conf = &w->files[w->n++].conf;
         if (conf_read(conf, f->path, &problem) != 0) break;
         for (size_t k = 0; k < conf->membership.n_servers && !problem; k++)
@@ -144,27 +145,29 @@ static char *read_files(struct conf_choice *w)
 
 /* --- ids --- */
 
-/* Returns 0 if the text contains no number. */
+/* Returns NO_SERVER if the text contains no number. */
 static long last_number(const char *text)
 {
     const char *p = text + strlen(text);
     while (p > text && !isdigit((unsigned char)p[-1])) p--;
     while (p > text && isdigit((unsigned char)p[-1])) p--;
-    return strtol(p, NULL, 10);
+    return isdigit((unsigned char)*p) ? strtol(p, NULL, 10) : NO_SERVER;
 }
 
-/* Returns 0 if the file is missing or invalid. The plan reports an invalid one. */
+/* Returns NO_SERVER if the file is missing or invalid. The plan reports an invalid one. */
 static long read_myid(const struct cluster *c, const struct conf *conf)
 {
     char *folder = cluster_path(c, conf->data_dir), *path = xasprintf("%s/myid", folder), *text = conf_text(path);
-    long id = strtol(text, NULL, 10);
+    char *end;
+    long id = strtol(text, &end, 10);
+    if (end == text) id = NO_SERVER;
     free(text);
     free(path);
     free(folder);
     return id;
 }
 
-/* Returns the id according to this source, or 0 if the source gives no id that the file lists. */
+/* Returns the id according to this source, or NO_SERVER if the source gives no id that the file lists. */
 static int id_from(const struct cluster *c, const struct conf *conf, enum id_source source)
 {
     const long ids[ID_SOURCES] = {[ID_MYID] = read_myid(c, conf),
@@ -175,16 +178,17 @@ static int id_from(const struct cluster *c, const struct conf *conf, enum id_sou
 
     /* A reconfiguration can remove a server from its own list. */
     bool is_listed = membership_find(&conf->membership, id) || conf->membership.version;
-    return is_listed && id >= 1 && id <= MEMBERS_MOST ? (int)id : 0;
+    return is_listed && id >= 0 && id <= SERVER_ID_MOST ? (int)id : NO_SERVER;
 }
 
 /* Gives an id to each further file for which this source has one. */
 static char *assign_ids(struct conf_choice *w, enum id_source source)
 {
-    bool is_new[MEMBERS_MOST + 1] = {false};
+    bool is_new[SERVER_IDS] = {false};
     for (struct member_file *f = w->files; f < w->files + w->n; f++) {
-        if (f->id || f->conf.core.standalone) continue;
+        if (f->id != NO_SERVER || f->conf.core.standalone) continue;
         int id = id_from(w->cluster, &f->conf, source);
+        if (id == NO_SERVER) continue;
         if (is_new[id])
             return xasprintf("%s and %s both describe server.%d, according to %s; give each server its own dataDir and "
                              "myid, or name only the files of the servers",
@@ -192,7 +196,7 @@ static char *assign_ids(struct conf_choice *w, enum id_source source)
                              source == ID_MYID ? "the file myid in their dataDirs" : "their paths");
 
         /* A template from which the user has copied the other files loses to the stronger evidence of a copy. */
-        if (!id || w->by_id[id]) continue;
+        if (w->by_id[id]) continue;
         f->id = id;
         w->by_id[id] = &f->conf;
         is_new[id] = true;
@@ -217,7 +221,7 @@ static char *missing_text(const struct conf_choice *w, const struct conf *conf, 
     }
 
     for (const struct member_file *f = w->files; f < w->files + w->n; f++)
-        if (!f->id && !f->conf.core.standalone)
+        if (f->id == NO_SERVER && !f->conf.core.standalone)
             return xasprintf("%s: the id of this server is unknown, and server.%d has no file; each server needs its "
                              "own file, and its id in %s/myid",
                              f->conf.path, id, f->conf.data_dir);
@@ -226,35 +230,48 @@ static char *missing_text(const struct conf_choice *w, const struct conf *conf, 
         conf->path, id);
 }
 
-/* Checks that the file lists the ids from 1, and that each has a file. A list with a version can contain the changes of
- * `add` and `remove`, which the plan completes. */
+/* Checks that each server in the list has a file. A list with a version can contain the changes of `add` and
+ * `remove`, which the plan completes. */
 static char *list_problem(const struct conf_choice *w, const struct conf *conf)
 {
     const struct membership *list = &conf->membership;
     for (size_t i = 0; i < list->n_servers && !list->version; i++) {
         int id = (int)list->servers[i].sid;
-        if (id != (int)i + 1)
-            return xasprintf(
-                "%s lists server.%d but not server.%zu, and pseudo-cluster needs the ids 1 to N; " TWIN_ADVICE,
-                conf->path, id, i + 1);
         if (!w->by_id[id]) return missing_text(w, conf, id);
     }
     return NULL;
+}
+
+/* Returns the id of a server without others. */
+static int single_id(const struct cluster *c, const struct conf *conf)
+{
+    if (conf->membership.n_servers == 1) return (int)conf->membership.servers[0].sid;
+    long id = read_myid(c, conf);
+    return id >= 0 && id <= SERVER_ID_MOST ? (int)id : 1;
 }
 
 static char *choose_ids(struct conf_choice *w)
 {
     const struct conf *first = &w->files[0].conf;
     if (w->n == 1 && first->membership.n_servers <= 1) {
-        w->by_id[1] = first;
+        w->by_id[single_id(w->cluster, first)] = first;
         return NULL;
     }
 
     char *problem = NULL;
     for (enum id_source source = 0; source < ID_SOURCES && !problem; source++) problem = assign_ids(w, source);
-    for (int id = 1; id <= MEMBERS_MOST && !problem; id++)
-        if (w->by_id[id]) problem = list_problem(w, w->by_id[id]);
-    return problem || w->by_id[1] ? problem : missing_text(w, first, 1);
+
+    size_t n = 0;
+    for (int id = 0; id < SERVER_IDS && !problem; id++) {
+        if (!w->by_id[id]) continue;
+        n++;
+        problem = list_problem(w, w->by_id[id]);
+    }
+    if (problem) return problem;
+
+    if (n > MEMBERS_MOST) return xasprintf("%zu servers are too many; the limit is %d", n, MEMBERS_MOST);
+    int lowest = first->membership.n_servers ? (int)first->membership.servers[0].sid : 1;
+    return n > 0 ? NULL : missing_text(w, first, lowest);
 }
 
 bool conf_choose(struct conf_files *files, const struct conf_search *found, const struct cluster *c, char **why)
@@ -264,8 +281,11 @@ bool conf_choose(struct conf_files *files, const struct conf_search *found, cons
     if (!*why) *why = choose_ids(&w);
 
     *files = (struct conf_files){0};
-    for (int id = 1; !*why && id <= MEMBERS_MOST && w.by_id[id]; id++)
+    for (int id = 0; !*why && id < SERVER_IDS; id++) {
+        if (!w.by_id[id]) continue;
+        files->ids[files->n] = id;
         files->paths[files->n++] = stored_path(c, w.by_id[id]->path);
+    }
 
     for (size_t i = 0; i < w.n; i++) conf_free(&w.files[i].conf);
     free(w.files);

@@ -8,7 +8,24 @@
 #include "launcher/cluster/setup/confs.h"
 #include "os/files/text.h"
 
-#define FORMAT_LINE "format 1"
+#define FORMAT_BY_POSITION "format 1"
+#define FORMAT_WITH_IDS    "format 2"
+
+/* Adds the file of a line. Returns false if the line lacks an id that is higher than the previous one. */
+static bool add_line(struct conf_files *files, struct slice line, bool has_id)
+{
+    char *text = xasprintf("%.*s", SLICE_ARG(line)), *path = text;
+    long id = has_id ? strtol(text, &path, 10) : (long)files->n + 1;
+    int lowest = files->n ? files->ids[files->n - 1] + 1 : 0;
+    bool is_valid = !has_id || (*path++ == ' ' && id >= lowest && id <= SERVER_ID_MOST);
+
+    if (is_valid) {
+        files->ids[files->n] = (int)id;
+        files->paths[files->n++] = xstrdup(path);
+    }
+    free(text);
+    return is_valid;
+}
 
 static struct conf_files load(const struct cluster *c)
 {
@@ -18,9 +35,10 @@ static struct conf_files load(const struct cluster *c)
     bool is_read = text_read(&text, note, "list of configurations", NULL) == 0;
 
     struct slice rest = bytes_slice(&text), line;
-    bool is_valid = is_read && text_line(&rest, &line) && slice_equal(line, slice_str(FORMAT_LINE));
-    while (is_valid && files.n < MEMBERS_MOST && text_line(&rest, &line))
-        files.paths[files.n++] = xasprintf("%.*s", SLICE_ARG(line));
+    bool has_format = is_read && text_line(&rest, &line);
+    bool has_ids = has_format && slice_equal(line, slice_str(FORMAT_WITH_IDS));
+    bool is_valid = has_ids || (has_format && slice_equal(line, slice_str(FORMAT_BY_POSITION)));
+    while (is_valid && files.n < MEMBERS_MOST && text_line(&rest, &line)) is_valid = add_line(&files, line, has_ids);
 
     text_free(&text);
     free(note);
@@ -31,7 +49,7 @@ struct conf_files conf_files_of(const struct cluster *c)
 {
     if (!c->files) return load(c);
 
-    struct conf_files copy = {.n = c->files->n};
+    struct conf_files copy = *c->files;
     for (size_t i = 0; i < copy.n; i++) copy.paths[i] = xstrdup(c->files->paths[i]);
     return copy;
 }
@@ -47,7 +65,8 @@ bool conf_files_are_new(const struct cluster *c)
 
     struct conf_files stored = load(c);
     bool same = stored.n == c->files->n;
-    for (size_t i = 0; same && i < stored.n; i++) same = strcmp(stored.paths[i], c->files->paths[i]) == 0;
+    for (size_t i = 0; same && i < stored.n; i++)
+        same = stored.ids[i] == c->files->ids[i] && strcmp(stored.paths[i], c->files->paths[i]) == 0;
     conf_files_free(&stored);
     return !same;
 }
@@ -58,17 +77,45 @@ bool conf_files_store(const struct cluster *c, char **why)
     if (c->files->n == 0) return text_remove(CONF_FILES_NOTE, why) == 0;
 
     struct bytes text = {0};
-    bytes_printf(&text, FORMAT_LINE "\n");
-    for (size_t i = 0; i < c->files->n; i++) bytes_printf(&text, "%s\n", c->files->paths[i]);
+    bool needs_ids = c->files->ids[0] != 1 || c->files->ids[c->files->n - 1] != (int)c->files->n;
+    bytes_printf(&text, "%s\n", needs_ids ? FORMAT_WITH_IDS : FORMAT_BY_POSITION);
+    for (size_t i = 0; i < c->files->n; i++) {
+        if (needs_ids) bytes_printf(&text, "%d ", c->files->ids[i]);
+        bytes_printf(&text, "%s\n", c->files->paths[i]);
+    }
+
     bool ok = file_write(CONF_FILES_NOTE, &text, why);
     bytes_free(&text);
     return ok;
 }
 
+int conf_files_id(const struct conf_files *files, size_t position)
+{
+    if (position < files->n) return files->ids[position];
+    int highest = files->n ? files->ids[files->n - 1] : 0;
+    return highest + 1 + (int)(position - files->n);
+}
+
+int cluster_id_at(const struct cluster *c, size_t position)
+{
+    struct conf_files files = conf_files_of(c);
+    int id = conf_files_id(&files, position);
+    conf_files_free(&files);
+    return id;
+}
+
+static const char *find_path(const struct conf_files *files, int id)
+{
+    for (size_t i = 0; i < files->n; i++)
+        if (files->ids[i] == id) return files->paths[i];
+    return NULL;
+}
+
 char *conf_files_path(const struct conf_files *files, int id)
 {
     if (files->n == 0) return xasprintf(OWN_CONFS "/zoo%d.cfg", id);
-    return (size_t)id <= files->n ? xstrdup(files->paths[id - 1]) : NULL;
+    const char *path = find_path(files, id);
+    return path ? xstrdup(path) : NULL;
 }
 
 char *cluster_confs_name(const struct cluster *c)
@@ -93,7 +140,7 @@ bool cluster_has_users_conf(const struct cluster *c, int id)
     struct conf_files files = conf_files_of(c);
     char *confs = cluster_path(c, OWN_CONFS);
     bool is_generated = true;
-    bool has = files.n ? (size_t)id <= files.n : conf_exists(confs, id, &is_generated) && !is_generated;
+    bool has = files.n ? find_path(&files, id) != NULL : conf_exists(confs, id, &is_generated) && !is_generated;
     conf_files_free(&files);
     free(confs);
     return has;

@@ -9,11 +9,13 @@
 #define OWN_CONFS    "confs"
 #define COPIED_CONFS "run/confs"
 
-/* The first line is "format 1". Each further line is the path for the next id. */
+/* If the ids are 1 to N, the first line is "format 1", and each further line is the path for the next id. Otherwise the
+ * first line is "format 2", and each further line is an id, a blank and a path. */
 #define CONF_FILES_NOTE "run/conf-files"
 
 struct conf_files {
-    char *paths[MEMBERS_MOST]; /* of the ids from 1; relative to the cluster's folder, or absolute */
+    int ids[MEMBERS_MOST];     /* in ascending order */
+    char *paths[MEMBERS_MOST]; /* relative to the cluster's folder, or absolute */
     size_t n;                  /* 0: the files are in OWN_CONFS */
 };
 
@@ -26,6 +28,12 @@ bool conf_files_are_new(const struct cluster *c);
 /* Stores the files of this command. The current directory must be the cluster's folder. Returns false with *why on
  * failure. */
 bool conf_files_store(const struct cluster *c, char **why);
+
+/* Returns the id of the server at this position, from 0. The ids of the files come first, and the next higher numbers
+ * follow. Without files, the ids begin at 1. The result can exceed SERVER_ID_MOST. */
+int conf_files_id(const struct conf_files *files, size_t position);
+/* Returns conf_files_id() for the files of the cluster. */
+int cluster_id_at(const struct cluster *c, size_t position);
 
 /* Returns the path for an id, which the caller frees. Returns NULL if the files contain none for this id. */
 char *conf_files_path(const struct conf_files *files, int id);

@@ -341,7 +341,7 @@ bool conf_exists(const char *dir, int id, bool *ours)
 
 size_t cluster_conf_count(const struct cluster *c)
 {
-    char *path = cluster_own_conf(c, 1);
+    char *path = cluster_own_conf(c, cluster_id_at(c, 0));
     struct conf conf;
     bool ok = conf_read(&conf, path, NULL) == 0;
     size_t n = ok ? (conf.membership.n_servers ? conf.membership.n_servers : 1) : 0;

@@ -117,7 +117,7 @@ bool cluster_replaces_users_confs(const struct cluster *c)
     for (size_t i = 0; i < t.n_members; i++) replaces |= t.members[i].ours;
 
     char *copies = cluster_path(c, COPIED_CONFS);
-    if (t.n_members == 0) conf_exists(copies, 1, &replaces);
+    if (t.n_members == 0) conf_exists(copies, cluster_id_at(c, 0), &replaces);
     free(copies);
     topology_free(&t);
     return replaces;
@@ -153,7 +153,7 @@ int cluster_read_members(struct cluster *c, char **why)
     } else {
         c->members = xcalloc(MEMBERS_MOST, sizeof *c->members);
         for (c->n = 0; c->n < n && result == 0; c->n++) {
-            int id = t.n_members ? t.members[c->n].id : (int)c->n + 1;
+            int id = t.n_members ? t.members[c->n].id : cluster_id_at(c, c->n);
             char *path = last_conf(c, dir, id, t.n_members > 0);
             result = member_read(&c->members[c->n], path, id, why);
             free(path);
@@ -203,7 +203,8 @@ static bool store_member(struct cluster *c, size_t leaving, bool keep_data, char
 {
     struct topology *t = &c->topology;
     list_members(c);
-    t->leaving = leaving == SIZE_MAX ? 0 : c->members[leaving].id;
+    t->has_leaving = leaving != SIZE_MAX;
+    if (t->has_leaving) t->leaving = c->members[leaving].id;
     t->leaving_keeps_data = keep_data;
     const char *dir = conf_is_in_copies(cluster_first(c)->cfg) ? COPIED_CONFS : OWN_CONFS;
     return note_members(dir, t->n_members, why) && topology_store(t, ".", why);

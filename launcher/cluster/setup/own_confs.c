@@ -10,7 +10,7 @@
 
 static bool is_comparable(const struct site *s, int id)
 {
-    return s->own[id].id && !s->own[id].problem;
+    return site_has_conf(&s->own[id]) && !s->own[id].problem;
 }
 
 /* Hosts are not compared, because a server may have 0.0.0.0 in its own line. */
@@ -30,13 +30,13 @@ static int64_t differing_line(const struct membership *a, const struct membershi
     return -1;
 }
 
-/* Returns the id of a configuration with the most frequent list of servers, or 0 if none has a list. */
+/* Returns the id of a configuration with the most frequent list of servers, or NO_SERVER if none has a list. */
 static int usual_conf(const struct site *s, int last)
 {
-    int usual = 0, most = 0;
-    for (int id = 1; id <= last; id++) {
+    int usual = NO_SERVER, most = 0;
+    for (int id = 0; id <= last; id++) {
         int alike = 0;
-        for (int other = 1; other <= last && is_comparable(s, id) && !s->own[id].standalone; other++)
+        for (int other = 0; other <= last && is_comparable(s, id) && !s->own[id].standalone; other++)
             alike += is_comparable(s, other) && differing_line(&s->lists[id], &s->lists[other]) < 0;
         if (alike > most) usual = id;
         if (alike > most) most = alike;
@@ -74,24 +74,28 @@ char *site_missing_text(const struct site *s, int id, int by)
     return xasprintf("%s is missing, but %s lists server.%d; create the file", s->paths[id], s->paths[by], id);
 }
 
-/* Checks that each server in the list of this configuration has one itself, and that the ids have no gaps. */
+/* Checks that each server in the list of this configuration has one itself, and that the ids in OWN_CONFS are
+ * 1 to N. */
 static char *ids_problem(const struct site *s, int id)
 {
     const struct membership *list = &s->lists[id];
     for (size_t i = 0; i < list->n_servers && !list->version; i++) {
-        if (list->servers[i].sid != (int64_t)i + 1)
+        int64_t sid = list->servers[i].sid;
+        if (s->files.n == 0 && sid != (int64_t)i + 1)
             return xasprintf("%s lists server.%" PRId64
-                             ", but the ids must be 1 to %zu; change the ids, or start a renumbered copy of "
-                             "the ensemble: pseudo-cluster --name NAME up --like FILE",
-                             s->paths[id], list->servers[i].sid, list->n_servers);
-        if (!s->own[i + 1].id) return site_missing_text(s, (int)i + 1, id);
+                             ", but the ids must be 1 to %zu unless you name the folder: `up " OWN_CONFS "/`",
+                             s->paths[id], sid, list->n_servers);
+        if (sid > SERVER_ID_MOST)
+            return xasprintf("%s lists server.%" PRId64 ", but the highest possible id is %d", s->paths[id], sid,
+                             SERVER_ID_MOST);
+        if (!site_has_conf(&s->own[sid])) return site_missing_text(s, (int)sid, id);
     }
     return NULL;
 }
 
 static char *all_standalone_text(const struct site *s)
 {
-    char *folder = conf_folder(s->paths[1]);
+    char *folder = conf_folder(s->paths[site_id(s, 0)]);
     char *text = xasprintf("no configuration in %s/ lists other servers, so each server would run standalone with its "
                            "own data; add the same server.N=127.0.0.1:PORT:PORT lines to every file",
                            folder);
@@ -102,36 +106,40 @@ static char *all_standalone_text(const struct site *s)
 static char *ensemble_problem(const struct site *s, int last)
 {
     int usual = usual_conf(s, last);
-    if (!usual) return all_standalone_text(s);
+    if (usual == NO_SERVER) return all_standalone_text(s);
     char *problem = NULL;
-    for (int id = 1; id <= last && !problem; id++)
+    for (int id = 0; id <= last && !problem; id++)
         if (is_comparable(s, id)) problem = list_problem(s, id, usual);
     return problem ? problem : ids_problem(s, usual);
 }
 
 int site_first_users(const struct site *s)
 {
-    for (int id = 1; id <= MEMBERS_MOST; id++)
+    for (int id = 0; id < SERVER_IDS; id++)
         if (site_is_users(s, id)) return id;
-    return 0;
+    return NO_SERVER;
 }
 
 char *site_problem(const struct site *s, size_t n)
 {
-    int first = site_first_users(s), last = (int)n;
-    if (!first) return NULL;
-    if (!s->own[1].id) {
+    int first = site_first_users(s), lowest = site_id(s, 0), last = site_id(s, n - 1);
+    if (first == NO_SERVER) return NULL;
+    if (!site_has_conf(&s->own[lowest])) {
         /* A configuration with a higher id may be one for `add`. */
         const struct membership *list = &s->lists[first];
-        if (first > last && (!list->n_servers || membership_find(list, 1))) return NULL;
+        if (first > last && (!list->n_servers || membership_find(list, lowest))) return NULL;
         char *problem = ids_problem(s, first);
-        return problem ? problem : xasprintf("%s is missing, but %s exists; create it", s->paths[1], s->paths[first]);
+        return problem ? problem
+                       : xasprintf("%s is missing, but %s exists; create it", s->paths[lowest], s->paths[first]);
     }
-    if (first > last || s->own[1].problem) return NULL;
-    if (s->own[1].standalone) {
-        for (last = 1; last < MEMBERS_MOST && site_is_users(s, last + 1);) last++;
-        return last > 1 ? ensemble_problem(s, last) : NULL;
+    if (first > last || s->own[lowest].problem) return NULL;
+    if (s->own[lowest].standalone) {
+        size_t files = 1;
+        while (site_is_users(s, site_id(s, files))) files++;
+        return files > 1 ? ensemble_problem(s, site_id(s, files - 1)) : NULL;
     }
     /* For another number of servers, the launcher writes configurations itself. */
-    return s->listed == n || s->lists[2].n_servers == n ? ensemble_problem(s, last) : NULL;
+    int second = site_id(s, 1);
+    bool lists_them = s->listed == n || (second < SERVER_IDS && s->lists[second].n_servers == n);
+    return lists_them ? ensemble_problem(s, last) : NULL;
 }

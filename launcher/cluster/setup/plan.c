@@ -19,30 +19,25 @@ static bool has_scheme(const struct cluster *c)
     return t->first_port || t->port_base > 0 || (t->port_base == PORTS_USUAL && c->fixed);
 }
 
-static long port_number(const struct topology *t, int id)
+static long port_number(const struct plan *p, const struct topology *t, int id)
 {
-    return t->first_port + (id - 1) * (t->port_step ? t->port_step : 1);
+    return t->first_port + (id - site_id(p->site, 0)) * (t->port_step ? t->port_step : 1);
 }
 
 /* Returns false with *why if --port leaves no port for the server with this id. */
-static bool has_port_for(const struct topology *t, int id, char **why)
+static bool has_port_for(const struct plan *p, const struct topology *t, int id, char **why)
 {
-    if (port_number(t, id) <= UINT16_MAX) return true;
+    if (port_number(p, t, id) <= UINT16_MAX) return true;
     *why = xasprintf("--port %ld leaves no port for zoo%d; the highest port is %d", t->first_port, id, UINT16_MAX);
     return false;
 }
 
-static uint16_t counted_port(const struct topology *t, int id)
-{
-    return (uint16_t)port_number(t, id);
-}
-
-static void take_scheme(const struct cluster *c, struct member *m)
+static void take_scheme(const struct plan *p, const struct cluster *c, struct member *m)
 {
     enum { QUORUM_ABOVE = 100, ELECTION_ABOVE = 200 };
     int base = (int)c->topology.port_base;
     if (c->topology.first_port) { /* the other ports are free ones, because no client depends on them */
-        m->client_port = counted_port(&c->topology, m->id);
+        m->client_port = (uint16_t)port_number(p, &c->topology, m->id);
         return;
     }
     m->client_port = (uint16_t)((base ? base : CLIENT_PORT_BASE) + m->id);
@@ -53,7 +48,7 @@ static void take_scheme(const struct cluster *c, struct member *m)
 
 /* Chooses the ports of the previous start, so that a connect string stays valid, else those of the scheme. former: the
  * previous configuration, or NULL. */
-static void plan_ports(const struct cluster *c, struct member *m, const struct member *former)
+static void plan_ports(const struct plan *p, const struct cluster *c, struct member *m, const struct member *former)
 {
     m->exact_ports = has_scheme(c);
     if (former && former->client_port && (m->standalone || former->quorum_port)) {
@@ -62,7 +57,7 @@ static void plan_ports(const struct cluster *c, struct member *m, const struct m
         m->election_port = m->standalone ? 0 : former->election_port;
         m->ports = PLAN_PORTS_FORMER;
     } else if (m->exact_ports) {
-        take_scheme(c, m);
+        take_scheme(p, c, m);
         m->ports = PLAN_PORTS_SCHEME;
     }
 }
@@ -73,13 +68,13 @@ static void plan_ports(const struct cluster *c, struct member *m, const struct m
 static bool take_users(const struct plan *p, struct member *m, int id, char **why)
 {
     const struct member *own = &p->site->own[id];
-    if (own->id && !own->problem) {
+    if (site_has_conf(own) && !own->problem) {
         member_copy(m, own);
         m->ports = PLAN_PORTS_CONF;
         m->exact_ports = true;
         return true;
     }
-    *why = own->id ? xstrdup(own->problem) : site_missing_text(p->site, id, 1);
+    *why = own->problem ? xstrdup(own->problem) : site_missing_text(p->site, id, site_id(p->site, 0));
     return false;
 }
 
@@ -93,7 +88,7 @@ static void use_copy(struct member *m, const char *dir)
 
 /* Applies the options for addresses and ports to a member with a copy of the user's configuration. former: the previous
  * copy. conf_add_settings() applies the other options. */
-static void take_options(const struct cluster *c, struct member *m, const struct member *former)
+static void take_options(const struct plan *p, const struct cluster *c, struct member *m, const struct member *former)
 {
     const struct topology *t = &c->topology;
     if (t->tick_ms) m->tick_ms = (int)t->tick_ms;
@@ -115,9 +110,9 @@ static void take_options(const struct cluster *c, struct member *m, const struct
         bool were_free = former->client_port != m->client_port;
         m->client_port = m->quorum_port = m->election_port = 0;
         m->ports = PLAN_PORTS_FREE;
-        plan_ports(c, m, were_free ? former : NULL);
+        plan_ports(p, c, m, were_free ? former : NULL);
     } else if (t->port_base || t->first_port) {
-        plan_ports(c, m, NULL);
+        plan_ports(p, c, m, NULL);
     }
 }
 
@@ -182,6 +177,20 @@ static void init_member(const struct plan *p, const struct cluster *c, struct me
     };
 }
 
+/* Returns false with *why if --groups or --weights do not fit the first servers of the site. */
+static bool options_fit(const struct plan *p, const struct topology *t, size_t voters, char **why)
+{
+    bool is_from_1 = site_id(p->site, 0) == 1 && site_id(p->site, voters - 1) == (int)voters;
+    if (is_from_1) return topology_fits(t, voters, why);
+
+    struct member members[MEMBERS_MOST] = {0};
+    for (size_t i = 0; i < voters; i++) members[i].id = site_id(p->site, i);
+    struct topology listed = *t;
+    listed.members = members;
+    listed.n_members = voters;
+    return topology_fits(&listed, voters, why);
+}
+
 /* Plans the servers that the user has configured, and further observers up to the number n. */
 static bool plan_users(struct plan *p, struct cluster *c, size_t n, char **why, int *exit)
 {
@@ -190,28 +199,28 @@ static bool plan_users(struct plan *p, struct cluster *c, size_t n, char **why, 
     bool has_options = t->first_port || topology_exceeds_port(t);
     size_t voters = n - (size_t)t->observers;
     p->dir = has_options ? COPIED_CONFS : OWN_CONFS;
-    if (!topology_fits(t, voters, why)) {
+    if (!options_fit(p, t, voters, why)) {
         *exit = EXIT_USAGE;
         return false;
     }
 
     for (c->n = 0; c->n < p->site->listed; c->n++) {
         struct member *m = &c->members[c->n];
-        if (!take_users(p, m, (int)c->n + 1, why)) return false;
+        if (!take_users(p, m, site_id(p->site, c->n), why)) return false;
         if (!has_options) continue;
         use_copy(m, COPIED_CONFS);
         m->observer |= c->n >= voters;
         m->standalone &= !topology_reconfigures(t);
         if (topology_has_groups(t)) topology_vote(t, m->id, &m->group, &m->weight);
-        take_options(c, m, former_conf(p, m->id));
+        take_options(p, c, m, former_conf(p, m->id));
         c->reconfigures |= m->reconfigures && !m->standalone && !topology_sets(t, "reconfigEnabled");
     }
     for (; c->n < n; c->n++) {
         struct member *m = &c->members[c->n];
-        init_member(p, c, m, (int)c->n + 1, false);
+        init_member(p, c, m, site_id(p->site, c->n), false);
         member_take_pace(m, &c->members[0]);
         m->observer = true;
-        plan_ports(c, m, has_scheme(c) ? NULL : former_conf(p, m->id));
+        plan_ports(p, c, m, has_scheme(c) ? NULL : former_conf(p, m->id));
     }
 
     set_engines(c);
@@ -224,28 +233,35 @@ static bool plan_counted(struct plan *p, struct cluster *c, size_t n, char **why
 {
     const struct topology *t = &c->topology;
     size_t observers = (size_t)t->observers;
-    int first = site_first_users(p->site);
-    bool users = first && (size_t)first <= n;
+    int first = site_first_users(p->site), highest = site_id(p->site, n - 1);
+    if (highest > SERVER_ID_MOST) {
+        *why = xasprintf("%zu servers would need the id %d, but the highest possible id is %d", n, highest,
+                         SERVER_ID_MOST);
+        return false;
+    }
+
+    bool users = first != NO_SERVER && first <= highest;
+    const char *problem = p->site->own[site_id(p->site, 0)].problem;
     /* A configuration that cannot be used must not be replaced silently. */
-    *why = users && p->site->own[1].problem ? xstrdup(p->site->own[1].problem) : site_problem(p->site, n);
+    *why = users && problem ? xstrdup(problem) : site_problem(p->site, n);
     if (!*why && observers) *why = site_problem(p->site, n - observers);
     if (*why) return false;
     bool lists_them = p->site->listed == n || p->site->listed == n - observers;
     if (users && lists_them) return plan_users(p, c, n, why, exit);
     if (users) c->fixed = true;
     p->dir = users ? COPIED_CONFS : OWN_CONFS;
-    if (!topology_fits(t, n - observers, why)) {
+    if (!options_fit(p, t, n - observers, why)) {
         *exit = EXIT_USAGE;
         return false;
     }
     bool again = !has_scheme(c) && p->site->listed == n;
     for (c->n = 0; c->n < n; c->n++) {
         struct member *m = &c->members[c->n];
-        int id = (int)c->n + 1;
+        int id = site_id(p->site, c->n);
         init_member(p, c, m, id, n == 1 && !topology_reconfigures(t));
         m->observer = c->n + observers >= n;
         if (!m->observer) topology_vote(t, id, &m->group, &m->weight);
-        plan_ports(c, m, again ? former_conf(p, id) : NULL);
+        plan_ports(p, c, m, again ? former_conf(p, id) : NULL);
     }
     set_engines(c);
     return true;
@@ -257,19 +273,19 @@ static bool any_users(const struct plan *p, const struct topology *t)
 {
     for (size_t i = 0; i < t->n_members; i++)
         if (site_is_users(p->site, t->members[i].id)) return true;
-    return site_is_users(p->site, 1);
+    return site_is_users(p->site, site_id(p->site, 0));
 }
 
 /* Plans the end of a removal that was interrupted. */
 static void plan_leaving(struct plan *p, struct topology *t)
 {
     int id = t->leaving;
-    t->leaving = 0;
-    if (id < 1 || id > MEMBERS_MOST) return;
+    if (!t->has_leaving || id < 0 || id > SERVER_ID_MOST) return;
+    t->has_leaving = false;
     bool copied = p->site->has_copies && !site_is_users(p->site, id);
     for (size_t i = 0; i < t->n_members; i++) copied |= t->members[i].ours; /* the user's files are not in use */
     const struct member *conf = copied ? &p->site->copies[id] : &p->site->own[id];
-    if (!conf->problem) member_copy(&p->leaving, conf);
+    if (site_has_conf(conf) && !conf->problem) member_copy(&p->leaving, conf);
     p->leaving_keeps_data = t->leaving_keeps_data;
 }
 
@@ -292,14 +308,14 @@ static bool plan_member(struct plan *p, struct cluster *c, const struct member *
         if (!take_users(p, m, t->id, why)) return false;
         use_copy(m, p->dir);
         m->standalone = t->standalone;
-        take_options(c, m, former_conf(p, t->id));
+        take_options(p, c, m, former_conf(p, t->id));
     } else {
         const struct member *former = former_conf(p, t->id);
         init_member(p, c, m, t->id, t->standalone);
 
         /* Options of this command replace the previous ports and settings. */
-        plan_ports(c, m, c->topology.said && has_scheme(c) ? NULL : former);
-        if (former->id && !former->problem && !c->topology.said) member_take_pace(m, former);
+        plan_ports(p, c, m, c->topology.said && has_scheme(c) ? NULL : former);
+        if (site_has_conf(former) && !former->problem && !c->topology.said) member_take_pace(m, former);
     }
     c->n++;
     m->observer = t->observer;
@@ -345,13 +361,15 @@ bool plan_newcomer(struct plan *p, struct cluster *c, const struct member *wante
     struct member t = *wanted;
     if (have_same_changes(c)) t.changes = cluster_first(c)->changes; /* borrowed */
     t.id = next_id(c);
-    if (c->n == MEMBERS_MOST || t.id > MEMBERS_MOST) {
+    int highest = site_id(p->site, MEMBERS_MOST - 1);
+    if (highest > SERVER_ID_MOST) highest = SERVER_ID_MOST;
+    if (c->n == MEMBERS_MOST || t.id > highest) {
         *why = xasprintf("cannot add zoo%d: the highest possible id is %d; to number the servers from 1 again: %s down "
                          "&& %s up --defaults",
-                         t.id, MEMBERS_MOST, c->call, c->call);
+                         t.id, highest, c->call, c->call);
         return false;
     }
-    if (!security_takes(c, t.engine, why) || !has_port_for(&c->topology, t.id, why)) return false;
+    if (!security_takes(c, t.engine, why) || !has_port_for(p, &c->topology, t.id, why)) return false;
     p->first = c->n;
     p->dir = any_users(p, &c->topology) ? COPIED_CONFS : OWN_CONFS;
     struct member *m = &c->members[c->n];
@@ -453,7 +471,7 @@ size_t plan_choose(struct topology *options, struct topology *former, const stru
     } else {
         former->members = options->members;
         former->n_members = options->n_members;
-        former->leaving = 0;
+        former->has_leaving = false;
         *options = *former;
         topology_adapt(options, voters);
     }
@@ -485,7 +503,8 @@ bool plan_cluster(struct plan *p, struct cluster *c, size_t n, char **why, int *
     }
     c->members = xcalloc(MEMBERS_MOST, sizeof *c->members);
     if (!(c->topology.n_members ? plan_listed(p, c, why) : plan_counted(p, c, n, why, exit))) return false;
-    if (security_fits(c, why) && hostnames_fit(c, why) && has_port_for(&c->topology, next_id(c) - 1, why)) return true;
+    if (security_fits(c, why) && hostnames_fit(c, why) && has_port_for(p, &c->topology, next_id(c) - 1, why))
+        return true;
     *exit = EXIT_USAGE;
     return false;
 }

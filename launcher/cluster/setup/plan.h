@@ -16,21 +16,26 @@
 /* --- the configurations in a cluster's folder, from which a plan is computed (site.c) --- */
 
 struct site {
-    char *paths[MEMBERS_MOST + 1];                                 /* by id: conf_files_path() */
-    struct member own[MEMBERS_MOST + 1], copies[MEMBERS_MOST + 1]; /* by id: in `paths`, COPIED_CONFS */
-    struct membership lists[MEMBERS_MOST + 1];                     /* by id: the servers that `own` lists */
+    struct conf_files files;
+    char *paths[SERVER_IDS];                                       /* by id: conf_files_path() */
+    struct member own[SERVER_IDS], copies[SERVER_IDS];             /* by id: in `paths`, COPIED_CONFS */
+    struct membership lists[SERVER_IDS];                           /* by id: the servers that `own` lists */
     bool has_copies;                                               /* the folder COPIED_CONFS exists */
-    size_t listed;          /* number of servers in the list of zoo1.cfg, at least 1; 0 if it cannot be read */
+    size_t listed;          /* number of servers in the list of the first file, at least 1; 0 if it cannot be read */
     struct membership list; /* the newest list that the servers have written; version 0 if there is none */
 };
 
 /* Reads the configurations in the cluster's folder `at`, "." or an absolute path. */
 void site_read(struct site *s, const struct cluster *c, const char *at);
 void site_free(struct site *s);
+/* Returns the id of the server at this position, from 0 (conf_files_id()). */
+int site_id(const struct site *s, size_t position);
+/* Returns true if an element of `own` or `copies` has a configuration, even an invalid one. */
+bool site_has_conf(const struct member *element);
 /* Returns true if the user has written the configuration of this server. */
 bool site_is_users(const struct site *s, int id);
 
-/* Returns the lowest id whose configuration the user has written, or 0 (own_confs.c). */
+/* Returns the lowest id whose configuration the user has written, or NO_SERVER (own_confs.c). */
 int site_first_users(const struct site *s);
 /* Returns the error for a server without a configuration, which that of `by` lists. The caller frees it. */
 char *site_missing_text(const struct site *s, int id, int by);
@@ -47,7 +52,7 @@ struct plan {
     /* Result */
     size_t first;    /* index of the first new member; the others exist already */
     const char *dir; /* folder of the configurations that are written */
-    /* A member whose removal was interrupted. Its files are deleted. id: 0 if there is none. */
+    /* A member whose removal was interrupted. Its files are deleted. cfg: NULL if there is none. */
     struct member leaving;
     bool leaving_keeps_data;
 };

@@ -466,7 +466,7 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
         members_quorum(&c->quorum, c->members, c->n);
         return attached_store(c, why);
     }
-    if (p->leaving.id && !drop_leaving(c, p, why)) return false;
+    if (p->leaving.cfg && !drop_leaving(c, p, why)) return false;
 
     if (!check_members(c, p, ports, why, exit)) return false;
     plan_add_notice(c, p);
@@ -475,7 +475,7 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
     if (!handover_data(c, why) || !write_members(c, p, ports, why)) return false;
     if (!note_headless(c, why) || !conf_files_store(c, why)) return false;
 
-    for (int id = 1; id <= MEMBERS_MOST; id++)
+    for (int id = 0; id < SERVER_IDS; id++)
         if (plan_drops_conf(p, c, id)) drop_conf(p->dir, id);
     return apache_confs(c, ports, why) == 0 && cluster_read_quorum(c, why) == 0 && note_members(p->dir, c->n, why) &&
            topology_store(&c->topology, ".", why) && former_list_keep(c, &p->site->list, why);
@@ -506,7 +506,7 @@ size_t cluster_choose(struct cluster *c, size_t voters, bool engine, char **why)
     topology_load(&former, c->dir);
 
     struct plan_request request = {.voters = voters, .has_engine = engine};
-    if (!cluster_has_users_conf(c, 1))
+    if (!cluster_has_users_conf(c, cluster_id_at(c, 0)))
         request.generated_servers = cluster_conf_count(c);
     else
         request.users_servers = cluster_conf_count(c);

@@ -148,7 +148,7 @@ static void put_confs(struct bytes *b, const struct cluster *c, const struct pla
     }
 
     char *name = cluster_confs_name(c), *override = xasprintf("the options override these settings in %s: ", name);
-    if (!takes_users && site_is_users(p->site, 1)) {
+    if (!takes_users && site_is_users(p->site, site_id(p->site, 0))) {
         begin_clause(b, name);
         bytes_printf(b, " is not used, because it describes %zu server%s", p->site->listed, plural(p->site->listed));
     }

@@ -44,13 +44,13 @@ static void add_file(struct plan_outline *o, const char *path, const char *actio
 static void add_files(struct plan_outline *o, const struct plan *p, const struct cluster *c)
 {
     static const char unfinished[] = "an earlier `remove` of this server was not completed";
-    if (p->leaving.id) add_file(o, p->leaving.cfg, "delete", unfinished);
-    if (p->leaving.id && !p->leaving_keeps_data) add_file(o, p->leaving.data_dir, "delete", unfinished);
+    if (p->leaving.cfg) add_file(o, p->leaving.cfg, "delete", unfinished);
+    if (p->leaving.cfg && !p->leaving_keeps_data) add_file(o, p->leaving.data_dir, "delete", unfinished);
 
     for (const struct member *m = c->members; m < c->members + c->n; m++)
         if (m->cfg) add_file(o, m->cfg, conf_reasons[m->conf].action, conf_reasons[m->conf].reason);
 
-    for (int id = 1; id <= MEMBERS_MOST; id++) {
+    for (int id = 0; id < SERVER_IDS; id++) {
         if (!plan_drops_conf(p, c, id)) continue;
         char *path = xasprintf("%s/zoo%d.cfg", p->dir, id);
         add_file(o, path, "delete", "this server is not a member of the cluster");

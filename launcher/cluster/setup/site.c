@@ -31,7 +31,7 @@ static void read_conf(struct site *s, struct member *to, const char *cfg, int id
     char *problem = NULL;
     struct conf conf;
     if (conf_read(&conf, cfg, &problem) == 0) {
-        if (to == &s->own[1]) s->listed = conf.membership.n_servers ? conf.membership.n_servers : 1;
+        if (to == &s->own[site_id(s, 0)]) s->listed = conf.membership.n_servers ? conf.membership.n_servers : 1;
         member_take(to, &conf, id, &problem);
         if (to == &s->own[id]) copy_list(&s->lists[id], &conf.membership);
         take_newer(s, &conf);
@@ -53,11 +53,12 @@ static bool read_folder(struct site *s, struct member *to, const char *at, const
     char *dir = path_at(at, inside);
     struct folder_list files = folder_list(dir);
     bool exists = files.error == 0;
+    int lowest = site_id(s, 0);
     for (size_t i = 0; i < files.n; i++) {
         char name[32];
-        int id = strncmp(files.names[i], "zoo", 3) == 0 ? atoi(files.names[i] + 3) : 0;
+        int id = strncmp(files.names[i], "zoo", 3) == 0 ? atoi(files.names[i] + 3) : NO_SERVER;
         snprintf(name, sizeof name, "zoo%d.cfg", id);
-        if (id < 1 || id > MEMBERS_MOST || strcmp(files.names[i], name) != 0) continue;
+        if (id < lowest || id > SERVER_ID_MOST || strcmp(files.names[i], name) != 0) continue;
 
         char *cfg = path_at(dir, name);
         read_conf(s, &to[id], cfg, id);
@@ -71,25 +72,25 @@ static bool read_folder(struct site *s, struct member *to, const char *at, const
 
 void site_read(struct site *s, const struct cluster *c, const char *at)
 {
-    *s = (struct site){0};
-    struct conf_files files = conf_files_of(c);
-    for (int id = 1; id <= MEMBERS_MOST; id++) s->paths[id] = conf_files_path(&files, id);
+    *s = (struct site){.files = conf_files_of(c)};
+    for (int id = 0; id < SERVER_IDS; id++) s->paths[id] = conf_files_path(&s->files, id);
 
     /* A file that the user has named is never overwritten, even if it is the copy of a generated one. */
-    for (int id = 1; id <= (int)files.n; id++) {
+    for (size_t i = 0; i < s->files.n; i++) {
+        int id = s->files.ids[i];
         char *cfg = path_at(at, s->paths[id]);
         read_conf(s, &s->own[id], cfg, id);
         free(cfg);
     }
-    if (files.n == 0) read_folder(s, s->own, at, OWN_CONFS);
-    conf_files_free(&files);
+    if (s->files.n == 0) read_folder(s, s->own, at, OWN_CONFS);
 
     s->has_copies = read_folder(s, s->copies, at, COPIED_CONFS);
 }
 
 void site_free(struct site *s)
 {
-    for (int id = 1; id <= MEMBERS_MOST; id++) {
+    conf_files_free(&s->files);
+    for (int id = 0; id < SERVER_IDS; id++) {
         free(s->paths[id]);
         member_free(&s->own[id]);
         member_free(&s->copies[id]);
@@ -98,7 +99,17 @@ void site_free(struct site *s)
     membership_free(&s->list);
 }
 
+int site_id(const struct site *s, size_t position)
+{
+    return conf_files_id(&s->files, position);
+}
+
+bool site_has_conf(const struct member *element)
+{
+    return element->cfg || element->problem;
+}
+
 bool site_is_users(const struct site *s, int id)
 {
-    return s->own[id].id && !s->own[id].ours;
+    return id < SERVER_IDS && site_has_conf(&s->own[id]) && !s->own[id].ours;
 }

@@ -56,12 +56,12 @@ const char *member_source(const struct member *m)
 
 void start_records_new(struct cluster *c)
 {
-    c->records = xcalloc(MEMBERS_MOST + 1, sizeof *c->records);
+    c->records = xcalloc(SERVER_IDS, sizeof *c->records);
 }
 
 void start_records_free(struct cluster *c)
 {
-    for (int id = 1; c->records && id <= MEMBERS_MOST; id++) {
+    for (int id = 0; c->records && id < SERVER_IDS; id++) {
         struct start_record *r = &c->records[id];
         free(r->data_dir);
         free(r->log_dir);
@@ -76,7 +76,7 @@ void start_records_free(struct cluster *c)
 
 struct start_record *start_record_of(const struct cluster *c, int id)
 {
-    assert(c->records && id >= 1 && id <= MEMBERS_MOST);
+    assert(c->records && id >= 0 && id < SERVER_IDS);
     struct start_record *r = &c->records[id];
     if (r->is_loaded) return r;
 

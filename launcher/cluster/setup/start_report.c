@@ -100,7 +100,7 @@ static bool has_data(const char *data_dir, const char *log_dir)
 
 static void put_former_owner(struct bytes *b, const struct cluster *c, const struct member *m)
 {
-    for (int id = 1; id <= MEMBERS_MOST; id++) {
+    for (int id = 0; id < SERVER_IDS; id++) {
         const char *folder = start_record_of(c, id)->data_dir;
         if (id != m->id && folder && cluster_same_folder(c, folder, m->data_dir))
             bytes_printf(b, "warning: the dataDir of zoo%d, %s, was last used by zoo%d\n", m->id, m->data_dir, id);
@@ -182,7 +182,7 @@ void start_report_changes(struct bytes *b, const struct cluster *c, const struct
 void start_report_pending(struct bytes *b, const struct cluster *c, const struct member *m)
 {
     /* After `up` with another number of servers, no edit of the user's files has an effect. */
-    if (m->id == 1 && conf_is_in_copies(member_source(m)) && cluster_has_users_conf(c, 1)) {
+    if (conf_is_in_copies(member_source(m)) && m->id == cluster_id_at(c, 0) && cluster_has_users_conf(c, m->id)) {
         char *name = cluster_confs_name(c);
         bytes_printf(b, "%s is not used; the servers run with the files in " COPIED_CONFS "/\n", name);
         free(name);
