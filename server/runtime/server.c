@@ -180,10 +180,12 @@ static void log_store_report(void *arg, const char *line)
 
 struct store *server_open_store(const struct zkserver *s, char **why)
 {
+    int64_t sync_limit_ms = (int64_t)s->conf->core.sync_limit * s->conf->core.tick_ms;
     const struct store_config config = {.data_dir = s->conf->data_dir,
                                         .data_log_dir = s->conf->data_log_dir,
                                         .relaxed = !s->conf->force_sync,
                                         .tick_ms = s->conf->core.tick_ms,
+                                        .write_limit_ms = s->conf->core.standalone ? 0 : sync_limit_ms,
                                         .listener.report = log_store_report};
     return store_open(&config, why);
 }

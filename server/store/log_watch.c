@@ -1,9 +1,13 @@
 /* Protects the files of a running server against cleanup scripts, and detects their deletion or replacement.
  *
  * A commit writes only to the write-ahead log, so the other files in use would look old to `find -mtime`. A deleted
- * file stays readable through the open connection, so its transactions can be saved. */
+ * file stays readable through the open connection, so its transactions can be saved.
+ *
+ * Another program can overwrite any subset of the three files. If the index is among them, SQLite reads an older log
+ * without an error, which log_check_end() detects. Otherwise the other files contradict the index. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -45,16 +49,19 @@ static uint64_t sum_checkpoints(const volatile uint32_t *index)
     return db_sum(DB_SUM_START, (const uint8_t *)words, sizeof words);
 }
 
-/* Returns whether the first or the last frame that the index lists is missing in the write-ahead log. */
-static bool lacks_frames(sqlite3_file *wal, const volatile uint32_t *index)
+/* Returns whether the write-ahead log lacks a frame that the index lists. It reads the first one, the last one, and
+ * the one that was last at the previous check: commits after an overwrite leave a hole in the middle of the file. */
+static bool lacks_frames(const struct log_watch *w, sqlite3_file *wal, const volatile uint32_t *index)
 {
     /* A user's VACUUM can have changed the size of the pages. */
     uint8_t page[sizeof(uint32_t)] = {0};
     int header = wal->pMethods->xRead(wal, page, sizeof page, WAL_ROUND_AT);
     if (header != SQLITE_OK && header != SQLITE_IOERR_SHORT_READ) return false;
 
-    const int64_t last = index[INDEX_FRAMES], frames[] = {1, last}, frame = WAL_FRAME + (be32_get(page) & 0x1ffff);
-    for (size_t i = 0; i < 2 && last > 0; i++) {
+    const int64_t last = index[INDEX_FRAMES], frame = WAL_FRAME + (be32_get(page) & 0x1ffff);
+    const int64_t frames[] = {1, w->frames, last};
+    for (size_t i = 0; i < sizeof frames / sizeof *frames; i++) {
+        if (frames[i] == 0 || frames[i] > last) continue;
         uint32_t salt = 0;
         int64_t at = WAL_HEADER + (frames[i] - 1) * frame + WAL_FRAME_SALTS_AT;
         int rc = wal->pMethods->xRead(wal, &salt, sizeof salt, at);
@@ -97,12 +104,15 @@ static bool is_overwritten(struct log *l)
 
     struct log_watch *w = &l->watch;
     bool is_unchanged = sum_checkpoints(index) == w->checkpoints && sum_content(db) == w->content;
-    if (is_unchanged && !lacks_frames(wal, index)) return false;
+    if (is_unchanged && !lacks_frames(w, wal, index)) {
+        w->frames = index[INDEX_FRAMES];
+        return false;
+    }
 
     /* A difference proves nothing while another process commits or runs a checkpoint. */
     if (db->pMethods->xShmLock(db, 0, WRITER_LOCKS, SQLITE_SHM_LOCK | SQLITE_SHM_EXCLUSIVE) != SQLITE_OK) return false;
     uint64_t checkpoints = sum_checkpoints(index), content = sum_content(db);
-    bool is = lacks_frames(wal, index);
+    bool is = lacks_frames(w, wal, index);
     db->pMethods->xShmLock(db, 0, WRITER_LOCKS, SQLITE_SHM_UNLOCK | SQLITE_SHM_EXCLUSIVE);
     if (!content) return is;
 
@@ -119,23 +129,35 @@ static void keep_fresh(const char *path, const struct stat *st)
     if (time(NULL) - st->st_mtime > FRESH_S) utimensat(AT_FDCWD, path, NULL, 0);
 }
 
-enum name_state { NAME_OURS, NAME_DELETED, NAME_REPLACED };
+enum name_state {
+    NAME_OURS,
+    NAME_DELETED,
+    NAME_EMPTY, /* another file, which is empty */
+    NAME_REPLACED
+};
 
-/* A name that cannot be examined is examined again at the next check. */
+/* Compares a name with the open file. A network share can change all its inode numbers at any time, so both numbers
+ * are read together. After an error that does not prove a deletion, the name is examined again at the next check. */
+static enum name_state compare_name(const char *path, int fd)
+{
+    struct stat named, held;
+    if (stat(path, &named) != 0) return errno == ENOENT ? NAME_DELETED : NAME_OURS;
+    if (fstat(fd, &held) != 0) return NAME_OURS;
+    if (named.st_ino != held.st_ino) return named.st_size == 0 ? NAME_EMPTY : NAME_REPLACED;
+
+    keep_fresh(path, &named);
+    return NAME_OURS;
+}
+
 static enum name_state check_name(struct log *l, enum watched_file which)
 {
-    struct stat st;
     char *path = xasprintf("%s%s", l->path, endings[which]);
-    uint64_t *inode = &l->watch.inodes[which];
-    enum name_state state = NAME_OURS;
-    if (stat(path, &st) != 0) {
-        if (*inode && errno == ENOENT) state = NAME_DELETED;
-    } else if (*inode && *inode != st.st_ino) {
-        state = NAME_REPLACED;
-    } else {
-        *inode = st.st_ino;
-        keep_fresh(path, &st);
-    }
+    int *fd = &l->watch.fds[which];
+    if (*fd < 0) *fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    /* The numbers can change between the two calls of one comparison. */
+    enum name_state state = *fd >= 0 ? compare_name(path, *fd) : NAME_OURS;
+    if (state != NAME_OURS) state = compare_name(path, *fd);
     free(path);
     return state;
 }
@@ -164,12 +186,44 @@ static void tend_snapshots(struct store *s)
 
 /* --- reactions --- */
 
-/* A cleanup has deleted a part of the log. Returns like log_watch_check(). */
+/* The progress of verify_log(). */
+struct sequence {
+    int64_t last;
+    int64_t gap_after; /* -1: there is no gap */
+};
+
+static void note_record(void *arg, int64_t zxid, int64_t committed, struct slice record)
+{
+    (void)committed;
+    (void)record;
+    struct sequence *s = arg;
+    bool begins_epoch = zxid_epoch(zxid) > zxid_epoch(s->last) && zxid_counter(zxid) <= 1;
+    if (zxid != s->last + 1 && !begins_epoch && s->gap_after < 0) s->gap_after = s->last;
+    s->last = zxid;
+}
+
+/* Reads the whole log. Returns 0 if each transaction has its checksum, follows its predecessor, and the last one is
+ * that of this server. Otherwise returns -1 with a line in *why. */
+static int verify_log(struct log *l, char **why)
+{
+    struct sequence found = {.last = l->base, .gap_after = -1};
+    const struct store_sink sink = {.arg = &found, .record = note_record};
+    if (log_check_end(l, why) != 0 || log_load(l, l->base, &sink, why) != 0) return -1;
+
+    if (found.gap_after < 0) return 0;
+    return fail_with(why, "it has a gap after zxid 0x%" PRIx64 "; %s", (uint64_t)found.gap_after, db_damaged());
+}
+
+/* A cleanup has deleted a part of the log. The first verification keeps a damaged log from replacing the files. The
+ * second one covers a write of another program during the rebuild. Returns like log_watch_check(). */
 static int write_again(struct log *l, const char *ending, char **why)
 {
     char *problem = NULL;
     log_leave(l);
-    int rc = log_rebuild(l, &problem);
+    int rc = verify_log(l, &problem);
+    if (rc == 0) rc = log_rebuild(l, &problem);
+    if (rc == 0) rc = verify_log(l, &problem);
+
     if (rc != 0)
         fail_with(why, "%s%s was deleted while in use, and cannot be written again: %s", l->path, ending, problem);
     else
@@ -187,6 +241,11 @@ static int give_up(struct store *s, const enum name_state *states, char **why)
     struct log *l = &s->log;
     const struct log_files range = {.base = l->base, .last = l->last};
     bool is_deleted = states[WATCHED_DB] == NAME_DELETED;
+
+    /* The copy would not have the transactions of this server. */
+    log_leave(l);
+    if (log_check_end(l, NULL) > 0) return log_fail_overwritten(l, why);
+
     char *problem = NULL, *folder = quarantine_open_log(s, &range, &problem);
 
     struct bytes b = {0};
@@ -195,7 +254,7 @@ static int give_up(struct store *s, const enum name_state *states, char **why)
     if (folder) {
         bytes_printf(&b, "A copy of the log is in %s. ", folder);
         advise_on_restoring(&b, s->data_dir, s->log_dir, folder, &range);
-    } else if (access(s->log_dir, F_OK) != 0) {
+    } else if (access(s->log_dir, F_OK) != 0 && errno == ENOENT) {
         bytes_printf(&b, "If you have moved %s, start the server with the new folder, which has all data", s->log_dir);
     } else {
         bytes_printf(&b, "No copy could be saved: %s", problem);
@@ -226,10 +285,19 @@ void log_watch_note(struct log *l)
 void log_watch_begin(struct log *l, int period_ms)
 {
     if (period_ms == 0) return;
-    l->watch = (struct log_watch){.period_ms = period_ms > BUSY_MS ? period_ms : BUSY_MS};
+    l->watch = (struct log_watch){.period_ms = period_ms > BUSY_MS ? period_ms : BUSY_MS, .fds = {-1, -1, -1}};
 
     for (enum watched_file f = 0; f < WATCHED_FILES; f++) check_name(l, f);
     log_watch_note(l);
+}
+
+void log_watch_close(struct log *l)
+{
+    if (l->watch.period_ms == 0) return;
+    for (enum watched_file f = 0; f < WATCHED_FILES; f++) {
+        if (l->watch.fds[f] >= 0) close(l->watch.fds[f]);
+        l->watch.fds[f] = -1;
+    }
 }
 
 int log_watch_check(struct store *s, bool is_last, char **why)
@@ -243,21 +311,21 @@ int log_watch_check(struct store *s, bool is_last, char **why)
     enum name_state states[WATCHED_FILES];
     for (enum watched_file f = 0; f < WATCHED_FILES; f++) states[f] = check_name(l, f);
 
-    /* A reader creates a missing write-ahead log or index, so new files with these names count as a deletion. */
+    if (is_overwritten(l)) return log_fail_overwritten(l, why);
+
+    /* A reader creates a missing index, and an empty write-ahead log. These files count as a deletion. */
     bool is_all_gone = states[WATCHED_DB] == NAME_DELETED && states[WATCHED_WAL] != NAME_OURS;
-    if (is_all_gone || states[WATCHED_DB] == NAME_REPLACED) return give_up(s, states, why);
-    if (is_overwritten(l))
-        return fail_with(why,
-                         "the log %s was replaced by a write of another program, so the server exits. To restore a "
-                         "backup, move " LOG_FILE "* and " WAL_LINK
-                         " out of that folder, and then copy the backup to %s",
-                         l->path, l->path);
+    bool has_other_db = states[WATCHED_DB] == NAME_REPLACED || states[WATCHED_DB] == NAME_EMPTY;
+    if (is_all_gone || has_other_db || states[WATCHED_WAL] == NAME_REPLACED) return give_up(s, states, why);
     for (enum watched_file f = 0; f < WATCHED_FILES; f++)
         if (states[f] != NAME_OURS) return write_again(l, endings[f], why);
 
-    if (is_last || now - l->watch.tended_us >= l->watch.period_ms * INT64_C(1000)) {
-        l->watch.tended_us = now;
-        tend_snapshots(s);
-    }
+    if (!is_last && now - l->watch.tended_us < l->watch.period_ms * INT64_C(1000)) return 0;
+    l->watch.tended_us = now;
+    tend_snapshots(s);
+
+    /* A log that cannot be read may be on a share that reconnects. The next commit decides. */
+    log_leave(l);
+    if (log_check_end(l, NULL) > 0) return log_fail_overwritten(l, why);
     return 0;
 }

@@ -57,6 +57,9 @@ struct store_config {
      * power failure. A power failure can then lose the last transactions; the end of the process loses nothing. */
     bool relaxed;
     int tick_ms; /* the store detects a deleted or replaced log within this time; 0: it does not */
+    /* The time after which a write that is not durable costs the server its place in the quorum. On a slow disk, the
+     * store postpones maintenance that could delay a write for so long. 0: there is no limit. */
+    int64_t write_limit_ms;
     struct store_listener listener;
 };
 

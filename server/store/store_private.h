@@ -59,15 +59,22 @@ enum watched_file { WATCHED_DB, WATCHED_WAL, WATCHED_SHM, WATCHED_FILES };
 struct log_watch {
     int period_ms; /* 0: the files are not watched */
     int64_t checked_us, tended_us;
-    uint64_t inodes[WATCHED_FILES]; /* 0: the file has not existed */
-    uint64_t content, checkpoints;  /* checksums */
-    int64_t snapshot, listed_s;     /* the zxid of the newest snapshot, and the wall time at which it was found */
+    int fds[WATCHED_FILES];        /* -1: the file has not existed */
+    uint64_t content, checkpoints; /* checksums */
+    int64_t frames;                /* the number of frames in the write-ahead log */
+    int64_t snapshot, listed_s;    /* the zxid of the newest snapshot, and the wall time at which it was found */
+};
+
+/* The values in which an older state of the log, or the log of another history, differs from this one. */
+struct log_end {
+    int64_t zxid, time; /* of the last row, or 0 */
+    int64_t accepted, current;
 };
 
 /* The state of log.db. It belongs to the thread that opened it until the log thread starts, then to the log thread. */
 struct log {
     sqlite3 *db;
-    sqlite3_stmt *begin, *commit, *insert, *follow, *trunc, *gc, *put, *stay;
+    sqlite3_stmt *begin, *commit, *insert, *follow, *trunc, *gc, *put, *stay, *read_end;
     struct appends appends; /* input of the statement `follow` */
     char *dir, *path;
     struct store_tuning tuning;
@@ -75,9 +82,11 @@ struct log {
     int64_t base;              /* the log has no gap above it; rows up to it are garbage and are deleted in portions */
     int64_t unsummed;          /* rows up to this zxid may have no checksum */
     int64_t committed, hinted; /* highest zxid known to be committed; the stored value, which is updated less often */
-    int64_t accepted, current;
-    bool rubbish;   /* there may be rows up to base */
-    bool prefilled; /* log_prefill() has run */
+    struct log_end end;        /* as this server has loaded or written it */
+    int64_t write_limit_us;    /* from struct store_config */
+    int64_t commit_us;         /* the duration of the last commit of ops */
+    bool rubbish;              /* there may be rows up to base */
+    bool prefilled;            /* log_prefill() has run */
     int wal_pages, checkpoint_at;
     int checkpoint_later; /* the random part of checkpoint_spread for this round */
     struct rnd rnd;
@@ -109,6 +118,11 @@ int log_make(struct bytes *to, const char *scratch, bool relaxed, const struct d
 /* Passes every record above zxid to the sink, in order. Returns -1 at the first record with a wrong checksum; *why has
  * its zxid. */
 int log_load(struct log *l, int64_t zxid, const struct store_sink *sink, char **why);
+/* Returns 0 if the files end as this server has left them. Returns 1 if another program has changed them, or -1 if they
+ * cannot be read; *why then has a line. During log_stay(), it reads the state at the last commit. */
+int log_check_end(struct log *l, char **why);
+/* Puts the line for a log that another program has overwritten in *why. Returns -1. */
+int log_fail_overwritten(const struct log *l, char **why);
 /* Writes the ops in one transaction. Without ops, it stores the highest committed zxid. data_dir is the folder in which
  * a truncation deletes snapshots. Returns 0, or -1 with a line in *why. */
 int log_write(struct log *l, const char *data_dir, const struct disk_op *ops, size_t n, char **why);
@@ -153,8 +167,8 @@ bool template_keep(struct bytes *template, sqlite3 *db);
  * before l->db reads anything. *found: there was a write-ahead log; *alone: no other process has the database open.
  * Returns 0, or -1 with a line in *why. */
 int wal_take_over(struct log *l, bool *found, bool *alone, char **why);
-/* Extends the write-ahead log to its usual size by writing a few MB. To be called while the log is idle. Returns 0, or
- * -1 with a line in *why. */
+/* Extends the write-ahead log to its usual size by writing a few MB, unless the disk has little free space. To be called
+ * while the log is idle. Returns 0, or -1 with a line in *why. */
 int log_prefill(struct log *l, char **why);
 /* Returns the write-ahead log, or NULL if there is none. */
 sqlite3_file *wal_file(const struct log *l);
@@ -257,6 +271,23 @@ int relay_run(relay_make_fn *make, relay_take_fn *take, void *arg, char **why);
 struct bytes *relay_slot(struct piece_relay *r);
 void relay_put(struct piece_relay *r);
 
+/* --- maintenance of the log (chores.c) --- */
+
+enum chore {
+    CHORE_NONE,
+    CHORE_REBUILD,    /* copy a portion of the rebuild that is in progress */
+    CHORE_DISTRUST,   /* begin a rebuild instead of a checkpoint */
+    CHORE_MARK,       /* store CHECKPOINT_BEGUN */
+    CHORE_CHECKPOINT, /* move the pages to log.db */
+    CHORE_UNMARK,     /* store CHECKPOINT_NONE */
+    CHORE_COLLECT,    /* delete a portion of the rows up to base */
+    CHORE_HINT,       /* store the highest committed zxid */
+    CHORE_PREFILL
+};
+
+/* Returns the most urgent step of maintenance. idle: no op was queued for idle_ms. */
+enum chore chore_next(const struct log *l, bool idle);
+
 /* --- quarantine: a copy of all stored data (quarantine.c) --- */
 
 /* Copies the log and the snapshots to a new folder in dataDir and one in dataLogDir, without subfolders
@@ -273,8 +304,10 @@ char *quarantine_open_log(struct store *s, const struct log_files *range, char *
 
 /* --- changes of the files by other programs (log_watch.c) --- */
 
-/* Records the files that the log has just opened. */
+/* Begins to watch the files that the log has just opened. */
 void log_watch_begin(struct log *l, int period_ms);
+/* To be called after the connection is closed, because closing any descriptor of a file releases SQLite's locks. */
+void log_watch_close(struct log *l);
 /* To be called after a commit or a checkpoint, whose changes would otherwise hide a later write of another program. */
 void log_watch_note(struct log *l);
 /* To be called before each commit, once per period, and with is_last before the log is closed. Returns 0, 1 with a line

@@ -18,16 +18,14 @@
  * Data that may not be on disk is written to new files. The marks that show this are written before any failure:
  * wal.synced after an fsync, and the mark of a checkpoint is durable before the first page of log.db changes. An
  * error mark written after a failure would need the disk that has just failed. The cost is an fsync for each checkpoint
- * (1000 pages and more), and none for a commit.
- *
- * A checkpoint delays the log of a server. Because all members write the same data, each waits for a random number of
- * additional pages, so that a quorum is not delayed. */
+ * (1000 pages and more), and none for a commit. chores.c decides when a checkpoint runs. */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/cursor.h"
@@ -115,6 +113,15 @@ int wal_take_over(struct log *l, bool *found, bool *alone, char **why)
     return rc;
 }
 
+/* Returns whether the disk has so much space that all members of an ensemble can extend their logs at the same time. */
+static bool has_space_to_spare(const struct log *l)
+{
+    enum { PREFILLS = 32 };
+    struct statvfs disk;
+    if (statvfs(l->dir, &disk) != 0) return false;
+    return (uint64_t)disk.f_bavail * disk.f_frsize / PREFILLS >= (uint64_t)l->tuning.prefill;
+}
+
 /* Writes zeros after the last frame, which a recovery takes for the end of the log. Appending to a growing file costs a
  * journal commit of the file system with every fsync, about half the time of a commit; overwriting does not. */
 int log_prefill(struct log *l, char **why)
@@ -122,16 +129,21 @@ int log_prefill(struct log *l, char **why)
     enum { PIECE = 64 * 1024 };
     sqlite3_int64 size = 0;
     sqlite3_file *wal = wal_file(l);
-    int rc = SQLITE_OK;
     assert(!l->staying);
     l->prefilled = true;
     if (!wal || l->relaxed) return 0;
     if (wal->pMethods->xFileSize(wal, &size) != SQLITE_OK || size >= l->tuning.prefill) return 0;
+    if (!has_space_to_spare(l)) return 0;
+
+    int rc = SQLITE_OK;
     uint8_t *zeros = xcalloc(1, PIECE);
-    for (; size < l->tuning.prefill && rc == SQLITE_OK; size += PIECE)
-        rc = wal->pMethods->xWrite(wal, zeros, PIECE, size);
+    for (sqlite3_int64 at = size; at < l->tuning.prefill && rc == SQLITE_OK; at += PIECE)
+        rc = wal->pMethods->xWrite(wal, zeros, PIECE, at);
     free(zeros);
-    /* A full disk or a quota is no error here, because this only saves time. The next write of data reports it. */
+
+    /* statvfs() does not show a quota. The zeros only save time, so their space is returned to the other files. */
+    if (rc != SQLITE_OK) wal->pMethods->xTruncate(wal, size);
+
     rc = wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
     return rc == SQLITE_OK ? 0 : db_error(NULL, rc, l->path, "make its write-ahead log larger", why);
 }

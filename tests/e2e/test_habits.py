@@ -350,6 +350,18 @@ class WhileRunning(Case):
             self.sh("mv data/version-2/log.sqlite* data/version-2/wal.link .; cp backup/data/log.db data/version-2/log.sqlite")
             self.assertEqual(self.run_server(), "a")
 
+    def test_a_server_whose_folder_is_overwritten_exits(self):
+        self.prepare(tickTime=100)
+        for restore in ("cp live/version-2/log.* data/version-2", "cp live/version-2/log.* data/version-2; rm data/version-2/log.sqlite-wal"):
+            c = self.start()
+            self.sh("cp -RP data live")
+            c.create("/d")
+            self.sh(f"kill -STOP {self.m.process.pid}; {restore}; kill -CONT {self.m.process.pid}")
+            wait_for("the exit", lambda: not self.m.running())
+            self.m.kill()
+            self.assertIn("replaced", self.read_output())
+            self.assertNotIn("lost no transaction", self.output)
+
     def test_a_checkpoint_by_another_program_is_no_replacement(self):
         self.prepare(tickTime=10, maxSessionTimeout=60000)
         c = self.start()

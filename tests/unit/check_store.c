@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sqlite3.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -579,19 +580,26 @@ TEST(a_failing_write_ends_all_acknowledging)
     stop();
 }
 
-/* An idle store enlarges its write-ahead log, so that later writes are faster. */
+static void note_truncation(void *has_shrunk, const struct fault_step *step)
+{
+    if (step->op == FAULT_TRUNCATE) *(atomic_bool *)has_shrunk = true;
+}
+
+/* An idle store enlarges its write-ahead log, so that later writes are faster. It returns the space if that fails. */
 TEST(a_full_disk_does_not_end_an_idle_store)
 {
     enum { LIMIT = 300 * 1000 };
-    struct stat st = {0};
+    atomic_bool has_shrunk = false;
+    ck_assert(fault_install());
     start();
     limit_file_size(LIMIT);
+    fault_set(&(struct fault_plan){.room = -1, .no_sync = true, .observe = note_truncation, .arg = &has_shrunk});
     wait_persisted(append_range(1, 1));
-    for (int ms = 0; st.st_size < LIMIT; ms++) {
+    for (int ms = 0; !has_shrunk; ms++) {
         ck_assert_int_lt(ms, DEADLINE_MS);
         usleep(1000);
-        ck_assert_int_eq(stat(in_folder("log.db-wal"), &st), 0);
     }
+    fault_set(&(struct fault_plan){.room = -1, .no_sync = true});
     wait_persisted(append_range(2, 20));
     limit_file_size(RLIM_INFINITY);
     restart();

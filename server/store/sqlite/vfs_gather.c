@@ -1,6 +1,6 @@
 /* SQLite writes each page of a commit to the write-ahead log with two calls, in order, and then syncs. This VFS buffers
  * the writes until the sync or any other access to the file, and then writes them with one call, because a call costs
- * as much as a page.
+ * as much as a page. It also omits a sync if nothing was written since the last one, as at the start of a checkpoint.
  *
  * It is not used without fsync, because other processes may read the bytes as soon as SQLite has written them. */
 #include <assert.h>
@@ -20,6 +20,7 @@ struct gather_file {
     uint8_t *waiting; /* ROOM bytes, allocated at the first write */
     int len;
     sqlite3_int64 at; /* offset of the buffered bytes in the file */
+    bool is_synced;   /* the last sync has succeeded, and nothing has changed the file since */
 };
 
 struct gather_vfs {
@@ -57,6 +58,7 @@ static int gather_read(sqlite3_file *f, void *p, int n, sqlite3_int64 at)
 static int gather_write(sqlite3_file *f, const void *p, int n, sqlite3_int64 at)
 {
     struct gather_file *o = gather_file_of(f);
+    o->is_synced = false;
     int rc = o->len > 0 && (at != o->at + o->len || n > ROOM - o->len) ? gather_flush(f) : SQLITE_OK;
     if (rc != SQLITE_OK) return rc;
     if (n > ROOM / 2) return wrapped(f)->pMethods->xWrite(wrapped(f), p, n, at);
@@ -70,14 +72,20 @@ static int gather_write(sqlite3_file *f, const void *p, int n, sqlite3_int64 at)
 
 static int gather_truncate(sqlite3_file *f, sqlite3_int64 size)
 {
+    gather_file_of(f)->is_synced = false;
     int rc = gather_flush(f);
     return rc == SQLITE_OK ? wrapped(f)->pMethods->xTruncate(wrapped(f), size) : rc;
 }
 
 static int gather_sync(sqlite3_file *f, int flags)
 {
+    struct gather_file *o = gather_file_of(f);
+    if (o->is_synced) return SQLITE_OK;
+
     int rc = gather_flush(f);
-    return rc == SQLITE_OK ? wrapped(f)->pMethods->xSync(wrapped(f), flags) : rc;
+    if (rc == SQLITE_OK) rc = wrapped(f)->pMethods->xSync(wrapped(f), flags);
+    o->is_synced = rc == SQLITE_OK;
+    return rc;
 }
 
 static int gather_size(sqlite3_file *f, sqlite3_int64 *size)

@@ -70,10 +70,6 @@ static struct machine *machine_of(struct sim_server *s)
     m->tuning.idle_ms = between(w, 1, 100);
     m->tuning.prefill = between(w, 0, 2) * 64 * 1024;
     if (!world_once_in(w, 3)) s->config.window_max = between(w, 1, 8);
-
-    /* This run needs a disk that can establish an epoch within initLimit. The fsyncs of a checkpoint take longer, so
-     * checkpoints must be as rare as in a real server. */
-    if (w->plan.lasting == LASTING_NEEDED_DISK) m->tuning.checkpoint_idle = m->tuning.checkpoint_now = 1000;
     return m;
 }
 
@@ -183,8 +179,11 @@ static bool machine_boot(struct sim_server *s)
 
     struct process *outer = process_begin(m), *p = current;
     bool relaxed = m->habit == SYNCS_NEVER || (m->habit == SYNCS_SOMETIMES && world_once_in(w, 2));
-    const struct store_config config = {
-        .data_dir = m->data_dir, .data_log_dir = m->log_dir, .tuning = &m->tuning, .relaxed = relaxed};
+    const struct store_config config = {.data_dir = m->data_dir,
+                                        .data_log_dir = m->log_dir,
+                                        .tuning = &m->tuning,
+                                        .relaxed = relaxed,
+                                        .write_limit_ms = (int64_t)w->plan.sync_limit * w->plan.tick_ms};
     if (relaxed && tracing_all(w)) trace_server(s, "has forceSync=no");
     m->unforced |= relaxed;
 

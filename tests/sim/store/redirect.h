@@ -41,6 +41,7 @@
 
 /* These names are also the names of structs. */
 #define stat(path, st)       sim_stat(path, st)
+#define statvfs(path, st)    sim_statvfs(path, st)
 #define flock(fd, operation) sim_flock(fd, operation)
 
 #endif

@@ -172,6 +172,13 @@ int sim_stat(const char *path, struct stat *st)
     return result_of(error);
 }
 
+/* A simulated disk is full without a warning, like one with a quota. */
+int sim_statvfs(const char *path, struct statvfs *disk)
+{
+    *disk = (struct statvfs){.f_frsize = 4096, .f_bavail = 1 << 20};
+    return sim_access(path, F_OK);
+}
+
 int sim_symlink(const char *target, const char *path)
 {
     if (current->lacks_symlinks) return result_of(EPERM);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -27,6 +28,7 @@ int sim_fcntl(int fd, int command, ...);
 /* The only pipe is the one that wakes the event loop. */
 int sim_pipe(int fds[2]);
 
+int sim_statvfs(const char *path, struct statvfs *disk);
 int sim_stat(const char *path, struct stat *st);
 int sim_access(const char *path, int mode);
 int sim_mkdir(const char *path, mode_t mode);
