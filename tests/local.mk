@@ -90,6 +90,10 @@ tests_e2e_shared_folder_so_SOURCES = tests/e2e/shared_folder.c
 tests_e2e_shared_folder_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) -U_FORTIFY_SOURCE -fPIC
 tests_e2e_shared_folder_so_LDFLAGS = -shared
 tests_e2e_shared_folder_so_LDADD = -ldl
+TEST_HELPERS += tests/e2e/unsteady_share.so
+tests_e2e_unsteady_share_so_SOURCES = tests/e2e/unsteady_share.c
+tests_e2e_unsteady_share_so_CFLAGS = $(tests_e2e_shared_folder_so_CFLAGS)
+tests_e2e_unsteady_share_so_LDFLAGS = -shared
 endif
 
 # Our end-to-end tests with Apache ZooKeeper, which must pass them as well, and ensembles with servers of both kinds.

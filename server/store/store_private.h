@@ -167,8 +167,8 @@ bool template_keep(struct bytes *template, sqlite3 *db);
  * before l->db reads anything. *found: there was a write-ahead log; *alone: no other process has the database open.
  * Returns 0, or -1 with a line in *why. */
 int wal_take_over(struct log *l, bool *found, bool *alone, char **why);
-/* Extends the write-ahead log to its usual size by writing a few MB, unless the disk has little free space. To be called
- * while the log is idle. Returns 0, or -1 with a line in *why. */
+/* Extends the write-ahead log to its usual size by writing a few MB, unless the disk has little free space. To be
+ * called while the log is idle. Returns 0, or -1 with a line in *why. */
 int log_prefill(struct log *l, char **why);
 /* Returns the write-ahead log, or NULL if there is none. */
 sqlite3_file *wal_file(const struct log *l);

@@ -1,6 +1,8 @@
 """Tests clusters in unusual surroundings: folders that a virtual machine shares with its host, a network without loopback, and shells with
 the variables of another cluster."""
 import os
+import pathlib
+import platform
 import shutil
 import subprocess
 import unittest
@@ -8,7 +10,7 @@ import unittest
 import ensemble
 import harness
 import launcher_case
-from ensemble import DEADLINE, program
+from ensemble import DEADLINE, program, wait_for
 
 
 class SharedFolder(launcher_case.Case):
@@ -50,6 +52,39 @@ class SharedFolder(launcher_case.Case):
         self.assertEqual(status, 1)
         self.assertIn("socket", err)
         self.assertEqual(self.pc(self.shared, "status")[0], 3)
+
+
+class UnsteadyShare(launcher_case.Case):
+    """A network share that reconnects."""
+
+    def survive(self, variable):
+        """Keeps the condition until the supervisor and both servers have examined their files twice."""
+        libc, version = platform.libc_ver()
+        try:
+            if libc == "glibc" and [int(part) for part in version.split(".")[:2]] < [2, 33]:
+                raise ensemble.NotAvailable("stat() is an inline function of this glibc")
+            self.preload("unsteady_share.so")
+        except ensemble.NotAvailable as e:
+            self.skipTest(str(e))
+        folder, calls = self.cluster(), pathlib.Path(self.folder, "calls")
+        self.env.update({variable: str(calls), "ASAN_OPTIONS": "verify_asan_link_order=0"})
+        self.ok(folder, "up", "2", "--fast")
+
+        calls.touch()
+        names = ("supervisor.pid\n", "zoo1/version-2/log.sqlite\n", "zoo2/version-2/log.sqlite\n")
+        wait_for("the checks of the files", lambda: all(calls.read_text().count(name) >= 2 for name in names))
+        return folder, calls
+
+    def test_new_inode_numbers_are_no_replacement(self):
+        folder, _ = self.survive("SHARE_RENUMBERS")
+        self.ok(folder, "cli", "create", "/a")
+        self.assertEqual(self.status(folder)["running"], 2)
+
+    def test_an_error_is_no_deletion(self):
+        folder, calls = self.survive("SHARE_FAILS")
+        calls.unlink()
+        self.ok(folder, "cli", "create", "/a")
+        self.assertEqual(self.status(folder)["running"], 2)
 
 
 @unittest.skipUnless(os.getuid() == 0 and shutil.which("unshare"), "a network namespace needs root and unshare")

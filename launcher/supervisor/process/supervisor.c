@@ -140,12 +140,24 @@ static void on_iteration_end(evutil_socket_t fd, short what, void *arg)
     if (!event_base_got_break(s->base)) event_base_loopexit(s->base, &patience);
 }
 
-/* Returns true if the lock file is still the same, so the folder has not been deleted or replaced. */
-static bool has_folder(const struct supervisor *s)
+enum folder_state {
+    FOLDER_OURS,
+    FOLDER_GONE,
+    FOLDER_UNKNOWN /* the error may pass, for example while a network share reconnects */
+};
+
+static enum folder_state folder_after_error(int error)
+{
+    return error == ENOENT || error == ENOTDIR ? FOLDER_GONE : FOLDER_UNKNOWN;
+}
+
+/* The folder has not been deleted or replaced if the lock file is still the same. */
+static enum folder_state examine_folder(const struct supervisor *s)
 {
     struct stat held, there;
-    return fstat(s->lock_fd, &held) == 0 && stat(LOCK_PATH, &there) == 0 && held.st_ino == there.st_ino &&
-           held.st_dev == there.st_dev;
+    if (stat(LOCK_PATH, &there) != 0) return folder_after_error(errno);
+    if (fstat(s->lock_fd, &held) != 0) return FOLDER_UNKNOWN;
+    return held.st_ino == there.st_ino && held.st_dev == there.st_dev ? FOLDER_OURS : FOLDER_GONE;
 }
 
 /* If the folder was deleted, for example by `git clean -fdx`, no command could find the cluster. So the supervisor
@@ -159,8 +171,10 @@ static void on_folder_due(evutil_socket_t fd, short what, void *arg)
     running_follow(s->cluster);
     control_keep_socket(s);
     if (!s->hosts) hostnames_publish(s); /* the disk may have been full */
-    bool found = has_folder(s) && (!s->listener || access(SOCKET_PATH, F_OK) == 0);
-    if (!found) supervisor_end(s, "its folder was deleted");
+
+    enum folder_state state = examine_folder(s);
+    if (state == FOLDER_OURS && s->listener && access(SOCKET_PATH, F_OK) != 0) state = folder_after_error(errno);
+    if (state == FOLDER_GONE) supervisor_end(s, "its folder was deleted");
 }
 
 static void on_signal(evutil_socket_t signal, short what, void *arg)
@@ -243,7 +257,7 @@ static void leave_folder(struct supervisor *s)
     s->events = NULL;
     running_remove();
     if (s->listen_fd >= 0) close(s->listen_fd);
-    if (has_folder(s)) {
+    if (examine_folder(s) == FOLDER_OURS) {
         control_socket_remove();
         unlink(PIDS_PATH);
     }
