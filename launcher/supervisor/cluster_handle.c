@@ -76,9 +76,9 @@ static int open_selected(struct cluster_handle *e, const struct globals *g, char
 {
     *e = (struct cluster_handle){.link = HANDLE_CONNECTED};
     if (cluster_locate(&e->cluster, g, why) != 0) return EXIT_USAGE;
-    int exit = control_reach(&e->control, &e->cluster, NULL, why);
-    if (exit) cluster_free(&e->cluster);
-    return exit;
+    if (control_open(&e->control, &e->cluster, why) == 0) return EXIT_DONE;
+    cluster_free(&e->cluster);
+    return EXIT_NO_CLUSTER;
 }
 
 int cluster_handle_open(struct cluster_handle *e, const struct globals *g)

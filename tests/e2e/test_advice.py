@@ -1,4 +1,5 @@
 """Runs the advice of refusals, and checks that it has removed the obstacle. Tests the messages after accidents of a laptop's day."""
+import errno
 import json
 import os
 import shutil
@@ -98,7 +99,8 @@ class Accidents(launcher_case.Case):
         os.symlink(lock, lock)
         for command in ("status", "why"):
             status, _, err = self.pc(folder, command)
-            self.assertEqual(status, 1, err)
+            self.assertNotEqual(status, 0)
+            self.assertIn(os.strerror(errno.ELOOP), err)
             self.assertNotIn("owner", err)
 
     def test_the_disk_is_full(self):
