@@ -30,7 +30,9 @@ class Cargo(user_project.Case):
         own = forms(first[first.index("#[test]") :].replace("survives_its_leader", "own_form"), "own_form", ARM)
         static, lock = example("rust", "rust,ignore").splitlines()
         shared = static + replaced(own, "let ensemble = .*", lock + "let ensemble = &zk; ensemble.reset();").replace("own_form", "shared_form")
-        cls.write("tests/example.rs", f"{first}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
+        calls = example("rust", "rust,ignore", "Options, conditions and results")
+        first_and_calls = f"{first}pub fn calls() {{\nuse pseudo_cluster::typed::*;\n{calls}}}\n"  # calls() is only compiled
+        cls.write("tests/example.rs", f"{first_and_calls}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
 
     def test_green_and_red(self):
         self.assert_forms(self.shell("cargo test --test example _form_", status=101), r"^---- \w*", sets=2)
