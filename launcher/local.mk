@@ -22,7 +22,7 @@ launcher/cluster/faults/list.c: launcher/local.mk
 	    echo '    &verb_add, &verb_remove, NULL};'; } >$@.part && mv $@.part $@
 
 # The requests that the supervisor carries out. launcher/supervisor/ops/ops_NAME.c contains NAME_ops.
-OPS = certificate client cluster data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
+OPS = certificate client cluster committed data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
 OPS += partition pause requests restart rolling start step traffic up usage
 launcher/supervisor/ops/list.c: launcher/local.mk
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && { \

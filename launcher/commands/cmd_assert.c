@@ -48,7 +48,9 @@ static int check_when_known(struct condition *condition, struct globals *g, stru
 static void report(const struct globals *g, const struct assertion *a)
 {
     assertion_warn(a);
-    scenario_report(a->text, a->holds, a->is);
+    char *value = assertion_value_text(a);
+    scenario_report(a->text, a->holds, value);
+    free(value);
     if (g->json) {
         json_t *line = assertion_json(a);
         talk_json(line);
@@ -112,12 +114,21 @@ const struct command cmd_assert = {
         "client of a live session has not reconnected, or Apache ZooKeeper does not report the number. An outage that "
         "has not ended has only a lower limit, so `assert` waits until the comparison is decided.\n"
         "\n"
+        "`always` and `writes-without-lock` examine each committed transaction, and a multi is one step. A failure "
+        "names the first transaction, its process, and the fault before it. They need a zkserver as the leader, and a "
+        "server whose log has all transactions since the mark. The owner of a lock is the session that owner:PATH "
+        "selects. A multi may write if it takes the lock or checks the znode of the owner. These conditions cannot see "
+        "reads, stale data in a client, a write under a read lock, or a write to another system. `expirations` also "
+        "accepts session:ID and client:PID.\n"
+        "\n"
         "`leader != zoo3` holds if there is no leader, with a warning. To check a failover, use `wait leader` first.\n"
         "\n"
         "Examples\n"
         "  pseudo-cluster assert leader-changes = 1\n"
         "  pseudo-cluster assert outage '<' 200ms\n"
         "  pseudo-cluster assert watches client:4711 /jobs = 0\n"
+        "  pseudo-cluster assert always children /providers '>=' 1 since:ready\n"
+        "  pseudo-cluster assert writes-without-lock /orders lock:/locks/a = 0\n"
         "\n"
         "Exit codes: 0 the condition is true, 1 it is false or cannot be checked, 2 usage, 3 the cluster is not "
         "running, 4 there is no such server or mark.\n",

@@ -20,6 +20,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/earlier_sessions.h"
+#include "launcher/znodes/history_mark.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
 
@@ -292,11 +293,13 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
     return why ? talk_fail(EXIT_FAILED, why) : EXIT_DONE;
 }
 
-static int change_marks(const char *dir)
+static int change_marks(struct cluster *cluster)
 {
     char *why = NULL;
-    int result = unmark ? request_mark_delete(dir, unmark, &why) : 0;
-    if (mark && result == 0) result = request_mark_set(dir, mark, &why);
+    int result = unmark ? request_mark_delete(cluster->dir, unmark, &why) : 0;
+    if (unmark && result == 0) result = history_mark_delete(cluster->dir, unmark, &why);
+    if (mark && result == 0) result = request_mark_set(cluster->dir, mark, &why);
+    if (mark && result == 0) result = history_mark_set(cluster, mark, &why);
     return result == 0 ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
 
@@ -315,16 +318,14 @@ static int run_sessions(const struct command *self, struct globals *g, int argc,
     struct cluster_handle ensemble;
     exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
-    exit = mark || unmark ? change_marks(ensemble.cluster.dir) : list_sessions(g, &ensemble);
+    exit = mark || unmark ? change_marks(&ensemble.cluster) : list_sessions(g, &ensemble);
     cluster_handle_close(&ensemble);
     return exit;
 }
 
 static const struct option_row option_rows[] = {
     OPT_FLAG("exact", &needs_all, "if the list may lack a live session, wait up to 5s, and then fail"),
-    OPT_TEXT("mark", "NAME", &mark,
-             "print nothing, and set a mark. `assert requests since:NAME` then counts only "
-             "later requests"),
+    OPT_TEXT("mark", "NAME", &mark, "print nothing, and set a mark. A condition with since:NAME begins there"),
     OPT_TEXT("unmark", "NAME", &unmark, "print nothing, and delete this mark"),
     {0}};
 

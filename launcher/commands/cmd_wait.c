@@ -34,15 +34,17 @@ static int repeat_check(struct condition *w, struct globals *g, long timeout_ms,
         int exit = condition_check(w, g, until_us, a, &reason);
         if (exit == EXIT_DONE && a->holds) return exit;
         if (exit == EXIT_DONE) reason = assertion_failure(a);
+        bool is_final = a->is_final;
         assertion_free(a);
         int64_t left_us = until_us - clock_us();
         /* The deadline may have cut off the last check, so the reason is that of the one before. */
-        if (left_us > 0 || !*why) {
+        if (left_us > 0 || !*why || is_final) {
             free(*why);
             *why = reason;
         } else {
             free(reason);
         }
+        if (is_final) return EXIT_FAILED;
         if (exit != EXIT_DONE && (exit != EXIT_FAILED || !*why)) return exit;
         if (left_us <= 0) return EXIT_TIMEOUT;
         struct timespec pause = {.tv_nsec = (long)(left_us < pause_us ? left_us : pause_us) * 1000};
@@ -231,7 +233,8 @@ const struct command cmd_wait = {
              "  pseudo-cluster wait znode /workers/w1\n"
              "  pseudo-cluster wait children /workers '>=' 3\n"
              "\n"
-             "Active faults are listed on standard error.\n"
+             "Active faults are listed on standard error. The wait fails at once if the condition cannot become true "
+             "any more, such as `always` after a violation.\n"
              "\n"
              "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server or mark, "
              "5 timeout.\n",

@@ -12,6 +12,9 @@
 #define USAGE_FOLDER "run/usage"
 /* The server maps this file and counts in it, so the counts survive a SIGKILL. The next process appends to it. */
 #define USAGE_COUNTS ".counts"
+/* The records USAGE_OWN_SESSION. They have their own file, so that a probe does not make the server map USAGE_COUNTS.
+ */
+#define USAGE_OWN ".own.counts"
 /* This empty file exists if the server may have received requests that it has not counted. */
 #define USAGE_UNCOUNTED ".uncounted"
 /* The state of the clients when the server answered the last control message "usage". */

@@ -49,6 +49,7 @@ void messages_free(struct messages *o)
 void messages_end_iteration(struct messages *o)
 {
     expiries_end_iteration(o);
+    usage_end_iteration(o);
     if (o->net) requests_end_iteration(o->net);
 }
 

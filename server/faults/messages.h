@@ -101,6 +101,8 @@ void recorder_end(struct messages *o);
 
 /* Counts the event if it is a request of a client. Called after each step of the core, before the reply is sent. */
 void usage_take_event(struct messages *o, const struct event *e);
+/* Records the clients of the sessions that were opened in this iteration. */
+void usage_end_iteration(struct messages *o);
 void usage_free(struct messages *o);
 
 /* --- crash points: the server ends at a step of the next write (crash.c) --- */

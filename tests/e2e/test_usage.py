@@ -302,7 +302,6 @@ class Requests(Case):
         zk.exists("/a", watch=ignore)
         waiting = subprocess.Popen([program("pseudo-cluster"), "-C", self.at, "wait", "znode", "/end"], env=self.env, stdout=subprocess.DEVNULL)
         self.addCleanup(waiting.kill)
-        wait_for("the session of `wait`", lambda: len(self.objects(self.at, "sessions")) == 2)
 
         self.ok(self.at, "kill", "all")
         wait_for("the disconnect", lambda: not zk.connected)

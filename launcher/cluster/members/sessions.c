@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "control/committed_fields.h"
 #include "control/request_trace.h"
 #include "control/znode_owner.h"
 #include "launcher/cluster/control_client.h"
@@ -196,7 +197,7 @@ static struct tcp_client ports_of(const struct connection *c)
     return (struct tcp_client){.port = port_of(c->from), .server_port = port_of(c->at->server->client)};
 }
 
-/* Names the process of each connection, and removes the session with which the supervisor probes the ensemble. */
+/* Names the process of each connection, and removes the sessions of the launcher. */
 static void name_processes(struct sessions *s, int64_t supervisor)
 {
     size_t kept = 0;
@@ -210,7 +211,7 @@ static void name_processes(struct sessions *s, int64_t supervisor)
         const struct tcp_client ports = ports_of(c), *named = bsearch(&ports, clients, s->n, sizeof ports, by_ports);
         c->pid = named->pid;
         if (c->pid) snprintf(c->process, sizeof c->process, "%s", named->name);
-        if (c->pid && c->pid == supervisor)
+        if (c->is_own || (c->pid && c->pid == supervisor))
             free(c->from);
         else
             s->connections[kept++] = *c;
@@ -242,6 +243,7 @@ void sessions_read(struct sessions *s, const struct cluster *cluster, const stru
     json_t *end = status->attached ? NULL : ask_servers(cluster, "usage");
     s->is_other_release = is_other_release(end);
     s->test_began_us = FIELD(end, result_line, test_began_us);
+    s->origin_us = FIELD(end, committed_result, origin_us);
 
     /* The servers without a report are asked in parallel. */
     struct event_base *base = event_base_new();

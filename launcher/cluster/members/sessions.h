@@ -46,6 +46,7 @@ struct sessions {
     size_t n_listings;
     int64_t leader;        /* its id, or NO_SERVER */
     int64_t test_began_us; /* the start of the current test on a shared ensemble, by the clock of events; or 0 */
+    int64_t origin_us;     /* the time of the last `up` or `reset`, by the same clock; 0 if it is unknown */
     bool is_other_release; /* the supervisor has another USAGE_FORMAT */
 };
 

@@ -8,12 +8,16 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/map.h"
 #include "base/xalloc.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/text.h"
 
 #define MARK_SUFFIX ".mark"
+
+/* No file of counts is larger. */
+enum { COUNTS_MOST = 128 << 20 };
 
 /* --- lists --- */
 
@@ -123,6 +127,37 @@ static int64_t mark_number(const struct usage_list *mark, int64_t server)
     return 0;
 }
 
+/* Reads a file of counts with little memory: the requests of a session become one item without a path. Returns 0, or
+ * the errno of the failure. */
+static int read_clients(const char *dir, const char *name, struct usage_list *const lists[USAGE_KINDS])
+{
+    char *path = xasprintf("%s/" USAGE_FOLDER "/%s", dir, name);
+    FILE *file = fopen(path, "r");
+    int error = file ? 0 : errno;
+    free(path);
+    if (!file) return error;
+
+    struct map listed = {0};
+    struct bytes text = {0};
+    for (struct usage_record r; fread(&r, sizeof r, 1, file) == 1 && r.kind != USAGE_END;) {
+        size_t padded = usage_record_size(r.len) - sizeof r;
+        if (r.len > COUNTS_MOST || fread(bytes_room(&text, padded + 1), 1, padded, file) != padded) break;
+
+        struct usage_item item = {NO_SERVER, r.session, .number = 1};
+        if (r.kind == USAGE_PROCESS)
+            item = (struct usage_item){NO_SERVER, r.session, r.number, .text = slice_of(text.data, r.len)};
+        bool is_repeated = r.kind == USAGE_REQUESTS && map_put(&listed, (uint64_t)r.session, file);
+        if (r.kind < USAGE_KINDS && lists[r.kind] && !is_repeated) usage_list_add(lists[r.kind], item);
+    }
+
+    error = ferror(file) ? EIO : 0;
+    bytes_free(&text);
+    map_free(&listed);
+    fclose(file);
+    return error;
+}
+
+/* mark: NULL for request_counts_read_clients(). */
 static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark)
 {
     *c = (struct request_counts){0};
@@ -136,9 +171,11 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     for (size_t i = 0; i < files.n; i++) {
         char *suffix;
         int64_t server = strtoll(files.names[i], &suffix, 10);
-        bool is_unreadable = strcmp(suffix, USAGE_COUNTS) == 0 &&
-                             read_after_mark(dir, files.names[i], NO_SERVER, mark_number(mark, server), lists) != 0;
-        if (is_unreadable || strcmp(suffix, USAGE_UNCOUNTED) == 0)
+        int error = 0;
+        if (strcmp(suffix, USAGE_COUNTS) == 0 || strcmp(suffix, USAGE_OWN) == 0)
+            error = mark ? read_after_mark(dir, files.names[i], NO_SERVER, mark_number(mark, server), lists)
+                         : read_clients(dir, files.names[i], lists);
+        if (error || strcmp(suffix, USAGE_UNCOUNTED) == 0)
             usage_list_add(&c->uncounted, (struct usage_item){.server = server});
     }
     folder_list_free(&files);
@@ -153,6 +190,11 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
 void request_counts_read(struct request_counts *c, const char *dir)
 {
     read_counts(c, dir, &(struct usage_list){0});
+}
+
+void request_counts_read_clients(struct request_counts *c, const char *dir)
+{
+    read_counts(c, dir, NULL);
 }
 
 void request_counts_free(struct request_counts *c)
@@ -235,6 +277,13 @@ int request_mark_delete(const char *dir, const char *name, char **why)
     return *why ? -1 : 0;
 }
 
+char *request_mark_problem(const char *name, int error)
+{
+    if (error != ENOENT) return xasprintf("cannot read the mark '%s': %s", name, strerror(error));
+    return xasprintf("there is no mark '%s'; set it with `sessions --mark %s`. `up` and `reset` delete all marks", name,
+                     name);
+}
+
 int request_counts_read_since(struct request_counts *c, const char *dir, const char *name, char **why)
 {
     struct usage_list mark = {0};
@@ -244,10 +293,6 @@ int request_counts_read_since(struct request_counts *c, const char *dir, const c
     usage_list_free(&mark);
     free(file);
 
-    if (error == ENOENT)
-        *why = xasprintf("there is no mark '%s'; set it with `sessions --mark %s`. `up` and `reset` delete all marks",
-                         name, name);
-    else if (error)
-        *why = xasprintf("cannot read the mark '%s': %s", name, strerror(error));
+    if (error) *why = request_mark_problem(name, error);
     return error ? -1 : 0;
 }

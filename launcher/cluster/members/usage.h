@@ -45,12 +45,14 @@ int usage_file_read(const char *dir, const char *name, int64_t server, struct us
 struct request_counts {
     struct usage_list requests;  /* merged; the server of all items is 0 */
     struct usage_list processes; /* the known processes of the sessions */
-    struct usage_list own;       /* merged; the sessions of the launcher that have sent a request */
+    struct usage_list own;       /* merged; the sessions of the launcher */
     struct usage_list uncounted; /* an item for each server that may have received further requests */
 };
 
 /* Reads the counts of the cluster in this folder. The caller calls request_counts_free(). */
 void request_counts_read(struct request_counts *c, const char *dir);
+/* Does the same without the types, paths and numbers of requests: `requests` has one item for each session. */
+void request_counts_read_clients(struct request_counts *c, const char *dir);
 void request_counts_free(struct request_counts *c);
 
 /* Returns NULL if a word can be the name of a mark. Otherwise returns an error message, which the caller frees. */
@@ -59,6 +61,8 @@ char *request_mark_check(const char *name);
 int request_mark_set(const char *dir, const char *name, char **why);
 /* Deletes a mark if it exists. Returns 0, or -1 with *why. */
 int request_mark_delete(const char *dir, const char *name, char **why);
+/* Returns the error message for a mark that cannot be read because of this errno. The caller frees it. */
+char *request_mark_problem(const char *name, int error);
 /* Like request_counts_read(), but reads only the requests after a mark. Returns 0, or -1 with *why. */
 int request_counts_read_since(struct request_counts *c, const char *dir, const char *name, char **why);
 

@@ -98,6 +98,8 @@ struct events_log {
     struct events_sample *samples; /* oldest first; only after events_read_samples() */
     size_t n_samples;
     bool pruned;     /* the first events of the last run have been deleted */
+    /* If events about sessions of the last run have been deleted: the time of the oldest remaining one. Else 0 */
+    int64_t traffic_pruned_us;
     char *unwritten; /* why the last events are not in the file, or NULL; see events_take_flush() */
 };
 
@@ -105,8 +107,8 @@ struct events_log {
  * only those of this session. Returns false with *why if the file does not exist or has a later version; the caller
  * frees *why. */
 bool events_read(struct events_log *log, const char *path, bool traffic, int64_t session, char **why);
-/* As the session, this value selects only the refusals of clients. */
-enum { EVENTS_REFUSALS = -1 };
+/* As the session, these values select only the refusals of clients, or only the sessions with an expiry. */
+enum { EVENTS_REFUSALS = -1, EVENTS_EXPIRIES = -2 };
 /* Adds the samples to a log that has been read. There are none in a file that was last written before `traffic`
  * existed. Returns false with *why on failure. */
 bool events_read_samples(struct events_log *log, const char *path, char **why);

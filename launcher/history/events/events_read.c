@@ -47,7 +47,10 @@ static bool read_events(struct events_log *log, sqlite3 *db, bool traffic, int64
 {
     static const char events[] = "select run, t, server, kind, more, 0 as class, id from fact";
     static const char more[] = "select run, t, server, kind, more, 1 as class, id from traffic";
-    const char *filter = session == EVENTS_REFUSALS ? " where kind = 'client-refused'" : " where session = ?1";
+    const char *filter = " where session = ?1";
+    if (session == EVENTS_REFUSALS) filter = " where kind = 'client-refused'";
+    if (session == EVENTS_EXPIRIES)
+        filter = " where session in (select session from traffic where kind = 'session-expired')";
     char *sql = xasprintf("%s%s%s%s%s order by run, t, class, id", events, traffic ? " union all " : "",
                           traffic ? more : "", traffic && session ? filter : "", "");
     sqlite3_stmt *st;
@@ -149,6 +152,13 @@ static bool read_pruned(struct events_log *log, sqlite3 *db)
                            &st, NULL) != SQLITE_OK)
         return false;
     log->pruned = sqlite3_step(st) == SQLITE_ROW && sqlite3_column_int(st, 0);
+    if (sqlite3_finalize(st) != SQLITE_OK) return false;
+
+    static const char oldest[] =
+        "select t, id > 1 and run = (select max(id) from run) from traffic order by id limit 1";
+    if (sqlite3_prepare_v2(db, oldest, -1, &st, NULL) != SQLITE_OK) return false;
+    if (sqlite3_step(st) == SQLITE_ROW && sqlite3_column_int(st, 1))
+        log->traffic_pruned_us = sqlite3_column_int64(st, 0);
     return sqlite3_finalize(st) == SQLITE_OK;
 }
 

@@ -239,8 +239,13 @@ void at_request_take_answer(struct supervisor *s, const json_t *answer);
 
 /* --- ops_usage.c --- */
 
-/* Deletes the counts of requests, and their marks. No server may be running. */
-void usage_clear(void);
+/* Deletes the counts of requests and the marks, and sets a new origin. No server may be running. */
+void usage_clear(struct supervisor *s);
+
+/* --- ops_committed.c --- */
+
+/* Sets the zxid of the origin if this event `serving` is the first one after it. */
+void origin_take_serving(struct server *v, const struct event_line *event);
 
 /* --- ops_name.c --- */
 

@@ -24,7 +24,7 @@ enum boot_phase {
 void op_start_all(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    usage_clear();
+    usage_clear(s);
     for (size_t i = 0; i < s->n; i++) {
         const char *ignored;
         o->target[i] = server_event(&s->servers[i], SUPERVISE_START, &ignored);

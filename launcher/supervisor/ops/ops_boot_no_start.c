@@ -45,7 +45,7 @@ static bool begin(struct op *o, const json_t *request)
     warn_of_empty_quorum(s);
     FIELD_SET(o->fields, result_line, notice, s->cluster->notice);
 
-    usage_clear();
+    usage_clear(s);
     for (size_t i = 0; i < s->n; i++) start_defer(&s->servers[i]);
     forks_end(s);
 

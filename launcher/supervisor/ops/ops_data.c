@@ -101,7 +101,7 @@ static bool reset_done(struct op *o)
     resetting(o)->starting = true;
     o->outcome = OUTCOME_RESET;
     first_leader_begin(s, s->cluster->quorum.voters);
-    usage_clear();
+    usage_clear(s);
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].member->membership == MEMBER_IN) server_event(&s->servers[i], SUPERVISE_START, &why);
     forks_end(s);

@@ -4,12 +4,14 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "control/committed_fields.h"
 #include "control/usage_record.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/setup/own_files.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/terminal/fields.h"
+#include "os/clock.h"
 #include "os/files/folder.h"
 
 static bool can_count(const struct server *v)
@@ -17,8 +19,9 @@ static bool can_count(const struct server *v)
     return !member_kind(v->member->engine)->speak;
 }
 
-void usage_clear(void)
+void usage_clear(struct supervisor *s)
 {
+    s->origin = (struct origin){.at_us = clock_us()};
     own_files_delete(".", USAGE_FOLDER, NULL);
 }
 
@@ -54,6 +57,7 @@ static bool begin_usage(struct op *o, const json_t *request)
     (void)request;
     FIELDS_SET(o->fields, result_line, (reported, json_array()), (usage_format, USAGE_FORMAT),
                (test_began_us, s->test_began_us));
+    FIELD_SET(o->fields, committed_result, origin_us, s->origin.at_us);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))

@@ -113,6 +113,7 @@ static void take_event(struct server *v, const struct event_line *event)
     case TRACE_SERVING:
         setting_map_free(&v->undo);
         v->applied = 0;
+        origin_take_serving(v, event);
         break;
     case TRACE_TRUNCATED: unfinished_take_truncation(v, event); break;
     case TRACE_RECONFIGURED: take_members(v, event); break;

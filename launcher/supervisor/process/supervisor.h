@@ -55,6 +55,14 @@ struct start_order {
     bool risks_all;      /* the voters without any data are a quorum */
 };
 
+/* The last `up` or `reset`, where a condition without `since:` begins. */
+struct origin {
+    int64_t at_us;
+    bool has_served; /* a server has begun to serve since then */
+    bool is_known;   /* zxid is set */
+    int64_t zxid;    /* exactly the later transactions have higher ones */
+};
+
 /* The Kerberos KDC. Zero-initialised: the cluster has none. */
 struct kdc {
     uint16_t port;    /* 0 if the cluster has none */
@@ -93,6 +101,7 @@ struct supervisor {
     struct forks forks;
     struct first_leader first_leader;
     struct start_order start_order;
+    struct origin origin;
     struct event *iteration_end, *listener, *sigchld, *sigterm, *sigint, *folder_due;
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
      * (availability.h), and an acknowledged write shows when they are available again. */

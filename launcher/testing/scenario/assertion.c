@@ -1,4 +1,4 @@
-/* Checks conditions, with the event log, the status, or a znode. */
+/* Checks conditions, with the event log, the status, a znode, or the transactions since a mark. */
 #include "launcher/testing/scenario/assertion.h"
 
 #include <errno.h>
@@ -9,6 +9,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "control/request_trace.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/setup/conf_files.h"
@@ -18,6 +19,9 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/past/always.h"
+#include "launcher/testing/past/expirations.h"
+#include "launcher/testing/past/unlocked_writes.h"
 #include "launcher/testing/scenario/assertion_usage.h"
 #include "launcher/testing/scenario/assertion_value.h"
 #include "os/clock.h"
@@ -37,6 +41,8 @@ struct condition {
     struct usage_filter filter;
     char **filters; /* borrowed: the words of the filter */
     int n_filters;
+    bool is_always;
+    const char *last_filter; /* borrowed: since:NAME after the value, or NULL */
 };
 
 /* --- comparison --- */
@@ -357,6 +363,11 @@ static struct slice expected_data(const struct condition *w)
     return w->data.len > 0 ? bytes_slice(&w->data) : SLICE_OF("");
 }
 
+static struct slice data_of(const struct znode_value *znode)
+{
+    return znode->data.len > 0 ? bytes_slice(&znode->data) : SLICE_OF("");
+}
+
 enum { CONTEXT_BYTES = 30 };
 
 /* Returns the data around an offset of at least CONTEXT_BYTES, which the caller frees. */
@@ -381,39 +392,52 @@ static void explain_difference(struct assertion *a, struct slice expected, struc
     a->hint = xasprintf("The data differ at offset %" PRId32 ": expected %s, found %s", offset, a->expected, a->actual);
 }
 
-static void judge_data(const struct condition *w, struct assertion *a, struct slice data)
+/* Returns true if the condition `znode` or `children` is true for this znode. */
+static bool znode_holds(const struct condition *w, const struct znode_value *znode)
 {
-    if (slice_is_null(data)) data = slice_str(""); /* clients that create a znode without data send null */
-    a->is = w->options.value_is_file ? short_data_text(data) : data_text(data);
-    bool same = w->text && !w->value.is_absent && slice_equal(data, expected_data(w));
-    a->holds = !w->text || same == (w->relation == RELATION_EQUAL);
-    if (!a->holds && !same) explain_difference(a, expected_data(w), data);
+    /* No number is true for an absent znode. */
+    if (w->id == CONDITION_CHILDREN)
+        return znode->exists && relation_holds(w->relation, znode->n_children, w->value.number);
+    if (!w->text) return znode->exists;
+
+    bool is_same = w->value.is_absent ? !znode->exists : znode->exists && slice_equal(data_of(znode), expected_data(w));
+    return is_same == (w->relation == RELATION_EQUAL);
 }
 
-static void judge_absent(const struct condition *w, struct assertion *a)
+static void judge_znode(const struct condition *w, struct assertion *a, const struct znode_value *znode)
 {
-    bool has_data = w->kind->type == VALUE_DATA && w->text; /* no number is true for an absent znode */
-    a->is = xstrdup(VALUE_ABSENT);
-    a->holds = has_data && w->value.is_absent == (w->relation == RELATION_EQUAL);
+    a->holds = znode_holds(w, znode);
+    if (!znode->exists) {
+        a->is = xstrdup(VALUE_ABSENT);
+    } else if (w->id == CONDITION_CHILDREN) {
+        a->is = xasprintf("%" PRId64, znode->n_children);
+    } else {
+        a->is = w->options.value_is_file ? short_data_text(data_of(znode)) : data_text(data_of(znode));
+        if (!a->holds && w->relation == RELATION_EQUAL) explain_difference(a, expected_data(w), data_of(znode));
+    }
 }
 
 static int check_znode(struct globals *g, struct condition *w, const struct cluster_status *cluster,
                        struct assertion *a, char **why)
 {
-    bool children = w->id == CONDITION_CHILDREN;
-    const struct zk_reply *r = znode_read(&w->znode, g, cluster, w->of, !children, w->until_us, why);
-    if (!r) return EXIT_FAILED;
-
-    if (r->err == ZK_NO_NODE)
-        judge_absent(w, a);
-    else if (children)
-        judge_number(w, a, r->stat.num_children);
-    else
-        judge_data(w, a, r->data);
+    const struct znode_value *znode =
+        znode_read(&w->znode, g, cluster, w->of, w->id == CONDITION_ZNODE, w->until_us, why);
+    if (!znode) return EXIT_FAILED;
+    judge_znode(w, a, znode);
     return EXIT_DONE;
 }
 
 /* --- assertions about what clients cost --- */
+
+/* Completes the reason for an unknown value. Returns the exit code. */
+static int explain_unknown(int code, char **why)
+{
+    if (code != EXIT_FAILED || !*why) return code;
+    char *reason = *why;
+    *why = xasprintf("the condition cannot be checked, because %s", reason);
+    free(reason);
+    return code;
+}
 
 static void judge_count(const struct condition *w, struct assertion *a, const struct usage_count *count)
 {
@@ -421,6 +445,7 @@ static void judge_count(const struct condition *w, struct assertion *a, const st
     bool is_exact = count->least == count->most;
     a->holds = relation_holds(w->relation, count->least, w->value.number);
     a->has_count = true;
+    a->warning = count->warning;
     a->count = is_exact ? count->least : -1;
     if (!is_exact) a->unknown = xstrdup(count->doubt);
     if (count->hint && count->least >= w->value.number) a->hint = xstrdup(count->hint);
@@ -428,6 +453,19 @@ static void judge_count(const struct condition *w, struct assertion *a, const st
     bytes_printf(&is, "%s%" PRId64, is_exact ? "" : "at least ", count->least);
     if (!a->holds && count->examples) bytes_printf(&is, " (%s)", count->examples);
     a->is = bytes_text(&is);
+}
+
+/* Judges the result of counting, which has ended with this exit code. Returns the exit code of the check. */
+static int judge_counting(const struct condition *w, struct assertion *a, const struct usage_count *count, int code,
+                          char **why)
+{
+    if (code == EXIT_DONE && !is_decided(w, count->least, count->most)) {
+        *why = xasprintf("the number of %s is unknown: %s", w->what, count->doubt);
+        a->is_transient = count->is_transient;
+        code = EXIT_FAILED;
+    }
+    if (code == EXIT_DONE) judge_count(w, a, count);
+    return explain_unknown(code, why);
 }
 
 static int check_usage(struct globals *g, struct condition *w, const struct cluster_status *cluster,
@@ -439,15 +477,72 @@ static int check_usage(struct globals *g, struct condition *w, const struct clus
 
     struct usage_count count;
     code = usage_count(&count, &w->filter, &ensemble, cluster, why);
-    if (code == EXIT_DONE && !is_decided(w, count.least, count.most)) {
-        *why =
-            xasprintf("the condition cannot be checked, because the number of %s is unknown: %s", w->what, count.doubt);
-        a->is_transient = count.is_transient;
-        code = EXIT_FAILED;
-    }
-    if (code == EXIT_DONE) judge_count(w, a, &count);
-
+    code = judge_counting(w, a, &count, code, why);
     usage_count_free(&count);
+    cluster_handle_close(&ensemble);
+    return code;
+}
+
+/* --- assertions about the time since a mark --- */
+
+static enum truth judge_observed(const void *condition, const struct observed *value)
+{
+    const struct condition *w = condition;
+    if (w->id != CONDITION_EPHEMERALS) return znode_holds(w, &value->znode) ? TRUTH_YES : TRUTH_NO;
+    if (!is_decided(w, value->least, value->most)) return TRUTH_UNKNOWN;
+    return relation_holds(w->relation, value->least, w->value.number) ? TRUTH_YES : TRUTH_NO;
+}
+
+static int check_always(struct condition *w, const struct past *past, struct assertion *a, char **why)
+{
+    bool compares_data = w->id == CONDITION_ZNODE && w->text && !w->value.is_absent;
+    if (compares_data && path_is_within(slice_str(w->of), SLICE_OF("/zookeeper"))) {
+        *why = xstrdup("servers change the data below /zookeeper without transactions");
+        return explain_unknown(EXIT_FAILED, why);
+    }
+
+    struct always_result result;
+    int code = always_check(&result, past, &(struct always_query){w->of, &w->filter, judge_observed, w}, why);
+    const struct usage_count count = {result.value.least, result.value.most,
+                                      .doubt = "the process of a session is unknown"};
+    if (code == EXIT_DONE && w->id == CONDITION_EPHEMERALS) judge_count(w, a, &count);
+    if (code == EXIT_DONE && w->id != CONDITION_EPHEMERALS) judge_znode(w, a, &result.value.znode);
+    if (code == EXIT_DONE && !a->holds) {
+        a->story = counterexample_story(&result.first, past, &a->violation);
+        a->is_final = a->is_past = true;
+    }
+    always_result_free(&result);
+    return explain_unknown(code, why);
+}
+
+/* Checks `expirations` and `writes-without-lock`. */
+static int check_violations(struct condition *w, const struct past *past, struct assertion *a, char **why)
+{
+    struct usage_count count;
+    struct counterexample first;
+    int code = w->id == CONDITION_EXPIRATIONS ? expirations_count(&count, &first, past, w->filter.client, why)
+                                              : unlocked_writes_count(&count, &first, past, w->of, w->filter.lock, why);
+    code = judge_counting(w, a, &count, code, why);
+
+    /* The number cannot decrease. If it is too small, the first violation explains nothing. */
+    bool wants_more = w->relation == RELATION_OTHER || w->relation == RELATION_MORE || count.least < w->value.number;
+    a->is_final = code == EXIT_DONE && !a->holds && !wants_more;
+    if (a->is_final && first.kind == COUNTEREXAMPLE_EXPIRY) expiry_find_zxid(&first, past);
+    if (a->is_final && first.kind != COUNTEREXAMPLE_NONE) a->story = counterexample_story(&first, past, &a->violation);
+    counterexample_free(&first);
+    usage_count_free(&count);
+    return code;
+}
+
+static int check_past(struct globals *g, struct condition *w, const struct cluster_status *cluster, struct assertion *a,
+                      char **why)
+{
+    struct cluster_handle ensemble;
+    int code = cluster_handle_locate(&ensemble, g);
+    if (code) return code;
+
+    const struct past past = {g, &ensemble, cluster, w->filter.mark, w->until_us};
+    code = w->is_always ? check_always(w, &past, a, why) : check_violations(w, &past, a, why);
     cluster_handle_close(&ensemble);
     return code;
 }
@@ -496,7 +591,9 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
     if (!end) return code;
 
     const struct cluster_status cluster = cluster_status_in(end);
-    if (w->kind->subject == SUBJECT_SERVER)
+    if (w->is_always || w->id == CONDITION_EXPIRATIONS || w->id == CONDITION_WRITES_WITHOUT_LOCK)
+        code = check_past(g, w, &cluster, a, why);
+    else if (w->kind->subject == SUBJECT_SERVER)
         code = check_server(g, w, &cluster, a, why);
     else if (w->kind->subject == SUBJECT_ZNODE)
         code = check_znode(g, w, &cluster, a, why);
@@ -534,8 +631,9 @@ static bool read_value(struct condition *w, char **why)
         *why = value_parse(&w->value, type, w->text);
         bytes_printf(&w->data, "%s", w->text);
     } else if (type != VALUE_DATA) {
-        *why = xasprintf("%s needs a value, for example: assert %s%s%s = %s", w->what, w->what, w->of ? " " : "",
-                         w->of ? w->of : "", value_example(type));
+        char *text = condition_text(w);
+        *why = xasprintf("%s needs a value, for example: assert %s = %s", w->what, text, value_example(type));
+        free(text);
     }
     return !*why;
 }
@@ -543,7 +641,7 @@ static bool read_value(struct condition *w, char **why)
 /* Finds the row with this name. Returns false with *why if there is none. */
 static bool read_name(struct condition *w, const char *name, char **why)
 {
-    const char *names[CONDITIONS + 1] = {NULL};
+    const char *names[CONDITIONS + 2] = {[CONDITIONS] = ALWAYS};
     for (w->id = 0; w->id < CONDITIONS; w->id++) {
         w->kind = &condition_rows[w->id];
         w->what = names[w->id] = w->kind->name;
@@ -556,16 +654,33 @@ static bool read_name(struct condition *w, const char *name, char **why)
     return false;
 }
 
+static bool is_since(const struct condition *w, const char *word)
+{
+    const char *value;
+    return filter_of_word(w->filter.accepted, word, &value) == FILTER_SINCE;
+}
+
+/* Any other word after the path of `always znode` is the expected data. */
+static bool is_filter(const struct condition *w, const char *word)
+{
+    return w->id == CONDITION_ZNODE ? is_since(w, word) : w->filter.accepted && is_usage_filter(word);
+}
+
 static bool parse_condition(struct condition *w, int argc, char **argv, char **why)
 {
-    if (argc == 0) {
+    w->is_always = argc > 0 && strcmp(argv[0], ALWAYS) == 0;
+    int at = w->is_always ? 1 : 0;
+    if (at == argc) {
         *why = xstrdup("a condition is missing");
         return false;
     }
-    if (!read_name(w, argv[0], why)) return false;
+    if (!read_name(w, argv[at++], why)) return false;
 
     const struct condition_row *kind = w->kind;
-    int at = 1;
+    if (w->is_always && !kind->can_be_always) {
+        *why = xasprintf("`always` can precede only znode, children and ephemerals, not %s", w->what);
+        return false;
+    }
     if (kind->subject && at == argc) {
         *why = xasprintf("%s needs %s", w->what, kind->subject == SUBJECT_ZNODE ? "the path of a znode" : "a server");
         return false;
@@ -574,9 +689,14 @@ static bool parse_condition(struct condition *w, int argc, char **argv, char **w
     if (kind->subject == SUBJECT_ZNODE && (*why = value_check_path(w->of))) return false;
 
     w->filter.counts = kind->counts;
+    w->filter.accepted = kind->filters | (w->is_always ? FILTER_BIT(FILTER_SINCE) : 0);
     w->filters = argv + at;
-    for (; kind->counts && at < argc && is_usage_filter(argv[at]); w->n_filters++)
+    for (; at < argc && is_filter(w, argv[at]); w->n_filters++)
         if ((*why = usage_filter_take(&w->filter, argv[at++]))) return false;
+    if ((kind->filters & FILTER_BIT(FILTER_LOCK)) && !w->filter.lock) {
+        *why = xasprintf("%s needs the path of the lock, for example: assert %s %s", w->what, w->what, kind->example);
+        return false;
+    }
 
     if (at < argc && relation_parse(argv[at], &w->relation)) {
         at++;
@@ -588,6 +708,10 @@ static bool parse_condition(struct condition *w, int argc, char **argv, char **w
         at++;
     } else if (at < argc) {
         w->text = argv[at++];
+    }
+    if (at < argc && is_since(w, argv[at])) {
+        w->last_filter = argv[at++];
+        if ((*why = usage_filter_take(&w->filter, w->last_filter))) return false;
     }
     if (at < argc) {
         *why = xasprintf("unexpected argument '%s'; put a value that contains blanks in quotes", argv[at]);
@@ -606,13 +730,23 @@ void assertion_free(struct assertion *a)
     free(a->hint);
     free(a->expected);
     free(a->actual);
+    free(a->story);
+    json_decref(a->violation);
     *a = (struct assertion){0};
+}
+
+char *assertion_value_text(const struct assertion *a)
+{
+    return a->story ? xasprintf("%s. %s", a->is, a->story) : xstrdup(a->is);
 }
 
 char *assertion_failure(const struct assertion *a)
 {
-    if (a->hint) return xasprintf("%s; it is %s. %s", a->text, a->is, a->hint);
-    return xasprintf("%s; it is %s", a->text, a->is);
+    struct bytes b = {0};
+    bytes_printf(&b, "%s; it %s %s", a->text, a->is_past ? "was" : "is", a->is);
+    if (a->story) bytes_printf(&b, ". %s", a->story);
+    if (a->hint) bytes_printf(&b, ". %s", a->hint);
+    return bytes_text(&b);
 }
 
 void assertion_warn(const struct assertion *a)
@@ -626,7 +760,8 @@ struct assertion_object {
     bool holds;
     const char *is;
     int64_t count;
-    const char *unknown, *expected, *actual;
+    const char *unknown, *expected, *actual, *story;
+    json_t *violation;
 };
 
 json_t *assertion_json(const struct assertion *a)
@@ -635,6 +770,7 @@ json_t *assertion_json(const struct assertion *a)
     if (a->has_count) FIELD_SET(line, assertion_object, count, NULL_UNLESS(a->count >= 0, a->count));
     if (a->unknown) FIELD_SET(line, assertion_object, unknown, a->unknown);
     if (a->actual) FIELDS_SET(line, assertion_object, (expected, a->expected), (actual, a->actual));
+    if (a->story) FIELDS_SET(line, assertion_object, (story, a->story), (violation, json_incref(a->violation)));
     return line;
 }
 
@@ -657,12 +793,13 @@ void condition_free(struct condition *w)
 char *condition_text(const struct condition *w)
 {
     struct bytes b = {0};
-    bytes_printf(&b, "%s", w->what);
+    bytes_printf(&b, "%s%s", w->is_always ? ALWAYS " " : "", w->what);
     if (w->of) bytes_printf(&b, " %s", w->of);
     for (int i = 0; i < w->n_filters; i++) bytes_printf(&b, " %s", w->filters[i]);
 
     char *data = w->options.value_is_file ? short_data_text(expected_data(w)) : NULL;
     if (w->text) bytes_printf(&b, " %s %s", relation_text(w->relation), data ? data : w->text);
+    if (w->last_filter) bytes_printf(&b, " %s", w->last_filter);
     free(data);
     return bytes_text(&b);
 }

@@ -7,6 +7,7 @@
 #include "client/zk.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/members/committed.h"
 #include "launcher/testing/scenario/condition_rows.h"
 
 /* How long a command waits for an unknown value, and its pause between two checks. A client reconnects within about two
@@ -37,7 +38,7 @@ struct assertion {
     char *text; /* condition_text() */
     char *is;   /* the actual value as text: "2", "412 ms", "absent" */
     bool holds;
-    bool has_count; /* the condition counts watches, ephemerals or requests */
+    bool has_count; /* the condition counts watches, ephemerals, requests, expiries or writes */
     int64_t count;  /* their number; -1 if only its range is known */
     char *unknown;  /* why the exact value is unknown, or NULL */
     bool
@@ -46,10 +47,16 @@ struct assertion {
     bool is_growing;  /* the value is transient, because an outage has not ended */
     const char *warning;     /* why a true condition may prove less than the test intends, or NULL */
     char *expected, *actual; /* the parts of long data that differ, or NULL */
+    char *story;             /* the sentences about the transaction that has made the condition false, or NULL */
+    json_t *violation;       /* the same for --json */
+    bool is_past;            /* `is` is an earlier value */
+    bool is_final;           /* the condition is false, and cannot become true */
 };
 void assertion_free(struct assertion *a);
 /* Returns the message for a false condition, which the caller frees: "watches = 0; it is 1 (data /a)". */
 char *assertion_failure(const struct assertion *a);
+/* Returns the actual value and its story for a report, which the caller frees. */
+char *assertion_value_text(const struct assertion *a);
 /* Prints the warning of a true condition to standard error, if it has one. */
 void assertion_warn(const struct assertion *a);
 /* Returns the object that --json prints, a new reference. */
@@ -61,21 +68,22 @@ json_t *assertion_json(const struct assertion *a);
  * calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
 
-/* --- for assertion.c: reads znodes, with one client session for all reads (assertion_znode.c) --- */
+/* --- for assertion.c: reads znodes (assertion_znode.c) --- */
 
 /* Initialised with zeros. */
 struct znode_reader {
-    struct zk *zk; /* NULL before the first read */
+    struct znode_value value;
+    struct zk *zk; /* NULL until a client session is needed; then it serves all such reads */
     struct zk_answer answer;
-    struct state *files; /* the tree from which the last reply borrows its data, or NULL */
 };
 
-/* Reads the stat of a znode, and with `data` also its data. If its ACL forbids that, the znode is read from the files
- * of a server. cluster: from the response to a status request. Returns the reply, which is valid until the next call;
- * its err is ZK_OK or ZK_NO_NODE. Returns NULL with *why, which the caller frees, if the znode could not be read until
- * until_us (clock_us()). */
-const struct zk_reply *znode_read(struct znode_reader *r, const struct globals *g, const struct cluster_status *cluster,
-                                  const char *path, bool data, int64_t until_us, char **why);
+/* Reads a znode as the leader has committed it, and with `data` also its data. Only an attached ensemble and a leader
+ * of Apache ZooKeeper need a client session. cluster: from the response to a status request. The result is valid until
+ * the next call. Returns NULL with *why, which the caller frees, if the znode could not be read until until_us
+ * (clock_us()). */
+const struct znode_value *znode_read(struct znode_reader *r, const struct globals *g,
+                                     const struct cluster_status *cluster, const char *path, bool data,
+                                     int64_t until_us, char **why);
 void znode_reader_close(struct znode_reader *r);
 
 #endif

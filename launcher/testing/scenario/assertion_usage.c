@@ -12,9 +12,9 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/system/exits.h"
-#include "launcher/terminal/advice.h"
 #include "launcher/testing/scenario/condition_rows.h"
 #include "launcher/testing/scenario/earlier_sessions.h"
+#include "launcher/testing/scenario/selected_clients.h"
 #include "wire/proto.h"
 
 /* --- filters --- */
@@ -72,33 +72,31 @@ static char *repeated(const char *word)
 char *usage_filter_take(struct usage_filter *f, const char *word)
 {
     const char *value;
-    switch (filter_of_word(f->counts, word, &value)) {
+    switch (filter_of_word(f->accepted, word, &value)) {
     case FILTER_PATH: return f->path ? repeated(word) : take_path(f, value);
     case FILTER_SESSION:
     case FILTER_OWNER:
     case FILTER_CLIENT: return f->client.by ? repeated(word) : take_client(f, client_word_of(word));
     case FILTER_TYPE: return f->types ? repeated(word) : take_types(f, value);
+    case FILTER_LOCK: return f->lock ? repeated(word) : value_check_path(f->lock = value);
     case FILTER_SINCE: return f->mark ? repeated(word) : request_mark_check(f->mark = value);
     case FILTERS: break;
     }
 
     struct bytes why = {0};
     bytes_printf(&why, "unknown filter '%s'; this condition accepts ", word);
-    filters_put(&why, f->counts);
+    filters_put(&why, f->accepted);
     return bytes_text(&why);
 }
 
 /* --- the selected clients --- */
-
-enum match { MATCH_MAYBE, MATCH_NO, MATCH_YES };
 
 struct counting {
     const struct usage_filter *filter;
     const struct cluster_status *status;
     struct sessions sessions;
     struct request_counts counts;
-    int64_t session;       /* the selected one; 0 if the filter does not select a single session */
-    struct map of_process; /* session -> enum match, as a pointer, for client:PID and client:NAME */
+    struct selected_clients clients;
     struct filter_type types[32]; /* the selected ones */
     size_t n_types;
     struct map checked; /* the keys of watch_key() for which a client has sent checkWatches */
@@ -106,44 +104,11 @@ struct counting {
     struct usage_list counted; /* the examples; only text and number are set */
 };
 
-/* Records whether a session belongs to the selected process. Returns true if it does. */
-static bool learn_process(struct counting *c, int64_t session, int64_t pid, const char *name)
-{
-    bool is_selected = client_word_names(c->filter->client, pid, name);
-    if (is_selected || (pid && !map_get(&c->of_process, (uint64_t)session)))
-        map_put(&c->of_process, (uint64_t)session, (void *)(uintptr_t)(is_selected ? MATCH_YES : MATCH_NO));
-    return is_selected;
-}
-
-/* Finds the selected clients. Returns false if there is no evidence that they have ever existed, because a condition
- * about a mistyped id would check nothing. */
-static bool find_clients(struct counting *c)
-{
-    bool exists = false;
-    c->session = client_word_session(c->filter->client, &c->sessions);
-    connections_each(connection, &c->sessions)
-        exists |= learn_process(c, connection->session, connection->pid, connection->process) ||
-                  connection->session == c->session;
-    usage_each(process, &c->counts.processes)
-        exists |= learn_process(c, process->session, process->number, (const char *)process->text.p);
-    if (!c->session) return exists;
-    return exists || usage_list_of(&c->counts.requests, c->session).n > 0 ||
-           usage_list_of(&c->sessions.ephemerals, c->session).n > 0 ||
-           usage_list_of(&c->sessions.live, c->session).n > 0;
-}
-
-static enum match match_session(const struct counting *c, int64_t session)
-{
-    if (c->filter->client.by == CLIENT_BY_PROCESS)
-        return (enum match)(uintptr_t)map_get(&c->of_process, (uint64_t)session);
-    return !c->session || session == c->session ? MATCH_YES : MATCH_NO;
-}
-
 /* Returns the connection of the selected session, or NULL. */
 static const struct connection *selected_connection(const struct counting *c)
 {
     connections_each(connection, &c->sessions)
-        if (c->session && connection->session == c->session) return connection;
+        if (c->clients.session && connection->session == c->clients.session) return connection;
     return NULL;
 }
 
@@ -259,13 +224,11 @@ static void add_example(struct counting *c, const struct usage_item *item, struc
 static void count_item(struct counting *c, const struct usage_item *item)
 {
     struct slice shown;
-    enum match session = match_session(c, item->session), path = match_item(c, item, &shown);
+    enum match session = selected_clients_match(&c->clients, item->session), path = match_item(c, item, &shown);
     if (session == MATCH_NO || path == MATCH_NO) return;
 
     if (session == MATCH_MAYBE) {
-        doubt(c, item->number,
-              xasprintf("the process of the session 0x%" PRIx64 " is unknown; select the client with session:ID",
-                        (uint64_t)item->session));
+        doubt(c, item->number, selected_clients_doubt(item->session));
     } else if (path == MATCH_MAYBE) {
         doubt(c, item->number,
               xasprintf("the clients have used so many paths that a server has counted requests only for %.*s as a "
@@ -331,7 +294,7 @@ static const struct server_listing *need_leader(struct counting *c)
 /* Returns true if the session belongs to a client, and the filter may select it. */
 static bool may_select(const struct counting *c, int64_t session)
 {
-    return match_session(c, session) != MATCH_NO && usage_list_of(&c->counts.own, session).n == 0;
+    return selected_clients_match(&c->clients, session) != MATCH_NO && usage_list_of(&c->counts.own, session).n == 0;
 }
 
 /* No server lists a client that is between two connections, but it can reconnect to any server and restore its watches.
@@ -434,16 +397,6 @@ static char *examples_text(struct usage_list *counted, bool shows_single)
     return bytes_text(&b);
 }
 
-static char *no_client_text(struct client_word client, const char *call)
-{
-    const char *what = "no session of the process";
-    if (client.by == CLIENT_BY_SESSION) what = "no session";
-    if (client.by == CLIENT_BY_OWNER) what = "no owner of";
-    return advice_after(
-        xasprintf("the condition cannot be checked, because %s %s is known; list the clients", what, client.value),
-        advice_new(call, "sessions"));
-}
-
 /* Counts the requests after the mark of the filter, or all of them. Returns an exit code. */
 static int read_and_count_requests(struct counting *c, const struct cluster *cluster, char **why)
 {
@@ -477,8 +430,8 @@ int usage_count(struct usage_count *count, const struct usage_filter *f, struct 
     bool needs_connections = f->counts == USAGE_WATCH || f->counts == USAGE_CONNECTION;
     if (needs_connections && !names_session) earlier_sessions_remove(&c.sessions, &c.counts, ensemble);
 
-    if (f->client.by && !find_clients(&c)) {
-        *why = no_client_text(f->client, cluster->call);
+    if (f->client.by && !selected_clients_find(&c.clients, f->client, &c.sessions, &c.counts)) {
+        *why = selected_clients_missing(f->client, cluster->call);
         exit = EXIT_FAILED;
     } else if (f->counts == USAGE_REQUESTS) {
         exit = read_and_count_requests(&c, cluster, why);
@@ -492,7 +445,7 @@ int usage_count(struct usage_count *count, const struct usage_filter *f, struct 
     count->examples = examples_text(&c.counted, f->counts == USAGE_REQUESTS);
 
     usage_list_free(&c.counted);
-    map_free(&c.of_process);
+    selected_clients_free(&c.clients);
     map_free(&c.checked);
     request_counts_free(&c.counts);
     sessions_free(&c.sessions);

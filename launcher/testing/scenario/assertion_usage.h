@@ -6,14 +6,17 @@
 #include "launcher/cluster/members/sessions.h"
 #include "launcher/supervisor/cluster_handle.h"
 
-/* Set `counts`, and initialise the other members with zeros, which selects everything. The texts are borrowed. */
+/* Set `counts` and `accepted`, and initialise the other members with zeros, which selects everything. The texts are
+ * borrowed. */
 struct usage_filter {
     enum usage_kind counts; /* USAGE_WATCH, USAGE_EPHEMERAL, USAGE_REQUESTS or USAGE_CONNECTION */
+    unsigned accepted;      /* a set of FILTER_BIT() */
     int64_t server;         /* USAGE_CONNECTION: its id */
     const char *path;       /* this znode and its descendants */
     struct client_word client;
     uint32_t types;   /* a bit for each index of filter_type_at() */
-    const char *mark; /* only the requests after this mark */
+    const char *mark; /* only the time after this mark */
+    const char *lock;
 };
 
 /* Returns true if the word has the form of a filter: a path, or NAME:VALUE. */
@@ -27,6 +30,7 @@ struct usage_count {
     char *doubt;         /* why the two differ, or NULL */
     bool is_transient;   /* each reason for that can end in a moment */
     const char *hint;    /* why a correct client may have the counted items, or NULL */
+    const char *warning; /* why the number may prove less than the test intends, or NULL */
     char *examples;      /* the most frequent of the counted items: "get /a: 10, list /b: 2"; or NULL */
 };
 

@@ -1,4 +1,4 @@
-/* Reads znodes for conditions, with one client session for all reads. */
+/* Reads znodes for conditions: from the leader if it has a channel, else with a client session. */
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -31,36 +31,34 @@ static bool connect_reader(struct znode_reader *r, const struct cluster_status *
     return r->zk != NULL;
 }
 
-static void free_reply(struct znode_reader *r)
+static void free_value(struct znode_reader *r)
 {
     zk_answer_free(&r->answer);
-    if (r->files) state_free(r->files);
-    free(r->files);
-    r->files = NULL;
+    bytes_free(&r->value.data);
+    r->value = (struct znode_value){0};
 }
 
-/* Replaces a reply ZK_NO_AUTH by the znode in the files of a server. They are read up to the zxid of that reply,
- * because later transactions may not be committed. Returns NULL with *why on failure. */
-static const struct zk_reply *read_from_files(struct znode_reader *r, const struct globals *g, const char *path,
-                                              char **why)
+static void set_value(struct znode_reader *r, struct slice data, int64_t n_children)
 {
-    struct zk_reply *reply = &r->answer.reply;
+    r->value = (struct znode_value){.exists = true, .n_children = n_children};
+    if (data.len > 0) bytes_put(&r->value.data, data.p, (size_t)data.len);
+}
+
+/* Reads a znode from the files of a server after the reply ZK_NO_AUTH. They are read up to the zxid of that reply,
+ * because later transactions may not be committed. Returns false with *why on failure. */
+static bool read_from_files(struct znode_reader *r, const struct globals *g, const char *path, char **why)
+{
     struct sources sources;
-    if (sources_of_cluster(&sources, g, why) != 0) return NULL;
+    if (sources_of_cluster(&sources, g, why) != 0) return false;
 
+    struct state files = {0};
     const struct source *from = sources_furthest(&sources, false, why);
-    r->files = xcalloc(1, sizeof *r->files);
-    bool is_read = from && state_read(r->files, from, reply->zxid, why) == EXIT_DONE;
+    bool is_read = from && state_read(&files, from, r->answer.reply.zxid, why) == EXIT_DONE;
+    const struct znode *znode = is_read ? tree_find(files.tree, slice_str(path)) : NULL;
+    if (znode) set_value(r, znode_data(znode), znode_child_count(znode));
+    state_free(&files);
     sources_free(&sources);
-    if (!is_read) return NULL;
-
-    const struct znode *znode = tree_find(r->files->tree, slice_str(path));
-    reply->err = znode ? ZK_OK : ZK_NO_NODE;
-    if (znode) {
-        reply->data = znode_data(znode);
-        znode_stat(znode, &reply->stat);
-    }
-    return reply;
+    return is_read;
 }
 
 static int32_t await(struct znode_reader *r, int64_t until_us)
@@ -69,11 +67,10 @@ static int32_t await(struct znode_reader *r, int64_t until_us)
 }
 
 /* A sync makes sure that acknowledged writes are visible. */
-const struct zk_reply *znode_read(struct znode_reader *r, const struct globals *g, const struct cluster_status *cluster,
-                                  const char *path, bool data, int64_t until_us, char **why)
+static bool read_as_client(struct znode_reader *r, const struct globals *g, const struct cluster_status *cluster,
+                           const char *path, bool data, int64_t until_us, char **why)
 {
-    free_reply(r);
-    if (!connect_reader(r, cluster, why)) return NULL;
+    if (!connect_reader(r, cluster, why)) return false;
 
     zk_sync(r->zk, path, zk_answer_take, &r->answer);
     int32_t err = await(r, until_us);
@@ -82,23 +79,47 @@ const struct zk_reply *znode_read(struct znode_reader *r, const struct globals *
         (data ? zk_get : zk_exists)(r->zk, path, NULL, zk_answer_take, &r->answer);
         err = await(r, until_us);
     }
-    if (!err || err == ZK_NO_NODE) return &r->answer.reply;
+    if (!err) set_value(r, data ? r->answer.reply.data : SLICE_NULL, r->answer.reply.stat.num_children);
+    if (!err || err == ZK_NO_NODE) return true;
 
     if (err == ZK_NO_AUTH && !cluster->attached) return read_from_files(r, g, path, why);
     if (err == ZK_NO_AUTH) {
         *why = xasprintf("cannot read %s because of its ACL; set PSEUDO_CLUSTER_AUTH=digest:USER:PASSWORD", path);
-        return NULL;
+        return false;
     }
     *why = xasprintf("cannot read %s: %s", path,
                      err != ZK_OPERATION_TIMEOUT              ? zk_error_text(err)
                      : zk_state(r->zk) == ZK_STATE_CONNECTING ? "no server accepts the client"
                                                               : "the server does not respond");
-    return NULL;
+    return false;
+}
+
+const struct znode_value *znode_read(struct znode_reader *r, const struct globals *g,
+                                     const struct cluster_status *cluster, const char *path, bool data,
+                                     int64_t until_us, char **why)
+{
+    free_value(r);
+    if (cluster->attached) return read_as_client(r, g, cluster, path, data, until_us, why) ? &r->value : NULL;
+
+    struct cluster located;
+    if (cluster_locate(&located, g, why) != 0) return NULL;
+    struct committed now;
+    char *reason = NULL;
+    enum committed_outcome outcome =
+        committed_read(&now, &located, (struct committed_query){path, data, true, until_us}, &reason);
+    cluster_free(&located);
+    r->value = now.znode;
+    if (outcome == COMMITTED_FAILED) *why = xasprintf("cannot read %s: %s", path, reason);
+    free(reason);
+
+    if (outcome != COMMITTED_UNSUPPORTED) return outcome == COMMITTED_READ ? &r->value : NULL;
+    free_value(r);
+    return read_as_client(r, g, cluster, path, data, until_us, why) ? &r->value : NULL;
 }
 
 void znode_reader_close(struct znode_reader *r)
 {
-    free_reply(r);
+    free_value(r);
     if (r->zk) zk_close(r->zk, CLOSE_MS);
     r->zk = NULL;
 }

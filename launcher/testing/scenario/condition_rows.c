@@ -9,6 +9,11 @@
 #include "launcher/terminal/option_fields.h"
 #include "wire/proto.h"
 
+enum {
+    OF_CLIENTS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT),
+    OF_USAGE = OF_CLIENTS | FILTER_BIT(FILTER_PATH) | FILTER_BIT(FILTER_OWNER)
+};
+
 const struct condition_row condition_rows[CONDITIONS] = {
     [CONDITION_LEADER_CHANGES] = {"leader-changes", "= 1", VALUE_NUMBER,
                                   .help = "leader changes since `up` or `reset`"},
@@ -28,20 +33,29 @@ const struct condition_row condition_rows[CONDITIONS] = {
     [CONDITION_SESSIONS] = {"sessions", "zoo1 = 2", VALUE_NUMBER, SUBJECT_SERVER,
                             .help = "number of sessions on a server"},
     [CONDITION_ZNODE] =
-        {"znode", "/a = x", VALUE_DATA, SUBJECT_ZNODE,
+        {"znode", "/a = x", VALUE_DATA, SUBJECT_ZNODE, .can_be_always = true,
          .help = "data of a znode. `znode /a` checks that it exists, and `znode /a = absent` that it does not"},
-    [CONDITION_CHILDREN] = {"children", "/a = 3", VALUE_NUMBER, SUBJECT_ZNODE, .help = "number of children"},
+    [CONDITION_CHILDREN] = {"children", "/a = 3", VALUE_NUMBER, SUBJECT_ZNODE, .can_be_always = true,
+                            .help = "number of children"},
     [CONDITION_WATCHES] = {"watches", "= 0", VALUE_NUMBER, .counts = USAGE_WATCH,
+                           .filters = OF_USAGE | FILTER_BIT(FILTER_TYPE),
                            .help = "number of watches of the live sessions"},
-    [CONDITION_EPHEMERALS] = {"ephemerals", "= 0", VALUE_NUMBER, .counts = USAGE_EPHEMERAL,
-                              .help = "number of ephemeral znodes"},
+    [CONDITION_EPHEMERALS] = {"ephemerals", "= 0", VALUE_NUMBER, .counts = USAGE_EPHEMERAL, .filters = OF_USAGE,
+                              .can_be_always = true, .help = "number of ephemeral znodes"},
     [CONDITION_REQUESTS] = {"requests", "'<' 100", VALUE_NUMBER, .counts = USAGE_REQUESTS,
+                            .filters = OF_USAGE | FILTER_BIT(FILTER_TYPE) | FILTER_BIT(FILTER_SINCE),
                             .help = "number of requests since `up` or `reset`"},
+    [CONDITION_EXPIRATIONS] = {"expirations", "= 0", VALUE_NUMBER, .filters = OF_CLIENTS | FILTER_BIT(FILTER_SINCE),
+                               .help = "number of sessions of clients that have expired since `up` or `reset`"},
+    [CONDITION_WRITES_WITHOUT_LOCK] = {"writes-without-lock", "/a lock:/b = 0", VALUE_NUMBER, SUBJECT_ZNODE,
+                                       .filters = FILTER_BIT(FILTER_LOCK) | FILTER_BIT(FILTER_SINCE),
+                                       .help = "number of writes to a znode and its descendants since `up` or `reset`, "
+                                               "by sessions that did not own the lock"},
 };
 
 static const struct filter_row {
     enum filter_id id;
-    enum usage_kind only;    /* USAGE_END: each condition with filters has it */
+    enum usage_kind only;    /* the conditions for which the row describes its filter; USAGE_END: all */
     const char *name, *type; /* in `help --json` */
     const char *usage, *help;
 } filter_rows[] = {
@@ -52,7 +66,8 @@ static const struct filter_row {
      "only the sessions of the process with this pid or name"},
     {FILTER_TYPE, USAGE_WATCH, "type", "word", "type:TYPE,...", "only watches of these types"},
     {FILTER_TYPE, USAGE_REQUESTS, "type", "word", "type:TYPE,...", "only requests of these types"},
-    {FILTER_SINCE, USAGE_REQUESTS, "since", "text", "since:NAME", "only the requests after `sessions --mark NAME`"},
+    {FILTER_LOCK, USAGE_END, "lock", "znode", "lock:PATH", "the lock that a writer must own"},
+    {FILTER_SINCE, USAGE_END, "since", "text", "since:NAME", "only the time after `sessions --mark NAME`"},
     {0}};
 
 /* --- relations --- */
@@ -96,30 +111,33 @@ bool relation_applies(enum relation r, enum value_type type)
 
 /* --- filters --- */
 
-static bool filter_applies(const struct filter_row *f, enum usage_kind counts)
+static bool filter_applies(const struct filter_row *f, const struct condition_row *row)
 {
-    return counts != USAGE_END && (f->only == USAGE_END || f->only == counts);
+    return (row->filters & FILTER_BIT(f->id)) && (f->only == USAGE_END || f->only == row->counts);
 }
 
-enum filter_id filter_of_word(enum usage_kind counts, const char *word, const char **value)
+enum filter_id filter_of_word(unsigned accepted, const char *word, const char **value)
 {
     *value = word;
-    if (*word == '/') return FILTER_PATH;
+    if (*word == '/') return accepted & FILTER_BIT(FILTER_PATH) ? FILTER_PATH : FILTERS;
 
     for (const struct filter_row *f = filter_rows; f->name; f++) {
         size_t len = strlen(f->name);
         bool has_name = f->id != FILTER_PATH && strncmp(word, f->name, len) == 0 && word[len] == ':';
-        if (!has_name || !filter_applies(f, counts)) continue;
+        if (!has_name || !(accepted & FILTER_BIT(f->id))) continue;
         *value = word + len + 1;
         return f->id;
     }
     return FILTERS;
 }
 
-void filters_put(struct bytes *b, enum usage_kind counts)
+void filters_put(struct bytes *b, unsigned accepted)
 {
-    for (const struct filter_row *f = filter_rows; f->name; f++)
-        if (filter_applies(f, counts)) bytes_printf(b, "%s%s", f == filter_rows ? "" : ", ", f->usage);
+    for (const struct filter_row *f = filter_rows; f->name; f++) {
+        if (!(accepted & FILTER_BIT(f->id))) continue;
+        accepted &= ~FILTER_BIT(f->id);
+        bytes_printf(b, "%s%s", f->usage, accepted ? ", " : "");
+    }
 }
 
 struct filter_type filter_type_at(enum usage_kind counts, size_t index)
@@ -148,11 +166,19 @@ void conditions_put_help(struct bytes *b)
 {
     enum { LEFT_WIDTH = 25 };
     bytes_printf(b, "WHAT\n");
-    for (const struct condition_row *r = condition_rows; r < condition_rows + CONDITIONS; r++)
-        bytes_printf(b, "  %s %-*s%s\n", r->name, LEFT_WIDTH - (int)strlen(r->name), r->example, r->help);
+    for (const struct condition_row *r = condition_rows; r < condition_rows + CONDITIONS; r++) {
+        int width = LEFT_WIDTH - (int)strlen(r->name);
+        bytes_printf(b, "  %s %-*s", r->name, width, r->example);
+        if ((int)strlen(r->example) >= width) bytes_printf(b, "\n  %*s ", LEFT_WIDTH, "");
+        bytes_printf(b, "%s\n", r->help);
+    }
 
-    bytes_printf(b, "\nRELATION is = (default), !=, <, <=, > or >=.\n\n"
-                    "Filters can follow `watches`, `ephemerals` and `requests`:\n");
+    bytes_printf(b,
+                 "\nRELATION is = (default), !=, <, <=, > or >=.\n\n"
+                 "`always` can precede `znode`, `children` and `ephemerals`. The condition must then be true at the "
+                 "mark of since:NAME, or else at the last `up` or `reset`, and after each committed transaction since "
+                 "then.\n\n"
+                 "Filters precede the relation. `watches`, `ephemerals` and `requests` accept the first four:\n");
     for (const struct filter_row *f = filter_rows; f->name; f++) {
         bytes_printf(b, "  %-*s %s", LEFT_WIDTH, f->usage, f->help);
         for (size_t i = 0; f->id == FILTER_TYPE && filter_type_at(f->only, i).name; i++)
@@ -198,7 +224,7 @@ static json_t *value_json(enum value_type type)
 
 static json_t *filter_json(const struct filter_row *f)
 {
-    json_t *filter = parameter_json(f->name, f->type, false, f->help);
+    json_t *filter = parameter_json(f->name, f->type, f->id == FILTER_LOCK, f->help);
     if (f->id != FILTER_TYPE) return filter;
 
     json_t *words = json_array();
@@ -213,7 +239,7 @@ static json_t *filter_json(const struct filter_row *f)
 struct condition_object {
     const char *name, *help;
     json_t *subject, *value, *relations, *filters;
-    bool can_be_unknown;
+    bool can_be_unknown, can_be_always;
 };
 
 static json_t *row_json(const struct condition_row *row)
@@ -222,11 +248,11 @@ static json_t *row_json(const struct condition_row *row)
     for (enum relation r = RELATION_EQUAL; r <= RELATION_LEAST; r++)
         if (relation_applies(r, row->type)) json_array_append_new(relations, json_string(relation_text(r)));
     for (const struct filter_row *f = filter_rows; f->name; f++)
-        if (filter_applies(f, row->counts)) json_array_append_new(filters, filter_json(f));
+        if (filter_applies(f, row)) json_array_append_new(filters, filter_json(f));
 
     return OBJECT(condition_object, (name, row->name), (help, row->help), (subject, subject_json(row->subject)),
                   (value, value_json(row->type)), (relations, relations), (filters, filters),
-                  (can_be_unknown, !row->is_always_known));
+                  (can_be_unknown, !row->is_always_known), (can_be_always, row->can_be_always));
 }
 
 /* The field that `assert` and `wait` add to their objects in `help --json`. */

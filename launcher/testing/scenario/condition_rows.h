@@ -20,13 +20,23 @@ bool relation_applies(enum relation r, enum value_type type);
 
 /* --- filters --- */
 
-enum filter_id { FILTER_PATH, FILTER_SESSION, FILTER_OWNER, FILTER_CLIENT, FILTER_TYPE, FILTER_SINCE, FILTERS };
+enum filter_id {
+    FILTER_PATH,
+    FILTER_SESSION,
+    FILTER_OWNER,
+    FILTER_CLIENT,
+    FILTER_TYPE,
+    FILTER_LOCK,
+    FILTER_SINCE,
+    FILTERS
+};
+#define FILTER_BIT(id) (1u << (id))
 
 /* Returns the filter that a word such as "type:get" or "/a" begins with, and its value in *value, which points into the
- * word. Returns FILTERS if a condition that counts this kind has no such filter. */
-enum filter_id filter_of_word(enum usage_kind counts, const char *word, const char **value);
-/* Appends the filters of such a condition: "/PATH, session:ID". */
-void filters_put(struct bytes *b, enum usage_kind counts);
+ * word. Returns FILTERS if that filter is not among `accepted`, a set of FILTER_BIT(). */
+enum filter_id filter_of_word(unsigned accepted, const char *word, const char **value);
+/* Appends the accepted filters: "/PATH, session:ID". */
+void filters_put(struct bytes *b, unsigned accepted);
 
 /* A value of the filter `type`. */
 struct filter_type {
@@ -56,8 +66,12 @@ enum condition_id {
     CONDITION_WATCHES,
     CONDITION_EPHEMERALS,
     CONDITION_REQUESTS,
+    CONDITION_EXPIRATIONS,
+    CONDITION_WRITES_WITHOUT_LOCK,
     CONDITIONS
 };
+
+#define ALWAYS "always"
 
 /* The word that follows the name of a condition. */
 enum condition_subject { SUBJECT_NONE, SUBJECT_SERVER, SUBJECT_ZNODE };
@@ -67,7 +81,9 @@ struct condition_row {
     const char *example; /* the words after the name */
     enum value_type type;
     enum condition_subject subject;
-    enum usage_kind counts; /* the items that its filters select; USAGE_END if it has no filters */
+    enum usage_kind counts; /* the items that usage_count() counts for it, or USAGE_END */
+    unsigned filters;       /* a set of FILTER_BIT() */
+    bool can_be_always;     /* the word ALWAYS can precede it, which adds FILTER_SINCE */
     bool is_always_known;   /* the supervisor has the value without the help of a server or a file */
     const char *help;
 };

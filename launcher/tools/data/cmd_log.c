@@ -7,6 +7,7 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
@@ -53,7 +54,8 @@ static const struct option_row option_rows[] = {
               "show only transactions with this zxid or a higher one"),
     OPT_FLAG("f,follow", &given.following, "print new transactions until Ctrl-C"),
     OPT_SERVER("server", "TARGET", &given.server,
-               "read the log of this server (default: the one with the highest zxid). TARGET can be the path of a "
+               "read the log of this server (default: of those with the highest zxid, the one with the longest log). "
+               "TARGET can be the path of a "
                "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
     {0}};
 
@@ -80,8 +82,18 @@ static void print_record(void *arg, int64_t zxid, struct slice record)
 
 static char *begins_later(const struct source *from, int64_t base)
 {
-    return xasprintf("the log of %s begins after zxid 0x%" PRIx64 ": earlier transactions were purged", from->name,
-                     (uint64_t)base);
+    return xasprintf("the log of %s begins after zxid 0x%" PRIx64
+                     ": earlier transactions were purged, or a snapshot has replaced them",
+                     from->name, (uint64_t)base);
+}
+
+/* Without --since, a reader expects the whole history. */
+static void print_beginning(const struct log_options *opts, const struct source *from, int64_t base)
+{
+    if (opts->above >= 0 || base <= 0) return;
+    char *text = begins_later(from, base);
+    terminal_line(stderr, "pseudo-cluster: %s", text);
+    free(text);
 }
 
 static int show_apache(const struct globals *g, const struct log_options *opts, const struct source *from)
@@ -94,6 +106,7 @@ static int show_apache(const struct globals *g, const struct log_options *opts, 
     bool later = rc == 0 && opts->above >= 0 && opts->above < base;
     if (!later) talk_print(&p.out);
     bytes_free(&p.out);
+    if (rc == 0) print_beginning(opts, from, base);
     if (later) return talk_fail(EXIT_REFUSED, begins_later(from, base));
     return rc == 0 ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
@@ -157,6 +170,7 @@ static int show(const struct globals *g, const struct log_options *opts, const s
         exit = talk_fail(EXIT_REFUSED, begins_later(from, e->base));
     } else {
         int64_t last = e->last;
+        print_beginning(opts, from, e->base);
         bool ok = reader_records(r, opts->above, last, print_record, &p, &why) == 0;
         talk_print(&p.out);
         if (ok && opts->following) ok = follow(r, &p, from, last, &why) == 0;
@@ -165,6 +179,24 @@ static int show(const struct globals *g, const struct log_options *opts, const s
     bytes_free(&p.out);
     reader_close(r);
     return exit;
+}
+
+/* Returns the server whose log begins first, among those that have all transactions of `furthest`. A server that has
+ * received a snapshot has the newest data, but only the end of the history. */
+static const struct source *with_longest_log(const struct sources *sources, const struct source *furthest)
+{
+    struct store_extent needed, e;
+    if (furthest->apache || !source_extent(furthest, &needed, NULL)) return furthest;
+
+    const struct source *best = furthest;
+    int64_t base = needed.base;
+    for (const struct source *other = sources->list; base > 0 && other < sources->list + sources->n; other++) {
+        if (other->apache || !source_extent(other, &e, NULL)) continue;
+        if (e.current_epoch != needed.current_epoch || e.last < needed.last || e.base >= base) continue;
+        best = other;
+        base = e.base;
+    }
+    return best;
 }
 
 static int run_log(const struct command *self, struct globals *g, int argc, char **argv)
@@ -178,6 +210,7 @@ static int run_log(const struct command *self, struct globals *g, int argc, char
     char *why = NULL;
     exit = selection_open(&chosen, g, &why);
     const struct source *from = chosen.from[0];
+    if (!exit && !given.server) from = with_longest_log(&chosen.sources, from);
     if (!exit && from->apache && given.following) {
         exit = EXIT_REFUSED;
         why = xstrdup("--follow cannot read the logs of Apache ZooKeeper; remove --follow");
@@ -191,7 +224,8 @@ const struct command cmd_log = {
     .name = "log",
     .args = "[--path PATH] [--session ID] [--since ZXID] [--follow]",
     .summary = "Show the transaction log of a server.",
-    .help = "Prints zxid, time (UTC), session, type, path and value of each transaction since the last purge. The "
+    .help = "Prints zxid, time (UTC), session, type, path and value of each transaction. If the log begins after a "
+            "purge or a snapshot transfer, standard error names the zxid. The "
             "newest transactions may be uncommitted. Works while the server runs or is down.\n",
     .options = option_rows,
     .notes = "Examples\n"

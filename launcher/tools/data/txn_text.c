@@ -5,77 +5,12 @@
 #include <string.h>
 
 #include "launcher/terminal/fields.h"
+#include "launcher/znodes/txn_parts.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/acl_text.h"
 #include "wire/proto.h"
 
-/* A decoded transaction, or a part of a multi. Fields that it does not have are null. */
-struct what {
-    int32_t type;
-    struct slice path, data;
-    struct vector acl, paths, ops;
-    bool ephemeral;
-    int32_t version; /* the version, a timeout or an error code; -1 if there is none */
-    int64_t ttl;
-};
-
-/* --- decoding --- */
-
-static void get_create(struct cursor *c, struct what *w)
-{
-    jute_get_string(c, &w->path);
-    jute_get_string(c, &w->data);
-    jute_get_acls(c, &w->acl);
-    if (w->type == OP_CREATE || w->type == OP_CREATE2) jute_get_boolean(c, &w->ephemeral);
-    if (cursor_left(c) > 0) cursor_i32(c); /* cversion of the parent */
-    if (w->type == OP_CREATE_TTL) w->ttl = cursor_i64(c);
-}
-
-static bool what_get(struct cursor *c, int32_t type, struct what *w)
-{
-    *w = (struct what){.type = type, .path = SLICE_NULL, .data = SLICE_NULL, .acl = VECTOR_NULL, .version = -1};
-    w->paths = w->ops = VECTOR_EMPTY;
-    switch (type) {
-    case OP_CREATE:
-    case OP_CREATE2:
-    case OP_CREATE_CONTAINER:
-    case OP_CREATE_TTL: get_create(c, w); break;
-    case OP_DELETE:
-    case OP_DELETE_CONTAINER: jute_get_string(c, &w->path); break;
-    case OP_SET_DATA:
-    case OP_RECONFIG:
-        jute_get_string(c, &w->path);
-        jute_get_string(c, &w->data);
-        w->version = cursor_i32(c);
-        break;
-    case OP_SET_ACL:
-        jute_get_string(c, &w->path);
-        jute_get_acls(c, &w->acl);
-        w->version = cursor_i32(c);
-        break;
-    case OP_CHECK:
-        jute_get_string(c, &w->path);
-        w->version = cursor_i32(c);
-        break;
-    case OP_CREATE_SESSION:
-    case OP_ERROR: w->version = cursor_i32(c); break;
-    case OP_CLOSE_SESSION:
-        if (cursor_left(c) > 0) jute_get_strings(c, &w->paths);
-        break;
-    case OP_MULTI: jute_get_txns(c, &w->ops); break;
-    default: return false;
-    }
-    return !c->bad;
-}
-
-static bool part_next(struct cursor *at, struct what *w)
-{
-    struct slice body;
-    int32_t type = cursor_i32(at);
-    jute_get_string(at, &body);
-    struct cursor c = cursor_slice(body);
-    return !at->bad && what_get(&c, type, w);
-}
+/* --- selection --- */
 
 static bool is_at_or_below(struct slice path, const char *top)
 {
@@ -85,12 +20,12 @@ static bool is_at_or_below(struct slice path, const char *top)
     return (size_t)path.len >= len && memcmp(path.p, top, len) == 0 && ((size_t)path.len == len || path.p[len] == '/');
 }
 
-static bool touches(const struct what *w, const char *path)
+static bool touches(const struct txn_part *w, const char *path)
 {
-    struct what part;
+    struct txn_part part;
     if (is_at_or_below(w->path, path)) return true;
     struct cursor at = vector_elements(w->ops);
-    for (int32_t i = 0; i < w->ops.count && part_next(&at, &part); i++)
+    for (int32_t i = 0; i < w->ops.count && txn_part_next(&at, &part); i++)
         if (is_at_or_below(part.path, path)) return true;
     at = vector_elements(w->paths);
     for (int32_t i = 0; i < w->paths.count; i++) {
@@ -103,7 +38,7 @@ static bool touches(const struct what *w, const char *path)
 
 /* --- text and JSON --- */
 
-static void what_put(struct bytes *b, const struct what *w)
+static void what_put(struct bytes *b, const struct txn_part *w)
 {
     bytes_printf(b, "%s", opcode_name(w->type));
     if (!slice_is_null(w->path)) bytes_printf(b, " %.*s", SLICE_ARG(w->path));
@@ -158,7 +93,7 @@ struct txn_object {
     json_t *ops;
 };
 
-static void what_json(json_t *o, const struct what *w)
+static void what_json(json_t *o, const struct txn_part *w)
 {
     if (!slice_is_null(w->path)) FIELD_SET(o, txn_object, path, text_json(w->path));
     switch (w->type) {
@@ -204,17 +139,17 @@ bool txn_matches(const struct txn_filter *f, struct slice txn)
 {
     struct cursor c = cursor_slice(txn);
     struct txn_header h;
-    struct what w;
+    struct txn_part w;
     if (!txn_header_get(&c, &h) || (f->session && h.session != f->session)) return false;
     if (!f->path) return true;
-    return what_get(&c, h.type, &w) && touches(&w, f->path);
+    return txn_part_get(&c, h.type, &w) && touches(&w, f->path);
 }
 
 void txn_put(struct bytes *b, struct slice txn)
 {
     struct cursor c = cursor_slice(txn);
     struct txn_header h;
-    struct what w, part;
+    struct txn_part w, part;
     if (!txn_header_get(&c, &h)) {
         bytes_printf(b, "%d bytes that are not a valid transaction\n", (int)txn.len);
         return;
@@ -222,7 +157,7 @@ void txn_put(struct bytes *b, struct slice txn)
     bytes_printf(b, "0x%" PRIx64 "  ", (uint64_t)h.zxid);
     time_put(b, h.time);
     bytes_printf(b, "  0x%" PRIx64 "  ", (uint64_t)h.session);
-    if (!what_get(&c, h.type, &w)) {
+    if (!txn_part_get(&c, h.type, &w)) {
         bytes_printf(b, "%s (%d), %d bytes\n", opcode_name(h.type), h.type, (int)txn.len);
         return;
     }
@@ -230,7 +165,7 @@ void txn_put(struct bytes *b, struct slice txn)
     bytes_u8(b, '\n');
     if (h.type != OP_MULTI) return;
     struct cursor at = vector_elements(w.ops);
-    for (int32_t i = 0; i < w.ops.count && part_next(&at, &part); i++) {
+    for (int32_t i = 0; i < w.ops.count && txn_part_next(&at, &part); i++) {
         bytes_printf(b, "    ");
         what_put(b, &part);
         bytes_u8(b, '\n');
@@ -241,7 +176,7 @@ json_t *txn_json(struct slice txn)
 {
     struct cursor c = cursor_slice(txn);
     struct txn_header h;
-    struct what w, part;
+    struct txn_part w, part;
     json_t *o = json_object();
     if (!txn_header_get(&c, &h)) return o;
     FIELD_SET(o, txn_object, zxid, h.zxid);
@@ -250,12 +185,12 @@ json_t *txn_json(struct slice txn)
     FIELD_SET(o, txn_object, session, h.session);
     FIELD_SET(o, txn_object, cxid, h.cxid);
     FIELD_SET(o, txn_object, type, opcode_name(h.type));
-    if (!what_get(&c, h.type, &w)) return o;
+    if (!txn_part_get(&c, h.type, &w)) return o;
     what_json(o, &w);
     if (h.type != OP_MULTI) return o;
     json_t *ops = json_array();
     struct cursor at = vector_elements(w.ops);
-    for (int32_t i = 0; i < w.ops.count && part_next(&at, &part); i++) {
+    for (int32_t i = 0; i < w.ops.count && txn_part_next(&at, &part); i++) {
         json_t *one = OBJECT(txn_object, (type, opcode_name(part.type)));
         what_json(one, &part);
         json_array_append_new(ops, one);

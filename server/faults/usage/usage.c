@@ -32,8 +32,9 @@ struct usage_link {
     bool is_first; /* it has created its session */
     bool is_restoring; /* see USAGE_RESTORING */
     int64_t active_us; /* while it is restoring: the time of its last frame */
+    bool is_recorded;  /* record_client() has been called */
     int64_t session;
-    struct socket_search search; /* for its process; in LINK_IS_COUNTED */
+    struct socket_search search; /* for its process; after record_client() */
 };
 
 enum { OPCODES = 128 };
@@ -44,6 +45,7 @@ struct usage {
     struct count_file counts;
     struct usage_link *links; /* by id */
     size_t n_links;
+    struct bytes opening;        /* the ids of the links that wait for a new session */
     struct waiter *search_timer; /* NULL until the first search; on while a search has not ended */
     int64_t searches_paid_us;    /* when the past searches have used only their share of the time */
     struct socket_owner owner;   /* the result of the last search */
@@ -87,7 +89,7 @@ static void search_process(void *messages)
     list_each(l, &o->net->conns[CONN_UP]) {
         const struct conn *c = list_entry(l, struct conn, of_state);
         const struct usage_link *link = c->kind == LINK_CLIENT && c->id >= 0 ? link_at(u, c->id) : NULL;
-        if (link && link->state == LINK_IS_COUNTED && !link->is_own && !link->search.has_ended) newest = c;
+        if (link && link->is_recorded && !link->is_own && !link->search.has_ended) newest = c;
     }
     if (!newest) return;
 
@@ -136,19 +138,57 @@ static void follow_restoring(struct usage_link *link, struct slice frame)
     link->active_us = clock_us();
 }
 
+/* The session needs a record, because it cannot be recognised when it reconnects or expires. */
+static void record_own(struct usage *u, int64_t session)
+{
+    const struct usage_record own = {USAGE_OWN_SESSION, .session = session};
+    int fd = usage_file_open(u->prefix, USAGE_OWN, O_WRONLY | O_APPEND);
+    if (fd < 0 || write(fd, &own, sizeof own) != sizeof own) count_file_append(&u->counts, own, SLICE_OF(""));
+    if (fd >= 0) close(fd);
+}
+
+/* Records who the client of a session is: the launcher, or a process. */
+static void record_client(struct messages *o, struct usage_link *link)
+{
+    if (link->is_recorded) return;
+    link->is_recorded = true;
+    if (link->is_own)
+        record_own(o->usage, link->session);
+    else
+        search_soon(o);
+}
+
 /* Handles the first request of a connection that counts. */
 static void begin_counting(struct messages *o, struct usage_link *link, int64_t id)
 {
     struct core_client_status client;
     if (core_client_status(o->core, id, &client)) link->session = client.session;
     link->state = LINK_IS_COUNTED;
+    record_client(o, link);
+}
 
-    /* The session needs a record, because it cannot be recognised when it reconnects. */
-    const struct usage_record own = {USAGE_OWN_SESSION, .session = link->session};
-    if (link->is_own)
-        count_file_append(&o->usage->counts, own, SLICE_OF(""));
-    else
-        search_soon(o);
+/* A session can expire without a request, so its client is recorded as soon as the session is open. */
+void usage_end_iteration(struct messages *o)
+{
+    struct bytes *opening = o->usage && o->core ? &o->usage->opening : NULL;
+    if (!opening || opening->len == 0) return;
+
+    size_t kept = 0;
+    for (struct cursor ids = cursor_slice(bytes_slice(opening)); cursor_left(&ids) > 0;) {
+        int64_t id = cursor_i64(&ids);
+        struct usage_link *link = link_at(o->usage, id);
+        struct core_client_status client;
+        if (link->state != LINK_IS_CONNECTED || !core_client_status(o->core, id, &client)) continue;
+
+        if (client.session) {
+            link->session = client.session;
+            record_client(o, link);
+        } else {
+            be64_put(opening->data + kept, (uint64_t)id);
+            kept += sizeof id;
+        }
+    }
+    opening->len = kept;
 }
 
 /* Returns request_op(), which is too slow to call for each request. */
@@ -174,6 +214,7 @@ void usage_take_event(struct messages *o, const struct event *e)
     }
     if (link->state == LINK_IS_NEW) {
         take_connect(link, e->frame);
+        if (link->is_first) bytes_i64(&o->usage->opening, e->id);
         return;
     }
     if (link->is_restoring) follow_restoring(link, e->frame);
@@ -190,6 +231,7 @@ void usage_free(struct messages *o)
     count_file_close(&o->usage->counts);
     waiter_free(o->usage->search_timer);
     free(o->usage->links);
+    bytes_free(&o->usage->opening);
     free(o->usage->prefix);
     free(o->usage);
     o->usage = NULL;

@@ -1,0 +1,44 @@
+/* Reads the committed state of a running cluster from its leader, without a session (control/committed_fields.h). */
+#ifndef LAUNCHER_COMMITTED_H
+#define LAUNCHER_COMMITTED_H
+
+#include "base/bytes.h"
+#include "launcher/cluster/cluster.h"
+
+/* The properties of a znode that conditions compare. */
+struct znode_value {
+    bool exists;
+    int64_t n_children;
+    struct bytes data;
+};
+
+struct committed_query {
+    const char *path;
+    bool needs_data;
+    bool waits_for_leader;
+    int64_t until_us; /* by the clock of events */
+};
+
+/* The state of the leader at one moment. */
+struct committed {
+    int64_t leader, epoch;
+    int64_t zxid; /* of the last committed transaction */
+    struct znode_value znode;
+
+    /* The last `up` or `reset`. */
+    bool has_origin;
+    int64_t origin_zxid, origin_us;
+};
+
+enum committed_outcome {
+    COMMITTED_READ,
+    COMMITTED_UNSUPPORTED, /* the leader is no zkserver of this cluster, or the supervisor is of another release */
+    COMMITTED_FAILED
+};
+
+/* Asks the leader. Unless the result is COMMITTED_READ, *why is the reason: "there is no leader". In each case, the
+ * caller frees c->znode.data. */
+enum committed_outcome committed_read(struct committed *c, const struct cluster *cluster, struct committed_query query,
+                                      char **why);
+
+#endif

@@ -1,0 +1,57 @@
+/* Finds the sessions of a filter among the connections and in the counts of requests. */
+#include "launcher/testing/scenario/selected_clients.h"
+
+#include <inttypes.h>
+
+#include "base/xalloc.h"
+#include "launcher/terminal/advice.h"
+
+/* Records whether a session belongs to the selected process. Returns true if it does. */
+static bool learn_process(struct selected_clients *s, int64_t session, int64_t pid, const char *name)
+{
+    bool is_selected = client_word_names(s->word, pid, name);
+    if (is_selected || (pid && !map_get(&s->of_process, (uint64_t)session)))
+        map_put(&s->of_process, (uint64_t)session, (void *)(uintptr_t)(is_selected ? MATCH_YES : MATCH_NO));
+    return is_selected;
+}
+
+bool selected_clients_find(struct selected_clients *s, struct client_word word, const struct sessions *sessions,
+                           const struct request_counts *counts)
+{
+    bool exists = false;
+    *s = (struct selected_clients){word, .session = client_word_session(word, sessions)};
+    connections_each(connection, sessions)
+        exists |= learn_process(s, connection->session, connection->pid, connection->process) ||
+                  connection->session == s->session;
+    usage_each(process, &counts->processes)
+        exists |= learn_process(s, process->session, process->number, (const char *)process->text.p);
+    if (!s->session) return exists;
+
+    return exists || usage_list_of(&counts->requests, s->session).n > 0 ||
+           usage_list_of(&sessions->ephemerals, s->session).n > 0 || usage_list_of(&sessions->live, s->session).n > 0;
+}
+
+void selected_clients_free(struct selected_clients *s)
+{
+    map_free(&s->of_process);
+}
+
+enum match selected_clients_match(const struct selected_clients *s, int64_t session)
+{
+    if (s->word.by == CLIENT_BY_PROCESS) return (enum match)(uintptr_t)map_get(&s->of_process, (uint64_t)session);
+    return !s->session || session == s->session ? MATCH_YES : MATCH_NO;
+}
+
+char *selected_clients_missing(struct client_word word, const char *call)
+{
+    const char *what = "no session of the process";
+    if (word.by == CLIENT_BY_SESSION) what = "no session";
+    if (word.by == CLIENT_BY_OWNER) what = "no owner of";
+    return advice_after(xasprintf("%s %s is known; list the clients", what, word.value), advice_new(call, "sessions"));
+}
+
+char *selected_clients_doubt(int64_t session)
+{
+    return xasprintf("the process of the session 0x%" PRIx64 " is unknown; select the client with session:ID",
+                     (uint64_t)session);
+}

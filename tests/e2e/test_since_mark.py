@@ -1,0 +1,297 @@
+"""Tests the conditions about the time since a mark: `always`, `expirations` and `writes-without-lock`."""
+import json
+import os
+import subprocess
+
+import launcher_case
+import wire
+from ensemble import program, wait_for
+
+PASSWD_OF_LAUNCHER = b"pseudo-cluster\0\0"
+ANY_PROVIDER = ("always", "children", "/providers", ">=", "1", "since:m")
+NO_STALE_WRITE = ("writes-without-lock", "/orders", "lock:/lock", "=", "0")
+
+
+class Case(launcher_case.Case):
+    def start(self, n=1, *options):
+        self.at = self.cluster()
+        self.ok(self.at, "up", str(n), *options)
+        return self.client()
+
+    def client(self, server=None, **kw):
+        """Returns a session at this server, or at the leader."""
+        status = self.status(self.at)
+        address = next(s["client"] for s in status["servers"] if s["id"] == (server or status["leader"]))
+        host, _, port = address.rpartition(":")
+        return self.conn((host, int(port)), **kw)
+
+    def mark(self):
+        self.ok(self.at, "sessions", "--mark", "m")
+
+    def holds(self, *words):
+        return self.objects(self.at, "assert", *words)[0]
+
+    def fails(self, *words):
+        result = self.objects(self.at, "assert", *words, code=1)[0]
+        self.assertNotEqual(result["is"], "unknown", result)
+        return result
+
+    def unknown(self, *words):
+        result = self.objects(self.at, "assert", "--timeout", "300ms", *words, code=1)[0]
+        self.assertEqual(result["is"], "unknown", result)
+        return result["unknown"]
+
+    def provide(self, zk):
+        zk.create("/providers")
+        zk.create("/providers/a")
+        self.mark()
+
+
+class Always(Case):
+    def test_a_failure_has_its_story(self):
+        self.provide(self.start(3))
+        self.ok(self.at, "kill", "leader")
+        self.holds(*ANY_PROVIDER)
+
+        zk = self.client()
+        wait_for("the process", lambda: self.pc(self.at, "assert", "requests", f"client:{os.getpid()}", ">=", "0")[0] == 0)
+        deleted = zk.ok(wire.DELETE, wire.versioned("/providers/a")).zxid
+        created = zk.ok(wire.CREATE, wire.create("/providers/a")).zxid
+        result = self.fails(*ANY_PROVIDER)
+        found = result["violation"]
+        self.assertEqual((result["is"], found["zxid"], found["until"], found["session"], found["pid"], found["operation"]),
+                         ("0", hex(deleted), hex(created), hex(zk.session.id), os.getpid(), "delete /providers/a"))
+        self.assertIn("killed", found["fault"])
+        self.assertEqual(found["time"] + found["false_ms"], zk.exists("/providers/a").ctime)
+
+        status, _, err = self.pc(self.at, "wait", "--timeout", "0", *ANY_PROVIDER)
+        self.assertEqual(status, 1)
+        self.assertIn(result["story"], err)
+        self.mark()
+        self.holds(*ANY_PROVIDER)
+
+    def test_a_multi_is_one_step_and_a_failed_one_is_none(self):
+        zk = self.start()
+        self.provide(zk)
+        delete = (wire.DELETE, wire.versioned("/providers/a"))
+        zk.multi(delete, (wire.CREATE, wire.create("/providers/a")))
+        zk.multi(delete, (wire.CHECK, wire.versioned("/missing")))
+        self.holds(*ANY_PROVIDER)
+
+    def test_without_a_mark_it_begins_at_up_or_reset(self):
+        zk = self.start(3)
+        self.holds("always", "znode", "/a", "=", "absent")
+        self.holds("always", "children", "/zookeeper", "=", "2")
+        zk.create("/a", b"x")
+        self.assertIsNone(self.fails("always", "znode", "/a")["violation"]["zxid"])
+        self.ok(self.at, "save", "with-a")
+        zk.set("/a", b"y")
+
+        self.mark()
+        self.ok(self.at, "reset", "with-a")
+        self.holds("always", "znode", "/a", "=", "x")
+        self.assertEqual(self.pc(self.at, "assert", "always", "znode", "/a", "since:m")[0], 4)
+
+    def test_ephemerals_of_a_client(self):
+        zk, other = self.start(), self.client()
+        zk.create("/e", flags=wire.EPHEMERAL)
+        other.create("/f", flags=wire.EPHEMERAL)
+        self.mark()
+        other.close_session()
+        for selected in ("/e", "owner:/e", f"session:{zk.session.id:#x}"):
+            self.holds("always", "ephemerals", selected, "since:m", "=", "1")
+        self.assertEqual(self.fails("always", "ephemerals", "since:m", "=", "2")["violation"]["operation"], "closeSession")
+        self.unknown("always", "ephemerals", "owner:/none", "since:m", "=", "0")
+        self.unknown("always", "ephemerals", "session:0x123", "since:m", "=", "0")
+
+    def test_a_proposal_without_a_quorum_does_not_count(self):
+        zk = self.start(3)
+        self.provide(zk)
+        self.ok(self.at, "pause", "followers")
+        zk.send(wire.DELETE, wire.versioned("/providers/a"))
+        wait_for("the proposal", lambda: "delete" in self.ok(self.at, "log", "--server", "leader"))
+        self.holds(*ANY_PROVIDER)
+        self.ok(self.at, "resume", "all")
+        zk.reply()
+        self.fails(*ANY_PROVIDER)
+
+    def test_a_mark_while_all_servers_are_down(self):
+        zk = self.start(3)
+        zk.create("/providers")
+        zk.create("/providers/a")
+        self.ok(self.at, "kill", "all")
+        self.mark()
+        self.assertIn("no leader", self.unknown(*ANY_PROVIDER))
+        self.ok(self.at, "start", "all")
+        self.holds(*ANY_PROVIDER)
+
+    def test_the_history_comes_from_a_server_that_has_all_of_it(self):
+        zk = self.start(3)
+        self.provide(zk)
+        deleted = zk.ok(wire.DELETE, wire.versioned("/providers/a")).zxid
+        zk.create("/providers/a")
+        for _ in range(600):  # more than the leader keeps for a DIFF
+            zk.send(wire.SET, wire.set_data("/providers", bytes(8000)))
+        for _ in range(600):
+            zk.reply()
+
+        for server in "1", "2":
+            self.ok(self.at, "lose-data", server)
+            self.ok(self.at, "wait", "serving")
+        self.assertEqual(self.fails(*ANY_PROVIDER)["violation"]["zxid"], hex(deleted))
+        status, out, err = self.pc(self.at, "log")
+        self.assertEqual((status, hex(deleted) in out, err), (0, True, ""))
+
+        self.ok(self.at, "lose-data", "3")
+        self.ok(self.at, "wait", "serving")
+        self.assertIn("no server has all transactions", self.unknown(*ANY_PROVIDER))
+        self.unknown(*NO_STALE_WRITE)
+        self.assertIn("begins after zxid", self.pc(self.at, "log")[2])
+        self.mark()
+        self.holds(*ANY_PROVIDER)
+
+    def test_the_report_of_a_run_has_the_story(self):
+        with open(os.path.join(self.folder, "s.sh"), "w") as script:
+            script.write("cli create /a\nsessions --mark m\ncli delete /a\ncli create /a\nassert always znode /a since:m\n")
+        self.assertEqual(self.pc(None, "run", "-n", "1", "--faults", "s.sh", "--report", "r.html", "--junit", "r.xml")[0], 1)
+        for name in "r.html", "r.xml":
+            with open(os.path.join(self.folder, name)) as report:
+                self.assertRegex(report.read(), r"false at zxid 0x[0-9a-f]+, [^ ]+ delete \\?/a by session")
+
+    def test_malformed_conditions(self):
+        for words in (["always"], ["always", "watches", "=", "0"], ["always", "always", "znode", "/a"], ["children", "/a", "since:m", "1"],
+                      ["always", "children", "/a", "since:m", "1", "since:n"], ["always", "children", "/a", "client:1", "1"],
+                      ["expirations", "/a", "0"], ["writes-without-lock", "/a", "0"], ["writes-without-lock", "/a", "lock:b", "0"]):
+            self.assertEqual(self.pc(None, "assert", *words)[0], 2, words)
+
+
+class WritesWithoutLock(Case):
+    def contend(self, zk):
+        return zk.create("/lock/c-", flags=wire.EPHEMERAL_SEQUENTIAL)
+
+    def start(self):
+        zk = super().start()
+        zk.create("/lock")
+        self.held = self.contend(zk)
+        zk.create("/orders")
+        return zk
+
+    def test_a_contender_is_not_the_owner(self):
+        owner, waiter = self.start(), self.client()
+        self.contend(waiter)
+        self.holds(*NO_STALE_WRITE)
+        written = waiter.set("/orders", b"x").mzxid
+        owner.close_session()
+        waiter.create("/orders/1")
+
+        result = self.fails(*NO_STALE_WRITE)
+        found = result["violation"]
+        self.assertEqual((result["count"], found["zxid"], found["session"], found["owner"], found["owner_znode"]),
+                         (1, hex(written), hex(waiter.session.id), hex(owner.session.id), self.held))
+
+    def test_writes_that_are_right(self):
+        owner, other = self.start(), self.client()
+        write = (wire.SET, wire.set_data("/orders", b"x"))
+        other.multi((wire.CHECK, wire.versioned(self.held)), write)
+        other.multi(write, (wire.CHECK, wire.versioned("/missing")))
+        owner.create("/orders/e", flags=wire.EPHEMERAL)
+        owner.multi((wire.DELETE, wire.versioned(self.held)), write)
+        owner.close_session()
+        other.multi(write, (wire.CREATE, wire.create("/lock/c-", flags=wire.EPHEMERAL_SEQUENTIAL)))
+        self.holds(*NO_STALE_WRITE)
+
+        # The lock can lie below the data.
+        self.contend(self.client())
+        self.holds("writes-without-lock", "/", "lock:/lock", "=", "0")
+
+    def test_a_lock_whose_children_are_not_sequential(self):
+        zk = self.start()
+        zk.ok(wire.DELETE, wire.versioned(self.held))
+        zk.create("/lock/owner", flags=wire.EPHEMERAL)
+        self.mark()
+        zk.set("/orders", b"x")
+        self.assertIn("sequential", self.unknown(*NO_STALE_WRITE))
+        self.holds("writes-without-lock", "/orders", "lock:/lock/owner", "since:m", "=", "0")
+
+    def test_a_path_without_writes_causes_a_warning(self):
+        self.start()
+        status, _, err = self.pc(self.at, "assert", "writes-without-lock", "/ordres", "lock:/lock", "=", "0")
+        self.assertEqual((status, "warning" in err), (0, True))
+
+
+class Expirations(Case):
+    def test_by_timeout_and_by_command(self):
+        closing = self.start(1, "--tick", "50ms")
+        closing.close_session()
+        silent = self.client(connect=False)
+        silent.connect(timeout=100)
+        self.ok(self.at, "wait", "expirations", "=", "1")
+        found = self.fails("expirations", "=", "0")["violation"]
+        ends = [t["zxid"] for t in self.objects(self.at, "log", "--session", found["session"]) if t["type"] == "closeSession"]
+        self.assertEqual((found["session"], [found["zxid"]], found["fault"]), (hex(silent.session.id), ends, None))
+
+        self.mark()
+        self.holds("expirations", "since:m", "=", "0")
+        self.holds("expirations", f"session:{silent.session.id:#x}", "=", "1")
+        self.ok(self.at, "reset")
+        self.holds("expirations", "=", "0")
+
+    def test_the_process_of_a_session_without_requests(self):
+        self.start()
+        me = f"client:{os.getpid()}"
+        self.holds("expirations", me, "=", "0")
+        self.ok(self.at, "expire", "--all")
+        self.assertIn("expire", self.fails("expirations", me, "=", "0")["violation"]["fault"])
+        self.unknown("expirations", "client:nobody", "=", "0")
+
+    def test_a_session_of_the_launcher_does_not_count(self):
+        self.start().close_session()
+        self.client(connect=False).connect(passwd=PASSWD_OF_LAUNCHER)
+        self.assertEqual(self.done(self.at, "expire", "--all")["expired"], 1)
+        self.holds("expirations", "=", "0")
+
+    def test_a_session_that_its_client_never_received_does_not_count(self):
+        self.start(3).close_session()
+        self.ok(self.at, "pause", "followers")
+        unanswered = self.client(connect=False)
+        before = self.ok(self.at, "log", "--server", "leader")
+        unanswered.send_frame(wire.i(0) + wire.q(0) + wire.i(10000) + wire.q(0) + wire.buf(bytes(16)))
+        wait_for("the proposal", lambda: self.ok(self.at, "log", "--server", "leader") != before)
+        self.ok(self.at, "drop-clients", "leader")
+        self.ok(self.at, "resume", "all")
+
+        self.assertEqual(self.done(self.at, "expire", "--all")["expired"], 1)
+        self.holds("expirations", "=", "0")
+
+    def test_an_expiry_without_a_quorum_does_not_count(self):
+        zk = self.start(3)
+        old = self.leader(self.at)["name"]
+        self.ok(self.at, "isolate", old, "--no-wait")
+        self.assertEqual(self.pc(self.at, "expire", "--timeout", "100ms", hex(zk.session.id))[0], 5)
+        self.unknown("expirations", "=", "0")
+        self.ok(self.at, "kill", old, "--no-wait")
+        self.ok(self.at, "restart", ",".join(sorted({"zoo1", "zoo2", "zoo3"} - {old})))
+        self.holds("expirations", "=", "0")
+
+
+class Reading(Case):
+    def test_no_fault_for_clients_affects_a_condition(self):
+        zk = self.start(3)
+        data = bytes(range(256)) * 300
+        zk.create("/a", data)
+        with open(os.path.join(self.folder, "data"), "wb") as file:
+            file.write(data)
+        self.ok(self.at, "drop-clients", "all", "--refuse")
+        self.holds("--timeout", "2s", "--file", "znode", "/a", "=", "data")
+        self.holds("--timeout", "2s", "children", "/", "=", "2")
+
+    def test_a_wait_has_no_session_and_outlasts_an_election(self):
+        self.start(3).close_session()
+        waiting = subprocess.Popen([program("pseudo-cluster"), "-C", self.at, "--json", "wait", "znode", "/ready"], env=self.env,
+                                   stdout=subprocess.PIPE)
+        self.addCleanup(waiting.communicate)
+        self.addCleanup(waiting.kill)
+        self.ok(self.at, "kill", "leader")
+        self.assertEqual(self.objects(self.at, "sessions"), [])
+        self.client().create("/ready", b"x")
+        self.assertEqual(json.loads(waiting.stdout.readline())["is"], "'x'")
