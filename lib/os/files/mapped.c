@@ -34,8 +34,8 @@ static bool make_page_private(void *page)
     return true;
 }
 
-/* Returns whether an access to a mapped page can have caused the signal. On Apple's processors, each SIGBUS has the code
- * BUS_ADRALN. */
+/* Returns whether an access to a mapped page can have caused the signal. On Apple's processors, each SIGBUS has the
+ * code BUS_ADRALN. */
 static bool is_page_error(const siginfo_t *info)
 {
 #if defined(__APPLE__) && defined(__aarch64__)

@@ -8,7 +8,7 @@
 #include <resolv.h>
 #include <string.h>
 
-/* __RES is the revision of the interface in resolv.h. */
+/* __RES is the revision of the resolver's interface. */
 #define HAS_RES_NINIT (__RES >= 19991006)
 
 enum {
