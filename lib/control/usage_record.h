@@ -53,7 +53,11 @@ enum usage_flag {
     USAGE_RESTORING = 8, /* the client has reconnected, and has not yet shown that it has restored all its watches */
     USAGE_IDLE = 16,     /* the client has sent nothing for a second */
 
-    USAGE_LOCAL = 32 /* USAGE_SESSION: it exists only on this server */
+    USAGE_LOCAL = 32, /* USAGE_SESSION: it exists only on this server */
+
+    /* For USAGE_EPHEMERAL: the result of znode_sequence(). An item from a four-letter word has neither flag. */
+    USAGE_SEQUENTIAL = 64,
+    USAGE_NOT_SEQUENTIAL = 128
 };
 
 enum watch_kind { WATCH_KIND_DATA, WATCH_KIND_CHILD, WATCH_KIND_PERSISTENT, WATCH_KIND_RECURSIVE, WATCH_KINDS };

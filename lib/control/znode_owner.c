@@ -4,9 +4,9 @@
 #include "base/xalloc.h"
 
 enum {
-    SEQUENCE_DIGITS = 10, /* a server appends so many digits to the name of a sequential znode */
+    SEQUENCE_DIGITS = 10,         /* a server appends so many digits to the name of a sequential znode */
+    TIMESTAMP_LEAST = 1000000000, /* the Unix time in seconds has ten digits */
     SHOWN = 3,
-    NO_SEQUENCE = -1,
 };
 
 /* Returns the part of an ephemeral's path below the searched path, without the first slash. The result is null if the
@@ -19,16 +19,23 @@ static struct slice below(struct slice path, struct slice ephemeral)
     return slice_of(ephemeral.p + len + 1, (size_t)(ephemeral.len - len - 1));
 }
 
-/* Returns the sequence number of a child, or NO_SEQUENCE for other names and for deeper znodes. */
-static int64_t sequence_of(struct slice name)
+int64_t znode_sequence(struct slice path, int32_t created)
 {
     int64_t number = 0;
-    if (name.len < SEQUENCE_DIGITS || memchr(name.p, '/', (size_t)name.len)) return NO_SEQUENCE;
-    for (int32_t i = name.len - SEQUENCE_DIGITS; i < name.len; i++) {
-        if (name.p[i] < '0' || name.p[i] > '9') return NO_SEQUENCE;
-        number = number * 10 + (name.p[i] - '0');
+    if (path.len < SEQUENCE_DIGITS) return NO_SEQUENCE;
+    for (int32_t i = path.len - SEQUENCE_DIGITS; i < path.len; i++) {
+        if (path.p[i] < '0' || path.p[i] > '9') return NO_SEQUENCE;
+        number = number * 10 + (path.p[i] - '0');
     }
-    return number;
+
+    if (created < 0) {
+        const uint8_t *before = path.p + path.len - SEQUENCE_DIGITS - 1;
+        bool has_more_digits = path.len > SEQUENCE_DIGITS && *before >= '0' && *before <= '9';
+        return has_more_digits || number >= TIMESTAMP_LEAST ? NO_SEQUENCE : number;
+    }
+
+    /* The counter stops at its maximum, so only that number can equal it. */
+    return number < created || (number == INT32_MAX && created == INT32_MAX) ? number : NO_SEQUENCE;
 }
 
 static void keep_if_first(struct owner_search *s, struct slice ephemeral, int64_t session, int64_t sequence)
@@ -40,12 +47,14 @@ static void keep_if_first(struct owner_search *s, struct slice ephemeral, int64_
     bytes_put(&s->znode, ephemeral.p, (size_t)ephemeral.len);
 }
 
-void owner_search_add(struct owner_search *s, struct slice ephemeral, int64_t session)
+void owner_search_add(struct owner_search *s, struct slice ephemeral, int64_t session, int32_t created)
 {
     if (slice_equal(ephemeral, s->path)) keep_if_first(s, ephemeral, session, NO_SEQUENCE);
     struct slice name = below(s->path, ephemeral);
     if (slice_is_null(name)) return;
-    int64_t sequence = sequence_of(name);
+
+    bool is_child = !memchr(name.p, '/', (size_t)name.len);
+    int64_t sequence = is_child ? znode_sequence(name, created) : NO_SEQUENCE;
     if (sequence != NO_SEQUENCE)
         keep_if_first(s, ephemeral, session, sequence);
     else if (s->n_others++ < SHOWN)

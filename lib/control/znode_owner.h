@@ -8,6 +8,17 @@
 
 #include "base/bytes.h"
 
+enum {
+    NO_SEQUENCE = -1,
+    CREATED_UNKNOWN = -1,
+};
+
+/* Returns the sequence number at the end of a path or name, or NO_SEQUENCE. created: the number of children that were
+ * ever created in the parent (znode_cversion()), or CREATED_UNKNOWN. A server takes the sequence number from that
+ * counter, so a higher number, such as the end of a timestamp, is none. If the counter is unknown, a number that
+ * can be a timestamp is none. */
+int64_t znode_sequence(struct slice path, int32_t created);
+
 /* Set `path`, which is borrowed, and initialise the other members with zeros. */
 struct owner_search {
     struct slice path;
@@ -18,8 +29,9 @@ struct owner_search {
     struct bytes others; /* the first of their paths, separated by commas */
 };
 
-/* Adds an ephemeral znode of the tree to the search. The order of the znodes does not matter. */
-void owner_search_add(struct owner_search *s, struct slice ephemeral, int64_t session);
+/* Adds an ephemeral znode of the tree to the search. The order of the znodes does not matter. created: see
+ * znode_sequence(). */
+void owner_search_add(struct owner_search *s, struct slice ephemeral, int64_t session, int32_t created);
 /* Returns the error message for a search without an owner, which the caller frees. */
 char *owner_search_problem(const struct owner_search *s);
 void owner_search_free(struct owner_search *s);

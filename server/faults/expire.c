@@ -69,7 +69,7 @@ static void add_ephemeral(void *search, const struct znode *n)
 {
     struct bytes path = {0};
     znode_path(n, &path);
-    owner_search_add(search, bytes_slice(&path), znode_owner(n));
+    owner_search_add(search, bytes_slice(&path), znode_owner(n), znode_cversion(n->parent));
     bytes_free(&path);
 }
 

@@ -22,7 +22,7 @@ static const char *const ephemerals[] = {
 static struct owner_search search(const char *path)
 {
     struct owner_search s = {.path = slice_str(path)};
-    for (int i = 0; ephemerals[i]; i++) owner_search_add(&s, slice_str(ephemerals[i]), i + 1);
+    for (int i = 0; ephemerals[i]; i++) owner_search_add(&s, slice_str(ephemerals[i]), i + 1, 14);
     return s;
 }
 
@@ -66,6 +66,26 @@ TEST(other_paths_have_no_owner)
                "no session owns this path; name one of the ephemeral znodes below it: /workers/w1, /workers/w2");
     problem_is("/semaphore", "no session owns this path; name one of the ephemeral znodes below it: "
                              "/semaphore/leases/_c_1-lease-0000000000");
+}
+
+TEST(a_timestamp_is_no_sequence_number)
+{
+    const struct {
+        const char *name;
+        int32_t created;
+        int64_t sequence;
+    } rows[] = {
+        {"a%3D1798744360123", 2, NO_SEQUENCE},
+        {"a%3D1800000000123", 2, NO_SEQUENCE},
+        {"a%3D1800000000123", CREATED_UNKNOWN, NO_SEQUENCE},
+        {"started-1798744360", CREATED_UNKNOWN, NO_SEQUENCE},
+        {"lock-0000000007", CREATED_UNKNOWN, 7},
+        {"lock-0000000007", 7, NO_SEQUENCE},
+        {"host10000000007", 8, 7},
+        {"lock-2147483647", INT32_MAX, INT32_MAX},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        ck_assert_int_eq(znode_sequence(slice_str(rows[i].name), rows[i].created), rows[i].sequence);
 }
 
 UNIT("znode_owner")

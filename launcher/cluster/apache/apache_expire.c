@@ -106,7 +106,8 @@ static void search_owner(struct apache_expiry *x, const char *dump)
     for (struct slice rest = slice_str(part ? part : ""), line; text_line(&rest, &line);) {
         const char *text = (const char *)line.p;
         if (strncmp(text, "0x", 2) == 0) session = (int64_t)strtoull(text, NULL, 16);
-        if (strncmp(text, "\t/", 2) == 0) owner_search_add(&search, slice_of(text + 1, (size_t)line.len - 1), session);
+        if (strncmp(text, "\t/", 2) == 0)
+            owner_search_add(&search, slice_of(text + 1, (size_t)line.len - 1), session, CREATED_UNKNOWN);
     }
     char *problem = search.session ? NULL : owner_search_problem(&search);
     if (problem)

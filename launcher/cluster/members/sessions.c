@@ -338,8 +338,15 @@ int64_t client_word_session(struct client_word w, const struct sessions *s)
     /* A follower may not have applied the last change of the owner yet. */
     const struct server_listing *source = sessions_of_leader(s);
     struct owner_search search = {.path = slice_str(w.value)};
-    usage_each(item, &s->ephemerals)
-        if (!source || item->server == source->server->id) owner_search_add(&search, item->text, item->session);
+    usage_each(item, &s->ephemerals) {
+        if (source && item->server != source->server->id) continue;
+
+        /* zkserver has compared the name with the counter of the parent. These limits repeat its decision. */
+        int32_t created = CREATED_UNKNOWN;
+        if (item->flags & USAGE_SEQUENTIAL) created = INT32_MAX;
+        if (item->flags & USAGE_NOT_SEQUENTIAL) created = 0;
+        owner_search_add(&search, item->text, item->session, created);
+    }
     owner_search_free(&search);
     return search.session;
 }

@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "control/request_trace.h"
+#include "control/znode_owner.h"
 #include "faults/messages.h"
 #include "faults/usage/count_file.h"
 #include "net/conn.h"
@@ -304,8 +305,11 @@ static void put_ephemeral(void *report, const struct znode *n)
     struct report *r = report;
     bytes_clear(&r->path);
     znode_path(n, &r->path);
-    usage_record_put(&r->records, (struct usage_record){USAGE_EPHEMERAL, .session = znode_owner(n)},
-                     bytes_slice(&r->path));
+
+    bool is_sequential = znode_sequence(bytes_slice(&r->path), znode_cversion(n->parent)) != NO_SEQUENCE;
+    const struct usage_record record = {USAGE_EPHEMERAL, is_sequential ? USAGE_SEQUENTIAL : USAGE_NOT_SEQUENTIAL,
+                                        .session = znode_owner(n)};
+    usage_record_put(&r->records, record, bytes_slice(&r->path));
 }
 
 static void put_ephemerals(struct report *r, const struct tree *t)
