@@ -7,7 +7,8 @@
 #include "launcher/supervisor/cluster_handle.h"
 
 /* Removes a session from s->disconnected if the event log proves that it has had no connection during the current test.
- * A session that a shared setup has opened stays until the end of that scope, because its client is still in use. */
+ * A session that a shared setup has opened stays until the end of that scope, because its client is still in use. If
+ * such a session has ended, each later session stays, because it may be the replacement. */
 void earlier_sessions_remove(struct sessions *s, const struct request_counts *counts, struct cluster_handle *ensemble);
 
 #endif
