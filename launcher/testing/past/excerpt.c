@@ -40,7 +40,7 @@ static struct ephemeral *find(const struct excerpt *x, struct slice path)
 static bool rank_of(const struct excerpt *x, struct slice path, int64_t *rank)
 {
     struct owner_search search = {.path = x->path};
-    owner_search_add(&search, path, 1);
+    owner_search_add(&search, path, 1, CREATED_UNKNOWN);
     owner_search_free(&search);
     *rank = search.sequence;
     return search.session != 0;

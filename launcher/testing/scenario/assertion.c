@@ -409,6 +409,8 @@ static void judge_znode(const struct condition *w, struct assertion *a, const st
     a->holds = znode_holds(w, znode);
     if (!znode->exists) {
         a->is = xstrdup(VALUE_ABSENT);
+        if (a->holds && w->relation == RELATION_OTHER)
+            a->warning = "the znode is absent. To check for other data, check first that the znode exists";
     } else if (w->id == CONDITION_CHILDREN) {
         a->is = xasprintf("%" PRId64, znode->n_children);
     } else {
