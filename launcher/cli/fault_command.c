@@ -128,6 +128,8 @@ int fault_run(const struct command *self, struct globals *g, int argc, char **ar
     char *line = line_text(v->name, argc, argv, negative);
     FIELD_SET(request, any_request, line, line);
     free(line);
+    const char *test = getenv("PSEUDO_CLUSTER_TEST");
+    if (test && *test) json_object_set_new(request, FIELD_KEY(any_request, test), word_json(test));
     g->for_ms = FIELD(request, any_request, for_ms);
     if (FIELD(request, clients_request, pid)) FIELD_SET(request, clients_request, pid_space, sandbox_pid_space());
     return fault_request(self, g, request);

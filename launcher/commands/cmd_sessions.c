@@ -1,6 +1,8 @@
 /* Implements `pseudo-cluster sessions`. */
+#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +27,7 @@
 #include "os/clock.h"
 
 static const char *mark, *unmark;
-static bool needs_all;
+static bool needs_all, lists_disconnected;
 
 /* --- the figures of a connection --- */
 
@@ -179,10 +181,83 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
     free(cells);
 }
 
+/* --- sessions without a connection --- */
+
+/* Returns the first known process of a session, or NULL. */
+static const struct usage_item *process_of(const struct request_counts *counts, int64_t session)
+{
+    usage_each(process, &counts->processes)
+        if (process->session == session && process->number > 0) return process;
+    return NULL;
+}
+
+static bool has_exited(const struct usage_item *process)
+{
+    return process && kill((pid_t)process->number, 0) != 0 && errno == ESRCH;
+}
+
+/* Returns the number of clients' sessions without a connection. With --exact, a client that cannot reconnect because
+ * its process has exited is left out. */
+static size_t count_disconnected(const struct sessions *s, const struct request_counts *counts)
+{
+    size_t n = 0;
+    usage_each(item, &s->disconnected) {
+        bool is_own = usage_list_of(&counts->own, item->session).n > 0;
+        if (!is_own && !(needs_all && has_exited(process_of(counts, item->session)))) n++;
+    }
+    return n;
+}
+
+/* A session in the output of --disconnected --json. */
+struct disconnected_object {
+    struct hex session;
+    json_t *pid;
+    const char *process;
+    int64_t ephemerals;
+    json_t *owns;
+};
+
+static void print_disconnected(const struct globals *g, const struct sessions *s, const struct request_counts *counts)
+{
+    enum { COLUMNS = 4 };
+    static const char *const headings[COLUMNS] = {"SESSION", "PID", "PROCESS", "EPHEMERALS"};
+    char **cells = xcalloc((s->disconnected.n + 1) * COLUMNS, sizeof *cells), **cell = cells;
+    for (size_t i = 0; i < COLUMNS; i++) *cell++ = xstrdup(headings[i]);
+
+    usage_each(item, &s->disconnected) {
+        if (usage_list_of(&counts->own, item->session).n > 0) continue;
+        const struct connection at_leader = {.session = item->session, .at = sessions_of_leader(s)};
+        const struct usage_list owned = listed_for(&s->ephemerals, &at_leader);
+        const struct usage_item *process = process_of(counts, item->session);
+        int64_t pid = process ? process->number : UNKNOWN;
+        const char *name = process ? (const char *)process->text.p : "-";
+
+        *cell++ = xasprintf("0x%" PRIx64, (uint64_t)item->session);
+        *cell++ = number_cell(pid);
+        *cell++ = text_cell(name);
+        *cell++ = number_cell((int64_t)owned.n);
+        if (!g->json) continue;
+
+        json_t *line = OBJECT(disconnected_object, (session, item->session), (pid, number_json(pid)),
+                              (process, NULL_UNLESS(process, name)), (ephemerals, (int64_t)owned.n),
+                              (owns, paths_json(&owned, 0)));
+        talk_json(line);
+        json_decref(line);
+    }
+
+    struct bytes b = {0};
+    size_t rows = (size_t)(cell - cells) / COLUMNS;
+    if (!g->json && rows > 1) table_put(&b, (const char *const *)cells, COLUMNS, rows);
+    if (!g->json && rows == 1) bytes_printf(&b, "each session has a connection\n");
+    talk_print(&b);
+    while (cell > cells) free(*--cell);
+    free(cells);
+}
+
 /* --- the command --- */
 
-/* Returns the reason why the list may lack a live session, which the caller frees; NULL if there is none. */
-static char *omission_text(const struct sessions *s, const struct request_counts *counts)
+/* Returns the reason why the list may lack a client, which the caller frees; NULL if there is none. */
+static char *omission_text(const struct sessions *s)
 {
     struct bytes b = {0};
     for (const struct server_listing *l = s->listings; l < s->listings + s->n_listings; l++)
@@ -191,9 +266,6 @@ static char *omission_text(const struct sessions *s, const struct request_counts
                          l->server->state_text);
     if (b.len > 0) return bytes_text(&b);
 
-    size_t n = 0;
-    usage_each(item, &s->disconnected) n += usage_list_of(&counts->own, item->session).n == 0;
-    if (n > 0) return xasprintf("the list omits %zu live %s without a connection", n, n == 1 ? "session" : "sessions");
     return s->leader != NO_SERVER ? NULL : xstrdup("the list may omit live sessions, because there is no leader");
 }
 
@@ -214,6 +286,7 @@ struct answers {
     struct sessions sessions;
     struct request_counts counts;
     char *problem, *omission; /* an error and a warning, or NULL */
+    size_t n_disconnected;
 };
 
 static void answers_read(struct answers *a, struct cluster_handle *ensemble)
@@ -222,13 +295,17 @@ static void answers_read(struct answers *a, struct cluster_handle *ensemble)
     a->status = cluster_status_in(a->end);
     sessions_read(&a->sessions, &ensemble->cluster, &a->status);
     request_counts_read(&a->counts, ensemble->cluster.dir);
-    if (needs_all) earlier_sessions_remove(&a->sessions, &a->counts, ensemble);
+    if (needs_all && !lists_disconnected) earlier_sessions_remove(&a->sessions, &a->counts, ensemble);
 
     a->problem = sessions_problem(&a->sessions);
     if (!a->problem && !has_answer(&a->sessions))
         a->problem = advice_after(xstrdup("the sessions are unknown, because no server answers; see the servers"),
                                   advice_new(ensemble->cluster.call, "status"));
-    a->omission = a->problem ? NULL : omission_text(&a->sessions, &a->counts);
+    a->omission = a->problem ? NULL : omission_text(&a->sessions);
+    if (lists_disconnected && !a->problem && !a->omission && !sessions_of_leader(&a->sessions))
+        a->problem = xstrdup("the leader did not list its sessions; Apache ZooKeeper needs `dump` in "
+                             "4lw.commands.whitelist");
+    a->n_disconnected = count_disconnected(&a->sessions, &a->counts);
 }
 
 static void answers_free(struct answers *a)
@@ -242,9 +319,12 @@ static void answers_free(struct answers *a)
 
 static bool are_complete(const struct answers *a)
 {
+    if (a->problem || a->omission) return false;
+    if (lists_disconnected) return true;
+
     connections_each(c, &a->sessions)
         if (c->is_restoring) return false;
-    return !a->problem && !a->omission;
+    return a->n_disconnected == 0;
 }
 
 /* Asks the servers again while a session or its watches may be missing, for as long as `assert` does. */
@@ -264,6 +344,12 @@ static void print_answers(const struct globals *g, const struct answers *a)
 {
     struct bytes b = {0};
     if (a->omission) terminal_line(stderr, "pseudo-cluster sessions: warning: %s", a->omission);
+    if (!a->omission && a->n_disconnected > 0)
+        terminal_line(stderr,
+                      "pseudo-cluster sessions: warning: the list omits %zu live %s without a connection; "
+                      "--disconnected lists such sessions",
+                      a->n_disconnected, a->n_disconnected == 1 ? "session" : "sessions");
+
     if (g->json) {
         connections_each(c, &a->sessions) {
             const struct figures f = figures_of(c, &a->sessions, &a->counts);
@@ -281,13 +367,17 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
 {
     struct answers a;
     answers_read(&a, ensemble);
-    if (needs_all) await_complete(&a, ensemble);
+    if (needs_all || lists_disconnected) await_complete(&a, ensemble);
 
     char *why = a.problem ? xstrdup(a.problem) : NULL;
-    if (needs_all && a.omission)
+    if (lists_disconnected && a.omission)
+        why = xstrdup(a.omission);
+    else if (lists_disconnected && !why)
+        print_disconnected(g, &a.sessions, &a.counts);
+    else if (needs_all && a.omission)
         why = xasprintf("%s. To list only the known sessions, omit --exact; in a fixture, call verb(\"sessions\")",
                         a.omission);
-    else
+    else if (!lists_disconnected)
         print_answers(g, &a);
     answers_free(&a);
     return why ? talk_fail(EXIT_FAILED, why) : EXIT_DONE;
@@ -324,14 +414,18 @@ static int run_sessions(const struct command *self, struct globals *g, int argc,
 }
 
 static const struct option_row option_rows[] = {
-    OPT_FLAG("exact", &needs_all, "if the list may lack a live session, wait up to 5s, and then fail"),
+    OPT_FLAG("exact", &needs_all,
+             "wait up to 5s for clients that reconnect, and fail if the clients of a server stay unknown"),
+    OPT_FLAG("disconnected", &lists_disconnected,
+             "list the live sessions without a connection instead, such as that of a killed client. Their ephemeral "
+             "znodes remain until they expire"),
     OPT_TEXT("mark", "NAME", &mark, "print nothing, and set a mark. A condition with since:NAME begins there"),
     OPT_TEXT("unmark", "NAME", &unmark, "print nothing, and delete this mark"),
     {0}};
 
 const struct command cmd_sessions = {
     .name = "sessions",
-    .args = "[--exact] [--mark NAME] [--unmark NAME]",
+    .args = "[--exact] [--disconnected] [--mark NAME] [--unmark NAME]",
     .summary = "List client sessions with their processes, watches, ephemerals and requests.",
     .help =
         "Lists connected clients. The process of a client is shown only if it runs on this machine as your user. "

@@ -9,8 +9,9 @@
  * The file that includes this one defines the macros, so it has no include guard. */
 /* clang-format off */
 
-/* Each request can have these fields. ticket: chosen by the web page, which receives it with the answer. */
-REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(FLAG, no_wait) KEY(TEXT, ticket))
+/* Each request can have these fields. ticket: chosen by the web page, which receives it with the answer.
+ * test: the owner of a fault (ops_disarm.c). */
+REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(FLAG, no_wait) KEY(TEXT, ticket) KEY(TEXT, test))
 
 /* --- verbs --- */
 
@@ -41,7 +42,7 @@ REQUEST(expire_request, "expire", KEY(HEX, session) KEY(TEXT, owner) KEY(FLAG, a
 REQUEST(stepdown_request, "stepdown", KEY(TEXT, to))
 REQUEST(heal_request, "heal",
         KEY(TEXT, target) KEY(FLAG, all) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes)
-        KEY(FLAG, armed) KEY(FLAG, allow_missed) KEY(TEXT, defer) KEY(TEXT, scope))
+        KEY(FLAG, armed) KEY(FLAG, allow_missed) KEY(TEXT, defer) KEY(TEXT, scope) KEY(FLAG, own))
 
 /* --- other commands --- */
 

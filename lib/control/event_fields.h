@@ -24,6 +24,7 @@ struct any_event {
     bool of_server; /* `sid` 0 is zoo0, and not the whole ensemble */
     int64_t op; /* the command that has caused it, with the next two fields */
     const char *verb, *command;
+    const char *test;              /* the test that has run this command */
     const char *says;              /* its sentence */
     int64_t within_us;             /* in an attached ensemble: how much earlier it may have happened */
     struct json_t *now, *ensemble; /* the state after it, as a server and a cluster of the status */

@@ -1,6 +1,7 @@
 """Tests the commands that give each test its own faults, verdict and report: --no-wait, `heal --armed` and `timeline --brief`."""
 
 import json
+import subprocess
 import time
 
 import harness
@@ -36,6 +37,89 @@ class Verdict(launcher_case.Case):
             script = f'{first} && "$0" {later}'
             status, _, err = self.pc(None, "run", "-q", "-n", "1", "--", "sh", "-c", script, program("pseudo-cluster"))
             self.assertEqual((status, err.count("drop-reply")), (code, 1), err)
+
+
+class NamedTests(launcher_case.Case):
+    def of(self, test, at, *words):
+        """Runs a command for a test, and returns its exit code and messages."""
+        self.env["PSEUDO_CLUSTER_TEST"] = test
+        return self.pc(at, *words)[::2]
+
+    def test_each_fault_ends_with_its_own_test(self):
+        at = self.up(3)
+        faults = {"a": "drop-reply --no-wait", "b": "kill leader --at propose", "": "pause next-leader --at elected"}
+        for order in ("a", "b", ""), ("", "b", "a"):
+            for test, fault in faults.items():
+                self.assertEqual(self.of(test, at, *fault.split()), (0, ""))
+            for test in order:
+                armed = self.status(at)["faults"]
+                code, error = self.of(test, at, "heal", "--armed", *["--own"] * bool(test))
+                self.assertEqual((code, [name for name, fault in faults.items() if fault.split()[-1] in error]), (1, [test]), error)
+                self.assertNotEqual(self.status(at)["faults"], armed)
+            self.assertEqual(self.status(at)["faults"], [])
+
+    def test_a_strike_in_another_test_excuses_nothing(self):
+        at = self.up(1)
+        self.of("a", at, "slow-clients", "all", "--delay", "1ms")
+        self.of("b", at, "drop-reply", "--no-wait")
+        self.pc(at, "cli", "create", "/a")
+        self.of("a", at, "drop-reply", "--no-wait")
+        self.assertEqual([self.of(test, at, "heal", "--armed", "--own")[0] for test in "ba"], [0, 1])
+
+    def test_run_judges_a_test_that_has_not_ended(self):
+        script = 'PSEUDO_CLUSTER_TEST=a "$0" drop-reply --no-wait && "$0" heal --armed || exit 9'
+        self.assertEqual(self.pc(None, "run", "-q", "-n", "1", "--", "sh", "-c", script, program("pseudo-cluster"))[0], 1)
+
+
+class FaultReachesTheService(launcher_case.Case):
+    def test_the_closing_of_a_session_is_no_request(self):
+        at = self.up(1)
+        host, port = self.status(at)["connect"].split(":")
+        client = self.conn((host, int(port)))
+        self.ok(at, "drop-request", "--no-wait")
+        client.close_session()
+        self.assertIn("drop-request", self.done(at, "heal", "--armed", code=1)["error"])
+
+    def test_every_warns_if_it_is_stopped_before_its_first_fault(self):
+        at = self.up(1)
+        with subprocess.Popen([program("pseudo-cluster"), "-C", at, "every", "1h", "drop-reply"], env=self.env, text=True,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as every:
+            try:
+                wait_for("the first run", lambda: "drop-reply" in self.ok(at, "--json", "timeline"))
+            finally:
+                every.terminate()
+            self.assertIn("every: warning: ", every.communicate()[1])
+
+
+class Surprises(launcher_case.Case):
+    def test_other_data_of_an_absent_znode(self):
+        at = self.up(1)
+        warns = {words: "warning" in self.pc(at, "assert", "znode", *words.split())[2] for words in ("/a != x", "/a = absent", "/ != x")}
+        self.assertEqual(warns, {"/a != x": True, "/a = absent": False, "/ != x": False})
+
+    def test_a_timestamp_is_no_sequence_number(self):
+        at = self.up(1)
+        client = self.kazoo(self.status(at)["connect"])
+        client.create("/providers/a%3D1800000000123", ephemeral=True, makepath=True)
+        client.create("/lock/host1", ephemeral=True, sequence=True, makepath=True)
+        for command in "assert watches owner:%s = 0", "expire --owner %s":
+            self.assertEqual([self.pc(at, *(command % path).split())[0] == 0 for path in ("/providers", "/lock")], [False, True])
+
+    def test_the_session_of_a_killed_client(self):
+        at = self.up(1)
+        self.assertEqual(self.ok(at, "--json", "sessions", "--disconnected"), "")
+        with subprocess.Popen([program("zkcli"), "-server", self.status(at)["connect"]], stdin=subprocess.PIPE, text=True,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as client:
+            print("create -e /provider", file=client.stdin, flush=True)
+            self.ok(at, "wait", "ephemerals", "1")
+            client.kill()
+        wait_for("the end of the connection", lambda: self.ok(at, "--json", "sessions", "--disconnected"))
+
+        session, = self.objects(at, "sessions", "--disconnected")
+        self.assertEqual((session["ephemerals"], session["owns"]), (1, ["/provider"]))
+        self.assertIn(session["pid"], (client.pid, None))
+        self.assertIn(session["session"], self.ok(at, "sessions", "--disconnected"))
+        self.assertEqual(self.pc(at, "--json", "sessions", "--exact")[:2], (0, ""))
 
 
 class Scopes(launcher_case.Case):
@@ -90,6 +174,26 @@ class Scopes(launcher_case.Case):
             self.ok(at, "heal", "--armed", "--scope", ended)
             self.ok(at, "heal", "--armed", "--defer", "module")
             self.assertEqual(self.pc(at, "assert", "--timeout", "1ms", "watches", "0")[0], code)
+
+    def test_a_later_session_may_replace_that_of_a_setup(self):
+        for end, code in ("close in the setup", 0), ("close", 1), ("expire --all", 1), ("reset", 1):
+            at = self.up(1)
+            host, port = self.status(at)["connect"].split(":")
+            service = self.conn((host, int(port)))
+            service.get("/")
+            if end == "close in the setup":
+                service.close_session()
+            self.ok(at, "heal", "--armed", "--defer", "module")
+
+            if end == "close":
+                service.close_session()
+            elif code:
+                self.ok(at, *end.split())
+            self.conn((host, int(port))).get("/", watch=True)
+            self.ok(at, "drop-clients", "all")
+            self.ok(at, "heal", "--armed", "--scope", "test")
+            self.ok(at, "heal", "--armed", "--defer", "module")
+            self.assertEqual(self.pc(at, "assert", "--timeout", "1ms", "watches", "0")[0], code, end)
 
     @harness.slow
     def test_the_exact_list_of_sessions_needs_each_server(self):

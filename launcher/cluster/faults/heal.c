@@ -28,6 +28,10 @@ static const char *check(json_t *request)
     if (!is_armed && (defers || has_scope)) return "--defer and --scope need --armed";
     if (defers && has_scope) return "--defer cannot be combined with --scope";
 
+    bool is_own = FIELD(request, heal_request, own);
+    if (is_own && !is_armed) return "--own needs --armed";
+    if (is_own && (defers || has_scope)) return "--own cannot be combined with --defer or --scope";
+
     FIELD_SET(request, heal_request, processes, true);
     return NULL;
 }
@@ -42,7 +46,10 @@ const struct fault fault_heal = {
              "`heal` delivers the packets that network faults have held back. It restarts servers that exited after a "
              "disk fault, and cancels a pending `kill --at`. If no fault is active, `heal` instead resumes paused "
              "servers and starts servers that are down. The command returns when a write has been acknowledged and "
-             "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0.\n",
+             "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0.\n"
+             "\n"
+             "A fault that is injected while the variable PSEUDO_CLUSTER_TEST is set belongs to the test with that "
+             "name. `heal --armed` includes such a fault only if the variable has the same value.\n",
          .examples = "heal         # all faults\n"
                      "heal --all   # all faults, and all stopped servers\n"
                      "heal 2       # only the faults of zoo2\n",
@@ -57,6 +64,9 @@ const struct fault fault_heal = {
                       "shared setup and a test"},
              {"scope", "scope", PARAM_TEXT, .value = "NAME", .preset = PARAM_ABSENT,
               .help = "with --armed, include the faults of the scope NAME. Use this at the end of that scope"},
+             {"own", "own", PARAM_FLAG, .preset = PARAM_ABSENT,
+              .help = "with --armed, include only the faults of the test $PSEUDO_CLUSTER_TEST. Use this while other "
+                      "tests are running"},
              {"allow-missed-faults", "allow_missed", PARAM_FLAG, .preset = PARAM_ABSENT,
               .help = "with --armed, print a warning instead of failing"}),
          .check = check,

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/history/events/sentence.h"
@@ -74,18 +75,31 @@ static void add_reported(struct missed_faults *m, const struct event_line *event
     add(m, (struct missed_fault){name, bytes_text(&reason), .fails = has_failed});
 }
 
-/* Adds the faults that were requested in a period. They may have struck after it. */
-static void add_period(struct missed_faults *m, const struct events_log *log, int64_t since_us, int64_t until_us)
+static bool is_of_test(const struct event_line *event, const char *test)
+{
+    return strcmp(FIELD(event, any_event, test), test) == 0;
+}
+
+/* Adds the faults that a test has requested in a period. They may have struck after it. test can be "". */
+static void add_period(struct missed_faults *m, const struct events_log *log, const char *test, int64_t since_us,
+                       int64_t until_us)
 {
     struct waiting_faults waiting;
     waiting_faults_find(&waiting, log, since_us);
     if (!m->first_strike_us) m->first_strike_us = waiting.first_strike_us;
+
+    /* The strike of another test's fault excuses nothing. */
+    size_t kept = 0;
+    for (size_t i = 0; i < waiting.n; i++)
+        if (is_of_test(waiting.all[i].request, test)) waiting.all[kept++] = waiting.all[i];
+    waiting.n = kept;
     add_waiting(m, &waiting, until_us);
     waiting_faults_free(&waiting);
 
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *event = &log->events[i];
-        if (event->kind == TRACE_MISSED && event->at_us > since_us && event->at_us <= until_us) add_reported(m, event);
+        bool is_in_period = event->at_us > since_us && event->at_us <= until_us;
+        if (event->kind == TRACE_MISSED && is_in_period && is_of_test(event, test)) add_reported(m, event);
     }
 }
 
@@ -93,9 +107,17 @@ bool fault_periods_contain(const json_t *periods, int64_t at_us)
 {
     for (size_t i = 0; i < json_array_size(periods); i++) {
         const json_t *period = json_array_get(periods, i);
+        if (*FIELD(period, fault_period, test)) continue;
         if (at_us > FIELD(period, fault_period, since_us) && at_us <= FIELD(period, fault_period, until_us))
             return true;
     }
+    return false;
+}
+
+bool fault_periods_own(const json_t *periods, int64_t at_us)
+{
+    for (size_t i = 0; i < json_array_size(periods); i++)
+        if (numbers_contain(FIELD(json_array_get(periods, i), fault_period, requests_us), at_us)) return true;
     return false;
 }
 
@@ -104,9 +126,10 @@ struct missed_faults missed_faults_find(const struct events_log *log, int64_t si
     struct missed_faults m = {0};
     for (size_t i = 0; i < json_array_size(deferred); i++) {
         const json_t *period = json_array_get(deferred, i);
-        add_period(&m, log, FIELD(period, fault_period, since_us), FIELD(period, fault_period, until_us));
+        add_period(&m, log, FIELD(period, fault_period, test), FIELD(period, fault_period, since_us),
+                   FIELD(period, fault_period, until_us));
     }
-    add_period(&m, log, since_us, INT64_MAX);
+    add_period(&m, log, "", since_us, INT64_MAX);
     return m;
 }
 

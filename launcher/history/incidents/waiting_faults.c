@@ -34,9 +34,9 @@ static void add(struct waiting_faults *w, struct waiting_fault next)
     for (size_t i = 0; i < w->n && next.waits_for != WAITS_FOR_REQUEST; i++) {
         struct waiting_fault *old = &w->all[i];
         if (old->state != FAULT_WAITS || old->waits_for != next.waits_for || old->server != next.server) continue;
-        if (is_same_fault(old->request, next.request) &&
-            same_text(old->request, next.request, FIELD_KEY(TRACE_FAULT, as)))
-            return;
+        bool is_same_side = same_text(old->request, next.request, FIELD_KEY(TRACE_FAULT, as));
+        bool is_same_test = same_text(old->request, next.request, FIELD_KEY(any_event, test));
+        if (is_same_fault(old->request, next.request) && is_same_side && is_same_test) return;
         old->state = FAULT_CANCELLED;
     }
 

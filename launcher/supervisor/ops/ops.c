@@ -440,6 +440,7 @@ void op_begin(struct command_client *c, const json_t *request)
 
     struct op *o = op_new(c, name, verb);
     o->line = xstrdup(FIELD(request, any_request, line));
+    op_assign_to_test(o, request);
     if (o->fault && o->fault->verb.blocks && FIELD(request, any_request, no_wait)) o->caller = CALLER_WILL_LEAVE;
     if (!check_cluster(o) || !call_begin(o, request)) return;
 
@@ -473,6 +474,7 @@ void op_drop(struct op *o)
     for (size_t i = 0; i < o->n_advice; i++) advice_free(&o->advice[i]);
     free(o->advice);
     free(o->line);
+    free(o->test);
     free(o->state);
     free(o);
 }
@@ -483,6 +485,7 @@ void ops_sign(const struct supervisor *s, json_t *event)
     FIELD_SET(event, any_event, op, s->acting->serial);
     FIELD_SET(event, any_event, verb, s->acting->name);
     if (s->acting->line && *s->acting->line) FIELD_SET(event, any_event, command, s->acting->line);
+    if (s->acting->test) FIELD_SET(event, any_event, test, s->acting->test);
 }
 
 void ops_on_event(struct supervisor *s, const struct event_line *event)

@@ -34,6 +34,7 @@ struct op {
     const struct op_type *verb;
     const struct fault *fault; /* with this name, or NULL */
     char *line;                /* its command line without the program's name, or "" */
+    char *test;                /* the running test that owns its fault, or NULL (ops_disarm.c) */
     enum op_phase phase;
     enum op_caller caller;
     int64_t since_us;
@@ -236,6 +237,11 @@ bool op_at_once(struct op *o); /* returns true */
 extern const struct op_type op_at_request;
 /* Records that such a fault was triggered, if the answer of a server reports this. Its operation may have ended. */
 void at_request_take_answer(struct supervisor *s, const json_t *answer);
+
+/* --- ops_disarm.c --- */
+
+/* Assigns the fault of a new operation to the test that its request names, if any. */
+void op_assign_to_test(struct op *o, const json_t *request);
 
 /* --- ops_usage.c --- */
 

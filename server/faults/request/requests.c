@@ -98,6 +98,9 @@ static bool can_hit(const struct request_target *t, bool is_event, struct slice 
     if (t->fault == POINT_NONE) return false;
     if (is_event)
         return fault_has(t->fault, POINT_AT_EVENT) || (fault_has(t->fault, POINT_OR_EVENT) && t->names.len > 0);
+
+    /* A fault for any request is meant for the work of a client. `explore` names its request. */
+    if (t->names.len == 0 && request_op(frame) == OP_CLOSE_SESSION) return false;
     return !fault_has(t->fault, POINT_AT_EVENT) && (!fault_has(t->fault, POINT_AT_WRITE) || request_writes(frame));
 }
 

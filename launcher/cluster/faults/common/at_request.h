@@ -10,7 +10,8 @@
 
 #define AT_REQUEST_HELP                                                                                                \
     "The fault affects one client of TARGET (default: all servers). Without --no-wait, the command waits until the "   \
-    "fault has occurred.\n"
+    "fault has occurred. A server can wait for only one of drop-request, drop-reply, drop-event and delay-write at a " \
+    "time, and rejects a second one.\n"
 
 extern const struct option_row at_request_params[];
 
