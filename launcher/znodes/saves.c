@@ -323,8 +323,22 @@ static int delete_reset(const struct cluster *c, char **why)
     return rc;
 }
 
+/* Fails if another process uses the folders of any server, because place() changes one server after the other. */
+static int check_folders(const struct replacement *r, char **why)
+{
+    int rc = 0;
+    for (size_t i = 0; i < r->n && rc == 0; i++) {
+        struct layout_locks locks;
+        rc = layout_lock(&locks, r->of[i].data_dir, r->of[i].log_dir, why);
+        layout_unlock(&locks);
+    }
+    return rc;
+}
+
 int replacement_install(struct replacement *r, char **why)
 {
+    if (check_folders(r, why) != 0) return -1;
+
     read_epochs(r);
     /* Since the draft was written, there was an election, or a server that is down has a later epoch than the
      * others. */
@@ -396,6 +410,13 @@ int save_finish_reset(const struct cluster *c, char **why)
     /* If all servers have the new epoch, the reset was complete. Its file is deleted last and without a sync, so a
      * power failure can restore it. Data that were written after the reset must be kept. */
     bool done = strchr(epoch, '\n') && all_have(c, strtoll(epoch, NULL, 10));
+    char *refusal = done ? NULL : save_refusal(c, name);
+    if (refusal) {
+        fail_with(why, "an interrupted reset cannot be completed: %s. `reset` can choose another state", refusal);
+        free(refusal);
+        return -1;
+    }
+
     int rc = done ? delete_reset(c, why) : save_reset(c, name, 0, why);
     if (rc == 0 && *name == '.') save_delete(c, name); /* a temporary save of a command that has exited */
     return rc;
@@ -561,6 +582,26 @@ char *save_mismatch(const struct cluster *c)
                              m->id);
     }
     return NULL;
+}
+
+char *save_refusal(const struct cluster *c, const char *name)
+{
+    char *why = save_mismatch(c);
+    if (why || !*name) return why;
+
+    json_t *note = read_note(c, name);
+    if (!note) return save_missing(c, name);
+
+    char *dir = save_path(c, name), *damage = NULL;
+    if (image_verify(dir, field_number(note, "zxid", -1), &damage) != 0) {
+        why = xasprintf("the save '%s' cannot be loaded, so nothing was changed: %s. Restore its files, or save the "
+                        "state again. To edit znodes, use `export` and `import --replace`",
+                        name, damage);
+    }
+    json_decref(note);
+    free(damage);
+    free(dir);
+    return why;
 }
 
 bool save_delete(const struct cluster *c, const char *name)

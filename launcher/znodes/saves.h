@@ -30,6 +30,9 @@ json_t *saves_list(const struct cluster *c);
 char *save_missing(const struct cluster *c, const char *name);
 /* Returns the reason why the servers of this cluster cannot be reset, which the caller frees; NULL if they can. */
 char *save_mismatch(const struct cluster *c);
+/* Returns why this save ("": an empty tree) cannot replace the data of the cluster, which the caller frees; NULL if it
+ * can. Verifies the checksum of the save. Call it before any server is stopped or changed. */
+char *save_refusal(const struct cluster *c, const char *name);
 /* Returns false if the save does not exist; also on an error, with errno. */
 bool save_delete(const struct cluster *c, const char *name);
 

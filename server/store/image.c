@@ -136,6 +136,16 @@ static int remove_snapshots(const char *dir, char **why)
     return rc;
 }
 
+int image_verify(const char *dir, int64_t zxid, char **why)
+{
+    if (snapshot_check(dir, zxid, why) == 0) return 0;
+
+    /* The store's advice is for the files of a server. It follows a separator of two characters. */
+    char *advice = why && *why ? strstr(*why, db_damaged()) : NULL;
+    if (advice && advice >= *why + 2) advice[-2] = '\0';
+    return -1;
+}
+
 static int place_log(const char *log_dir, char **why)
 {
     char *from = draft_path(log_dir), *to = xasprintf("%s/" VERSION_2 "/" LOG_FILE, log_dir);

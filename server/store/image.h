@@ -11,6 +11,9 @@
 typedef bool image_more_fn(void *arg, struct bytes *b);
 int image_write(const char *dir, int64_t zxid, image_more_fn *more, void *arg, char **why);
 
+/* Verifies the snapshot that image_write() has written. Returns 0, or -1 with a line in *why. */
+int image_verify(const char *dir, int64_t zxid, char **why);
+
 struct image {
     const char *dir;     /* the folder given to image_write(); NULL: a state without user znodes */
     int64_t zxid;        /* zxid of the snapshot */

@@ -39,9 +39,7 @@ static bool begin_reset(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     const char *name = FIELD(request, reset_request, name), *why;
-    char *unfit = s->ending ? xstrdup("the cluster is stopping") : save_mismatch(s->cluster);
-    bool known = !*name || save_exists(s->cluster, name);
-    if (!unfit && !known) unfit = save_missing(s->cluster, name);
+    char *unfit = s->ending ? xstrdup("the cluster is stopping") : save_refusal(s->cluster, name);
     if (!unfit && FIELD(request, reset_request, unseen) && has_begun(s, FIELD(request, reset_request, epoch)))
         unfit = xstrdup("a new leader was elected while the command ran, so nothing was changed; try again");
     if (unfit) {

@@ -36,11 +36,7 @@ int reset_cluster(struct reset *r, char **why)
     if (reached == 0) return reset_result(r, why);
     if (reached != EXIT_NO_CLUSTER) return reached; /* a server may be using its files */
     if (!r->cluster->n && cluster_read_members(r->cluster, why) != 0) return EXIT_FAILED;
-    if ((*why = save_mismatch(r->cluster))) return EXIT_REFUSED;
-    if (*r->name && !save_exists(r->cluster, r->name)) {
-        *why = save_missing(r->cluster, r->name);
-        return EXIT_REFUSED;
-    }
+    if ((*why = save_refusal(r->cluster, r->name))) return EXIT_REFUSED;
     return save_reset_stopped(r->cluster, r->name, r->epoch, why);
 }
 
