@@ -40,29 +40,15 @@ static void put_too_few(struct bytes *b, const json_t *end)
     bytes_printf(b, ". Writes are unavailable");
 }
 
-static void put_help(struct bytes *b, const struct cluster *c, char *verb)
-{
-    if (verb) advice_put_line(b, "to fix", advice_parse(c->call, verb));
-    free(verb);
-}
-
 /* Appends the commands that restore the quorum. */
 static void put_remedy(struct bytes *b, const json_t *end, const struct cluster *c)
 {
     const struct votes votes = votes_of(end);
-    if (!votes_too_few_run(&votes)) {
-        put_help(b, c, xstrdup("heal"));
-        return;
-    }
     json_t *status = control_status(c);
     const struct cluster_status cluster = cluster_status_of(status);
-    if (json_array_size(cluster.broken) > 0 && heal_returns_all(&cluster)) {
-        put_help(b, c, xstrdup("heal --all"));
-    } else {
-        struct return_verbs back = return_of_quorum(&cluster);
-        put_help(b, c, back.resume);
-        put_help(b, c, back.restart);
-    }
+    const struct return_steps back =
+        return_advise(&cluster, c->call, votes_too_few_run(&votes) ? RETURN_QUORUM : RETURN_NONE);
+    for (size_t i = 0; i < back.n; i++) advice_put_line(b, "to fix", back.steps[i]);
     json_decref(status);
 }
 

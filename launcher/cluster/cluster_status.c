@@ -90,6 +90,7 @@ struct cluster_status cluster_status_of(const json_t *object)
 
         .faults = FIELD(object, status_cluster, faults),
         .broken = FIELD(object, status_cluster, broken),
+        .newest_data = FIELD(object, status_cluster, newest_data),
     };
 
     const json_t *rows = FIELD(object, status_cluster, servers);

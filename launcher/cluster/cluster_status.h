@@ -76,6 +76,7 @@ struct cluster_status {
 
     const json_t *faults; /* a sentence for each active fault */
     const json_t *broken; /* an object for each active fault */
+    const json_t *newest_data; /* a struct status_newest_data if a start could lose writes, else NULL */
 
     struct server_status servers[MEMBERS_MOST];
     size_t n;

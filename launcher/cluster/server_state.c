@@ -16,6 +16,7 @@ static const char *const names[SERVER_STATES] = {
     [SERVER_RESTARTING] = "restarting",
     [SERVER_CRASHED] = "crashed",
     [SERVER_UNREACHABLE] = "unreachable",
+    [SERVER_DEFERRED] = "starting",
     [SERVER_ELECTING] = "electing",
     [SERVER_READ_ONLY] = "read-only",
     [SERVER_ELECTED] = "elected",

@@ -16,6 +16,7 @@ enum server_state {
     SERVER_RESTARTING,
     SERVER_CRASHED,
     SERVER_UNREACHABLE, /* only in an attached ensemble */
+    SERVER_DEFERRED,    /* its process is not started yet; it has the name of SERVER_STARTING */
 
     /* `status` shows one of these instead of SERVER_UP. */
     SERVER_ELECTING,

@@ -9,6 +9,7 @@ struct status_cluster {
     bool sasl, kerberos, probe, leader_outside;
     int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us;
     json_t *servers, *quorum, *faults, *broken;
+    json_t *newest_data;
     json_t *notes; /* only after `attach` */
 };
 
@@ -32,6 +33,12 @@ struct status_quorum {
 struct status_group {
     int64_t group, weight, running;
     json_t *voters;
+};
+
+/* The field `newest_data`. */
+struct status_newest_data {
+    json_t *servers, *rivals;
+    bool can_win;
 };
 
 /* An element of `broken`. */

@@ -1,16 +1,20 @@
 """Tests which state survives the restart of servers, and which data win when a stopped ensemble starts."""
 import contextlib
+import fcntl
 import glob
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
+import sqlite3
 import subprocess
 import sys
 from pathlib import Path
 
+import advice
 import harness
 import launcher_case
 import wire
@@ -157,6 +161,140 @@ class DataWin(Case):
         self.ok(folder, "down")
         self.empty(folder, 2, 3)
         self.assert_zoo1_wins(folder, "up", "--engine", "apache", "--timeout", "150s")
+
+
+class SafeAdvice(Case):
+    """Each test ends with the advice of `why` or of a failed command, after which /paid must exist."""
+
+    def prepare(self, *commands, empty=(1, 2)):
+        folder = self.with_znode()
+        for command in commands:
+            self.ok(folder, *command.split())
+        self.empty(folder, *empty)
+        return folder
+
+    def follow(self, folder, message):
+        advice.follow(message, self.env)
+        self.ok(folder, "cli", "get", "/paid")
+        self.assertTrue(all(server["serving"] for server in self.servers(folder).values()))
+
+    def why(self, folder, *server):
+        return self.objects(folder, "why", *server)[0]
+
+    def failure(self, folder, exit_code, *command):
+        code, out, _ = self.pc(folder, "--json", *command, "--timeout", "20s")
+        self.assertEqual(code, exit_code, out)
+        return json.loads(out.splitlines()[-1])
+
+    def test_why_starts_the_server_with_the_data(self):
+        folder = self.prepare("stop all")
+        self.ok(folder, "restart", "1")
+        self.assertEqual(self.status(folder)["newest_data"], {"servers": [3], "rivals": [], "can_win": True})
+        self.assertEqual(self.why(folder, "2")["commands"], self.why(folder)["commands"])
+        self.follow(folder, self.why(folder))
+
+    def test_why_stops_empty_servers_before_it_connects_them(self):
+        folder = self.prepare("kill all", "isolate 1")
+        self.ok(folder, "restart", "1,2")
+        self.follow(folder, self.why(folder))
+
+    def test_heal_resumes_an_empty_server_after_the_election(self):
+        folder = self.prepare("restart 3 --set startWait=300", "kill all")
+        for command in "start 1", "pause 1", "restart 2":
+            self.ok(folder, *command.split())
+        self.follow(folder, self.failure(folder, 4, "heal", "1"))
+
+    def test_a_restored_server_is_not_complete(self):
+        folder = self.cluster()
+        data, backup = Path(folder, "data/zoo2/version-2"), Path(folder, "backup")
+        self.ok(folder, "up", "3", "--fast")
+        self.ok(folder, "stop", "1,2")
+        shutil.copytree(data, backup, symlinks=True)
+        for command in "start 2", "cli create /paid 1", "kill all":
+            self.ok(folder, *command.split())
+        shutil.rmtree(data)
+        backup.rename(data)
+        self.follow(folder, self.failure(folder, 4, "start", "1,2"))
+
+    def test_up_does_not_wait_for_a_server_that_it_leaves_down(self):
+        folder = self.prepare("kill 1,2", "isolate 3")
+        code, _, err = self.pc(folder, "up")
+        self.assertEqual(code, 1, err)
+        self.follow(folder, err)
+
+    def test_an_isolated_leader_does_not_count_as_a_leader(self):
+        folder = self.prepare("isolate 3 --no-wait", "kill 1,2 --no-wait")
+        self.follow(folder, self.failure(folder, 1, "start", "1,2"))
+
+    def test_a_rolling_restart_reports_a_crash_of_an_earlier_step(self):
+        folder = self.prepare("kill all", "disk 3 full")
+        self.assertIn("zoo3", self.failure(folder, 1, "restart", "all", "--rolling")["error"])
+        self.follow(folder, self.why(folder))
+
+    def test_resume_does_not_suggest_the_start_of_an_empty_quorum(self):
+        folder = self.prepare("kill all")
+        self.ok(folder, "start", "1")
+        self.follow(folder, self.failure(folder, 4, "resume", "2"))
+
+    def test_a_rolling_restart_refuses_an_empty_quorum(self):
+        folder = self.prepare("kill all")
+        self.follow(folder, self.failure(folder, 4, "restart", "1,2", "--rolling"))
+
+
+class SmallDisk(Case):
+    @harness.slow
+    def test_up_succeeds_only_if_its_status_is_healthy(self):
+        """Some of these disks have room for the test write, but not for the end of its session."""
+        def on_disk(size_kb, script):
+            mount = ["unshare", "-rm" if os.getuid() else "-m", "sh", "-c", f"mount -t tmpfs -o size={size_kb}k small {folder} && {script}"]
+            return subprocess.run([*mount, program("pseudo-cluster")], env=self.env, capture_output=True, text=True, timeout=DEADLINE, check=False)
+
+        folder = shlex.quote(self.cluster())
+        if not shutil.which("unshare") or on_disk(100, "true").returncode:
+            self.skipTest("a small disk is to be mounted, which needs a mount namespace")
+
+        exit_codes = set()
+        for size_kb in *range(260, 460, 8), 4000:
+            done = on_disk(size_kb, f'"$0" -C {folder} --json up 3 --ports auto --timeout 2s; code=$?; "$0" -C {folder} down >&2; exit $code')
+            exit_codes.add(done.returncode)
+            if done.returncode == 0:
+                self.assertNotIn("crashed", done.stdout.splitlines()[-1], size_kb)
+        self.assertLessEqual({0, 1}, exit_codes)
+
+
+class DamagedSave(Case):
+    def test_reset_changes_nothing(self):
+        folder = self.with_znode()
+        self.ok(folder, "save", "base")
+        self.ok(folder, "cli", "create", "/newest", "1")
+        with contextlib.closing(sqlite3.connect(next(Path(folder, "saves/base").glob("snapshot.*.db")))) as db, db:
+            db.execute("update znode set cversion = 7 where path = '/paid'")
+
+        pids = [server["pid"] for server in self.servers(folder).values()]
+        self.assertEqual(self.pc(folder, "reset", "base")[0], 4)
+        self.assertEqual([server["pid"] for server in self.servers(folder).values()], pids)
+
+        self.ok(folder, "down")
+        self.assertEqual(self.pc(folder, "reset", "base")[0], 4)
+
+        interrupted = Path(folder, "run/reset")
+        interrupted.write_text("base\n")
+        self.assertEqual(self.pc(folder, "up")[0], 1)
+        interrupted.unlink()
+        self.ok(folder, "up")
+        self.ok(folder, "cli", "get", "/newest")
+
+    def test_reset_changes_no_server_if_the_folder_of_one_is_locked(self):
+        folder = self.with_znode()
+        self.ok(folder, "down")
+        log = Path(folder, "data/zoo1/version-2/log.sqlite")
+        before = log.read_bytes()
+
+        locked = os.open(Path(folder, "data/zoo3/version-2"), os.O_RDONLY)
+        self.addCleanup(os.close, locked)
+        fcntl.flock(locked, fcntl.LOCK_EX)
+        self.assertEqual(self.pc(folder, "reset")[0], 1)
+        self.assertEqual(log.read_bytes(), before)
 
 
 class LostMajority(Case):

@@ -15,6 +15,11 @@ static enum supervise_action after(enum supervise_event e)
     return move.action;
 }
 
+static bool has_process(enum server_state of)
+{
+    return supervise_alive(of) && of != SERVER_DEFERRED;
+}
+
 CASE("all", NULL, NULL)
 
 TEST(every_move_is_sound)
@@ -30,13 +35,16 @@ TEST(every_move_is_sound)
             } else {
                 ck_assert_msg(!m.why, "only refusals have reasons (%d, %d)", from, e);
             }
-            /* A process starts only with SPAWN and ends only with EXITED. */
-            bool before = supervise_alive(from) && e != SUPERVISE_EXITED;
-            ck_assert_msg(supervise_alive(m.next) == (before || m.action == ACTION_SPAWN), "(%d, %d)", from, e);
+            /* A process starts only with SPAWN and ends only with EXITED. Only the release of a deferred server spawns.
+             */
+            bool before = has_process(from) && e != SUPERVISE_EXITED;
+            ck_assert_msg(has_process(m.next) == (before || m.action == ACTION_SPAWN), "(%d, %d)", from, e);
+            ck_assert_msg((m.action == ACTION_SPAWN) == (from == SERVER_DEFERRED && e == SUPERVISE_RELEASE), "(%d, %d)",
+                          from, e);
             ck_assert_msg(m.action != ACTION_SPAWN || !before, "a second process (%d, %d)", from, e);
             /* Signals are only sent to running processes. */
             bool signals = m.action != ACTION_NONE && m.action != ACTION_REFUSE && m.action != ACTION_SPAWN;
-            ck_assert_msg(!signals || supervise_alive(from), "(%d, %d)", from, e);
+            ck_assert_msg(!signals || has_process(from), "(%d, %d)", from, e);
             /* The state PAUSED is equivalent to a stopped process. */
             ck_assert_msg((m.action == ACTION_STOP) == (m.next == SERVER_PAUSED && from != SERVER_PAUSED), "(%d, %d)",
                           from, e);
@@ -49,14 +57,16 @@ TEST(nothing_that_is_alive_escapes_a_kill)
     for (enum server_state from = 0; from < SERVER_PROCESS_STATES; from++) {
         struct supervise_move m = supervise_next(from, SUPERVISE_KILL);
         if (!supervise_alive(from)) ck_assert_int_eq(m.action, ACTION_REFUSE);
-        if (supervise_alive(from) && from != SERVER_KILLING) ck_assert_int_eq(m.action, ACTION_KILL);
+        if (from == SERVER_DEFERRED) ck_assert_int_eq(m.next, SERVER_DOWN);
+        if (has_process(from) && from != SERVER_KILLING) ck_assert_int_eq(m.action, ACTION_KILL);
     }
 }
 
 TEST(one_that_is_watched_from_afar_comes_and_goes)
 {
     state = SERVER_DOWN;
-    ck_assert_int_eq(after(SUPERVISE_START), ACTION_SPAWN);
+    after(SUPERVISE_START);
+    ck_assert_int_eq(after(SUPERVISE_RELEASE), ACTION_SPAWN);
     ck_assert_int_eq(after(SUPERVISE_LOST), ACTION_NONE);
     ck_assert_int_eq(state, SERVER_UNREACHABLE);
     ck_assert(supervise_alive(state) && !supervise_running(state));
@@ -114,7 +124,8 @@ TEST(a_restart_survives_a_server_that_will_not_stop)
     state = SERVER_PAUSED;
     ck_assert_int_eq(after(SUPERVISE_RESTART), ACTION_CONT_TERM);
     ck_assert_int_eq(after(SUPERVISE_LATE), ACTION_KILL);
-    ck_assert_int_eq(after(SUPERVISE_EXITED), ACTION_SPAWN);
+    after(SUPERVISE_EXITED);
+    ck_assert_int_eq(after(SUPERVISE_RELEASE), ACTION_SPAWN);
     ck_assert_int_eq(state, SERVER_STARTING);
     after(SUPERVISE_READY);
     ck_assert_int_eq(state, SERVER_UP);

@@ -8,6 +8,9 @@ const struct fault fault_restart = {
          .help = "The command returns when each target is a leader, follower or observer again. If there is no quorum, "
                  "the command returns when each target listens on its ports.\n"
                  "\n"
+                 "`restart` can lose acknowledged writes: it starts empty or restored servers even if the only servers "
+                 "with newer data stay down or paused. `start`, `up`, `heal` and --rolling refuse such a start.\n"
+                 "\n"
                  "--set and --engine apply only to the target servers, and stay in effect after the next `up`. After a "
                  "switch between zkserver and Apache ZooKeeper, the server copies the data from the leader. With "
                  "--rolling, --timeout applies to each server, and the command stops at the first server that fails.\n",

@@ -33,7 +33,7 @@ struct history_end history_end_read(const struct member *m)
     if (!reader) return (struct history_end){.is_unknown = true};
 
     const struct store_extent *e = reader_extent(reader);
-    struct history_end end = {.epoch = zxid_epoch(e->last), .zxid = e->last};
+    struct history_end end = {.epoch = zxid_epoch(e->last), .zxid = e->last, .committed = e->committed};
     if (e->current_epoch > end.epoch) end.epoch = e->current_epoch;
     reader_close(reader);
     return end;

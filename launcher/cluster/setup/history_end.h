@@ -6,6 +6,7 @@
 
 struct history_end {
     int64_t epoch, zxid; /* zeros if the server has no data, or if their end is unknown */
+    int64_t committed;   /* the highest zxid that the files mark as committed */
     bool is_unknown;     /* the server has data that are damaged, or in the format of Apache ZooKeeper */
 };
 

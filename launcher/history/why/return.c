@@ -2,12 +2,9 @@
 #include "launcher/history/why/return.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/text/quote.h"
-#include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 
@@ -36,29 +33,18 @@ bool has_obstacle(const struct server_status *server)
     return server->obstacle == OBSTACLE_LOCKED || (server->obstacle != OBSTACLE_NONE && !has_other_remedy);
 }
 
-void return_put_undo(struct bytes *b, const struct server_status *server)
+bool return_risks_data(const struct cluster_status *cluster)
 {
-    const json_t *lines = server->undo;
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        struct bytes option = {0};
-        bytes_printf(&option, " --set ");
-        put_word(&option, json_string_value(json_array_get(lines, i)));
-        bytes_u8(&option, ' ');
+    if (!cluster->newest_data) return false;
 
-        /* Several servers usually have the same lines. */
-        char *text = bytes_text(&option), *so_far = xasprintf("%.*s ", SLICE_ARG(bytes_slice(b)));
-        if (!strstr(so_far, text)) bytes_printf(b, "%.*s", (int)strlen(text) - 1, text);
-        free(so_far);
-        free(text);
-    }
+    /* Without faults, a running server with the newest data is part of the next quorum. */
+    const json_t *complete = FIELD(cluster->newest_data, status_newest_data, servers);
+    bool data_run = false;
+    servers_each(server, cluster) data_run |= numbers_contain(complete, server->id) && !server_is_gone(server);
+    return !data_run || json_array_size(cluster->broken) > 0;
 }
 
-bool heal_returns_all(const struct cluster_status *cluster)
-{
-    servers_each(server, cluster)
-        if (server->undo || has_epoch_behind_log(server)) return false;
-    return true;
-}
+/* --- the choice of servers --- */
 
 static bool needs_return(const struct server_status *server)
 {
@@ -68,29 +54,6 @@ static bool needs_return(const struct server_status *server)
 static bool is_voter_gone(const struct server_status *server)
 {
     return !server->observer && server_is_gone(server) && !has_epoch_behind_log(server) && !has_obstacle(server);
-}
-
-/* Returns "resume 1,2" for paused servers, or "restart 3" for the others. Omits servers that `heal` restarts, and
- * those that cannot start. The caller frees the text. */
-static char *verb_for(const struct cluster_status *cluster, const bool *chosen, bool paused)
-{
-    struct bytes who = {0}, undo = {0};
-    servers_each(server, cluster) {
-        int64_t id = server->id;
-        if (!chosen[id] || (server->state == SERVER_PAUSED) != paused || is_ended_by_fault(server)) continue;
-        if (has_epoch_behind_log(server) || has_obstacle(server)) continue;
-        bytes_printf(&who, "%s%" PRId64, who.len ? "," : paused ? "resume " : "restart ", id);
-        return_put_undo(&undo, server);
-    }
-    if (undo.len) bytes_put(&who, undo.data, undo.len);
-    bytes_free(&undo);
-    if (who.len) bytes_u8(&who, 0);
-    return (char *)who.data;
-}
-
-static struct return_verbs verbs_for(const struct cluster_status *cluster, const bool *chosen)
-{
-    return (struct return_verbs){verb_for(cluster, chosen, true), verb_for(cluster, chosen, false)};
 }
 
 /* Marks up to `most` servers for which holds() returns true. Returns their number. */
@@ -152,23 +115,111 @@ static void choose_groups(const struct cluster_status *cluster, bool ids[SERVER_
     }
 }
 
-struct return_verbs return_of_all(const struct cluster_status *cluster)
+static void choose_scope(const struct cluster_status *cluster, enum return_scope scope, bool chosen[SERVER_IDS])
 {
-    bool chosen[SERVER_IDS] = {false};
-    choose(cluster, needs_return, false, MEMBERS_MOST, chosen);
-    return verbs_for(cluster, chosen);
-}
+    if (scope == RETURN_NONE) return;
 
-struct return_verbs return_of_quorum(const struct cluster_status *cluster)
-{
-    bool chosen[SERVER_IDS] = {false};
     int64_t running = cluster->votes.running, missing = cluster->votes.needed - running;
-    if (running == 0) return return_of_all(cluster);
-    if (cluster->votes.groups) {
+    if (scope == RETURN_ALL || running == 0) {
+        choose(cluster, needs_return, false, MEMBERS_MOST, chosen);
+    } else if (cluster->votes.groups) {
         choose_groups(cluster, chosen);
     } else {
         missing -= choose(cluster, is_voter_gone, true, missing, chosen);
         choose(cluster, is_voter_gone, false, missing, chosen);
     }
-    return verbs_for(cluster, chosen);
+}
+
+/* --- the commands --- */
+
+void return_add_undo(struct advice *restart, const json_t *lines)
+{
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        /* Several servers usually have the same lines. */
+        const json_t *line = json_array_get(lines, i);
+        bool is_repeated = false;
+        for (size_t k = 0; k < i; k++) is_repeated |= json_equal(json_array_get(lines, k), line);
+        if (!is_repeated) advice_add(restart, "--set %s", json_string_value(line));
+    }
+}
+
+/* Returns `resume 1,2` for the paused servers, or `restart 3` for the others; nothing if there is no such server. Omits
+ * servers that `heal` restarts, and those that cannot start. */
+static struct advice command_for(const struct cluster_status *cluster, const char *call, const bool *chosen,
+                                 bool paused)
+{
+    struct bytes who = {0};
+    json_t *undo = json_array();
+    servers_each(server, cluster) {
+        if (!chosen[server->id] || (server->state == SERVER_PAUSED) != paused || is_ended_by_fault(server)) continue;
+        if (has_epoch_behind_log(server) || has_obstacle(server)) continue;
+        bytes_printf(&who, "%s%" PRId64, who.len ? "," : "", server->id);
+        json_array_extend(undo, (json_t *)server->undo);
+    }
+
+    struct advice command = {0};
+    if (who.len) command = advice_new(call, "%s %s", paused ? "resume" : "restart", bytes_text(&who));
+    return_add_undo(&command, undo);
+    json_decref(undo);
+    bytes_free(&who);
+    return command;
+}
+
+static void add_step(struct return_steps *all, struct advice step)
+{
+    if (step.commands) all->steps[all->n++] = step;
+}
+
+/* `heal --all` starts and resumes servers in a safe order, but it cannot hold back servers that already run. */
+static struct return_steps steps_for_data(const struct cluster_status *cluster, const char *call)
+{
+    const json_t *complete = FIELD(cluster->newest_data, status_newest_data, servers);
+    const json_t *rivals = FIELD(cluster->newest_data, status_newest_data, rivals);
+    bool needs_undo[SERVER_IDS] = {false};
+    struct bytes who = {0};
+    servers_each(server, cluster) {
+        needs_undo[server->id] = server->undo && numbers_contain(complete, server->id);
+        if (numbers_contain(rivals, server->id)) bytes_printf(&who, "%s%" PRId64, who.len ? "," : "", server->id);
+    }
+
+    struct return_steps all = {0};
+    bool can_win = FIELD(cluster->newest_data, status_newest_data, can_win);
+    if (can_win && who.len) add_step(&all, advice_new(call, "stop %s", bytes_text(&who)));
+    add_step(&all, command_for(cluster, call, needs_undo, false));
+    if (can_win) add_step(&all, advice_new(call, "heal --all"));
+    bytes_free(&who);
+    return all;
+}
+
+/* Returns true if `heal --all` brings back all servers, because none of them needs another setting or other data. */
+static bool heal_returns_all(const struct cluster_status *cluster)
+{
+    servers_each(server, cluster)
+        if (server->undo || has_epoch_behind_log(server)) return false;
+    return true;
+}
+
+struct return_steps return_advise(const struct cluster_status *cluster, const char *call, enum return_scope scope)
+{
+    if (return_risks_data(cluster)) return steps_for_data(cluster, call);
+
+    bool chosen[SERVER_IDS] = {false};
+    choose_scope(cluster, scope, chosen);
+    struct advice resume = command_for(cluster, call, chosen, true),
+                  restart = command_for(cluster, call, chosen, false);
+
+    struct return_steps all = {0};
+    bool has_faults = json_array_size(cluster->broken) > 0;
+    if (has_faults && (resume.commands || restart.commands) && heal_returns_all(cluster)) {
+        add_step(&all, advice_new(call, "heal --all"));
+        advice_free(&resume);
+        advice_free(&restart);
+        return all;
+    }
+
+    /* Resumed servers are available immediately. Servers start after the faults have been removed. */
+    add_step(&all, resume);
+    if (has_faults) add_step(&all, advice_new(call, "heal"));
+    add_step(&all, restart);
+    return all;
 }

@@ -5,8 +5,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "base/bytes.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/terminal/advice.h"
 
 /* Returns true if the server exited because of a disk fault injected with `disk`; `heal` restarts it. */
 bool is_ended_by_fault(const struct server_status *server);
@@ -18,21 +18,26 @@ bool has_obstacle(const struct server_status *server);
  * `up` completes the change of the members. */
 bool elects_with_other_members(const struct cluster_status *cluster, const struct server_status *server);
 
-/* Appends the options of `restart` that revert the settings with which the server cannot serve, except those that b
- * contains: " --set sslQuorum=". */
-void return_put_undo(struct bytes *b, const struct server_status *server);
+/* Adds the options of `restart` that set these lines of zoo.cfg: `--set sslQuorum=`. */
+void return_add_undo(struct advice *restart, const json_t *lines);
 
-/* Returns true if `heal --all` brings back all servers, because none of them needs another setting or other data. */
-bool heal_returns_all(const struct cluster_status *cluster);
+/* Returns true if the usual commands for single servers could elect a leader without the newest data. The supervisor
+ * has decided that with the rule for starts. */
+bool return_risks_data(const struct cluster_status *cluster);
 
-/* Commands such as "resume 1,2" and "restart 3", which the caller frees; NULL if there is nothing to do. */
-struct return_verbs {
-    char *resume, *restart;
+enum return_scope {
+    RETURN_NONE,   /* only remove the faults */
+    RETURN_QUORUM, /* as many voters as a quorum needs, the paused ones first; all servers if none is running */
+    RETURN_ALL,    /* each server that is gone, or that a setting keeps out */
 };
-/* Returns the commands for all servers that are gone, or that a setting keeps out. */
-struct return_verbs return_of_all(const struct cluster_status *cluster);
-/* Returns the commands for as many voters as are needed for a quorum. Prefers paused ones, because they resume
- * immediately. If no server is running, includes all. */
-struct return_verbs return_of_quorum(const struct cluster_status *cluster);
+
+/* Commands in the order in which to run them. The caller frees each one. */
+struct return_steps {
+    struct advice steps[3];
+    size_t n;
+};
+
+/* Returns the commands that remove the faults and bring back servers. If return_risks_data(), the scope is ignored. */
+struct return_steps return_advise(const struct cluster_status *cluster, const char *call, enum return_scope scope);
 
 #endif

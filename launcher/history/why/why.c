@@ -133,23 +133,27 @@ void why_free(struct why *w)
     *w = (struct why){0};
 }
 
-/* Suggests commands that bring back servers and remove faults. Resumed servers are available immediately. Servers start
- * after the faults have been removed. */
-static void help(struct why *w, const struct why_scene *s, struct return_verbs back)
+/* Explains why the servers must return in a certain order. */
+static void add_newest_data(struct why *w, const struct why_scene *s)
 {
-    bool has_faults = json_array_size(s->cluster->broken) > 0;
-    if (has_faults && (back.resume || back.restart) && heal_returns_all(s->cluster)) {
-        why_remedy(w, s, "heal --all");
-        free(back.resume);
-        free(back.restart);
-        return;
-    }
+    const json_t *complete = FIELD(s->cluster->newest_data, status_newest_data, servers);
+    int ids[MEMBERS_MOST];
+    size_t n = 0;
+    servers_each(row, s->cluster)
+        if (numbers_contain(complete, row->id)) ids[n++] = (int)row->id;
 
-    if (back.resume) why_suggest(w, s, advice_parse(s->call, back.resume));
-    if (has_faults) why_remedy(w, s, "heal");
-    if (back.restart) why_suggest(w, s, advice_parse(s->call, back.restart));
-    free(back.resume);
-    free(back.restart);
+    struct bytes text = {0};
+    bytes_printf(&text, "the other servers are empty or lack writes, and their quorum would replace the data of ");
+    put_server_names(&text, ids, n);
+    why_add(w, "newest-data", NO_SERVER, 0, bytes_text(&text));
+}
+
+void why_bring_back(struct why *w, const struct why_scene *s, enum return_scope scope)
+{
+    if (return_risks_data(s->cluster)) add_newest_data(w, s);
+
+    const struct return_steps back = return_advise(s->cluster, s->call, scope);
+    for (size_t i = 0; i < back.n; i++) why_suggest(w, s, back.steps[i]);
     servers_each(row, s->cluster) why_remove_obstacle(w, s, row);
 }
 
@@ -255,7 +259,7 @@ static void explain_leader(struct why *w, const struct why_scene *s, int64_t lea
     }
     why_broken(w, s, NO_SERVER);
     why_print(w, s->cluster->stopped_cause == OUTAGE_NONE && w->n == 0, bytes_text(&text));
-    help(w, s, return_of_all(s->cluster));
+    why_bring_back(w, s, RETURN_ALL);
 
     bool needs_new_members = false;
     servers_each(row, s->cluster) needs_new_members |= elects_with_other_members(s->cluster, row);
@@ -338,7 +342,7 @@ static void explain_too_few(struct why *w, const struct why_scene *s)
         why_print(w, false, running_text(s, leaderless_text(s), ", and ", true));
     add_groups(w, s);
     add_gone_voters(w, s);
-    help(w, s, return_of_quorum(s->cluster));
+    why_bring_back(w, s, RETURN_QUORUM);
 }
 
 static void explain_split(struct why *w, const struct why_scene *s)
@@ -348,7 +352,7 @@ static void explain_split(struct why *w, const struct why_scene *s)
     votes_put_shortage(&text, &s->cluster->votes);
     why_print(w, false, bytes_text(&text));
     add_gone_voters(w, s);
-    help(w, s, return_of_all(s->cluster));
+    why_bring_back(w, s, RETURN_ALL);
 }
 
 /* Explains the loss of a leader that the other servers have not detected yet, for example because it is paused. */
@@ -383,7 +387,7 @@ static void explain_outage(struct why *w, const struct why_scene *s)
 {
     why_print(w, false, xstrdup("there is no leader: `kill --outage` prevents the election of a leader"));
     add_gone_voters(w, s);
-    help(w, s, (struct return_verbs){NULL, NULL});
+    why_bring_back(w, s, RETURN_NONE);
     why_remedy(w, s, "wait leader");
 }
 
@@ -399,7 +403,7 @@ static void explain_election(struct why *w, const struct why_scene *s)
         why_add(w, "electing", s->log->events[at].sid, why_time(s, at),
                 xasprintf("lost the leader: %s", FIELD(&s->log->events[at], TRACE_LOST_LEADER, reason)));
     add_gone_voters(w, s);
-    help(w, s, (struct return_verbs){NULL, NULL});
+    why_bring_back(w, s, RETURN_NONE);
     why_remedy(w, s, "wait leader");
 }
 
@@ -425,7 +429,7 @@ static void explain_incomplete_change(struct why *w, const struct why_scene *s)
     }
 
     add_gone_voters(w, s);
-    help(w, s, (struct return_verbs){NULL, NULL});
+    why_bring_back(w, s, RETURN_NONE);
     why_remedy(w, s, "up");
 }
 

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/history/events/events.h"
+#include "launcher/history/why/return.h"
 #include "launcher/terminal/advice.h"
 
 /* A cause. It owns all texts except the code. */
@@ -108,6 +109,8 @@ void why_remedy(struct why *w, const struct why_scene *s, const char *format, ..
     __attribute__((format(printf, 3, 4)));
 /* Suggests these commands, and takes ownership of them. */
 void why_suggest(struct why *w, const struct why_scene *s, struct advice advice);
+/* Suggests the commands that remove the faults and the obstacles, and bring back servers without a loss of data. */
+void why_bring_back(struct why *w, const struct why_scene *s, enum return_scope scope);
 
 /* Returns the index of the last event of this kind about this server (0: any) in the last run and before index `before`
  * (SIZE_MAX: the end). Returns SIZE_MAX if there is none. */

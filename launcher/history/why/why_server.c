@@ -77,6 +77,10 @@ static void explain_service(struct why *w, const struct why_scene *s, const stru
 static void help(struct why *w, const struct why_scene *s, const struct server_status *row)
 {
     int64_t id = row->id, leader = s->cluster->leader;
+    if (return_risks_data(s->cluster)) {
+        why_bring_back(w, s, RETURN_ALL);
+        return;
+    }
     if (why_has_other_data(s, row)) {
         why_zkserver_remedy(w, s, row, "rebuild");
         return;
@@ -86,11 +90,9 @@ static void help(struct why *w, const struct why_scene *s, const struct server_s
     if (broken) why_remedy(w, s, "heal zoo%" PRId64, id);
     if (why_remove_obstacle(w, s, row)) return;
     if (row->undo) {
-        struct bytes command = {0};
-        bytes_printf(&command, "restart zoo%" PRId64, id);
-        return_put_undo(&command, row);
-        why_suggest(w, s, advice_parse(s->call, bytes_text(&command)));
-        bytes_free(&command);
+        struct advice restart = advice_new(s->call, "restart zoo%" PRId64, id);
+        return_add_undo(&restart, row->undo);
+        why_suggest(w, s, restart);
         return;
     }
     if (elects_with_other_members(s->cluster, row)) {

@@ -2,10 +2,14 @@
 #include "launcher/supervisor/ops/interruption.h"
 
 #include "base/xalloc.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 
-char *op_overtaken(const struct server *v)
+char *op_overtaken(struct op *o, const struct server *v)
 {
+    char *refusal = start_order_failure(o, v);
+    if (refusal || start_order_will_resume(v)) return refusal;
+
     if (v->state != SERVER_DOWN && v->state != SERVER_PAUSED) return NULL;
     if (!v->begun_us) return xasprintf("zoo%d was not started", v->member->id);
     const char *action = v->state == SERVER_DOWN ? "stopped" : "paused";
@@ -16,7 +20,7 @@ bool op_targets_failed(struct op *o)
 {
     if (!o->error && op_any_target_is(o, SERVER_CRASHED)) o->error = not_serving_text(o->supervisor);
     targets_each(v, o) {
-        if (!o->error) o->error = op_overtaken(v);
+        if (!o->error) o->error = op_overtaken(o, v);
     }
 
     if (o->error) o->exit_code = EXIT_FAILED;

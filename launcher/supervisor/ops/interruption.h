@@ -20,10 +20,11 @@ void interruption_take_event(struct interruption *at_step, const struct op *o, c
  * error, because the user has requested it. */
 bool op_is_interrupted(struct op *o, const struct interruption *at_step);
 
-/* Fails the operation and returns true if a target has crashed, or if another command has stopped or paused it. */
+/* Fails the operation and returns true if a target has crashed, or if op_overtaken() reports it. */
 bool op_targets_failed(struct op *o);
 
-/* Returns an error message if another command has stopped or paused the server, else NULL. The caller frees it. */
-char *op_overtaken(const struct server *v);
+/* Returns an error message if the start of the server was refused, or if another command has stopped or paused it.
+ * Otherwise returns NULL. The caller frees the text. */
+char *op_overtaken(struct op *o, const struct server *v);
 
 #endif

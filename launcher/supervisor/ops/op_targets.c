@@ -120,7 +120,9 @@ static char *wrong_state_text(struct op *o, const struct server *v, enum supervi
     struct bytes text = {0};
     bytes_printf(&text, "zoo%d %s", v->member->id, supervise_next(v->state, event).why);
     if (event == SUPERVISE_RESUME && !supervise_alive(v->state)) {
-        bytes_printf(&text, "; start it: %s", op_advise(o, "restart zoo%d", v->member->id));
+        char *advice = start_order_advice(o, v);
+        bytes_printf(&text, "; %s", advice);
+        free(advice);
     } else if (n > 0) {
         bytes_printf(&text, "; `%s` applies to ", o->name);
         put_server_names(&text, others, n);
@@ -155,11 +157,17 @@ bool op_choose_for_signal(struct op *o, const json_t *request, enum supervise_ev
     return true;
 }
 
-void op_signal_targets(struct op *o, enum supervise_event event)
+/* Writes are unavailable from now on, although no server has detected it yet. */
+static void measure_outage(struct op *o, bool loses_leader)
 {
     struct supervisor *s = o->supervisor;
+    bool loses_quorum = has_leader(s) && !quorum_is_possible(s);
+    if (loses_leader || loses_quorum) outage_begin(s, o->since_us);
+}
+
+void op_signal_targets(struct op *o, enum supervise_event event)
+{
     bool loses_leader = op_targets_leader(o);
-    if (event == SUPERVISE_RESTART) start_order_begin(s, o->target);
 
     /* The times that the command prints count from the signal. */
     o->since_us = clock_us();
@@ -167,10 +175,22 @@ void op_signal_targets(struct op *o, enum supervise_event event)
         const char *ignored;
         server_event(v, event, &ignored);
     }
+    measure_outage(o, loses_leader);
+}
 
-    /* Writes are unavailable from now on, although no server has detected it yet. */
-    bool loses_quorum = has_leader(s) && !quorum_is_possible(s);
-    if (loses_leader || loses_quorum) outage_begin(s, o->since_us);
+void op_apply_plan(struct op *o, const struct start_plan *plan)
+{
+    bool loses_leader = op_targets_leader(o);
+    o->since_us = clock_us();
+    start_order_apply(o->supervisor, plan);
+    measure_outage(o, loses_leader);
+}
+
+void op_plan_restart(struct op *o, struct start_plan *plan)
+{
+    plan->policy = START_KEEP_DATA;
+    start_order_plan(o->supervisor, plan);
+    if (!plan->has_data) plan->policy = START_ACCEPT_LOSS;
 }
 
 /* --- what the engine of a server supports --- */
@@ -222,6 +242,13 @@ struct server *op_next_target(const struct op *o, const struct server *after)
     for (size_t i = after ? server_index(after) + 1 : 0; i < o->supervisor->n; i++)
         if (o->target[i]) return &o->supervisor->servers[i];
     return NULL;
+}
+
+member_set op_target_set(const struct op *o)
+{
+    member_set set = 0;
+    targets_each(v, o) set |= member_bit((int)server_index(v));
+    return set;
 }
 
 bool op_targets_leader(const struct op *o)

@@ -255,6 +255,7 @@ static void op_end(struct op *o)
     struct supervisor *s = o->supervisor;
     struct command_client *c = o->client;
     bool reports = o->verb->flags & VERB_REPORT;
+    if (o->phase == PHASE_ASKING_STATUS && !o->exit_code && o->verb->confirm) o->verb->confirm(o);
     if (o->caller == CALLER_HAS_LEFT && o->error) record_miss(o, MISS_FAILED, o->error);
 
     /* Released versions fix the order of the keys: a notice precedes the report. */

@@ -89,6 +89,8 @@ struct op_type {
     void (*on_answer)(struct op *o, const json_t *answer);
     /* What it waits for, which the caller frees. Default, and if it returns NULL: the state of the ensemble. */
     char *(*missing)(const struct op *o);
+    /* Checks the status in the last line, which is later than `done`, and may fail the operation. May be NULL. */
+    void (*confirm)(struct op *o);
     /* Frees or cancels what is left when the command has its answer, or has gone. */
     void (*drop)(struct op *o);
     /* For a variant of a request: returns true if this type carries it out, instead of the one without this function.
@@ -184,6 +186,11 @@ bool op_begin_running(struct op *o, const json_t *request);
 bool op_choose_for_signal(struct op *o, const json_t *request, enum supervise_event event);
 /* Applies the event to each target whose state allows it. Starts to measure an outage if this causes one. */
 void op_signal_targets(struct op *o, enum supervise_event event);
+/* Does the same for the start of servers (start_order.h). */
+struct start_plan;
+void op_apply_plan(struct op *o, const struct start_plan *plan);
+/* Sets the policy of a plan for `restart`, and its results. The user gives up the data of servers that stay away. */
+void op_plan_restart(struct op *o, struct start_plan *plan);
 
 /* Checks that the engines of these servers, given by index, have the ability. For a fault of links, it also checks the
  * servers at their other ends. */
@@ -197,6 +204,7 @@ bool op_able_inside(struct op *o);
 struct server *op_next_target(const struct op *o, const struct server *after);
 #define targets_each(v, o) for (struct server *v = op_next_target(o, NULL); v; v = op_next_target(o, v))
 
+member_set op_target_set(const struct op *o);
 bool op_targets_leader(const struct op *o);
 bool op_any_target_is(const struct op *o, enum server_state state);
 /* Returns true if all targets accept connections. */
@@ -222,10 +230,12 @@ void endings_server_starts(const struct server *v);
 /* --- ops_boot.c --- */
 
 extern const struct op_type op_boot, op_boot_no_start;
-/* Starts all servers of a new supervisor, and marks them as targets. */
+/* Starts all servers of a new supervisor or of an attached ensemble, and marks them as targets. */
 void op_start_all(struct op *o);
 /* Returns true when all started servers serve, or fails the operation and returns true when some cannot. */
 bool op_boot_done(struct op *o);
+/* Fails the operation if a server has crashed, or the leader has gone, since op_boot_done(). */
+void op_boot_confirm(struct op *o);
 
 /* --- ops_cluster.c: attach, down, status, watch, wait --- */
 

@@ -5,6 +5,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
@@ -16,7 +17,7 @@
 enum boot_phase {
     BOOT_STARTING, /* the servers load their data, vote or synchronise */
     BOOT_SERVING,  /* all servers serve, and a write has been acknowledged */
-    BOOT_FAILED,   /* a server has crashed, and the others cannot get any further */
+    BOOT_FAILED,   /* a server has crashed or stays down, and the others cannot get any further */
 };
 
 /* --- start --- */
@@ -25,10 +26,12 @@ void op_start_all(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     usage_clear(s);
-    for (size_t i = 0; i < s->n; i++) {
-        const char *ignored;
-        o->target[i] = server_event(&s->servers[i], SUPERVISE_START, &ignored);
-    }
+    for (size_t i = 0; i < s->n; i++) o->target[i] = true;
+
+    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA};
+    start_order_plan(s, &plan);
+    if (!s->cluster->attached) first_leader_begin(s, plan.decision.winners);
+    start_order_apply(s, &plan);
     forks_end(s);
 }
 
@@ -46,8 +49,6 @@ static bool begin(struct op *o, const json_t *request)
         free(connect);
     }
 
-    for (size_t i = 0; i < s->n; i++) o->target[i] = true;
-    first_leader_begin(s, start_order_begin(s, o->target));
     op_start_all(o);
 
     /* The boot is measured like an outage: outage.c sends a test write as soon as a server serves. */
@@ -64,7 +65,8 @@ static enum boot_phase phase_now(struct op *o)
 
     bool accepts_writes = has_leader(s) && !outage_ends_soon(s);
     bool is_ready = accepts_writes && all_running_serve(s) && op_settled(o);
-    if (!op_any_target_is(o, SERVER_CRASHED)) return is_ready ? BOOT_SERVING : BOOT_STARTING;
+    bool has_failure = op_any_target_is(o, SERVER_CRASHED) || (op_target_set(o) & s->start_order.refused);
+    if (!has_failure) return is_ready ? BOOT_SERVING : BOOT_STARTING;
 
     /* The report must show the final state. The others may still elect a leader, or exit for the same reason. */
     bool may_elect = !is_ready && quorum_is_possible(s);
@@ -102,24 +104,48 @@ bool op_boot_done(struct op *o)
     if (phase == BOOT_STARTING) return false;
 
     /* Servers can serve without their Kerberos KDC, but no client could then log in. */
-    if (!o->error) o->error = phase == BOOT_FAILED ? not_serving_text(s) : kdc_problem(s);
+    if (phase == BOOT_FAILED) op_targets_failed(o);
+    if (!o->error) o->error = kdc_problem(s);
     if (o->error) o->exit_code = EXIT_FAILED;
     return true;
 }
 
-static bool done(struct op *o)
+/* A full disk can accept the test write, and fail at the next one. */
+void op_boot_confirm(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    if (!op_boot_done(o)) return false;
+    bool has_crash = false;
+    for (size_t i = 0; i < s->n; i++) has_crash |= s->servers[i].state == SERVER_CRASHED;
 
-    /* After a failure, the other servers keep running. A supervisor without any server would only occupy the ports. */
-    bool any_runs = false;
-    for (size_t i = 0; i < s->n; i++) any_runs |= supervise_alive(s->servers[i].state);
-    if (!any_runs) {
-        drop_rejected_settings(o);
-        supervisor_end(s, "no server could be started");
-    }
+    if (has_crash)
+        o->error = not_serving_text(s);
+    else if (!has_leader(s))
+        o->error = xasprintf("the ensemble has lost its leader after the start; find out why: %s", op_advise(o, "why"));
+    if (o->error) o->exit_code = EXIT_FAILED;
+}
+
+/* After a failure, the other servers keep running. A supervisor without any server would only occupy the ports. */
+static void end_if_none_runs(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    for (size_t i = 0; i < s->n; i++)
+        if (supervise_alive(s->servers[i].state)) return;
+
+    drop_rejected_settings(o);
+    supervisor_end(s, "no server could be started");
+}
+
+static bool done(struct op *o)
+{
+    if (!op_boot_done(o)) return false;
+    end_if_none_runs(o);
     return true;
 }
 
-const struct op_type op_boot = {"up", begin, done, .flags = VERB_REPORT | VERB_STATUS};
+static void confirm(struct op *o)
+{
+    op_boot_confirm(o);
+    end_if_none_runs(o);
+}
+
+const struct op_type op_boot = {"up", begin, done, .flags = VERB_REPORT | VERB_STATUS, .confirm = confirm};

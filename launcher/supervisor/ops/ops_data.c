@@ -8,6 +8,7 @@
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/znodes/saves.h"
@@ -86,7 +87,6 @@ static bool put_back(struct op *o)
 static bool reset_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    const char *why;
     if (resetting(o)->starting) return op_boot_done(o);
     if (!all_gone(s)) return false;
     s->resetting = false;
@@ -100,8 +100,10 @@ static bool reset_done(struct op *o)
     o->outcome = OUTCOME_RESET;
     first_leader_begin(s, s->cluster->quorum.voters);
     usage_clear(s);
+    member_set members = 0;
     for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].member->membership == MEMBER_IN) server_event(&s->servers[i], SUPERVISE_START, &why);
+        if (s->servers[i].member->membership == MEMBER_IN) members |= member_bit((int)i);
+    start_order_run_equal(s, members);
     forks_end(s);
     outage_begin(s, o->since_us);
     return false;
@@ -121,5 +123,6 @@ static void reset_drop(struct op *o)
 }
 
 const struct op_type data_ops[] = {{"reset", begin_reset, reset_done, .flags = VERB_STATUS | VERB_QUIET | VERB_REPORT,
-                                    .state_size = sizeof(struct resetting), .drop = reset_drop},
+                                    .state_size = sizeof(struct resetting), .confirm = op_boot_confirm,
+                                    .drop = reset_drop},
                                    {0}};

@@ -114,13 +114,19 @@ bool op_begin_fault(struct op *o, const json_t *request)
  * earlier error. */
 static void revive(struct op *o)
 {
-    const char *why;
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        struct server *v = &o->supervisor->servers[i];
-        if (!injecting(o)->revives[i] || !server_disk_failed(v)) continue;
+    struct supervisor *s = o->supervisor;
+    struct start_plan plan = {.policy = START_KEEP_DATA};
+    for (size_t i = 0; i < s->n; i++) {
+        if (!injecting(o)->revives[i] || !server_disk_failed(&s->servers[i])) continue;
         injecting(o)->revives[i] = false;
-        server_event(v, SUPERVISE_START, &why);
+        plan.start |= member_bit((int)i);
     }
+    if (!plan.start) return;
+
+    /* A server that the rule refuses stays crashed. `heal --all` then starts it together with the complete voters. */
+    start_order_plan(s, &plan);
+    plan.start &= ~plan.decision.refuse;
+    start_order_apply(s, &plan);
 }
 
 bool ops_will_revive(const struct supervisor *s)
@@ -241,19 +247,21 @@ static bool choose_returning(struct op *o, bool all)
 /* Resumes or starts the targets. Returns false with o->error if that would lose data. */
 static bool return_servers(struct op *o)
 {
-    char *refusal = start_order_refusal(o->supervisor, o->target);
+    struct start_plan plan = {.policy = START_KEEP_DATA};
+    targets_each(v, o) {
+        if (v->state == SERVER_PAUSED) plan.resume |= member_bit((int)server_index(v));
+    }
+    plan.start = op_target_set(o) & ~plan.resume;
+
+    start_order_plan(o->supervisor, &plan);
+    char *refusal = start_order_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
     char *who = op_targets_text(o);
     op_headline(o, "healed: %s", who);
     free(who);
 
-    start_order_begin(o->supervisor, o->target);
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        struct server *v = &o->supervisor->servers[i];
-        const char *refused;
-        if (o->target[i]) server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_RESTART, &refused);
-    }
+    start_order_apply(o->supervisor, &plan);
     return true;
 }
 

@@ -7,6 +7,7 @@
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
@@ -54,11 +55,10 @@ static void on_event(struct op *o, const struct event_line *event)
 static bool start_empty(struct op *o)
 {
     targets_each(v, o) {
-        const char *ignored;
         if (!member_drop_data(o->supervisor->cluster, v->member, &o->error)) return false;
         if (member_make(v->member, &o->error) != 0) return false;
-        server_event(v, SUPERVISE_START, &ignored);
     }
+    start_order_run(o->supervisor, op_target_set(o), START_ACCEPT_LOSS);
     return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 
 /* --- choose and signal --- */
@@ -15,7 +16,9 @@ static bool begin(struct op *o, const json_t *request)
 
     /* A server that is down starts at once. A running one gets SIGTERM, and starts after its exit. The table in
      * supervise.c takes these steps, so the restart completes even after Ctrl-C. */
-    op_signal_targets(o, SUPERVISE_RESTART);
+    struct start_plan plan = {.start = op_target_set(o)};
+    op_plan_restart(o, &plan);
+    op_apply_plan(o, &plan);
     return true;
 }
 

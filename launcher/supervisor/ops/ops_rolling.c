@@ -37,11 +37,28 @@ static struct rolling *rolling(const struct op *o)
     return o->state;
 }
 
+static member_set servers_at(const struct op *o, enum progress progress)
+{
+    member_set set = 0;
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if (rolling(o)->progress[i] == progress) set |= member_bit((int)i);
+    return set;
+}
+
 static size_t count(const struct op *o, enum progress progress)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < o->supervisor->n; i++) n += rolling(o)->progress[i] == progress;
-    return n;
+    return (size_t)member_count(servers_at(o, progress));
+}
+
+/* A rolling restart keeps the data. Otherwise the policy is that of a plain `restart`. */
+static struct start_plan plan_start(struct op *o, member_set servers)
+{
+    struct start_plan plan = {.start = servers, .policy = START_KEEP_DATA};
+    if (rolling(o)->one_by_one)
+        start_order_plan(o->supervisor, &plan);
+    else
+        op_plan_restart(o, &plan);
+    return plan;
 }
 
 static bool takes_rolling(const json_t *request)
@@ -100,17 +117,23 @@ static char *refusal(struct op *o)
         if (o->target[i]) why = member_change_refusal(s->cluster, v->member, change);
         if (o->target[i] && !why && member_change_empties(v->member, change)) why = emptying_problem(o, v);
     }
-    return why;
+    if (why || !rolling(o)->one_by_one) return why;
+
+    const struct start_plan plan = plan_start(o, op_target_set(o));
+    return start_order_refusal(o, &plan);
 }
 
 /* --- a step --- */
 
 /* Returns the index of the next server. Servers that are down come first, because they add to the quorum. Among them,
  * those with the newest data come first. The leader comes last, so that there is only one election. */
-static size_t next_server(const struct op *o)
+static size_t next_server(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    const member_set first = start_order_first(s);
+    const member_set waiting = servers_at(o, SERVER_WAITS);
+    const struct start_decision data = plan_start(o, waiting).decision;
+    const member_set first = data.winners & waiting ? data.winners : data.complete;
+
     const struct server *leader = leader_now(s), *down = NULL, *running = NULL;
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
@@ -176,24 +199,23 @@ static bool step_stop(struct op *o)
 static bool step_start(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    bool starting[MEMBERS_MOST] = {false};
-    for (size_t i = 0; i < s->n; i++) starting[i] = rolling(o)->progress[i] == SERVER_STOPS;
-    start_order_begin(s, starting);
-
-    const char *refused;
+    const member_set stopped = servers_at(o, SERVER_STOPS);
     for (size_t i = 0; i < s->n; i++) {
-        if (!starting[i]) continue;
+        if (!(stopped & member_bit((int)i))) continue;
         unfinished_read(&s->servers[i]); /* before its data may be moved */
         member_change_add_undo(&s->servers[i].undo, s->servers[i].member, &rolling(o)->change);
         if (!member_change_apply(s->cluster, i, &rolling(o)->change, &s->ports, &o->error)) return false;
         relays_start(&s->relays, s->base, &s->links);
-        rolling(o)->progress[i] = SERVER_STARTS;
-        server_event(&s->servers[i], SUPERVISE_START, &refused);
     }
+
+    for (size_t i = 0; i < s->n; i++)
+        if (stopped & member_bit((int)i)) rolling(o)->progress[i] = SERVER_STARTS;
+    const struct start_plan plan = plan_start(o, stopped);
+    start_order_apply(s, &plan);
     return true;
 }
 
-/* Returns false with o->error if a server of the step has exited. */
+/* Returns false with o->error if a server of the step has exited, or if a server of an earlier step has crashed. */
 static bool step_survives(struct op *o)
 {
     /* The other servers of the step may exit for the same reason, and `why` must then find all of them. */
@@ -202,9 +224,8 @@ static bool step_survives(struct op *o)
 
     for (size_t i = 0; i < o->supervisor->n; i++) {
         const struct server *v = &o->supervisor->servers[i];
-        if (rolling(o)->progress[i] != SERVER_STARTS) continue;
-        if ((o->error = op_overtaken(v))) return false;
-        if (v->state != SERVER_CRASHED) continue;
+        enum progress progress = rolling(o)->progress[i];
+        if (v->state != SERVER_CRASHED || (progress != SERVER_STARTS && progress != SERVER_DONE)) continue;
         size_t left = count(o, SERVER_WAITS);
         struct bytes b = {0};
         bytes_printf(&b, "zoo%d exited after its restart%s: %s", v->member->id, rolling(o)->description,
@@ -214,7 +235,10 @@ static bool step_survives(struct op *o)
         o->error = bytes_text(&b);
         return false;
     }
-    return true;
+
+    for (size_t i = 0; i < o->supervisor->n && !o->error; i++)
+        if (rolling(o)->progress[i] == SERVER_STARTS) o->error = op_overtaken(o, &o->supervisor->servers[i]);
+    return !o->error;
 }
 
 /* Returns true if the servers of the step listen, and the ensemble has recovered as far as that is possible. */
@@ -347,9 +371,11 @@ static bool rolling_done(struct op *o)
 static void rolling_drop(struct op *o)
 {
     struct rolling *r = rolling(o);
-    const char *refused;
-    for (size_t i = 0; i < o->supervisor->n && !o->supervisor->ending && !o->supervisor->resetting; i++)
-        if (r->progress[i] == SERVER_STOPS) server_event(&o->supervisor->servers[i], SUPERVISE_RESTART, &refused);
+    const member_set stopping = servers_at(o, SERVER_STOPS);
+    if (stopping && !o->supervisor->ending && !o->supervisor->resetting) {
+        const struct start_plan plan = plan_start(o, stopping);
+        start_order_apply(o->supervisor, &plan);
+    }
     member_change_free(&r->change);
     free(r->description);
     bytes_free(&r->report);

@@ -61,10 +61,12 @@ static bool begin(struct op *o, const json_t *request)
     }
     bytes_free(&skipped);
 
-    char *refusal = start_order_refusal(o->supervisor, o->target);
+    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA};
+    start_order_plan(o->supervisor, &plan);
+    char *refusal = start_order_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
-    op_signal_targets(o, SUPERVISE_RESTART);
+    op_apply_plan(o, &plan);
     return true;
 }
 

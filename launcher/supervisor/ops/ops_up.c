@@ -62,15 +62,12 @@ static bool begin(struct op *o, const json_t *request)
     for (size_t i = 0; i < s->n; i++)
         o->target[i] = s->servers[i].member->membership == MEMBER_IN && supervise_down(s->servers[i].state);
 
-    char *refusal = start_order_refusal(s, o->target);
+    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA};
+    start_order_plan(s, &plan);
+    char *refusal = start_order_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_FAILED, refusal);
-    start_order_begin(s, o->target);
 
-    bool has_started = false;
-    targets_each(v, o) {
-        const char *ignored;
-        has_started |= server_event(v, SUPERVISE_RESTART, &ignored);
-    }
+    bool has_started = start_order_apply(s, &plan) != 0;
     kdc_start(s);
     o->outcome = has_started ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
 
@@ -84,4 +81,4 @@ static bool done(struct op *o)
     return changing(o)->active ? op_change_done(o) : op_boot_done(o);
 }
 
-const struct op_type up_ops[] = {{"up", begin, done, OP_CHANGING(VERB_STATUS)}, {0}};
+const struct op_type up_ops[] = {{"up", begin, done, OP_CHANGING(VERB_STATUS), .confirm = op_boot_confirm}, {0}};

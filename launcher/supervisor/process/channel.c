@@ -14,6 +14,7 @@
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -114,6 +115,7 @@ static void take_event(struct server *v, const struct event_line *event)
         setting_map_free(&v->undo);
         v->applied = 0;
         origin_take_serving(v, event);
+        if (v->view.role == ROLE_LEADER) start_order_take_leader(v);
         break;
     case TRACE_TRUNCATED: unfinished_take_truncation(v, event); break;
     case TRACE_RECONFIGURED: take_members(v, event); break;

@@ -22,6 +22,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
@@ -76,12 +77,8 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
-static bool is_deferred(const struct server *v)
-{
-    return (v->of->start_order.deferred & member_bit((int)server_index(v))) != 0;
-}
-
-void server_spawn(struct server *v)
+/* Starts the process of a server in the state SERVER_STARTING, or the monitoring of an attached one. */
+static void server_spawn(struct server *v)
 {
     const struct adapter_host host = {hurried, reach_clients, depose, reset_links, v};
     struct supervisor *s = v->of;
@@ -204,6 +201,7 @@ static void ended(struct server *v, int status)
     if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
     if (now == SERVER_CRASHED) start_keep_record(v); /* the user may now edit a generated file */
     unfinished_exited(v, now_us, event);
+    start_order_take_applied(s, FIELD(event, TRACE_EXITED, applied));
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_event(v, SUPERVISE_EXITED, &why);
 }
@@ -222,9 +220,7 @@ static void act(struct server *v, const struct supervise_move *move, enum superv
     switch (move->action) {
     case ACTION_NONE:
     case ACTION_REFUSE: break;
-    case ACTION_SPAWN:
-        if (!is_deferred(v)) server_spawn(v);
-        break;
+    case ACTION_SPAWN: server_spawn(v); break;
     case ACTION_CONT_TERM:
         send_signal(v, SIGTERM);
         send_signal(v, SIGCONT);
@@ -283,14 +279,6 @@ bool server_event(struct server *v, enum supervise_event e, const char **why)
     if (move.action == ACTION_REFUSE) {
         *why = move.why;
         return false;
-    }
-
-    /* A deferred server has no process that could receive a signal. Only a pause needs one. */
-    if (is_deferred(v) && v->state == SERVER_STARTING) {
-        if (e == SUPERVISE_RESTART) return true;
-        v->of->start_order.deferred &= ~member_bit((int)server_index(v));
-        if (e == SUPERVISE_PAUSE) server_spawn(v);
-        if (!v->pid) move = (struct supervise_move){.next = SERVER_DOWN};
     }
 
     char role[16];

@@ -71,8 +71,6 @@ bool server_rejected_settings(const struct server *v);
 /* Returns why a start of this server would fail, if it is not running and the cause is known. */
 enum obstacle server_obstacle(const struct server *v);
 
-/* Starts the process of a server in the state SERVER_STARTING, or the monitoring of an attached one. */
-void server_spawn(struct server *v);
 /* Stores the pid of its new process and records the event. */
 void server_started(struct server *v, pid_t pid);
 /* Starts its process with this end of the channel. Returns NULL, or the error text, which the caller frees. */

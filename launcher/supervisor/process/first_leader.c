@@ -56,7 +56,7 @@ void first_leader_end_iteration(struct supervisor *s)
     bool all_run = true, all_voted = true;
     for (size_t i = 0; i < s->n; i++) {
         if (!(plan.awaited & member_bit((int)i))) continue;
-        all_run &= supervise_running(s->servers[i].state);
+        all_run &= s->servers[i].state == SERVER_STARTING || s->servers[i].state == SERVER_UP;
         all_voted &= s->servers[i].view.vote == plan.id;
     }
     if (all_run && !all_voted) return;

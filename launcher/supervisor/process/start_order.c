@@ -1,25 +1,31 @@
-/* Defers the start of servers that could outvote newer data. */
+/* Describes the ensemble to the rule for starts, and carries out its decisions. */
 #include "launcher/supervisor/process/start_order.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/history_end.h"
+#include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "wire/proto.h"
 
-/* The voters, by the content of their disks. */
-struct disk_survey {
-    member_set empty, unknown;
-    member_set newest;   /* they would win an election */
-    member_set complete; /* they have the same transactions as these, but possibly an earlier epoch */
-};
+/* --- sets of servers --- */
 
 static bool contains(member_set set, size_t index)
 {
     return (set & member_bit((int)index)) != 0;
+}
+
+static member_set in_state(const struct supervisor *s, enum server_state state)
+{
+    member_set set = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (s->servers[i].state == state) set |= member_bit((int)i);
+    return set;
 }
 
 /* Returns "zoo1, zoo2", which the caller frees. */
@@ -35,183 +41,280 @@ static char *names_text(const struct supervisor *s, member_set set)
     return bytes_text(&text);
 }
 
-static member_set all_voters(const struct supervisor *s)
+/* Returns the ids as a new array. */
+static json_t *ids_json(const struct supervisor *s, member_set set)
 {
-    member_set set = 0;
+    json_t *ids = json_array();
     for (size_t i = 0; i < s->n; i++)
-        if (member_can_lead(s->servers[i].member)) set |= member_bit((int)i);
-    return set;
+        if (contains(set, i)) json_array_append_new(ids, json_integer(s->servers[i].member->id));
+    return ids;
 }
 
-/* Returns the voters in this state that are not deferred. */
-static member_set voters_in_state(const struct supervisor *s, enum server_state state)
-{
-    member_set set = 0;
-    for (size_t i = 0; i < s->n; i++)
-        if (s->servers[i].state == state) set |= member_bit((int)i);
-    return set & all_voters(s) & ~s->start_order.deferred;
-}
+/* --- the scene --- */
 
-static member_set voters_loading(const struct supervisor *s)
+/* Returns true if no start can cause an election. A leader that is cut off may not have detected that yet. */
+static bool is_led(struct supervisor *s)
 {
-    return voters_in_state(s, SERVER_STARTING) | voters_in_state(s, SERVER_RESTARTING);
-}
+    const struct server *leader = leader_now(s);
+    if (s->cluster->attached || !leader) return s->cluster->attached || has_leader(s);
 
-/* --- the plan --- */
-
-static struct disk_survey survey_disks(const struct supervisor *s, member_set voters)
-{
-    struct disk_survey found = {0};
-    struct history_end newest = {0};
-    int64_t zxids[MEMBERS_MOST] = {0};
+    member_set following = s->cluster->unlisted;
     for (size_t i = 0; i < s->n; i++) {
-        if (!contains(voters, i)) continue;
-
-        struct history_end end = history_end_read(s->servers[i].member);
-        zxids[i] = end.zxid;
-        if (end.is_unknown) {
-            found.unknown |= member_bit((int)i);
-        } else if (end.zxid == 0) {
-            found.empty |= member_bit((int)i);
-        } else if (history_end_is_newer(end, newest)) {
-            found.newest = member_bit((int)i);
-            newest = end;
-        } else if (!history_end_is_newer(newest, end)) {
-            found.newest |= member_bit((int)i);
-        }
+        const struct server *v = &s->servers[i];
+        bool follows = v->state == SERVER_UP && view_follows(&v->view, &leader->view);
+        if (follows && links_joined(&s->links, server_index(leader), i)) following |= member_bit((int)i);
     }
-
-    for (size_t i = 0; i < s->n; i++)
-        if (zxids[i] != 0 && zxids[i] == newest.zxid) found.complete |= member_bit((int)i);
-    return found;
+    return is_quorum(&s->cluster->quorum, following);
 }
 
-static void announce(struct supervisor *s, member_set empty, member_set sources)
+/* Returns the scene with equal data. The wanted servers neither run nor load in it. */
+static struct start_scene scene_of(const struct supervisor *s, member_set wanted)
 {
-    char *receivers = names_text(s, empty), *from = names_text(s, sources);
-    starts_notify_all(s, xasprintf("%s %s no data, so the data of %s take precedence", receivers,
-                                   member_count(empty) == 1 ? "has" : "have", from));
-    free(receivers);
-    free(from);
-}
-
-member_set start_order_begin(struct supervisor *s, const bool *starting)
-{
-    const struct quorum *quorum = &s->cluster->quorum;
-    member_set running = voters_in_state(s, SERVER_UP) | voters_loading(s), joining = 0;
+    struct start_scene scene = {
+        .quorum = &s->cluster->quorum,
+        .running = in_state(s, SERVER_UP) & ~wanted,
+        .loading = (in_state(s, SERVER_STARTING) | in_state(s, SERVER_RESTARTING)) & ~wanted,
+        .paused = in_state(s, SERVER_PAUSED),
+    };
     for (size_t i = 0; i < s->n; i++) {
-        if (!starting[i] || !member_can_lead(s->servers[i].member)) continue;
-        if (supervise_alive(s->servers[i].state))
-            running |= member_bit((int)i);
-        else
-            joining |= member_bit((int)i);
+        if (member_can_lead(s->servers[i].member)) scene.voters |= member_bit((int)i);
+        for (size_t other = 0; other < s->n; other++)
+            if (links_joined(&s->links, i, other)) scene.reaches[i] |= member_bit((int)other);
     }
-
-    bool restores_quorum = joining && !has_leader(s) && is_quorum(quorum, running | joining);
-    if (s->cluster->attached || s->start_order.deferred || !restores_quorum) return 0;
-
-    /* Usually one server completes a quorum whose other members have voted. The disks need not be read then. */
-    if (member_count(joining) == 1 && !voters_loading(s) && !is_quorum(quorum, running)) return 0;
-
-    const struct disk_survey disks = survey_disks(s, running | joining);
-    struct start_order plan = {.sources = disks.complete | disks.unknown, .risks_all = is_quorum(quorum, disks.empty)};
-    if (!plan.sources) return disks.empty;
-    if (disks.empty) announce(s, disks.empty, plan.sources);
-
-    member_set early = running & ~plan.sources;
-    for (size_t i = s->n; i-- > 0;) {
-        member_set one = member_bit((int)i) & joining & ~plan.sources;
-        if (is_quorum(quorum, early | one))
-            plan.deferred |= one;
-        else
-            early |= one;
-    }
-
-    bool are_loaded = !disks.unknown && (disks.complete & voters_in_state(s, SERVER_UP));
-    if (plan.risks_all || !are_loaded) s->start_order = plan;
-    return disks.unknown ? 0 : disks.newest;
+    return scene;
 }
 
-member_set start_order_first(struct supervisor *s)
+static void read_disks(const struct supervisor *s, struct history_end *ends)
 {
-    if (s->cluster->attached || has_leader(s)) return 0;
-
-    const struct disk_survey disks = survey_disks(s, all_voters(s));
-    return disks.complete | disks.unknown;
-}
-
-char *start_order_refusal(struct supervisor *s, const bool *starting)
-{
-    const struct quorum *quorum = &s->cluster->quorum;
-    member_set voters = all_voters(s), joining = 0, alive = 0;
     for (size_t i = 0; i < s->n; i++) {
-        if (!contains(voters, i)) continue;
-        if (starting[i]) joining |= member_bit((int)i);
-        if (starting[i] || supervise_alive(s->servers[i].state)) alive |= member_bit((int)i);
+        const struct member *m = s->servers[i].member;
+        ends[i] = member_can_lead(m) ? history_end_read(m) : (struct history_end){0};
     }
-
-    /* A paused server does not vote for its data now, but it can complete a quorum as soon as it is resumed. */
-    member_set voting = joining | (alive & ~voters_in_state(s, SERVER_PAUSED));
-    if (s->cluster->attached || has_leader(s) || !joining || voting == voters || !is_quorum(quorum, alive)) return NULL;
-
-    const struct disk_survey disks = survey_disks(s, voters);
-    member_set sources = disks.complete | disks.unknown, behind = alive & ~sources;
-    if (!sources || (sources & voting) || !is_quorum(quorum, behind)) return NULL;
-
-    /* A quorum of servers that have kept their data contains each committed transaction. */
-    if (!(behind & disks.empty) || is_quorum(quorum, voting & ~disks.empty)) return NULL;
-
-    char *names = names_text(s, sources);
-    char *why = xasprintf("a quorum with empty servers would replace the newer data of %s. Start or resume a server "
-                          "with these data first, or use `restart` to accept the loss",
-                          names);
-    free(names);
-    return why;
 }
 
-/* --- the deferred starts --- */
-
-/* Returns the servers that reach one of these sources, including the sources. */
-static member_set reaching(const struct supervisor *s, member_set sources)
+static void add_disks(const struct supervisor *s, struct start_scene *scene, const struct history_end *ends)
 {
-    member_set set = sources;
-    for (size_t source = 0; source < s->n; source++)
-        for (size_t i = 0; i < s->n; i++)
-            if (contains(sources, source) && links_joined(&s->links, i, source)) set |= member_bit((int)i);
-    return set;
+    memcpy(scene->ends, ends, s->n * sizeof *ends);
+
+    /* A disk can belong to a history that a later leader has abandoned. So the disks are the evidence of commits only
+     * until the first leader of this supervisor. */
+    scene->acknowledged = s->start_order.applied;
+    for (size_t i = 0; i < s->n && !s->start_order.epoch; i++)
+        if (ends[i].committed > scene->acknowledged) scene->acknowledged = ends[i].committed;
 }
 
-static void leave_down(struct supervisor *s, struct server *v)
+void start_order_take_leader(const struct server *leader)
 {
-    char *sources = names_text(s, s->start_order.sources);
-    starts_notify_all(s, xasprintf("zoo%d stays down, because a quorum of empty servers would replace the data of %s. "
-                                   "Start it when it can reach a running server with data",
-                                   v->member->id, sources));
+    leader->of->start_order.epoch = leader->view.epoch;
+    leader->of->start_order.applied = 0;
+}
+
+void start_order_take_applied(struct supervisor *s, int64_t zxid)
+{
+    struct start_order *order = &s->start_order;
+    if (zxid_epoch(zxid) <= order->epoch && zxid > order->applied) order->applied = zxid;
+}
+
+/* --- the deferred servers --- */
+
+static void leave_out(struct server *v, member_set complete)
+{
+    struct supervisor *s = v->of;
+    const char *ignored;
+    if (v->state == SERVER_DEFERRED) server_event(v, SUPERVISE_STOP, &ignored);
+    s->start_order.refused |= member_bit((int)server_index(v));
+
+    char *sources = names_text(s, complete);
+    starts_notify_all(s, xasprintf("zoo%d stays %s, because it would complete a quorum without the newer data of %s",
+                                   v->member->id, server_state_name(v->state), sources));
     free(sources);
-    v->state = SERVER_DOWN;
-    v->begun_us = 0;
+}
+
+static void decide(struct supervisor *s, member_set wanted, enum start_policy policy)
+{
+    if (!wanted) return;
+
+    struct start_scene scene = scene_of(s, wanted);
+    if (!is_led(s)) add_disks(s, &scene, s->start_order.ends);
+    const struct start_decision decision = start_decide(&scene, wanted, policy);
+    s->start_order.resuming &= ~(decision.start | decision.refuse);
+
+    for (size_t i = 0; i < s->n; i++) {
+        struct server *v = &s->servers[i];
+        const char *ignored;
+        if (contains(decision.refuse, i)) leave_out(v, decision.complete);
+        if (contains(decision.start, i))
+            server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_RELEASE, &ignored);
+    }
 }
 
 void start_order_end_iteration(struct supervisor *s)
 {
-    const struct start_order plan = s->start_order;
-    if (!plan.deferred || voters_loading(s)) return;
+    struct start_order *order = &s->start_order;
+    order->resuming &= in_state(s, SERVER_PAUSED);
 
-    /* An election waits only 200 ms for the vote of a running server. The whole tree must not depend on that, so the
-     * loaded servers elect their leader first if they can. */
-    member_set loaded = voters_in_state(s, SERVER_UP), near_data = reaching(s, loaded & plan.sources);
-    bool can_elect = is_quorum(&s->cluster->quorum, loaded & near_data);
-    if (plan.risks_all && can_elect && !has_leader(s)) return;
+    const member_set waiting = in_state(s, SERVER_DEFERRED) | order->resuming;
+    decide(s, waiting & ~order->keeping, START_ACCEPT_LOSS);
+    decide(s, waiting & order->keeping, START_KEEP_DATA);
+}
 
-    s->start_order.deferred = 0;
+bool start_order_will_resume(const struct server *v)
+{
+    return contains(v->of->start_order.resuming, server_index(v));
+}
+
+/* --- the plan of a command --- */
+
+void start_order_plan(struct supervisor *s, struct start_plan *plan)
+{
+    struct start_order *order = &s->start_order;
+    const member_set wanted = plan->start | plan->resume;
+    struct start_scene scene = scene_of(s, wanted);
+    scene.paused &= ~plan->start;
+
+    /* Reading delays the event loop, so the disks are read only if they can change a decision. */
+    const member_set voting = scene.running | scene.loading | wanted;
+    bool may_elect = !is_led(s) && is_quorum(scene.quorum, voting | scene.paused | in_state(s, SERVER_DEFERRED));
+    memset(order->ends, 0, sizeof order->ends);
+    if (may_elect) read_disks(s, order->ends);
+
+    add_disks(s, &scene, order->ends);
+    plan->decision = start_decide(&scene, wanted, plan->policy);
+    plan->has_data = (plan->decision.complete & voting) != 0;
+}
+
+/* Names the empty servers if the order of the starts protects the data against them. */
+static void announce(struct supervisor *s, const struct start_plan *plan)
+{
+    const struct start_decision *decision = &plan->decision;
+    const member_set empty = decision->empty & (plan->start | plan->resume | in_state(s, SERVER_UP));
+    bool is_protected = plan->policy == START_KEEP_DATA && plan->has_data && !decision->refuse;
+    bool has_order = decision->defer || member_count(plan->start) > 1;
+    if (!empty || !is_protected || !has_order) return;
+
+    char *receivers = names_text(s, empty), *sources = names_text(s, decision->complete);
+    starts_notify_all(s, xasprintf("%s %s no data, so the data of %s take precedence", receivers,
+                                   member_count(empty) == 1 ? "has" : "have", sources));
+    free(receivers);
+    free(sources);
+}
+
+member_set start_order_apply(struct supervisor *s, const struct start_plan *plan)
+{
+    announce(s, plan);
+
+    member_set accepted = plan->resume;
     for (size_t i = 0; i < s->n; i++) {
-        /* A command can fail before it has started all its servers. */
-        if (!contains(plan.deferred, i) || s->servers[i].state != SERVER_STARTING) continue;
-
-        bool is_safe = !plan.risks_all || can_elect || contains(near_data, i);
-        if (is_safe)
-            server_spawn(&s->servers[i]);
-        else
-            leave_down(s, &s->servers[i]);
+        struct server *v = &s->servers[i];
+        const char *ignored;
+        enum supervise_event event = supervise_alive(v->state) ? SUPERVISE_RESTART : SUPERVISE_START;
+        if (contains(plan->start, i) && server_event(v, event, &ignored)) accepted |= member_bit((int)i);
     }
+
+    struct start_order *order = &s->start_order;
+    order->resuming |= plan->resume;
+    order->refused &= ~accepted;
+    order->keeping = plan->policy == START_KEEP_DATA ? order->keeping | accepted : order->keeping & ~accepted;
+    start_order_end_iteration(s);
+    return accepted;
+}
+
+member_set start_order_run(struct supervisor *s, member_set servers, enum start_policy policy)
+{
+    struct start_plan plan = {.start = servers, .policy = policy};
+    start_order_plan(s, &plan);
+    return start_order_apply(s, &plan);
+}
+
+void start_order_run_equal(struct supervisor *s, member_set servers)
+{
+    memset(s->start_order.ends, 0, sizeof s->start_order.ends);
+    start_order_apply(s, &(struct start_plan){.start = servers, .policy = START_KEEP_DATA});
+}
+
+/* --- advice --- */
+
+/* The way back to a leader with all data, from the present state. */
+struct repair {
+    member_set complete;
+    bool is_at_risk;   /* the other voters are a quorum */
+    member_set rivals; /* running voters that elect an incomplete leader as soon as they are connected */
+    bool can_win;      /* `heal --all` refuses no server, after the rivals have been stopped */
+};
+
+static struct repair find_repair(struct supervisor *s)
+{
+    struct history_end ends[MEMBERS_MOST];
+    struct start_scene scene = scene_of(s, 0);
+    read_disks(s, ends);
+    add_disks(s, &scene, ends);
+
+    struct repair repair = {.complete = start_decide(&scene, 0, START_KEEP_DATA).complete};
+    const member_set incomplete = scene.voters & ~repair.complete, voting = scene.running | scene.loading;
+    repair.is_at_risk = is_quorum(scene.quorum, incomplete);
+    if (!repair.is_at_risk) return repair;
+
+    if (is_quorum(scene.quorum, incomplete & voting)) repair.rivals = incomplete & voting;
+    scene.running &= ~repair.rivals;
+    scene.loading &= ~repair.rivals;
+
+    /* `heal --all` connects all servers, and then wants each one that does not run. */
+    member_set wanted = scene.voters & ~(scene.running | scene.loading);
+    for (size_t i = 0; i < s->n; i++) {
+        scene.reaches[i] = scene.voters;
+        if (server_obstacle(&s->servers[i]) != OBSTACLE_NONE) wanted &= ~member_bit((int)i);
+    }
+    const struct start_decision decision = start_decide(&scene, wanted, START_KEEP_DATA);
+    repair.can_win = !decision.refuse && (repair.complete & (wanted | scene.running | scene.loading));
+    return repair;
+}
+
+json_t *start_order_status(struct supervisor *s)
+{
+    const struct repair repair = is_led(s) ? (struct repair){0} : find_repair(s);
+    if (!repair.is_at_risk) return NULL;
+    return OBJECT(status_newest_data, (servers, ids_json(s, repair.complete)), (rivals, ids_json(s, repair.rivals)),
+                  (can_win, repair.can_win));
+}
+
+/* Returns the end of an error message. The caller frees it. */
+static char *advice_for(struct op *o)
+{
+    const struct repair repair = find_repair(o->supervisor);
+    bool is_simple = !repair.is_at_risk || (repair.can_win && !repair.rivals);
+    if (!is_simple) return xasprintf("find out how to keep the data: %s", op_advise(o, "why"));
+    return xasprintf("to bring back all servers in a safe order: %s", op_advise(o, "heal --all"));
+}
+
+char *start_order_advice(struct op *o, const struct server *v)
+{
+    struct start_plan plan = {.start = member_bit((int)server_index(v)), .policy = START_KEEP_DATA};
+    start_order_plan(o->supervisor, &plan);
+    if (plan.decision.refuse) return advice_for(o);
+    return xasprintf("start it: %s", op_advise(o, "restart zoo%d", v->member->id));
+}
+
+char *start_order_refusal(struct op *o, const struct start_plan *plan)
+{
+    if (!plan->decision.refuse || plan->has_data) return NULL;
+
+    char *sources = names_text(o->supervisor, plan->decision.complete), *advice = advice_for(o);
+    char *why = xasprintf("a quorum without %s would replace newer data. Start or resume a server with these data "
+                          "first, or use `restart` to accept the loss; %s",
+                          sources, advice);
+    free(sources);
+    free(advice);
+    return why;
+}
+
+char *start_order_failure(struct op *o, const struct server *v)
+{
+    bool is_out = v->state == SERVER_DOWN || v->state == SERVER_PAUSED;
+    if (!is_out || !contains(o->supervisor->start_order.refused, server_index(v))) return NULL;
+
+    char *advice = advice_for(o);
+    char *why =
+        xasprintf("zoo%d was not %s; %s", v->member->id, v->state == SERVER_DOWN ? "started" : "resumed", advice);
+    free(advice);
+    return why;
 }

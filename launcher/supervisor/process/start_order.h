@@ -1,30 +1,58 @@
-/* Lets the data decide which server leads a stopped ensemble, and not the speed of the starts.
+/* Starts and resumes servers as start_rule.h decides.
  *
- * A server votes only after it has loaded its data. Servers with older data, or with none, can be a quorum that elects
- * a leader meanwhile. So the processes of some of them are deferred, and the rest have no quorum without the newest
- * data. This works for each engine, and changes no file. A deferred server is in the state SERVER_STARTING.
- *
- * The order covers only the servers that run or start. A `restart` of only the empty ones keeps their tree. */
+ * Each start leads through the state SERVER_DEFERRED, and only this module releases a server from it. So the rule works
+ * for each engine, and changes no file. */
 #ifndef LAUNCHER_START_ORDER_H
 #define LAUNCHER_START_ORDER_H
 
 #include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/start_rule.h"
 
-/* Chooses the servers to defer, and adds a notice if only some voters have data. Call it before the servers that are
- * marked in `starting`, by index, get their event. It does nothing if there is a leader. Returns the voters with the
- * newest data, or 0 if they are unknown. */
-member_set start_order_begin(struct supervisor *s, const bool *starting);
+/* The servers that a command brings back, by index. */
+struct start_plan {
+    member_set start;  /* a server that has a process is restarted */
+    member_set resume; /* paused servers */
+    enum start_policy policy;
 
-/* Returns the voters that a command must start first if it starts the servers one by one: those that have the newest
- * data, or may have them. Returns 0 if there is a leader. */
-member_set start_order_first(struct supervisor *s);
+    /* The results of start_order_plan(). */
+    struct start_decision decision;
+    bool has_data; /* a complete voter runs, or is part of the plan */
+};
 
-/* Returns why a command must not start or resume these servers: empty servers would complete a quorum while the newest
- * data stay down or paused. Otherwise returns NULL. The caller frees the text. */
-char *start_order_refusal(struct supervisor *s, const bool *starting);
+/* Reads the disks if the plan can cause an election, and sets its results. Changes no server. */
+void start_order_plan(struct supervisor *s, struct start_plan *plan);
 
-/* Starts the deferred servers when they can no longer outvote the newest data. If the only servers with data have
- * failed or are cut off, the deferred ones stay down. */
+/* Starts, resumes or defers the servers. A server that the rule refuses stays down, with a notice. Returns the servers
+ * whose state has allowed the request. */
+member_set start_order_apply(struct supervisor *s, const struct start_plan *plan);
+
+/* Plans and applies the start of these servers. */
+member_set start_order_run(struct supervisor *s, member_set servers, enum start_policy policy);
+
+/* Starts servers that have all received the same data, without reading their disks. */
+void start_order_run_equal(struct supervisor *s, member_set servers);
+
+/* Returns the end of an error message, which suggests how to start this server without a loss. The caller frees it. */
+char *start_order_advice(struct op *o, const struct server *v);
+
+/* Returns why a command must refuse the plan as a whole, or NULL: the only complete voters stay down or paused. The
+ * caller frees the text. */
+char *start_order_refusal(struct op *o, const struct start_plan *plan);
+
+/* Returns an error message if the rule has left this server down or paused, else NULL. The caller frees it. */
+char *start_order_failure(struct op *o, const struct server *v);
+
+/* Returns true if the server stays paused until the rule allows it to resume. */
+bool start_order_will_resume(const struct server *v);
+
+/* Returns the field `newest_data` of the status, a new reference. Returns NULL if no start can lose a write. */
+json_t *start_order_status(struct supervisor *s);
+
+/* Record that a leader has begun to serve, and the last zxid that a server had applied when it exited. */
+void start_order_take_leader(const struct server *leader);
+void start_order_take_applied(struct supervisor *s, int64_t zxid);
+
+/* Decides again about the deferred servers. */
 void start_order_end_iteration(struct supervisor *s);
 
 #endif

@@ -18,6 +18,7 @@
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -415,6 +416,10 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     int64_t epoch = leader ? leader->view.epoch : 0, outside = leader ? NO_SERVER : leader_outside(s, &epoch);
     FIELD_SET(all, status_cluster, epoch, NULL_UNLESS(now.leader != NO_SERVER, epoch));
     if (outside != NO_SERVER) FIELD_SET(all, status_cluster, leader_outside, true);
+
+    json_t *newest_data = is_electing ? NULL : start_order_status(s);
+    if (newest_data) FIELD_SET(all, status_cluster, newest_data, newest_data);
+
     const char *tls = tls_mode_name(s->cluster->topology.tls);
     if (tls) FIELD_SET(all, status_cluster, tls, tls);
     if (s->cluster->topology.sasl) FIELD_SET(all, status_cluster, sasl, true);

@@ -16,9 +16,13 @@ struct cell {
 
 static const struct cell cells[SERVER_PROCESS_STATES][SUPERVISE_EVENTS] = {
     [SERVER_DOWN] = {
-        ON(START, STARTING, SPAWN), ON(RESTART, STARTING, SPAWN),
+        ON(START, DEFERRED, NONE), ON(RESTART, DEFERRED, NONE),
         REFUSE(PAUSE, "is down"), REFUSE(RESUME, "is down, not paused"), REFUSE(STOP, "is already down"),
         REFUSE(KILL, "is already down"), REFUSE(POWER_LOSS, "is already down"),
+    },
+    [SERVER_DEFERRED] = {
+        ON(RELEASE, STARTING, SPAWN), ON(STOP, DOWN, NONE), ON(KILL, DOWN, NONE), ON(POWER_LOSS, DOWN, NONE),
+        REFUSE(START, "is already starting"), REFUSE(PAUSE, "waits for its start"), REFUSE(RESUME, "is not paused"),
     },
     [SERVER_STARTING] = {
         ON(READY, UP, NONE), ON(PAUSE, PAUSED, STOP), ON(STOP, STOPPING, TERM), ON(KILL, KILLING, KILL),
@@ -50,12 +54,12 @@ static const struct cell cells[SERVER_PROCESS_STATES][SUPERVISE_EVENTS] = {
         REFUSE(POWER_LOSS, "is already being killed"),
     },
     [SERVER_RESTARTING] = {
-        ON(STOP, STOPPING, NONE), ON(KILL, KILLING, KILL), ON(EXITED, STARTING, SPAWN), ON(LATE, RESTARTING, KILL),
+        ON(STOP, STOPPING, NONE), ON(KILL, KILLING, KILL), ON(EXITED, DEFERRED, NONE), ON(LATE, RESTARTING, KILL),
         REFUSE(START, "is restarting"), REFUSE(PAUSE, "is restarting"), REFUSE(RESUME, "is restarting"),
         REFUSE(POWER_LOSS, "is restarting"), REFUSE(RESTART, "is already restarting"),
     },
     [SERVER_CRASHED] = {
-        ON(START, STARTING, SPAWN), ON(RESTART, STARTING, SPAWN),
+        ON(START, DEFERRED, NONE), ON(RESTART, DEFERRED, NONE),
         REFUSE(PAUSE, "has crashed"), REFUSE(RESUME, "has crashed"), REFUSE(STOP, "has crashed already"),
         REFUSE(KILL, "has crashed already"), REFUSE(POWER_LOSS, "has crashed already"),
     },
@@ -88,5 +92,5 @@ bool supervise_down(enum server_state state)
 
 bool supervise_running(enum server_state state)
 {
-    return state == SERVER_STARTING || state == SERVER_UP;
+    return state == SERVER_DEFERRED || state == SERVER_STARTING || state == SERVER_UP;
 }

@@ -1,12 +1,14 @@
 /* The state machine of a supervised server: requests and events, and the resulting actions. Pure.
  *
- *            START              READY             PAUSE
- *   DOWN ------------> STARTING -------> UP <-----------------> PAUSED
- *    ^                     |             |      RESUME             |
- *    |                     +------+------+-------------------------+
+ *         START            RELEASE            READY         PAUSE
+ *   DOWN -------> DEFERRED -------> STARTING -------> UP <---------> PAUSED
+ *    ^                                  |             |     RESUME     |
+ *    |                            +-----+-------------+----------------+
  *    |                            |
  *    |  EXITED        STOP        |  KILL, POWER_LOSS, DYING      RESTART            EXITED (unexpected)
- *    +------------- STOPPING, or KILLING, or RESTARTING (EXITED leads to STARTING), or CRASHED (as DOWN)
+ *    +------------- STOPPING, or KILLING, or RESTARTING (EXITED leads to DEFERRED), or CRASHED (as DOWN)
+ *
+ * Only RELEASE starts a process, and only start_order.c sends it. Usually it follows at once.
  *
  * A server that has crashed is not restarted automatically, so that users notice the crash.
  *
@@ -21,7 +23,8 @@
 
 enum supervise_event {
     SUPERVISE_START,
-    SUPERVISE_READY, /* the server reports that its ports are open */
+    SUPERVISE_RELEASE, /* the rule in start_rule.c allows the start */
+    SUPERVISE_READY,   /* the server reports that its ports are open */
     SUPERVISE_PAUSE,
     SUPERVISE_RESUME,
     SUPERVISE_STOP,
@@ -56,7 +59,7 @@ struct supervise_move {
 
 struct supervise_move supervise_next(enum server_state state, enum supervise_event event);
 
-/* Returns true if there is a process. */
+/* Returns true if there is a process, or if its start is deferred. */
 bool supervise_alive(enum server_state state);
 /* Returns true if there is no process, or if it is exiting and no other one follows. SUPERVISE_RESTART starts such a
  * server. */

@@ -3,7 +3,7 @@
  *
  * It has one event loop. Servers are child processes, each connected by a channel (a socket pair). Commands connect to
  * a unix socket; the command that started the supervisor has a socket pair. Events are sent to all commands that
- * listen. At the end of each loop iteration, `settle` ends the operations whose conditions hold. */
+ * listen. At the end of each loop iteration, ops_end_iteration() ends the operations whose conditions hold. */
 #ifndef LAUNCHER_SUPERVISOR_H
 #define LAUNCHER_SUPERVISOR_H
 
@@ -19,6 +19,7 @@
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/common/injected.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/cluster/setup/history_end.h"
 #include "launcher/system/awake.h"
 
 struct events;
@@ -48,11 +49,14 @@ struct first_leader {
     member_set held;
 };
 
-/* The start of servers with different data (start_order.h). Zero-initialised: no server is deferred. */
+/* The state of start_order.c. The sets contain indexes. */
 struct start_order {
-    member_set sources;  /* the voters that may have the newest data, by index */
-    member_set deferred; /* the servers that are starting, but have no process yet */
-    bool risks_all;      /* the voters without any data are a quorum */
+    struct history_end ends[MEMBERS_MOST]; /* at the last request to start servers; zeros if they were not read */
+    member_set keeping;                    /* the last request for these servers had the policy START_KEEP_DATA */
+    member_set resuming;                   /* paused servers that are deferred */
+    member_set refused;                    /* the rule has refused the last request for these servers */
+    int64_t epoch;                         /* of the last leader; 0 before the first one */
+    int64_t applied;                       /* the highest zxid of the servers that have exited since its election */
 };
 
 /* The last `up` or `reset`, where a condition without `since:` begins. */
@@ -144,7 +148,7 @@ int supervisor_launch(const struct supervisor_options *o, char **why);
 /* Stops all servers, then the event loop. why is logged. */
 void supervisor_end(struct supervisor *s, const char *why);
 
-/* Schedules `settle` for the end of this loop iteration. */
+/* Makes the functions named ..._end_iteration() run at the end of this loop iteration. */
 void supervisor_end_iteration_soon(struct supervisor *s);
 
 #endif

@@ -21,7 +21,9 @@ const char *value_word(enum value_type type, int number)
 {
     if (type == VALUE_WRITES) return number <= 1 ? writes_name(number) : NULL;
     if (type == VALUE_ROLE) return number <= ROLE_STANDALONE ? role_name((enum role)number) : NULL;
-    return type == VALUE_STATE && number != SERVER_UP ? server_state_name((enum server_state)number) : NULL;
+
+    bool is_shown = number != SERVER_UP && number != SERVER_DEFERRED;
+    return type == VALUE_STATE && is_shown ? server_state_name((enum server_state)number) : NULL;
 }
 
 static char *parse_word(struct value *v, enum value_type type, const char *text)
