@@ -134,6 +134,12 @@ class ExpectedAnswers(Case):
         self.assertEqual([self.pc("events", "why", session)[0] == 4 for session in ("0x1004", "0x1005")], [False, True])
 
 
+class ListOfOutages(Case):
+    def test_it_names_both_causes_of_a_long_fsync(self):
+        logs = written_logs(["boot", "3 53 drops 1 EOF", "2 62 fsync 6000", "2 82 fsync 6000", "1 90 starts; looks", "2,3 90 runs"])
+        self.assertEqual(self.ok(None, "postmortem", *write_logs(self.folder, logs)).count("zoo2: slow disk or pause\n"), 2)
+
+
 @harness.slow
 class PartialLogs(Case):
     def test_no_claim_contradicts_the_recording(self):

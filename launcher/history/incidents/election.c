@@ -95,16 +95,16 @@ bool election_reason(struct bytes *b, const struct incident *i, const struct eve
         n.same_epoch += all[id].epoch == all[winner].epoch;
         n.same_zxid += newer == 0;
     }
+
+    /* The events show when a vote was sent, and not whether it was late, lost or discarded. */
     bool explained = all[winner].stands && n.all > 0;
     if (explained) {
         bytes_printf(b, "zoo%" PRId64 " was elected", logged_id(log, winner));
         if (n_late) {
-            bytes_printf(b, " before the vote%s of ", plural(n_late));
+            bytes_printf(b, " without the vote%s of ", plural(n_late));
             put_server_names(b, late, n_late);
-            bytes_printf(b, " arrived");
         }
-        bytes_printf(b,
-                     n_late ? ": among the servers that voted in time, it has the highest " : ": it has the highest ");
+        bytes_printf(b, n_late ? ": among the remaining servers, it has the highest " : ": it has the highest ");
         put_criterion(b, &all[winner], &n);
     }
     return explained;

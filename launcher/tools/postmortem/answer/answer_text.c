@@ -103,9 +103,9 @@ static void put_outage_row(struct screen *x, const struct outage *o, const struc
     bytes_printf(&x->text, "  %s  %-16s ", DATE(o->since_us), bytes_text(&length));
     bytes_free(&length);
 
-    const char *brief = cause ? FIELD(cause, inferred_event, brief) : "no leader";
+    const char *brief = cause ? FIELD(cause, inferred_event, brief) : "cause unknown";
     if (!*brief && cause->sid != NO_SERVER) bytes_printf(&x->text, "zoo%d: ", story_id(x->story, (int)cause->sid));
-    bytes_printf(&x->text, "%s\n", *brief ? brief : FIELD(cause, inferred_event, finding));
+    bytes_printf(&x->text, "%s\n", *brief ? brief : cause_listed(FIELD(cause, inferred_event, finding)));
 }
 
 static void put_outage_list(struct screen *x)

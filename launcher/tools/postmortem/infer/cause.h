@@ -98,6 +98,7 @@ struct cause_row {
     bool rests_on_absence; /* it is concluded from lines that are not in the logs, so it needs complete logs */
     bool is_symptom;       /* it names no cause, so the answer adds the lines of all servers from that time */
     const char *brief;     /* for the list of outages, if the server is absent */
+    const char *listed;    /* for that list, if the server is present and the code alone would claim too much */
     enum absence absence;
     bool is_own_fault; /* the server has failed by itself, and not because it has lost others */
     enum cause_fault fault;
@@ -105,6 +106,9 @@ struct cause_row {
 };
 
 const struct cause_row *cause_row(enum cause cause);
+
+/* Returns the words for the cause with this code in the list of outages. */
+const char *cause_listed(const char *code);
 
 /* The facts that select advice. */
 struct advice_case {

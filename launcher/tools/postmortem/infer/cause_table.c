@@ -1,6 +1,7 @@
 /* The evidence, sentence, advice and fault of each cause. Each setting, metric and ticket is checked against the
  * sources of the releases in its range. */
 #include <assert.h>
+#include <string.h>
 
 #include "launcher/tools/postmortem/infer/cause.h"
 
@@ -137,7 +138,7 @@ static const struct cause_row cause_rows[] = {
     [CAUSE_UNKNOWN] = {.code = "unknown"},
 
     [CAUSE_DISK] = {"disk", LINE_FSYNC, "had a slow disk, or its process or machine was paused: an fsync took %d", .is_own_fault = true,
-        .fault = REPEAT_SLOW_DISK, .advice = of_disks},
+        .listed = "slow disk or pause", .fault = REPEAT_SLOW_DISK, .advice = of_disks},
     [CAUSE_JVM_PAUSE] = {"jvm-pause", LINE_PAUSE, "was paused for %d, according to its own log", .is_of_clients = true,
         .fault = REPEAT_SHORT_PAUSE, ADVICE({.text = "check the GC log, swapping and CPU throttling of the paused process"})},
     [CAUSE_ERROR] = {"error", LINE_FATAL, "logged %q", .is_of_clients = true, .advice = of_errors},
@@ -182,7 +183,7 @@ static const struct cause_row cause_rows[] = {
                         "that dataDir is on persistent storage. The client keeps reconnecting with the same zxid until you restart the "
                         "client"})},
     [CAUSE_LAGGING] = {"lagging", LINE_LAGGING, "dropped a follower, because it had processed no acknowledgement of a write within syncLimit",
-        .fault = REPEAT_DROP_LINKS,
+        .listed = "no acknowledgement within syncLimit", .fault = REPEAT_DROP_LINKS,
         ADVICE({.text = "look for slow fsyncs and pauses in the logs of the follower and the leader, and check the network between them"})},
     [CAUSE_RESET] = {"reset", LINE_CONNECTION_ERROR, "logged that client connections were reset",
         .follows_any_loss = true, .fault = REPEAT_DROP_CLIENTS},
@@ -221,6 +222,13 @@ static const struct cause_row cause_rows[] = {
 };
 /* clang-format on */
 static_assert(sizeof cause_rows / sizeof *cause_rows == CAUSES, "the last cause has a row");
+
+const char *cause_listed(const char *code)
+{
+    for (enum cause cause = 0; cause < CAUSES; cause++)
+        if (cause_rows[cause].listed && strcmp(cause_rows[cause].code, code) == 0) return cause_rows[cause].listed;
+    return code;
+}
 
 const struct cause_row *cause_row(enum cause cause)
 {

@@ -73,6 +73,23 @@ static struct outage wait_of_write(const struct story *s, size_t term, int64_t a
     return o;
 }
 
+/* A long fsync of the leader may be a pause of its process. If it began during a wait, the leader may not have
+ * committed the write at the end of that wait, and a new write has to wait in any case. So the next wait continues the
+ * first. */
+static void continue_wait(const struct story *s, struct outage *o)
+{
+    const struct log_record *fsync = fsync_at(s, s->terms[o->term].leader, o->until_us);
+    bool is_long = fsync && fsync->at_us - delay_begin_us(fsync) >= STALLED_DISK_US;
+    if (!is_long || o->until_us == o->since_us || fsync_at(s, s->terms[o->term].leader, o->since_us)) return;
+
+    const struct outage next = wait_of_write(s, o->term, o->until_us);
+    if (next.until_us <= o->until_us) return;
+
+    o->until_us = next.until_us;
+    o->has_lost_quorum &= next.has_lost_quorum;
+    for (size_t i = 0; i < next.evidence.n; i++) cite(&o->evidence, next.evidence.lines[i]);
+}
+
 /* Returns true if a wait adds a proven time to the known outages. Adds an open question if it is not proven. */
 static bool accept_wait(struct story *s, struct outage *o)
 {
@@ -124,6 +141,7 @@ static struct outage *find_waits(struct story *s, size_t *n)
         if (at_us < s->terms[term].since_us && !s->terms[term].is_first_known) continue;
 
         struct outage o = wait_of_write(s, term, at_us);
+        if (s->terms[term].leader) continue_wait(s, &o);
         committed_us = o.until_us;
         if (!accept_wait(s, &o)) continue;
         stalls = array_room(stalls, *n, sizeof *stalls);
@@ -171,17 +189,19 @@ static void merge_stalls(struct story *s, const struct outage *stalls, size_t n_
     s->n_outages = n;
 }
 
-/* Adds each fsync of a stall as a cause of its outage, unless it is the cause of a lost connection. */
+/* Adds each fsync of a stall as a cause of its outage, unless that outage has it as the cause of a lost connection. */
 static void add_causes(struct story *s, const struct outage *stall)
 {
+    size_t number = story_outage_in(s, stall->since_us, stall->since_us);
     for (size_t i = 0; i < stall->evidence.n; i++) {
         const struct log_record *r = stall->evidence.lines[i];
-        if (story_is_reported(s, CAUSE_DISK, r->author, r->at_us - 1, r->at_us - 1)) continue;
+        bool leads_to_next = story_outage_in(s, r->at_us, r->at_us + REACTION_US) > number;
+        if (story_is_reported(s, CAUSE_DISK, r->author, r->at_us - 1, r->at_us - 1) && !leads_to_next) continue;
 
         struct finding f = {
-            .server = r->author, .since_us = stall->since_us, .was_leader = s->terms[stall->term].leader == r->author};
+            .server = r->author, .since_us = r->at_us, .was_leader = s->terms[stall->term].leader == r->author};
         finding_take_delay(&f, r);
-        story_add_with_role(s, f, story_outage_in(s, stall->since_us, stall->since_us));
+        story_add_with_role(s, f, number);
     }
 }
 
