@@ -290,20 +290,25 @@ static void create(struct making *m, const struct file_znode *z)
     bytes_free(&fixed);
 }
 
+int64_t replace_first_zxid(const struct state *former)
+{
+    const struct store_extent *e = &former->extent;
+    int64_t epoch = zxid_epoch(former->zxid);
+    if (e->accepted_epoch > epoch) epoch = e->accepted_epoch;
+    if (e->current_epoch > epoch) epoch = e->current_epoch;
+    return zxid_make(epoch + 1, 0);
+}
+
 int replace_state(struct import *im, struct state *made, const struct state *former, const struct znode_file *f,
                   const struct import_rules *rules, char **why)
 {
-    const struct store_extent *e = &former->extent;
     struct making m = {.made = made, .rules = rules};
     struct timespec now;
-    int64_t epoch = zxid_epoch(former->zxid);
     if ((*why = check_rights(former, rules, &im->removed))) return EXIT_FAILED;
-    if (e->accepted_epoch > epoch) epoch = e->accepted_epoch;
-    if (e->current_epoch > epoch) epoch = e->current_epoch;
     clock_gettime(CLOCK_REALTIME, &now);
     m.now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
     /* The new epoch makes all zxids higher than those that clients have seen, so watches detect the change. */
-    *made = (struct state){.tree = tree_new((uint64_t)getpid()), .zxid = zxid_make(epoch + 1, 0)};
+    *made = (struct state){.tree = tree_new((uint64_t)getpid()), .zxid = replace_first_zxid(former)};
     take_sessions(&m, former);
     im->changed = renew_root(&m, former);
     for (size_t k = 0; k < f->n; k++) {

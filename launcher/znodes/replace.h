@@ -13,6 +13,9 @@
 int replace_at_once(struct import *im, struct zk *zk, const struct znode_file *f, const struct import_rules *rules,
                     bool *fits, char **why);
 
+/* Returns the zxid that begins the first epoch which the server of this state has not seen. */
+int64_t replace_first_zxid(const struct state *former);
+
 /* Creates the new state: the znodes of the file, created in a later epoch than all transactions of `former`, and the
  * sessions of `former` without their ephemeral znodes. Returns an exit code, with *why if the client may not delete the
  * existing znodes. */

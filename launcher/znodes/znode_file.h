@@ -6,7 +6,7 @@
  *   {"path": "/bin", "base64": "AAEC", "acl": ["digest:joe:hash=:r"], "kind": "ttl", "ttl": 5000}]}
  *
  * Only path is required. By default, data is null, acl is world:anyone:cdrwa and kind is persistent. `import` ignores
- * stat and owner.
+ * owner, and reads the counters in stat only for --versions.
  *
  * `import` also reads what people write by hand: a list of such znodes, an object of paths and data, and a folder of
  * files. docs/import.md describes these forms. Their missing parents are created. */
@@ -31,6 +31,14 @@ struct file_acl {
     size_t place;          /* index of the first znode that has it */
 };
 
+enum counter { COUNTER_VERSION, COUNTER_CVERSION, COUNTER_AVERSION, COUNTER_CHILDREN, COUNTER_SEQUENCE, COUNTERS };
+
+/* The counters in the field stat. */
+struct file_counters {
+    int32_t values[COUNTERS];
+    bool is_given[COUNTERS];
+};
+
 struct file_znode {
     char *path;
     /* It is created only if it does not exist: a parent that the file does not contain, or a folder */
@@ -39,6 +47,7 @@ struct file_znode {
     const struct file_acl *acl;
     int32_t mode; /* enum create_mode */
     int64_t ttl;
+    struct file_counters counters;
     size_t place; /* index in the file, from 0 */
 };
 
@@ -49,7 +58,8 @@ struct znode_file {
     char *folder;            /* only for ZNODES_FOLDER */
     struct file_znode *list; /* parents before children */
     size_t n;
-    struct map acls; /* by hash */
+    struct map acls;  /* by hash */
+    char *wrong_stat; /* the first error in a field stat, with its znode; or NULL */
 };
 
 /* Reads a file ("-": standard input) in UTF-8 or UTF-16, or a folder, and checks every znode. Returns -1 on failure;

@@ -38,6 +38,8 @@ const char *reading_path_problem(const char *path);
 bool znode_is_made_by_servers(const char *path);
 /* Reads the data, the ACL and the kind of a row. Returns NULL, or an error message that the caller frees. */
 char *reading_content(struct znode_file *f, struct file_znode *z, const json_t *row);
+/* Reads the counters in the field stat, which may be NULL. An error is stored in f->wrong_stat (versions.c). */
+void reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat);
 /* Stores the first error in a row; steals the message. */
 void reading_wrong(struct znode_file_reader *r, const struct file_znode *z, char *problem);
 

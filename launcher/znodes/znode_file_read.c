@@ -147,6 +147,7 @@ static char *read_znode(struct znode_file *f, struct file_znode *z, json_t *row)
     const char *problem =
         strlen(z->path) != json_string_length(path) ? "contains a zero byte" : reading_path_problem(z->path);
     if (problem) return xstrdup(problem);
+    reading_counters(f, z, json_object_get(row, "stat"));
     return reading_content(f, z, row);
 }
 
@@ -461,6 +462,7 @@ void znode_file_free(struct znode_file *f)
     }
     free(f->list);
     free(f->folder);
+    free(f->wrong_stat);
     size_t at = 0;
     for (struct map_slot *slot; (slot = map_next(&f->acls, &at));) {
         for (struct file_acl *a = slot->value, *next; a; a = next) {

@@ -93,7 +93,8 @@ struct node_view changes_view(const struct changes *c, const struct tree *t, str
     else if (n)
         acl = znode_acl(t, n);
     const struct stored_stat *s = &ch->stat;
-    return (struct node_view){ch->exists,     s->version,   s->cversion,        s->aversion,
+    int32_t sequence = (int32_t)((uint32_t)s->cversion + ch->overflow);
+    return (struct node_view){ch->exists,     s->version,   sequence,           s->aversion,
                               ch->n_children, ch->data_len, s->ephemeral_owner, acl};
 }
 

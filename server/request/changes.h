@@ -17,6 +17,7 @@ struct change {
     int refs;                  /* number of unapplied proposals that changed it */
     bool exists;
     struct stored_stat stat;
+    uint32_t overflow;                /* pending creations of children that stat.cversion is too large to count */
     int32_t n_children, data_len;     /* data_len: 0 for null */
     struct buf *acl;                  /* NULL: the ACL in the tree */
     struct slice path;                /* stored in the same allocation; null if there is no path */
@@ -54,7 +55,7 @@ void changes_clear(struct changes *c);
 /* The state of a path as a request sees it. acl is valid until the next change. */
 struct node_view {
     bool exists;
-    int32_t version, cversion, aversion, n_children, data_len; /* cversion: the stored counter, see znode_cversion() */
+    int32_t version, cversion, aversion, n_children, data_len; /* cversion: the next sequence number of a child */
     int64_t owner;
     struct vector acl;
 };

@@ -20,6 +20,7 @@
 #include "launcher/znodes/apache.h"
 #include "launcher/znodes/replace.h"
 #include "launcher/znodes/saves.h"
+#include "launcher/znodes/versions.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
 #include "store/apache/apache_files.h"
@@ -40,6 +41,8 @@ struct file_import {
     struct znode_file f;
     struct import_rules rules;
     struct cluster_handle ensemble;
+    bool has_versions;
+    struct versions_result versions;
 };
 
 /* An import of data from Apache ZooKeeper. */
@@ -160,7 +163,9 @@ static int install(struct reset *r, const struct state *s, const char *from, cha
     return exit;
 }
 
-static int replace_whole_state(struct file_import *job, char **why)
+/* Restarts the servers with a new state, which has the counters of the file if the user asked for them. is_replacing:
+ * the state has only the znodes of the file. Otherwise it has the present znodes. */
+static int install_whole_state(struct file_import *job, bool is_replacing, char **why)
 {
     struct sources sources;
     struct state former = {0}, made = {0};
@@ -168,10 +173,15 @@ static int replace_whole_state(struct file_import *job, char **why)
     const struct source *from = sources_furthest(&sources, false, why);
     int exit = from ? state_read(&former, from, STATE_NEWEST, why) : EXIT_FAILED;
     progress_begin("importing %s", job->file);
-    if (!exit) exit = replace_state(&job->im, &made, &former, &job->f, &job->rules, why);
+
+    struct state *next = is_replacing ? &made : &former;
+    if (!exit && is_replacing) exit = replace_state(&job->im, &made, &former, &job->f, &job->rules, why);
+    if (!exit && !is_replacing) former.zxid = replace_first_zxid(&former) + 1;
+    if (!exit && job->has_versions) job->versions = versions_set(next, &job->f, &job->im);
+
     struct reset r = {
-        .cluster = &sources.cluster, .epoch = zxid_epoch(made.zxid), .unseen = true, .timeout_ms = job->timeout_ms};
-    if (!exit) exit = install(&r, &made, job->file, why);
+        .cluster = &sources.cluster, .epoch = zxid_epoch(next->zxid), .unseen = true, .timeout_ms = job->timeout_ms};
+    if (!exit) exit = install(&r, next, job->file, why);
     reset_free(&r);
     state_free(&former);
     state_free(&made);
@@ -179,9 +189,58 @@ static int replace_whole_state(struct file_import *job, char **why)
     return exit;
 }
 
+static int import_with_versions(struct file_import *job, const char *connect, char **why)
+{
+    if (job->im.mode == IMPORT_REPLACE) {
+        int exit = replace_check(&job->im, &job->f, why);
+        return exit ? exit : install_whole_state(job, true, why);
+    }
+
+    bool is_large = false; /* only for --replace */
+    int exit = import_by_client(job, connect, &is_large, why);
+    if (exit) return exit;
+
+    exit = install_whole_state(job, false, why);
+    if (!exit) return 0;
+
+    char *told = xasprintf("the znodes were imported, but setting their counters failed: %s", *why);
+    free(*why);
+    *why = told;
+    return exit;
+}
+
+/* Returns an exit code, with *why if the counters cannot be set. */
+static int check_versions(const struct file_import *job, char **why)
+{
+    char *problem = versions_problem(&job->f);
+    if (problem) {
+        *why = xasprintf("%s: %s", job->file, problem);
+        free(problem);
+        return EXIT_FAILED;
+    }
+
+    problem = save_mismatch(&job->ensemble.cluster);
+    if (!problem) return 0;
+
+    *why = xasprintf("--versions replaces the data of the servers, but %s", problem);
+    free(problem);
+    return EXIT_REFUSED;
+}
+
+static void put_versions(struct bytes *b, const struct versions_result *v)
+{
+    bytes_printf(b, "the servers have restarted with the counters of %zu znode%s", v->n, plural(v->n));
+    if (v->parent) {
+        bytes_printf(b, "; the next sequence number below ");
+        line_put(b, v->parent->path, strlen(v->parent->path));
+        bytes_printf(b, " is %" PRId32, v->sequence);
+    }
+    bytes_u8(b, '\n');
+}
+
 /* The output of --json for a file of znodes. */
 struct import_result {
-    int64_t created, changed, removed, left_out;
+    int64_t created, changed, removed, left_out, versions;
 };
 
 static void print_imported(const struct file_import *job)
@@ -190,6 +249,7 @@ static void print_imported(const struct file_import *job)
     if (job->g->json) {
         json_t *line = OBJECT(import_result, (created, im->created), (changed, im->changed), (removed, im->removed),
                               (left_out, im->left_out));
+        if (job->has_versions) FIELD_SET(line, import_result, versions, job->versions.n);
         talk_json(line);
         json_decref(line);
         return;
@@ -204,6 +264,7 @@ static void print_imported(const struct file_import *job)
     if (im->left_out)
         bytes_printf(&b, "; %zu ephemerals left out (--ephemerals imports them as persistent znodes)", im->left_out);
     bytes_u8(&b, '\n');
+    if (job->has_versions) put_versions(&b, &job->versions);
     talk_print(&b);
 }
 
@@ -222,8 +283,10 @@ static int import_file(struct file_import *job)
     progress_begin("importing %s", job->file);
     exit = import_rules_read(&job->rules, &job->ensemble.cluster, job->auths, job->n_auths, &why);
     if (!exit) exit = import_rules_check(&job->rules, &job->f, &why);
-    if (!exit) exit = import_by_client(job, connect, &whole_state, &why);
-    if (!exit && whole_state) exit = replace_whole_state(job, &why);
+    if (!exit && job->has_versions) exit = check_versions(job, &why);
+    if (!exit && job->has_versions) exit = import_with_versions(job, connect, &why);
+    if (!exit && !job->has_versions) exit = import_by_client(job, connect, &whole_state, &why);
+    if (!exit && whole_state) exit = install_whole_state(job, true, &why);
     progress_end();
     if (exit)
         talk_fail(exit, why);
@@ -346,6 +409,9 @@ static const struct option_row option_rows[] = {
              "repeated"),
     OPT_FLAG("ephemerals", &given.job.im.ephemerals,
              "copy ephemeral znodes as persistent ones (default: leave them out)"),
+    OPT_FLAG("versions", &given.job.has_versions,
+             "take version, cversion and aversion from the field stat, or the next sequence number from stat.sequence, "
+             "to test an overflow. All servers restart"),
     OPT_HEADING("Options for Apache ZooKeeper"),
     OPT_FILE("apache", "DIR", &given.apache.dir,
              "import the dataDir of a stopped Apache ZooKeeper 3.4 to 3.10, with its sessions. If the cluster is "
@@ -370,6 +436,7 @@ static int run_import(const struct command *self, struct globals *g, int argc, c
     if (merge && replace) return command_usage(self, "--merge and --replace cannot be combined");
     if (t->dir && (merge || job->im.ephemerals))
         return command_usage(self, "--apache cannot be combined with --merge or --ephemerals");
+    if (t->dir && job->has_versions) return command_usage(self, "--apache keeps the versions without --versions");
     if (!t->dir && (t->logs || t->no_logs)) return command_usage(self, "--logs and --no-logs need --apache");
     if (t->logs && t->no_logs) return command_usage(self, "--logs and --no-logs cannot be combined");
     if (argc - optind != (t->dir ? 0 : 1)) return command_usage(self, "either a file or --apache DIR is needed");

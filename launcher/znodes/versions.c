@@ -1,0 +1,121 @@
+/* Reads the counters of znodes from a file, and sets them in a state. */
+#include "launcher/znodes/versions.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/znodes/znode_file_private.h"
+#include "tree/versions.h"
+
+static const struct {
+    const char *name;
+    int32_t least;
+} counter_rows[COUNTERS] = {
+    [COUNTER_VERSION] = {"version", INT32_MIN},   [COUNTER_CVERSION] = {"cversion", INT32_MIN},
+    [COUNTER_AVERSION] = {"aversion", INT32_MIN}, [COUNTER_CHILDREN] = {"children", 0},
+    [COUNTER_SEQUENCE] = {"sequence", 0},
+};
+
+/* --- reading --- */
+
+/* Returns whether `export` writes this field of a Stat, although it is no counter. */
+static bool is_ignored(const char *key)
+{
+    static const char *const names[] = {"czxid", "mzxid", "pzxid", "ctime", "mtime"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(key, names[i]) == 0) return true;
+    return false;
+}
+
+/* Returns NULL, or an error message that the caller frees. */
+static char *read_counter(struct file_counters *c, const char *key, const json_t *value)
+{
+    for (enum counter i = 0; i < COUNTERS; i++) {
+        if (strcmp(key, counter_rows[i].name) != 0) continue;
+
+        json_int_t number = json_integer_value(value);
+        if (!json_is_integer(value) || number < counter_rows[i].least || number > INT32_MAX)
+            return xasprintf("stat.%s must be an integer from %" PRId32 " to %" PRId32, key, counter_rows[i].least,
+                             INT32_MAX);
+        c->values[i] = (int32_t)number;
+        c->is_given[i] = true;
+        return NULL;
+    }
+
+    if (is_ignored(key)) return NULL;
+    return xasprintf("stat has an unknown field '%s'; use version, cversion, aversion or sequence", key);
+}
+
+void reading_counters(struct znode_file *f, struct file_znode *z, json_t *stat)
+{
+    if (!stat || f->wrong_stat) return;
+
+    char *wrong = json_is_object(stat) ? NULL : xstrdup("stat is not an object");
+    for (void *at = json_object_iter(stat); at && !wrong; at = json_object_iter_next(stat, at))
+        wrong = read_counter(&z->counters, json_object_iter_key(at), json_object_iter_value(at));
+    if (!wrong) return;
+
+    char *name = znode_file_name(f, z);
+    f->wrong_stat = xasprintf("%s: %s", name, wrong);
+    free(name);
+    free(wrong);
+}
+
+static bool has_counters(const struct file_znode *z)
+{
+    const bool *is_given = z->counters.is_given;
+    return is_given[COUNTER_VERSION] || is_given[COUNTER_CVERSION] || is_given[COUNTER_AVERSION] ||
+           is_given[COUNTER_SEQUENCE];
+}
+
+char *versions_problem(const struct znode_file *f)
+{
+    if (f->wrong_stat) return xstrdup(f->wrong_stat);
+    for (size_t i = 0; i < f->n; i++)
+        if (has_counters(&f->list[i])) return NULL;
+    return xstrdup("--versions needs a znode with counters, for example "
+                   "[{\"path\": \"/a\", \"stat\": {\"version\": 2147483647}}]");
+}
+
+/* --- setting --- */
+
+static int32_t counter_or(const struct file_counters *c, enum counter which, int32_t otherwise)
+{
+    return c->is_given[which] ? c->values[which] : otherwise;
+}
+
+/* The cversion of a Stat counts the creation and the deletion of each child, modulo 2^32. A znode stores only the
+ * number of creations, which is the next sequence number. */
+static int32_t sequence_of(const struct file_counters *c, const struct znode *n)
+{
+    if (c->is_given[COUNTER_SEQUENCE]) return c->values[COUNTER_SEQUENCE];
+    if (!c->is_given[COUNTER_CVERSION]) return znode_cversion(n);
+
+    int32_t children = counter_or(c, COUNTER_CHILDREN, (int32_t)znode_child_count(n));
+    uint32_t doubled = (uint32_t)c->values[COUNTER_CVERSION] + (uint32_t)children;
+    return (int32_t)(doubled / 2);
+}
+
+struct versions_result versions_set(struct state *s, const struct znode_file *f, const struct import *im)
+{
+    struct versions_result result = {0};
+    for (const struct file_znode *z = f->list; z < f->list + f->n; z++) {
+        bool is_left_out = z->mode == MODE_EPHEMERAL && !im->ephemerals;
+        const struct znode *n = has_counters(z) && !is_left_out ? tree_find(s->tree, slice_str(z->path)) : NULL;
+        if (!n) continue;
+
+        struct znode_versions versions = {.version = counter_or(&z->counters, COUNTER_VERSION, n->version),
+                                          .aversion = counter_or(&z->counters, COUNTER_AVERSION, znode_aversion(n)),
+                                          .sequence = sequence_of(&z->counters, n)};
+        tree_set_versions(s->tree, slice_str(z->path), versions);
+
+        result.n++;
+        if (versions.sequence > result.sequence) {
+            result.parent = z;
+            result.sequence = versions.sequence;
+        }
+    }
+    return result;
+}
