@@ -94,6 +94,10 @@ TEST_HELPERS += tests/e2e/unsteady_share.so
 tests_e2e_unsteady_share_so_SOURCES = tests/e2e/unsteady_share.c
 tests_e2e_unsteady_share_so_CFLAGS = $(tests_e2e_shared_folder_so_CFLAGS)
 tests_e2e_unsteady_share_so_LDFLAGS = -shared
+TEST_HELPERS += tests/e2e/long_sleep.so
+tests_e2e_long_sleep_so_SOURCES = tests/e2e/long_sleep.c
+tests_e2e_long_sleep_so_CFLAGS = $(tests_e2e_shared_folder_so_CFLAGS)
+tests_e2e_long_sleep_so_LDFLAGS = -shared
 endif
 
 # Our end-to-end tests with Apache ZooKeeper, which must pass them as well, and ensembles with servers of both kinds.

@@ -109,7 +109,7 @@ void headline_put(struct bytes *out, const struct cluster_status *cluster)
     enum outage_cause cause = cluster->stopped_cause;
     if (since_us > 0) {
         bytes_printf(out, "\nwrites have been unavailable for ");
-        put_duration(out, clock_us() - since_us);
+        put_duration(out, clock_us() - since_us + cluster->stopped_slept_us);
         bytes_printf(out, ": %s", outage_cause_text(cause));
     }
     bytes_printf(out, "\n");

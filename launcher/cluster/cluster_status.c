@@ -86,6 +86,7 @@ struct cluster_status cluster_status_of(const json_t *object)
         .running = FIELD(object, status_cluster, running),
         .votes = votes_of(object),
         .stopped_us = FIELD(object, status_cluster, stopped_us),
+        .stopped_slept_us = FIELD(object, status_cluster, stopped_slept_us),
         .stopped_cause = outage_cause_named(FIELD(object, status_cluster, stopped_cause)),
 
         .faults = FIELD(object, status_cluster, faults),

@@ -72,6 +72,7 @@ struct cluster_status {
     int64_t voters, running; /* the number of voters, and of those that run */
     struct votes votes;
     int64_t stopped_us; /* since when writes have been unavailable */
+    int64_t stopped_slept_us; /* the time since then that the monotonic clock has missed */
     enum outage_cause stopped_cause;
 
     const json_t *faults; /* a sentence for each active fault */

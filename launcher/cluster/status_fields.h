@@ -7,7 +7,7 @@
 struct status_cluster {
     const char *name, *dir, *connect, *hostnames, *headless, *tls, *attached, *stopped_cause, *stopped_text;
     bool sasl, kerberos, probe, leader_outside;
-    int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us;
+    int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us, stopped_slept_us;
     json_t *servers, *quorum, *faults, *broken;
     json_t *newest_data;
     json_t *notes; /* only after `attach` */

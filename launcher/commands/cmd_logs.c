@@ -16,6 +16,7 @@
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
+#include "launcher/logs/log_time.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
@@ -24,6 +25,8 @@
 
 /* STAMP: length of the time at the beginning of a line, "2026-11-20 14:28:33.886". */
 enum { LINES_DEFAULT = 20, LINES_ALL = -1, CHUNK = 65536, STAMP = 23 };
+/* A smaller step back is a line that was written late, or a correction of the clock. */
+enum { SET_BACK_US = 60 * 1000 * 1000 };
 
 struct log_file {
     int id;
@@ -31,6 +34,9 @@ struct log_file {
     int fd;
     off_t at;             /* position of the next read */
     struct bytes partial; /* data without a newline at the end */
+    int64_t last_us;      /* the local time of the last line, or 0 */
+    int64_t changed_us;   /* the modification time of the file, which no time zone affects */
+    int eras;             /* how often the local time goes back in the lines that were read */
 };
 
 enum look { LOOK_PLAIN, LOOK_PREFIX, LOOK_JSON };
@@ -145,43 +151,80 @@ static void print_line(const struct log_file *l, struct slice line, enum look lo
     terminal_write(stdout, line.p, (size_t)line.len);
 }
 
-/* A line with its sort key. Lines without a time belong to the previous one. */
+/* A line with its sort key. Lines without a time belong to the previous one. The local time goes back at the end of
+ * summer time, and with a change of the time zone. Each such step begins an era, and only times of one era compare. */
 struct stamped {
     const struct log_file *log;
     struct slice line;
-    char stamp[STAMP + 1];
+    int era;
+    int64_t us;
     size_t order;
+};
+
+struct stamped_lines {
+    struct stamped *all;
+    size_t n, cap;
 };
 
 static int by_stamp(const void *pa, const void *pb)
 {
     const struct stamped *a = pa, *b = pb;
-    int c = strcmp(a->stamp, b->stamp);
-    return c ? c : a->order < b->order ? -1 : 1;
+    if (a->era != b->era) return a->era < b->era ? -1 : 1;
+    if (a->us != b->us) return a->us < b->us ? -1 : 1;
+    return a->order < b->order ? -1 : 1;
+}
+
+/* Appends the lines of a log with keys that keep their order. */
+static void read_stamped(struct stamped_lines *lines, struct log_file *l)
+{
+    struct stat st;
+    while (read_more(l)) continue;
+    if (l->fd >= 0 && fstat(l->fd, &st) == 0) l->changed_us = (int64_t)st.st_mtime * US_PER_S;
+
+    for (struct slice line; !slice_is_null(line = next_line(l));) {
+        struct log_time t;
+        bool has_time = isdigit(line.p[0]) && log_time_find(line, STAMP, &t) && t.has_date;
+        bool begins_era = has_time && t.us < l->last_us - SET_BACK_US;
+        if (begins_era) l->eras++;
+        if (begins_era || (has_time && t.us > l->last_us)) l->last_us = t.us;
+
+        if (lines->n == lines->cap) {
+            lines->cap = lines->cap ? lines->cap * 2 : 64;
+            lines->all = xrealloc(lines->all, lines->cap * sizeof *lines->all);
+        }
+        lines->all[lines->n] = (struct stamped){l, line, l->eras, l->last_us, lines->n};
+        lines->n++;
+    }
+}
+
+/* Returns whether a log has ended before the local time went back, because its server has been down or idle since. */
+static bool ends_in_earlier_era(const struct log_file *l, const struct log_file *newest)
+{
+    /* The files of a copied folder have about the same time. */
+    if (l->changed_us + US_PER_S >= newest->changed_us) return false;
+    return (l->last_us - l->changed_us) - (newest->last_us - newest->changed_us) > SET_BACK_US;
 }
 
 /* Prints the existing lines of all logs, sorted by time. */
 static void print_tails(struct log_file *logs, size_t n, enum look look)
 {
-    struct stamped *all = NULL;
-    size_t count = 0, cap = 0;
+    struct stamped_lines lines = {0};
+    const struct log_file *newest = NULL;
     for (size_t i = 0; i < n; i++) {
-        char stamp[STAMP + 1] = "";
-        while (read_more(&logs[i])) continue;
-        for (struct slice line; !slice_is_null(line = next_line(&logs[i]));) {
-            if (line.len > STAMP && isdigit(line.p[0])) memcpy(stamp, line.p, STAMP);
-            if (count == cap) {
-                cap = cap ? cap * 2 : 64;
-                all = xrealloc(all, cap * sizeof *all);
-            }
-            all[count] = (struct stamped){.log = &logs[i], .line = line, .order = count};
-            memcpy(all[count++].stamp, stamp, sizeof stamp);
-        }
+        read_stamped(&lines, &logs[i]);
+        if (logs[i].last_us && (!newest || logs[i].changed_us > newest->changed_us)) newest = &logs[i];
     }
-    if (count) qsort(all, count, sizeof *all, by_stamp);
-    for (size_t i = 0; i < count; i++) print_line(all[i].log, all[i].line, look);
+
+    /* The tails begin at different times, so the eras are counted from the end. */
+    for (size_t i = 0; newest && i < lines.n; i++) {
+        const struct log_file *l = lines.all[i].log;
+        lines.all[i].era -= l->eras + ends_in_earlier_era(l, newest);
+    }
+
+    if (lines.n) qsort(lines.all, lines.n, sizeof *lines.all, by_stamp);
+    for (size_t i = 0; i < lines.n; i++) print_line(lines.all[i].log, lines.all[i].line, look);
     fflush(stdout);
-    free(all);
+    free(lines.all);
 }
 
 /* Prints new complete lines. Returns true if there were any data. */

@@ -32,7 +32,6 @@ static struct wish given;
  * in the past. */
 static bool parse_since(const char *text, int64_t *since_us)
 {
-    enum { DAY_S = 86400 };
     int64_t ago_us;
     time_t now = time(NULL);
     if (*text == '@') {
@@ -65,8 +64,12 @@ static bool parse_since(const char *text, int64_t *since_us)
     tm.tm_min = m;
     tm.tm_sec = s;
     tm.tm_isdst = -1;
+
+    /* The day on which summer time begins or ends does not have 24 hours. */
+    struct tm day_before = tm;
+    day_before.tm_mday--;
     time_t at = mktime(&tm);
-    if (!dated && at > now) at -= DAY_S;
+    if (!dated && at > now) at = mktime(&day_before);
     *since_us = (int64_t)at * 1000000;
     return at != -1;
 }

@@ -77,7 +77,7 @@ static void put_heading(struct bytes *b, const struct why_scene *s, const struct
     put_clock(&clock, events_wall_us(run, since->at_us));
     bytes_printf(b, "\ninterrupted writes (");
     if (s->cluster && run == last) {
-        put_duration(b, s->now_us - since->at_us);
+        put_duration(b, why_age_us(s, since->at_us));
         bytes_printf(b, " ago, ");
     }
     bytes_printf(b, "at %.*s)\n", (int)sizeof "14:30:05.431" - 1, bytes_text(&clock));

@@ -10,6 +10,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/terminal/talk.h"
+#include "os/clock.h"
 #include "os/process/child.h"
 
 /* This handler is needed because some systems discard blocked signals without one. */
@@ -37,6 +38,7 @@ static int call(const char *verb, const char *option, struct globals *g)
     const struct command *c = command_find(verb);
     char *argv[] = {(char *)verb, (char *)option, NULL};
     command_restart_options();
+    g->started_us = clock_us(); /* a command prints its own duration */
     return c->run(c, g, option ? 2 : 1, argv);
 }
 

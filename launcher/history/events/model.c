@@ -178,8 +178,11 @@ json_t *server_now_json(const struct server_now *s)
 json_t *ensemble_now_json(const struct ensemble_now *e)
 {
     bool stopped = e->stopped_us != 0;
-    return OBJECT(status_cluster, (leader, SERVER_OR_NULL(e->leader)), (epoch, NULL_UNLESS(e->epoch > 0, e->epoch)),
-                  (stopped_us, NULL_UNLESS(e->stopped_us > 0, e->stopped_us)),
-                  (stopped_cause, NULL_UNLESS(stopped, outage_cause_name(e->cause))),
-                  (stopped_text, NULL_UNLESS(stopped, outage_cause_text(e->cause))));
+    json_t *all =
+        OBJECT(status_cluster, (leader, SERVER_OR_NULL(e->leader)), (epoch, NULL_UNLESS(e->epoch > 0, e->epoch)),
+               (stopped_us, NULL_UNLESS(e->stopped_us > 0, e->stopped_us)),
+               (stopped_cause, NULL_UNLESS(stopped, outage_cause_name(e->cause))),
+               (stopped_text, NULL_UNLESS(stopped, outage_cause_text(e->cause))));
+    if (e->slept_us) FIELD_SET(all, status_cluster, stopped_slept_us, e->slept_us);
+    return all;
 }

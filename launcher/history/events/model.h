@@ -28,6 +28,7 @@ struct ensemble_now {
     int64_t leader;          /* id of the leader that serves; NO_SERVER if there is none */
     int64_t epoch;           /* the highest epoch that a server has reported; 0 if unknown */
     int64_t stopped_us;      /* since when writes are unavailable, by the clock of events; 0 if they are available */
+    int64_t slept_us;        /* the time since then that this clock has missed; only the supervisor sets it */
     enum outage_cause cause; /* the reason; OUTAGE_NONE if they are available */
 };
 

@@ -60,6 +60,14 @@ static bool had_role_at_first(const struct why_scene *s, int64_t server, size_t 
            (earlier == SIZE_MAX || earlier < first);
 }
 
+int64_t why_age_us(const struct why_scene *s, int64_t at_us)
+{
+    /* The clock of events may stop during a sleep, and the wall clock may be set back. */
+    const struct events_run *run = &s->log->runs[s->log->n_runs - 1];
+    int64_t awake_us = s->now_us - at_us, wall_us = events_wall_us(run, s->now_us) - events_wall_us(run, at_us);
+    return wall_us > awake_us ? wall_us : awake_us;
+}
+
 void why_put_since(struct bytes *text, const struct why_scene *s, int64_t server)
 {
     size_t since = why_last(s->log, TRACE_SERVING, server, SIZE_MAX);
@@ -69,7 +77,7 @@ void why_put_since(struct bytes *text, const struct why_scene *s, int64_t server
         return;
     }
     bytes_printf(text, " for ");
-    put_duration(text, s->now_us - why_time(s, since));
+    put_duration(text, why_age_us(s, why_time(s, since)));
 }
 
 size_t why_last_fault(const struct events_log *log, const char *verb, int64_t server)

@@ -48,6 +48,9 @@ struct why_scene {
     size_t voters_of_up;  /* the number that `up` needs to start the same servers again; 0: none */
 };
 
+/* Returns the time that has passed since a moment of the last run, including the sleeps of the machine. */
+int64_t why_age_us(const struct why_scene *s, int64_t at_us);
+
 /* Explains why there is no leader. If there is one, reports problems of the ensemble. */
 void why_ensemble(struct why *w, const struct why_scene *s);
 /* Explains why this server does not serve. Returns false if there is no server with this id. */

@@ -49,7 +49,7 @@ void why_delays(struct why *w, const struct why_scene *s, int64_t server)
         if (server != NO_SERVER && id != server) continue;
         for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
             size_t at = why_last(s->log, kinds[k], id, SIZE_MAX);
-            if (at != SIZE_MAX && s->now_us - why_time(s, at) < RECENT_US) why_add_delay(w, s, &s->log->events[at]);
+            if (at != SIZE_MAX && why_age_us(s, why_time(s, at)) < RECENT_US) why_add_delay(w, s, &s->log->events[at]);
         }
         if (row->role == ROLE_LOOKING) add_no_channel(w, s, id);
         why_add_replaced(w, s, id);

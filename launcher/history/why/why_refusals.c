@@ -53,7 +53,7 @@ static const struct event_line *find_last(const struct why_scene *s, int64_t ser
 {
     for (size_t at = SIZE_MAX; (at = why_last(s->log, TRACE_CLIENT_REFUSED, server, at)) != SIZE_MAX;) {
         const struct event_line *event = &s->log->events[at];
-        if (s->now_us - event->at_us > RECENT_US) break;
+        if (why_age_us(s, event->at_us) > RECENT_US) break;
         if (strcmp(FIELD(event, TRACE_CLIENT_REFUSED, reason), reason_text(reason)) != 0) continue;
 
         bool is_over =

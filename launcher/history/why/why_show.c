@@ -36,7 +36,7 @@ static void put_cause_time(struct bytes *b, const struct why_scene *s, const str
     if (needs_date || !strstr(c->text, (char *)at.data + DATE)) {
         bytes_printf(b, " (");
         if (is_now(s, c)) {
-            put_duration(b, s->now_us - c->since_us);
+            put_duration(b, why_age_us(s, c->since_us));
             bytes_printf(b, " ago, ");
         }
         bytes_printf(b, "at %s)", (char *)at.data + (needs_date ? 0 : DATE));
@@ -124,7 +124,7 @@ static json_t *cause_json(const struct why_cause *c, const struct why_scene *s)
     json_t *one = OBJECT(why_cause_object, (cause, c->code),
                          (server, NULL_UNLESS(c->server != NO_SERVER, logged_id(s->log, c->server))), (text, c->text),
                          (since, NULL_UNLESS(c->since_us, bytes_text(&at))),
-                         (ago_us, NULL_UNLESS(c->since_us && is_now(s, c), s->now_us - c->since_us)));
+                         (ago_us, NULL_UNLESS(c->since_us && is_now(s, c), why_age_us(s, c->since_us))));
     if (why_logs_event(s->log)) FIELD_SET(one, why_cause_object, guess, c->is_guess);
     if (c->lines) FIELD_SET(one, why_cause_object, lines, json_incref((json_t *)c->lines));
     bytes_free(&at);

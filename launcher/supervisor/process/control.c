@@ -105,6 +105,7 @@ static void on_line(struct bufferevent *wire, void *arg)
         client_send(c, OBJECT(result_line, (end, ""), (exit, EXIT_FAILED), (error, "invalid request")));
         client_leave(c);
     } else {
+        sleep_observe(c->of); /* the answer may contain an age */
         op_begin(c, request);
     }
     json_decref(request);

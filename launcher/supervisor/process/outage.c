@@ -73,6 +73,7 @@ static void begin_with(struct supervisor *s, enum outage_cause cause, int64_t at
     outage_begin(s, at_us);
     s->outage_cause = cause;
     s->outage_us = at_us;
+    s->outage_slept_us = 0;
     send_cause(s, cause, at_us, 0);
 }
 
@@ -149,7 +150,7 @@ static void look_for_leader(struct supervisor *s)
     const struct server *leader = leader_now(s);
     if (!leader && !leader_is_unattached(s)) return;
     int64_t now_us = clock_us(), lasted_us = s->outage_us ? now_us - s->outage_us : 0;
-    s->outage_us = 0;
+    s->outage_us = s->outage_slept_us = 0;
     s->outage_cause = OUTAGE_NONE;
     s->measuring = false;
     if (leader) SEND_EVENT(s, TRACE_LED, now_us, leader->member->id, (leaderless_us, lasted_us));
@@ -161,7 +162,7 @@ static void end_outage(struct supervisor *s, int64_t at_us, bool by_client)
     if (lasted_us > 0 && s->outage_cause == OUTAGE_NONE) send_cause(s, OUTAGE_UNANSWERED, s->outage_us, 0);
     s->write_us = at_us;
     s->unavailable_us += lasted_us;
-    s->outage_us = 0;
+    s->outage_us = s->outage_slept_us = 0;
     s->outage_cause = OUTAGE_NONE;
     s->measuring = false;
     json_t *more = OBJECT(TRACE_WRITE, (unavailable_us, lasted_us));

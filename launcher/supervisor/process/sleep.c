@@ -16,6 +16,7 @@ void sleep_observe(struct supervisor *s)
     const struct awake_change c = awake_check(&s->awake, now);
     const struct op *acting = s->acting;
     s->acting = NULL; /* no command has caused this */
+    if (outage_since(s)) s->outage_slept_us += c.missed_us;
     if (c.slept_us) {
         int64_t at_us = now.event_us - BEFORE_US > before_us ? now.event_us - BEFORE_US : before_us;
         json_t *more = OBJECT(TRACE_SLEPT, (lasted_us, c.slept_us), (missed_us, c.missed_us));

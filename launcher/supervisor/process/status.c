@@ -45,6 +45,7 @@ struct ensemble_now ensemble_now(struct supervisor *s)
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].view.epoch > now.epoch) now.epoch = s->servers[i].view.epoch;
     if (!now.stopped_us) return now;
+    now.slept_us = s->outage_slept_us;
     now.cause = s->outage_cause ? s->outage_cause : OUTAGE_UNANSWERED;
     return now;
 }

@@ -110,6 +110,7 @@ struct supervisor {
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
      * (availability.h), and an acknowledged write shows when they are available again. */
     bool measuring;                 /* waiting for a write to be acknowledged */
+    int64_t outage_slept_us;        /* the time since outage_us that the clock of events has missed */
     int64_t outage_us;              /* while measuring: since when; the start of the outage if outage_cause is set */
     enum outage_cause outage_cause; /* why; all output shows this cause. OUTAGE_NONE while no reason is known */
     int64_t write_us;               /* when measuring last ended with an acknowledged write */

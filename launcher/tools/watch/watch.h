@@ -73,7 +73,7 @@ struct watch_model {
     int64_t voters, running, needed; /* in voters, weight or groups; see votes.h */
     char votes[64];                  /* "1 of 3 voters run" */
     /* Since when writes are unavailable, by the clock of events; 0 if they are available */
-    int64_t stopped_us;
+    int64_t stopped_us, stopped_slept_us;
     char **faults; /* one sentence for each fault */
     size_t n_faults;
     struct event_line events[WATCH_FACTS]; /* the last events in order of arrival; the model owns their lines */

@@ -324,7 +324,7 @@ static void alarm_text(char *text, size_t size, const struct watch_model *m)
     struct bytes b = {0};
     if (m->stopped_us) {
         bytes_printf(&b, m->attached && !m->probes ? " no leader for " : " no write for ");
-        put_duration(&b, m->now_us - m->stopped_us);
+        put_duration(&b, m->now_us - m->stopped_us + m->stopped_slept_us);
         bytes_printf(&b, " ");
     }
     snprintf(text, size, "%.*s", (int)b.len, (const char *)b.data);

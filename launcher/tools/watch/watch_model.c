@@ -29,6 +29,7 @@ static void take_ensemble(struct watch_model *m, const json_t *now)
     m->leader = FIELD_SERVER(now, status_cluster, leader);
     m->epoch = m->leader != NO_SERVER ? FIELD(now, status_cluster, epoch) : 0;
     m->stopped_us = FIELD(now, status_cluster, stopped_us);
+    m->stopped_slept_us = FIELD(now, status_cluster, stopped_slept_us);
 }
 
 /* Stores the state of a server. now: the field `now` of an event. */
@@ -116,6 +117,7 @@ static void take_cluster(struct watch_model *m, const json_t *object)
     m->leader = cluster->leader;
     m->epoch = cluster->leader != NO_SERVER ? cluster->epoch : 0;
     m->stopped_us = cluster->stopped_us;
+    m->stopped_slept_us = cluster->stopped_slept_us;
     m->voters = cluster->votes.all;
     m->running = cluster->votes.running;
     m->needed = cluster->votes.needed;
