@@ -360,7 +360,7 @@ class WhileRunning(Case):
             wait_for("the exit", lambda: not self.m.running())
             self.m.kill()
             self.assertIn("replaced", self.read_output())
-            self.assertNotIn("lost no transaction", self.output)
+            self.assertNotIn("autopurge.purgeInterval", self.output)  # the advice after a repair
 
     def test_a_checkpoint_by_another_program_is_no_replacement(self):
         self.prepare(tickTime=10, maxSessionTimeout=60000)

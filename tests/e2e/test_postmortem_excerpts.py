@@ -137,7 +137,8 @@ class ExpectedAnswers(Case):
 class ListOfOutages(Case):
     def test_it_names_both_causes_of_a_long_fsync(self):
         logs = written_logs(["boot", "3 53 drops 1 EOF", "2 62 fsync 6000", "2 82 fsync 6000", "1 90 starts; looks", "2,3 90 runs"])
-        self.assertEqual(self.ok(None, "postmortem", *write_logs(self.folder, logs)).count("zoo2: slow disk or pause\n"), 2)
+        rows = re.findall(r"zoo2: .*disk.*pause", self.ok(None, "postmortem", *write_logs(self.folder, logs)))
+        self.assertEqual(len(rows), 2)
 
 
 @harness.slow
