@@ -33,7 +33,7 @@ static bool script_begin(const char *argv0)
     char *top = deployment_of(argv0, "zkCli");
     if (!top) return false;
     deployment_enter(top);
-    deployment_variables(getenv(DEPLOYMENT_FOLDER), true);
+    deployment_variables(getenv(DEPLOYMENT_FOLDER));
     free(top);
     return true;
 }

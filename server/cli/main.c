@@ -96,7 +96,7 @@ static void take_variables(const char *path)
 {
     const char *slash = strrchr(path, '/');
     char *folder = slash ? xasprintf("%.*s/", (int)(slash - path), path) : xstrdup(".");
-    deployment_variables(folder, true);
+    deployment_variables(folder);
     free(folder);
 }
 
@@ -107,7 +107,7 @@ static char *conf_path(const char *name)
     const char *dir = getenv(DEPLOYMENT_FOLDER);
     if (is_supervised()) return xstrdup(name ? name : "zoo.cfg");
     bool given = dir && *dir != '\0';
-    if (given) deployment_variables(dir, true);
+    if (given) deployment_variables(dir);
     if (!name) name = getenv(DEPLOYMENT_CONF);
     if (!name || *name == '\0') name = "zoo.cfg";
     if (given && !strchr(name, '/')) return xasprintf("%s/%s", getenv(DEPLOYMENT_FOLDER), name);

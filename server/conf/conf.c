@@ -468,7 +468,7 @@ static int read_flags(struct conf_reader *r, const struct properties *flags, con
     return rc;
 }
 
-static int read_members(struct conf_reader *r, const struct properties *props)
+static int read_members(struct conf_reader *r, const struct properties *props, const char *folder)
 {
     struct conf *c = r->c;
     if (*c->dynamic_file == '\0') return 0;
@@ -478,13 +478,23 @@ static int read_members(struct conf_reader *r, const struct properties *props)
             return fail(r, p->line, p->key, "not allowed here, because dynamicConfigFile is set; move the line to %s",
                         c->dynamic_file);
     }
+
+    if (folder && *c->dynamic_file != '/') {
+        char *path = xasprintf("%s/%s", folder, c->dynamic_file);
+        free(c->dynamic_file);
+        c->dynamic_file = path;
+    }
     c->list = c->dynamic_file;
     return conf_dynamic_read(c, r->why);
 }
 
-static int parse(struct conf *c, const char *path, struct slice text, const struct properties *flags, char **why)
+int conf_parse_for(struct conf *c, const char *path, struct slice text, const struct conf_process *p, char **why)
 {
-    *c = (struct conf){.path = xstrdup(path)};
+    struct properties flags = {0};
+    if (p->server_flags) properties_take_flags(&flags, p->server_flags);
+    if (p->flags) properties_take_flags(&flags, p->flags);
+
+    *c = (struct conf){.path = xstrdup(path), .listen = p->listen ? xstrdup(p->listen) : NULL};
     c->list = c->path;
     size_t n;
     const struct conf_option *options = conf_options(&n);
@@ -497,35 +507,37 @@ static int parse(struct conf *c, const char *path, struct slice text, const stru
     int bad = properties_parse(&props, (const char *)text.p, (size_t)text.len), rc = -1;
     if (bad != 0)
         fail(&r, bad, "\\u", "invalid escape sequence; write four hexadecimal digits after \\u");
-    else if (read_flags(&r, flags, &props) == 0 && read_entries(&r, &props) == 0 && read_members(&r, &props) == 0)
+    else if (read_flags(&r, &flags, &props) == 0 && read_entries(&r, &props) == 0 &&
+             read_members(&r, &props, p->folder) == 0)
         rc = check(&r);
     c->text = text_to_show((const char *)text.p, (size_t)text.len, &props);
     properties_free(&props);
+    properties_free(&flags);
     free(r.lines);
+    return rc;
+}
+
+int conf_read_for(struct conf *c, const char *path, const struct conf_process *p, char **why)
+{
+    struct bytes text;
+    int rc = text_read(&text, path, "zoo.cfg", why);
+    if (rc == 0)
+        rc = conf_parse_for(c, path, bytes_slice(&text), p, why);
+    else
+        *c = (struct conf){.path = xstrdup(path)};
+    text_free(&text);
     return rc;
 }
 
 int conf_read(struct conf *c, const char *path, char **why)
 {
-    struct bytes text;
-    struct properties flags = {0};
-    const char *first = getenv(CONF_SERVER_FLAGS), *last = getenv(CONF_FLAGS);
-    if (first) properties_take_flags(&flags, first);
-    if (last) properties_take_flags(&flags, last);
-    int rc = text_read(&text, path, "zoo.cfg", why);
-    if (rc == 0)
-        rc = parse(c, path, bytes_slice(&text), &flags, why);
-    else
-        *c = (struct conf){.path = xstrdup(path)};
-    properties_free(&flags);
-    text_free(&text);
-    return rc;
+    const struct conf_process self = {.server_flags = getenv(CONF_SERVER_FLAGS), .flags = getenv(CONF_FLAGS)};
+    return conf_read_for(c, path, &self, why);
 }
 
 int conf_parse(struct conf *c, const char *path, const char *text, size_t len, char **why)
 {
-    const struct properties none = {0};
-    return parse(c, path, slice_of(text, len), &none, why);
+    return conf_parse_for(c, path, slice_of(text, len), &(struct conf_process){0}, why);
 }
 
 void conf_free(struct conf *c)
@@ -540,6 +552,7 @@ void conf_free(struct conf *c)
     free(c->warnings);
     free(c->notes);
     free((char *)c->core.config_text);
+    free(c->listen);
     free(c->text);
     free(c->path);
     *c = (struct conf){0};

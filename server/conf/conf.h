@@ -132,6 +132,7 @@ struct conf {
     int64_t filed_version;    /* version of the configuration in the files */
     bool client_address_given, secure_address_given; /* zoo.cfg or a server line sets the address for clients */
     bool client_listed, secure_listed;               /* this server's line sets the port */
+    char *listen;                                    /* conf_process.listen, or NULL */
     char *text;                                      /* the content of the file, with secrets masked */
     char **warnings; /* ignored settings and their places, one line each, without a newline */
     char **notes;    /* like warnings, but of no interest to most users */
@@ -144,6 +145,16 @@ struct conf {
 int conf_read(struct conf *c, const char *path, char **why);
 /* Like conf_read(), for text in memory and without the variables. path names it in messages. */
 int conf_parse(struct conf *c, const char *path, const char *text, size_t len, char **why);
+
+/* The surroundings of a server that runs in another process. Each member may be NULL. */
+struct conf_process {
+    const char *folder;                        /* its current directory, which is put before a relative dynamic_file */
+    const char *server_flags, *flags, *listen; /* its variables CONF_SERVER_FLAGS, CONF_FLAGS and CONF_LISTEN */
+};
+
+/* These read a file or a text as such a server does. */
+int conf_read_for(struct conf *c, const char *path, const struct conf_process *p, char **why);
+int conf_parse_for(struct conf *c, const char *path, struct slice text, const struct conf_process *p, char **why);
 void conf_free(struct conf *c);
 
 /* Makes c the configuration of server sid. Afterwards client_port and client_address are the ones to listen on, and

@@ -24,7 +24,7 @@ static void listen_at(char **address, const char *where)
 
 static void take_environment(struct conf *c)
 {
-    const char *where = getenv(CONF_LISTEN);
+    const char *where = c->listen ? c->listen : getenv(CONF_LISTEN);
     if (!where) return;
     listen_at(&c->client_address, where);
     listen_at(&c->secure_address, where);

@@ -155,10 +155,11 @@ void store_close(struct store *s);
  * *why. */
 int store_finish(struct store *s, char **why);
 
-/* --- import of the data of an Apache ZooKeeper server, from the folders that zkserver uses (takeover.c) --- */
+/* --- import of the data of an Apache ZooKeeper server (takeover.c) --- */
 
 struct takeover {
     const char *data_dir, *log_dir;
+    const char *apache_data_dir, *apache_log_dir; /* the folders of Apache's files; NULL: data_dir and log_dir */
     bool member;  /* member of an ensemble: missing epoch files mean the epoch of its last transaction */
     bool no_logs; /* accept a snapshot even if no log reaches its end */
     void (*remark)(const char *text); /* receives one line about each damaged or unexpected file */

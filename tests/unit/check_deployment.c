@@ -21,11 +21,25 @@ static void skip(void *arg, int line, struct slice text)
     skipped_lines[skipped++] = line;
 }
 
+static const char *get(void *arg, const char *name)
+{
+    (void)arg;
+    return getenv(name);
+}
+
+static void set(void *arg, const char *name, const char *value)
+{
+    (void)arg;
+    setenv(name, value, 1);
+}
+
+static const struct assignments_scope environment = {get, set, skip, NULL};
+
 static void takes(const char *script, const char *value)
 {
     unsetenv("A");
     skipped = 0;
-    assignments_take(slice_str(script), skip, NULL);
+    assignments_read(slice_str(script), &environment);
     const char *a = getenv("A");
     ck_assert_msg(a && strcmp(a, value) == 0, "%s: %s", script, a ? a : "not set");
     ck_assert_msg(skipped == 0, "%s: line %d was skipped", script, skipped_lines[0]);
@@ -35,7 +49,7 @@ static void ignores(const char *script, int line)
 {
     unsetenv("A");
     skipped = 0;
-    assignments_take(slice_str(script), skip, NULL);
+    assignments_read(slice_str(script), &environment);
     ck_assert_msg(!getenv("A"), "%s: %s", script, getenv("A"));
     ck_assert_msg(skipped == 1 && skipped_lines[0] == line, "%s: %d lines were skipped", script, skipped);
 }

@@ -229,23 +229,6 @@ void assignments_read(struct slice text, const struct assignments_scope *scope)
     free(copy);
 }
 
-static const char *get_from_environment(void *arg, const char *name)
-{
-    (void)arg;
-    return getenv(name);
-}
-
-static void set_in_environment(void *arg, const char *name, const char *value)
-{
-    (void)arg;
-    setenv(name, value, 1);
-}
-
-void assignments_take(struct slice text, assignments_skipped *skipped, void *arg)
-{
-    assignments_read(text, &(struct assignments_scope){get_from_environment, set_in_environment, skipped, arg});
-}
-
 /* Takes text in which variables are expanded, up to `end`: a double quote or a closing brace. */
 static bool take_quoted(struct script *s, struct bytes *word, char end)
 {

@@ -24,7 +24,5 @@ extern const char *const assignments_files[];
 /* Sets the variables in the scope. A compound command such as `if` is skipped as a whole. After the variables have
  * expanded to 16 MiB in all, each further assignment with a variable is skipped. */
 void assignments_read(struct slice text, const struct assignments_scope *scope);
-/* Does the same in the environment of this process. */
-void assignments_take(struct slice text, assignments_skipped *skipped, void *arg);
 
 #endif

@@ -107,34 +107,104 @@ void deployment_enter(const char *top)
     free(conf);
 }
 
+/* --- variables --- */
+
+static struct deployment_variable *find_variable(const struct deployment_env *e, const char *name)
+{
+    for (size_t i = 0; i < e->n; i++)
+        if (strcmp(e->items[i].name, name) == 0) return &e->items[i];
+    return NULL;
+}
+
+const char *deployment_env_get(const struct deployment_env *e, const char *name)
+{
+    const struct deployment_variable *v = find_variable(e, name);
+    return v ? v->value : getenv(name);
+}
+
+void deployment_env_set(struct deployment_env *e, const char *name, const char *value)
+{
+    char *copy = xstrdup(value);
+    struct deployment_variable *v = find_variable(e, name);
+    if (!v) {
+        e->items = xrealloc(e->items, (e->n + 1) * sizeof *e->items);
+        v = &e->items[e->n++];
+        *v = (struct deployment_variable){.name = xstrdup(name)};
+    }
+
+    free(v->value);
+    v->value = copy;
+}
+
+/* The argument of the functions in an assignments_scope. */
+struct env_file {
+    struct deployment_env *env;
+    char *path;
+};
+
+static const char *get_variable(void *file, const char *name)
+{
+    return deployment_env_get(((struct env_file *)file)->env, name);
+}
+
+static void set_variable(void *file, const char *name, const char *value)
+{
+    deployment_env_set(((struct env_file *)file)->env, name, value);
+}
+
 static void skipped(void *arg, int line, struct slice text)
 {
-    struct bytes shown = {0};
-    if (!arg) return;
-    line_put(&shown, text.p, (size_t)text.len);
-    fprintf(stderr, "%s:%d: ignored, because only assignments are read: %.*s\n", (const char *)arg, line,
-            SLICE_ARG(bytes_slice(&shown)));
-    bytes_free(&shown);
+    const struct env_file *file = arg;
+    struct bytes *problems = &file->env->problems;
+    bytes_printf(problems, "%s:%d: ignored, because only assignments are read: ", file->path, line);
+    line_put(problems, text.p, (size_t)text.len);
+    bytes_u8(problems, '\n');
 }
 
-static void take_file(const char *folder, const char *name, bool reports)
+static void read_file(struct deployment_env *e, const char *folder, const char *name)
 {
-    char *path = xasprintf("%s/%s", folder, name), *why = NULL;
+    struct env_file file = {e, xasprintf("%s/%s", folder, name)};
     struct bytes text = {0};
-    if (access(path, F_OK) == 0) {
-        if (text_read(&text, path, name, &why) == 0)
-            assignments_take(bytes_slice(&text), skipped, reports ? path : NULL);
+    char *why = NULL;
+    if (access(file.path, F_OK) == 0) {
+        if (text_read(&text, file.path, name, &why) == 0)
+            assignments_read(bytes_slice(&text),
+                             &(struct assignments_scope){get_variable, set_variable, skipped, &file});
         else
-            fprintf(stderr, "%s\n", why);
+            bytes_printf(&e->problems, "%s\n", why);
     }
+
     text_free(&text);
     free(why);
-    free(path);
+    free(file.path);
 }
 
-void deployment_variables(const char *folder, bool reports)
+void deployment_env_read(struct deployment_env *e, const char *folder)
 {
-    char *copy = xstrdup(folder); /* the first file may set the variable that contains the folder */
-    for (const char *const *name = assignments_files; *name; name++) take_file(copy, *name, reports);
-    free(copy);
+    for (const char *const *name = assignments_files; *name; name++) read_file(e, folder, *name);
+}
+
+void deployment_env_export(const struct deployment_env *e)
+{
+    for (size_t i = 0; i < e->n; i++) setenv(e->items[i].name, e->items[i].value, 1);
+    if (e->problems.len) fwrite(e->problems.data, 1, e->problems.len, stderr);
+}
+
+void deployment_env_free(struct deployment_env *e)
+{
+    for (size_t i = 0; i < e->n; i++) {
+        free(e->items[i].name);
+        free(e->items[i].value);
+    }
+    free(e->items);
+    bytes_free(&e->problems);
+    *e = (struct deployment_env){0};
+}
+
+void deployment_variables(const char *folder)
+{
+    struct deployment_env e = {0};
+    deployment_env_read(&e, folder);
+    deployment_env_export(&e);
+    deployment_env_free(&e);
 }

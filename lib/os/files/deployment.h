@@ -5,6 +5,8 @@
 
 #include <stdbool.h>
 
+#include "base/bytes.h"
+
 /* The folder of the configuration, and the name of zoo.cfg in it. */
 #define DEPLOYMENT_FOLDER "ZOOCFGDIR"
 #define DEPLOYMENT_CONF   "ZOOCFG"
@@ -33,8 +35,25 @@ bool deployment_is_complete(const char *top);
 /* Sets $ZOOCFGDIR unless it is set: to conf/ in `top`, or to the current folder if there is none. */
 void deployment_enter(const char *top);
 
-/* Takes the variables from zookeeper-env.sh and java.env in a folder. If `reports`, lines that only a shell can run are
- * reported on standard error. */
-void deployment_variables(const char *folder, bool reports);
+/* Variables on top of the environment of this process. Zero-initialised is valid and empty. */
+struct deployment_env {
+    struct deployment_variable {
+        char *name, *value;
+    } *items;
+    size_t n;
+    struct bytes problems; /* one line for each unreadable file, and for each line that only a shell can run */
+};
+
+/* Adds the variables of zookeeper-env.sh and java.env in a folder. */
+void deployment_env_read(struct deployment_env *e, const char *folder);
+/* Returns the value in e, or else in the environment; NULL if the variable is not set. The value is borrowed. */
+const char *deployment_env_get(const struct deployment_env *e, const char *name);
+void deployment_env_set(struct deployment_env *e, const char *name, const char *value);
+/* Sets the variables in the environment of this process, and prints the problems on standard error. */
+void deployment_env_export(const struct deployment_env *e);
+void deployment_env_free(struct deployment_env *e);
+
+/* Reads the variables in a folder, and exports them. */
+void deployment_variables(const char *folder);
 
 #endif

@@ -24,6 +24,7 @@ enum { BATCH_BYTES = 8 << 20 };
 
 struct takeover_work {
     struct takeover *t;
+    const char *from_data, *from_log; /* Apache's dataDir and dataLogDir */
     struct apache_state state;
     char *data_folder, *log_folder; /* version-2 */
     char *data_drafts, *log_drafts; /* the same folder if dataDir and dataLogDir are the same */
@@ -107,8 +108,8 @@ static void remark(void *arg, const char *text)
 static int read_apache(struct takeover_work *w)
 {
     struct takeover *t = w->t;
-    const struct apache_reading how = {.data_dir = t->data_dir,
-                                       .log_dir = t->log_dir,
+    const struct apache_reading how = {.data_dir = w->from_data,
+                                       .log_dir = w->from_log,
                                        .at = APACHE_NEWEST,
                                        .arg = w,
                                        .remark = remark,
@@ -120,14 +121,14 @@ static int read_apache(struct takeover_work *w)
         return fail_with(w->why,
                          "no log in %s/version-2 reaches zxid 0x%" PRIx64
                          " (the end of the snapshot), so an import would lose the transactions after the snapshot",
-                         t->log_dir, (uint64_t)t->zxid);
+                         w->from_log, (uint64_t)t->zxid);
 
     /* A member that starts with a lower epoch than it has accepted could follow a leader that has been replaced. */
     if (t->member && w->state.unreadable_epoch)
         return fail_with(
             w->why,
             "%s/version-2/%s cannot be read or contains no epoch; make it readable, or restore it from a backup",
-            t->data_dir, w->state.unreadable_epoch);
+            w->from_data, w->state.unreadable_epoch);
 
     begin_log(w);
     put_epochs(w);
@@ -150,7 +151,7 @@ static void apply_record(void *arg, int64_t zxid, int64_t committed, struct slic
         w->rc = fail_with(w->why,
                           "%s/version-2: the transaction 0x%" PRIx64
                           " is invalid; restore the log from a backup, or import another member's dataDir",
-                          w->t->log_dir, (uint64_t)zxid);
+                          w->from_log, (uint64_t)zxid);
         return;
     }
 
@@ -159,7 +160,7 @@ static void apply_record(void *arg, int64_t zxid, int64_t committed, struct slic
     w->doubted = true;
     char *text = xasprintf("%s/version-2: the znodes at 0x%" PRIx64 " do not match their digest: data was lost or "
                            "changed on this disk. Compare this data with another member's dataDir",
-                           w->t->log_dir, (uint64_t)zxid);
+                           w->from_log, (uint64_t)zxid);
     w->t->remark(text);
     free(text);
 }
@@ -231,6 +232,8 @@ static int finish_former(const struct takeover_work *w)
 int store_take_over(struct takeover *t, char **why)
 {
     struct takeover_work w = {.t = t,
+                              .from_data = t->apache_data_dir ? t->apache_data_dir : t->data_dir,
+                              .from_log = t->apache_log_dir ? t->apache_log_dir : t->log_dir,
                               .data_folder = layout_folder(t->data_dir),
                               .log_folder = layout_folder(t->log_dir),
                               .data_drafts = xasprintf("%s/" VERSION_2 "/" DRAFTS, t->data_dir),
