@@ -177,6 +177,16 @@ void cluster_add_notice(struct cluster *c, char *line)
 
 int cluster_make_dir(struct cluster *c, char **why)
 {
+    struct stat st;
+    char *run = cluster_path(c, "run");
+    bool is_file = stat(run, &st) == 0 && !S_ISDIR(st.st_mode);
+    free(run);
+    if (is_file)
+        return fail_with(why,
+                         "%s/run is a file, but the cluster needs a folder with this name; rename the file, or keep "
+                         "the cluster's files in another folder: add --name NAME to each command",
+                         c->dir);
+
     if (folder_create(c->dir) == 0) return 0;
     return fail_with(why, "cannot create the folder %s: %s; %s, or choose another folder with -C DIR", c->dir,
                      strerror(errno), file_remedy(errno));

@@ -9,6 +9,7 @@
 #include "launcher/cluster/engine.h"
 #include "launcher/cluster/network/detour.h"
 #include "launcher/cluster/setting_map.h"
+#include "launcher/cluster/setup/start_place.h"
 
 /* The source of a member's ports. */
 enum plan_ports {
@@ -44,6 +45,8 @@ struct member {
     char *own;
     char *cfg, *data_dir, *log;
     char *log_dir; /* folder of its transaction log: dataLogDir or data_dir */
+    /* The working folder of its process, and the files with its variables */
+    struct start_place place;
     /* Address for clients, as names_listen() accepts it; "" for loopback only */
     char *client_host;
     char *quorum_host;                                /* the same for other servers; "" if standalone */

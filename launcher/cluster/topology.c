@@ -235,7 +235,7 @@ void topology_reconfigure(struct topology *t)
 bool topology_exceeds_port(const struct topology *t)
 {
     return t->observers || t->tick_ms || t->port_base || t->settings.n || topology_has_groups(t) || t->listen ||
-           t->tls || t->sasl || t->kerberos || t->hostnames;
+           t->tls || t->sasl || t->kerberos || t->hostnames || t->imports;
 }
 
 bool topology_reconfigures(const struct topology *t)
@@ -358,6 +358,7 @@ void topology_load(struct topology *t, const char *dir)
     t->sasl = good && json_is_true(json_object_get(note, "sasl"));
     t->kerberos = good && json_is_true(json_object_get(note, "kerberos"));
     t->hostnames = good && json_is_true(json_object_get(note, "hostnames"));
+    t->imports = good && json_is_true(json_object_get(note, "imports"));
     json_int_t apaches = json_integer_value(json_object_get(note, "apaches"));
     if (good && apaches >= ENGINE_ALL && apaches <= MEMBERS_MOST) t->apaches = (int)apaches;
     if (good) load_members(t, json_object_get(note, "members"));
@@ -378,7 +379,7 @@ struct topology_note {
     json_t *set;
     int64_t first_port, port_step;
     const char *groups, *weights, *listen, *tls;
-    bool sasl, kerberos, hostnames;
+    bool sasl, kerberos, hostnames, imports;
     int64_t apaches;
     const char *apache_release;
     json_t *members;
@@ -399,6 +400,7 @@ json_t *topology_options_json(const struct topology *t)
     if (t->sasl) FIELD_SET(note, topology_note, sasl, true);
     if (t->kerberos) FIELD_SET(note, topology_note, kerberos, true);
     if (t->hostnames) FIELD_SET(note, topology_note, hostnames, true);
+    if (t->imports) FIELD_SET(note, topology_note, imports, true);
     free(groups);
     free(weights);
     return note;

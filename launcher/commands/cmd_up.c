@@ -23,15 +23,13 @@
 #include "os/clock.h"
 
 static struct {
-    struct topology topology;
-    struct twin_setup twin;
-    char **paths; /* the operands that name files or folders */
-    int n_paths;
-    struct conf_files files;
+    struct up up;
     long voters, timeout_ms;
     const char *engine, *pace;
-    bool foreground, page, fast, dry, no_start;
-} given = {.timeout_ms = 30000, .twin = {.rate = 1000, .admin_port = 8080}};
+    bool foreground, page, fast, no_start;
+} given = {.timeout_ms = 30000};
+
+static struct twin_setup twin = {.rate = 1000, .admin_port = 8080};
 
 static const struct option_row option_rows[] = {
     OPT_HEADING("Options"),
@@ -42,13 +40,16 @@ static const struct option_row option_rows[] = {
     OPT_TEXT("pace", "apache", &given.pace,
              "slow down startup, elections and joining the leader to the speed of Apache ZooKeeper 3.9.6 "
              "(startWait=1100, electionWait=480, joinWait=300, observerWait=850)"),
-    MEMBERS_OPTIONS(topology_take, &given.topology),
-    SERVER_OPTIONS(topology_take, &given.topology),
+    MEMBERS_OPTIONS(topology_take, &given.up.topology),
+    SERVER_OPTIONS(topology_take, &given.up.topology),
     OPT_TEXT("engine", "ENGINE", &given.engine,
              "server implementation: zkserver (default), apache ($ZOOKEEPER_HOME or Debian's package), or a release "
              "such as apache@3.10.0, which Maven downloads into $XDG_CACHE_HOME/pseudo-cluster. With apache:N, only "
              "the last N servers run Apache ZooKeeper"),
-    OPT_FLAG("defaults", &given.topology.resets, "do not reuse the options and the members of the previous `up`"),
+    OPT_FLAG("import", &given.up.topology.imports,
+             "if Apache ZooKeeper has written the dataDirs of your configurations, run zkserver on a converted copy in "
+             "data/zooN.imported. Apache's files stay unchanged"),
+    OPT_FLAG("defaults", &given.up.topology.resets, "do not reuse the options and the members of the previous `up`"),
     OPT_MS("timeout", &given.timeout_ms, "maximum time to wait until all servers serve (default: 30s)"),
     OPT_FLAG("f,foreground", &given.foreground,
              "stay in the foreground, print events as `watch` does, and stop the cluster on Ctrl-C or SIGTERM. Use it "
@@ -56,41 +57,28 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("ui", &given.page, "open the web page, like `ui`"),
     OPT_FLAG("no-start", &given.no_start,
              "create the cluster, but leave its servers down. Start them one by one with `start`"),
-    OPT_FLAG("dry-run", &given.dry, "print the servers, ports, files and settings, and start nothing"),
+    OPT_FLAG("dry-run", &given.up.is_dry, "print the servers, ports, files and settings, and start nothing"),
     OPT_HEADING("Options to start a local copy of another ensemble (a twin)"),
     TWIN_OPTIONS(
-        &given.twin.source, "SOURCE",
+        &twin.source, "SOURCE",
         "copy the members and settings of SOURCE: a zoo.cfg, a folder of such files, a Compose file, the output of "
         "`helm template`, or HOST:PORT,... of a running ensemble. `up` opens at most one session on that ensemble"),
-    OPT_FLAG("data", &given.twin.data,
-             "also copy the znodes of SOURCE, from its data folder or from its running servers"),
-    OPT_FILE("data-from", "PATH", &given.twin.data_from,
+    OPT_FLAG("data", &twin.data, "also copy the znodes of SOURCE, from its data folder or from its running servers"),
+    OPT_FILE("data-from", "PATH", &twin.data_from,
              "copy the znodes from a backup: a dataDir, a copy made by `save`, a snapshot of Apache ZooKeeper, or a "
              "file or folder that `import` accepts"),
-    OPT_FLAG("ephemerals", &given.twin.ephemerals,
+    OPT_FLAG("ephemerals", &twin.ephemerals,
              "copy ephemeral znodes as persistent znodes (default: skip ephemeral znodes)"),
-    OPT_NUMBER("rate", "N", &given.twin.rate, 1, 1000000,
+    OPT_NUMBER("rate", "N", &twin.rate, 1, 1000000,
                "read at most N znodes per second from a running ensemble (default: 1000)"),
-    OPT_LIST("auth", "SCHEME:CREDENTIAL", command_take_auth, &given.twin.auth,
+    OPT_LIST("auth", "SCHEME:CREDENTIAL", command_take_auth, &twin.auth,
              "authenticate with these credentials, such as digest:joe:password, to access znodes with ACLs; can be "
              "repeated. @FILE reads credentials from a file"),
-    OPT_NUMBER("admin-port", "PORT", &given.twin.admin_port, 1, 65535,
+    OPT_NUMBER("admin-port", "PORT", &twin.admin_port, 1, 65535,
                "AdminServer port of the running ensemble, from which `up` reads settings (default: 8080)"),
     {0}};
 
 /* --- parse --- */
-
-/* Returns why the options for a twin do not fit together, or NULL. */
-static const char *twin_conflict(const struct twin_setup *twin)
-{
-    const char *conflict = twin_source_conflict(&twin->source, &given.topology, given.voters > 0);
-    if (conflict) return conflict;
-
-    bool needs_source = twin->data || twin->ephemerals || twin->auth.n;
-    if (needs_source && !twin->source.n)
-        return "--data, --data-from, --ephemerals and --auth work only with --like SOURCE";
-    return twin->ephemerals && !twin->data ? "--ephemerals needs --data" : NULL;
-}
 
 static int parse_count(const struct command *self, const char *word)
 {
@@ -127,11 +115,10 @@ static int parse_operands(const struct command *self, char **operands, int n)
         if (parse_number(operands[i], 1, MEMBERS_MOST, &given.voters)) break;
         if (access(operands[i], F_OK) != 0) return command_usage(self, "%s: %s", operands[i], strerror(errno));
     }
-    if (given.voters || given.twin.source.n)
-        return command_usage(self, "the files define the servers; leave out the number of servers and --like");
+    if (given.voters) return command_usage(self, "the files define the servers; leave out the number of servers");
 
-    given.paths = operands;
-    given.n_paths = n;
+    given.up.paths = operands;
+    given.up.n_paths = n;
     return EXIT_DONE;
 }
 
@@ -143,41 +130,31 @@ static int parse(const struct command *self, char **operands, int n)
     int exit = parse_operands(self, operands, n);
     if (exit) return exit;
 
-    given.twin.data |= given.twin.data_from != NULL;
-    const char *conflict = twin_conflict(&given.twin);
-    if (conflict) return command_usage(self, "%s", conflict);
-
-    command_doubt_settings(self, &given.topology, given.engine);
-    given.topology.said |= given.topology.resets;
-    if (given.fast) topology_drop_requirements(&given.topology);
-    if (given.pace) topology_slow_elections(&given.topology);
+    command_doubt_settings(self, &given.up.topology, given.engine);
+    given.up.topology.said |= given.up.topology.resets || given.up.topology.imports;
+    if (given.fast) topology_drop_requirements(&given.up.topology);
+    if (given.pace) topology_slow_elections(&given.up.topology);
     return EXIT_DONE;
 }
 
 /* --- plan --- */
 
-/* Finds the cluster, and gives it the options, and the user's files or the members of a twin. Returns an exit code. */
-static int plan(const struct globals *g, struct cluster *cluster, struct boot *boot)
+/* Finds the cluster, and gives it the options and its servers. Returns an exit code. */
+static int plan(struct up *up, struct cluster *cluster, const struct command *self, const struct globals *g)
 {
-    *boot = (struct boot){.cluster = cluster,
-                          .n = (size_t)given.voters,
-                          .timeout_ms = given.timeout_ms,
-                          .engine = given.engine,
-                          .no_start = given.no_start};
+    up->boot = (struct boot){.cluster = cluster,
+                             .n = (size_t)given.voters,
+                             .timeout_ms = given.timeout_ms,
+                             .engine = given.engine,
+                             .no_start = given.no_start};
 
     char *why = NULL;
-    int located = given.n_paths ? cluster_locate_here(cluster, g, &why) : cluster_locate(cluster, g, &why);
+    int located = up->n_paths ? cluster_locate_here(cluster, g, &why) : cluster_locate(cluster, g, &why);
     if (located != 0) return talk_fail(EXIT_USAGE, why);
-    cluster->topology = given.topology;
-    if (given.n_paths) return up_take_files(cluster, &given.files, given.paths, given.n_paths);
-    if (!given.twin.source.n) return EXIT_DONE;
+    cluster->topology = up->topology;
 
-    struct twin_setup *setup = &given.twin;
-    setup->data &= !given.dry;
-    setup->engine = given.engine;
-    int exit = twin_setup_prepare(setup, cluster);
-    boot->n = setup->twin.servers - setup->twin.observers;
-    return exit;
+    int exit = up_take_twin(up, &twin, self, g);
+    return exit || up->has_source ? exit : up_take_files(up);
 }
 
 /* --- report --- */
@@ -200,11 +177,12 @@ static void put_headline(struct bytes *b, const struct globals *g, const json_t 
 }
 
 /* Prints the status in the last line of the supervisor's answer. */
-static void report(const struct globals *g, const struct cluster *cluster, const json_t *end)
+static void report(const struct globals *g, const struct up *up, const json_t *end)
 {
+    const struct cluster *cluster = up->boot.cluster;
     json_t *object = FIELD(end, result_line, cluster);
     if (g->json) {
-        if (given.twin.source.n) FIELD_SET(object, like_fields, like, twin_setup_json(&given.twin));
+        if (up->fields) json_object_update(object, up->fields);
         talk_json(object);
         return;
     }
@@ -228,22 +206,16 @@ static void report(const struct globals *g, const struct cluster *cluster, const
 /* --- start --- */
 
 /* Starts the cluster, waits until it serves, and reports it. Returns an exit code. */
-static int start(const struct globals *g, const struct boot *boot)
+static int start(const struct globals *g, const struct up *up)
 {
-    if (given.twin.source.n && !g->json) {
-        struct bytes differences = {0};
-        twin_setup_put(&differences, &given.twin);
-        talk_print(&differences);
-    }
-
     struct control control;
     json_t *end = NULL;
-    int exit = boot_cluster(boot, &control, &end);
+    int exit = boot_cluster(&up->boot, &control, &end);
     if (exit) return exit;
 
     talk_notice(end);
-    if (FIELD(end, result_line, cluster)) report(g, boot->cluster, end);
-    older_programs_warn(boot->cluster, end);
+    if (FIELD(end, result_line, cluster)) report(g, up, end);
+    older_programs_warn(up->boot.cluster, end);
     exit = talk_end(end);
     control_close(&control);
     return exit;
@@ -257,16 +229,18 @@ static int run_up(const struct command *self, struct globals *g, int argc, char 
     if (exit) return exit;
 
     struct cluster cluster;
-    struct boot boot;
-    exit = plan(g, &cluster, &boot);
+    struct up *up = &given.up;
+    exit = plan(up, &cluster, self, g);
     if (exit == EXIT_DONE) {
-        exit = given.dry ? up_dry_run(g, &boot, &given.twin) : start(g, &boot);
-        if (!given.twin.source.n) up_suggest_files(&cluster);
+        exit = up->is_dry ? up_dry_run(g, up) : start(g, up);
+        if (!up->has_source) up_suggest_files(&cluster);
     }
-    conf_files_free(&given.files);
+
+    conf_files_free(&up->files);
+    json_decref(up->fields);
     cluster_free(&cluster);
-    twin_setup_free(&given.twin);
-    if (exit || given.dry) return exit;
+    twin_setup_free(&twin);
+    if (exit || up->is_dry) return exit;
 
     if (given.page) exit = browse(g, true);
     return exit == EXIT_DONE && given.foreground ? up_foreground(g) : exit;
@@ -284,8 +258,9 @@ const struct command cmd_up = {
         "\n"
         "With a FOLDER or FILEs, `up` runs your own configurations, with their ports and dataDirs. The current folder "
         "then becomes the cluster's folder until `down --clean`, unless you use -C, --name or $PSEUDO_CLUSTER_DIR. The "
-        "servers need ids up to 255 and addresses of this machine. zoo_sample.cfg and standalone configurations "
-        "beside them are skipped.\n",
+        "servers need ids up to 255 and addresses of this machine. Samples, templates and standalone configurations "
+        "beside them are skipped. Each server starts as with `zkserver start FILE`: with the variables of java.env "
+        "and zookeeper-env.sh beside its file, and in the folder from which its relative dataDir leads to its myid.\n",
     .options = option_rows,
     .notes =
         "Examples\n"
@@ -301,8 +276,9 @@ const struct command cmd_up = {
         "options, `up` keeps only the voters. If you have your own configurations, it returns to their servers "
         "instead.\n"
         "\n"
-        "`up` never changes the files in confs/. It copies them to run/confs/ and adds the options there. If N differs "
-        "from the number of files in confs/, `up` generates new files in run/confs/. The server with id i then has "
+        "Without your own configurations, `up` generates confs/zooN.cfg. It does not edit your files: for options that "
+        "change a setting, it copies them to run/confs/ and adds the options there. If N differs from the number of "
+        "your files, `up` generates new files in run/confs/. In generated files, the server with id i has "
         "client port 2181+i, quorum port 2665+i and election port 3665+i. With -C or --name, a cluster without "
         "configurations gets free ports.\n"
         "\n"

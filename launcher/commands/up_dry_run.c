@@ -5,7 +5,6 @@
 #include "launcher/cli/table.h"
 #include "launcher/cluster/setup/plan_outline.h"
 #include "launcher/commands/up_private.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* A free port is 0 until the plan is carried out. */
@@ -34,6 +33,18 @@ static void put_servers(struct bytes *b, const struct plan_outline *plan)
     put_table(b, &table);
 }
 
+static void put_working_folders(struct bytes *b, const struct plan_outline *plan)
+{
+    struct text_table table = text_table_begin("ID WORKING-FOLDER DATA");
+    for (const struct member *m = plan->members; m < plan->members + plan->n_members; m++) {
+        if (!m->place.folder) continue;
+        text_table_add(&table, xasprintf("%d", m->id));
+        text_table_add(&table, xstrdup(m->place.folder));
+        text_table_add(&table, xstrdup(m->data_dir));
+    }
+    put_table(b, &table);
+}
+
 static void put_files(struct bytes *b, const struct plan_outline *plan)
 {
     struct text_table table = text_table_begin("PATH ACTION REASON");
@@ -55,27 +66,28 @@ static void put_settings(struct bytes *b, const struct plan_outline *plan)
     put_table(b, &table);
 }
 
-static void print_text(const struct plan_outline *plan, const char *dir, const struct twin_setup *twin)
+static void print_text(const struct plan_outline *plan, const char *dir)
 {
     struct bytes b = {0};
-    if (twin->source.n) twin_setup_put(&b, twin);
     bytes_printf(&b, "nothing was started; this is the plan for %s:\n\n", dir);
     put_servers(&b, plan);
+    put_working_folders(&b, plan);
     put_files(&b, plan);
     put_settings(&b, plan);
     talk_print(&b);
 }
 
-static void print_json(const struct plan_outline *plan, const struct twin_setup *twin)
+static void print_json(const struct plan_outline *plan, json_t *fields)
 {
     json_t *object = plan_outline_json(plan);
-    if (twin->source.n) FIELD_SET(object, like_fields, like, twin_setup_json(twin));
+    if (fields) json_object_update(object, fields);
     talk_json(object);
     json_decref(object);
 }
 
-int up_dry_run(const struct globals *g, const struct boot *boot, const struct twin_setup *twin)
+int up_dry_run(const struct globals *g, const struct up *up)
 {
+    const struct boot *boot = &up->boot;
     size_t n = 0;
     int exit = boot_choose_servers(boot, &n);
     if (exit) return exit;
@@ -85,9 +97,9 @@ int up_dry_run(const struct globals *g, const struct boot *boot, const struct tw
     if (!cluster_plan(boot->cluster, n, &plan, &why, &exit)) return talk_fail(exit, why);
 
     if (g->json)
-        print_json(&plan, twin);
+        print_json(&plan, up->fields);
     else
-        print_text(&plan, boot->cluster->dir, twin);
+        print_text(&plan, boot->cluster->dir);
     plan_outline_free(&plan);
     return EXIT_DONE;
 }

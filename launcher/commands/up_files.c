@@ -5,13 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cluster/setup/conf_choice.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/system/program.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/talk.h"
 #include "store/dir.h"
 
@@ -26,7 +26,7 @@ static char *no_member_text(const struct conf_search *found, const char *operand
     const char *path = found->items[0].path;
     struct member m;
     char *problem = NULL;
-    if (member_read(&m, path, 1, &problem) == 0)
+    if (member_read(&m, path, 1, &(struct start_place){0}, &problem) == 0)
         problem = xasprintf(
             "%s is %s, and no other file describes an ensemble; to run a standalone server, give `up` only its file",
             path, found->items[0].kind == FOUND_SAMPLE ? "a sample" : "standalone (it has no server.N lines)");
@@ -51,7 +51,9 @@ static char *search(struct conf_search *found, char **operands, int n)
     }
 
     bool is_single_file = n == 1 && S_ISREG(st.st_mode);
-    return found->n_members || is_single_file ? NULL : no_member_text(found, operands[0]);
+    bool lists_servers = found->n_members > 0;
+    for (size_t i = 0; i < found->n; i++) lists_servers |= found->items[i].kind == FOUND_TEMPLATE;
+    return lists_servers || is_single_file ? NULL : no_member_text(found, operands[0]);
 }
 
 static void report_unused(struct cluster *c, const struct conf_search *found, const struct conf_files *files)
@@ -63,7 +65,9 @@ static void report_unused(struct cluster *c, const struct conf_search *found, co
             is_used = dir_same(path, f->path);
             free(path);
         }
-        if (f->kind == FOUND_MEMBER && !is_used)
+        if (f->problem)
+            cluster_add_notice(c, xasprintf("%s is not used, and no server needs it: %s", f->path, f->problem));
+        else if (f->kind == FOUND_MEMBER && !is_used)
             cluster_add_notice(c, xasprintf("%s is not used, because each server has another file", f->path));
     }
 }
@@ -77,25 +81,62 @@ static bool are_usual(const struct cluster *c, const struct conf_files *files)
         char *usual = conf_files_path(plain.files, (int)i + 1);
         are &= files->ids[i] == (int)i + 1 && strcmp(files->paths[i], usual) == 0 &&
                cluster_has_users_conf(&plain, (int)i + 1);
+        are &= !files->folders[i];
         free(usual);
     }
     return are;
 }
 
-int up_take_files(struct cluster *c, struct conf_files *files, char **operands, int n)
+static int take_operands(struct up *up)
 {
+    struct cluster *c = up->boot.cluster;
+    struct conf_files *files = &up->files;
     struct conf_search found = {0};
-    char *why = search(&found, operands, n);
+    char *why = search(&found, up->paths, up->n_paths);
     bool ok = !why && conf_choose(files, &found, c, &why);
     if (ok) report_unused(c, &found, files);
     conf_search_free(&found);
     if (!ok) return talk_fail(EXIT_FAILED, why);
 
     if (are_usual(c, files)) conf_files_free(files);
+    files->operands = up->paths;
+    files->n_operands = up->n_paths;
     c->files = files;
+    up->has_source = true;
 
     /* The options and members of other files must not change the ports or the members of these. */
     if (conf_files_are_new(c) || cluster_replaces_users_confs(c)) c->topology.said = c->topology.resets = true;
+    return EXIT_DONE;
+}
+
+/* The owner may start the servers of confs/ in another folder than the cluster's. The first `up` must then use the data
+ * there. The plan reports each problem of these files. */
+static void take_folders_of_confs(struct up *up)
+{
+    struct cluster *c = up->boot.cluster;
+    char *previous = cluster_restart_words(c), *why = NULL;
+    bool is_first = !previous && up->boot.n == 0 && cluster_has_users_conf(c, 1);
+    free(previous);
+    if (!is_first) return;
+
+    struct conf_search found = {0};
+    char *confs = cluster_path(c, OWN_CONFS);
+    conf_search_add_folder(&found, confs);
+    bool has_folders = false;
+    if (found.n_members && conf_choose(&up->files, &found, c, &why))
+        for (size_t i = 0; i < up->files.n; i++) has_folders |= up->files.folders[i] != NULL;
+    if (has_folders) c->files = &up->files;
+
+    conf_search_free(&found);
+    free(confs);
+    free(why);
+}
+
+int up_take_files(struct up *up)
+{
+    if (up->n_paths) return take_operands(up);
+
+    take_folders_of_confs(up);
     return EXIT_DONE;
 }
 
@@ -108,20 +149,17 @@ static const char *first_member(const struct conf_search *found)
     return found->items[i].path;
 }
 
-/* Appends the operand with which `up` finds the same files: their folder, or "." if they are in several. */
-static void put_operand(struct bytes *b, const struct conf_search *found)
+/* Returns the operand with which `up` finds the same files: the folder that contains all of them. The caller frees it.
+ */
+static char *common_folder(const struct conf_search *found)
 {
-    char *folder = conf_folder(first_member(found));
-    bool is_common = strcmp(folder, ".") != 0 && *folder != '-';
-    for (size_t i = 0; i < found->n; i++) {
-        char *other = conf_folder(found->items[i].path);
-        if (found->items[i].kind == FOUND_MEMBER) is_common &= strcmp(other, folder) == 0;
-        free(other);
+    const char *first = first_member(found);
+    size_t len = strlen(first);
+    for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
+        if (f->kind != FOUND_MEMBER) continue;
+        while (len > 0 && (first[len - 1] != '/' || strncmp(f->path, first, len) != 0)) len--;
     }
-
-    put_word(b, is_common ? folder : ".");
-    if (is_common) bytes_u8(b, '/');
-    free(folder);
+    return len > 0 && *first != '-' ? xasprintf("%.*s", (int)len, first) : xstrdup(".");
 }
 
 void up_suggest_files(const struct cluster *c)
@@ -132,15 +170,17 @@ void up_suggest_files(const struct cluster *c)
     conf_search_add_folder(&found, ".");
 
     if (found.n_members > 1) {
-        struct bytes b = {0};
-        char *program = program_call("pseudo-cluster");
-        bytes_printf(
-            &b, "this cluster does not use %s and your other configurations; to run those instead: %s down && %s up ",
-            first_member(&found), c->call, program);
-        put_operand(&b, &found);
+        char *program = program_call("pseudo-cluster"), *operand = common_folder(&found);
+        struct advice advice = advice_new(c->call, "down");
+        advice_then(&advice, program, "up %s", operand);
+
         fflush(stdout);
-        terminal_line(stderr, "pseudo-cluster: %s", bytes_text(&b));
-        bytes_free(&b);
+        terminal_line(stderr,
+                      "pseudo-cluster: this cluster does not use %s and your other configurations; to run those "
+                      "instead: %s",
+                      first_member(&found), advice_text(&advice));
+        advice_free(&advice);
+        free(operand);
         free(program);
     }
     conf_search_free(&found);

@@ -6,19 +6,30 @@
 #include "launcher/supervisor/boot.h"
 #include "launcher/twin/setup.h"
 
-/* The field that --like adds to the status or to the plan. */
-struct like_fields {
-    json_t *like;
+/* One `up`, from its command line to its report. */
+struct up {
+    struct boot boot;
+    struct topology topology; /* the options, until the cluster takes them */
+    char **paths;             /* the operands that name files or folders */
+    int n_paths;
+    bool is_dry;
+    struct conf_files files; /* the cluster borrows them */
+    bool has_source;         /* the user has named files or another ensemble, so the cluster has no generic servers */
+    json_t *fields;          /* further fields for the object of --json, or NULL */
 };
 
-/* Makes the cluster use the configurations in these files and folders. It borrows *files, which the caller frees.
- * Returns 0, or an exit code after printing the error. */
-int up_take_files(struct cluster *c, struct conf_files *files, char **operands, int n);
+/* These two give the cluster its servers. They return 0, or an exit code after printing the error.
+ *
+ * The first takes the user's configurations: those in up->paths, or else those in confs/. The second checks the options
+ * for a twin, takes the members of the original if there is one, and reports the differences. */
+int up_take_files(struct up *up);
+int up_take_twin(struct up *up, struct twin_setup *twin, const struct command *self, const struct globals *g);
+
 /* Prints the command that runs the configurations in the current folder, if the cluster uses generated ones. */
 void up_suggest_files(const struct cluster *c);
 
-/* Prints the plan of this boot without carrying it out. Returns an exit code. */
-int up_dry_run(const struct globals *g, const struct boot *boot, const struct twin_setup *twin);
+/* Prints the plan without carrying it out. Returns an exit code. */
+int up_dry_run(const struct globals *g, const struct up *up);
 
 /* Prints the events of the running cluster like `watch --lines`. SIGINT, SIGTERM and SIGHUP stop the cluster. Returns
  * the exit code of `down` after such a signal, or 0 if another command has stopped the cluster. */

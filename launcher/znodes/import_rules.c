@@ -35,7 +35,7 @@ int import_rules_read(struct import_rules *r, struct cluster *c, const char *con
     for (size_t i = 0; i < c->n; i++) {
         struct conf conf;
         char *path = cluster_path(c, c->members[i].cfg);
-        bool read = conf_read(&conf, path, why) == 0;
+        bool read = start_place_read(&c->members[i].place, &conf, path, why) == 0;
         if (read) take_conf(r, &conf, i == 0);
         conf_free(&conf);
         free(path);

@@ -164,7 +164,7 @@ TEST(confs_are_written_and_kept_and_taken_away)
     uint16_t first = c.members[0].client_port;
     for (int id = 1; id <= 3; id++) {
         struct member m;
-        ck_assert_msg(member_read(&m, c.members[id - 1].cfg, id, &why) == 0, "%s", why);
+        ck_assert_msg(member_read(&m, c.members[id - 1].cfg, id, &c.members[id - 1].place, &why) == 0, "%s", why);
         ck_assert_uint_eq(m.client_port, c.members[id - 1].client_port);
         ck_assert_uint_eq(m.quorum_port, c.members[id - 1].quorum_port);
         ck_assert_uint_eq(m.election_port, c.members[id - 1].election_port);

@@ -24,7 +24,7 @@
 
 #define CLOCKS "run/clocks"
 /* LD_PRELOAD is split at blanks and colons, without quoting. So the library gets a symbolic link without these
- * characters, relative to the cluster's folder, in which all processes start. */
+ * characters, relative to the folder in which the process starts. */
 #define LIBRARY CLOCKS "/wallclock.so"
 
 char *apache_clock_path(int id)
@@ -59,7 +59,9 @@ bool apache_clock_prepare(const struct member *m, char *variables[2])
     if (fd >= 0) close(fd);
     const char *others = getenv("LD_PRELOAD");
     if (ok) {
-        variables[0] = xasprintf("LD_PRELOAD=%s%s%s", LIBRARY, others && *others ? ":" : "", others ? others : "");
+        char *link = start_place_path(&m->place, LIBRARY);
+        variables[0] = xasprintf("LD_PRELOAD=%s%s%s", link, others && *others ? ":" : "", others ? others : "");
+        free(link);
         variables[1] = xasprintf("PSEUDO_CLUSTER_CLOCK=%s/%s", cwd, path);
     }
     free(library);

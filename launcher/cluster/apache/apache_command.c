@@ -9,6 +9,7 @@
 #include "launcher/cluster/apache/apache_process.h"
 #include "launcher/cluster/apache/apache_reconfig.h"
 #include "launcher/system/program.h"
+#include "os/files/deployment.h"
 
 #define MAIN_CLASS  "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 #define DEBIAN_JARS "/usr/share/java/"
@@ -30,12 +31,12 @@ static bool sets_super_user(char *const *argv, size_t n)
 
 /* Adds the super user that changes the members, and options that Apache ZooKeeper reads only from JVM properties, not
  * from its configuration file. Returns the new n. */
-static size_t add_properties(char **argv, size_t n, const char *path)
+static size_t add_properties(char **argv, size_t n, const char *path, const struct start_place *place)
 {
     static const char *const keys[] = {"readonlymode.enabled", "jute.maxbuffer", "java.security.auth.login.config",
                                        "java.security.krb5.conf"};
     struct conf conf;
-    bool read = conf_read(&conf, path, NULL) == 0;
+    bool read = start_place_read(place, &conf, path, NULL) == 0;
     for (size_t i = 0; read && i < sizeof keys / sizeof *keys; i++) {
         struct bytes value = {0};
         conf_value(&conf, keys[i], &value);
@@ -95,7 +96,8 @@ static size_t add_words(char **argv, size_t n, size_t most, const char *words)
     return n;
 }
 
-char **apache_command(const char *conf, const char *home, char *const variables[2], char **why)
+char **apache_command(const char *conf, const struct start_place *place, const char *home, char *const variables[2],
+                      char **why)
 {
     enum { WORDS_MOST = 128, LAST = 14 };
     char *java = find_java(why), *class_path = java ? find_class_path(home, why) : NULL;
@@ -104,7 +106,9 @@ char **apache_command(const char *conf, const char *home, char *const variables[
         return NULL;
     }
     char **argv = xcalloc(WORDS_MOST, sizeof *argv);
-    const char *server = getenv("SERVER_JVMFLAGS"), *jvm = getenv("JVMFLAGS");
+    struct deployment_env env;
+    start_place_variables(place, &env);
+    const char *server = deployment_env_get(&env, CONF_SERVER_FLAGS), *jvm = deployment_env_get(&env, CONF_FLAGS);
     size_t n = 0;
     if (variables) {
         argv[n++] = xstrdup("/usr/bin/env");
@@ -117,15 +121,16 @@ char **apache_command(const char *conf, const char *home, char *const variables[
         for (size_t i = 0; i < sizeof light_flags / sizeof *light_flags; i++) argv[n++] = xstrdup(light_flags[i]);
     if (server) n = add_words(argv, n, WORDS_MOST - LAST, server);
     if (jvm) n = add_words(argv, n, WORDS_MOST - LAST, jvm);
+    deployment_env_free(&env);
     argv[n++] = xstrdup("-Dzookeeper.admin.enableServer=false");
     /* The four-letter words that the supervisor sends. A value in the configuration file takes precedence. */
     argv[n++] = xstrdup("-Dzookeeper.4lw.commands.whitelist=srvr,mntr,dump");
     argv[n++] = xstrdup("-Dorg.slf4j.simpleLogger.showDateTime=true");
     argv[n++] = xstrdup("-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd HH:mm:ss,SSS");
-    n = add_properties(argv, n, conf);
+    n = add_properties(argv, n, conf, place);
     argv[n++] = xstrdup("-cp");
     argv[n++] = class_path;
     argv[n++] = xstrdup(MAIN_CLASS);
-    argv[n++] = xstrdup(conf);
+    argv[n++] = start_place_path(place, conf);
     return argv;
 }

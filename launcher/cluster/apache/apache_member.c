@@ -116,7 +116,8 @@ static void follow_members(struct apache *a, bool tell)
     if (now.st_ino == a->conf_file.st_ino && now.st_mtime == a->conf_file.st_mtime &&
         now.st_size == a->conf_file.st_size)
         return;
-    if (conf_read(&conf, conf_path(m), NULL) == 0 && take_members(a, &conf.membership, tell)) a->conf_file = now;
+    if (start_place_read(&m->place, &conf, conf_path(m), NULL) == 0 && take_members(a, &conf.membership, tell))
+        a->conf_file = now;
     conf_free(&conf);
 }
 
@@ -472,7 +473,7 @@ static void on_order(struct bufferevent *channel, void *arg)
 
 static char *missing(const char *home)
 {
-    char *why = NULL, **command = apache_command("", home, NULL, &why);
+    char *why = NULL, **command = apache_command("", &(struct start_place){0}, home, NULL, &why);
     command_free(command);
     return why;
 }
@@ -483,7 +484,7 @@ static char **command(const struct member *m, const char *zkserver, char **why)
     char *variables[2] = {NULL, NULL};
     if (!apache_conf_rejoins(m, why)) return NULL;
     bool clock = apache_clock_prepare(m, variables);
-    char **words = apache_command(conf_path(m), m->home, clock ? variables : NULL, why);
+    char **words = apache_command(conf_path(m), &m->place, m->home, clock ? variables : NULL, why);
     free(variables[0]);
     free(variables[1]);
     return words;
@@ -493,8 +494,8 @@ static char **command(const struct member *m, const char *zkserver, char **why)
 static const char *why_no_super_user(const struct member *m)
 {
     struct conf conf;
-    bool other =
-        conf_read(&conf, conf_path(m), NULL) == 0 && (*conf.super_digest || !conf.knows_digest) && !conf.core.skip_acl;
+    bool other = start_place_read(&m->place, &conf, conf_path(m), NULL) == 0 &&
+                 (*conf.super_digest || !conf.knows_digest) && !conf.core.skip_acl;
     conf_free(&conf);
     return other ? apache_reconfig_problem(ZK_NO_AUTH) : NULL;
 }
@@ -548,7 +549,7 @@ static struct member_adapter *speak(struct event_base *base, int fd, const struc
     a->log = apache_tail_open(m->log, m->id);
     a->steps = apache_steps_new(base, a->channel, m->id);
     struct conf conf;
-    if (conf_read(&conf, conf_path(m), NULL) == 0) a->voters = count_voters(&conf.membership);
+    if (start_place_read(&m->place, &conf, conf_path(m), NULL) == 0) a->voters = count_voters(&conf.membership);
     conf_free(&conf);
     follow_members(a, false);
     asked(a);

@@ -9,12 +9,13 @@
 
 /* --- its command line (apache_command.c) --- */
 
-/* Returns the command line for the configuration file conf. It uses the folder home, or if that is NULL,
+/* Returns the command line for a server that starts with the file conf in this place. It uses the folder home, or else
  * $ZOOKEEPER_HOME or Debian's package, and the JVM from $JAVA_HOME or $PATH. Like zkServer.sh, it adds $SERVER_JVMFLAGS
  * and $JVMFLAGS; if neither is set, it uses flags that suit several servers on one machine. variables: two environment
  * variables, or NULL. The caller frees the result with command_free(). Returns NULL with *why if a program is missing.
  */
-char **apache_command(const char *conf, const char *home, char *const variables[2], char **why);
+char **apache_command(const char *conf, const struct start_place *place, const char *home, char *const variables[2],
+                      char **why);
 
 /* --- its wall clock, and the detours of its connections (apache_clock.c) --- */
 

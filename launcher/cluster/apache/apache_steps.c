@@ -87,7 +87,7 @@ bool apache_steps_set(struct apache_steps *s, const json_t *message)
 const char *apache_steps_problem(const struct member *m, const char *path)
 {
     struct conf conf;
-    bool encrypted = conf_read(&conf, path, NULL) == 0 && conf.ssl_quorum;
+    bool encrypted = start_place_read(&m->place, &conf, path, NULL) == 0 && conf.ssl_quorum;
     conf_free(&conf);
     if (encrypted)
         return "with sslQuorum=true the server's packets are encrypted, so the steps of a recovery cannot be detected";

@@ -16,7 +16,7 @@ static char **own_command(const struct member *m, const char *zkserver, char **w
     char **command = xcalloc(4, sizeof *command);
     command[0] = xstrdup(zkserver);
     command[1] = xstrdup("start-foreground");
-    command[2] = xstrdup(m->cfg);
+    command[2] = start_place_path(&m->place, m->cfg);
     return command;
 }
 

@@ -71,7 +71,7 @@ static bool put_list(struct bytes *b, const struct conf *conf, const char *path,
 static bool put_listens(struct bytes *b, const struct member *m, const char *path, uint16_t port, char **why)
 {
     struct conf conf;
-    bool ok = conf_read(&conf, m->cfg, why) == 0 && conf_take_id(&conf, m->id, why) == 0;
+    bool ok = start_place_read(&m->place, &conf, m->cfg, why) == 0 && conf_take_id(&conf, m->id, why) == 0;
     if (ok && *conf.dynamic_file) ok = put_list(b, &conf, path, m->id, why);
     if (ok) {
         bytes_printf(b, "\nclientPort=%u\nclientPortAddress=127.0.0.1\n", port);
@@ -150,7 +150,8 @@ bool apache_conf_rejoins(const struct member *m, char **why)
 {
     struct conf conf;
     if (!m->run_cfg || !m->reconfigures || (m->membership != MEMBER_IN && m->membership != MEMBER_JOINING)) return true;
-    bool left_out = conf_read(&conf, m->run_cfg, NULL) == 0 && !membership_find(&conf.membership, m->id);
+    bool left_out =
+        start_place_read(&m->place, &conf, m->run_cfg, NULL) == 0 && !membership_find(&conf.membership, m->id);
     conf_free(&conf);
     if (!left_out) return true;
     conf_drop_lists(m->run_cfg);

@@ -1,17 +1,15 @@
 /* Finds the id of the server for each of the user's files, and checks that they are an ensemble on this machine. */
 #include "launcher/cluster/setup/conf_choice.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/setup/confs.h"
-#include "os/files/real_path.h"
+#include "launcher/cluster/setup/working_folder.h"
 #include "store/dir.h"
 
 #define TWIN_ADVICE "`up --like FILE` starts a local copy of the ensemble"
@@ -21,13 +19,14 @@ enum id_source { ID_MYID, ID_FILE_NAME, ID_DATA_DIR, ID_FOLDER, ID_SOURCES };
 
 struct member_file {
     struct conf conf;
+    struct start_place place;
     int id; /* NO_SERVER until the file is chosen */
 };
 
 struct conf_choice {
     const struct cluster *cluster;
-    const struct conf_search *found;
-    struct member_file *files;
+    struct conf_search *found;
+    struct member_file *files; /* the valid ones */
     size_t n;
     const struct conf *by_id[SERVER_IDS];
 };
@@ -42,71 +41,33 @@ static const char *file_name(const char *path)
  * Otherwise returns the absolute path. The caller frees it. */
 static char *stored_path(const struct cluster *c, const char *path)
 {
-    char *folder = conf_folder(path), *real = path_real(folder);
-    char *whole = xasprintf("%s/%s", real ? real : folder, file_name(path));
-    size_t len = strlen(c->dir);
-    bool is_inside = strncmp(whole, c->dir, len) == 0 && whole[len] == '/';
-
-    char *stored = xstrdup(is_inside ? whole + len + 1 : whole);
-    free(whole);
-    free(real);
+    char *folder = conf_folder(path), *name = working_folder_name(c->dir, folder);
+    char *stored = strcmp(name, ".") == 0 ? xstrdup(file_name(path)) : xasprintf("%s/%s", name, file_name(path));
+    free(name);
     free(folder);
     return stored;
 }
 
 /* --- checks of one file; each returns a problem that the caller frees, or NULL --- */
 
-static bool has_myid_below(const char *folder, const struct conf *conf)
+static char *path_problem(const struct cluster *c, const struct member_file *f)
 {
-    char *path = xasprintf("%s/%s/myid", folder, conf->data_dir);
-    bool has = access(path, F_OK) == 0;
-    free(path);
-    return has;
-}
+    const struct conf *conf = &f->conf;
+    char *stored = stored_path(c, conf->path), *problem = NULL;
 
-/* Returns the folder from which the user has evidently started this server before, or NULL. The caller frees it. */
-static char *find_start_folder(const struct conf *conf)
-{
-    static const char *const places[] = {".", "..", "../bin"};
-    char *parent = conf_folder(conf->path), *found = NULL;
-    for (size_t i = 0; !found && i < sizeof places / sizeof *places; i++) {
-        char *place = xasprintf("%s/%s", parent, places[i]);
-        if (has_myid_below(place, conf)) found = path_real(place);
-        free(place);
-    }
-    free(parent);
-    return found;
-}
-
-/* The servers run in the cluster's folder. If a relative dataDir means another one, they would start empty. */
-static char *folder_problem(const struct cluster *c, const struct conf *conf, const char *stored)
-{
+    /* If nothing shows where the owner starts the server, it runs in the cluster's folder. */
     bool is_relative = *conf->data_dir != '/' || *conf->data_log_dir != '/';
-    if (is_relative && *stored == '/' && !dir_same(c->dir, "."))
-        return xasprintf("%s: a relative dataDir or dataLogDir would be in the cluster's folder, %s; leave out -C and "
-                         "--name, or use absolute paths",
-                         conf->path, c->dir);
-    if (*conf->data_dir == '/' || has_myid_below(c->dir, conf)) return NULL;
+    bool runs_elsewhere = !f->place.folder && *stored == '/' && !dir_same(c->dir, ".");
 
-    char *folder = find_start_folder(conf);
-    if (!folder) return NULL;
-    char *problem = xasprintf("%s: the relative dataDir %s exists for the folder %s, but the servers would run in %s; "
-                              "run `up` in the first folder, or use absolute paths",
-                              conf->path, conf->data_dir, folder, c->dir);
-    free(folder);
-    return problem;
-}
-
-static char *path_problem(const struct cluster *c, const struct conf *conf)
-{
-    char *stored = stored_path(c, conf->path), *problem;
-    if (strpbrk(stored, "\n\r"))
+    if (strpbrk(stored, "\n\r") || (f->place.folder && strpbrk(f->place.folder, "\n\r")))
         problem = xasprintf("%s: the path contains a line break; rename the file or its folder", conf->path);
     else if (conf_is_in_copies(stored))
         problem =
             xasprintf("%s: `up` overwrites the files in " COPIED_CONFS "/; copy them to another folder", conf->path);
-    else
-        problem = folder_problem(c, conf, stored);
+    else if (is_relative && runs_elsewhere)
+        problem = xasprintf("%s: a relative dataDir or dataLogDir would be in the cluster's folder, %s; leave out -C "
+                            "and --name, or use absolute paths",
+                            conf->path, c->dir);
     free(stored);
     return problem;
 }
@@ -126,54 +87,92 @@ static char *server_problem(const struct conf *conf, const struct membership_ser
                      error == ENOENT ? "an unknown host name" : "not an address of this machine");
 }
 
-static char *read_files(struct conf_choice *w)
-{
-    char *problem = NULL;
-    for (size_t i = 0; i < w->found->n && !problem; i++) {
-        const struct found_conf *f = &w->found->items[i];
-        if (f->kind != FOUND_MEMBER && w->found->n > 1) continue;
+/* --- reading --- */
 
-        w->files[w->n].id = NO_SERVER;
-        struct conf *conf = &w->files[w->n++].conf;
-        if (conf_read(conf, f->path, &problem) != 0) break;
-        for (size_t k = 0; k < conf->membership.n_servers && !problem; k++)
-            problem = server_problem(conf, &conf->membership.servers[k]);
-        if (!problem) problem = path_problem(w->cluster, conf);
+/* former: the files of the previous start. */
+static struct start_place find_place(const struct conf_choice *w, const struct found_conf *file,
+                                     const struct conf_files *former)
+{
+    const struct cluster *c = w->cluster;
+    char *stored = stored_path(c, file->path), *confs = cluster_path(c, OWN_CONFS);
+    struct folder_question q = {
+        .base = c->dir, .found = w->found, .file = file, .former = conf_files_folder(former, stored)};
+    conf_exists(confs, 1, &q.has_generated_data);
+    free(confs);
+    free(stored);
+    return working_folder_find(&q);
+}
+
+static void member_file_free(struct member_file *f)
+{
+    conf_free(&f->conf);
+    start_place_free(&f->place);
+    *f = (struct member_file){0};
+}
+
+/* Reads the files that list servers. An invalid one only gets its problem, because it may be a template that no server
+ * needs. */
+static void read_files(struct conf_choice *w)
+{
+    struct conf_files former = conf_files_of(w->cluster);
+    for (struct found_conf *found = w->found->items; found < w->found->items + w->found->n; found++) {
+        if (found->kind != FOUND_MEMBER && found->kind != FOUND_TEMPLATE && w->found->n > 1) continue;
+
+        struct member_file *f = &w->files[w->n];
+        f->id = NO_SERVER;
+        f->place = find_place(w, found, &former);
+        start_place_read(&f->place, &f->conf, found->path, &found->problem);
+        for (size_t k = 0; k < f->conf.membership.n_servers && !found->problem; k++)
+            found->problem = server_problem(&f->conf, &f->conf.membership.servers[k]);
+        if (!found->problem) found->problem = path_problem(w->cluster, f);
+
+        if (found->problem)
+            member_file_free(f);
+        else
+            w->n++;
     }
-    return problem;
+    conf_files_free(&former);
+}
+
+/* Returns the problem of the invalid file that most probably belongs to this server, or NULL. The caller frees it. */
+static char *invalid_file_problem(const struct conf_search *found, int id)
+{
+    const struct found_conf *best = NULL;
+    int most = -1;
+    for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
+        int evidence = 2 * (conf_last_number(f->path) == id) + (f->kind == FOUND_MEMBER);
+        if (!f->problem || evidence <= most) continue;
+        best = f;
+        most = evidence;
+    }
+    return best ? xstrdup(best->problem) : NULL;
 }
 
 /* --- ids --- */
 
-/* Returns NO_SERVER if the text contains no number. */
-static long last_number(const char *text)
-{
-    const char *p = text + strlen(text);
-    while (p > text && !isdigit((unsigned char)p[-1])) p--;
-    while (p > text && isdigit((unsigned char)p[-1])) p--;
-    return isdigit((unsigned char)*p) ? strtol(p, NULL, 10) : NO_SERVER;
-}
-
 /* Returns NO_SERVER if the file is missing or invalid. The plan reports an invalid one. */
-static long read_myid(const struct cluster *c, const struct conf *conf)
+static long read_myid(const struct cluster *c, const struct member_file *f)
 {
-    char *folder = cluster_path(c, conf->data_dir), *path = xasprintf("%s/myid", folder), *text = conf_text(path);
-    char *end;
+    char *inside = start_place_resolve(&f->place, f->conf.data_dir), *folder = cluster_path(c, inside);
+    char *path = xasprintf("%s/myid", folder), *text = conf_text(path), *end = NULL;
     long id = strtol(text, &end, 10);
     if (end == text) id = NO_SERVER;
+
     free(text);
     free(path);
     free(folder);
+    free(inside);
     return id;
 }
 
 /* Returns the id according to this source, or NO_SERVER if the source gives no id that the file lists. */
-static int id_from(const struct cluster *c, const struct conf *conf, enum id_source source)
+static int id_from(const struct cluster *c, const struct member_file *f, enum id_source source)
 {
-    const long ids[ID_SOURCES] = {[ID_MYID] = read_myid(c, conf),
-                                  [ID_FILE_NAME] = last_number(file_name(conf->path)),
-                                  [ID_DATA_DIR] = last_number(conf->data_dir),
-                                  [ID_FOLDER] = last_number(conf->path)};
+    const struct conf *conf = &f->conf;
+    const long ids[ID_SOURCES] = {[ID_MYID] = read_myid(c, f),
+                                  [ID_FILE_NAME] = conf_last_number(file_name(conf->path)),
+                                  [ID_DATA_DIR] = conf_last_number(conf->data_dir),
+                                  [ID_FOLDER] = conf_last_number(conf->path)};
     long id = ids[source];
 
     /* A reconfiguration can remove a server from its own list. */
@@ -187,7 +186,7 @@ static char *assign_ids(struct conf_choice *w, enum id_source source)
     bool is_new[SERVER_IDS] = {false};
     for (struct member_file *f = w->files; f < w->files + w->n; f++) {
         if (f->id != NO_SERVER || f->conf.core.standalone) continue;
-        int id = id_from(w->cluster, &f->conf, source);
+        int id = id_from(w->cluster, f, source);
         if (id == NO_SERVER) continue;
         if (is_new[id])
             return xasprintf("%s and %s both describe server.%d, according to %s; give each server its own dataDir and "
@@ -209,7 +208,7 @@ static char *missing_text(const struct conf_choice *w, const struct conf *conf, 
 {
     for (size_t i = 0; i < w->found->n; i++) {
         const struct found_conf *f = &w->found->items[i];
-        if (f->kind != FOUND_STANDALONE || last_number(f->path) != id) continue;
+        if (f->kind != FOUND_STANDALONE || conf_last_number(f->path) != id) continue;
 
         struct conf other;
         char *problem = NULL;
@@ -219,6 +218,9 @@ static char *missing_text(const struct conf_choice *w, const struct conf *conf, 
         conf_free(&other);
         return problem;
     }
+
+    char *invalid = invalid_file_problem(w->found, id);
+    if (invalid) return invalid;
 
     for (const struct member_file *f = w->files; f < w->files + w->n; f++)
         if (f->id == NO_SERVER && !f->conf.core.standalone)
@@ -231,22 +233,24 @@ static char *missing_text(const struct conf_choice *w, const struct conf *conf, 
 }
 
 /* Checks that each server in the list has a file. A list with a version can contain the changes of `add` and
- * `remove`, which the plan completes. */
+ * `remove`, which the plan completes, unless an invalid file can be the missing one. */
 static char *list_problem(const struct conf_choice *w, const struct conf *conf)
 {
     const struct membership *list = &conf->membership;
-    for (size_t i = 0; i < list->n_servers && !list->version; i++) {
+    char *problem = NULL;
+    for (size_t i = 0; i < list->n_servers && !problem; i++) {
         int id = (int)list->servers[i].sid;
-        if (!w->by_id[id]) return missing_text(w, conf, id);
+        if (!w->by_id[id]) problem = list->version ? invalid_file_problem(w->found, id) : missing_text(w, conf, id);
     }
-    return NULL;
+    return problem;
 }
 
 /* Returns the id of a server without others. */
-static int single_id(const struct cluster *c, const struct conf *conf)
+static int single_id(const struct cluster *c, const struct member_file *f)
 {
+    const struct conf *conf = &f->conf;
     if (conf->membership.n_servers == 1) return (int)conf->membership.servers[0].sid;
-    long id = read_myid(c, conf);
+    long id = read_myid(c, f);
     return id >= 0 && id <= SERVER_ID_MOST ? (int)id : 1;
 }
 
@@ -254,7 +258,8 @@ static char *choose_ids(struct conf_choice *w)
 {
     const struct conf *first = &w->files[0].conf;
     if (w->n == 1 && first->membership.n_servers <= 1) {
-        w->by_id[single_id(w->cluster, first)] = first;
+        w->files[0].id = single_id(w->cluster, &w->files[0]);
+        w->by_id[w->files[0].id] = first;
         return NULL;
     }
 
@@ -274,20 +279,48 @@ static char *choose_ids(struct conf_choice *w)
     return n > 0 ? NULL : missing_text(w, first, lowest);
 }
 
-bool conf_choose(struct conf_files *files, const struct conf_search *found, const struct cluster *c, char **why)
+/* --- the chosen files --- */
+
+static const struct member_file *file_of(const struct conf_choice *w, const struct conf *conf)
+{
+    size_t i = 0;
+    while (&w->files[i].conf != conf) i++;
+    return &w->files[i];
+}
+
+/* If some servers have their own working folder, the cluster's folder is no safe guess for another one. */
+static char *folders_problem(const struct conf_choice *w)
+{
+    const struct member_file *placed = NULL, *unplaced = NULL;
+    for (const struct member_file *f = w->files; f < w->files + w->n; f++) {
+        if (f->id == NO_SERVER || *f->conf.data_dir == '/') continue;
+        if (f->place.folder && !placed) placed = f;
+        if (!f->place.folder && !working_folder_has_myid(&f->place, &f->conf) && !unplaced) unplaced = f;
+    }
+    if (!placed || !unplaced) return NULL;
+
+    return xasprintf("%s runs in %s, as its relative dataDir shows, but no folder contains %s/myid of %s; create that "
+                     "file in the folder in which you start the server",
+                     placed->conf.path, placed->place.folder, unplaced->conf.data_dir, unplaced->conf.path);
+}
+
+bool conf_choose(struct conf_files *files, struct conf_search *found, const struct cluster *c, char **why)
 {
     struct conf_choice w = {.cluster = c, .found = found, .files = xcalloc(found->n, sizeof *w.files)};
-    *why = read_files(&w);
-    if (!*why) *why = choose_ids(&w);
+    read_files(&w);
+    *why = w.n ? choose_ids(&w) : invalid_file_problem(found, 1);
+    if (!*why) *why = folders_problem(&w);
 
     *files = (struct conf_files){0};
     for (int id = 0; !*why && id < SERVER_IDS; id++) {
         if (!w.by_id[id]) continue;
         files->ids[files->n] = id;
+        const char *folder = file_of(&w, w.by_id[id])->place.folder;
+        files->folders[files->n] = folder ? xstrdup(folder) : NULL;
         files->paths[files->n++] = stored_path(c, w.by_id[id]->path);
     }
 
-    for (size_t i = 0; i < w.n; i++) conf_free(&w.files[i].conf);
+    for (size_t i = 0; i < w.n; i++) member_file_free(&w.files[i]);
     free(w.files);
     return !*why;
 }

@@ -5,9 +5,12 @@
 #include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/conf_search.h"
 
-/* Chooses one file for each server, and checks that the servers can run in this cluster's folder. `found` must contain
- * a member, or only the file of a standalone server. Returns false with *why, which names a file and the cause. The
- * plan compares the files with each other later. Call conf_files_free() in both cases. */
-bool conf_choose(struct conf_files *files, const struct conf_search *found, const struct cluster *c, char **why);
+/* Chooses one file and the working folder for each server, and checks that the servers can run on this machine. `found`
+ * must contain a file that lists servers, or only the file of a standalone server. Its invalid files get their
+ * `problem`, which is an error only if a server needs the file.
+ *
+ * Returns false with *why, which names a file and the cause. The plan compares the files with each other later. Call
+ * conf_files_free() in both cases. */
+bool conf_choose(struct conf_files *files, struct conf_search *found, const struct cluster *c, char **why);
 
 #endif

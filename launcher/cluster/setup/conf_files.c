@@ -7,9 +7,11 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
 #include "os/files/text.h"
+#include "store/dir.h"
 
 #define FORMAT_BY_POSITION "format 1"
 #define FORMAT_WITH_IDS    "format 2"
+#define FOLDERS_FORMAT_LINE "format 1"
 
 /* Adds the file of a line. Returns false if the line lacks an id that is higher than the previous one. */
 static bool add_line(struct conf_files *files, struct slice line, bool has_id)
@@ -27,6 +29,38 @@ static bool add_line(struct conf_files *files, struct slice line, bool has_id)
     return is_valid;
 }
 
+static void load_folders(const struct cluster *c, struct conf_files *files)
+{
+    struct bytes text;
+    char *note = cluster_path(c, WORKING_FOLDERS_NOTE);
+    bool is_read = text_read(&text, note, "list of working folders", NULL) == 0;
+
+    struct slice rest = bytes_slice(&text), path, folder;
+    bool is_valid = is_read && text_line(&rest, &path) && slice_equal(path, slice_str(FOLDERS_FORMAT_LINE));
+    while (is_valid && text_line(&rest, &path) && text_line(&rest, &folder)) {
+        for (size_t i = 0; i < files->n && folder.len > 0; i++)
+            if (!files->folders[i] && slice_equal(path, slice_str(files->paths[i])))
+                files->folders[i] = xasprintf("%.*s", SLICE_ARG(folder));
+    }
+
+    text_free(&text);
+    free(note);
+}
+
+static bool store_folders(const struct conf_files *files, char **why)
+{
+    struct bytes text = {0};
+    for (size_t i = 0; i < files->n; i++) {
+        if (!files->folders[i]) continue;
+        if (text.len == 0) bytes_printf(&text, FOLDERS_FORMAT_LINE "\n");
+        bytes_printf(&text, "%s\n%s\n", files->paths[i], files->folders[i]);
+    }
+
+    bool ok = text.len ? file_write(WORKING_FOLDERS_NOTE, &text, why) : text_remove(WORKING_FOLDERS_NOTE, why) == 0;
+    bytes_free(&text);
+    return ok;
+}
+
 static struct conf_files load(const struct cluster *c)
 {
     struct conf_files files = {0};
@@ -42,6 +76,7 @@ static struct conf_files load(const struct cluster *c)
 
     text_free(&text);
     free(note);
+    if (files.n) load_folders(c, &files);
     return files;
 }
 
@@ -51,11 +86,16 @@ struct conf_files conf_files_of(const struct cluster *c)
 
     struct conf_files copy = *c->files;
     for (size_t i = 0; i < copy.n; i++) copy.paths[i] = xstrdup(c->files->paths[i]);
+    for (size_t i = 0; i < copy.n; i++) copy.folders[i] = c->files->folders[i] ? xstrdup(c->files->folders[i]) : NULL;
     return copy;
 }
 
 void conf_files_free(struct conf_files *files)
 {
+    for (size_t i = 0; i < files->n; i++) {
+        free(files->folders[i]);
+        files->folders[i] = NULL;
+    }
     while (files->n > 0) free(files->paths[--files->n]);
 }
 
@@ -67,6 +107,10 @@ bool conf_files_are_new(const struct cluster *c)
     bool same = stored.n == c->files->n;
     for (size_t i = 0; same && i < stored.n; i++)
         same = stored.ids[i] == c->files->ids[i] && strcmp(stored.paths[i], c->files->paths[i]) == 0;
+    for (size_t i = 0; same && i < stored.n; i++) {
+        const char *before = stored.folders[i], *now = c->files->folders[i];
+        same = strcmp(before ? before : "", now ? now : "") == 0;
+    }
     conf_files_free(&stored);
     return !same;
 }
@@ -74,6 +118,7 @@ bool conf_files_are_new(const struct cluster *c)
 bool conf_files_store(const struct cluster *c, char **why)
 {
     if (!c->files) return true;
+    if (!store_folders(c->files, why)) return false;
     if (c->files->n == 0) return text_remove(CONF_FILES_NOTE, why) == 0;
 
     struct bytes text = {0};
@@ -116,6 +161,40 @@ char *conf_files_path(const struct conf_files *files, int id)
     if (files->n == 0) return xasprintf(OWN_CONFS "/zoo%d.cfg", id);
     const char *path = find_path(files, id);
     return path ? xstrdup(path) : NULL;
+}
+
+const char *conf_files_folder(const struct conf_files *files, const char *path)
+{
+    for (size_t i = 0; i < files->n; i++)
+        if (strcmp(files->paths[i], path) == 0) return files->folders[i];
+    return NULL;
+}
+
+struct start_place conf_files_place(const struct conf_files *files, const char *at, int id, bool is_generated)
+{
+    if (files->n == 0) return start_place_new(at, NULL, OWN_CONFS);
+
+    char *path = is_generated ? NULL : conf_files_path(files, id);
+    char *env_folder = conf_folder(path ? path : files->paths[0]);
+    struct start_place place = start_place_new(at, path ? conf_files_folder(files, path) : NULL, env_folder);
+    free(env_folder);
+    free(path);
+    return place;
+}
+
+struct start_place cluster_start_place(const struct cluster *c, const char *at, int id, const char *cfg)
+{
+    /* A file that the user has named belongs to the user, whatever its first line is. */
+    char *copies = cluster_path(c, COPIED_CONFS), *folder = conf_folder(cfg);
+    bool is_generated = false;
+    if (dir_same(folder, copies)) conf_exists(copies, id, &is_generated);
+    free(folder);
+    free(copies);
+
+    struct conf_files files = conf_files_of(c);
+    struct start_place place = conf_files_place(&files, at, id, is_generated);
+    conf_files_free(&files);
+    return place;
 }
 
 char *cluster_confs_name(const struct cluster *c)

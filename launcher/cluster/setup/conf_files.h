@@ -13,10 +13,17 @@
  * first line is "format 2", and each further line is an id, a blank and a path. */
 #define CONF_FILES_NOTE "run/conf-files"
 
+/* The working folders other than the cluster's folder. The first line is "format 1". Each further pair of lines is the
+ * path of a configuration, and the folder in which its server starts. */
+#define WORKING_FOLDERS_NOTE "run/working-folders"
+
 struct conf_files {
     int ids[MEMBERS_MOST];     /* in ascending order */
     char *paths[MEMBERS_MOST]; /* relative to the cluster's folder, or absolute */
     size_t n;                  /* 0: the files are in OWN_CONFS */
+    char *folders[MEMBERS_MOST]; /* for each path, the working folder of its server: start_place.folder */
+    char *const *operands;       /* the files and folders as the user has typed them, for advice; borrowed */
+    int n_operands;
 };
 
 /* Returns the files of this command (cluster.files), or else the stored ones. Call conf_files_free() afterwards. */
@@ -37,6 +44,15 @@ int cluster_id_at(const struct cluster *c, size_t position);
 
 /* Returns the path for an id, which the caller frees. Returns NULL if the files contain none for this id. */
 char *conf_files_path(const struct conf_files *files, int id);
+/* Returns the working folder for one of the paths, which is borrowed. Returns NULL for the cluster's folder. */
+const char *conf_files_folder(const struct conf_files *files, const char *path);
+/* Returns the place in which the server with this id starts, which the caller frees. at: the cluster's folder, "." or
+ * an absolute path. is_generated: the launcher has generated the server's configuration. Such a server runs in the
+ * cluster's folder, with the variables of the first file. */
+struct start_place conf_files_place(const struct conf_files *files, const char *at, int id, bool is_generated);
+/* Does the same for the files of the cluster, and the server that starts with the configuration `cfg`. */
+struct start_place cluster_start_place(const struct cluster *c, const char *at, int id, const char *cfg);
+
 /* Returns a name of all files for messages, such as "confs/". The caller frees it. */
 char *cluster_confs_name(const struct cluster *c);
 

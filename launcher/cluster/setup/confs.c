@@ -32,6 +32,7 @@ void member_free(struct member *m)
     free(m->problem);
     setting_map_free(&m->changes);
     free(m->home);
+    start_place_free(&m->place);
 }
 
 static char *copy_text(const char *text)
@@ -58,6 +59,7 @@ void member_copy(struct member *m, const struct member *from)
     m->quorum_host = copy_text(from->quorum_host);
     m->run_cfg = copy_text(from->run_cfg);
     m->problem = copy_text(from->problem);
+    m->place = start_place_copy(&from->place);
     member_take_changes(m, from);
     m->detours = NULL;
     m->n_detours = 0;
@@ -74,16 +76,20 @@ void member_take_pace(struct member *m, const struct member *from)
 
 /* Returns true if the server accepts only TLS, with a certificate that the launcher has created. The launcher can then
  * connect to it. */
-static bool only_tls(const struct conf *conf)
+static bool only_tls(const struct conf *conf, const struct start_place *place)
 {
-    static const char ours[] = SECURITY_FOLDER "/zoo";
-    return conf->client_port == 0 && conf->secure_port != 0 && strncmp(conf->tls.key_store, ours, sizeof ours - 1) == 0;
+    if (conf->client_port != 0 || conf->secure_port == 0) return false;
+
+    char *ours = start_place_path(place, SECURITY_FOLDER "/zoo");
+    bool is_ours = strncmp(conf->tls.key_store, ours, strlen(ours)) == 0;
+    free(ours);
+    return is_ours;
 }
 
-int member_take(struct member *m, struct conf *conf, int id, char **why)
+int member_take(struct member *m, struct conf *conf, int id, const struct start_place *place, char **why)
 {
     int result = conf_take_id(conf, id, why);
-    bool secure = result == 0 && only_tls(conf);
+    bool secure = result == 0 && only_tls(conf, place);
     if (result == 0 && conf->client_port == 0 && !secure) {
         *why = xasprintf(
             "%s: clientPort: %s, but pseudo-cluster needs a client port to connect to the server; set a port number%s",
@@ -98,8 +104,9 @@ int member_take(struct member *m, struct conf *conf, int id, char **why)
         .observer = self && self->observer,
         .standalone = !self,
         .cfg = xstrdup(conf->path),
-        .data_dir = xstrdup(conf->data_dir),
-        .log_dir = xstrdup(conf->data_log_dir),
+        .data_dir = start_place_resolve(place, conf->data_dir),
+        .log_dir = start_place_resolve(place, conf->data_log_dir),
+        .place = start_place_copy(place),
         .log = xasprintf("logs/zoo%d.log", id),
         .client_host = xstrdup(secure ? conf->secure_address : conf->client_address),
         .client_port = (uint16_t)(secure ? conf->secure_port : conf->client_port),
@@ -120,12 +127,12 @@ int member_take(struct member *m, struct conf *conf, int id, char **why)
     return 0;
 }
 
-int member_read(struct member *m, const char *cfg, int id, char **why)
+int member_read(struct member *m, const char *cfg, int id, const struct start_place *place, char **why)
 {
     struct conf conf;
     *m = (struct member){.id = id};
-    int result = conf_read(&conf, cfg, why);
-    if (result == 0) result = member_take(m, &conf, id, why);
+    int result = start_place_read(place, &conf, cfg, why);
+    if (result == 0) result = member_take(m, &conf, id, place, why);
     conf_free(&conf);
     return result;
 }
@@ -143,6 +150,13 @@ static void set_owned(struct setting_map *s, const char *key, char *value, enum 
 {
     setting_map_set(s, key, value, origin, reason);
     free(value);
+}
+
+/* Sets a key to a file of the launcher, with the path that the member's process needs. */
+static void imply_file(struct setting_map *s, const struct member *self, const char *key, const char *path,
+                       const char *reason)
+{
+    set_owned(s, key, start_place_path(&self->place, path), ORIGIN_IMPLIED, reason);
 }
 
 const char *conf_address_key(const struct topology *t)
@@ -163,9 +177,12 @@ static void add_port(struct setting_map *s, const struct cluster *c, const struc
 void conf_add_quorum_tls(struct setting_map *s, const struct topology *t, const struct member *self)
 {
     if (!security_covers_quorum(t, self)) return;
-    set_owned(s, "ssl.quorum.keyStore.location", xasprintf(SECURITY_FOLDER "/zoo%d-quorum.pem", self->id),
-              ORIGIN_IMPLIED, "--tls");
-    imply(s, "ssl.quorum.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
+
+    char *key_store = xasprintf(SECURITY_FOLDER "/zoo%d-quorum.pem", self->id);
+    imply_file(s, self, "ssl.quorum.keyStore.location", key_store, "--tls");
+    imply_file(s, self, "ssl.quorum.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
+    free(key_store);
+
     if (self->engine == ENGINE_APACHE)
         imply(s, "sslQuorumReloadCertFiles", "true",
               "the command `certificate` must be able to replace the certificate of a running server");
@@ -174,8 +191,12 @@ void conf_add_quorum_tls(struct setting_map *s, const struct topology *t, const 
 static void add_tls(struct setting_map *s, const struct topology *t, const struct member *self)
 {
     if (t->tls == TLS_MODE_NONE) return;
-    set_owned(s, "ssl.keyStore.location", xasprintf(SECURITY_FOLDER "/zoo%d.pem", self->id), ORIGIN_IMPLIED, NULL);
-    imply(s, "ssl.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
+
+    char *key_store = xasprintf(SECURITY_FOLDER "/zoo%d.pem", self->id);
+    imply_file(s, self, "ssl.keyStore.location", key_store, NULL);
+    imply_file(s, self, "ssl.trustStore.location", SECURITY_FOLDER "/ca.pem", "--tls");
+    free(key_store);
+
     if (t->tls == TLS_MODE_OPTIONAL) {
         imply(s, "client.portUnification", "true", "clients may connect with or without TLS");
         imply(s, "ssl.clientAuth", "want", "clients may connect with or without a certificate");
@@ -197,7 +218,8 @@ static void add_sasl(struct setting_map *s, const struct topology *t, const stru
     const char *reason = t->kerberos ? "--kerberos" : "--sasl";
     if (!t->sasl && !t->kerberos) return;
     if (t->kerberos) imply(s, "java.security.krb5.conf", KERBEROS_CONF, reason);
-    imply(s, "java.security.auth.login.config", t->kerberos ? KERBEROS_JAAS : SECURITY_FOLDER "/jaas.conf", reason);
+    imply_file(s, self, "java.security.auth.login.config", t->kerberos ? KERBEROS_JAAS : SECURITY_FOLDER "/jaas.conf",
+               reason);
     imply(s, "authProvider.sasl", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider", reason);
     if (t->sasl && self->engine == ENGINE_APACHE)
         imply(s, "fips-mode", "false", "otherwise Apache ZooKeeper refuses DIGEST-MD5");
@@ -248,6 +270,10 @@ void conf_add_settings(struct setting_map *s, const struct cluster *c, size_t at
         set_owned(s, "initLimit", xasprintf("%d", self->init_limit), ORIGIN_DEFAULT, "default");
         set_owned(s, "syncLimit", xasprintf("%d", self->sync_limit), ORIGIN_DEFAULT, "default");
         setting_map_set(s, "dataDir", self->data_dir, ORIGIN_DEFAULT, NULL);
+    }
+    if (t->imports && self->own) {
+        imply_file(s, self, "dataDir", self->data_dir, "--import");
+        imply_file(s, self, "dataLogDir", self->log_dir, "--import");
     }
     if (t->tick_ms) set_owned(s, "tickTime", xasprintf("%d", self->tick_ms), ORIGIN_IMPLIED, "--tick");
 
@@ -343,7 +369,9 @@ size_t cluster_conf_count(const struct cluster *c)
 {
     char *path = cluster_own_conf(c, cluster_id_at(c, 0));
     struct conf conf;
-    bool ok = conf_read(&conf, path, NULL) == 0;
+    struct start_place place = cluster_start_place(c, c->dir, 1, path);
+    bool ok = start_place_read(&place, &conf, path, NULL) == 0;
+    start_place_free(&place);
     size_t n = ok ? (conf.membership.n_servers ? conf.membership.n_servers : 1) : 0;
     conf_free(&conf);
     free(path);

@@ -20,11 +20,11 @@ void member_take_changes(struct member *m, const struct member *from);
 /* Copies tickTime, initLimit, syncLimit and forceSync. */
 void member_take_pace(struct member *m, const struct member *from);
 
-/* Reads a file as the configuration of server id. Returns -1 with *why on failure. */
-int member_read(struct member *m, const char *cfg, int id, char **why);
-/* Does the same for a configuration that has been read. */
+/* Reads a file as the configuration of server id, which starts in this place. Returns -1 with *why on failure. */
+int member_read(struct member *m, const char *cfg, int id, const struct start_place *place, char **why);
+/* Does the same for a configuration that start_place_read() has read. */
 struct conf;
-int member_take(struct member *m, struct conf *conf, int id, char **why);
+int member_take(struct member *m, struct conf *conf, int id, const struct start_place *place, char **why);
 
 /* Adds the settings that `up` gives to c->members[at], except for the list of servers. */
 void conf_add_settings(struct setting_map *s, const struct cluster *c, size_t at);

@@ -83,7 +83,8 @@ static char *settings_problem(const struct member *m, const struct setting_map *
     char *why = NULL;
     if (text_read(&text, m->cfg, "zoo.cfg", &why) == 0) {
         conf_change(&text, sets);
-        if (conf_parse(&conf, m->cfg, (const char *)text.data, text.len, &why) == 0) conf_take_id(&conf, m->id, &why);
+        if (start_place_parse(&m->place, &conf, m->cfg, bytes_slice(&text), &why) == 0)
+            conf_take_id(&conf, m->id, &why);
         conf_free(&conf);
     }
     text_free(&text);

@@ -44,10 +44,10 @@ static bool is_own_data(const struct member *m, char **why)
     bool own = apache ? has_theirs || !has_ours : has_ours || !has_theirs;
     char *import = !own && !apache ? import_command(m) : xstrdup("");
     if (!own)
-        *why = xasprintf("%s was written by %s, but zoo%d runs %s, which cannot read this format; use another dataDir "
-                         "or another cluster (--name), or move the data away%s",
+        *why = xasprintf("%s was written by %s, but zoo%d runs %s, which cannot read this format; use --engine %s or "
+                         "another dataDir, or move the data away%s",
                          apache ? ours : theirs, apache ? "zkserver" : "Apache ZooKeeper", m->id,
-                         apache ? "Apache ZooKeeper" : "zkserver", import);
+                         apache ? "Apache ZooKeeper" : "zkserver", apache ? "zkserver" : "apache", import);
     free(import);
     free(ours);
     free(theirs);
@@ -63,7 +63,10 @@ bool member_check_data(const struct member *m, char **why)
     if (text_read(&text, path, "myid", &problem) == 0) {
         const char *id = (const char *)text.data + text.head;
         ok = strtol(id, &end, 10) == m->id && end != id;
-        if (!ok)
+        if (end == id)
+            *why = xasprintf("%s contains no server id; write only the number %d into this file, or delete it", path,
+                             m->id);
+        else if (!ok)
             *why = xasprintf("%s belongs to another server (expected the id %d); choose another dataDir in %s, or "
                              "delete this myid file",
                              path, m->id, m->own ? m->own : m->cfg);

@@ -50,8 +50,8 @@ static bool read_back(const struct cluster *c, struct member *m, struct ports *p
     /* The server reports an invalid file itself, in its log and with its exit code. */
     struct conf conf;
     struct member now = {0};
-    bool is_valid = conf_read(&conf, m->cfg, NULL) == 0 && conf_take_id(&conf, m->id, NULL) == 0;
-    bool ok = !is_valid || member_take(&now, &conf, m->id, why) == 0;
+    bool is_valid = start_place_read(&m->place, &conf, m->cfg, NULL) == 0 && conf_take_id(&conf, m->id, NULL) == 0;
+    bool ok = !is_valid || member_take(&now, &conf, m->id, &m->place, why) == 0;
     conf_free(&conf);
     if (!is_valid || !ok) return ok;
 
@@ -75,7 +75,7 @@ static bool read_back(const struct cluster *c, struct member *m, struct ports *p
 static bool take_users_port(const struct cluster *c, struct member *m, struct ports *ports, char **why)
 {
     struct member own;
-    bool ok = member_read(&own, m->own, m->id, why) == 0;
+    bool ok = member_read(&own, m->own, m->id, &m->place, why) == 0;
     if (ok && member_follows_port(c, m))
         ok = move_client_port(c, m, c->topology.listen ? m->client_host : own.client_host, own.client_port, ports, why);
     member_free(&own);

@@ -31,7 +31,7 @@ int cluster_read_quorum(struct cluster *c, char **why)
     struct conf conf;
     struct core_peer peers[MEMBERS_MOST];
     int64_t weights[MEMBERS_MAX];
-    if (conf_read(&conf, cluster_first(c)->cfg, why) != 0) {
+    if (start_place_read(&cluster_first(c)->place, &conf, cluster_first(c)->cfg, why) != 0) {
         conf_free(&conf);
         return -1;
     }
@@ -155,7 +155,9 @@ int cluster_read_members(struct cluster *c, char **why)
         for (c->n = 0; c->n < n && result == 0; c->n++) {
             int id = t.n_members ? t.members[c->n].id : cluster_id_at(c, c->n);
             char *path = last_conf(c, dir, id, t.n_members > 0);
-            result = member_read(&c->members[c->n], path, id, why);
+            struct start_place place = cluster_start_place(c, c->dir, id, path);
+            result = member_read(&c->members[c->n], path, id, &place, why);
+            start_place_free(&place);
             free(path);
         }
         if (result == 0) result = cluster_read_quorum(c, why);

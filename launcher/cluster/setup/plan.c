@@ -9,6 +9,7 @@
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/membership.h"
+#include "launcher/cluster/setup/owner_data.h"
 #include "launcher/cluster/setup/security.h"
 
 /* --- ports --- */
@@ -93,6 +94,7 @@ static void take_options(const struct plan *p, const struct cluster *c, struct m
     const struct topology *t = &c->topology;
     if (t->tick_ms) m->tick_ms = (int)t->tick_ms;
     m->reconfigures |= topology_reconfigures(t);
+    owner_data_redirect(c, m);
     if (t->hostnames || t->listen) {
         free(m->client_host);
         m->client_host = t->hostnames ? hostnames_first_address(m->id) : xstrdup(t->listen);
@@ -167,6 +169,7 @@ static void init_member(const struct plan *p, const struct cluster *c, struct me
         .data_dir = xasprintf("data/zoo%d", id),
         .log_dir = xasprintf("data/zoo%d", id),
         .log = xasprintf("logs/zoo%d.log", id),
+        .place = conf_files_place(&p->site->files, p->site->at, id, true),
         .client_host = c->topology.hostnames ? hostnames_first_address(id) : xstrdup(p->client_host),
         .quorum_host = xstrdup(alone ? "" : "127.0.0.1"),
         .tick_ms = tick_ms ? (int)tick_ms : 2000,
@@ -494,6 +497,21 @@ static bool hostnames_fit(const struct cluster *c, char **why)
     return !t->hostnames || !obstacle;
 }
 
+/* Returns false with *why if an option does not fit a member. */
+static bool options_fit_members(const struct cluster *c, char **why)
+{
+    for (const struct member *m = c->members; m < c->members + c->n && !*why; m++) {
+        if (c->topology.kerberos && m->place.folder)
+            *why = xasprintf("--kerberos needs servers that run in the cluster's folder, but zoo%d runs in %s; use "
+                             "absolute paths in %s",
+                             m->id, m->place.folder, m->own ? m->own : m->cfg);
+        else if (c->topology.imports && m->own && m->engine == ENGINE_APACHE)
+            *why = xstrdup("--import converts the data for zkserver, but Apache ZooKeeper reads its own; add "
+                           "--defaults to --engine, and leave out --import");
+    }
+    return !*why;
+}
+
 bool plan_cluster(struct plan *p, struct cluster *c, size_t n, char **why, int *exit)
 {
     *exit = EXIT_FAILED;
@@ -503,8 +521,9 @@ bool plan_cluster(struct plan *p, struct cluster *c, size_t n, char **why, int *
     }
     c->members = xcalloc(MEMBERS_MOST, sizeof *c->members);
     if (!(c->topology.n_members ? plan_listed(p, c, why) : plan_counted(p, c, n, why, exit))) return false;
-    if (security_fits(c, why) && hostnames_fit(c, why) && has_port_for(p, &c->topology, next_id(c) - 1, why))
-        return true;
+
+    bool options_fit = security_fits(c, why) && hostnames_fit(c, why) && options_fit_members(c, why);
+    if (options_fit && has_port_for(p, &c->topology, next_id(c) - 1, why)) return true;
     *exit = EXIT_USAGE;
     return false;
 }

@@ -20,6 +20,7 @@ struct site {
     char *paths[SERVER_IDS];                                       /* by id: conf_files_path() */
     struct member own[SERVER_IDS], copies[SERVER_IDS];             /* by id: in `paths`, COPIED_CONFS */
     struct membership lists[SERVER_IDS];                           /* by id: the servers that `own` lists */
+    const char *at;                                                /* the argument of site_read(); borrowed */
     bool has_copies;                                               /* the folder COPIED_CONFS exists */
     size_t listed;          /* number of servers in the list of the first file, at least 1; 0 if it cannot be read */
     struct membership list; /* the newest list that the servers have written; version 0 if there is none */

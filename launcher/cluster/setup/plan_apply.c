@@ -25,6 +25,7 @@
 #include "launcher/cluster/setup/handover.h"
 #include "launcher/cluster/setup/member_start.h"
 #include "launcher/cluster/setup/membership.h"
+#include "launcher/cluster/setup/owner_data.h"
 #include "launcher/cluster/setup/plan_notice.h"
 #include "launcher/cluster/setup/plan_outline.h"
 #include "launcher/cluster/setup/security.h"
@@ -121,7 +122,7 @@ static bool former_list_keep(const struct cluster *c, const struct membership *f
         const struct member *m = &c->members[i];
         struct conf conf;
         struct bytes list = {0};
-        bool is_read = conf_read(&conf, m->cfg, NULL) == 0 && conf_take_id(&conf, m->id, NULL) == 0;
+        bool is_read = start_place_read(&m->place, &conf, m->cfg, NULL) == 0 && conf_take_id(&conf, m->id, NULL) == 0;
         bool needs_version = is_read && conf.core.reconfig && !conf.core.standalone && conf.membership.version == 0;
 
         int64_t version = 0;
@@ -334,8 +335,8 @@ static bool check_member(const struct cluster *c, size_t at, char **why)
     if (ok) {
         struct conf conf;
         struct member parsed = {0};
-        ok = conf_parse(&conf, m->cfg, (const char *)text.data, text.len, why) == 0 &&
-             member_take(&parsed, &conf, m->id, why) == 0;
+        ok = start_place_parse(&m->place, &conf, m->cfg, bytes_slice(&text), why) == 0 &&
+             member_take(&parsed, &conf, m->id, &m->place, why) == 0;
         member_free(&parsed);
         conf_free(&conf);
     }
@@ -359,7 +360,7 @@ static bool write_conf(const struct cluster *c, size_t at, char **why)
 bool member_read_back(struct member *m, char **why)
 {
     struct member read;
-    bool ok = member_read(&read, m->cfg, m->id, why) == 0;
+    bool ok = member_read(&read, m->cfg, m->id, &m->place, why) == 0;
     if (ok) member_take_pace(m, &read);
     member_free(&read);
     return ok;
@@ -470,6 +471,7 @@ static bool start_members(struct cluster *c, const struct plan *p, struct ports 
 
     if (!check_members(c, p, ports, why, exit)) return false;
     plan_add_notice(c, p);
+    if (!owner_data_import(c, why)) return false;
 
     /* The data are handed over while the files still describe the previous members, so a crash only repeats it. */
     if (!handover_data(c, why) || !write_members(c, p, ports, why)) return false;

@@ -9,6 +9,8 @@
 #include "launcher/cluster/setup/settings.h"
 #include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/text.h"
+#include "os/files/assignments.h"
+#include "os/files/deployment.h"
 #include "os/files/text.h"
 
 /* A twin can have dozens of settings. */
@@ -73,6 +75,7 @@ static json_t *options_of(const struct topology *t, const struct topology *plann
     if (t->listen) add_option(o, "--listen", xstrdup(t->listen));
     if (t->hostnames) add_flag(o, "--hostnames");
     if (t->tls) json_object_set_new(o, "--tls", json_string(t->tls == TLS_MODE_REQUIRED ? "=required" : ""));
+    if (t->imports) add_flag(o, "--import");
     if (t->sasl) add_flag(o, "--sasl");
     if (t->kerberos) add_flag(o, "--kerberos");
     if (t->apaches) add_option(o, "--engine", xstrdup("apache"));
@@ -159,6 +162,47 @@ static void put_confs(struct bytes *b, const struct cluster *c, const struct pla
     free(name);
 }
 
+/* --- working folders and variables --- */
+
+static void add_working_folders(struct cluster *c)
+{
+    struct bytes b = {0};
+    for (const struct member *m = c->members; m < c->members + c->n; m++)
+        if (m->place.folder)
+            bytes_printf(&b, "%szoo%d in %s", b.len ? ", " : "the relative paths show where the servers run: ", m->id,
+                         m->place.folder);
+    if (b.len) cluster_add_notice(c, bytes_text(&b));
+}
+
+static bool has_new_env_folder(const struct cluster *c, const struct member *m)
+{
+    for (const struct member *other = c->members; other < m; other++)
+        if (strcmp(other->place.env_folder, m->place.env_folder) == 0) return false;
+    return true;
+}
+
+/* Names the files with variables, and each line of them that has no effect. */
+static void add_env_files(struct cluster *c)
+{
+    struct bytes files = {0};
+    for (const struct member *m = c->members; m < c->members + c->n; m++) {
+        if (!has_new_env_folder(c, m)) continue;
+
+        for (const char *const *name = assignments_files; *name; name++) {
+            char *path = start_place_env_file(&m->place, *name);
+            if (path) bytes_printf(&files, "%s%s", files.len ? ", " : "the servers get the variables of ", path);
+            free(path);
+        }
+
+        struct deployment_env env;
+        start_place_variables(&m->place, &env);
+        for (struct slice rest = bytes_slice(&env.problems), line; text_line(&rest, &line);)
+            cluster_add_notice(c, xasprintf("warning: %.*s", SLICE_ARG(line)));
+        deployment_env_free(&env);
+    }
+    if (files.len) cluster_add_notice(c, bytes_text(&files));
+}
+
 void plan_add_notice(struct cluster *c, const struct plan *p)
 {
     struct topology former;
@@ -172,6 +216,9 @@ void plan_add_notice(struct cluster *c, const struct plan *p)
     put_confs(&b, c, p);
     if (kept) bytes_printf(&b, "; `up --defaults` starts without the kept options");
     if (b.len) cluster_add_notice(c, bytes_text(&b));
+
+    add_working_folders(c);
+    add_env_files(c);
 
     topology_free(&former);
     json_decref(previous);

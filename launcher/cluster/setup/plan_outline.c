@@ -101,7 +101,7 @@ struct planned_server {
     json_t *client, *quorum, *election;
     const char *ports;
     int64_t group, weight;
-    const char *data;
+    const char *data, *working_folder;
 };
 
 static json_t *member_json(const struct member *m)
@@ -114,6 +114,7 @@ static json_t *member_json(const struct member *m)
     if (m->group) FIELD_SET(row, planned_server, group, m->group);
     if (m->group) FIELD_SET(row, planned_server, weight, m->weight);
     if (m->data_dir) FIELD_SET(row, planned_server, data, m->data_dir);
+    if (m->place.folder) FIELD_SET(row, planned_server, working_folder, m->place.folder);
     return row;
 }
 

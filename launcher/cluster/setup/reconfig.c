@@ -44,7 +44,7 @@ static bool read_list(const struct member *m, int64_t version, struct membership
 {
     struct conf conf;
     struct membership_problem wrong;
-    bool ok = conf_read(&conf, m->run_cfg ? m->run_cfg : m->cfg, why) == 0;
+    bool ok = start_place_read(&m->place, &conf, m->run_cfg ? m->run_cfg : m->cfg, why) == 0;
     if (ok && version != conf.membership.version && conf.core.next_text &&
         membership_version(slice_str(conf.core.next_text)) == version) {
         ok = membership_get(list, slice_str(conf.core.next_text), &wrong) == 0;

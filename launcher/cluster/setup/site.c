@@ -26,18 +26,21 @@ static void copy_list(struct membership *to, const struct membership *from)
     free(text);
 }
 
-static void read_conf(struct site *s, struct member *to, const char *cfg, int id)
+static void read_conf(struct site *s, struct member *to, const char *cfg, int id, bool is_generated)
 {
     char *problem = NULL;
     struct conf conf;
-    if (conf_read(&conf, cfg, &problem) == 0) {
+    struct start_place place = conf_files_place(&s->files, s->at, id, is_generated);
+    if (start_place_read(&place, &conf, cfg, &problem) == 0) {
         if (to == &s->own[site_id(s, 0)]) s->listed = conf.membership.n_servers ? conf.membership.n_servers : 1;
-        member_take(to, &conf, id, &problem);
+        member_take(to, &conf, id, &place, &problem);
         if (to == &s->own[id]) copy_list(&s->lists[id], &conf.membership);
         take_newer(s, &conf);
     }
     to->id = id;
     to->problem = problem;
+    to->ours = is_generated;
+    start_place_free(&place);
     conf_free(&conf);
 }
 
@@ -61,8 +64,9 @@ static bool read_folder(struct site *s, struct member *to, const char *at, const
         if (id < lowest || id > SERVER_ID_MOST || strcmp(files.names[i], name) != 0) continue;
 
         char *cfg = path_at(dir, name);
-        read_conf(s, &to[id], cfg, id);
-        conf_exists(dir, id, &to[id].ours);
+        bool is_generated = false;
+        conf_exists(dir, id, &is_generated);
+        read_conf(s, &to[id], cfg, id, is_generated);
         free(cfg);
     }
     folder_list_free(&files);
@@ -72,14 +76,14 @@ static bool read_folder(struct site *s, struct member *to, const char *at, const
 
 void site_read(struct site *s, const struct cluster *c, const char *at)
 {
-    *s = (struct site){.files = conf_files_of(c)};
+    *s = (struct site){.files = conf_files_of(c), .at = at};
     for (int id = 0; id < SERVER_IDS; id++) s->paths[id] = conf_files_path(&s->files, id);
 
     /* A file that the user has named is never overwritten, even if it is the copy of a generated one. */
     for (size_t i = 0; i < s->files.n; i++) {
         int id = s->files.ids[i];
         char *cfg = path_at(at, s->paths[id]);
-        read_conf(s, &s->own[id], cfg, id);
+        read_conf(s, &s->own[id], cfg, id, false);
         free(cfg);
     }
     if (s->files.n == 0) read_folder(s, s->own, at, OWN_CONFS);

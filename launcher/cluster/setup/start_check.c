@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "conf/conf.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/owner_data.h"
 #include "launcher/cluster/setup/start_record.h"
 #include "os/names/address.h"
 #include "store/dir.h"
@@ -108,17 +108,15 @@ static char *edit_problem(const struct cluster *c, const struct member *m, struc
 
     char *problem = NULL;
     for (size_t i = 0; i < c->n && !problem; i++) problem = sharing_problem(c, now, &c->members[i], true);
-    return problem;
+    return problem ? problem : owner_data_moved(c, now);
 }
 
 /* Returns false with *why if the source is invalid. Call member_free() in both cases. */
-static bool read_source(struct member *now, const struct member *m, char **why)
+static bool read_source(const struct cluster *c, struct member *now, const struct member *m, char **why)
 {
-    struct conf conf;
-    *now = (struct member){0};
-    bool ok = conf_read(&conf, member_source(m), why) == 0 && member_take(now, &conf, m->id, why) == 0;
+    bool ok = member_read(now, member_source(m), m->id, &m->place, why) == 0;
     now->engine = m->engine;
-    conf_free(&conf);
+    if (ok && m->own) owner_data_redirect(c, now);
     return ok;
 }
 
@@ -151,15 +149,18 @@ char *start_check_plan(const struct cluster *c, size_t first)
             bool are_generated = m->conf == PLAN_CONF_WRITE && other->conf == PLAN_CONF_WRITE;
             if (!are_generated) problem = sharing_problem(c, m, other, m->exact_ports && other->exact_ports);
         }
+        if (!problem) problem = owner_data_moved(c, m);
     }
-    return problem;
+
+    bool is_boot = first == 0 && !c->attached;
+    return !problem && is_boot ? owner_data_unreadable(c) : problem;
 }
 
 char *start_check_edits(const struct cluster *c, const struct member *m)
 {
     struct member now;
     char *invalid = NULL;
-    char *problem = read_source(&now, m, &invalid) ? edit_problem(c, m, &now) : NULL;
+    char *problem = read_source(c, &now, m, &invalid) ? edit_problem(c, m, &now) : NULL;
     member_free(&now);
     free(invalid);
     return problem;
@@ -169,7 +170,7 @@ char *start_check_files(const struct cluster *c, const struct member *m)
 {
     struct member now;
     char *problem = NULL;
-    if (read_source(&now, m, &problem)) problem = edit_problem(c, m, &now);
+    if (read_source(c, &now, m, &problem)) problem = edit_problem(c, m, &now);
     if (!problem) member_check_data(&now, &problem);
     member_free(&now);
     return problem;

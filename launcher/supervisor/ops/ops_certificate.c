@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/control_message.h"
+#include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
@@ -29,7 +30,7 @@ static bool issue_all(struct op *o, enum certificate_use use, enum certificate_f
 static bool checks_servers(const struct member *m)
 {
     struct conf conf;
-    bool checks = conf_read(&conf, m->run_cfg ? m->run_cfg : m->cfg, NULL) == 0 && conf.ssl_quorum &&
+    bool checks = start_place_read(&m->place, &conf, m->run_cfg ? m->run_cfg : m->cfg, NULL) == 0 && conf.ssl_quorum &&
                   (conf.quorum_tls.crl || conf.quorum_tls.ocsp);
     conf_free(&conf);
     return checks;
@@ -93,6 +94,14 @@ static json_t *message_for(struct server *v, enum certificate_use use)
 {
     v->told_certificate[use] = certificate_of(v, use);
     char *file = security_fault_file(v->member, use, v->told_certificate[use]);
+
+    /* An adapter opens the file in the supervisor, but a server opens it in its working folder. */
+    if (*file && !member_kind(v->member->engine)->speak) {
+        char *inside = file;
+        file = start_place_path(&v->member->place, inside);
+        free(inside);
+    }
+
     json_t *message =
         OBJECT(control_message, (cmd, "certificate"), (file, file), (quorum, use == CERTIFICATE_FOR_SERVERS));
     free(file);

@@ -98,7 +98,8 @@ static void server_spawn(struct server *v)
     if (!why && (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0 || !faults_preload(v, pair[0])))
         why = xasprintf("cannot create a control channel to the server: %s", strerror(errno));
     if (pair[1] >= 0) fcntl(pair[1], F_SETFD, FD_CLOEXEC);
-    bool asked = !why && !kind->speak && forkserver_request(v, pair[1]);
+    bool can_fork = !why && !kind->speak && start_place_is_plain(&v->member->place);
+    bool asked = can_fork && forkserver_request(v, pair[1]);
     if (!why && !asked && kind->command) why = server_execute(v, kind->speak ? -1 : pair[1]);
     if (why) {
         if (pair[0] >= 0) close(pair[0]);
@@ -114,15 +115,6 @@ static void server_spawn(struct server *v)
         v->member_adapter = kind->speak(s->base, pair[1], v->member, &host);
     else
         close(pair[1]);
-}
-
-char *server_execute(struct server *v, int channel)
-{
-    char *why = NULL, **command = member_kind(v->member->engine)->command(v->member, v->of->zkserver, &why);
-    pid_t pid = command ? child_start(command, v->member->log, channel, &why) : -1;
-    command_free(command);
-    if (pid > 0) server_started(v, pid);
-    return pid > 0 ? NULL : why;
 }
 
 /* Records the pid for the user's scripts. The launcher never reads the file, because a number identifies no process
@@ -144,28 +136,55 @@ void server_started(struct server *v, pid_t pid)
     SEND_EVENT(v->of, TRACE_STARTED, v->begun_us, v->member->id, (pid, pid));
 }
 
-/* Makes the channel, if there is one, the descriptor CHANNEL_FD of a new process. */
-static void pass_channel(const void *arg)
+/* The surroundings of a new process. */
+struct child_setup {
+    int channel;                     /* becomes its descriptor CHANNEL_FD; -1: none */
+    const struct start_place *place; /* NULL: it is no server */
+};
+
+/* Runs in the new process, whose standard error is its log. */
+static void prepare_child(const void *arg)
 {
-    int channel = *(const int *)arg;
+    const struct child_setup *setup = arg;
+
     /* Duplicates it above CHANNEL_FD first, because dup2() to the same number would keep the close-on-exec flag. */
-    if (channel >= 0) dup2(fcntl(channel, F_DUPFD_CLOEXEC, CHANNEL_FD + 1), CHANNEL_FD);
-    if (channel > CHANNEL_FD) close(channel);
+    if (setup->channel >= 0) dup2(fcntl(setup->channel, F_DUPFD_CLOEXEC, CHANNEL_FD + 1), CHANNEL_FD);
+    if (setup->channel > CHANNEL_FD) close(setup->channel);
+
+    if (setup->place && !start_place_enter(setup->place)) {
+        fprintf(stderr, "cannot enter the working folder %s: %s\n", setup->place->folder, strerror(errno));
+        _exit(EXIT_DATA_DIR);
+    }
 }
 
 /* Some systems cannot kill a child with its parent. There, a server exits when its channel closes, which a paused
  * server cannot detect. So each child gets a process group: the death of the supervisor makes it an orphan, and POSIX
  * then resumes its stopped processes. */
-pid_t child_start(char **command, const char *log, int channel, char **why)
+static pid_t start_process(char **command, const char *log, const struct child_setup *setup, char **why)
 {
     const struct spawn child = {.argv = command,
                                 .log = log,
                                 .ignores_none = true,
                                 .dies_with_parent = true,
                                 .own_group = true,
-                                .prepare = pass_channel,
-                                .arg = &channel};
+                                .prepare = prepare_child,
+                                .arg = setup};
     return spawn(&child, why);
+}
+
+pid_t child_start(char **command, const char *log, int channel, char **why)
+{
+    return start_process(command, log, &(struct child_setup){.channel = channel}, why);
+}
+
+char *server_execute(struct server *v, int channel)
+{
+    const struct member *m = v->member;
+    char *why = NULL, **command = member_kind(m->engine)->command(m, v->of->zkserver, &why);
+    pid_t pid = command ? start_process(command, m->log, &(struct child_setup){channel, &m->place}, &why) : -1;
+    command_free(command);
+    if (pid > 0) server_started(v, pid);
+    return pid > 0 ? NULL : why;
 }
 
 /* --- exit --- */

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "conf/conf.h"
+#include "launcher/cluster/setup/working_folder.h"
 #include "launcher/twin/read/original_read.h"
 #include "launcher/znodes/replace.h"
 #include "os/files/file.h"
@@ -37,6 +39,8 @@ static int read_znodes(struct state *s, struct original_data *d, char **why)
 
 /* --- data folders --- */
 
+enum { DEPTH_MOST = 4, FOUND_MOST = 256 };
+
 /* Folders with data. Apache ZooKeeper can have its snapshots and its logs in different folders. */
 struct data_folders {
     struct data_folder {
@@ -48,7 +52,6 @@ struct data_folders {
 
 static void look(struct data_folders *f, const char *path, int depth)
 {
-    enum { DEPTH_MOST = 4, FOUND_MOST = 256 };
     struct data_folder at = {0};
     char *inner = xasprintf("%s/version-2", path);
     struct folder_list files = folder_list(inner);
@@ -139,15 +142,50 @@ static void look_near(struct data_folders *f, const char *path)
     free(folder);
 }
 
+/* Adds the dataDir and the dataLogDir of each zoo.cfg in a file or folder, as its server finds them. */
+static void look_configured(struct data_folders *f, const char *path)
+{
+    struct stat st;
+    struct conf_search found = {0};
+    char *here = path_real(".");
+    if (here && stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+        conf_search_add_folder(&found, path);
+    else if (here)
+        conf_search_add_file(&found, path);
+
+    for (const struct found_conf *file = found.items; file < found.items + found.n; file++) {
+        bool is_server = file->kind == FOUND_MEMBER || (file->kind == FOUND_STANDALONE && !found.n_members);
+        if (!is_server || !*file->data_dir) continue;
+
+        struct conf conf;
+        struct start_place place =
+            working_folder_find(&(struct folder_question){.base = here, .found = &found, .file = file});
+        start_place_read(&place, &conf, file->path, NULL);
+        const char *log_dir = conf.data_log_dir && *conf.data_log_dir ? conf.data_log_dir : file->data_dir;
+        char *data = start_place_resolve(&place, file->data_dir), *log = start_place_resolve(&place, log_dir);
+        look(f, data, DEPTH_MOST);
+        if (strcmp(data, log) != 0) look(f, log, DEPTH_MOST);
+
+        free(data);
+        free(log);
+        conf_free(&conf);
+        start_place_free(&place);
+    }
+    conf_search_free(&found);
+    free(here);
+}
+
 static int read_files(struct state *s, struct original_data *d, char **why)
 {
     struct data_folders f = {0};
     struct sources all = {0};
     if (!file_is_stream(d->path)) look_near(&f, d->path);
+
     /* The ensemble may be installed on this machine. */
+    if (d->original && !f.n && !file_is_stream(d->path)) look_configured(&f, d->path);
     for (size_t i = 0; d->original && i < d->original->n && !f.n; i++) {
         const struct original_line *l = original_find(&d->original->confs[i], "dataDir");
-        if (l && *l->value == '/') look(&f, l->value, 4);
+        if (l && *l->value == '/') look(&f, l->value, DEPTH_MOST);
     }
     if (!f.n && !d->original) return read_znodes(s, d, why);
     take_sources(&all, &f);
