@@ -94,6 +94,11 @@ struct cluster_status cluster_status_of(const json_t *object)
         .newest_data = FIELD(object, status_cluster, newest_data),
     };
 
+    const json_t *lost = FIELD(object, status_cluster, lost_writes);
+    s.lost.count = FIELD(lost, status_losses, count);
+    s.lost.is_exact = FIELD(lost, status_losses, exact);
+    s.lost.losses = FIELD(lost, status_losses, losses);
+
     const json_t *rows = FIELD(object, status_cluster, servers);
     for (; s.n < json_array_size(rows) && s.n < MEMBERS_MOST; s.n++)
         s.servers[s.n] = server_status_of(json_array_get(rows, s.n));

@@ -79,6 +79,12 @@ struct cluster_status {
     const json_t *broken; /* an object for each active fault */
     const json_t *newest_data; /* a struct status_newest_data if a start could lose writes, else NULL */
 
+    struct {
+        int64_t count;
+        bool is_exact;        /* false: more writes may be lost */
+        const json_t *losses; /* an object for each of the latest losses (struct status_loss) */
+    } lost;
+
     struct server_status servers[MEMBERS_MOST];
     size_t n;
 };

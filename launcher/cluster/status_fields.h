@@ -9,8 +9,23 @@ struct status_cluster {
     bool sasl, kerberos, probe, leader_outside;
     int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us, stopped_slept_us;
     json_t *servers, *quorum, *faults, *broken;
-    json_t *newest_data;
+    json_t *newest_data, *lost_writes;
     json_t *notes; /* only after `attach` */
+};
+
+/* The field `lost_writes`, and an element of its `losses`. */
+struct status_losses {
+    int64_t count;
+    bool exact;
+    json_t *losses;
+};
+
+struct status_loss {
+    int64_t leader, epoch, count;
+    bool exact;
+    struct hex first, last;
+    const char *cause, *text;
+    json_t *paths, *copies;
 };
 
 /* An element of `servers`. */

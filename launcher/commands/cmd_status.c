@@ -11,6 +11,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
+#include "launcher/history/losses/loss_text.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/talk.h"
 
@@ -96,6 +97,7 @@ static void print_status(const struct cluster_status *cluster)
 {
     struct bytes b = {0};
     headline_put(&b, cluster);
+    losses_put(&b, cluster);
     bytes_printf(&b, "\n");
     servers_put(&b, cluster);
     addresses_put(&b, cluster);

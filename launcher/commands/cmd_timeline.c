@@ -11,6 +11,7 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/incident_brief.h"
 #include "launcher/history/incidents/incident_show.h"
+#include "launcher/history/losses/loss_text.h"
 #include "launcher/page/report.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
@@ -156,6 +157,21 @@ static int write_page(const char *path, struct bytes *page)
     return EXIT_DONE;
 }
 
+/* Appends the losses since the last reset, whose incidents may be too old for the table. */
+static void put_losses(struct bytes *b, const struct cluster *cluster, const struct events_log *log)
+{
+    /* A status waits for servers that do not answer, so it is requested only if it can have a loss. */
+    bool has_loss = false;
+    for (size_t i = 0; i < log->n_events; i++) has_loss |= log->events[i].kind == TRACE_WRITES_LOST;
+    if (!has_loss) return;
+
+    json_t *status = control_status(cluster);
+    const struct cluster_status now = cluster_status_of(status);
+    losses_put(b, &now);
+    if (now.lost.count > 0) bytes_printf(b, "\n");
+    json_decref(status);
+}
+
 static int show(const struct wish *w, const struct globals *g, const struct events_log *log, const struct incidents *in,
                 const struct cluster *cluster)
 {
@@ -191,6 +207,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
         bytes_printf(&b, "; times in ms\n\n");
         incidents_table(&b, in->all + in->n - rows, rows);
         bytes_printf(&b, "\n");
+        put_losses(&b, cluster, log);
         first = in->n - 1;
     }
     if (first == end && !g->json) bytes_printf(&b, "there have been no incidents since that time\n");

@@ -285,8 +285,8 @@ const struct command cmd_up = {
         "If the set of voters has changed since the previous start, `up` copies the newest data to the servers that "
         "need it, so that no acknowledged write is lost.\n"
         "\n"
-        "Exit codes: 0 all servers serve, 1 failed, 2 usage, 5 timeout (the servers keep running), 6 a port is in "
-        "use.\n",
+        "Exit codes: 0 all servers serve, 1 failed or lost acknowledged writes, 2 usage, 5 timeout (the servers keep "
+        "running), 6 a port is in use.\n",
     .operands = OPERANDS_MANY,
     .operand_rows =
         OPERAND_ROWS(OPTIONAL_OPERAND("servers", PARAM_NUMBER), OPTIONAL_OPERAND("files", PARAM_FILE, .repeats = true)),

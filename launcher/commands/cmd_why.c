@@ -47,7 +47,7 @@ static struct incident_writes find_writes(const struct events_log *log, int64_t 
 {
     struct incident_writes w = {.n = 0};
     for (size_t k = log->n_writes; session && k > 0; k--) {
-        if (log->writes[k - 1].session != session) continue;
+        if (log->writes[k - 1].session != session || log->writes[k - 1].fate == FATE_LOST) continue;
         if (w.n < INCIDENT_WRITES)
             w.named[w.n++] = &log->writes[k - 1];
         else

@@ -168,6 +168,7 @@ struct result_line {
     int64_t leader, voters, joined;
     json_t *targets, *servers;
     json_t *cluster; /* the status */
+    json_t *lost_writes; /* the losses during the command, as in the status */
     json_t *commands;  /* those that `error` suggests (advice.h) */
     int64_t unwritten; /* after `flush`: the number of events that the event log lacks */
     const char *write_error;

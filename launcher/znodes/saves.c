@@ -26,6 +26,7 @@
 #include "store/dir.h"
 #include "store/image.h"
 #include "store/layout.h"
+#include "store/ledger_file.h"
 
 #define SAVES "saves"
 #define NOTE  "save.json"
@@ -344,6 +345,7 @@ int replacement_install(struct replacement *r, char **why)
      * others. */
     if (r->highest >= r->image.epoch && draft(r, why) != 0) return -1;
     r->touched = true;
+    ledger_file_note(r->c->dir, LEDGER_DATA_RESET);
     return place(r, why) == 0 ? delete_reset(r->c, why) : -1;
 }
 

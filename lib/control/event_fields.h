@@ -41,6 +41,7 @@ struct listed_write {
     int64_t cxid;
     const char *type, *path, *error;
     bool waiting, committed;
+    bool lost; /* in `truncated`: a leader had applied it */
 };
 
 #endif

@@ -197,6 +197,11 @@ EVENT(TRACE_UNAVAILABLE, "unavailable", 'd', SUPERVISOR, KEY(TEXT, cause) KEY(TE
 EVENT(TRACE_WRITE, "write", 'd', SUPERVISOR, KEY(NUMBER, unavailable_us) KEY(FLAG, client),
       "a write was acknowledged, which ended an outage. `client` is true if a client sent that write, and false if it "
       "was the supervisor's test write")
+EVENT(TRACE_WRITES_LOST, "writes-lost", 'd', SUPERVISOR,
+      KEY(NUMBER, epoch) KEY(NUMBER, count) KEY(FLAG, exact) KEY(JSON, paths) KEY(HEX, first) KEY(HEX, last)
+      KEY(TEXT, cause) KEY(TEXT, text),
+      "the history of this leader lacks `count` writes that an earlier leader has applied. The fields are those of a "
+      "[loss](json.md#lost-writes)")
 EVENT(TRACE_DOWN, "down", 'd', SUPERVISOR, KEY(TEXT, why),
       "the cluster is being stopped")
 EVENT(TRACE_CLUSTER, "cluster", 'd', INTERNAL, KEY(JSON, servers),

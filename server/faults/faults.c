@@ -33,6 +33,7 @@ static void begin(struct supervision *s, struct net *net, struct security *secur
     messages_begin(m, net);
     faults_of(s)->applied = applied_open(conf->data_log_dir);
     control_await_release(faults_of(s)->control);
+    term_begin(m);
 }
 
 static void suspend(struct supervision *s)
@@ -65,6 +66,7 @@ static void stepped(struct supervision *s, const struct event *e, const struct u
     struct faults *f = faults_of(s);
     if (!f->messages.core) return; /* the data are being loaded */
     usage_take_event(&f->messages, e);
+    term_update(&f->messages);
     crash_update(&f->messages.crash, u);
     steps_update(&f->messages, e, u);
     if (f->applied) f->applied->sending = zab_zxid(core_zab(f->messages.core));

@@ -43,6 +43,7 @@ struct messages {
     } tickets;                 /* of the last disk operations */
     struct recorder *recorder; /* NULL unless `follow` records a request */
     struct usage *usage;       /* NULL unless the server counts requests */
+    struct term *term;         /* NULL unless the server has a ledger */
     struct {
         int64_t id, op;
         enum point_fault fault;
@@ -104,6 +105,13 @@ void usage_take_event(struct messages *o, const struct event *e);
 /* Records the clients of the sessions that were opened in this iteration. */
 void usage_end_iteration(struct messages *o);
 void usage_free(struct messages *o);
+
+/* --- the writes that a leader applies (term.c) --- */
+
+/* Called after messages_begin(), and after each step of the core. */
+void term_begin(struct messages *o);
+void term_update(struct messages *o);
+void term_free(struct messages *o);
 
 /* --- crash points: the server ends at a step of the next write (crash.c) --- */
 

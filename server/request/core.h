@@ -26,6 +26,11 @@ void core_free(struct core *c);
 
 void core_step(struct core *c, const struct event *e, struct update *u);
 
+/* Makes each later step call fn for each transaction that it applies, when the tree has the result. fn may only read
+ * the core. */
+typedef void core_applied_fn(void *arg, struct slice txn);
+void core_observe(struct core *c, core_applied_fn *fn, void *arg);
+
 /* Asserts what must be true between two steps: the sessions, clients, queues and pending replies fit each other and the
  * data. Its duration grows with their number, so only tests call it. core_step() asserts the part that takes constant
  * time. Do not call it after a step that has set update.exit_code. */

@@ -46,7 +46,8 @@ const struct fault fault_heal = {
              "`heal` delivers the packets that network faults have held back. It restarts servers that exited after a "
              "disk fault, and cancels a pending `kill --at`. If no fault is active, `heal` instead resumes paused "
              "servers and starts servers that are down. The command returns when a write has been acknowledged and "
-             "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0.\n"
+             "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0. If "
+             "acknowledged writes are lost during the command, it is 1.\n"
              "\n"
              "A fault that is injected while the variable PSEUDO_CLUSTER_TEST is set belongs to the test with that "
              "name. `heal --armed` includes such a fault only if the variable has the same value.\n",

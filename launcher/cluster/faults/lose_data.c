@@ -5,7 +5,8 @@ const struct fault fault_lose_data = {
     .verb = {.name = "lose-data",
              .summary = "Kill servers, delete their data and start them again.",
              .help = "The servers copy the data from the leader. If a majority loses its data at once, acknowledged "
-                     "writes can be lost.\n",
+                     "writes can be lost. The command then prints a warning with their number and paths, and exits "
+                     "with 0.\n",
              .examples = "lose-data follower            # simulate replacing a disk\n",
              .timeout_s = 60,
              .buttons = PAGE_BUTTONS({"Disk and clock", "Replace disk", "$", 0}),

@@ -13,7 +13,8 @@ const struct fault fault_restart = {
                  "\n"
                  "--set and --engine apply only to the target servers, and stay in effect after the next `up`. After a "
                  "switch between zkserver and Apache ZooKeeper, the server copies the data from the leader. With "
-                 "--rolling, --timeout applies to each server, and the command stops at the first server that fails.\n",
+                 "--rolling, --timeout applies to each server, and the command stops at the first server that fails. "
+                 "It exits with 1 if acknowledged writes are lost.\n",
          .examples = "restart all                   # all at once\n"
                      "restart 2                     # start zoo2 after `kill 2`\n"
                      "restart all --rolling --set maxClientCnxns=10\n"

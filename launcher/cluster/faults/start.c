@@ -16,7 +16,7 @@ const struct fault fault_start = {
              .help = "The command does not change a target that is running or paused. It returns when each started "
                      "server is a leader, follower or observer. If there is no quorum, it returns when the running "
                      "servers have exchanged their votes. A server that a fault separates from the leader stays in the "
-                     "role `looking` until `heal`.\n"
+                     "role `looking` until `heal`. The exit code is 1 if the start loses acknowledged writes.\n"
                      "\n"
                      "The cluster must be up. `up --no-start` creates a cluster in which all servers are down.\n",
              .examples = "start 2                       # after `kill 2`\n"

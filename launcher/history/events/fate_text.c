@@ -11,7 +11,7 @@ enum { SIDS = 256 };
 
 /* --- names --- */
 
-static const char *const fate_names[FATES] = {"open", "survived", "discarded", "refused", "unknown"};
+static const char *const fate_names[FATES] = {"open", "survived", "discarded", "refused", "unknown", "lost"};
 static const char *const reply_names[REPLIES] = {"unknown", "acknowledged", "connection-loss"};
 
 const char *fate_name(enum fate f)
@@ -139,6 +139,7 @@ void fate_put(struct bytes *b, const struct write_fate *w)
         contrast = lost;
         break;
     case FATE_DISCARDED: put_discarded(b, w); break;
+    case FATE_LOST: bytes_printf(b, " was applied, but a later leader lacks it"); break;
     case FATE_REFUSED:
         bytes_printf(b, " failed (%s)", w->error);
         contrast = lost;

@@ -156,6 +156,7 @@ static void take_writes(struct fates *f, const struct event_line *event)
     json_array_foreach(json_object_get(event->line, key), i, from)
     {
         struct write_fate *w = take_write(f, event, from);
+        if (FIELD(from, listed_write, lost)) settle(w, FATE_LOST, (struct fate_time){f->run, event->at_us});
         if (event->kind == TRACE_DYING) w->interrupted = true;
         if (event->kind == TRACE_UNFINISHED && f->stops[event->sid].exited_us != event->at_us) w->interrupted = true;
         if (event->kind == TRACE_DYING) continue; /* its log may lack them */
@@ -253,6 +254,18 @@ static void take_committed(struct fates *f, int64_t zxid)
         struct write_fate *w = f->writes[i];
         bool committed = w->zxid && w->zxid <= zxid && zxid_epoch(w->zxid) == zxid_epoch(zxid);
         if (committed && !w->settled && !*w->error) settle(w, FATE_SURVIVED, w->since);
+    }
+}
+
+/* A follower can report a write as unfinished although the leader has applied and acknowledged it. */
+static void take_loss(struct fates *f, const struct event_line *event)
+{
+    int64_t first = FIELD(event, TRACE_WRITES_LOST, first), last = FIELD(event, TRACE_WRITES_LOST, last);
+    for (size_t i = 0; i < f->n; i++) {
+        struct write_fate *w = f->writes[i];
+        bool is_among = w->zxid && w->zxid >= first && w->zxid <= last && zxid_epoch(w->zxid) == zxid_epoch(last);
+        bool is_listed = w->id || w->fate != FATE_SURVIVED || w->interrupted || w->reply == REPLY_CONNECTION_LOSS;
+        if (is_among && is_listed && !*w->error) settle(w, FATE_LOST, (struct fate_time){f->run, event->at_us});
     }
 }
 
@@ -358,6 +371,7 @@ bool fates_uses(enum trace_kind kind)
     case TRACE_FORWARDED:
     case TRACE_TRUNCATED:
     case TRACE_INHERITED:
+    case TRACE_WRITES_LOST:
     case TRACE_SERVING:
     case TRACE_NOT_SERVING:
     case TRACE_LAST_WRITE:
@@ -387,6 +401,7 @@ void fates_take(struct fates *f, const struct event_line *event)
         take_writes(f, event);
         take_removal(f, event);
         break;
+    case TRACE_WRITES_LOST: take_loss(f, event); break;
     case TRACE_INHERITED: add_leader(f, event, true); break;
     case TRACE_SERVING: take_serving(f, event); break;
     case TRACE_KILLED: /* the others report their writes before the supervisor reports that it has ended */

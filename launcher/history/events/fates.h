@@ -23,6 +23,7 @@ enum fate {
     FATE_DISCARDED, /* it is, or will be, deleted from the logs that have it, or it was not even proposed */
     FATE_REFUSED,   /* it failed, and has changed nothing */
     FATE_UNKNOWN,   /* a server that reports no such events decided it */
+    FATE_LOST,      /* a leader had applied it, so it belongs to a loss, and not to the interrupted writes */
     FATES
 };
 

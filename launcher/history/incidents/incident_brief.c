@@ -76,7 +76,8 @@ void incidents_put_brief(struct bytes *b, const struct incidents *in, const stru
         const struct event_line *event = &log->events[at];
         int64_t wall_us = events_wall_us(events_run_of(log, event), event->at_us);
         bool is_expiry = event->kind == TRACE_SESSION_EXPIRED;
-        bool is_listed = is_expiry || event->kind == TRACE_HIT || event->kind == TRACE_MISSED;
+        bool is_listed =
+            is_expiry || event->kind == TRACE_HIT || event->kind == TRACE_MISSED || event->kind == TRACE_WRITES_LOST;
         if (!is_listed || wall_us < since_us) continue;
         if (is_expiry && ++n_expiries > EXPIRIES_SHOWN) continue;
         put_time(b, wall_us);

@@ -309,6 +309,12 @@ static void print_writes(const struct event_writer *t, const struct incident *i,
     incident_writes_say(&w, print_write, (void *)t);
 }
 
+static void print_losses(const struct event_writer *t, const struct incident *i, const struct events_log *log)
+{
+    for (size_t at = i->first; at < i->end; at++)
+        if (log->events[at].kind == TRACE_WRITES_LOST) t->say(t, FIELD(&log->events[at], TRACE_WRITES_LOST, text));
+}
+
 static void print_silence(const struct event_writer *t, const struct incident *i, const struct events_log *log)
 {
     if (incident_writes(i, log).n == 0 && incident_writes_unknown(i, log))
@@ -346,6 +352,7 @@ void incident_text(struct bytes *b, const struct incident *i, const struct event
     print_steps(&end, i, log);
     print_election(&end, i, log);
     print_clients(&end, i, log, call);
+    print_losses(&end, i, log);
     print_writes(&end, i, log);
     print_silence(&end, i, log);
 }
@@ -481,6 +488,7 @@ json_t *incident_json(const struct incident *i, const struct events_log *log, co
     print_steps(&says, i, log);
     print_election(&says, i, log);
     print_clients(&says, i, log, call);
+    print_losses(&says, i, log);
     print_silence(&says, i, log);
     for (enum incident_mark m = 0; m < INCIDENT_MARKS; m++) {
         char key[32];

@@ -54,6 +54,9 @@ static struct incident_verdict verdict_of_event(const struct incident *i, const 
         v.cause = CAUSE_LOST_SESSION;
     } else if (event->kind == TRACE_WEAK && (v.cause = cause_of_weak(event)) != CAUSE_NONE) {
         v.effect = EFFECT_WEAK;
+    } else if (event->kind == TRACE_WRITES_LOST) {
+        v.effect = EFFECT_LOST;
+        v.cause = CAUSE_LOST_DISKS;
     }
     return v;
 }
@@ -64,6 +67,8 @@ static void put_effect(struct bytes *b, const struct incident_verdict *v, const 
     if (v->effect == EFFECT_DISCONNECTED)
         bytes_printf(b, "the client of session 0x%" PRIx64 " lost its connection, and reconnected to zoo%" PRId64,
                      (uint64_t)v->session, event->sid);
+    else if (v->effect == EFFECT_LOST)
+        bytes_printf(b, "%s", FIELD(event, TRACE_WRITES_LOST, text));
     else if (v->cause == CAUSE_LOST_SESSION)
         bytes_printf(b, "session 0x%" PRIx64 " expired%s, so its ephemeral znodes and its watches were deleted",
                      (uint64_t)v->session, has_reason(event, REASON_ORDERED) ? " because of `expire`" : "");

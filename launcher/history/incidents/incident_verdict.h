@@ -15,7 +15,8 @@ enum client_effect {
     EFFECT_WEAK,
     EFFECT_WRITE, /* its write was interrupted */
     EFFECT_HIT,   /* by a fault at one request */
-    EFFECT_EXPIRED
+    EFFECT_EXPIRED,
+    EFFECT_LOST /* acknowledged writes are lost */
 };
 
 struct incident_verdict {

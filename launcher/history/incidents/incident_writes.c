@@ -56,6 +56,7 @@ struct incident_writes incident_writes(const struct incident *i, const struct ev
     size_t n = 0;
     for (size_t k = 0; k < log->n_writes; k++) {
         const struct write_fate *f = &log->writes[k];
+        if (f->fate == FATE_LOST) continue;
         if (contains(i, log, f->since) || contains(i, log, f->decided) || contains(i, log, f->removed)) all[n++] = f;
     }
     qsort(all, n, sizeof *all, by_zxid);

@@ -130,6 +130,9 @@ const struct client_cause_text client_causes[CLIENT_CAUSES] = {
     [CAUSE_LATE_CLOSE] = {"late-close",
                           "The znode still had an ephemeral child, although the child's session was already closed.",
                           "Repeat the delete."},
+    [CAUSE_LOST_DISKS] = {"lost-disks", "Servers that lacked acknowledged writes formed a quorum.",
+                          "No client can prevent this. Empty or restore only one server at a time, while a majority "
+                          "of the other servers is serving."},
     [CAUSE_NO_MISTAKE] = {"unknown", "The client's requests do not show any of the common mistakes.",
                           "Compare the requests with and without the fault."},
 };

@@ -58,6 +58,7 @@ enum client_cause {
     CAUSE_SLOW_SERVER,
     CAUSE_UNCOMMITTED,
     CAUSE_LATE_CLOSE,
+    CAUSE_LOST_DISKS, /* no defect of a client: the ensemble has lost acknowledged writes */
     CAUSE_NO_MISTAKE, /* the requests show none of the others */
     CLIENT_CAUSES
 };

@@ -302,6 +302,7 @@ void why_ensemble(struct why *w, const struct why_scene *s)
         explain_another(w);
     else
         why_leaderless(w, s);
+    why_losses(w, s);
     why_delays(w, s, NO_SERVER);
     why_refusals(w, s, NO_SERVER);
 }

@@ -176,6 +176,9 @@ bool why_has_other_data(const struct why_scene *s, const struct server_status *r
 void why_add_other_data(struct why *w, const struct why_scene *s, const struct server_status *row);
 void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb);
 
+/* Implemented in why_data.c. Adds a cause for each loss of acknowledged writes since the last `reset`. */
+void why_losses(struct why *w, const struct why_scene *s);
+
 /* Implemented in why_obstacle.c: add the cause for OBSTACLE_LOCKED; suggest how to remove the server's obstacle, and
  * return false if it has none. */
 void why_add_locked(struct why *w, const struct server_status *row);

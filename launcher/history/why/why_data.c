@@ -5,6 +5,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "control/exit_code.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
@@ -30,6 +31,16 @@ void why_add_other_data(struct why *w, const struct why_scene *s, const struct s
                       "writes made since that loss. Run `zkserver rebuild` to move the old data to a folder named "
                       "damaged-N. The server then copies the leader's data",
                       row->epoch, leader, s->cluster->epoch));
+}
+
+void why_losses(struct why *w, const struct why_scene *s)
+{
+    if (!s->cluster || s->cluster->lost.count == 0) return;
+    w->well = false;
+    for (size_t i = 0; i < json_array_size(s->cluster->lost.losses); i++) {
+        const json_t *loss = json_array_get(s->cluster->lost.losses, i);
+        why_add(w, "lost-writes", NO_SERVER, 0, xstrdup(FIELD(loss, status_loss, text)));
+    }
 }
 
 /* The command must run in the cluster's folder, because paths in a configuration can be relative to it. */

@@ -27,6 +27,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -74,6 +75,7 @@ static struct op *op_new(struct command_client *c, const char *name, const struc
     o->serial = ++c->of->op_serial;
     o->since_us = clock_us();
     o->unavailable_before_us = o->supervisor->unavailable_us;
+    o->losses_before = losses_count(o->supervisor);
     list_append(&c->of->ops, &o->link);
     c->op = o;
     return o;
@@ -256,6 +258,7 @@ static void op_end(struct op *o)
     struct command_client *c = o->client;
     bool reports = o->verb->flags & VERB_REPORT;
     if (o->phase == PHASE_ASKING_STATUS && !o->exit_code && o->verb->confirm) o->verb->confirm(o);
+    if (!o->refused && (reports || strcmp(o->name, "wait") == 0)) losses_report(o);
     if (o->caller == CALLER_HAS_LEFT && o->error) record_miss(o, MISS_FAILED, o->error);
 
     /* Released versions fix the order of the keys: a notice precedes the report. */
@@ -422,6 +425,14 @@ static bool call_begin(struct op *o, const json_t *request)
     return waits;
 }
 
+/* Returns true for the commands that promise to keep the data. `heal --armed` ends a test, which may intend a loss. */
+static bool keeps_data(const char *name, const json_t *request)
+{
+    if (strcmp(name, "restart") == 0) return FIELD(request, restart_request, rolling);
+    if (strcmp(name, "heal") == 0) return !FIELD(request, heal_request, armed);
+    return strcmp(name, "up") == 0 || strcmp(name, "start") == 0;
+}
+
 void op_begin(struct command_client *c, const json_t *request)
 {
     const char *name = FIELD(request, any_request, cmd);
@@ -442,6 +453,7 @@ void op_begin(struct command_client *c, const json_t *request)
     struct op *o = op_new(c, name, verb);
     o->line = xstrdup(FIELD(request, any_request, line));
     op_assign_to_test(o, request);
+    o->keeps_data = keeps_data(name, request);
     if (o->fault && o->fault->verb.blocks && FIELD(request, any_request, no_wait)) o->caller = CALLER_WILL_LEAVE;
     if (!check_cluster(o) || !call_begin(o, request)) return;
 
@@ -456,6 +468,7 @@ void op_begin_boot(struct command_client *c, const struct supervisor_options *op
     const struct op_type *verb = c->of->cluster->attached ? &op_boot_attached : &op_boot;
     if (options->no_start) verb = &op_boot_no_start;
     struct op *o = op_new(c, verb->name, verb);
+    o->keeps_data = true;
     if (call_begin(o, NULL)) op_arm(o, options->timeout_ms > 0 ? options->timeout_ms : TIMEOUT_MS);
 }
 

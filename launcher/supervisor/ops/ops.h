@@ -39,6 +39,8 @@ struct op {
     enum op_caller caller;
     int64_t since_us;
     int64_t unavailable_before_us; /* supervisor.unavailable_us when it started */
+    int64_t losses_before;         /* losses_count() when it started */
+    bool keeps_data;               /* it fails if writes are lost while it runs */
     bool target[MEMBERS_MOST];     /* by index */
     struct event *deadline, *tick, *again;
     bool ends_with_status; /* VERB_STATUS, except for the boot of a temporary ensemble */

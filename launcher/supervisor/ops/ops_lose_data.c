@@ -7,6 +7,7 @@
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -55,7 +56,10 @@ static void on_event(struct op *o, const struct event_line *event)
 static bool start_empty(struct op *o)
 {
     targets_each(v, o) {
-        if (!member_drop_data(o->supervisor->cluster, v->member, &o->error)) return false;
+        losses_before_deletion(v);
+        bool is_deleted = member_drop_data(o->supervisor->cluster, v->member, &o->error);
+        losses_after_deletion(v);
+        if (!is_deleted) return false;
         if (member_make(v->member, &o->error) != 0) return false;
     }
     start_order_run(o->supervisor, op_target_set(o), START_ACCEPT_LOSS);

@@ -10,6 +10,7 @@
 #include "launcher/cluster/control_message.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/first_leader.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 
@@ -145,6 +146,7 @@ bool faults_preload(struct server *v, int fd)
     injected_exited(&v->of->faults, (size_t)(v - v->of->servers));
     v->last_message = v->view.answered; /* the previous process will not answer any more */
     put_faults(&lines, v, true);
+    losses_put_message(&lines, v);
     first_leader_put_message(&lines, v);
     /* The buffer of a new socket pair is large enough. */
     bool written = !lines.len || write(fd, lines.data, lines.len) == (ssize_t)lines.len;

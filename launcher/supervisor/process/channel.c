@@ -13,6 +13,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
@@ -113,11 +114,9 @@ static void take_event(struct server *v, const struct event_line *event)
         break;
     case TRACE_SERVING:
         setting_map_free(&v->undo);
-        v->applied = 0;
         origin_take_serving(v, event);
         if (v->view.role == ROLE_LEADER) start_order_take_leader(v);
         break;
-    case TRACE_TRUNCATED: unfinished_take_truncation(v, event); break;
     case TRACE_RECONFIGURED: take_members(v, event); break;
     case TRACE_FIRST_WRITE: outage_take_write(s, event->at_us); break;
     case TRACE_LOST_QUORUM:
@@ -143,6 +142,7 @@ static void take_line(struct server *v, const char *text, size_t len)
     view_take(&v->view, &event, v->member->standalone);
     if (event.kind == TRACE_STATUS) last_writes_take(v, FIELD(line, TRACE_STATUS, writes));
     take_event(v, &event);
+    losses_take_event(v, &event);
     if (s->cluster->attached && led && leader_now(s) != led) outage_leader_replaced(s, event.at_us);
     supervisor_end_iteration_soon(s);
     if (event.kind == TRACE_ANSWER)

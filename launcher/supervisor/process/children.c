@@ -21,6 +21,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
@@ -85,6 +86,7 @@ static void server_spawn(struct server *v)
     const struct member_kind *kind = member_kind(v->member->engine);
     int pair[2] = {-1, -1};
     unfinished_read(v);
+    losses_server_starts(v);
     char *why = start_prepare(v);
     endings_server_starts(v);
     hostnames_publish(s);
@@ -221,6 +223,7 @@ static void ended(struct server *v, int status)
     if (now == SERVER_CRASHED) start_keep_record(v); /* the user may now edit a generated file */
     unfinished_exited(v, now_us, event);
     start_order_take_applied(s, FIELD(event, TRACE_EXITED, applied));
+    losses_server_exited(v);
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_event(v, SUPERVISE_EXITED, &why);
 }

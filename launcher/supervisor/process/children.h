@@ -37,7 +37,6 @@ struct server {
     enum certificate_fault told_certificate[CERTIFICATE_USES]; /* see ops_certificate.c */
     bool zxid_read;          /* it has exited, and view.zxid was read from its files */
     int64_t unread_us;       /* when its process ended, until unfinished.c has read its log; 0 afterwards */
-    int64_t applied; /* the last zxid that an earlier process has applied; 0 after the server has served again */
     json_t *writes;          /* the last writes in its log, as it has reported them; or NULL */
     char *last_words;        /* the last line of its log at exit, or why it is unreachable; or NULL */
     struct setting_map undo; /* reverts a `restart --set`, until the server serves with it */
@@ -103,8 +102,6 @@ void unfinished_exited(struct server *v, int64_t at_us, json_t *event);
 void unfinished_read(struct server *v);
 /* Does it for all servers, but not during an outage that will end soon. */
 void unfinished_end_iteration(struct supervisor *s);
-/* Warns the running commands if the event `truncated` deletes a write that an earlier process has applied. */
-void unfinished_take_truncation(struct server *v, const struct event_line *event);
 /* Stores the last writes in the log of a server, with its status; they remain when it ends. NULL: it reports none. */
 void last_writes_take(struct server *v, json_t *writes);
 /* Returns the last writes in its log, which are borrowed; NULL if they are unknown. */

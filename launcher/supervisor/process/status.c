@@ -17,6 +17,7 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/signal_name.h"
@@ -414,6 +415,7 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     json_t *broken = injected_report(&s->faults, &s->links, ids);
     FIELD_SET(all, status_cluster, faults, injected_sentences(broken));
     FIELD_SET(all, status_cluster, broken, broken);
+    FIELD_SET(all, status_cluster, lost_writes, losses_json(s));
     int64_t epoch = leader ? leader->view.epoch : 0, outside = leader ? NO_SERVER : leader_outside(s, &epoch);
     FIELD_SET(all, status_cluster, epoch, NULL_UNLESS(now.leader != NO_SERVER, epoch));
     if (outside != NO_SERVER) FIELD_SET(all, status_cluster, leader_outside, true);

@@ -23,6 +23,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/text.h"
@@ -129,6 +130,7 @@ static void on_iteration_end(evutil_socket_t fd, short what, void *arg)
     outage_observe(s, clock_us());
     outage_look(s);
     hostnames_publish(s); /* before a command returns */
+    losses_end_iteration(s);
     ops_end_iteration(s);
     unfinished_end_iteration(s);
     bool alive = false;
@@ -253,6 +255,7 @@ static void leave_folder(struct supervisor *s)
 {
     bool removed = folder_goes(s);
     extension_end();
+    losses_close(s);
     events_close(s->events, removed ? NULL : s->end_why ? s->end_why : "its event loop ended");
     s->events = NULL;
     running_remove();
@@ -317,6 +320,7 @@ __attribute__((noreturn)) static void supervise(const struct supervisor_options 
         fail(OWNER_FD, EXIT_FAILED, why);
     }
     make_servers(s);
+    losses_open(s);
     crl_serve(s);
     kdc_apply(s);
     kdc_await(s);

@@ -23,6 +23,7 @@
 #include "launcher/system/awake.h"
 
 struct events;
+struct losses;
 struct server;
 
 /* The periodic probe of an attached ensemble: a session that is opened and closed. */
@@ -136,6 +137,7 @@ struct supervisor {
     int64_t test_began_us; /* the start of the current test on a shared ensemble, or 0 */
     json_t *deferred;      /* the periods whose scopes have not ended (struct fault_period), or NULL */
     struct events *events; /* the event log; NULL before and after the loop */
+    struct losses *losses; /* the verdict on lost writes; NULL for an attached ensemble */
     const char *end_why;   /* the reason for the exit */
     char *hosts;           /* the content of HOSTNAMES_FILE, or NULL */
     char *boot_call;       /* command line prefix of the boot */

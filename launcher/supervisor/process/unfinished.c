@@ -11,7 +11,6 @@
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 #include "store/applied.h"
@@ -30,20 +29,6 @@ void unfinished_exited(struct server *v, int64_t at_us, json_t *event)
     FIELD_SET(event, TRACE_EXITED, applied, a.sent);
     if (a.sending > a.sent) FIELD_SET(event, TRACE_EXITED, answering, a.sending);
     v->unread_us = at_us;
-    if (a.sent > v->applied) v->applied = a.sent;
-}
-
-/* The server cannot detect this loss, because the mark of the last commit in its log lags. */
-void unfinished_take_truncation(struct server *v, const struct event_line *event)
-{
-    const json_t *oldest = json_array_get(FIELD(event, TRACE_TRUNCATED, writes), 0);
-    bool was_applied = oldest && FIELD(oldest, listed_write, zxid) <= v->applied;
-    bool may_be_in_snapshot = strcmp(FIELD(event, TRACE_TRUNCATED, mode), "SNAP") == 0;
-    if (!was_applied || may_be_in_snapshot) return;
-
-    starts_notify_all(v->of, xasprintf("warning: zoo%d has deleted committed writes after zxid %s, because the leader "
-                                       "lacks them. There is no copy; to list them: %s why",
-                                       v->member->id, FIELD_TEXT(event, TRACE_TRUNCATED, zxid), v->of->cluster->call));
 }
 
 static void name_write(void *arg, int64_t zxid, struct slice record)

@@ -13,6 +13,7 @@
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/setup/conf_files.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -311,6 +312,24 @@ static int check_servers(struct condition *w, const struct cluster_status *clust
     return EXIT_DONE;
 }
 
+static int check_lost_writes(struct condition *w, const struct cluster_status *cluster, struct assertion *a, char **why)
+{
+    int64_t least = cluster->lost.count;
+    if (!cluster->lost.is_exact && !is_decided(w, least, INT64_MAX)) {
+        const char *reason = "the files and answers of the servers do not prove it (docs/storage.md, \"Lost writes\")";
+        if (!cluster->lost.losses) reason = "an older release has started the cluster";
+        if (cluster->attached) reason = "the ensemble is attached";
+        *why = xasprintf("the condition cannot be checked, because the number of lost writes is unknown: %s", reason);
+        return EXIT_FAILED;
+    }
+
+    if (!cluster->lost.is_exact) a->is = xasprintf("at least %" PRId64, least);
+    judge_number(w, a, least);
+    const json_t *last = json_array_get(cluster->lost.losses, json_array_size(cluster->lost.losses) - 1);
+    if (last && !a->holds) a->hint = xasprintf("The last loss: %s", FIELD(last, status_loss, text));
+    return EXIT_DONE;
+}
+
 static const struct server_status *server_named(const struct cluster_status *cluster, const char *name)
 {
     const char *id = strncmp(name, "zoo", 3) == 0 ? name + 3 : name;
@@ -601,6 +620,8 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
         code = check_znode(g, w, &cluster, a, why);
     else if (w->kind->counts)
         code = check_usage(g, w, &cluster, a, why);
+    else if (w->id == CONDITION_LOST_WRITES)
+        code = check_lost_writes(w, &cluster, a, why);
     else if (w->id == CONDITION_SERVING || w->id == CONDITION_RUNNING)
         code = check_servers(w, &cluster, a, why);
     else

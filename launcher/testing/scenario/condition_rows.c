@@ -21,6 +21,8 @@ const struct condition_row condition_rows[CONDITIONS] = {
                           .help = "longest write outage since `up` or `reset`, or 0"},
     [CONDITION_LAST_OUTAGE] = {"last-outage", "'<' 200ms", VALUE_DURATION, .help = "latest outage"},
     [CONDITION_WRITES] = {"writes", "= available", VALUE_WRITES, .help = "whether writes are available or unavailable"},
+    [CONDITION_LOST_WRITES] = {"lost-writes", "= 0", VALUE_NUMBER,
+                               .help = "number of acknowledged writes that a later leader lacked, since `reset`"},
     [CONDITION_SERVING] = {"serving", "= 3", VALUE_NUMBER, .help = "number of servers that serve clients"},
     [CONDITION_RUNNING] =
         {"running", "= 3", VALUE_NUMBER, .is_always_known = true,

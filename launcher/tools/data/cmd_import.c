@@ -24,6 +24,7 @@
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
 #include "store/apache/apache_files.h"
+#include "store/ledger_file.h"
 
 /* Temporary save for importing a whole state. Users cannot choose this name. */
 #define IMPORTED ".import"
@@ -131,6 +132,7 @@ static int import_by_client(struct file_import *job, const char *connect, bool *
         *whole_state = !exit && !fits && !unfit;
         if (unfit) exit = replace_in_steps(job, zk, why);
         free(unfit);
+        if (!exit && !*whole_state) ledger_file_note(job->ensemble.cluster.dir, LEDGER_TREE_REPLACED);
     }
     zk_close(zk, 1000);
     return exit;

@@ -80,12 +80,15 @@ static bool are_faults_late(const struct test_result *test, int64_t first_strike
     return field_number(last, "t", 0) < first_strike_us;
 }
 
-/* A replacement is no failure, because the script may have deleted the data on purpose. */
-static void add_replacements(struct run_outcome *o, const struct events_log *log, int64_t since_us)
+/* A loss or a replacement is no failure, because the script may have deleted the data on purpose. */
+static void add_losses(struct run_outcome *o, const struct events_log *log, int64_t since_us)
 {
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *event = &log->events[i];
         bool is_of_this_test = event->run + 1 == log->n_runs && event->at_us >= since_us;
+        if (event->kind == TRACE_WRITES_LOST && is_of_this_test)
+            run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, trace_name(event->kind),
+                            xstrdup(FIELD(event, TRACE_WRITES_LOST, text)));
         if (event->kind != TRACE_APPLIED_REPLACED || !is_of_this_test) continue;
         run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, trace_name(event->kind),
                         xasprintf("zoo%" PRId64 " had applied transactions that its leader lacked, so acknowledged "
@@ -108,7 +111,7 @@ void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log
         run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, "faults during the command",
                         xstrdup("the command exited before the first fault was injected, so no fault was tested"));
     missed_faults_free(&faults);
-    add_replacements(o, log, since_us);
+    add_losses(o, log, since_us);
 }
 
 /* --- results --- */

@@ -1,4 +1,4 @@
-/* Searches the event log for a TRUNC of applied transactions. */
+/* Searches the event log for a TRUNC of applied transactions, and for lost writes. */
 #include "launcher/tools/torture/torture_truncs.h"
 
 #include <inttypes.h>
@@ -41,6 +41,11 @@ static void add_first(struct verdict *v, const struct events_log *log, const jso
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *event = &log->events[i];
         bool is_recent = event->run + 1 == log->n_runs && event->at_us >= since_us;
+        if (is_recent && event->kind == TRACE_WRITES_LOST) {
+            verdict_add(v, RULE_NOTHING_LOST, no_operations, "%s", FIELD(event, TRACE_WRITES_LOST, text));
+            return;
+        }
+
         int64_t sender = is_recent ? trunc_sender(event) : 0;
         if (sender == 0) continue;
 

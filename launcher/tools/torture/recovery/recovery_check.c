@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/tools/torture/recovery/recovery_clients.h"
 #include "os/clock.h"
 #include "os/files/folder.h"
@@ -230,6 +231,11 @@ static char *quarantine_of(const struct rig *r, int id)
 
 void check_disks(struct violation *v, const struct rig *r, bool may_differ)
 {
+    if (r->loss)
+        *v = (struct violation){VIOLATED_WRITE, (int)FIELD(r->loss, any_event, sid),
+                                xstrdup("became the leader without writes that an earlier leader had applied"),
+                                xstrdup(FIELD(r->loss, TRACE_WRITES_LOST, text))};
+
     for (int id = 1; id <= r->n && v->kind == VIOLATED_NONE; id++) {
         int64_t epoch = r->servers[id].lost_epoch;
         char *copy = may_differ ? NULL : quarantine_of(r, id);

@@ -121,6 +121,7 @@ static void take_event(struct rig *r, json_t *line)
 {
     const struct event_line event = event_line_of(line);
     if (event.kind == TRACE_FAULT) take_fault(r, &event);
+    if (event.kind == TRACE_WRITES_LOST && !r->loss) r->loss = json_incref(line);
     if (event.sid < 1 || event.sid > r->n) return;
     struct rig_server *v = &r->servers[event.sid];
     view_take(&v->view, &event, false);
@@ -464,7 +465,14 @@ void rig_close(struct rig *r, bool keep)
     cluster_handle_close(&r->ensemble);
     free(r->writes);
     json_decref(r->step);
+    json_decref(r->loss);
     *r = (struct rig){0};
+}
+
+void rig_accept_loss(struct rig *r)
+{
+    json_decref(r->loss);
+    r->loss = NULL;
 }
 
 void rig_begin_trial(struct rig *r)
@@ -476,4 +484,5 @@ void rig_begin_trial(struct rig *r)
     r->hurried = 0;
     json_decref(r->step);
     r->step = NULL;
+    rig_accept_loss(r);
 }

@@ -69,6 +69,7 @@ struct rig {
     bool lacks_ephemerals; /* the servers allow only local sessions */
     int hurried;           /* number of writes that may still be sent at a high rate, during a recovery */
     json_t *step;          /* the event of the last fault at a step, or NULL */
+    json_t *loss;          /* the first event `writes-lost` that the trial does not intend, or NULL */
     int trials;
     /* A recovery lasts from the last fault or start that leaves a quorum until all running servers serve. */
     int64_t changed_us; /* the start of the present one; 0 if there is none */
@@ -82,6 +83,8 @@ int rig_open(struct rig *r, const struct rig_options *o, enum rig_shape shape, b
 void rig_close(struct rig *r, bool keep);
 /* Begins the writes of another trial. */
 void rig_begin_trial(struct rig *r);
+/* Declares that the losses whose events have arrived are intended. */
+void rig_accept_loss(struct rig *r);
 
 /* --- state --- */
 

@@ -193,7 +193,11 @@ static bool replace_history(struct running_trial *t)
     rig_begin_trial(r);
     for (int id = 1; id <= r->o->voters; id++)
         if (id != t->member && !rig_start(r, "lose-data", id)) return false;
-    return rig_wait(r, running_ones_serve, 0) && rig_write(r) && rig_write(r);
+    if (!rig_wait(r, running_ones_serve, 0)) return false;
+
+    rig_settle(r);
+    rig_accept_loss(r);
+    return rig_write(r) && rig_write(r);
 }
 
 /* The member has other transactions with the same zxids, from before a majority lost its data. It would not join if
@@ -486,6 +490,7 @@ void trial_run(struct trial *result, struct rig *r, const struct cell *c)
     /* If all servers serve, wrong data can be the reason why writes fail. */
     if (is_restored || all_serve(r)) check_data(&result->problem, r, is_restored);
     if (!is_restored && result->problem.kind == VIOLATED_NONE) check_servers(&result->problem, r);
+    rig_settle(r); /* a status completes the verdict on lost writes */
     if (result->problem.kind == VIOLATED_NONE) check_disks(&result->problem, r, c->kind == KIND_DIFFERS);
     result->acknowledged = r->acknowledged;
     result->slowest_us = r->slowest_us;

@@ -1,0 +1,361 @@
+/* Connects the verdict on lost writes with the servers, the event log and the commands. */
+#include "launcher/supervisor/process/losses.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
+#include "launcher/history/losses/loss_text.h"
+#include "launcher/history/losses/loss_verdict.h"
+#include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/starts.h"
+#include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/advice.h"
+#include "os/clock.h"
+#include "store/apache/apache_files.h"
+#include "store/server_files.h"
+
+/* The user can delete a copy at any time, so `status` searches again after this time. */
+enum { DESCRIBED_FOR_US = 2 * 1000 * 1000 };
+
+static struct ledger *ledger_of(const struct supervisor *s)
+{
+    return s->losses ? s->losses->file.ledger : NULL;
+}
+
+/* --- the verdict --- */
+
+struct judging {
+    struct supervisor *supervisor;
+    const struct server *indexed; /* the server whose files are open in `index`, or NULL */
+    struct log_index index;
+};
+
+static enum presence log_contains(void *arg, int id, const struct ledger_entry *txn)
+{
+    struct judging *j = arg;
+    const struct server *v = server_by_id(j->supervisor, id);
+    if (!v) return PRESENCE_UNKNOWN;
+
+    if (v != j->indexed) {
+        log_index_close(&j->index);
+        log_index_open(&j->index, v->member->data_dir, v->member->log_dir, NULL, NULL);
+        j->indexed = v;
+    }
+    return log_index_find(&j->index, txn->zxid, txn->txn);
+}
+
+static bool leads(void *arg, int id)
+{
+    const struct judging *j = arg;
+    const struct server *v = server_by_id(j->supervisor, id);
+    return v && v->state == SERVER_UP && view_leads(&v->view, NULL);
+}
+
+static void on_judged(void *arg, int id)
+{
+    const struct judging *j = arg;
+    const struct server *v = server_by_id(j->supervisor, id);
+    if (v) j->supervisor->losses->unjudged &= ~member_bit((int)server_index(v));
+}
+
+static void on_lost(void *arg, const struct ledger_loss *loss)
+{
+    const struct judging *j = arg;
+    struct supervisor *s = j->supervisor;
+    json_t *event = loss_json(loss, NULL);
+    json_object_del(event, FIELD_KEY(status_loss, leader));
+    json_decref(s->losses->described);
+    s->losses->described = NULL;
+
+    /* An event with the id of a command would begin an incident of its own. */
+    const struct op *acting = s->acting;
+    s->acting = NULL;
+    send_own(s, TRACE_WRITES_LOST, clock_us(), loss->leader, event);
+    s->acting = acting;
+}
+
+static void judge(struct supervisor *s)
+{
+    struct ledger *l = ledger_of(s);
+    if (!l) return;
+
+    struct losses *losses = s->losses;
+    struct judging j = {.supervisor = s};
+    const struct loss_context context = {&j, log_contains, leads, on_judged, on_lost};
+    bool is_due = losses->is_due;
+    losses->is_due = false;
+
+    if (is_due) transcript_continue(s);
+    loss_verdicts_update(l, &context);
+    if (transcript_begin(s)) {
+        loss_verdicts_update(l, &context);
+        transcript_establish(s);
+        loss_verdicts_update(l, &context);
+    }
+    log_index_close(&j.index);
+
+    /* A leader appends its term before it reports that it serves. So these leaders could not open the ledger. */
+    if (losses->unjudged) l->verdicts.is_partial = true;
+    losses->unjudged = 0;
+}
+
+static void judge_if_due(struct supervisor *s)
+{
+    if (s->losses && s->losses->is_due) judge(s);
+}
+
+void losses_end_iteration(struct supervisor *s)
+{
+    if (s->losses && s->losses->is_due && !s->resetting && !outage_ends_soon(s)) judge(s);
+}
+
+/* Marks the applied writes in the event `truncated`, and warns of their deletion. A killed server does not store which
+ * of its last transactions were committed, so it takes them for proposals, and keeps no copy. */
+static void take_truncation(struct server *v, const struct event_line *event)
+{
+    struct supervisor *s = v->of;
+    const json_t *writes = FIELD(event, TRACE_TRUNCATED, writes);
+    bool may_be_in_snapshot = strcmp(FIELD(event, TRACE_TRUNCATED, mode), "SNAP") == 0;
+    if (may_be_in_snapshot) judge_if_due(s);
+    if (may_be_in_snapshot && ledger_of(s)->verdicts.lost == 0) return;
+
+    bool has_lost = false;
+    for (size_t i = 0; i < json_array_size(writes); i++) {
+        json_t *write = json_array_get(writes, i);
+        const struct ledger_entry *e = loss_find_write(ledger_of(s), FIELD(write, listed_write, zxid),
+                                                       slice_str(FIELD(write, listed_write, path)));
+        if (!e) break; /* no leader has applied the later ones either */
+        if (may_be_in_snapshot && !(e->flags & LEDGER_LOST)) continue;
+        FIELD_SET(write, listed_write, lost, true);
+        has_lost = true;
+    }
+    if (!has_lost) return;
+
+    char *warning = xasprintf("warning: zoo%d has deleted acknowledged writes from its log, because the leader lacks "
+                              "them; to see whether a copy remains",
+                              v->member->id);
+    starts_notify_all(s, advice_after(warning, advice_new(s->cluster->call, "why")));
+}
+
+void losses_take_event(struct server *v, const struct event_line *event)
+{
+    struct losses *losses = v->of->losses;
+    if (!ledger_of(v->of)) return;
+    if (event->kind == TRACE_TRUNCATED) take_truncation(v, event);
+    if (event->kind != TRACE_SERVING && event->kind != TRACE_NOT_SERVING) return;
+
+    losses->is_due = true;
+    losses->described_us = 0; /* a server that has joined the leader has replaced its data */
+    if (event->kind != TRACE_SERVING || !view_leads(&v->view, NULL) || v->member_adapter) return;
+    losses->unjudged |= member_bit((int)server_index(v));
+    losses->transcript.served_us = event->at_us;
+}
+
+/* --- data that the user has replaced --- */
+
+/* The values of a stamp that are no hashes. */
+enum { STAMP_UNKNOWN, STAMP_RUNNING, STAMP_EMPTY, STAMP_VALUES };
+
+/* Returns a number that changes when the log is deleted, replaced or overwritten. No program can restore a ctime. */
+static uint64_t stamp_now(const struct member *m)
+{
+    struct stat st;
+    char *log = xasprintf("%s/" VERSION_2 "/" LOG_FILE, m->log_dir), *folder = xasprintf("%s/" VERSION_2, m->log_dir);
+    bool exists = stat(log, &st) == 0 || (store_has_apache(m->data_dir, m->log_dir) && stat(folder, &st) == 0);
+    free(log);
+    free(folder);
+    if (!exists) return STAMP_EMPTY;
+
+#ifdef __APPLE__
+    const struct timespec changed = st.st_ctimespec;
+#else
+    const struct timespec changed = st.st_ctim;
+#endif
+    const int64_t parts[] = {(int64_t)st.st_ino, st.st_size, changed.tv_sec, changed.tv_nsec};
+    return hash_bytes(0, parts, sizeof parts) | (STAMP_VALUES + 1);
+}
+
+static uint64_t *stamp_of(const struct server *v)
+{
+    return &ledger_of(v->of)->verdicts.disks[(unsigned)v->member->id % LEDGER_SERVERS].stamp;
+}
+
+static void note_replaced(const struct server *v)
+{
+    struct ledger *l = ledger_of(v->of);
+    l->verdicts.disks[(unsigned)v->member->id % LEDGER_SERVERS].replaced_at = l->last;
+}
+
+static bool is_changed(const struct server *v)
+{
+    uint64_t stamp = *stamp_of(v);
+    if (stamp == STAMP_RUNNING) return false;
+    return stamp == STAMP_UNKNOWN ? stamp_now(v->member) == STAMP_EMPTY : stamp_now(v->member) != stamp;
+}
+
+static bool are_all_changed(const struct supervisor *s)
+{
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++)
+        if (v->member->membership == MEMBER_IN && !is_changed(v)) return false;
+    return true;
+}
+
+void losses_server_starts(struct server *v)
+{
+    struct supervisor *s = v->of;
+    if (!ledger_of(s)) return;
+
+    /* The new process may truncate the log from which the verdict on an Apache leader is read. */
+    if (s->losses->transcript.leader) judge_if_due(s);
+
+    if (is_changed(v)) {
+        if (*stamp_of(v) > STAMP_EMPTY) note_replaced(v);
+        if (are_all_changed(s))
+            ledger_file_append(&s->losses->file, &(struct ledger_entry){.kind = LEDGER_DATA_CHANGED});
+    }
+    *stamp_of(v) = STAMP_RUNNING;
+}
+
+void losses_server_exited(struct server *v)
+{
+    if (!ledger_of(v->of)) return;
+    *stamp_of(v) = stamp_now(v->member);
+    v->of->losses->is_due = true;
+}
+
+void losses_before_deletion(struct server *v)
+{
+    const struct losses *losses = v->of->losses;
+    if (losses && losses->transcript.leader) judge_if_due(v->of);
+}
+
+void losses_after_deletion(struct server *v)
+{
+    if (!ledger_of(v->of)) return;
+    note_replaced(v);
+    *stamp_of(v) = stamp_now(v->member);
+    v->of->losses->described_us = 0;
+}
+
+/* --- the status, and the results of commands --- */
+
+/* Returns the losses from an index on, as far as the ledger has their details; a new reference. */
+static json_t *describe_from(const struct supervisor *s, int64_t index)
+{
+    const struct ledger_verdicts *v = &ledger_of(s)->verdicts;
+    json_t *all = json_array();
+    if (index < v->first_loss) index = v->first_loss;
+    if (index < v->n_losses - LEDGER_LOSSES) index = v->n_losses - LEDGER_LOSSES;
+    for (; index < v->n_losses; index++)
+        json_array_append_new(all, loss_describe(s, &v->losses[(uint64_t)index % LEDGER_LOSSES]));
+    return all;
+}
+
+json_t *losses_json(struct supervisor *s)
+{
+    struct losses *losses = s->losses;
+    const struct ledger *l = ledger_of(s);
+    if (!losses) return NULL;
+    if (!l) return OBJECT(status_losses, (count, 0), (exact, false), (losses, json_array()));
+
+    judge(s);
+    bool is_electing = outage_ends_soon(s) && quorum_is_possible(s);
+    bool is_old = !is_electing && clock_us() - losses->described_us > DESCRIBED_FOR_US;
+    if (!losses->described || l->verdicts.lost == 0 || is_old) {
+        json_decref(losses->described);
+        losses->described = describe_from(s, 0);
+        losses->described_us = clock_us();
+    }
+    return OBJECT(status_losses, (count, l->verdicts.lost), (exact, !l->verdicts.is_partial),
+                  (losses, json_incref(losses->described)));
+}
+
+int64_t losses_count(const struct supervisor *s)
+{
+    return ledger_of(s) ? ledger_of(s)->verdicts.n_losses : 0;
+}
+
+void losses_report(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    judge(s);
+    if (losses_count(s) == o->losses_before || ledger_of(s)->verdicts.lost == 0) return;
+
+    json_t *all = describe_from(s, o->losses_before), *loss;
+    struct bytes notice = {0};
+    int64_t count = 0;
+    bool is_exact = true;
+    size_t i;
+    bytes_printf(&notice, "%s", FIELD(o->fields, result_line, notice));
+    json_array_foreach(all, i, loss)
+    {
+        bytes_printf(&notice, "warning: %s\n", FIELD(loss, status_loss, text));
+        count += FIELD(loss, status_loss, count);
+        is_exact &= FIELD(loss, status_loss, exact);
+    }
+    FIELDS_SET(o->fields, result_line, (notice, bytes_text(&notice)),
+               (lost_writes, OBJECT(status_losses, (count, count), (exact, is_exact), (losses, all))));
+    bytes_free(&notice);
+
+    if (!o->keeps_data || o->exit_code != EXIT_DONE) return;
+    struct bytes error = {0};
+    loss_put_count(&error, count, is_exact);
+    free(o->error);
+    o->error = bytes_text(&error);
+    o->exit_code = EXIT_FAILED;
+}
+
+/* --- the ledger --- */
+
+struct ledger_message {
+    const char *cmd;
+    json_t *path;
+    int64_t server;
+};
+
+void losses_put_message(struct bytes *b, struct server *v)
+{
+    if (!ledger_of(v->of) || member_kind(v->member->engine)->speak) return;
+    char *path = cluster_path(v->of->cluster, LEDGER_PATH);
+    server_put_message(b, v,
+                       OBJECT(ledger_message, (cmd, "ledger"), (path, text_hex_json(path)), (server, v->member->id)));
+    free(path);
+}
+
+void losses_open(struct supervisor *s)
+{
+    if (s->cluster->attached) return;
+    s->losses = xcalloc(1, sizeof *s->losses);
+    struct ledger_file *file = &s->losses->file;
+
+    if (ledger_file_open(file, LEDGER_PATH) != 0) {
+        bool was_damaged = errno != ENOENT;
+        if (ledger_file_create(file, LEDGER_PATH) != 0) {
+            fprintf(stderr, "cannot detect lost writes: %s: %s\n", LEDGER_PATH, strerror(errno));
+            return;
+        }
+        file->ledger->verdicts.is_partial = was_damaged;
+    }
+
+    /* A killed supervisor has not recorded the exits of its servers. */
+    for (size_t id = 0; id < LEDGER_SERVERS; id++) {
+        uint64_t *stamp = &file->ledger->verdicts.disks[id].stamp;
+        if (*stamp == STAMP_RUNNING) *stamp = STAMP_UNKNOWN;
+    }
+}
+
+void losses_close(struct supervisor *s)
+{
+    if (!s->losses) return;
+    if (s->servers && (!s->ephemeral || s->keep)) judge_if_due(s);
+    ledger_file_close(&s->losses->file);
+    json_decref(s->losses->described);
+    free(s->losses);
+    s->losses = NULL;
+}

@@ -1,0 +1,73 @@
+/* The supervisor's verdict on lost writes: when it is made, and who receives it. history/losses/loss_verdict.h has the
+ * rule.
+ *
+ * A verdict waits until the outage has ended, because it would otherwise delay the election that is being measured.
+ * Each status and each result of a command contains the verdicts on all leaders up to that moment. */
+#ifndef LAUNCHER_LOSSES_H
+#define LAUNCHER_LOSSES_H
+
+#include "launcher/supervisor/ops/ops.h"
+#include "store/ledger_file.h"
+
+/* The term of a leader that appends nothing to the ledger. */
+struct transcript {
+    struct server *leader; /* NULL if there is no such term */
+    int64_t term;          /* the number of its BASE */
+    int64_t zxid;          /* the supervisor has appended its writes up to this zxid */
+    int64_t served_us;     /* when the newest leader of any kind began to serve */
+};
+
+struct losses {
+    struct ledger_file file; /* not open if the ledger cannot be written */
+    bool is_due;             /* a server has begun or ceased to serve since the last verdict */
+    member_set unjudged;     /* the leaders, by index, whose established term has not been read yet */
+    struct transcript transcript;
+
+    json_t *described; /* the losses of the status, or NULL; a search for their copies reads files */
+    int64_t described_us;
+};
+
+/* --- losses.c --- */
+
+/* Opens or creates the ledger. s->losses stays NULL for an attached ensemble, and the other functions accept that. */
+void losses_open(struct supervisor *s);
+/* Makes the last verdict, and closes the ledger. */
+void losses_close(struct supervisor *s);
+
+/* Takes each event of a server or about a server, before it is recorded. Marks the applied writes in `truncated`. */
+void losses_take_event(struct server *v, const struct event_line *event);
+/* Makes a verdict that is due, unless an outage will end soon. */
+void losses_end_iteration(struct supervisor *s);
+
+/* Called before a process starts, and after it has exited. They detect that the user has replaced the server's data. */
+void losses_server_starts(struct server *v);
+void losses_server_exited(struct server *v);
+/* Called before and after a command deletes the data of a stopped server. */
+void losses_before_deletion(struct server *v);
+void losses_after_deletion(struct server *v);
+
+/* Appends the control message with which a new process finds the ledger. */
+void losses_put_message(struct bytes *b, struct server *v);
+
+/* Returns the field `lost_writes` of the status, a new reference; NULL for an attached ensemble. */
+json_t *losses_json(struct supervisor *s);
+/* Returns the number of losses that have ever been found, for op.losses_before. */
+int64_t losses_count(const struct supervisor *s);
+/* Adds the losses during an operation to its result, and fails an operation that promises to keep the data. */
+void losses_report(struct op *o);
+
+/* --- losses_transcript.c --- */
+
+/* Appends the writes of the present term of an Apache leader, as far as files and answers prove their commit. */
+void transcript_continue(struct supervisor *s);
+/* Appends the BASE of a new Apache leader. Returns false if there is no new one. After the verdict has found the parent
+ * of that entry, transcript_establish() appends the rest of the leader's history. */
+bool transcript_begin(struct supervisor *s);
+void transcript_establish(struct supervisor *s);
+
+/* --- losses_copies.c --- */
+
+/* Searches the data folders for the writes of a loss. Returns an element of `losses`, a new reference. */
+json_t *loss_describe(const struct supervisor *s, const struct ledger_loss *loss);
+
+#endif

@@ -1,0 +1,80 @@
+/* Searches the disks of the servers, and the copies beside their data, for lost writes. */
+#include <fnmatch.h>
+#include <stdlib.h>
+
+#include "base/text/quote.h"
+#include "base/xalloc.h"
+#include "launcher/history/losses/loss_text.h"
+#include "launcher/supervisor/process/losses.h"
+#include "launcher/znodes/log_index.h"
+
+struct search {
+    const struct cluster *cluster;
+    const struct ledger_loss *loss;
+    struct loss_copies found;
+};
+
+/* Searches the present data of a server, or a copy in one folder if `v` is NULL. */
+static void search_in(struct search *s, const char *data_dir, const char *log_dir, const struct server *v)
+{
+    struct log_index index;
+    log_index_open(&index, data_dir, log_dir, NULL, NULL);
+    enum presence first = log_index_find(&index, s->loss->first.zxid, s->loss->first.txn);
+    enum presence last = log_index_find(&index, s->loss->last.zxid, s->loss->last.txn);
+    if (s->loss->first.zxid == 0) first = last = index.last > 0 ? PRESENCE_UNKNOWN : PRESENCE_NO;
+    log_index_close(&index);
+
+    /* The snapshot of a server that serves is one of the leader's history. */
+    bool is_certain = first == PRESENCE_YES || last == PRESENCE_YES;
+    bool is_possible = first == PRESENCE_UNKNOWN && !(v && v->view.serving);
+    if (!is_certain && !is_possible) return;
+
+    char *folder = *log_dir == '/' ? xstrdup(log_dir) : cluster_path(s->cluster, log_dir);
+    struct bytes *places = is_certain ? &s->found.certain : &s->found.possible;
+    if (places->len > 0) bytes_printf(places, " and ");
+    if (v) {
+        bytes_printf(places, "on the disk of zoo%d", v->member->id);
+    } else {
+        bytes_printf(places, "in ");
+        put_word(places, folder);
+    }
+    if (is_certain) json_array_append_new(s->found.folders, word_json(folder));
+    s->found.is_complete |= last == PRESENCE_YES;
+    free(folder);
+}
+
+static bool is_copy(const char *name)
+{
+    return fnmatch("damaged-*", name, 0) == 0 || fnmatch("replaced-*", name, 0) == 0 ||
+           fnmatch("removed-*", name, 0) == 0;
+}
+
+static void search_copies(struct search *s, const char *dir)
+{
+    struct folder_list list = folder_list(dir);
+    for (size_t i = 0; i < list.n; i++) {
+        if (!is_copy(list.names[i])) continue;
+        char *folder = xasprintf("%s/%s", dir, list.names[i]);
+        search_in(s, folder, folder, NULL);
+        free(folder);
+    }
+    folder_list_free(&list);
+}
+
+json_t *loss_describe(const struct supervisor *s, const struct ledger_loss *loss)
+{
+    struct search search = {s->cluster, loss, {.folders = json_array()}};
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        const struct member *m = v->member;
+        if (!m->data_dir || !m->log_dir) continue;
+        search_in(&search, m->data_dir, m->log_dir, v);
+        search_copies(&search, m->data_dir);
+        if (strcmp(m->data_dir, m->log_dir) != 0) search_copies(&search, m->log_dir);
+    }
+
+    json_t *described = loss_json(loss, &search.found);
+    json_decref(search.found.folders);
+    bytes_free(&search.found.certain);
+    bytes_free(&search.found.possible);
+    return described;
+}

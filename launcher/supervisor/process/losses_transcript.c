@@ -1,0 +1,137 @@
+/* Appends the term of an Apache leader to the ledger, because such a leader cannot do that itself.
+ *
+ * The writes come from the leader's log. A write counts as applied if the leader has reported its zxid or a later one,
+ * or if the logs of a quorum contain it. The supervisor reads the logs after each exit and each election, before a
+ * command can delete or truncate them. */
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "launcher/history/losses/loss_verdict.h"
+#include "launcher/supervisor/process/losses.h"
+#include "launcher/supervisor/process/status.h"
+#include "wire/proto.h"
+
+/* More entries at once would overwrite the ones with which they are compared. */
+enum { WRITES_MOST = LEDGER_ENTRIES / 2 };
+
+/* The newest writes above a zxid, in a ring. */
+struct logged_writes {
+    int64_t above;
+    struct ledger_entry *ring;
+    size_t n; /* including the overwritten ones */
+};
+
+static void add_write(void *arg, int64_t zxid, struct slice txn)
+{
+    struct logged_writes *w = arg;
+    struct ledger_entry e = {0};
+    if (zxid > w->above) ledger_describe(&e, txn);
+    if (e.kind == LEDGER_WRITE) memcpy(&w->ring[w->n++ % WRITES_MOST], &e, sizeof e);
+}
+
+/* Returns the index after the newest write that is committed. indexes: by server; only the leader's is open. */
+static size_t count_committed(const struct server *leader, const struct logged_writes *w, size_t oldest,
+                              struct log_index *indexes)
+{
+    const struct supervisor *s = leader->of;
+    size_t n = w->n;
+    for (; n > oldest; n--) {
+        const struct ledger_entry *e = &w->ring[(n - 1) % WRITES_MOST];
+        if (e->zxid <= leader->view.zxid || leader->member->standalone) break;
+
+        member_set logged = 0;
+        for (size_t i = 0; i < s->n; i++) {
+            const struct member *m = s->servers[i].member;
+            bool needs_opening = n == w->n && m != leader->member && s->cluster->quorum.voters & member_bit((int)i);
+            if (needs_opening) log_index_open(&indexes[i], m->data_dir, m->log_dir, NULL, NULL);
+            if (log_index_find(&indexes[i], e->zxid, e->txn) == PRESENCE_YES) logged |= member_bit((int)i);
+        }
+        if (is_quorum(&s->cluster->quorum, logged)) break;
+    }
+    return n;
+}
+
+/* Appends the committed writes that the term lacks, after the entry `parent`. Returns the number of the last entry. */
+static int64_t append_writes(struct supervisor *s, int64_t parent)
+{
+    struct transcript *t = &s->losses->transcript;
+    const struct server *leader = t->leader;
+    struct logged_writes w = {t->zxid, xcalloc(WRITES_MOST, sizeof *w.ring), 0};
+    struct log_index *indexes = xcalloc(s->n, sizeof *indexes), *own = &indexes[server_index(leader)];
+    log_index_open(own, leader->member->data_dir, leader->member->log_dir, add_write, &w);
+
+    /* The leader has reported a transaction that its files do not contain, so somebody has deleted them. */
+    if (zxid_counter(leader->view.zxid) > 0 && leader->view.zxid > own->last && !supervise_alive(leader->state))
+        s->losses->file.ledger->verdicts.is_partial = true;
+
+    size_t oldest = w.n > WRITES_MOST ? w.n - WRITES_MOST : 0, end = count_committed(leader, &w, oldest, indexes);
+    for (size_t i = oldest; i < end; i++) {
+        struct ledger_entry *e = &w.ring[i % WRITES_MOST];
+        e->server = (int16_t)leader->member->id;
+        e->term = t->term;
+        e->parent = parent;
+        if (i == oldest && oldest > 0) e->flags = LEDGER_AFTER_GAP;
+
+        int64_t number = ledger_file_append(&s->losses->file, e);
+        if (number) parent = number;
+        t->zxid = e->zxid;
+    }
+
+    for (size_t i = 0; i < s->n; i++) log_index_close(&indexes[i]);
+    free(indexes);
+    free(w.ring);
+    return parent;
+}
+
+void transcript_continue(struct supervisor *s)
+{
+    struct transcript *t = &s->losses->transcript;
+    struct ledger_verdicts *v = &s->losses->file.ledger->verdicts;
+    if (t->leader && (v->term != t->term || !v->tip)) t->leader = NULL;
+    if (!t->leader) return;
+
+    /* The next leader may already have appended its term, and its verdict must include these writes. */
+    v->tip = append_writes(s, v->tip);
+
+    /* The server's later logs and answers may be those of another history. */
+    if (t->leader->state != SERVER_PAUSED && !view_leads(&t->leader->view, NULL)) t->leader = NULL;
+}
+
+bool transcript_begin(struct supervisor *s)
+{
+    struct transcript *t = &s->losses->transcript;
+    struct server *leader = leader_now(s);
+    if (!leader || !leader->member_adapter || leader->view.served_us <= t->served_us) return false;
+
+    struct log_index index;
+    log_index_open(&index, leader->member->data_dir, leader->member->log_dir, NULL, NULL);
+    struct ledger_entry base = {.kind = LEDGER_BASE, .zxid = index.last, .server = (int16_t)leader->member->id};
+    bool has_earlier_data = zxid_epoch(index.base) < leader->view.epoch || leader->member->standalone;
+    if (index.last > 0 && has_earlier_data) base.flags = LEDGER_HAS_ZNODES;
+    *t = (struct transcript){leader, ledger_file_append(&s->losses->file, &base), index.base, leader->view.served_us};
+    log_index_close(&index);
+
+    if (!t->term) t->leader = NULL;
+    return t->leader != NULL;
+}
+
+void transcript_establish(struct supervisor *s)
+{
+    struct transcript *t = &s->losses->transcript;
+    struct ledger *l = s->losses->file.ledger;
+    struct ledger_entry *base = ledger_entry(l, t->term);
+    if (!base) return;
+
+    /* The log supplies the writes after the parent, unless it begins later. Only a write proves a znode. */
+    const struct ledger_entry *parent = ledger_entry(l, base->parent);
+    int64_t log_base = t->zxid;
+    t->zxid = parent && parent->txn ? parent->zxid : 0;
+    base->flags &= (uint8_t)~(LEDGER_AFTER_GAP | LEDGER_HAS_ZNODES);
+    if (log_base > t->zxid && log_base > zxid_make(1, 0)) base->flags |= LEDGER_AFTER_GAP;
+
+    struct ledger_entry established = {.kind = LEDGER_ESTABLISHED, .term = t->term, .server = base->server};
+    established.parent = append_writes(s, t->term);
+    established.zxid = t->zxid;
+    established.epoch = (int32_t)t->leader->view.epoch;
+    ledger_file_append(&s->losses->file, &established);
+}

@@ -1,0 +1,28 @@
+/* Finds out whether the files of a server contain a transaction. The files are those of zkserver or of Apache
+ * ZooKeeper, and the server may be running. */
+#ifndef LAUNCHER_LOG_INDEX_H
+#define LAUNCHER_LOG_INDEX_H
+
+#include "base/map.h"
+#include "store/reader.h"
+
+enum presence { PRESENCE_NO, PRESENCE_YES, PRESENCE_UNKNOWN };
+
+struct log_index {
+    int64_t base;    /* the zxid before the first transaction in the log */
+    int64_t last;    /* the zxid of the newest transaction or snapshot */
+    int64_t covered; /* a transaction up to this zxid may be in a snapshot or in an unreadable file */
+
+    struct store_reader *reader; /* only for zkserver */
+    struct map txns;             /* only for Apache ZooKeeper: the set of ledger_txn_id() */
+};
+
+/* Opens the files. A folder without data contains no transaction. The logs of Apache ZooKeeper are read at once, and
+ * `each` receives their transactions in order, unless it is NULL. */
+void log_index_open(struct log_index *x, const char *data_dir, const char *log_dir, reader_record_fn *each, void *arg);
+void log_index_close(struct log_index *x);
+
+/* txn: the result of ledger_txn_id(). */
+enum presence log_index_find(const struct log_index *x, int64_t zxid, uint64_t txn);
+
+#endif

@@ -1,0 +1,138 @@
+/* The ledger: the writes that the leaders of a cluster have applied, in a file that the servers and their supervisor
+ * map. It lies outside the data folders, so it survives the loss of all disks. launcher/history/losses/loss_verdict.h
+ * finds the lost writes in it.
+ *
+ * A leader applies each write before any other server does, and appends an entry before it sends a COMMIT or a reply.
+ * Each entry names the previous one of its history, so the entries form a tree. A *term* is the branch of one leader:
+ *
+ *   BASE          the tree of a server that begins to lead. The supervisor finds its parent
+ *   WRITE ...     the proposals of earlier leaders, which this leader commits
+ *   ESTABLISHED   the leader begins to serve
+ *   WRITE ...     its own proposals
+ *
+ * The entries are a ring, so the cost of a write and the size of the file are constant. */
+#ifndef CONTROL_LEDGER_H
+#define CONTROL_LEDGER_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/slice.h"
+
+/* The file in the cluster's folder. */
+#define LEDGER_PATH "run/ledger"
+
+enum {
+    LEDGER_FORMAT = 1,
+    LEDGER_ENTRIES = 1 << 15,
+    LEDGER_PATH_SIZE = 72, /* a longer path is shortened */
+    LEDGER_PAGE = 4096,
+    LEDGER_SERVERS = 256, /* the ids of the servers are below this number */
+    LEDGER_LOSSES = 8,    /* only the latest losses keep their details */
+    LEDGER_LOSS_PATHS = 5,
+};
+
+enum ledger_kind {
+    LEDGER_BASE = 1,
+    LEDGER_ESTABLISHED,
+    LEDGER_WRITE,
+    LEDGER_SIDE_EFFECT, /* the end of a session has deleted ephemeral znodes */
+
+    /* These entries belong to no term. */
+    LEDGER_DATA_RESET,   /* a command has replaced the data of all servers */
+    LEDGER_DATA_CHANGED, /* the user has changed the files of all servers, while none was running */
+    LEDGER_TREE_REPLACED /* `import --replace` has replaced the tree through the present leader */
+};
+
+enum ledger_flag {
+    LEDGER_HAS_ZNODES = 1 << 0, /* BASE: the tree is not empty */
+
+    /* The supervisor sets these flags. */
+    LEDGER_AFTER_GAP = 1 << 1, /* BASE: writes may lie between its parent and this state */
+    LEDGER_UNPROVEN = 1 << 2,  /* BASE: no file proves that this state contains its parent */
+    LEDGER_LOST = 1 << 3,      /* a loss has counted this entry */
+};
+
+struct ledger_entry {
+    _Atomic int64_t number; /* from 1; 0 while the entry is incomplete */
+    int64_t parent;         /* the number of the previous entry of this history; 0 if there is none */
+    int64_t term;           /* the number of the BASE with which its branch begins; 0 in that BASE itself */
+    int64_t zxid;           /* of the transaction, or of the last applied one */
+    uint64_t txn;           /* ledger_txn_id(); 0 if the entry is no transaction */
+    uint64_t digest;        /* of the tree after this entry; 0 if it is unknown */
+    int32_t epoch;          /* only of ESTABLISHED */
+    int16_t server;
+    uint8_t kind, flags;
+    char path[LEDGER_PATH_SIZE];
+};
+_Static_assert(LEDGER_PAGE % sizeof(struct ledger_entry) == 0, "no entry spans two pages");
+
+/* The reason why a leader lacks writes. */
+enum loss_cause { LOSS_EMPTY, LOSS_OLDER_DATA, LOSS_OTHER_HISTORY, LOSS_FORMER_LEADER, LOSS_CAUSES };
+
+/* The writes that one verdict has found lost. */
+struct ledger_loss {
+    int64_t leader, epoch;
+    int64_t count;
+    struct {
+        int64_t zxid;
+        uint64_t txn;
+    } first, last; /* zeros if only data from before the ledger are lost */
+    uint8_t cause;
+    uint8_t is_partial;                  /* more than `count` writes may be lost */
+    uint8_t emptied[LEDGER_SERVERS / 8]; /* the set of the servers whose data were deleted or replaced since `first` */
+    char paths[LEDGER_LOSS_PATHS][LEDGER_PATH_SIZE]; /* the first distinct paths; unused ones are "" */
+};
+
+/* The state of the supervisor's verdicts. No other process uses it. */
+struct ledger_verdicts {
+    int64_t read;      /* the number of the last entry that was read */
+    int64_t term, tip; /* the last established term, and its last entry; 0 at the beginning of a history */
+    int64_t epoch;     /* of that term */
+    int64_t late;      /* the last entry that an earlier term has appended since; 0 after its verdict */
+
+    int64_t lost;       /* the number of lost writes of this history */
+    uint8_t is_partial; /* more writes may be lost */
+    uint8_t is_excused; /* LEDGER_DATA_CHANGED is newer than the last established term */
+
+    int64_t n_losses, first_loss;             /* the losses of this history have the indexes between these numbers */
+    struct ledger_loss losses[LEDGER_LOSSES]; /* a ring */
+
+    struct {
+        uint64_t stamp;      /* identifies the files of a stopped server (launcher/supervisor/process/losses.c) */
+        int64_t replaced_at; /* the number of the last entry when its data were last deleted or replaced; or 0 */
+    } disks[LEDGER_SERVERS];
+};
+
+struct ledger {
+    int64_t format;
+    _Atomic int64_t last;   /* the number of the newest entry, which may be incomplete */
+    _Atomic int64_t missed; /* the number of entries for which the disk had no space */
+    struct ledger_verdicts verdicts;
+    _Alignas(LEDGER_PAGE) struct ledger_entry entries[LEDGER_ENTRIES];
+};
+
+static inline struct ledger_entry *ledger_slot(struct ledger *l, int64_t number)
+{
+    return &l->entries[(uint64_t)(number - 1) % LEDGER_ENTRIES];
+}
+
+/* Returns an entry, or NULL if the number is 0, or if the entry is incomplete or overwritten. */
+struct ledger_entry *ledger_entry(struct ledger *l, int64_t number);
+
+/* Copies an entry to the slot of a number that the caller has taken from `last`. */
+void ledger_store(struct ledger *l, int64_t number, const struct ledger_entry *e);
+
+/* Returns a hash of a transaction's header, which is never 0. Two histories can use one zxid, but their headers differ
+ * in the session or the time. */
+uint64_t ledger_txn_id(struct slice txn);
+
+/* Sets kind, zxid, txn and path for a transaction. The kind is LEDGER_WRITE if it changes znodes at a client's request,
+ * or deletes a container or an expired znode. Otherwise it is LEDGER_SIDE_EFFECT. */
+void ledger_describe(struct ledger_entry *e, struct slice txn);
+
+/* Copies a path as an entry stores it. */
+void ledger_copy_path(char to[LEDGER_PATH_SIZE], struct slice path);
+
+#endif

@@ -1,0 +1,211 @@
+"""Tests the verdict on lost writes: each loss is reported with its exact number, and nothing else is."""
+import json
+import os
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+import harness
+import launcher_case
+from ensemble import DEADLINE, program, wait_for
+
+
+class Case(launcher_case.Case):
+    def begin(self, *options, servers="3"):
+        self.dir = self.cluster()
+        self.ok(self.dir, "up", servers, "--fast", *options)
+        self.create("/paid", "/later")
+
+    def do(self, *lines):
+        for line in lines:
+            self.ok(self.dir, *line.split())
+
+    def create(self, *paths):
+        for path in paths:
+            self.do(f"cli create {path}")
+
+    def data(self, server):
+        return Path(self.dir, f"data/zoo{server}/version-2")
+
+    def back_up(self, *servers):
+        for server in servers:
+            shutil.copytree(self.data(server), Path(self.folder, f"backup{server}"))
+
+    def empty(self, *servers):
+        for server in servers:
+            shutil.rmtree(self.data(server))
+
+    def restore(self, *servers):
+        self.empty(*servers)
+        for server in servers:
+            shutil.copytree(Path(self.folder, f"backup{server}"), self.data(server))
+
+    def lost(self):
+        return self.status(self.dir)["lost_writes"]
+
+    def assert_lost(self, count, *paths, exact=True):
+        """paths: those of the last loss."""
+        lost = self.lost()
+        self.assertEqual((lost["count"], lost["exact"]), (count, exact), lost)
+        self.assertEqual(lost["losses"][-1]["paths"] if count else lost["losses"], list(paths))
+
+
+class Reports(Case):
+    def test_each_view_shows_a_loss_until_reset(self):
+        self.begin()
+        self.do("stop 1")
+        end = self.done(self.dir, "lose-data", "2,3")
+        self.assertEqual(end["facts"]["writes-lost"]["paths"], ["/paid", "/later"])
+        [loss] = end["lost_writes"]["losses"]
+        self.assertEqual((loss["count"], loss["cause"], loss["copies"]), (2, "empty", [str(self.data(1).parent.resolve())]))
+        self.assertEqual(self.objects(self.dir, "timeline", "--last", "1")[0]["verdict"]["cause"], "lost-disks")
+
+        self.assertNotIn("lost_writes", self.done(self.dir, "start", "1"))
+        self.do("down", "up", "assert lost-writes = 2")
+        self.assertEqual([Path(folder).name for folder in self.lost()["losses"][0]["copies"]], ["damaged-1"])
+        self.assertEqual(self.pc(self.dir, "assert", "lost-writes", "=", "0")[0], 1)
+        self.assertIn("lost-writes", [cause["cause"] for cause in self.objects(self.dir, "why")[0]["causes"]])
+        for view in "status", "why", "timeline":
+            self.assertIn("/paid", self.ok(self.dir, view))
+
+        self.do("reset", "assert lost-writes = 0")
+        for view in "status", "why", "timeline":
+            self.assertNotIn("/paid", self.ok(self.dir, view))
+
+    def test_a_command_that_promises_the_data_fails(self):
+        self.begin()
+        for n, command in enumerate(("up", "start all", "heal --all", "restart all --rolling")):
+            with self.subTest(command):
+                self.do("stop 1")
+                self.create(f"/{n}")
+                self.do("stop 2,3")
+                self.empty(2, 3)
+                self.assertEqual(self.done(self.dir, *command.split(), code=1)["lost_writes"]["losses"][0]["cause"], "older-data")
+                self.assert_lost(n + 1, f"/{n}")
+                self.do("up")
+
+    def test_a_lost_write_is_not_called_interrupted(self):
+        self.begin()
+        self.do("kill 1")
+        self.create("/missed")
+        self.do("kill 3", "lose-data 2", "restart 1")
+        self.assert_lost(1, "/missed")
+        self.assertIn("warning: zoo3", self.done(self.dir, "restart", "3")["notice"])
+        self.assertEqual(self.objects(self.dir, "why")[0]["writes"], [])
+
+    def test_run_warns(self):
+        Path(self.folder, "faults").write_text("cli create /paid; lose-data all; assert lost-writes = 1\n")
+        done = subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "3", "--faults", "faults"], cwd=self.folder, env=self.env,
+                              capture_output=True, text=True, timeout=DEADLINE)
+        self.assertEqual((done.returncode, "warning: writes-lost" in done.stderr), (0, True), done.stderr)
+
+
+class Verdicts(Case):
+    def test_only_changes_of_znodes_count(self):
+        self.begin()
+        self.do("lose-data all")
+        self.assert_lost(2, "/paid", "/later")
+        self.assertEqual(self.lost()["losses"][0]["copies"], [])
+
+        zk = self.kazoo(self.status(self.dir)["connect"])
+        for version in 0, 7:
+            multi = zk.transaction()
+            multi.check("/", version)
+            if version:
+                multi.create("/refused")
+            multi.commit()
+        zk.stop()
+        self.do("lose-data all")
+        self.assert_lost(2, "/paid", "/later")
+
+    def test_a_proposal_that_no_leader_has_applied_is_no_loss(self):
+        self.begin()
+        zk = self.kazoo(self.leader(self.dir)["client"])
+        self.do("isolate leader --no-wait")
+        zk.create_async("/proposed")
+        wait_for("the proposal", lambda: "/proposed" in json.dumps(self.servers(self.dir)["zoo3"]["writes"]))
+        self.do("kill all", "restart 1,2", "heal --all")
+        self.assert_lost(0)
+
+    def test_the_old_history_returns_with_equal_zxids(self):
+        self.begin()
+        self.do("stop 1", "lose-data 2,3")
+        self.create("/a", "/b")
+        self.do("stop 2,3", "lose-data 2", "restart 1")
+        self.assert_lost(4, "/a", "/b")
+        self.assertEqual(self.lost()["losses"][1]["cause"], "other-history")
+
+    def test_a_killed_supervisor_keeps_the_knowledge(self):
+        self.begin()
+        self.do("stop 1")
+        self.create("/last")
+        os.kill(self.status(self.dir)["supervisor"], signal.SIGKILL)
+        self.pc(self.dir, "down")
+        self.empty(2, 3)
+        self.assertEqual(self.pc(self.dir, "up")[0], 1)
+        self.assert_lost(1, "/last")
+
+    def test_without_digests(self):
+        self.begin("--set", "digest.enabled=false")
+        self.do("kill leader", "up", "stop 1")
+        self.assert_lost(0)
+        self.create("/last")
+        self.do("kill 3", "lose-data 2", "restart 1")
+        self.assert_lost(1, "/last", exact=False)
+
+    def test_the_writes_of_a_snapshot_count(self):
+        self.begin()
+        self.do("save two", "reset two")
+        self.assert_lost(0)
+        self.do("lose-data all")
+        self.assert_lost(2, "/paid", "/later")
+
+    def test_data_from_before_the_ledger_give_a_lower_bound(self):
+        self.begin(servers="1")
+        self.do("down")
+        Path(self.dir, "run/ledger").unlink()
+        self.do("up", "lose-data 1", "assert lost-writes > 0")
+        self.assert_lost(1, exact=False)
+        self.assertEqual(self.objects(self.dir, "assert", "lost-writes", "=", "1", code=1)[0]["is"], "unknown")
+
+
+class NewHistories(Case):
+    def test_the_user_replaces_all_data(self):
+        self.begin()
+        self.do("down")
+        self.back_up(1, 2, 3)
+        self.do("up")
+        self.create("/after")
+        self.do("down")
+        self.restore(1, 2, 3)
+        self.do("up")
+        self.assert_lost(0)
+
+        self.do("lose-data all")
+        self.assert_lost(2, "/paid", "/later")
+        self.create("/again")
+        self.do("kill all")
+        self.empty(1, 2, 3)
+        self.do("start all")
+        self.assert_lost(0)
+
+    def test_import_replaces_the_tree(self):
+        self.begin()
+        exported = os.path.join(self.folder, "tree.json")
+        self.ok(self.dir, "export", exported)
+        self.do("lose-data all")
+        self.ok(self.dir, "import", exported, "--replace")
+        self.assert_lost(0)
+
+
+class Apache(Case):
+    @harness.peers
+    def test_the_logs_prove_a_loss(self):
+        self.need_apache()
+        self.begin("--engine", "apache", "--timeout", "150s")
+        self.do("kill leader --timeout 150s")
+        self.assert_lost(0)
+        self.create("/last")
+        self.do("lose-data 1,2 --timeout 150s")
+        self.assert_lost(3, "/paid", "/later", "/last")
