@@ -1,4 +1,4 @@
-/* Finds the folder of a cluster, and records the files that the launcher has created there. */
+/* Finds the folder of a cluster. */
 
 #include "launcher/cluster/cluster.h"
 
@@ -26,15 +26,6 @@
 #include "os/process/home.h"
 #include "store/dir.h"
 #include "wire/membership.h"
-
-void cluster_note_made(const struct cluster *c, const char *inside)
-{
-    char *list = cluster_path(c, MADE_LIST);
-    FILE *f = *inside == '/' ? NULL : fopen(list, "a");
-    if (f) fprintf(f, "%s\n", inside);
-    if (f) fclose(f);
-    free(list);
-}
 
 /* --- locating --- */
 

@@ -102,11 +102,6 @@ int cluster_read_quorum(struct cluster *c, char **why);
  * the files of a cluster, whether it runs or not. Returns -1 with *why if there are none. */
 int cluster_read_members(struct cluster *c, char **why);
 
-/* Deletes all files in the folder that the launcher has created, and nothing else. Appends the deleted paths, and those
- * of the configurations and data that remain, to the arrays, which may be NULL. Returns false with *why on failure,
- * also if a supervisor has started in the meantime, or if a server uses the data. */
-bool cluster_clean(const struct cluster *c, json_t *deleted, json_t *kept, char **why);
-
 /* Adds a line to c->notice. Takes ownership of the text. */
 void cluster_add_notice(struct cluster *c, char *line);
 
@@ -119,9 +114,6 @@ size_t cluster_restart_voters(const struct cluster *c);
 /* Returns true if the last start had generated configurations in place of the user's, as after `up` with another
  * number. */
 bool cluster_replaces_users_confs(const struct cluster *c);
-
-/* Adds a path in the folder to the list of files that the launcher has created. */
-void cluster_note_made(const struct cluster *c, const char *inside);
 
 /* Returns the absolute path of a file in the cluster's folder, which the caller frees. */
 char *cluster_path(const struct cluster *c, const char *inside);

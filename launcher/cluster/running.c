@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/system/sandbox.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"
@@ -151,11 +152,10 @@ void running_free(char **list)
 /* Uses a lock instead of a pid, because the system can reuse the pid for another process. */
 int running_own(const char *folder)
 {
-    char *run = xasprintf("%s/run", folder), *path = xasprintf("%s/%s", folder, OWNER_PATH);
-    mkdir(run, 0700);
+    char *path = xasprintf("%s/%s", folder, OWNER_PATH);
+    made_open(folder);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd >= 0) lock_exclusively(fd);
-    free(run);
     free(path);
     return fd;
 }

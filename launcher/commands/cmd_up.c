@@ -282,6 +282,8 @@ const struct command cmd_up = {
         "client port 2181+i, quorum port 2665+i and election port 3665+i. With -C or --name, a cluster without "
         "configurations gets free ports.\n"
         "\n"
+        "With reconfigEnabled=true in your files, the servers themselves rewrite them, as Apache ZooKeeper does.\n"
+        "\n"
         "If the set of voters has changed since the previous start, `up` copies the newest data to the servers that "
         "need it, so that no acknowledged write is lost.\n"
         "\n"

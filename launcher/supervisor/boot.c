@@ -11,6 +11,7 @@
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/conf_files.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
@@ -23,14 +24,13 @@
  * makes this harmless. */
 static int lock_startup(const struct cluster *cluster)
 {
-    char *run = cluster_path(cluster, "run"), *path = cluster_path(cluster, "run/up.lock");
-    mkdir(run, 0700);
+    char *path = cluster_path(cluster, "run/up.lock");
+    made_open(cluster->dir);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd >= 0 && flock(fd, LOCK_EX) != 0) {
         close(fd);
         fd = -1;
     }
-    free(run);
     free(path);
     return fd;
 }

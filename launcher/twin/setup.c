@@ -9,6 +9,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "client/hosts.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
@@ -87,18 +88,17 @@ static int read_data(struct twin_setup *setup, const struct hosts *hosts, const 
 /* Writes the znodes to the dataDirs of servers that run Apache ZooKeeper. */
 static int store_apache(struct cluster *c, const struct state *s, char **why)
 {
+    /* Errors are reported when the files are written. */
+    char *data = cluster_path(c, "data");
+    made_open(c->dir);
+    if (mkdir(data, 0777) == 0) made_note(c->dir, MADE_FOLDER, data);
+    free(data);
+
     const struct topology *t = &c->topology;
     int exit = 0;
     for (size_t i = 0; !exit && i < (t->n_members ? t->n_members : 1); i++) {
         char *inside = xasprintf("data/zoo%d", t->n_members ? t->members[i].id : 1), *path = cluster_path(c, inside);
-        if (i == 0) {
-            char *data = cluster_path(c, "data"), *run = cluster_path(c, "run");
-            mkdir(run, 0700); /* errors are reported when the files are written */
-            mkdir(data, 0777);
-            free(data);
-            free(run);
-        }
-        cluster_note_made(c, inside);
+        if (mkdir(path, 0777) == 0) made_note(c->dir, MADE_DATA, inside);
         exit = apache_write(s, path, why);
         free(inside);
         free(path);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/own_files.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
@@ -426,9 +427,7 @@ int save_finish_reset(const struct cluster *c, char **why)
 
 int save_begin_with(const struct cluster *c, const char *name, char **why)
 {
-    char *run = cluster_path(c, "run");
-    mkdir(run, 0700); /* an error is reported when the file cannot be created */
-    free(run);
+    made_open(c->dir); /* an error is reported when the file cannot be created */
     int fd = note_reset(c, name, INT64_MAX, why);
     if (fd >= 0) close(fd);
     return fd >= 0 ? 0 : -1;
@@ -506,6 +505,7 @@ static int place_save(const struct cluster *c, const char *name, const char *dra
                      ? dir_sync(all, why)
                      : fail_with(why, "cannot rename %s to %s: %s", draft, final, strerror(errno));
 
+    if (result == 0) made_note(c->dir, MADE_FILLED, final);
     if (result == 0) delete_replaced(c, replaced, final);
     if (result != 0) restore_replaced(c, name);
     free(all);
@@ -519,11 +519,14 @@ int save_write(const struct cluster *c, const char *name, const struct state *s,
     char *all = cluster_path(c, SAVES), *draft = xasprintf("%s/.new-%s", all, name);
     int result = -1;
     struct tree_snapshot *snap = tree_snapshot_begin(s->tree);
-    if (mkdir(all, 0777) == 0) cluster_note_made(c, SAVES);
+    made_open(c->dir);
+    if (mkdir(all, 0777) == 0) made_note(c->dir, MADE_FOLDER, SAVES);
     if (!delete_save_files(c, draft) || mkdir(draft, 0777) != 0) {
         *why = xasprintf("cannot create the folder %s: %s", draft, strerror(errno));
-    } else if (image_write(draft, s->zxid, more_of_tree, snap, why) == 0 && write_note(s, draft, from, why) == 0) {
-        result = place_save(c, name, draft, why);
+    } else {
+        made_note(c->dir, MADE_FILLED, draft);
+        if (image_write(draft, s->zxid, more_of_tree, snap, why) == 0 && write_note(s, draft, from, why) == 0)
+            result = place_save(c, name, draft, why);
     }
     if (result) delete_save_files(c, draft);
     tree_snapshot_end(snap);

@@ -64,7 +64,7 @@ static const struct known_name {
     {"snapshot.old#.#.gz", IN_VERSION_2, FILES_APACHE, 0},
     {"snapshot.old#.#.snappy", IN_VERSION_2, FILES_APACHE, 0},
 
-    {"myid", IN_TOP, FILES_PROCESS, 0},
+    {"myid", IN_TOP, FILES_ID, 0},
     {"applied", IN_TOP, FILES_PROCESS, 0},
     {"stand-in", IN_TOP, FILES_PROCESS, 0},
     {"zkserver.log", IN_TOP, FILES_PROCESS, 0},

@@ -29,10 +29,11 @@ enum server_file_kind {
     FILES_DRAFT = 1 << 4, /* the data that a reset or an import is about to install */
     FILES_APACHE = 1 << 5,
     FILES_QUARANTINED = 1 << 6, /* the files in damaged-N, removed-N and replaced-N */
-    FILES_PROCESS = 1 << 7,     /* myid, the pid file and similar files */
+    FILES_PROCESS = 1 << 7,     /* the pid file and similar files */
     FILES_MARKER = 1 << 8,      /* the README with which layout 2 detects the deletion of version-2 */
     FILES_FOLDER = 1 << 9,      /* version-2 itself, which is deleted only if it is empty */
-    FILES_LOCK = 1 << 10,
+    FILES_ID = 1 << 10,         /* myid, which the user may have written */
+    FILES_LOCK = 1 << 11,
 
     FILES_DATA = FILES_SNAPSHOT | FILES_LOG | FILES_WAL,
     FILES_ALL = (FILES_LOCK << 1) - 1

@@ -15,7 +15,9 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/network/ports.h"
+#include "launcher/cluster/setup/clean.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/system/program.h"
@@ -201,7 +203,7 @@ TEST(confs_are_written_and_kept_and_taken_away)
     cluster_free(&second);
     ports_release(&ports);
 
-    ck_assert_msg(cluster_clean(&c, NULL, NULL, &why), "%s", why);
+    ck_assert_msg(cluster_clean(&c, &(struct clean_report){0}, &why), "%s", why);
     ck_assert_int_eq(access("data", F_OK), -1);
     ck_assert_int_eq(access("confs", F_OK), -1);
     ck_assert_int_eq(access("run", F_OK), -1);
@@ -270,7 +272,7 @@ TEST(the_list_of_what_was_made_cannot_lead_outside)
     char list[256];
     snprintf(list, sizeof list, "../%s/victim\n%s/victim\n.\n\nvictim/../victim\n", strrchr(folder, '/') + 1, folder);
     put_file(MADE_LIST, list);
-    ck_assert(cluster_clean(&c, NULL, NULL, &why));
+    ck_assert(cluster_clean(&c, &(struct clean_report){0}, &why));
     ck_assert_int_eq(access("victim", F_OK), 0);
     cluster_free(&c);
 }

@@ -13,6 +13,7 @@
 #include "conf/conf.h"
 #include "launcher/cluster/network/relay.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/made.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 
@@ -101,13 +102,12 @@ static int relay_clients(struct cluster *c, size_t at, struct ports *ports, char
 {
     struct member *m = &c->members[at];
     char *path = xasprintf("%s/zoo%d.apache.cfg", RUN_CONFS, m->id);
-    bool there = access(path, F_OK) == 0;
     uint16_t port = ports_reserve(ports, "127.0.0.1", 0);
     if (!port) *why = xasprintf("no free port for zoo%d's process: %s", m->id, strerror(errno));
-    if (port && mkdir(RUN_CONFS, 0777) == 0) cluster_note_made(c, RUN_CONFS);
+    if (port && mkdir(RUN_CONFS, 0777) == 0) made_note(".", MADE_FOLDER, RUN_CONFS);
+    made_expect(".", path);
     conf_drop_lists(path);
     bool ok = port && copy(m, path, port, why);
-    if (ok && !there) cluster_note_made(c, path);
     if (ok && !relays_add_clients(c->relays, at, m->client_host, m->client_port, c->common_port, port)) {
         *why = xasprintf("%s: the host %s cannot be resolved; see /etc/hosts", m->cfg, m->client_host);
         ok = false;

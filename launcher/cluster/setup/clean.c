@@ -1,154 +1,121 @@
-/* Carries out `down --clean`: deletes the files that the launcher and its servers have created in a cluster's folder.
+/* Deletes the files that the launcher and its servers have created in a cluster's folder.
  *
- * MADE_LIST names the files and folders that the launcher has created. The user may have put other files into these
- * folders since. So files are deleted by name, and a folder is removed only if it is empty afterwards. */
+ * The user may have put other files into a recorded folder. So a folder is removed only if it is empty afterwards. */
+#include "launcher/cluster/setup/clean.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/cluster.h"
+#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/own_files.h"
-#include "launcher/cluster/setup/plan.h"
+#include "launcher/cluster/setup/own_lists.h"
+#include "launcher/terminal/event_line.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 
-/* An entry of MADE_LIST that exists. */
-struct made {
-    char *name, *path; /* relative to the cluster's folder, and absolute */
-    bool is_folder;
+/* A recorded file or folder that is to be deleted. */
+struct target {
+    const struct made_entry *entry;
+    char *path; /* absolute */
 };
 
 struct cleaning {
     struct cluster last; /* has the members of the last start */
     struct conf_files files;
-    struct made *made;
-    size_t n_made;
-    char **data; /* the absolute paths of the folders in which the files of a server are deleted */
-    size_t n_data;
+    struct made_record record;
+    struct target *targets;
+    size_t n;
 };
 
+#define each_target(t, w) for (const struct target *t = (w)->targets; t < (w)->targets + (w)->n; t++)
+
+/* This folder contains the record, so it has no entry itself. */
+static const struct made_entry run_entry = {MADE_FOLDER, "run"};
+
+static bool has_data(const char *path)
+{
+    return server_files_exist(path, FILES_DATA | FILES_APACHE);
+}
+
 /* --- choosing --- */
+
+/* A log is useless without its snapshots, so a member keeps both folders or none. */
+static void pair_folders(struct cleaning *w, const struct member *m)
+{
+    struct made_entry *data = made_find(&w->record, w->last.dir, m->data_dir);
+    struct made_entry *log = made_find(&w->record, w->last.dir, m->log_dir);
+    bool has_own_data = data && data->kind == MADE_DATA;
+
+    /* A record of format 1 does not distinguish a dataLogDir from other folders. */
+    if (has_own_data && log && log->kind == MADE_FILLED) log->kind = MADE_DATA;
+
+    bool has_own_log = log && log->kind == MADE_DATA;
+    char *data_path = cluster_path(&w->last, m->data_dir), *log_path = cluster_path(&w->last, m->log_dir);
+    if (has_own_data && !has_own_log && access(log_path, F_OK) == 0) data->kind = MADE_FOLDER;
+    if (has_own_log && !has_own_data && access(data_path, F_OK) == 0) log->kind = MADE_FOLDER;
+    free(data_path);
+    free(log_path);
+}
 
 /* Returns true for a configuration that the user has taken over by removing its first line, and for its folder. */
 static bool is_taken_over(const struct cluster *c, const char *name)
 {
+    bool is_folder = strcmp(name, OWN_CONFS) == 0;
+    if (!is_folder && !file_name_matches(OWN_CONFS "/zoo#.cfg", name)) return false;
+
     bool ours = true;
     char *confs = cluster_path(c, OWN_CONFS);
-    for (int id = 1; id <= MEMBERS_MOST && ours; id++) {
-        char cfg[32];
-        snprintf(cfg, sizeof cfg, OWN_CONFS "/zoo%d.cfg", id);
-        bool applies = strcmp(name, cfg) == 0 || strcmp(name, OWN_CONFS) == 0;
-        if (applies && !conf_exists(confs, id, &ours)) ours = true;
-    }
+    if (!is_folder) conf_exists(confs, (int)strtol(name + strlen(OWN_CONFS "/zoo"), NULL, 10), &ours);
+    for (int id = 0; is_folder && ours && id < SERVER_IDS; id++) conf_exists(confs, id, &ours);
     free(confs);
     return !ours;
 }
 
-static void add_made(struct cleaning *w, const char *name)
+/* Returns true for the myid of data that remain. */
+static bool is_needed_myid(const struct cleaning *w, const char *name)
 {
-    while (strncmp(name, "./", 2) == 0) name += 2;
-    for (size_t i = 0; i < w->n_made; i++)
-        if (strcmp(w->made[i].name, name) == 0) return;
+    if (strcmp(name, "myid") != 0 && !file_name_matches("*/myid", name)) return false;
 
-    /* The user may have edited the list, and nothing outside the cluster's folder must be deleted. */
-    bool is_inside = *name && *name != '/' && strcmp(name, ".") != 0 && !strstr(name, "..");
-    if (!is_inside || is_taken_over(&w->last, name)) return;
+    char *path = cluster_path(&w->last, name), *folder = dir_parent(path);
+    bool remain = !made_is(&w->record, w->last.dir, MADE_DATA, folder);
+    bool is_needed = remain && server_files_exist(folder, FILES_DATA | FILES_APACHE | FILES_FOLDER);
+    free(folder);
+    free(path);
+    return is_needed;
+}
 
-    /* A generated configuration becomes the user's when the user gives it to `up`. */
+/* Returns true if a recorded file has become part of the user's ensemble. */
+static bool is_adopted(const struct cleaning *w, const struct made_entry *e)
+{
     for (size_t i = 0; i < w->files.n; i++)
-        if (strcmp(w->files.paths[i], name) == 0) return;
+        if (made_find(&w->record, w->last.dir, w->files.paths[i]) == e) return true;
 
-    /* The launcher creates no links, so a link is the user's replacement. */
-    struct stat st;
-    char *path = cluster_path(&w->last, name);
-    if (lstat(path, &st) != 0 || S_ISLNK(st.st_mode)) {
-        free(path);
-        return;
-    }
-    w->made = xrealloc(w->made, (w->n_made + 1) * sizeof *w->made);
-    w->made[w->n_made++] = (struct made){xstrdup(name), path, S_ISDIR(st.st_mode)};
+    /* A list of members is deleted with its configuration, or stays with it. */
+    bool is_list = file_name_matches("*.dynamic.#", e->name);
+    return is_list || is_taken_over(&w->last, e->name) || is_needed_myid(w, e->name);
 }
 
-static void read_made(struct cleaning *w)
+static void choose(struct cleaning *w)
 {
-    char *list = cluster_path(&w->last, MADE_LIST), line[PATH_MAX];
-    FILE *f = fopen(list, "r");
-    while (f && fgets(line, sizeof line, f)) {
-        line[strcspn(line, "\n")] = '\0';
-        add_made(w, line);
-    }
-    if (f) fclose(f);
-    free(list);
+    for (size_t i = 0; i < w->last.n; i++)
+        if (w->last.members[i].data_dir) pair_folders(w, &w->last.members[i]);
 
-    /* This folder contains the list. It comes last, so that an interrupted command can be repeated. */
-    add_made(w, "run");
-}
-
-static bool is_below(const char *name, const char *folder)
-{
-    size_t len = strlen(folder);
-    return strncmp(name, folder, len) == 0 && name[len] == '/';
-}
-
-/* Returns whether the launcher has created a folder or one of its parents, and no link leads elsewhere. */
-static bool is_made_folder(const struct cleaning *w, const char *name)
-{
-    while (strncmp(name, "./", 2) == 0) name += 2;
-    for (size_t i = 0; i < w->n_made; i++)
-        if (strcmp(name, w->made[i].name) == 0 || is_below(name, w->made[i].name))
-            return data_folder_is_inside(w->last.dir, name);
-    return false;
-}
-
-static bool is_same_folder(const struct cleaning *w, const char *name, const char *path)
-{
-    char *own = cluster_path(&w->last, name);
-    bool is_same = dir_same(own, path);
-    free(own);
-    return is_same;
-}
-
-/* Returns whether a folder belongs to a server that was not a member at the last start. */
-static bool is_of_former_member(const struct cleaning *w, const struct made *folder)
-{
-    for (size_t i = 0; i < w->last.n; i++) {
-        const struct member *m = &w->last.members[i];
-        if (!m->data_dir) continue;
-        if (is_same_folder(w, m->data_dir, folder->path) || is_same_folder(w, m->log_dir, folder->path)) return false;
-    }
-    bool has_usual_name = file_name_matches("data/zoo#", folder->name) || file_name_matches("*.previous", folder->name);
-    return has_usual_name || server_files_exist(folder->path, FILES_PROCESS | FILES_LOCK);
-}
-
-static void add_data(struct cleaning *w, const char *name)
-{
-    w->data = xrealloc(w->data, (w->n_data + 1) * sizeof *w->data);
-    w->data[w->n_data++] = cluster_path(&w->last, name);
-}
-
-static void choose_data(struct cleaning *w)
-{
-    /* A log is useless without its snapshots, so a member keeps both folders or none. */
-    for (size_t i = 0; i < w->last.n; i++) {
-        const struct member *m = &w->last.members[i];
-        if (!m->data_dir || !is_made_folder(w, m->data_dir) || !is_made_folder(w, m->log_dir)) continue;
-        add_data(w, m->data_dir);
-        add_data(w, m->log_dir);
+    w->targets = xcalloc(w->record.n + 1, sizeof *w->targets);
+    for (const struct made_entry *e = w->record.entries; e < w->record.entries + w->record.n; e++) {
+        if (e->kind == MADE_BY_USER || strcmp(e->name, run_entry.name) == 0 || is_adopted(w, e)) continue;
+        w->targets[w->n++] = (struct target){e, cluster_path(&w->last, e->name)};
     }
 
-    for (size_t i = 0; i < w->n_made; i++) {
-        const struct made *e = &w->made[i];
-        if (e->is_folder && is_made_folder(w, e->name) && is_of_former_member(w, e)) add_data(w, e->name);
-    }
+    /* The record is deleted last, so that an interrupted command can be repeated. */
+    if (w->record.exists) w->targets[w->n++] = (struct target){&run_entry, cluster_path(&w->last, run_entry.name)};
 }
 
 /* --- deleting --- */
@@ -164,26 +131,56 @@ static bool lock_folders(const struct cleaning *w, struct data_locks *locks, cha
         free(path);
     }
 
-    for (size_t i = 0; i < w->n_made && ok; i++) {
-        char *parent = dir_parent(w->made[i].path);
-        ok = data_locks_take(locks, w->made[i].is_folder ? w->made[i].path : parent, why) == 0;
+    each_target(t, w)
+    {
+        char *parent = dir_parent(t->path);
+        ok = ok && data_locks_take(locks, made_is_folder(t->entry) ? t->path : parent, why) == 0;
         free(parent);
     }
-
-    for (size_t i = 0; i < w->n_data && ok; i++) ok = data_locks_take(locks, w->data[i], why) == 0;
     return ok;
+}
+
+static bool delete_data(const struct cleaning *w, char **why)
+{
+    each_target(t, w)
+    {
+        /* myid has an entry of its own, unless an earlier release has moved it to DIR.previous. */
+        unsigned kinds = file_name_matches("*.previous", t->entry->name) ? FILES_ALL : FILES_ALL & ~FILES_ID;
+        if (t->entry->kind == MADE_DATA && server_files_delete(t->path, kinds, why) != 0) return false;
+    }
+    return true;
+}
+
+/* Many programs write into run/, so the files in it are deleted by their names. */
+static int delete_run(const struct cleaning *w, const char *path, char **why)
+{
+    int rc = 0;
+    struct folder_list files = folder_list(path);
+    for (size_t i = 0; i < files.n && rc == 0; i++) {
+        char *name = xasprintf("%s/%s", run_entry.name, files.names[i]);
+        if (!made_is(&w->record, w->last.dir, MADE_BY_USER, name))
+            rc = own_files_delete_entry(w->last.dir, run_entry.name, files.names[i], why);
+        free(name);
+    }
+    folder_list_free(&files);
+    return rc;
 }
 
 static bool delete_files(const struct cleaning *w, char **why)
 {
-    for (size_t i = 0; i < w->n_data; i++)
-        if (server_files_delete(w->data[i], FILES_ALL, why) != 0) return false;
-
-    for (size_t i = 0; i < w->n_made; i++) {
-        const struct made *e = &w->made[i];
-        int rc = e->is_folder ? own_files_delete(w->last.dir, e->name, why) : dir_remove(e->path, why);
+    each_target(t, w)
+    {
+        const struct made_entry *e = t->entry;
+        int rc = 0;
+        if (e == &run_entry)
+            rc = delete_run(w, t->path, why);
+        else if (e->kind == MADE_FILLED)
+            rc = own_files_delete(w->last.dir, e->name, why);
+        else if (!made_is_folder(e))
+            rc = dir_remove(t->path, why);
         if (rc != 0) return false;
-        if (file_name_matches("*.cfg", e->name)) conf_drop_lists(e->path);
+
+        if (file_name_matches("*.cfg", e->name)) conf_drop_lists(t->path);
     }
     return true;
 }
@@ -191,10 +188,10 @@ static bool delete_files(const struct cleaning *w, char **why)
 /* rmdir() fails if a folder contains a file of the user. */
 static void remove_empty_folders(const struct cleaning *w, bool is_state_folder)
 {
+    bool is_users_run = made_is(&w->record, w->last.dir, MADE_BY_USER, run_entry.name);
     for (bool has_removed = true; has_removed;) {
         has_removed = false;
-        for (size_t i = 0; i < w->n_data; i++) has_removed |= rmdir(w->data[i]) == 0;
-        for (size_t i = 0; i < w->n_made; i++) has_removed |= rmdir(w->made[i].path) == 0;
+        each_target(t, w) if (t->entry != &run_entry || !is_users_run) has_removed |= rmdir(t->path) == 0;
     }
     if (!is_state_folder) return;
 
@@ -207,39 +204,74 @@ static void remove_empty_folders(const struct cleaning *w, bool is_state_folder)
     rmdir(w->last.dir);
 }
 
+/* Records the folders that remain because of the user's files. Otherwise the next `down --clean` would take them for
+ * folders of the user, and keep the data of the next cluster. */
+static void note_remaining(const struct cleaning *w)
+{
+    each_target(t, w)
+    {
+        const struct made_entry *e = t->entry;
+        bool needs_note = e != &run_entry && strcmp(e->name, OWN_CONFS) != 0;
+        if (!needs_note || access(t->path, F_OK) != 0) continue;
+        made_open(w->last.dir);
+        made_note(w->last.dir, e->kind == MADE_DATA ? MADE_DATA : MADE_FOLDER, e->name);
+    }
+}
+
 /* --- the report --- */
 
 static void add_once(json_t *names, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(names); i++)
-        if (strcmp(json_string_value(json_array_get(names, i)), name) == 0) return;
-    json_array_append_new(names, json_string(name));
+    json_t *text = word_json(name);
+    bool is_new = true;
+    for (size_t i = 0; i < json_array_size(names); i++) is_new &= !json_equal(json_array_get(names, i), text);
+    if (is_new) json_array_append(names, text);
+    json_decref(text);
 }
 
-static bool is_outermost(const struct cleaning *w, const struct made *e)
+static bool is_target(const struct cleaning *w, const char *name)
 {
-    for (size_t i = 0; i < w->n_made; i++)
-        if (is_below(e->name, w->made[i].name)) return false;
-    return true;
+    each_target(t, w) if (strcmp(t->entry->name, name) == 0) return true;
+    return false;
 }
 
-/* Lists the outermost files and folders that were cleaned. The saves are listed by name. */
+static bool is_outermost(const struct cleaning *w, const char *name)
+{
+    bool is = true;
+    char *parent = xstrdup(name);
+    for (char *slash; is && (slash = strrchr(parent, '/'));) {
+        *slash = '\0';
+        is = !is_target(w, parent);
+    }
+    free(parent);
+    return is;
+}
+
+/* Lists the saves that will be deleted. Returns false if there are none. */
+static bool add_saves(const struct cleaning *w, const struct target *all, json_t *names)
+{
+    size_t before = json_array_size(names);
+    struct folder_list saves = folder_list(all->path);
+    for (size_t i = 0; i < saves.n; i++) {
+        char *name = xasprintf("saves/%s", saves.names[i]), *path = cluster_path(&w->last, name);
+        bool is_deleted = all->entry->kind == MADE_FILLED || is_target(w, name);
+        if (is_deleted && server_files_exist(path, FILES_SNAPSHOT)) add_once(names, name);
+        free(path);
+        free(name);
+    }
+    folder_list_free(&saves);
+    return json_array_size(names) > before;
+}
+
+/* Lists the outermost files and folders that will be cleaned. The saves are listed by name. */
 static json_t *list_deleted(const struct cleaning *w)
 {
     json_t *names = json_array();
-    for (size_t i = 0; i < w->n_made; i++) {
-        const struct made *e = &w->made[i];
-        if (!is_outermost(w, e)) continue;
-
-        struct folder_list saves = strcmp(e->name, "saves") == 0 ? folder_list(e->path) : (struct folder_list){0};
-        if (saves.n == 0) add_once(names, e->name);
-        for (size_t k = 0; k < saves.n; k++) {
-            char *save = xasprintf("%s/%s", e->path, saves.names[k]);
-            if (server_files_exist(save, FILES_SNAPSHOT))
-                json_array_append_new(names, json_sprintf("saves/%s", saves.names[k]));
-            free(save);
-        }
-        folder_list_free(&saves);
+    each_target(t, w)
+    {
+        const char *name = t->entry->name;
+        bool is_listed = strcmp(name, "saves") == 0 && add_saves(w, t, names);
+        if (!is_listed && is_outermost(w, name)) add_once(names, name);
     }
     return names;
 }
@@ -253,80 +285,79 @@ static void add_if_kept(const struct cleaning *w, const char *name, json_t *kept
     free(path);
 }
 
-/* Lists the user's files in a folder that was cleaned. */
-static void add_remains(const struct cleaning *w, const struct made *folder, json_t *kept)
+/* Lists the user's files in a folder that was cleaned. Returns true if one of them is a folder with data. */
+static bool add_remains(const struct cleaning *w, const struct target *folder, json_t *kept)
 {
+    bool keeps_data = false;
     struct folder_list files = folder_list(folder->path);
     for (size_t i = 0; i < files.n; i++) {
-        char *name = xasprintf("%s/%s", folder->name, files.names[i]);
-        bool has_own_entry = false;
-        for (size_t k = 0; k < w->n_made; k++) has_own_entry |= strcmp(w->made[k].name, name) == 0;
-        if (!has_own_entry) add_once(kept, name);
+        char *name = xasprintf("%s/%s", folder->entry->name, files.names[i]), *path = cluster_path(&w->last, name);
+        if (!is_target(w, name)) {
+            add_once(kept, name);
+            keeps_data |= has_data(path);
+        }
+        free(path);
         free(name);
     }
     folder_list_free(&files);
+    return keeps_data;
 }
 
-static bool has_data(const char *path)
+/* Lists the files of a member that remain. Returns true if it has data. */
+static bool add_member(const struct cleaning *w, const struct member *m, json_t *kept)
 {
-    return server_files_exist(path, FILES_DATA | FILES_APACHE);
+    char *data = cluster_path(&w->last, m->data_dir), *log = cluster_path(&w->last, m->log_dir);
+    bool keeps_data = has_data(data) || has_data(log);
+    if (keeps_data) {
+        add_if_kept(w, m->data_dir, kept);
+        add_if_kept(w, m->log_dir, kept);
+    }
+
+    char *messages = cluster_path(&w->last, m->log);
+    if (access(messages, F_OK) == 0) add_once(kept, m->log);
+
+    free(messages);
+    free(data);
+    free(log);
+    return keeps_data;
 }
 
-static void list_kept(const struct cleaning *w, json_t *kept)
+static void list_kept(const struct cleaning *w, const struct clean_report *report)
 {
+    json_t *kept = report->kept;
     add_if_kept(w, OWN_CONFS, kept);
     for (size_t i = 0; i < w->files.n; i++) add_once(kept, w->files.paths[i]);
-    for (size_t i = 0; i < w->last.n; i++) {
-        const struct member *m = &w->last.members[i];
-        if (!m->data_dir) continue;
-        char *data = cluster_path(&w->last, m->data_dir), *log = cluster_path(&w->last, m->log_dir);
-        if (has_data(data) || has_data(log)) {
-            add_if_kept(w, m->data_dir, kept);
-            add_if_kept(w, m->log_dir, kept);
+
+    bool keeps_data = false;
+    for (size_t i = 0; i < w->last.n; i++)
+        if (w->last.members[i].data_dir) keeps_data |= add_member(w, &w->last.members[i], kept);
+    if (!is_target(w, "saves")) add_if_kept(w, "saves", kept);
+
+    each_target(t, w)
+    {
+        if (has_data(t->path)) {
+            add_once(kept, t->entry->name);
+            keeps_data = true;
+        } else if (strcmp(t->entry->name, OWN_CONFS) != 0) {
+            keeps_data |= add_remains(w, t, kept);
         }
-        free(data);
-        free(log);
     }
-    if (!is_made_folder(w, "saves")) add_if_kept(w, "saves", kept);
 
-    for (size_t i = 0; i < w->n_made; i++) {
-        const struct made *e = &w->made[i];
-        if (has_data(e->path))
-            add_once(kept, e->name);
-        else if (strcmp(e->name, OWN_CONFS) != 0)
-            add_remains(w, e, kept);
-    }
-}
-
-/* Records the folders that remain because of the user's files. Otherwise the next `down --clean` would take them for
- * folders of the user, and keep the data of the next cluster. */
-static void note_remaining(const struct cleaning *w)
-{
-    char *run = cluster_path(&w->last, "run");
-    for (size_t i = 0; i < w->n_made; i++) {
-        const struct made *e = &w->made[i];
-        bool needs_note = strcmp(e->name, "run") != 0 && strcmp(e->name, OWN_CONFS) != 0;
-        if (!needs_note || access(e->path, F_OK) != 0) continue;
-        mkdir(run, 0700);
-        cluster_note_made(&w->last, e->name);
-    }
-    free(run);
+    if (keeps_data)
+        add_once(report->notes, "data are kept if pseudo-cluster has no record that it created their folder inside the "
+                                "cluster's folder");
 }
 
 static void cleaning_free(struct cleaning *w)
 {
-    for (size_t i = 0; i < w->n_made; i++) {
-        free(w->made[i].name);
-        free(w->made[i].path);
-    }
-    for (size_t i = 0; i < w->n_data; i++) free(w->data[i]);
-    free(w->made);
-    free(w->data);
+    each_target(t, w) free(t->path);
+    free(w->targets);
+    made_free(&w->record);
     conf_files_free(&w->files);
     cluster_free(&w->last);
 }
 
-bool cluster_clean(const struct cluster *c, json_t *deleted, json_t *kept, char **why)
+bool cluster_clean(const struct cluster *c, const struct clean_report *report, char **why)
 {
     /* The supervisor of a simultaneous `up` must not lose its files. */
     char *lock_path = cluster_path(c, LOCK_PATH);
@@ -340,23 +371,26 @@ bool cluster_clean(const struct cluster *c, json_t *deleted, json_t *kept, char 
     }
 
     /* The configurations name the data folders, so they are read first. */
-    struct cleaning w = {.last = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)}, .files = conf_files_of(c)};
+    struct cleaning w = {.last = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)},
+                         .files = conf_files_of(c),
+                         .record = made_read(c->dir)};
     char *unknown = NULL;
     cluster_read_members(&w.last, &unknown);
     free(unknown);
-    read_made(&w);
-    choose_data(&w);
+    choose(&w);
 
+    /* The version of a restored list depends on the data that remain. */
     struct data_locks locks = {0};
     json_t *names = list_deleted(&w);
-    bool ok = lock_folders(&w, &locks, why) && delete_files(&w, why);
+    bool ok = lock_folders(&w, &locks, why) && delete_data(&w, why) && own_lists_restore(c, report->notes, why) &&
+              delete_files(&w, why);
     data_locks_release(&locks);
     if (lock >= 0) close(lock);
 
     if (ok) {
         remove_empty_folders(&w, c->made);
-        json_array_extend(deleted, names);
-        list_kept(&w, kept);
+        json_array_extend(report->deleted, names);
+        list_kept(&w, report);
         note_remaining(&w);
     }
     json_decref(names);

@@ -4,8 +4,6 @@
 
 #include "launcher/cluster/cluster.h"
 
-/* This file lists the paths that the launcher has created, one on each line, relative to the cluster's folder. */
-#define MADE_LIST "run/made"
 /* This file contains the folder of the current configurations and their number: "confs 3". */
 #define MEMBERS_NOTE "run/members"
 /* First line of each configuration that the launcher has written. A file without this line belongs to the user and is
@@ -63,12 +61,14 @@ char *conf_text(const char *path);
 bool member_check_data(const struct member *m, char **why);
 /* Checks the dataDir in this way, and creates it and its myid file. Returns -1 with *why on failure. */
 int member_make(const struct member *m, char **why);
+/* Creates the dataDir and the dataLogDir, and records the new ones. Returns false with *why on failure. */
+bool member_make_folders(const struct member *m, char **why);
 /* Moves the files of a member to DIR.previous, where they replace earlier ones. Returns false with *why on failure.
  */
 bool member_move_data_aside(const struct member *m, char **why);
-/* Creates a folder and its parents, and adds new ones to MADE_LIST. Returns false with *why on failure. */
+/* Creates a folder and its parents, and records the new ones (made.h). Returns false with *why on failure. */
 bool folder_make(const char *path, char **why);
-/* Writes a file atomically. Returns false with *why on failure. */
+/* Writes a file atomically, and records it if it is new. Returns false with *why on failure. */
 bool file_write(const char *path, const struct bytes *text, char **why);
 
 /* Returns the folder of a configuration, or "." if its path has none. The caller frees it. */

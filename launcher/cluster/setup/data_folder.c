@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/system/inside.h"
 #include "os/files/lock.h"
-#include "os/files/real_path.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 
@@ -86,19 +86,6 @@ long data_folder_user(const char *path)
 
 /* --- paths --- */
 
-/* A link whose target is missing may lead to a disk that is not mounted. */
-static bool is_link_out_of(const char *base, const char *path)
-{
-    struct stat st;
-    if (lstat(path, &st) != 0 || !S_ISLNK(st.st_mode)) return false;
-
-    char *top = path_real(base), *target = path_real(path);
-    bool stays = top && target && strncmp(target, top, strlen(top)) == 0 && target[strlen(top)] == '/';
-    free(top);
-    free(target);
-    return !stays;
-}
-
 /* Returns the length of a path without each "/" and "/." at its end. */
 static int plain_length(const char *path)
 {
@@ -109,10 +96,10 @@ static int plain_length(const char *path)
 
 bool data_folder_is_inside(const char *base, const char *path)
 {
-    if (*path == '/' || strncmp(path, "..", 2) == 0 || strstr(path, "/..")) return false;
-
-    char *folder = xasprintf("%s/%.*s", base, plain_length(path), path), *inner = xasprintf("%s/" VERSION_2, folder);
-    bool is_inside = !is_link_out_of(base, folder) && !is_link_out_of(base, inner);
+    char *inner = xasprintf("%s/" VERSION_2, path);
+    char *folder = path_inside(base, path), *data = path_inside(base, inner);
+    bool is_inside = folder && data;
+    free(data);
     free(folder);
     free(inner);
     return is_inside;
@@ -126,22 +113,15 @@ char *data_folder_previous(const char *path)
 
 /* --- deleting and moving --- */
 
-/* A folder can become empty when another one is removed, so there are several rounds. */
-static void remove_empty(const char *const *paths, size_t n)
-{
-    for (size_t round = 0; round < n; round++)
-        for (size_t i = 0; i < n; i++) rmdir(paths[i]);
-}
+enum { FILES_OF_SERVER = FILES_ALL & ~FILES_ID };
 
 int data_folders_delete(const char *const *paths, size_t n, char **why)
 {
     struct data_locks l = {0};
     int result = 0;
     for (size_t i = 0; i < n && result == 0; i++) result = data_locks_take(&l, paths[i], why);
-    for (size_t i = 0; i < n && result == 0; i++) result = server_files_delete(paths[i], FILES_ALL, why);
+    for (size_t i = 0; i < n && result == 0; i++) result = server_files_delete(paths[i], FILES_OF_SERVER, why);
     data_locks_release(&l);
-
-    if (result == 0) remove_empty(paths, n);
     return result;
 }
 
@@ -161,7 +141,7 @@ int data_folders_move_aside(const char *const *paths, size_t n, char **why)
     size_t moved = 0;
     if (result == 0) result = data_folders_delete((const char *const *)previous, n, why);
     for (size_t i = 0; i < n && result == 0; i++)
-        result = server_files_move(paths[i], FILES_ALL, previous[i], &moved, why);
+        result = server_files_move(paths[i], FILES_OF_SERVER, previous[i], &moved, why);
     data_locks_release(&l);
 
     for (size_t i = 0; i < n; i++) free(previous[i]);

@@ -1,5 +1,5 @@
-/* Deletes and moves the data of servers, by the names in store/server_files.h. A folder is removed only if it is empty
- * afterwards. Nothing changes before each folder is locked, so a server that was started with `zkserver start` keeps
+/* Deletes and moves the data of servers, by the names in store/server_files.h. The folders and their myid stay.
+ * Nothing changes before each folder is locked, so a server that was started with `zkserver start` keeps
  * its files.
  *
  * The functions that return an int return 0, or -1 with *why. A folder that does not exist is no error. */
@@ -27,8 +27,8 @@ int data_folders_move_aside(const char *const *paths, size_t n, char **why);
 /* Returns "DIR.previous", which the caller frees. */
 char *data_folder_previous(const char *path);
 
-/* Returns whether a path is relative to the folder `base` and stays in it. Neither the folder nor its version-2 may be
- * a link that leads out of `base`. */
+/* Returns true if the data in this folder are inside the folder `base` (path_inside()). They are not if version-2 is a
+ * link that leads out of `base`. */
 bool data_folder_is_inside(const char *base, const char *path);
 
 /* Returns the process id of the server that uses this dataDir or dataLogDir; 0 if none does, and -1 if its id is not

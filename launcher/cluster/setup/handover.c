@@ -118,7 +118,7 @@ static member_set choose_receivers(const struct cluster *c, const struct cluster
 static bool copy_data(const struct cluster *c, const struct member *source, const struct member *m, char **why)
 {
     if (has_data(m) && !member_move_data_aside(m, why)) return false;
-    bool ok = folder_make(m->data_dir, why) && folder_make(m->log_dir, why);
+    bool ok = member_make_folders(m, why) && folder_make(m->log_dir, why);
     ok = ok && layout_make("dataDir", m->data_dir, why) == 0 && dir_sync(m->data_dir, why) == 0;
 
     /* Links and indexes can remain from data that the user has deleted. */

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/system/plain_path.h"
 #include "launcher/system/program.h"
 #include "launcher/system/spawn.h"
@@ -270,12 +271,24 @@ static char *service_host(const struct cluster *c)
     return xstrdup(names_canonical(host, name));
 }
 
+/* Creates the folder of the KDC, and records the files that the programs of Kerberos will create. Returns false with
+ * errno on failure. */
+static bool make_folder(void)
+{
+    static const char *const files[] = {SERVICE_KEYS, QUORUM_KEYS, KERBEROS_KEYS, KERBEROS_TICKETS};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) made_expect(".", files[i]);
+
+    if (mkdir(KDC_FOLDER, 0700) != 0) return errno == EEXIST;
+    made_note(".", MADE_FILLED, KDC_FOLDER);
+    return true;
+}
+
 uint16_t kerberos_make(const struct cluster *c, struct ports *ports, char **why)
 {
     char *former = kerberos_service("."), *host = service_host(c),
          *service = xasprintf("zookeeper/%s@" KERBEROS_REALM, host);
     uint16_t port = folder_make(SECURITY_FOLDER, why) ? reserve_port(ports, why) : 0;
-    bool ok = port && (mkdir(KDC_FOLDER, 0700) == 0 || errno == EEXIST);
+    bool ok = port && make_folder();
     if (port && !ok) *why = xasprintf("cannot create " KDC_FOLDER ": %s", strerror(errno));
     ok = ok && write_confs(c, port, why);
     /* The JAAS file is written last, so that an interrupted creation is repeated. */

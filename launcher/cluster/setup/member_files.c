@@ -11,12 +11,14 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "store/dir.h"
+#include "store/server_files.h"
 
 /* Returns the end of an error message with the command that imports data of Apache ZooKeeper. The caller frees it. The
  * current directory must be the cluster's folder. */
@@ -80,49 +82,93 @@ bool member_check_data(const struct member *m, char **why)
     return ok;
 }
 
+/* Returns true if the launcher has created this folder for the data of a server. */
+static bool owns_data_folder(const char *path)
+{
+    struct made_record record = made_read(".");
+    bool owns = made_is(&record, ".", MADE_DATA, path);
+    made_free(&record);
+    return owns;
+}
+
+bool member_make_folders(const struct member *m, char **why)
+{
+    /* One folder can be the parent of the other, so both are examined first. */
+    bool is_data_new = access(m->data_dir, F_OK) != 0, is_log_new = access(m->log_dir, F_OK) != 0;
+    if (!is_data_new && !is_log_new) return true;
+
+    /* A log is useless without its snapshots, so the launcher owns the data in both folders or in none. */
+    bool owns_data = is_data_new ? data_folder_is_inside(".", m->data_dir) : owns_data_folder(m->data_dir);
+    bool owns_log = is_log_new ? data_folder_is_inside(".", m->log_dir) : owns_data_folder(m->log_dir);
+
+    /* The server reports why it cannot create a dataLogDir elsewhere. */
+    bool makes_log = *m->log_dir != '/' || owns_log;
+    if (!folder_make(m->data_dir, why) || (makes_log && !folder_make(m->log_dir, why))) return false;
+
+    if (owns_data && owns_log) {
+        made_note(".", MADE_DATA, m->data_dir);
+        if (!dir_same(m->data_dir, m->log_dir)) made_note(".", MADE_DATA, m->log_dir);
+    }
+    return true;
+}
+
 int member_make(const struct member *m, char **why)
 {
-    if (!folder_make(m->data_dir, why) || !member_check_data(m, why)) return -1;
-
-    /* The server would create this folder, but `down --clean` would then take it for a folder of the user. */
-    bool has_log_folder = *m->log_dir != '/' && strcmp(m->log_dir, m->data_dir) != 0;
-    if (has_log_folder && !folder_make(m->log_dir, why)) return -1;
+    if (!member_make_folders(m, why) || !member_check_data(m, why)) return -1;
+    made_expect(".", m->log);
 
     char *path = xasprintf("%s/myid", m->data_dir);
     struct bytes id = {0};
     bytes_printf(&id, "%d\n", m->id);
-    bool ok = access(path, F_OK) == 0 || file_write(path, &id, why);
+    bool is_new = access(path, F_OK) != 0, ok = !is_new || file_write(path, &id, why);
+    if (is_new && ok) made_note(".", MADE_ONCE, path);
     bytes_free(&id);
     free(path);
     return ok ? 0 : -1;
 }
 
-static void note_made(const char *path)
+/* Returns false with *why if a move would replace data that the launcher has not put into this folder. */
+static bool can_receive(const struct made_record *record, const char *previous, char **why)
 {
-    FILE *f = *path == '/' ? NULL : fopen(MADE_LIST, "a");
-    if (!f) return;
-    fprintf(f, "%s\n", path);
-    fclose(f);
+    if (made_find(record, ".", previous) || !server_files_exist(previous, FILES_DATA | FILES_APACHE)) return true;
+    *why = xasprintf("%s is needed for the server's old data, but contains data that pseudo-cluster has not put there; "
+                     "move that folder away",
+                     previous);
+    return false;
 }
 
 bool member_move_data_aside(const struct member *m, char **why)
 {
     const char *folders[] = {m->data_dir, m->log_dir};
+    char *previous[] = {data_folder_previous(m->data_dir), data_folder_previous(m->log_dir)};
+    const bool is_new[] = {access(previous[0], F_OK) != 0, access(previous[1], F_OK) != 0};
     size_t n = dir_same(m->data_dir, m->log_dir) ? 1 : 2;
-    if (data_folders_move_aside(folders, n, why) != 0) return false;
 
-    for (size_t i = 0; i < n; i++) {
-        char *previous = data_folder_previous(folders[i]);
-        note_made(previous);
-        free(previous);
+    struct made_record record = made_read(".");
+    bool ok = can_receive(&record, previous[0], why) && can_receive(&record, previous[1], why) &&
+              data_folders_move_aside(folders, n, why) == 0;
+
+    /* The data of the user remain the user's in their new place. */
+    for (size_t i = 0; i < n && ok; i++) {
+        enum made_kind kind = made_is(&record, ".", MADE_DATA, folders[i]) ? MADE_DATA : MADE_FOLDER;
+        if (is_new[i] || made_find(&record, ".", previous[i])) made_note(".", kind, previous[i]);
     }
-    return true;
+
+    made_free(&record);
+    free(previous[0]);
+    free(previous[1]);
+    return ok;
+}
+
+static void note_folder(const char *path)
+{
+    made_note(".", MADE_FOLDER, path);
 }
 
 bool folder_make(const char *path, char **why)
 {
     char *failed = NULL;
-    if (folder_create_noting(path, note_made, &failed) == 0) return true;
+    if (folder_create_noting(path, note_folder, &failed) == 0) return true;
 
     if (errno == ENOTDIR)
         *why = xasprintf("%s is a file where a folder is needed; move it away", failed);
@@ -134,17 +180,24 @@ bool folder_make(const char *path, char **why)
 
 bool file_write(const char *path, const struct bytes *text, char **why)
 {
-    struct stat st;
-    bool was_there = stat(path, &st) == 0;
+    made_expect(".", path);
     bool ok = file_replace(path, text->data, text->len, 0666);
     if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
-    if (ok && !was_there) note_made(path);
     return ok;
 }
 
 char *conf_folder(const char *cfg)
 {
     return strchr(cfg, '/') ? dir_parent(cfg) : xstrdup(".");
+}
+
+/* A server writes a backup of its configuration only with reconfigEnabled=true. */
+static bool is_servers_backup(const char *path)
+{
+    char *text = conf_text(path);
+    bool is = strstr(text, "reconfigEnabled") != NULL;
+    free(text);
+    return is;
 }
 
 void conf_drop_lists(const char *cfg)
@@ -157,9 +210,10 @@ void conf_drop_lists(const char *cfg)
     for (size_t i = 0; i < files.n; i++) {
         if (strncmp(files.names[i], prefix, strlen(prefix)) != 0) continue;
         const char *rest = files.names[i] + strlen(prefix);
-        if (strcmp(rest, "bak") != 0 && strncmp(rest, "dynamic.", 8) != 0) continue;
         char *path = xasprintf("%s/%s", dir, files.names[i]);
-        unlink(path);
+        bool is_list = file_name_matches("dynamic.#", rest) || strncmp(rest, "dynamic.next", 12) == 0 ||
+                       file_name_matches("dynamic.#.tmp", rest);
+        if (is_list || (strcmp(rest, "bak") == 0 && is_servers_backup(path))) unlink(path);
         free(path);
     }
     folder_list_free(&files);

@@ -21,7 +21,7 @@ static const struct {
     {"run", "conf-files ledger working-folders reset reset.db replaced.json requests requests.# output service"},
     {"run", "failures report.html report.jsonl scenario.sh verbs.sh test.json why.txt"},
     {"run", "clocks/ confs/ usage/"},
-    {"run/clocks", "zoo# wallclock.so"},
+    {"run/clocks", "zoo# kdc wallclock.so"},
     {"run/confs", "zoo#*.cfg zoo#*.cfg.bak zoo#*.cfg.tmp zoo#*.cfg.dynamic*"},
     {"run/usage", "#*.counts #*.uncounted #*.report #*.report.part *.mark *.mark.#"},
 
@@ -62,7 +62,7 @@ static bool is_own(const char *folder, const char *name, bool is_folder)
     return is;
 }
 
-static int delete_entry(const char *dir, const char *folder, const char *name, char **why)
+int own_files_delete_entry(const char *dir, const char *folder, const char *name, char **why)
 {
     struct stat st;
     char *inside = xasprintf("%s/%s", folder, name), *path = xasprintf("%s/%s", dir, inside);
@@ -81,7 +81,7 @@ int own_files_delete(const char *dir, const char *folder, char **why)
     char *path = xasprintf("%s/%s", dir, folder);
     int rc = lstat(path, &st) == 0 && S_ISDIR(st.st_mode) ? dir_list(path, &list, why) : 0;
 
-    for (size_t i = 0; i < list.n && rc == 0; i++) rc = delete_entry(dir, folder, list.names[i], why);
+    for (size_t i = 0; i < list.n && rc == 0; i++) rc = own_files_delete_entry(dir, folder, list.names[i], why);
     rmdir(path); /* fails if the folder contains a file of the user */
     folder_list_free(&list);
     free(path);

@@ -11,6 +11,7 @@
 #include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/owner_data.h"
 #include "launcher/cluster/setup/security.h"
+#include "launcher/terminal/advice.h"
 
 /* --- ports --- */
 
@@ -156,6 +157,11 @@ bool plan_drops_conf(const struct plan *p, const struct cluster *c, int id)
     bool needed = same || c->n == 0 || c->members[0].conf != PLAN_CONF_WRITE || !former_conf(p, id)->ours;
     for (size_t i = 0; i < c->n; i++) needed |= c->members[i].id == id;
     return !needed;
+}
+
+bool plan_lets_rewrite(const struct member *m)
+{
+    return m->conf == PLAN_CONF_KEEP && m->reconfigures && !m->standalone;
 }
 
 /* Initialises a server with the launcher's defaults, without ports. alone: it is standalone. */
@@ -367,9 +373,12 @@ bool plan_newcomer(struct plan *p, struct cluster *c, const struct member *wante
     int highest = site_id(p->site, MEMBERS_MOST - 1);
     if (highest > SERVER_ID_MOST) highest = SERVER_ID_MOST;
     if (c->n == MEMBERS_MOST || t.id > highest) {
-        *why = xasprintf("cannot add zoo%d: the highest possible id is %d; to number the servers from 1 again: %s down "
-                         "&& %s up --defaults",
-                         t.id, highest, c->call, c->call);
+        struct advice again = advice_new(c->call, "down");
+        advice_then(&again, c->call, "up --defaults");
+        *why = advice_after(
+            xasprintf("cannot add zoo%d: the highest possible id is %d; to number the servers from %d again", t.id,
+                      highest, site_id(p->site, 0)),
+            again);
         return false;
     }
     if (!security_takes(c, t.engine, why) || !has_port_for(p, &c->topology, t.id, why)) return false;

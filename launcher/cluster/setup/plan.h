@@ -77,6 +77,8 @@ bool plan_cluster(struct plan *p, struct cluster *c, size_t n, char **why, int *
 bool plan_newcomer(struct plan *p, struct cluster *c, const struct member *wanted, char **why);
 /* Plans new lists of servers in the configurations of all current members, which have changed. */
 void plan_lists(struct plan *p, struct cluster *c);
+/* Returns true if the server runs with the user's own file and rewrites it, as Apache ZooKeeper does. */
+bool plan_lets_rewrite(const struct member *m);
 /* Returns true if the launcher has written a configuration of this server, which is not a member. */
 bool plan_drops_conf(const struct plan *p, const struct cluster *c, int id);
 void plan_free(struct plan *p);

@@ -23,8 +23,10 @@
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/handover.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/member_start.h"
 #include "launcher/cluster/setup/membership.h"
+#include "launcher/cluster/setup/own_lists.h"
 #include "launcher/cluster/setup/owner_data.h"
 #include "launcher/cluster/setup/plan_notice.h"
 #include "launcher/cluster/setup/plan_outline.h"
@@ -33,7 +35,6 @@
 #include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
-#include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "os/names/names.h"
 #include "store/dir.h"
@@ -89,23 +90,6 @@ static bool lists_the_same(const struct conf *conf, const struct membership *for
     return same;
 }
 
-/* Writes the list to a file and adds this file to the configuration, as a server does after a change of members. */
-static bool name_list(const struct conf *conf, const struct bytes *list, int64_t version, char **why)
-{
-    char *path = xasprintf("%s.dynamic.%" PRIx64, conf->path, (uint64_t)version);
-    struct bytes old = {0}, new = {0};
-    bool ok = file_write(path, list, why);
-    char *whole = ok ? path_real(path) : NULL;
-    ok = ok && text_read(&old, conf->path, "zoo.cfg", why) == 0;
-    if (ok) conf_put_static(conf, bytes_slice(&old), whole ? whole : path, &new);
-    ok = ok && file_write(conf->path, &new, why);
-    text_free(&old);
-    bytes_free(&new);
-    free(whole);
-    free(path);
-    return ok;
-}
-
 /* Gives the new lists a version if the servers have written one before. Skips this if the servers' data have been
  * deleted, because their next list would then have a lower version. Returns false with *why on failure. */
 static bool former_list_keep(const struct cluster *c, const struct membership *former, char **why)
@@ -130,7 +114,7 @@ static bool former_list_keep(const struct cluster *c, const struct membership *f
             version = of_same;
         else if (needs_version && m->conf != PLAN_CONF_KEEP)
             version = of_other;
-        if (version) ok = name_list(&conf, &list, version, why);
+        if (version) ok = conf_name_list(&conf, &list, version, why);
         bytes_free(&list);
         conf_free(&conf);
     }
@@ -391,6 +375,25 @@ bool member_drop_data(const struct cluster *c, const struct member *m, char **wh
     return ok;
 }
 
+/* Removes the folders and the myid of a member without data, if the launcher has created them. */
+static void drop_folders(const struct member *m)
+{
+    struct made_record record = made_read(".");
+    bool owns_data = made_is(&record, ".", MADE_DATA, m->data_dir);
+    bool owns_log = made_is(&record, ".", MADE_DATA, m->log_dir);
+
+    char *myid = xasprintf("%s/myid", m->data_dir);
+    if (made_find(&record, ".", myid)) unlink(myid);
+    free(myid);
+
+    /* Each folder can be the parent of the other. */
+    for (int round = 0; round < 2; round++) {
+        if (owns_data) rmdir(m->data_dir);
+        if (owns_log) rmdir(m->log_dir);
+    }
+    made_free(&record);
+}
+
 bool member_drop_files(const struct cluster *c, const struct member *m, bool keep_data, char **why)
 {
     if (conf_is_in_copies(m->cfg) || !cluster_has_users_conf(c, m->id)) {
@@ -400,7 +403,11 @@ bool member_drop_files(const struct cluster *c, const struct member *m, bool kee
     if (m->run_cfg) unlink(m->run_cfg);
     if (m->run_cfg) conf_drop_lists(m->run_cfg);
     security_drop(m);
-    return keep_data || member_drop_data(c, m, why);
+    if (keep_data || !member_has_data_inside(m)) return true;
+
+    bool ok = member_drop_data(c, m, why);
+    if (ok) drop_folders(m);
+    return ok;
 }
 
 bool note_members(const char *dir, size_t n, char **why)
@@ -494,6 +501,7 @@ int cluster_prepare(struct cluster *c, size_t n, struct ports *ports, char **why
     char *client_host = plan_client_host(c);
     site_read(&site, c, ".");
     start_records_new(c);
+    made_renew(".");
     struct plan p = {.site = &site, .client_host = client_host};
     bool ok = plan_cluster(&p, c, n, why, exit) && start_members(c, &p, ports, why, exit);
     plan_free(&p);

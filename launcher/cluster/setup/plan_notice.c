@@ -141,10 +141,11 @@ static void put_keys(struct bytes *b, const char *words, json_t *keys)
 static void put_confs(struct bytes *b, const struct cluster *c, const struct plan *p)
 {
     json_t *overridden = json_object(), *overwritten = json_object();
-    bool takes_users = false;
+    bool takes_users = false, are_rewritten = false;
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];
         takes_users |= m->conf != PLAN_CONF_WRITE;
+        are_rewritten |= plan_lets_rewrite(m);
         json_t *generated = start_record_settings(c, m) ? start_record_of(c, m->id)->generated : NULL;
         if (m->conf == PLAN_CONF_COPY) add_unused(overridden, c, i, NULL);
         if (m->conf == PLAN_CONF_WRITE && generated) add_unused(overwritten, c, i, generated);
@@ -155,6 +156,10 @@ static void put_confs(struct bytes *b, const struct cluster *c, const struct pla
         begin_clause(b, name);
         bytes_printf(b, " is not used, because it describes %zu server%s", p->site->listed, plural(p->site->listed));
     }
+    if (are_rewritten)
+        begin_clause(b,
+                     "with reconfigEnabled=true, the servers rewrite your configurations, and keep the server.N lines "
+                     "in dynamic files beside them");
     put_keys(b, override, overridden);
     put_keys(b, "your edits of generated files are overwritten (remove the first line of a file to keep them): ",
              overwritten);

@@ -41,6 +41,12 @@ static void add_file(struct plan_outline *o, const char *path, const char *actio
     o->files[o->n_files++] = (struct outline_file){xstrdup(path), action, reason};
 }
 
+static const char *conf_reason(const struct member *m)
+{
+    if (plan_lets_rewrite(m)) return "with reconfigEnabled=true, the server rewrites your file and adds a dynamic file";
+    return conf_reasons[m->conf].reason;
+}
+
 static void add_files(struct plan_outline *o, const struct plan *p, const struct cluster *c)
 {
     static const char unfinished[] = "an earlier `remove` of this server was not completed";
@@ -48,7 +54,7 @@ static void add_files(struct plan_outline *o, const struct plan *p, const struct
     if (p->leaving.cfg && !p->leaving_keeps_data) add_file(o, p->leaving.data_dir, "delete", unfinished);
 
     for (const struct member *m = c->members; m < c->members + c->n; m++)
-        if (m->cfg) add_file(o, m->cfg, conf_reasons[m->conf].action, conf_reasons[m->conf].reason);
+        if (m->cfg) add_file(o, m->cfg, conf_reasons[m->conf].action, conf_reason(m));
 
     for (int id = 0; id < SERVER_IDS; id++) {
         if (!plan_drops_conf(p, c, id)) continue;

@@ -17,6 +17,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/made.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "os/names/address.h"
@@ -32,6 +33,7 @@ enum { VALID_DAYS = 3650, PUBLIC = 0644, PRIVATE = 0600 };
 static bool put_file(const char *name, struct slice content, mode_t mode, char **why)
 {
     char *path = xasprintf(SECURITY_FOLDER "/%s", name);
+    made_expect(".", path);
     bool ok = file_replace(path, content.p, (size_t)content.len, mode);
     if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
     free(path);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
@@ -32,6 +33,7 @@ static char *start(const struct supervisor *s, const char *options)
     command[n++] = xstrdup("--quiet");
     for (const char *word; (word = strsep(&rest, ","));)
         if (*word) command[n++] = xasprintf("--%s", word);
+    made_expect(".", LOG_PATH);
     child_start(command, LOG_PATH, -1, &why);
     for (size_t i = 0; i < n; i++) free(command[i]);
     free(command);

@@ -11,6 +11,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/apache/apache_process.h"
 #include "launcher/cluster/setup/kerberos.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/system/text.h"
@@ -53,6 +54,7 @@ static void start(struct supervisor *s)
     bool shifts = apache_clock_prepare(&clock_owner, variables);
     if (shifts && k->clock_ms) apache_clock_shift(clock_owner.id, k->clock_ms);
     char **command = kerberos_command(shifts ? variables : NULL, &why);
+    made_expect(".", KDC_LOG);
     pid_t pid = command ? child_start(command, KDC_LOG, -1, &why) : -1;
     command_free(command);
     free(variables[0]);

@@ -15,6 +15,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/control_socket.h"
 #include "launcher/cluster/running.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
@@ -95,6 +96,7 @@ static int take_folder(struct supervisor *s, char **why)
 
 static void take_log(void)
 {
+    made_expect(".", "logs/supervisor.log");
     int fd = open("logs/supervisor.log", O_WRONLY | O_CREAT | O_APPEND, 0666);
     if (fd < 0) return;
     dup2(fd, STDERR_FILENO);

@@ -1,0 +1,309 @@
+/* Writes and reads the record of created files, and converts that of format 1. */
+#include "launcher/cluster/setup/made.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/xalloc.h"
+#include "launcher/system/birth.h"
+#include "launcher/system/inside.h"
+#include "os/files/file.h"
+#include "os/files/folder.h"
+#include "os/files/text.h"
+#include "store/dir.h"
+#include "store/server_files.h"
+
+#define LINE_PREFIX "/2 "
+
+/* This line has the identity of run/. If that identity has changed, the cluster's folder is a copy. */
+#define HOME_PREFIX LINE_PREFIX "home "
+
+static const char *const kind_names[MADE_KINDS] = {
+    [MADE_FOLDER] = "folder", [MADE_DATA] = "data", [MADE_FILLED] = "filled",
+    [MADE_FILE] = "file",     [MADE_ONCE] = "once", [MADE_BY_USER] = "user",
+};
+
+static bool exists(const char *dir, const char *name)
+{
+    struct stat st;
+    char *path = xasprintf("%s/%s", dir, name);
+    bool does = lstat(path, &st) == 0;
+    free(path);
+    return does;
+}
+
+/* The birth time comes first, because a file system gives the inode of a deleted folder to the next one. */
+static int64_t identity_of(const char *dir, enum made_kind kind, const char *name)
+{
+    char *path = xasprintf("%s/%s", dir, name);
+    if (kind == MADE_FILE) strrchr(path, '/')[1] = '\0';
+
+    struct stat st;
+    int64_t identity = birth_ns(path);
+    if (!identity && lstat(path, &st) == 0) identity = (int64_t)st.st_ino;
+    free(path);
+    return identity;
+}
+
+/* Earlier releases can leave run/ without a record, but not without one of their locks. */
+static bool has_cluster_files(const char *dir)
+{
+    return exists(dir, MADE_LIST) || exists(dir, "run/supervisor.pid") || exists(dir, "run/up.lock");
+}
+
+/* --- writing --- */
+
+static void put_line(struct bytes *b, const char *dir, enum made_kind kind, const char *name)
+{
+    if (strchr(name, '\n')) return;
+    bytes_printf(b, LINE_PREFIX "%s %" PRId64 " %s\n", kind_names[kind], identity_of(dir, kind, name), name);
+}
+
+static void put_home(struct bytes *b, const char *dir)
+{
+    bytes_printf(b, HOME_PREFIX "%" PRId64 "\n", identity_of(dir, MADE_FOLDER, "run"));
+}
+
+/* Frees the lines. One write() keeps them whole if several commands append at the same time. */
+static void append(const char *dir, struct bytes *lines)
+{
+    char *path = xasprintf("%s/" MADE_LIST, dir);
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+    if (fd >= 0) {
+        ssize_t written = write(fd, lines->data, lines->len);
+        (void)written;
+        close(fd);
+    }
+    free(path);
+    bytes_free(lines);
+}
+
+/* The launcher deletes its files in run/ by their names, so the record must list the files that were there before. */
+static void put_users_files(struct bytes *b, const char *dir, const char *run)
+{
+    put_line(b, dir, MADE_BY_USER, "run");
+
+    struct folder_list files = folder_list(run);
+    for (size_t i = 0; i < files.n; i++) {
+        char *name = xasprintf("run/%s", files.names[i]);
+        put_line(b, dir, MADE_BY_USER, name);
+        free(name);
+    }
+    folder_list_free(&files);
+}
+
+void made_open(const char *dir)
+{
+    char *run = xasprintf("%s/run", dir);
+    bool is_new = mkdir(run, 0700) == 0;
+    if (is_new || !has_cluster_files(dir)) {
+        struct bytes lines = {0};
+        put_home(&lines, dir);
+        if (!is_new) put_users_files(&lines, dir, run);
+        append(dir, &lines);
+    }
+    free(run);
+}
+
+void made_note(const char *dir, enum made_kind kind, const char *path)
+{
+    char *name = path_inside(dir, path);
+    if (!name) return;
+
+    struct bytes line = {0};
+    put_line(&line, dir, kind, name);
+    append(dir, &line);
+    free(name);
+}
+
+void made_expect(const char *dir, const char *path)
+{
+    if (!exists(*path == '/' ? "" : dir, path)) made_note(dir, MADE_FILE, path);
+}
+
+/* --- reading --- */
+
+struct reading {
+    const char *dir;
+    json_t *lines; /* by name, the last line: [kind, identity], or null for a line of format 1 */
+    size_t n_lines;
+    bool has_home, is_copy;
+    int64_t written_ns; /* when format 1 was last written in this folder; 0 if that is unknown */
+};
+
+static void take_line_of_format_1(struct reading *r, char *name)
+{
+    while (strncmp(name, "./", 2) == 0) name += 2;
+    for (size_t len = strlen(name); len > 0 && name[len - 1] == '/';) name[--len] = '\0';
+    json_object_set_new_nocheck(r->lines, name, json_null());
+}
+
+static void take_line(struct reading *r, char *line)
+{
+    if (strncmp(line, HOME_PREFIX, strlen(HOME_PREFIX)) == 0) {
+        r->has_home = true;
+        r->is_copy = strtoll(line + strlen(HOME_PREFIX), NULL, 10) != identity_of(r->dir, MADE_FOLDER, "run");
+        return;
+    }
+
+    r->n_lines++;
+    if (*line != '/') take_line_of_format_1(r, line);
+    if (strncmp(line, LINE_PREFIX, strlen(LINE_PREFIX)) != 0) return;
+
+    char *name = line + strlen(LINE_PREFIX);
+    const char *kind_name = strsep(&name, " "), *identity = strsep(&name, " ");
+    for (int kind = 0; name && kind < MADE_KINDS; kind++) {
+        if (strcmp(kind_names[kind], kind_name) != 0) continue;
+        json_object_set_new_nocheck(r->lines, name, json_pack("[iI]", kind, (json_int_t)strtoll(identity, NULL, 10)));
+    }
+}
+
+static void read_lines(struct reading *r)
+{
+    struct bytes text = {0};
+    struct stat st;
+    char *path = xasprintf("%s/" MADE_LIST, r->dir);
+    if (file_read(&text, path, FILE_ANY_SIZE) == 0 && stat(path, &st) == 0) {
+        /* A copy can keep the time of the last change, but has a later birth. */
+        int64_t written_ns = ((int64_t)st.st_mtime + 1) * 1000 * 1000 * 1000;
+        if (birth_ns(path) < written_ns) r->written_ns = written_ns;
+    }
+
+    /* A last line without a newline is incomplete, and could name the parent of the created path. */
+    char *all = bytes_text(&text), *line = all;
+    for (char *end; (end = strchr(line, '\n')); line = end + 1) {
+        *end = '\0';
+        take_line(r, line);
+    }
+    free(all);
+    free(path);
+}
+
+/* Returns true if format 1 shows that the launcher has created this folder as a dataDir. The launcher then wrote its
+ * myid. A folder that it created as the parent of dataDirs can have received the user's data since. */
+static bool was_data_dir(const struct reading *r, const char *folder)
+{
+    size_t len = strlen(folder);
+    bool has_myid = false, is_parent = false;
+    for (void *at = json_object_iter(r->lines); at; at = json_object_iter_next(r->lines, at)) {
+        const char *name = json_object_iter_key(at);
+        if (strncmp(name, folder, len) != 0) continue;
+        has_myid |= strcmp(name + len, "/myid") == 0;
+        is_parent |= file_name_matches("/*/myid", name + len);
+    }
+    return has_myid && !is_parent && json_object_get(r->lines, folder);
+}
+
+/* Returns the kind for a line of format 1, or MADE_KINDS if the user may have created the path. */
+static enum made_kind kind_in_format_1(const struct reading *r, const char *name, const char *path, bool is_folder)
+{
+    if (!is_folder) {
+        char *parent = dir_parent(path);
+        bool is_in_new_folder = r->written_ns && birth_ns(parent) > r->written_ns;
+        free(parent);
+        return is_in_new_folder ? MADE_KINDS : MADE_FILE;
+    }
+    if (r->written_ns && birth_ns(path) > r->written_ns) return MADE_KINDS;
+
+    /* DIR.previous contains the former data of DIR, so it has the same owner. */
+    char *origin = xstrdup(name);
+    if (file_name_matches("*.previous", origin)) *strrchr(origin, '.') = '\0';
+    bool is_data = was_data_dir(r, origin);
+    free(origin);
+    return is_data ? MADE_DATA : MADE_FILLED;
+}
+
+/* Returns the kind of a line, or MADE_KINDS if its path is not the one that was recorded. */
+static enum made_kind valid_kind(const struct reading *r, const char *name, const json_t *line)
+{
+    /* The launcher creates no links, so a link on the way is the user's replacement. */
+    struct stat st;
+    char *resolved = path_inside(r->dir, name), *path = xasprintf("%s/%s", r->dir, name);
+    bool is_in_place = resolved && strcmp(resolved, name) == 0 && strcmp(name, ".") != 0 && lstat(path, &st) == 0;
+
+    enum made_kind kind = MADE_KINDS;
+    if (is_in_place && json_is_null(line)) {
+        kind = kind_in_format_1(r, name, path, S_ISDIR(st.st_mode));
+    } else if (is_in_place) {
+        const struct made_entry e = {.kind = (enum made_kind)json_integer_value(json_array_get(line, 0))};
+        bool is_same = r->is_copy || json_integer_value(json_array_get(line, 1)) == identity_of(r->dir, e.kind, name);
+        bool has_same_type = made_is_folder(&e) == (S_ISDIR(st.st_mode) != 0);
+        if (e.kind == MADE_BY_USER || (is_same && has_same_type)) kind = e.kind;
+    }
+
+    free(resolved);
+    free(path);
+    return kind;
+}
+
+struct made_record made_read(const char *dir)
+{
+    struct reading r = {.dir = dir, .lines = json_object()};
+    read_lines(&r);
+
+    struct made_record record = {.entries = xcalloc(json_object_size(r.lines) + 1, sizeof *record.entries),
+                                 .exists = has_cluster_files(dir),
+                                 .is_outdated = !r.has_home || r.is_copy};
+    for (void *at = json_object_iter(r.lines); at; at = json_object_iter_next(r.lines, at)) {
+        const char *name = json_object_iter_key(at);
+        const json_t *line = json_object_iter_value(at);
+        enum made_kind kind = valid_kind(&r, name, line);
+        if (kind != MADE_KINDS) record.entries[record.n++] = (struct made_entry){kind, xstrdup(name)};
+        record.is_outdated |= json_is_null(line);
+    }
+
+    record.is_outdated |= record.n != r.n_lines;
+    json_decref(r.lines);
+    return record;
+}
+
+void made_free(struct made_record *r)
+{
+    for (size_t i = 0; i < r->n; i++) free(r->entries[i].name);
+    free(r->entries);
+    *r = (struct made_record){0};
+}
+
+void made_renew(const char *dir)
+{
+    struct made_record r = made_read(dir);
+    if (r.is_outdated) {
+        struct bytes lines = {0};
+        put_home(&lines, dir);
+        for (size_t i = 0; i < r.n; i++) put_line(&lines, dir, r.entries[i].kind, r.entries[i].name);
+
+        char *path = xasprintf("%s/" MADE_LIST, dir);
+        file_replace(path, lines.data, lines.len, 0666);
+        free(path);
+        bytes_free(&lines);
+    }
+    made_free(&r);
+}
+
+struct made_entry *made_find(const struct made_record *r, const char *dir, const char *path)
+{
+    struct made_entry *found = NULL;
+    char *name = path_inside(dir, path);
+    for (size_t i = 0; name && i < r->n && !found; i++)
+        if (strcmp(r->entries[i].name, name) == 0) found = &r->entries[i];
+    free(name);
+    return found;
+}
+
+bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, const char *path)
+{
+    const struct made_entry *e = made_find(r, dir, path);
+    return e && e->kind == kind;
+}
+
+bool made_is_folder(const struct made_entry *e)
+{
+    return e->kind == MADE_FOLDER || e->kind == MADE_DATA || e->kind == MADE_FILLED;
+}

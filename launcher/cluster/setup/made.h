@@ -1,0 +1,58 @@
+/* The record of the files and folders that the launcher has created in a cluster's folder. `down --clean` deletes only
+ * these. A parent, a name or the spelling of a path proves nothing.
+ *
+ * Each line of MADE_LIST is "/2 KIND IDENTITY NAME". NAME is resolved, and relative to the cluster's folder. IDENTITY
+ * is a birth time, or else an inode number, so a folder of the user does not inherit the entry of a deleted one. Format
+ * 1 has only a NAME in each line, and its readers skip lines that begin with a slash.
+ *
+ * In all functions, `dir` is the cluster's folder, and a relative `path` begins there. A path outside `dir` is never
+ * recorded. Failures are not reported, because their only result is that `down --clean` keeps a file and lists it. */
+#ifndef LAUNCHER_MADE_H
+#define LAUNCHER_MADE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define MADE_LIST "run/made"
+
+enum made_kind {
+    MADE_FOLDER,  /* a folder, but not its content */
+    MADE_DATA,    /* a folder, and the files that a server writes in it (store/server_files.h), except for myid */
+    MADE_FILLED,  /* a folder, and the files that own_files.h lists for it */
+    MADE_FILE,    /* a file that is replaced when it is rewritten, so its entry has the identity of its folder */
+    MADE_ONCE,    /* a file that is never rewritten */
+    MADE_BY_USER, /* run/, or a file in it, that existed before the record */
+    MADE_KINDS
+};
+
+struct made_entry {
+    enum made_kind kind;
+    char *name;
+};
+
+struct made_record {
+    struct made_entry *entries; /* in the order of their creation */
+    size_t n;
+    bool exists;      /* run/ belongs to a cluster */
+    bool is_outdated; /* the file has further lines, lines of format 1, or the identities of another folder */
+};
+
+/* Creates run/ and the record if they are missing. */
+void made_open(const char *dir);
+/* Records a path that the caller has just created. The entry replaces an earlier one for that path. */
+void made_note(const char *dir, enum made_kind kind, const char *path);
+/* Records a file that the caller or its child is about to create. Does nothing if the file exists. */
+void made_expect(const char *dir, const char *path);
+/* Rewrites an outdated record. The caller must hold the lock of the supervisor. */
+void made_renew(const char *dir);
+
+/* Returns the entries whose file or folder still exists. Call made_free() afterwards. */
+struct made_record made_read(const char *dir);
+void made_free(struct made_record *r);
+/* Returns the entry of a path, or NULL. */
+struct made_entry *made_find(const struct made_record *r, const char *dir, const char *path);
+/* Returns true if the record has this kind for the path. */
+bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, const char *path);
+bool made_is_folder(const struct made_entry *e);
+
+#endif
