@@ -41,6 +41,10 @@ enum usage_kind {
     USAGE_MARKS,   /* the first record. number: of the marks so far; commands increment it atomically */
     USAGE_SEGMENT, /* number: of the marks that precede the following requests */
 
+    /* In USAGE_COUNTS. number: 1 when a fault delays the reply that contains a new session, -1 when it has been sent.
+     */
+    USAGE_WITHHELD,
+
     USAGE_KINDS
 };
 

@@ -2,14 +2,24 @@
 import json
 import os
 import subprocess
+import sys
 
+import harness
 import launcher_case
+import needs
 import wire
 from ensemble import program, wait_for
 
 PASSWD_OF_LAUNCHER = b"pseudo-cluster\0\0"
+CONNECT = wire.i(0) + wire.q(0) + wire.i(10000) + wire.q(0) + wire.buf(bytes(16))
 ANY_PROVIDER = ("always", "children", "/providers", ">=", "1", "since:m")
 NO_STALE_WRITE = ("writes-without-lock", "/orders", "lock:/lock", "=", "0")
+# A child inherits the peak memory of its parent, so a small process starts the command.
+MEASURE = """
+import os, sys
+_, status, used = os.wait4(os.posix_spawn(sys.argv[1], sys.argv[1:], os.environ), 0)
+print(os.WEXITSTATUS(status), round(used.ru_utime + used.ru_stime, 2), used.ru_maxrss)
+"""
 
 
 class Case(launcher_case.Case):
@@ -255,13 +265,23 @@ class Expirations(Case):
         self.ok(self.at, "pause", "followers")
         unanswered = self.client(connect=False)
         before = self.ok(self.at, "log", "--server", "leader")
-        unanswered.send_frame(wire.i(0) + wire.q(0) + wire.i(10000) + wire.q(0) + wire.buf(bytes(16)))
+        unanswered.send_frame(CONNECT)
         wait_for("the proposal", lambda: self.ok(self.at, "log", "--server", "leader") != before)
         self.ok(self.at, "drop-clients", "leader")
         self.ok(self.at, "resume", "all")
 
         self.assertEqual(self.done(self.at, "expire", "--all")["expired"], 1)
         self.holds("expirations", "=", "0")
+
+    def test_a_session_counts_when_a_delayed_reply_has_been_sent(self):
+        self.start().close_session()
+        self.ok(self.at, "slow-clients", "all", "--delay", "50ms")
+        self.client()
+        self.ok(self.at, "slow-clients", "all", "--silent")
+        self.client(connect=False).send_frame(CONNECT)
+        wait_for("the second session", lambda: len(self.objects(self.at, "sessions")) == 2)
+        self.assertEqual(self.done(self.at, "expire", "--all")["expired"], 2)
+        self.holds("expirations", "=", "1")
 
     def test_an_expiry_without_a_quorum_does_not_count(self):
         zk = self.start(3)
@@ -295,3 +315,43 @@ class Reading(Case):
         self.assertEqual(self.objects(self.at, "sessions"), [])
         self.client().create("/ready", b"x")
         self.assertEqual(json.loads(waiting.stdout.readline())["is"], "'x'")
+
+
+class Cost(Case):
+    def write(self, zk, numbers):
+        """Sends two transactions for each number. The znodes remain, so that the tree grows with the log."""
+        for first in range(0, len(numbers), 500):
+            for number in numbers[first:first + 500]:
+                zk.send(wire.CREATE, wire.create(f"/providers/{number}", b"x"))
+                zk.send(wire.SET, wire.set_data("/providers", b"x"))
+            self.assertEqual({zk.reply().err for _ in range(1000)}, {0})
+
+    def measure(self, words, code):
+        """Returns the processor time in seconds, and the peak memory in kB."""
+        done = subprocess.run([sys.executable, "-S", "-c", MEASURE, program("pseudo-cluster"), "-C", self.at, "assert", *words], env=self.env,
+                              capture_output=True, text=True, check=True)
+        status, seconds, peak = done.stdout.splitlines()[-1].split()
+        self.assertEqual((int(status), "cannot be checked" in done.stderr), (code, False), done.stderr)
+        return float(seconds), int(peak)
+
+    @harness.slow
+    @needs.LINUX.required
+    def test_100000_transactions(self):
+        conditions = {ANY_PROVIDER: 0, ("always", "ephemerals", "=", "0"): 0, ("always", "znode", "/providers", "!=", "x"): 1,
+                      ("writes-without-lock", "/providers", "lock:/lock", "=", "0"): 1, ("expirations", "=", "0"): 1}
+        self.start(1, "--fast", "--set", "snapCount=60000")
+        self.ok(self.at, "expire", "--all")
+        zk = self.client()
+        self.provide(zk)
+        self.write(zk, range(10000))
+        before = {words: self.measure(words, code) for words, code in conditions.items()}
+
+        self.write(zk, range(10000, 50000))
+        self.ok(self.at, "sessions", "--mark", "late")
+        conditions[(*ANY_PROVIDER[:-1], "since:late")] = 0  # begins with a snapshot
+        for words, code in conditions.items():
+            seconds, peak = self.measure(words, code)
+            print(f"# {' '.join(words)}: {seconds:.2f} s, {peak} kB; after 20,000 transactions: {before.get(words)}")
+            self.assertLess(seconds, 1, words)
+            if words in before:
+                self.assertLess(peak, before[words][1] + 2000, words)

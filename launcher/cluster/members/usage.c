@@ -88,6 +88,19 @@ const char *watch_kind_name(enum watch_kind kind)
 
 /* --- files --- */
 
+/* Returns the `number` of the item for a record. */
+static int64_t number_of(const struct usage_record *r)
+{
+    switch (r->kind) {
+    case USAGE_REQUESTS:
+    case USAGE_PROCESS:
+    case USAGE_CONNECTION:
+    case USAGE_MARKS:
+    case USAGE_WITHHELD: return r->number;
+    default: return 1;
+    }
+}
+
 /* Like usage_file_read(), but skips the requests that precede the mark with this number. */
 static int read_after_mark(const char *dir, const char *name, int64_t server, int64_t mark,
                            struct usage_list *const lists[USAGE_KINDS])
@@ -102,10 +115,7 @@ static int read_after_mark(const char *dir, const char *name, int64_t server, in
         if (r.kind == USAGE_SEGMENT) marks = r.number;
         if (r.kind == USAGE_REQUESTS && marks < mark) continue;
         if (r.kind >= USAGE_KINDS || !lists[r.kind]) continue;
-        bool has_number =
-            r.kind == USAGE_REQUESTS || r.kind == USAGE_PROCESS || r.kind == USAGE_CONNECTION || r.kind == USAGE_MARKS;
-        usage_list_add(lists[r.kind],
-                       (struct usage_item){server, r.session, has_number ? r.number : 1, r.type, r.flags, text});
+        usage_list_add(lists[r.kind], (struct usage_item){server, r.session, number_of(&r), r.type, r.flags, text});
     }
     bytes_free(&content);
     free(path);
@@ -143,9 +153,8 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
         size_t padded = usage_record_size(r.len) - sizeof r;
         if (r.len > COUNTS_MOST || fread(bytes_room(&text, padded + 1), 1, padded, file) != padded) break;
 
-        struct usage_item item = {NO_SERVER, r.session, .number = 1};
-        if (r.kind == USAGE_PROCESS)
-            item = (struct usage_item){NO_SERVER, r.session, r.number, .text = slice_of(text.data, r.len)};
+        struct usage_item item = {NO_SERVER, r.session, .number = r.kind == USAGE_REQUESTS ? 1 : number_of(&r)};
+        if (r.kind == USAGE_PROCESS) item.text = slice_of(text.data, r.len);
         bool is_repeated = r.kind == USAGE_REQUESTS && map_put(&listed, (uint64_t)r.session, file);
         if (r.kind < USAGE_KINDS && lists[r.kind] && !is_repeated) usage_list_add(lists[r.kind], item);
     }
@@ -161,8 +170,10 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
 static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark)
 {
     *c = (struct request_counts){0};
-    struct usage_list *const lists[USAGE_KINDS] = {
-        [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_OWN_SESSION] = &c->own};
+    struct usage_list *const lists[USAGE_KINDS] = {[USAGE_REQUESTS] = &c->requests,
+                                                   [USAGE_PROCESS] = &c->processes,
+                                                   [USAGE_OWN_SESSION] = &c->own,
+                                                   [USAGE_WITHHELD] = &c->withheld};
 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
@@ -182,6 +193,7 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     free(folder);
 
     usage_list_merge(&c->own);
+    usage_list_merge(&c->withheld);
     for (size_t i = 0; i < c->requests.n; i++)
         if (usage_list_of(&c->own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
     usage_list_merge(&c->requests);
@@ -202,6 +214,7 @@ void request_counts_free(struct request_counts *c)
     usage_list_free(&c->requests);
     usage_list_free(&c->processes);
     usage_list_free(&c->own);
+    usage_list_free(&c->withheld);
     usage_list_free(&c->uncounted);
 }
 

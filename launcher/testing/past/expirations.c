@@ -18,13 +18,15 @@
 /* What the event log shows about a session. */
 struct session_fate {
     const struct event_line *expiry; /* the last one in the present run, or NULL */
-    bool was_received;               /* a server has sent the session to its client, or the client has presented it */
+    bool was_opened;
+    bool was_presented; /* by its client, to reconnect */
     bool was_closed;
 };
 
 struct expiry_counting {
     const struct past *past;
     int64_t since_us;
+    int64_t leading_us; /* when the present leader began to serve */
     struct events_log log;
     struct map fates; /* session -> struct session_fate */
     struct sessions sessions;
@@ -49,6 +51,8 @@ bool expiries_read(struct events_log *log, struct cluster_handle *ensemble, char
 
 static void take_event(struct expiry_counting *c, const struct event_line *event)
 {
+    if (event->kind == TRACE_SERVING && event->sid == c->sessions.leader) c->leading_us = event->at_us;
+
     int64_t session = FIELD(event, any_event, session);
     if (!session || !trace_is_traffic(event->kind)) return;
 
@@ -57,10 +61,9 @@ static void take_event(struct expiry_counting *c, const struct event_line *event
         fate = xcalloc(1, sizeof *fate);
         map_put(&c->fates, (uint64_t)session, fate);
     }
-    if (event->kind != TRACE_SESSION_EXPIRED)
-        fate->was_received = true;
-    else if (event->run + 1 == c->log.n_runs)
-        fate->expiry = event;
+    if (event->kind == TRACE_SESSION_EXPIRED && event->run + 1 == c->log.n_runs) fate->expiry = event;
+    fate->was_opened |= event->kind == TRACE_SESSION_OPENED;
+    fate->was_presented |= event->kind == TRACE_SESSION_RESUMED || event->kind == TRACE_SESSION_REFUSED;
     fate->was_closed |= event->kind == TRACE_SESSION_CLOSED;
 }
 
@@ -114,9 +117,7 @@ static bool is_alive(const struct expiry_counting *c, int64_t session)
 /* Returns true if the server that has reported the expiry has led since then, so that it may still commit it. */
 static bool is_pending(const struct expiry_counting *c, const struct event_line *expiry)
 {
-    for (const struct event_line *later = expiry; later < c->log.events + c->log.n_events; later++)
-        if (later->sid == expiry->sid && later->kind == TRACE_SERVING) return false;
-    return expiry->sid == c->sessions.leader;
+    return expiry->sid == c->sessions.leader && expiry->at_us >= c->leading_us;
 }
 
 static void keep_first(struct expiry_counting *c, const struct event_line *expiry)
@@ -140,11 +141,14 @@ static void count_expiry(struct expiry_counting *c, const struct event_line *exp
     if (!fate || fate->expiry != expiry || fate->was_closed || is_own || match == MATCH_NO) return;
 
     /* The counts outlive the events of a session, and also a server that was killed before it sent its event. */
-    bool was_received = fate->was_received || usage_list_of(&c->counts.requests, session).n > 0;
-    if (!was_received) {
-        if (c->log.traffic_pruned_us)
-            doubt(c->count, xasprintf("the first events of the session 0x%" PRIx64 " were deleted", (uint64_t)session),
-                  false);
+    bool was_used = fate->was_presented || usage_list_of(&c->counts.requests, session).n > 0;
+    bool was_withheld = usage_list_of(&c->counts.withheld, session).n > 0;
+    bool may_lack_events = c->log.traffic_pruned_us != 0;
+    if (!was_used && (was_withheld || (!fate->was_opened && !may_lack_events))) return;
+
+    if (!was_used && !fate->was_opened) {
+        doubt(c->count, xasprintf("the first events of the session 0x%" PRIx64 " were deleted", (uint64_t)session),
+              false);
     } else if (!sessions_of_leader(&c->sessions) || (is_alive(c, session) && is_pending(c, expiry))) {
         doubt(c->count,
               xasprintf("no leader has confirmed the expiry of the session 0x%" PRIx64 " yet", (uint64_t)session),

@@ -33,6 +33,7 @@ struct usage_link {
     bool is_first; /* it has created its session */
     bool is_restoring; /* see USAGE_RESTORING */
     int64_t active_us; /* while it is restoring: the time of its last frame */
+    bool is_withheld;  /* see USAGE_WITHHELD */
     bool is_recorded;  /* record_client() has been called */
     int64_t session;
     struct socket_search search; /* for its process; after record_client() */
@@ -46,7 +47,7 @@ struct usage {
     struct count_file counts;
     struct usage_link *links; /* by id */
     size_t n_links;
-    struct bytes opening;        /* the ids of the links that wait for a new session */
+    struct bytes opening;        /* the ids of the links whose clients have not received their new sessions */
     struct waiter *search_timer; /* NULL until the first search; on while a search has not ended */
     int64_t searches_paid_us;    /* when the past searches have used only their share of the time */
     struct socket_owner owner;   /* the result of the last search */
@@ -168,7 +169,27 @@ static void begin_counting(struct messages *o, struct usage_link *link, int64_t 
     record_client(o, link);
 }
 
-/* A session can expire without a request, so its client is recorded as soon as the session is open. */
+/* A session can expire without a request, so its client is recorded as soon as the session is open. Returns true while
+ * the client waits for its session. */
+static bool follow_opening(struct messages *o, int64_t id)
+{
+    enum { CONNECT_RESPONSE_BYTES = 40 };
+    struct usage_link *link = link_at(o->usage, id);
+    const struct conn *conn = (size_t)id < o->net->clients.cap ? o->net->clients.conns[id] : NULL;
+    struct core_client_status client;
+    if (!conn || link->state != LINK_IS_CONNECTED || !core_client_status(o->core, id, &client)) return false;
+    if (!client.session) return true;
+
+    link->session = client.session;
+    record_client(o, link);
+
+    bool is_withheld = conn->total_sent < CONNECT_RESPONSE_BYTES;
+    const struct usage_record change = {USAGE_WITHHELD, .session = link->session, .number = is_withheld ? 1 : -1};
+    if (is_withheld != link->is_withheld) count_file_append(&o->usage->counts, change, SLICE_OF(""));
+    link->is_withheld = is_withheld;
+    return is_withheld;
+}
+
 void usage_end_iteration(struct messages *o)
 {
     struct bytes *opening = o->usage && o->core ? &o->usage->opening : NULL;
@@ -177,17 +198,9 @@ void usage_end_iteration(struct messages *o)
     size_t kept = 0;
     for (struct cursor ids = cursor_slice(bytes_slice(opening)); cursor_left(&ids) > 0;) {
         int64_t id = cursor_i64(&ids);
-        struct usage_link *link = link_at(o->usage, id);
-        struct core_client_status client;
-        if (link->state != LINK_IS_CONNECTED || !core_client_status(o->core, id, &client)) continue;
-
-        if (client.session) {
-            link->session = client.session;
-            record_client(o, link);
-        } else {
-            be64_put(opening->data + kept, (uint64_t)id);
-            kept += sizeof id;
-        }
+        if (!follow_opening(o, id)) continue;
+        be64_put(opening->data + kept, (uint64_t)id);
+        kept += sizeof id;
     }
     opening->len = kept;
 }
