@@ -74,6 +74,14 @@ class PseudoCluster(page.Column, launcher_case.Case):
         result = self.objects(None, "explore", "--", program("zkcli"), "create", "/a", "1")[-1]
         self.assertGreaterEqual(result["faults"], 2)
 
+    @cell("check each committed transaction of a test", "`always`, `writes-without-lock`")
+    def test_each_transaction(self):
+        folder = self.up(1)
+        self.ok(folder, "cli", "create", "/a")
+        self.ok(folder, "cli", "delete", "/a")
+        self.assertEqual(self.objects(folder, "assert", "always", "znode", "/a", "=", "absent", code=1)[0]["violation"]["operation"], "create /a")
+        self.objects(folder, "assert", "writes-without-lock", "/a", "lock:/b", "=", "2")
+
     @cell("faults for other services", "no")
     def test_its_own_servers_alone(self):
         self.assertEqual(self.pc(self.up(1), "slow-clients", "127.0.0.1:1", "--delay", "1ms")[0], 2)

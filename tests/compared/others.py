@@ -101,6 +101,7 @@ class Curator(Case):
     @cell("disk faults, power failure", "no")
     @cell("diagnosis", "log")
     @cell("a fault at each request of a test", "no")
+    @cell("check each committed transaction of a test", "no")
     @cell("test fixtures", "Java")
     @cell("faults for other services", "no")
     def test_offers_no_more(self):
@@ -146,6 +147,7 @@ class Kazoo(Case):
     @cell("disk faults, power failure", "no")
     @cell("diagnosis", "log")
     @cell("a fault at each request of a test", "no")
+    @cell("check each committed transaction of a test", "no")
     @cell("debug a server from the test", "no")
     @cell("faults for other services", "no")
     def test_offers_no_more(self):
@@ -193,6 +195,7 @@ class ZkServer(Case):
     @cell("disk faults, power failure", "no")
     @cell("diagnosis", "log")
     @cell("a fault at each request of a test", "no")
+    @cell("check each committed transaction of a test", "no")
     @cell("test fixtures", "no")
     @cell("faults for other services", "no")
     def test_offers_no_more(self):
@@ -218,6 +221,7 @@ class Toxiproxy(Case):
     @cell("processor time until the first write", "-")
     @cell("diagnosis", "log")
     @cell("a fault at each request of a test", "no")
+    @cell("check each committed transaction of a test", "no")
     @cell("kill a server with SIGKILL", "no")
     @cell("expire a session", "no")
     @cell("disk faults, power failure", "no")
@@ -261,6 +265,7 @@ class Docker(Case):
     @cell("disk faults, power failure", "no")
     @cell("diagnosis", "log")
     @cell("a fault at each request of a test", "no")
+    @cell("check each committed transaction of a test", "no")
     @cell("test fixtures", "no")
     @cell("debug a server from the test", "no")
     @cell("faults for other services", "any service in a container")

@@ -80,6 +80,14 @@ class Always(Case):
         self.mark()
         self.holds(*ANY_PROVIDER)
 
+    def test_a_shifted_clock_gives_no_false_times(self):
+        zk = self.start()
+        self.provide(zk)
+        self.ok(self.at, "clock", "all", "+1h")
+        zk.ok(wire.DELETE, wire.versioned("/providers/a"))
+        found = self.fails(*ANY_PROVIDER)["violation"]
+        self.assertEqual((found["false_ms"], found["fault"]), (None, None))
+
     def test_a_multi_is_one_step_and_a_failed_one_is_none(self):
         zk = self.start()
         self.provide(zk)

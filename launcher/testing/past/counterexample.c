@@ -71,6 +71,7 @@ struct process {
 struct circumstances {
     struct process writer, owner;
     bool has_expired;      /* the transaction closes a session that has expired */
+    bool is_clock_shifted; /* `clock` may have changed the time of transactions */
     bool are_faults_known; /* the event log is complete, and its times can be compared with the leader's */
     char *fault;           /* the last one before the transaction, or NULL */
     int64_t fault_ago_us;
@@ -114,19 +115,17 @@ static void find_fault(struct circumstances *c, const struct events_log *log, in
 
 static void take_events(struct circumstances *c, const struct counterexample *v, const struct events_log *log)
 {
-    /* The time of a transaction comes from the leader's clock, which `clock` can shift. */
-    bool is_clock_shifted = false;
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
         if (event->run + 1 != log->n_runs) continue;
         const char *verb = FIELD(event, any_event, verb);
-        if (strcmp(verb, "reset") == 0) is_clock_shifted = false;
-        if (strcmp(verb, "clock") == 0) is_clock_shifted = true;
+        if (strcmp(verb, "reset") == 0) c->is_clock_shifted = false;
+        if (strcmp(verb, "clock") == 0) c->is_clock_shifted = true;
         c->has_expired |= event->kind == TRACE_SESSION_EXPIRED && FIELD(event, any_event, session) == v->session;
     }
     c->has_expired &= v->kind == COUNTEREXAMPLE_CHANGE && strcmp(v->operation, opcode_name(OP_CLOSE_SESSION)) == 0;
 
     char *gap = events_gap(log);
-    c->are_faults_known = !gap && (!is_clock_shifted || v->kind == COUNTEREXAMPLE_EXPIRY);
+    c->are_faults_known = !gap && (!c->is_clock_shifted || v->kind == COUNTEREXAMPLE_EXPIRY);
     free(gap);
     if (c->are_faults_known) find_fault(c, log, v->time_ms);
 }
@@ -197,11 +196,13 @@ static int64_t false_ms(const struct counterexample *v)
     return until_ms > v->time_ms ? until_ms - v->time_ms : 0;
 }
 
-static void put_length(struct bytes *b, const struct counterexample *v)
+static void put_length(struct bytes *b, const struct counterexample *v, const struct circumstances *c)
 {
     if (v->kind == COUNTEREXAMPLE_CHANGE) {
         bytes_printf(b, ". It %s false for ", v->until_zxid ? "was" : "has been");
-        if (false_ms(v) > 0)
+        if (c->is_clock_shifted)
+            bytes_printf(b, "a time that is unknown because of `clock`");
+        else if (false_ms(v) > 0)
             put_duration(b, false_ms(v) * US_PER_MS);
         else
             bytes_printf(b, "less than 1 ms");
@@ -236,14 +237,14 @@ static char *story_text(const struct counterexample *v, const struct circumstanc
     struct bytes b = {0};
     if (v->kind == COUNTEREXAMPLE_AT_MARK) {
         bytes_printf(&b, "The condition was false at %s", mark ? "the mark" : "the last `up` or `reset`");
-        put_length(&b, v);
+        put_length(&b, v, c);
         if (!mark) bytes_printf(&b, ". To begin later, set a mark with `sessions --mark NAME`, and add since:NAME");
         return bytes_text(&b);
     }
 
     bytes_printf(&b, "%s", beginnings[v->kind]);
     put_transaction(&b, v, c);
-    if (v->kind == COUNTEREXAMPLE_CHANGE) put_length(&b, v);
+    if (v->kind == COUNTEREXAMPLE_CHANGE) put_length(&b, v, c);
     if (v->kind == COUNTEREXAMPLE_WRITE) put_owner(&b, v, c);
     put_fault(&b, c);
     return bytes_text(&b);
@@ -263,13 +264,13 @@ struct violation_object {
 
 static json_t *violation_json(const struct counterexample *v, const struct circumstances *c)
 {
+    bool has_length = v->kind == COUNTEREXAMPLE_CHANGE && !c->is_clock_shifted;
     bool has_time = v->kind != COUNTEREXAMPLE_AT_MARK;
     const char *operation = v->kind == COUNTEREXAMPLE_EXPIRY ? opcode_name(OP_CLOSE_SESSION) : v->operation;
     return OBJECT(violation_object, (zxid, NULL_UNLESS(v->zxid, v->zxid)), (time, NULL_UNLESS(has_time, v->time_ms)),
                   (session, NULL_UNLESS(v->session, v->session)), (pid, NULL_UNLESS(c->writer.pid, c->writer.pid)),
                   (process, NULL_UNLESS(c->writer.pid, c->writer.name)), (operation, NULL_UNLESS(operation, operation)),
-                  (fault, NULL_UNLESS(c->fault, c->fault)),
-                  (false_ms, NULL_UNLESS(v->kind == COUNTEREXAMPLE_CHANGE, false_ms(v))),
+                  (fault, NULL_UNLESS(c->fault, c->fault)), (false_ms, NULL_UNLESS(has_length, false_ms(v))),
                   (until, NULL_UNLESS(v->until_zxid, v->until_zxid)), (owner, NULL_UNLESS(v->owner, v->owner)),
                   (owner_znode, NULL_UNLESS(v->owner, v->owner_znode)));
 }
