@@ -9,7 +9,7 @@ static void get_create(struct cursor *c, struct txn_part *w)
     jute_get_string(c, &w->data);
     jute_get_acls(c, &w->acl);
     if (w->type == OP_CREATE || w->type == OP_CREATE2) jute_get_boolean(c, &w->ephemeral);
-    if (cursor_left(c) > 0) cursor_i32(c); /* cversion of the parent */
+    w->parent_cversion = cursor_left(c) > 0 ? cursor_i32(c) : -1;
     if (w->type == OP_CREATE_TTL) w->ttl = cursor_i64(c);
 }
 

@@ -32,6 +32,7 @@ struct committed_result {
     int64_t leader, epoch;
     struct hex origin; /* the zxid of `up` or `reset`; missing if it is unknown */
     int64_t origin_us; /* their time, by the clock of events; also after `usage` */
+    int64_t lost_us;   /* when a leader has last lacked committed transactions since then; 0: never */
 };
 
 #endif

@@ -101,6 +101,7 @@ class Always(Case):
         self.holds("always", "znode", "/a", "=", "absent")
         self.holds("always", "children", "/zookeeper", "=", "2")
         zk.create("/a", b"x")
+        self.assertIn("warning", self.pc(self.at, "assert", "always", "znode", "/a", "!=", "y")[2])
         self.assertIsNone(self.fails("always", "znode", "/a")["violation"]["zxid"])
         self.ok(self.at, "save", "with-a")
         zk.set("/a", b"y")
@@ -168,13 +169,27 @@ class Always(Case):
         self.mark()
         self.holds(*ANY_PROVIDER)
 
+    def test_a_new_history_does_not_continue_the_mark(self):
+        for n in 1, 3:
+            self.at = self.cluster(f"of{n}")
+            self.ok(self.at, "up", str(n))
+            self.mark()
+            self.pc(self.at, "lose-data", "all")
+            self.ok(self.at, "wait", "serving")
+            zk = self.client()
+            for _ in range(5):
+                zk.set("/", b"")
+            self.assertIn("lost", self.unknown("always", "znode", "/", "since:m"))
+            self.mark()
+            self.holds("always", "znode", "/", "since:m")
+
     def test_the_report_of_a_run_has_the_story(self):
         with open(os.path.join(self.folder, "s.sh"), "w") as script:
             script.write("cli create /a\nsessions --mark m\ncli delete /a\ncli create /a\nassert always znode /a since:m\n")
         self.assertEqual(self.pc(None, "run", "-n", "1", "--faults", "s.sh", "--report", "r.html", "--junit", "r.xml")[0], 1)
         for name in "r.html", "r.xml":
             with open(os.path.join(self.folder, name)) as report:
-                self.assertRegex(report.read(), r"false at zxid 0x[0-9a-f]+, [^ ]+ delete \\?/a by session")
+                self.assertRegex(report.read(), r"0x[0-9a-f]+,.{20,30}:.delete.\\?/a")
 
     def test_malformed_conditions(self):
         for words in (["always"], ["always", "watches", "=", "0"], ["always", "always", "znode", "/a"], ["children", "/a", "since:m", "1"],
@@ -226,6 +241,7 @@ class WritesWithoutLock(Case):
         zk = self.start()
         zk.ok(wire.DELETE, wire.versioned(self.held))
         zk.create("/lock/owner", flags=wire.EPHEMERAL)
+        zk.create("/lock/port-0000008080", flags=wire.EPHEMERAL)  # the counter of the lock has not reached this number
         self.mark()
         zk.set("/orders", b"x")
         self.assertIn("sequential", self.unknown(*NO_STALE_WRITE))
@@ -336,10 +352,11 @@ class Cost(Case):
 
     def measure(self, words, code):
         """Returns the processor time in seconds, and the peak memory in kB."""
-        done = subprocess.run([sys.executable, "-S", "-c", MEASURE, program("pseudo-cluster"), "-C", self.at, "assert", *words], env=self.env,
-                              capture_output=True, text=True, check=True)
-        status, seconds, peak = done.stdout.splitlines()[-1].split()
-        self.assertEqual((int(status), "cannot be checked" in done.stderr), (code, False), done.stderr)
+        done = subprocess.run([sys.executable, "-S", "-c", MEASURE, program("pseudo-cluster"), "-C", self.at, "--json", "assert", *words],
+                              env=self.env, capture_output=True, text=True, check=True)
+        result, used = done.stdout.splitlines()
+        status, seconds, peak = used.split()
+        self.assertEqual((int(status), json.loads(result).get("unknown")), (code, None), result)
         return float(seconds), int(peak)
 
     @harness.slow

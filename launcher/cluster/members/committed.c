@@ -60,6 +60,7 @@ static bool take_part(struct committed *c, const json_t *end, int64_t *mzxid)
     c->has_origin = FIELD_HAS(end, committed_result, origin);
     c->origin_zxid = FIELD(end, committed_result, origin);
     c->origin_us = FIELD(end, committed_result, origin_us);
+    c->lost_us = FIELD(end, committed_result, lost_us);
     c->zxid = FIELD(answer, committed_answer, zxid);
     c->znode.exists = FIELD(answer, committed_answer, exists);
     c->znode.n_children = FIELD(answer, committed_answer, children);

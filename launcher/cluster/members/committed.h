@@ -28,6 +28,7 @@ struct committed {
     /* The last `up` or `reset`. */
     bool has_origin;
     int64_t origin_zxid, origin_us;
+    int64_t lost_us; /* when a leader has last lacked committed transactions since then; 0: never */
 };
 
 enum committed_outcome {

@@ -16,9 +16,6 @@
 
 #define MARK_SUFFIX ".mark"
 
-/* No file of counts is larger. */
-enum { COUNTS_MOST = 128 << 20 };
-
 /* --- lists --- */
 
 void usage_list_add(struct usage_list *l, struct usage_item item)
@@ -141,28 +138,34 @@ static int64_t mark_number(const struct usage_list *mark, int64_t server)
  * the errno of the failure. */
 static int read_clients(const char *dir, const char *name, struct usage_list *const lists[USAGE_KINDS])
 {
+    enum { STEP = 64 << 10 };
     char *path = xasprintf("%s/" USAGE_FOLDER "/%s", dir, name);
-    FILE *file = fopen(path, "r");
-    int error = file ? 0 : errno;
+    int fd = open(path, O_RDONLY | O_CLOEXEC), error = fd < 0 ? errno : 0;
     free(path);
-    if (!file) return error;
+    if (error) return error;
 
     struct map listed = {0};
-    struct bytes text = {0};
-    for (struct usage_record r; fread(&r, sizeof r, 1, file) == 1 && r.kind != USAGE_END;) {
-        size_t padded = usage_record_size(r.len) - sizeof r;
-        if (r.len > COUNTS_MOST || fread(bytes_room(&text, padded + 1), 1, padded, file) != padded) break;
+    struct bytes unread = {0};
+    ssize_t n;
+    while ((n = read(fd, bytes_room(&unread, STEP), STEP)) > 0) {
+        bytes_grew(&unread, (size_t)n);
+        struct usage_record r;
+        struct slice rest = bytes_slice(&unread), text;
+        while (usage_record_next(&rest, &r, &text)) {
+            bool is_repeated = r.kind == USAGE_REQUESTS && map_put(&listed, (uint64_t)r.session, &listed);
+            if (r.kind >= USAGE_KINDS || !lists[r.kind] || is_repeated) continue;
 
-        struct usage_item item = {NO_SERVER, r.session, .number = r.kind == USAGE_REQUESTS ? 1 : number_of(&r)};
-        if (r.kind == USAGE_PROCESS) item.text = slice_of(text.data, r.len);
-        bool is_repeated = r.kind == USAGE_REQUESTS && map_put(&listed, (uint64_t)r.session, file);
-        if (r.kind < USAGE_KINDS && lists[r.kind] && !is_repeated) usage_list_add(lists[r.kind], item);
+            struct usage_item item = {NO_SERVER, r.session, .number = r.kind == USAGE_REQUESTS ? 1 : number_of(&r)};
+            if (r.kind == USAGE_PROCESS) item.text = text;
+            usage_list_add(lists[r.kind], item);
+        }
+        bytes_consume(&unread, bytes_waiting(&unread) - (size_t)rest.len);
     }
 
-    error = ferror(file) ? EIO : 0;
-    bytes_free(&text);
+    error = n < 0 ? errno : 0;
+    bytes_free(&unread);
     map_free(&listed);
-    fclose(file);
+    close(fd);
     return error;
 }
 

@@ -262,7 +262,7 @@ void usage_clear(struct supervisor *s);
 
 /* --- ops_committed.c --- */
 
-/* Sets the zxid of the origin if this event `serving` is the first one after it. */
+/* Updates s->origin after the event `serving`. */
 void origin_take_serving(struct server *v, const struct event_line *event);
 
 /* --- ops_name.c --- */

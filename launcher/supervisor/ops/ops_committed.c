@@ -32,9 +32,22 @@ static bool has_channel(const struct server *v)
     return !member_kind(v->member->engine)->speak;
 }
 
+/* Returns true if a new leader uses zxids again, as it does after a quorum has lost its data. */
+static bool repeats_zxids(const struct server *leader, const struct event_line *serving)
+{
+    const struct origin *origin = &leader->of->origin;
+    if (leader->member->standalone) return origin->has_served && FIELD_OR(serving, TRACE_SERVING, zxid, -1) == 0;
+    return FIELD_OR(serving, TRACE_SERVING, epoch, INT64_MAX) <= origin->epoch;
+}
+
 void origin_take_serving(struct server *v, const struct event_line *event)
 {
     struct origin *origin = &v->of->origin;
+    if (view_leads(&v->view, NULL)) {
+        if (repeats_zxids(v, event)) origin->lost_us = event->at_us;
+        origin->epoch = FIELD_OR(event, TRACE_SERVING, epoch, origin->epoch);
+    }
+
     if (origin->has_served) return;
     origin->has_served = true;
 
@@ -103,7 +116,7 @@ static bool committed_done(struct op *o)
     }
 
     FIELDS_SET(o->fields, committed_result, (answer, json_incref(r->answer)), (leader, leader->member->id),
-               (epoch, leader->view.epoch), (origin_us, s->origin.at_us));
+               (epoch, leader->view.epoch), (origin_us, s->origin.at_us), (lost_us, s->origin.lost_us));
     if (s->origin.is_known) FIELD_SET(o->fields, committed_result, origin, s->origin.zxid);
     return true;
 }

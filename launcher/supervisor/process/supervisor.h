@@ -66,6 +66,8 @@ struct origin {
     bool has_served; /* a server has begun to serve since then */
     bool is_known;   /* zxid is set */
     int64_t zxid;    /* exactly the later transactions have higher ones */
+    int64_t epoch;   /* of the last leader that has served */
+    int64_t lost_us; /* when a leader has last lacked committed transactions; 0: never */
 };
 
 /* The Kerberos KDC. Zero-initialised: the cluster has none. */

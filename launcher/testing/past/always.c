@@ -103,6 +103,7 @@ static void judge_state(void *following, const struct replayed *txn)
     f->judged = f->excerpt.changes;
 
     const struct observed value = value_now(f);
+    f->result->was_absent |= !value.znode.exists;
     enum truth truth = f->query->judge(f->query->arg, &value);
     if (truth == TRUTH_UNKNOWN && !f->doubt) f->doubt = selected_clients_doubt(f->unattributed);
 

@@ -22,6 +22,7 @@ struct always_query {
 };
 
 struct always_result {
+    bool was_absent;             /* the znode has been absent at some time */
     struct observed value;       /* the first value for which the condition is false; without one, the present value */
     struct counterexample first; /* COUNTEREXAMPLE_NONE if the condition holds */
 };

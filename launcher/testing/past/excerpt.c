@@ -37,10 +37,10 @@ static struct ephemeral *find(const struct excerpt *x, struct slice path)
 }
 
 /* Returns true if an ephemeral znode with this path can own x->path. The one with the lowest *rank does. */
-static bool rank_of(const struct excerpt *x, struct slice path, int64_t *rank)
+static bool rank_of(const struct excerpt *x, struct slice path, int32_t created, int64_t *rank)
 {
     struct owner_search search = {.path = x->path};
-    owner_search_add(&search, path, 1, CREATED_UNKNOWN);
+    owner_search_add(&search, path, 1, created);
     owner_search_free(&search);
     *rank = search.sequence;
     return search.session != 0;
@@ -63,7 +63,7 @@ static void add_ephemeral(struct excerpt *x, struct slice path, int64_t session)
     list_append(owned, &e->of_session);
 
     int64_t rank;
-    if (rank_of(x, path, &rank)) heap_set(&x->contenders, &e->rank, rank);
+    if (rank_of(x, path, x->created, &rank)) heap_set(&x->contenders, &e->rank, rank);
     if (x->on_ephemeral) x->on_ephemeral(x->arg, e, 1);
     x->changes++;
 }
@@ -133,16 +133,25 @@ static void close_session(struct excerpt *x, int64_t session)
         delete_znode(x, list_first(owned, struct ephemeral, of_session)->path);
 }
 
+/* Returns x->created after a create. As in the tree, the counter of a znode never decreases. */
+static int32_t created_after(const struct excerpt *x, const struct txn_part *op)
+{
+    if (slice_equal(op->path, x->path)) return 0;
+    return is_child(x, op->path) && op->parent_cversion > x->created ? op->parent_cversion : x->created;
+}
+
 void excerpt_apply(struct excerpt *x, int64_t session, const struct txn_part *op)
 {
-    if (txn_type_creates(op->type))
+    if (txn_type_creates(op->type)) {
+        x->created = created_after(x, op);
         create(x, op->path, op->data, op->ephemeral ? session : 0);
-    else if (txn_type_deletes(op->type))
+    } else if (txn_type_deletes(op->type)) {
         delete_znode(x, op->path);
-    else if (op->type == OP_SET_DATA || op->type == OP_RECONFIG)
+    } else if (op->type == OP_SET_DATA || op->type == OP_RECONFIG) {
         set_data(x, op->path, op->data);
-    else if (op->type == OP_CLOSE_SESSION)
+    } else if (op->type == OP_CLOSE_SESSION) {
         close_session(x, session);
+    }
 }
 
 /* --- the first state --- */
@@ -181,7 +190,9 @@ static void load_znode(struct excerpt *x, struct cursor *c)
 
     int64_t owner = node.stat.ephemeral_owner;
     bool is_ephemeral = owner_is_session(owner) || map_get(&x->unusual_sessions, (uint64_t)owner);
-    create(x, node.path.len > 0 ? node.path : SLICE_OF("/"), node.data, is_ephemeral ? owner : 0);
+    struct slice path = node.path.len > 0 ? node.path : SLICE_OF("/");
+    if (slice_equal(path, x->path)) x->created = node.stat.cversion;
+    create(x, path, node.data, is_ephemeral ? owner : 0);
 }
 
 bool excerpt_load(struct excerpt *x, struct slice elements)
@@ -223,15 +234,13 @@ const struct ephemeral *excerpt_owner(const struct excerpt *x)
     return first ? list_entry(first, struct ephemeral, rank) : NULL;
 }
 
-bool excerpt_is_contender(const struct excerpt *x, struct slice path)
+bool excerpt_changes_contender(const struct excerpt *x, const struct txn_part *op)
 {
     int64_t rank;
-    return path_is_within(path, x->path) && rank_of(x, path, &rank);
-}
+    if (txn_type_creates(op->type)) return op->ephemeral && rank_of(x, op->path, created_after(x, op), &rank);
 
-const struct ephemeral *excerpt_find(const struct excerpt *x, struct slice path)
-{
-    return find(x, path);
+    const struct ephemeral *deleted = txn_type_deletes(op->type) ? find(x, op->path) : NULL;
+    return deleted && deleted->rank.slot != 0;
 }
 
 void excerpt_each(const struct excerpt *x, void (*fn)(void *arg, const struct ephemeral *e), void *arg)

@@ -29,6 +29,7 @@ struct excerpt {
     void *arg;
 
     struct znode_value znode;
+    int32_t created; /* the number of children that the znode has ever had, for znode_sequence() */
     int64_t changes; /* increases when `znode` or the ephemeral znodes change */
 
     struct chains ephemerals;
@@ -49,10 +50,8 @@ void excerpt_apply(struct excerpt *x, int64_t session, const struct txn_part *op
 
 /* Returns the ephemeral znode that makes its session the owner of x->path (control/znode_owner.h), or NULL. */
 const struct ephemeral *excerpt_owner(const struct excerpt *x);
-/* Returns true if an ephemeral znode with this path could own x->path. */
-bool excerpt_is_contender(const struct excerpt *x, struct slice path);
-/* Returns the ephemeral znode with this path, or NULL. */
-const struct ephemeral *excerpt_find(const struct excerpt *x, struct slice path);
+/* Returns true if the next operation creates or deletes an ephemeral znode that can own x->path. */
+bool excerpt_changes_contender(const struct excerpt *x, const struct txn_part *op);
 /* Calls fn for each ephemeral znode. */
 void excerpt_each(const struct excerpt *x, void (*fn)(void *arg, const struct ephemeral *e), void *arg);
 

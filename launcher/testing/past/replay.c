@@ -48,7 +48,7 @@ static int find_range(struct replay *r, char **why)
 
     if (!r->mark.has_zxids)
         *why = xstrdup("the zxid of the mark is unknown, because no zkserver could report it; set a new mark");
-    else if (r->mark.earliest > r->now.zxid)
+    else if (r->mark.earliest > r->now.zxid || r->now.lost_us > r->mark.at_us)
         *why = xstrdup("the ensemble may have lost committed transactions since the mark; set a new mark");
     return *why ? EXIT_FAILED : EXIT_DONE;
 }

@@ -29,12 +29,8 @@ struct lock_check {
 /* Returns true if a client needs this operation to take or release the lock, which may lie below the data. */
 static bool belongs_to_lock(const struct lock_check *c, const struct txn_part *op)
 {
-    bool creates = txn_type_creates(op->type);
-    if (!creates && !txn_type_deletes(op->type)) return false;
-    if (path_is_within(c->lock.path, op->path)) return true;
-
-    bool is_ephemeral = creates ? op->ephemeral : excerpt_find(&c->lock, op->path) != NULL;
-    return is_ephemeral && excerpt_is_contender(&c->lock, op->path);
+    bool creates_or_deletes = txn_type_creates(op->type) || txn_type_deletes(op->type);
+    return (creates_or_deletes && path_is_within(c->lock.path, op->path)) || excerpt_changes_contender(&c->lock, op);
 }
 
 /* The leader deletes containers and TTL znodes without a session. The end of a session has no path. */

@@ -528,6 +528,8 @@ static int check_always(struct condition *w, const struct past *past, struct ass
                                       .doubt = "the process of a session is unknown"};
     if (code == EXIT_DONE && w->id == CONDITION_EPHEMERALS) judge_count(w, a, &count);
     if (code == EXIT_DONE && w->id != CONDITION_EPHEMERALS) judge_znode(w, a, &result.value.znode);
+    if (compares_data && w->relation == RELATION_OTHER && result.was_absent)
+        a->warning = "the znode has been absent. To check that it existed, use `always znode` without a value";
     if (code == EXIT_DONE && !a->holds) {
         a->story = counterexample_story(&result.first, past, &a->violation);
         a->is_final = a->is_past = true;
