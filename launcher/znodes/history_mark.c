@@ -66,13 +66,14 @@ static bool find_in_files(struct history_mark *mark, struct cluster *cluster)
 
 static struct history_mark mark_now(struct cluster *cluster)
 {
-    struct history_mark mark = {.at_us = clock_us()};
     struct committed now;
     char *why = NULL;
-    const struct committed_query query = {"/", .until_us = mark.at_us + (int64_t)ANSWER_WITHIN_MS * US_PER_MS};
+    const struct committed_query query = {"/", .until_us = clock_us() + (int64_t)ANSWER_WITHIN_MS * US_PER_MS};
     enum committed_outcome outcome = committed_read(&now, cluster, query, &why);
     free(why);
 
+    /* The request can reveal an earlier loss of writes, which must precede the mark. */
+    struct history_mark mark = {.at_us = clock_us()};
     if (outcome == COMMITTED_READ) return (struct history_mark){mark.at_us, true, now.zxid, now.zxid};
     mark.has_zxids = outcome == COMMITTED_FAILED && find_in_files(&mark, cluster);
     return mark;

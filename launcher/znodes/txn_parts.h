@@ -11,7 +11,7 @@ struct txn_part {
     struct slice path, data;
     struct vector acl, paths, ops;
     bool ephemeral;
-    int32_t version; /* the version, a timeout or an error code; -1 if there is none */
+    int32_t version;         /* the version, a timeout or an error code; -1 if there is none */
     int32_t parent_cversion; /* of a create: how many children its parent has ever had; -1 if it is missing */
     int64_t ttl;
 };

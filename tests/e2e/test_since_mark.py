@@ -163,9 +163,9 @@ class Always(Case):
 
         self.ok(self.at, "lose-data", "3")
         self.ok(self.at, "wait", "serving")
-        self.assertIn("no server has all transactions", self.unknown(*ANY_PROVIDER))
+        self.assertIn("snapshot", self.unknown(*ANY_PROVIDER))
         self.unknown(*NO_STALE_WRITE)
-        self.assertIn("begins after zxid", self.pc(self.at, "log")[2])
+        self.assertRegex(self.pc(self.at, "log")[2], r"zxid 0x[0-9a-f]+")
         self.mark()
         self.holds(*ANY_PROVIDER)
 
@@ -182,6 +182,17 @@ class Always(Case):
             self.assertIn("lost", self.unknown("always", "znode", "/", "since:m"))
             self.mark()
             self.holds("always", "znode", "/", "since:m")
+
+    def test_a_lost_violation_is_not_forgotten(self):
+        zk = self.start(3)
+        self.provide(zk)
+        self.client(1).sync()
+        self.ok(self.at, "stop", "1")
+        self.client().ok(wire.DELETE, wire.versioned("/providers/a"))
+        for command in "kill 3", "lose-data 2", "restart 1", "wait leader":
+            self.pc(self.at, *command.split())
+        self.holds("children", "/providers", "=", "1")
+        self.assertIn("lost", self.unknown(*ANY_PROVIDER))
 
     def test_the_report_of_a_run_has_the_story(self):
         with open(os.path.join(self.folder, "s.sh"), "w") as script:

@@ -5,6 +5,7 @@
 #include "control/committed_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
@@ -115,6 +116,7 @@ static bool committed_done(struct op *o)
         return false;
     }
 
+    losses_judge_if_due(s);
     FIELDS_SET(o->fields, committed_result, (answer, json_incref(r->answer)), (leader, leader->member->id),
                (epoch, leader->view.epoch), (origin_us, s->origin.at_us), (lost_us, s->origin.lost_us));
     if (s->origin.is_known) FIELD_SET(o->fields, committed_result, origin, s->origin.zxid);

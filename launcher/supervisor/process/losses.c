@@ -72,6 +72,7 @@ static void on_lost(void *arg, const struct ledger_loss *loss)
     json_object_del(event, FIELD_KEY(status_loss, leader));
     json_decref(s->losses->described);
     s->losses->described = NULL;
+    s->origin.lost_us = clock_us();
 
     /* An event with the id of a command would begin an incident of its own. */
     const struct op *acting = s->acting;
@@ -105,7 +106,7 @@ static void judge(struct supervisor *s)
     losses->unjudged = 0;
 }
 
-static void judge_if_due(struct supervisor *s)
+void losses_judge_if_due(struct supervisor *s)
 {
     if (s->losses && s->losses->is_due) judge(s);
 }
@@ -122,7 +123,7 @@ static void take_truncation(struct server *v, const struct event_line *event)
     struct supervisor *s = v->of;
     const json_t *writes = FIELD(event, TRACE_TRUNCATED, writes);
     bool may_be_in_snapshot = strcmp(FIELD(event, TRACE_TRUNCATED, mode), "SNAP") == 0;
-    if (may_be_in_snapshot) judge_if_due(s);
+    if (may_be_in_snapshot) losses_judge_if_due(s);
     if (may_be_in_snapshot && ledger_of(s)->verdicts.lost == 0) return;
 
     bool has_lost = false;
@@ -212,7 +213,7 @@ void losses_server_starts(struct server *v)
     if (!ledger_of(s)) return;
 
     /* The new process may truncate the log from which the verdict on an Apache leader is read. */
-    if (s->losses->transcript.leader) judge_if_due(s);
+    if (s->losses->transcript.leader) losses_judge_if_due(s);
 
     if (is_changed(v)) {
         if (*stamp_of(v) > STAMP_EMPTY) note_replaced(v);
@@ -232,7 +233,7 @@ void losses_server_exited(struct server *v)
 void losses_before_deletion(struct server *v)
 {
     const struct losses *losses = v->of->losses;
-    if (losses && losses->transcript.leader) judge_if_due(v->of);
+    if (losses && losses->transcript.leader) losses_judge_if_due(v->of);
 }
 
 void losses_after_deletion(struct server *v)
@@ -353,7 +354,7 @@ void losses_open(struct supervisor *s)
 void losses_close(struct supervisor *s)
 {
     if (!s->losses) return;
-    if (s->servers && (!s->ephemeral || s->keep)) judge_if_due(s);
+    if (s->servers && (!s->ephemeral || s->keep)) losses_judge_if_due(s);
     ledger_file_close(&s->losses->file);
     json_decref(s->losses->described);
     free(s->losses);

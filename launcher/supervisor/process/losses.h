@@ -36,6 +36,8 @@ void losses_close(struct supervisor *s);
 
 /* Takes each event of a server or about a server, before it is recorded. Marks the applied writes in `truncated`. */
 void losses_take_event(struct server *v, const struct event_line *event);
+/* Makes a verdict that is due. */
+void losses_judge_if_due(struct supervisor *s);
 /* Makes a verdict that is due, unless an outage will end soon. */
 void losses_end_iteration(struct supervisor *s);
 

@@ -9,6 +9,8 @@
 #include "control/znode_owner.h"
 #include "tree/tree.h"
 
+/* NOLINTBEGIN(bugprone-casting-through-void): the casts of intrusive containers */
+
 bool txn_type_creates(int32_t type)
 {
     return type == OP_CREATE || type == OP_CREATE2 || type == OP_CREATE_CONTAINER || type == OP_CREATE_TTL;
@@ -160,7 +162,7 @@ static void add_initial(void *excerpt, const struct znode *n)
 {
     struct bytes path = {0};
     znode_path(n, &path);
-    create(excerpt, bytes_slice(&path), znode_data(n), 0);
+    create(excerpt, slice_str(bytes_text(&path)), znode_data(n), 0);
     bytes_free(&path);
 }
 
@@ -251,3 +253,5 @@ void excerpt_each(const struct excerpt *x, void (*fn)(void *arg, const struct ep
         list_each(l, owned) fn(arg, list_entry(l, struct ephemeral, of_session));
     }
 }
+
+/* NOLINTEND(bugprone-casting-through-void) */
