@@ -46,6 +46,12 @@ static void put_remedy(struct bytes *b, const json_t *end, const struct cluster 
     const struct votes votes = votes_of(end);
     json_t *status = control_status(c);
     const struct cluster_status cluster = cluster_status_of(status);
+    if (return_abandoned(&cluster)) {
+        advice_put_line(b, "find out how to keep the data", advice_new(c->call, "why"));
+        json_decref(status);
+        return;
+    }
+
     const struct return_steps back =
         return_advise(&cluster, c->call, votes_too_few_run(&votes) ? RETURN_QUORUM : RETURN_NONE);
     for (size_t i = 0; i < back.n; i++) advice_put_line(b, "to fix", back.steps[i]);

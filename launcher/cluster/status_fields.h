@@ -52,7 +52,7 @@ struct status_group {
 
 /* The field `newest_data`. */
 struct status_newest_data {
-    json_t *servers, *rivals;
+    json_t *servers, *rivals, *abandoned;
     bool can_win;
 };
 

@@ -189,7 +189,7 @@ class SafeAdvice(Case):
     def test_why_starts_the_server_with_the_data(self):
         folder = self.prepare("stop all")
         self.ok(folder, "restart", "1")
-        self.assertEqual(self.status(folder)["newest_data"], {"servers": [3], "rivals": [], "can_win": True})
+        self.assertEqual(self.status(folder)["newest_data"], {"servers": [3], "rivals": [], "abandoned": [], "can_win": True})
         self.assertEqual(self.why(folder, "2")["commands"], self.why(folder)["commands"])
         self.follow(folder, self.why(folder))
 
@@ -203,6 +203,15 @@ class SafeAdvice(Case):
         for command in "start 1", "pause 1", "restart 2":
             self.ok(folder, *command.split())
         self.follow(folder, self.failure(folder, 4, "heal", "1"))
+
+    def test_why_keeps_the_writes_after_a_loss(self):
+        """zoo1 has a later epoch than the new history, and would win an election."""
+        for absent in "stop 1", "pause 1":
+            folder = self.cluster()
+            for command in "up 3 --fast", "restart all", absent, "lose-data 2,3", "cli create /paid 1", "kill 2":
+                self.ok(folder, *command.split())
+            self.follow(folder, self.why(folder))
+            self.assertTrue(Path(folder, "data/zoo1/damaged-1").exists())
 
     def test_a_restored_server_is_not_complete(self):
         folder = self.cluster()

@@ -33,9 +33,16 @@ bool has_obstacle(const struct server_status *server)
     return server->obstacle == OBSTACLE_LOCKED || (server->obstacle != OBSTACLE_NONE && !has_other_remedy);
 }
 
+const json_t *return_abandoned(const struct cluster_status *cluster)
+{
+    const json_t *ids = FIELD(cluster->newest_data, status_newest_data, abandoned);
+    return json_array_size(ids) > 0 ? ids : NULL;
+}
+
 bool return_risks_data(const struct cluster_status *cluster)
 {
     if (!cluster->newest_data) return false;
+    if (return_abandoned(cluster)) return true;
 
     /* Without faults, a running server with the newest data is part of the next quorum. */
     const json_t *complete = FIELD(cluster->newest_data, status_newest_data, servers);

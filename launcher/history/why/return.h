@@ -25,6 +25,9 @@ void return_add_undo(struct advice *restart, const json_t *lines);
  * has decided that with the rule for starts. */
 bool return_risks_data(const struct cluster_status *cluster);
 
+/* Returns the ids of the servers that must be rebuilt before any other step, or NULL. The array is borrowed. */
+const json_t *return_abandoned(const struct cluster_status *cluster);
+
 enum return_scope {
     RETURN_NONE,   /* only remove the faults */
     RETURN_QUORUM, /* as many voters as a quorum needs, the paused ones first; all servers if none is running */

@@ -158,7 +158,10 @@ static void add_newest_data(struct why *w, const struct why_scene *s)
 
 void why_bring_back(struct why *w, const struct why_scene *s, enum return_scope scope)
 {
-    if (return_risks_data(s->cluster)) add_newest_data(w, s);
+    if (return_abandoned(s->cluster))
+        why_rebuild_abandoned(w, s);
+    else if (return_risks_data(s->cluster))
+        add_newest_data(w, s);
 
     const struct return_steps back = return_advise(s->cluster, s->call, scope);
     for (size_t i = 0; i < back.n; i++) why_suggest(w, s, back.steps[i]);

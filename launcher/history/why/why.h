@@ -175,6 +175,8 @@ bool why_gone_at_step(struct why *w, const struct why_scene *s, const struct ser
 bool why_has_other_data(const struct why_scene *s, const struct server_status *row);
 void why_add_other_data(struct why *w, const struct why_scene *s, const struct server_status *row);
 void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb);
+/* Adds a cause for each server of return_abandoned(), and suggests to rebuild it without a start. */
+void why_rebuild_abandoned(struct why *w, const struct why_scene *s);
 
 /* Implemented in why_data.c. Adds a cause for each loss of acknowledged writes since the last `reset`. */
 void why_losses(struct why *w, const struct why_scene *s);

@@ -43,8 +43,9 @@ void why_losses(struct why *w, const struct why_scene *s)
     }
 }
 
-/* The command must run in the cluster's folder, because paths in a configuration can be relative to it. */
-void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb)
+/* Returns the commands that stop the server, and run zkserver for it. That must happen in the cluster's folder, because
+ * paths in a configuration can be relative to it. */
+static struct advice zkserver_advice(const struct why_scene *s, const struct server_status *row, const char *verb)
 {
     struct bytes script = {0};
     bytes_printf(&script, "cd ");
@@ -55,9 +56,26 @@ void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct 
     put_word(&script, row->cfg);
 
     struct advice advice = {0};
-    if (!server_is_gone(row)) advice_then(&advice, s->call, "stop zoo%" PRId64, row->id);
+    if (!server_is_gone(row) || row->state == SERVER_PAUSED) advice_then(&advice, s->call, "stop zoo%" PRId64, row->id);
     advice_then(&advice, "sh", "-c %s", bytes_text(&script));
+    bytes_free(&script);
+    return advice;
+}
+
+void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb)
+{
+    struct advice advice = zkserver_advice(s, row, verb);
     advice_then(&advice, s->call, "restart zoo%" PRId64, row->id);
     why_suggest(w, s, advice);
-    bytes_free(&script);
+}
+
+void why_rebuild_abandoned(struct why *w, const struct why_scene *s)
+{
+    servers_each(row, s->cluster) {
+        if (!numbers_contain(return_abandoned(s->cluster), row->id)) continue;
+        why_add(w, "newest-data", row->id, 0,
+                xstrdup("its data are from before a majority lost its data. They would win an election, and replace "
+                        "the writes since that loss. `zkserver rebuild` moves them to a folder named damaged-N"));
+        why_suggest(w, s, zkserver_advice(s, row, "rebuild"));
+    }
 }

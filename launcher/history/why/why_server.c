@@ -77,12 +77,13 @@ static void explain_service(struct why *w, const struct why_scene *s, const stru
 static void help(struct why *w, const struct why_scene *s, const struct server_status *row)
 {
     int64_t id = row->id, leader = s->cluster->leader;
-    if (return_risks_data(s->cluster)) {
-        why_bring_back(w, s, RETURN_ALL);
+    bool can_copy = leader != NO_SERVER || !return_risks_data(s->cluster);
+    if (can_copy && why_has_other_data(s, row)) {
+        why_zkserver_remedy(w, s, row, "rebuild");
         return;
     }
-    if (why_has_other_data(s, row)) {
-        why_zkserver_remedy(w, s, row, "rebuild");
+    if (return_risks_data(s->cluster)) {
+        why_bring_back(w, s, RETURN_ALL);
         return;
     }
     bool paused = row->state == SERVER_PAUSED, broken = json_object_size(row->faults) > 0;

@@ -115,7 +115,7 @@ static void take_event(struct server *v, const struct event_line *event)
     case TRACE_SERVING:
         setting_map_free(&v->undo);
         origin_take_serving(v, event);
-        if (v->view.role == ROLE_LEADER) start_order_take_leader(v);
+        start_order_take_serving(v);
         break;
     case TRACE_RECONFIGURED: take_members(v, event); break;
     case TRACE_FIRST_WRITE: outage_take_write(s, event->at_us); break;

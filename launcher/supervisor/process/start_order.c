@@ -103,10 +103,16 @@ static void add_disks(const struct supervisor *s, struct start_scene *scene, con
         if (ends[i].committed > scene->acknowledged) scene->acknowledged = ends[i].committed;
 }
 
-void start_order_take_leader(const struct server *leader)
+void start_order_take_serving(const struct server *v)
 {
-    leader->of->start_order.epoch = leader->view.epoch;
-    leader->of->start_order.applied = 0;
+    struct start_order *order = &v->of->start_order;
+    order->served[server_index(v)].epoch = v->view.epoch;
+    order->served[server_index(v)].at_us = v->view.served_us;
+    if (v->view.role != ROLE_LEADER) return;
+
+    order->epoch = v->view.epoch;
+    order->leader_begun_us = v->begun_us;
+    order->applied = 0;
 }
 
 void start_order_take_applied(struct supervisor *s, int64_t zxid)
@@ -236,22 +242,60 @@ void start_order_run_equal(struct supervisor *s, member_set servers)
 
 /* The way back to a leader with all data, from the present state. */
 struct repair {
+    member_set abandoned; /* voters to rebuild first; the other fields describe the state after that */
     member_set complete;
     bool is_at_risk;   /* the other voters are a quorum */
     member_set rivals; /* running voters that elect an incomplete leader as soon as they are connected */
     bool can_win;      /* `heal --all` refuses no server, after the rivals have been stopped */
 };
 
+/* Returns the servers that have served in the epoch of the last leader, or in a later one, before the start of that
+ * leader. An epoch repeats only after a loss of data, so their history is an earlier one. */
+static member_set of_earlier_history(const struct supervisor *s)
+{
+    const struct start_order *order = &s->start_order;
+    member_set set = 0;
+    for (size_t i = 0; i < s->n && order->epoch; i++) {
+        bool is_earlier = order->served[i].epoch >= order->epoch && order->served[i].at_us < order->leader_begun_us;
+        if (is_earlier) set |= member_bit((int)i);
+    }
+    return set;
+}
+
+/* Returns the voters of an earlier history that would replace the present one in an election, or cannot join it. */
+static member_set find_abandoned(struct supervisor *s, const struct history_end *ends)
+{
+    const member_set earlier = of_earlier_history(s);
+    struct history_end present = {0};
+    for (size_t i = 0; i < s->n; i++)
+        if (!contains(earlier, i) && history_end_is_newer(ends[i], present)) present = ends[i];
+    if (present.zxid == 0) return 0;
+
+    /* A leader replaces the data of a server with its own epoch. */
+    if (is_led(s)) present.zxid = INT64_MAX;
+
+    member_set abandoned = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (history_end_is_newer(ends[i], present)) abandoned |= member_bit((int)i);
+    return abandoned;
+}
+
 static struct repair find_repair(struct supervisor *s)
 {
-    struct history_end ends[MEMBERS_MOST];
-    struct start_scene scene = scene_of(s, 0);
-    read_disks(s, ends);
-    add_disks(s, &scene, ends);
+    struct repair repair = {.can_win = true};
+    if (s->cluster->attached || (is_led(s) && !of_earlier_history(s))) return repair;
 
-    struct repair repair = {.complete = start_decide(&scene, 0, START_KEEP_DATA).complete};
+    struct history_end ends[MEMBERS_MOST];
+    read_disks(s, ends);
+    repair.abandoned = find_abandoned(s, ends);
+    for (size_t i = 0; i < s->n; i++)
+        if (contains(repair.abandoned, i)) ends[i] = (struct history_end){0};
+
+    struct start_scene scene = scene_of(s, repair.abandoned);
+    add_disks(s, &scene, ends);
+    repair.complete = start_decide(&scene, 0, START_KEEP_DATA).complete;
     const member_set incomplete = scene.voters & ~repair.complete, voting = scene.running | scene.loading;
-    repair.is_at_risk = is_quorum(scene.quorum, incomplete);
+    repair.is_at_risk = !is_led(s) && is_quorum(scene.quorum, incomplete);
     if (!repair.is_at_risk) return repair;
 
     if (is_quorum(scene.quorum, incomplete & voting)) repair.rivals = incomplete & voting;
@@ -271,17 +315,17 @@ static struct repair find_repair(struct supervisor *s)
 
 json_t *start_order_status(struct supervisor *s)
 {
-    const struct repair repair = is_led(s) ? (struct repair){0} : find_repair(s);
-    if (!repair.is_at_risk) return NULL;
+    const struct repair repair = find_repair(s);
+    if (!repair.is_at_risk && !repair.abandoned) return NULL;
     return OBJECT(status_newest_data, (servers, ids_json(s, repair.complete)), (rivals, ids_json(s, repair.rivals)),
-                  (can_win, repair.can_win));
+                  (abandoned, ids_json(s, repair.abandoned)), (can_win, repair.can_win));
 }
 
 /* Returns the end of an error message. The caller frees it. */
 static char *advice_for(struct op *o)
 {
     const struct repair repair = find_repair(o->supervisor);
-    bool is_simple = !repair.is_at_risk || (repair.can_win && !repair.rivals);
+    bool is_simple = repair.can_win && !repair.rivals && !repair.abandoned;
     if (!is_simple) return xasprintf("find out how to keep the data: %s", op_advise(o, "why"));
     return xasprintf("to bring back all servers in a safe order: %s", op_advise(o, "heal --all"));
 }
@@ -290,7 +334,7 @@ char *start_order_advice(struct op *o, const struct server *v)
 {
     struct start_plan plan = {.start = member_bit((int)server_index(v)), .policy = START_KEEP_DATA};
     start_order_plan(o->supervisor, &plan);
-    if (plan.decision.refuse) return advice_for(o);
+    if (plan.decision.refuse || find_repair(o->supervisor).abandoned) return advice_for(o);
     return xasprintf("start it: %s", op_advise(o, "restart zoo%d", v->member->id));
 }
 

@@ -48,8 +48,8 @@ bool start_order_will_resume(const struct server *v);
 /* Returns the field `newest_data` of the status, a new reference. Returns NULL if no start can lose a write. */
 json_t *start_order_status(struct supervisor *s);
 
-/* Record that a leader has begun to serve, and the last zxid that a server had applied when it exited. */
-void start_order_take_leader(const struct server *leader);
+/* Record that a server has begun to serve, and the last zxid that a server had applied when it exited. */
+void start_order_take_serving(const struct server *v);
 void start_order_take_applied(struct supervisor *s, int64_t zxid);
 
 /* Decides again about the deferred servers. */

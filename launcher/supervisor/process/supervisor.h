@@ -56,8 +56,13 @@ struct start_order {
     member_set keeping;                    /* the last request for these servers had the policy START_KEEP_DATA */
     member_set resuming;                   /* paused servers that are deferred */
     member_set refused;                    /* the rule has refused the last request for these servers */
-    int64_t epoch;                         /* of the last leader; 0 before the first one */
-    int64_t applied;                       /* the highest zxid of the servers that have exited since its election */
+
+    int64_t epoch;           /* of the last leader; 0 before the first one */
+    int64_t leader_begun_us; /* when its process was started */
+    int64_t applied;         /* the highest zxid of the servers that have exited since its election */
+    struct {
+        int64_t epoch, at_us;
+    } served[MEMBERS_MOST]; /* when each server has last begun to serve */
 };
 
 /* The last `up` or `reset`, where a condition without `since:` begins. */
