@@ -1,5 +1,6 @@
 """Runs random sequences of the launcher's commands against a model. tests/e2e/sequences runs many more."""
 
+import disk_sequences
 import harness
 import launcher_case
 import needs
@@ -7,10 +8,10 @@ import sequences
 
 
 class Sequences(launcher_case.Case):
-    def run_seeds(self, seeds):
+    def run_seeds(self, seeds, kind=sequences.Run):
         needs.LINUX.require()
         for seed in seeds:
-            report = sequences.run(seed)
+            report = kind(seed).run()
             self.assertIsNone(report, "\n" + str(report))
 
     @harness.slow
@@ -27,4 +28,8 @@ class Sequences(launcher_case.Case):
 
     @harness.slow
     def test_a_voter_exits_during_a_removal(self):
-        self.run_seeds([81816, 81436])
+        self.run_seeds([81816, 81436], lambda seed: sequences.Run(seed, follows_refusals=False))
+
+    @harness.slow
+    def test_disks_are_emptied_and_restored(self):
+        self.run_seeds(range(8), disk_sequences.DiskRun)

@@ -6,7 +6,8 @@ The model contains the state of each server, the isolated servers, and the ackno
 - `status`, `why` and `timeline` agree with the model and with the real processes, and no other process was replaced;
 - each acknowledged write is there, unless `reset` or `down --clean` has removed it, or `up` has reported that it uses other folders;
 - a file of the user lies in each folder, and never changes. Every fourth sequence begins with dataDir=. for one server;
-- the commands that `why` prints make the ensemble healthy;
+- no loss of writes is reported;
+- the advice of `why` and of each refusal removes the problem within three steps, and never repeats itself;
 - the launcher never changes the user's files in confs/, and the user's edits take effect or are reported;
 - no command deletes the data of a server that was started by hand.
 
@@ -15,42 +16,26 @@ from __future__ import annotations
 
 import contextlib
 import glob
-import json
 import os
-import random
 import re
 import shutil
 import signal
 import socket
 import subprocess
-import tempfile
 from collections.abc import Callable, Collection, Sequence
-from typing import Any
 
+import advice
 import user_files
 import wire
-from ensemble import DEADLINE, Timeout, ports, program, wait_for
+from ensemble import DEADLINE, ports, program, wait_for
+from sequence_base import DONE, FAILED, NOT_RUNNING, PACE, REFUSED, TIMEOUT, USAGE, Base, Json, address_of, require
 
 STEPS = 12
 UP, DOWN, PAUSED = "up", "down", "paused"
-DONE, FAILED, USAGE, NOT_RUNNING, REFUSED, TIMEOUT = 0, 1, 2, 3, 4, 5
 
-# A short tick lets the servers detect a silent leader within a second.
-PACE = ["--tick", "100ms", "--set", "syncLimit=8", "--set", "initLimit=50"]
 OWN_CONF = "tickTime=100\ninitLimit=50\nsyncLimit=8\ndataDir={data}\nclientPort={port}\n4lw.commands.whitelist=*\nadmin.serverPort=0\n"
 OPTIONS = [["--fast"], ["--fast"], ["--set", "maxClientCnxns=77"], ["--observers", "1"], ["--reconfig"], ["--ports", "auto"], ["--tls"], ["--sasl"],
            ["--hostnames"], ["--weights", "2,1"], ["--listen", "127.0.0.1"]]
-
-Json = dict[str, Any]
-
-
-class Violation(AssertionError):
-    """The cluster differs from the model."""
-
-
-def require(condition: object, problem: str) -> None:
-    if not condition:
-        raise Violation(problem)
 
 
 def process_state(pid: int) -> str:
@@ -68,11 +53,6 @@ def shown_state(server: Json) -> str:
     if server["state"].startswith(("down", "crashed")):
         return DOWN
     return PAUSED if server["state"] == "paused" else UP
-
-
-def address_of(server: Json) -> tuple[str, int]:
-    host, port = server["client"].rsplit(":", 1)
-    return host, int(port)
 
 
 class Model:
@@ -116,21 +96,15 @@ class Model:
         self.set(self.states, DOWN)
 
 
-class Run:
-    """One sequence in its own folder."""
-
+class Run(Base):
     own_ports: list[int] = []  # sequences of one process run in succession, so they share the ports of confs/
     ports_by_hand: list[int] = []
 
-    def __init__(self, seed: int) -> None:
-        self.random = random.Random(seed)
-        self.home = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-sequence-")
-        self.folder = os.path.join(self.home, "c")
-        os.mkdir(self.folder)
-        self.env = {k: v for k, v in os.environ.items() if not k.startswith(("PSEUDO_CLUSTER", "ZOOKEEPER_"))}
-        self.env.update(HOME=self.home, XDG_STATE_HOME=self.home, XDG_RUNTIME_DIR=self.home, PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
+    def __init__(self, seed: int, follows_refusals: bool = True) -> None:
+        super().__init__(seed)
+        self.follows_refusals = follows_refusals
+        self.refusal: tuple[Sequence[object], str] | None = None  # the last command and its message, if it has suggested a command
         self.model = Model()
-        self.story: list[str] = []
         self.status: Json = {}
         self.seen_pids: set[int] = set()
         self.by_hand: str | None = None  # the configuration of a server that was started by hand
@@ -162,22 +136,6 @@ class Run:
 
     # -- commands --
 
-    def spawn(self, words: Sequence[object]) -> "subprocess.Popen[str]":
-        return subprocess.Popen([program("pseudo-cluster"), "-C", self.folder, *map(str, words)], env=self.env, text=True,
-                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-
-    def finish(self, process: "subprocess.Popen[str]") -> tuple[int, str, str]:
-        try:
-            out, err = process.communicate(timeout=5 * DEADLINE)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            raise Violation(f"{process.args!r} does not end") from None
-        return process.returncode, out, err
-
-    def ask(self, *words: object) -> tuple[int, list[Json]]:
-        code, out, _ = self.finish(self.spawn(["--json", *words]))
-        return code, [json.loads(line) for line in out.splitlines()]
-
     def do(self, *words: object, expect: Collection[int] = (DONE,), changes_files: bool = False) -> bool:
         """Runs a command, and returns whether it has succeeded."""
         watched = ("confs/*.cfg", "run/confs/*.cfg", "run/topology.json", "data/*/myid")
@@ -189,6 +147,7 @@ class Run:
         self.model.has_other_data |= self.has_own_folders and "start without the znodes" in err
         if code not in (DONE, TIMEOUT) and not changes_files:
             require(self.read_files(*watched) == before, "a refused command has changed files")
+        self.refusal = (words, err) if code in (FAILED, NOT_RUNNING, REFUSED) and advice.lines_of(err) else None
         return code == DONE
 
     def adopt(self) -> None:
@@ -424,23 +383,31 @@ class Run:
             self.story.append(" ".join(words) + f"  # {code}: {err.strip()}")
 
     def step_repair(self, keeps_members: bool = True) -> None:
-        """Pastes the remedies of `why` into a shell until it finds no problem."""
-        def is_well() -> bool:
-            code, lines = self.ask("why")
-            require(code == DONE, f"`why` exits with {code}")
-            for remedy in lines[0]["remedies"]:
-                require(len(self.story) - first < 8, "the remedies of `why` do not help: " + lines[0]["summary"])
-                done = subprocess.run(["sh", "-c", remedy], env=self.env, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-                self.story.append(remedy.rpartition(self.folder + " ")[2] + "  # from `why`")
-                require(done.returncode == DONE, f"the remedy exits with {done.returncode}: {done.stderr}")
-            return bool(lines[0]["well"])
-
-        first, members = len(self.story), set(self.model.states)
-        wait_for("an ensemble without a problem", is_well)
+        """Follows the advice of `why`."""
+        members, self.refusal = set(self.model.states), None
+        self.follow_why()
         self.model.isolated.clear()
         self.model.set(self.model.states, UP)
         self.adopt()
         require(not keeps_members or set(self.model.states) == members, f"the remedies have changed the members to {list(self.model.states)}")
+
+    def repeat(self, words: Sequence[object]) -> str:
+        """Does not repeat `up`, whose other options could need fixed ports. Its obstacle is the running cluster."""
+        if words[0] == "up":
+            require(self.ask("status")[0] == NOT_RUNNING, "the cluster still runs")
+            return ""
+        return super().repeat(words)
+
+    def step_follow_refusal(self, words: Sequence[object], message: str) -> None:
+        """The model does not predict the advice, so `why` then brings the cluster back into a known state."""
+        m = self.model
+        had_run = m.has_run
+        self.follow_refusal(words, message)
+        if words[0] == "reset":
+            m.saved = set(m.writes)
+        self.step_repair(keeps_members=False)
+        if not had_run and not self.own_confs:  # the advised `up` has a long tick
+            self.step_clean()
 
     # -- steps of the user, without the launcher --
 
@@ -627,18 +594,6 @@ class Run:
 
     # -- checks --
 
-    def eventually(self, problem: Callable[[], str | None]) -> None:
-        """Waits until problem() returns None. Timers and elections may still be in progress after a command."""
-        last: list[str | None] = [None]
-
-        def is_solved() -> bool:
-            last[0] = problem()
-            return last[0] is None
-        try:
-            wait_for("agreement", is_solved, interval=0.05)
-        except Timeout:
-            raise Violation(last[0]) from None
-
     def status_problem(self) -> str | None:
         m = self.model
         code, lines = self.ask("status")
@@ -658,6 +613,7 @@ class Run:
             expected = next((shown[i] for i in pids if pids[i] == pid), DOWN)
             if process_state(pid) != expected:
                 return f"process {pid} is {process_state(pid)}, not {expected}"
+        require(not m.running or not self.status.get("lost_writes", {}).get("count"), f"a loss is reported: {self.status.get('lost_writes')}")
         if m.has_quorum() and (self.status["stopped_us"] or not all(servers[i]["serving"] for i in m.connected())):
             return f"there is a quorum, but the states are {[s['state'] for s in servers.values()]}: {self.status['stopped_text']}"
         if m.running and not m.has_quorum() and not self.status["stopped_us"]:
@@ -743,25 +699,16 @@ class Run:
             self.choose_step()()
             if len(self.story) > before:
                 self.check()
+            if self.refusal and self.follows_refusals:
+                self.step_follow_refusal(*self.refusal)
+                self.check()
 
         # The last writes must survive the last faults.
         if self.model.has_run and not self.model.has_quorum():
             self.step_repair()
             self.check()
 
-
-def run(seed: int, keep: bool = False) -> str | None:
-    """Runs the sequence of this seed. Returns None, or its commands and the violation. keep: the folder remains after a violation."""
-    sequence, report = Run(seed), None
-    try:
-        sequence.play()
-    except AssertionError as e:
-        report = "\n  ".join([f"seed {seed}:", *sequence.story]) + f"\n{e}" + (f"\nfiles: {sequence.folder}" if keep else "")
-    finally:
-        with contextlib.suppress(Violation):
-            sequence.ask("down")
-        if sequence.by_hand:
-            sequence.zkserver("stop", sequence.by_hand)
-        if not (keep and report):
-            shutil.rmtree(sequence.home, ignore_errors=True)
-    return report
+    def stop(self) -> None:
+        super().stop()
+        if self.by_hand:
+            self.zkserver("stop", self.by_hand)
