@@ -70,6 +70,7 @@ static void set_serving(struct view *v, bool serving, int64_t at_us)
 {
     if (serving && !v->serving) v->served_us = at_us;
     if (!serving) v->served_us = 0;
+    if (serving) v->refused_us = 0;
     v->serving = serving;
 }
 
@@ -119,6 +120,10 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
     case TRACE_VOTE: v->vote = FIELD_SERVER(f, TRACE_VOTE, leader); break;
     case TRACE_ELECTED: v->vote = v->leader = FIELD_SERVER(f, TRACE_ELECTED, leader); break;
     case TRACE_LOST_LEADER:
+        if (strcmp(FIELD(f, TRACE_LOST_LEADER, reason), reason_text(REASON_OTHER_HISTORY)) == 0) {
+            v->refused_us = event->at_us;
+            v->refused_leader = v->leader;
+        }
         v->leader = v->vote = NO_SERVER;
         v->role = ROLE_LOOKING; /* its next event says so, too */
         set_serving(v, false, event->at_us);

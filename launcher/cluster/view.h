@@ -32,6 +32,8 @@ struct view {
     int64_t answered;          /* id of the last control message that it answered */
     int64_t alone_us;          /* when it last reported something while it had no leader */
     int64_t served_us;         /* when it began to serve; 0 if it does not serve */
+    /* The last leader that it has refused because its own data belong to another history; 0 if it has served since. */
+    int64_t refused_us, refused_leader;
 };
 
 /* Returns true if the server leads, and if it leads rather than `other` (NULL if there is no other). A leader that was

@@ -66,7 +66,7 @@ class DiskRun(Base):
 
     def some(self, ids: Sequence[int]) -> list[int]:
         """Returns up to a majority of all servers."""
-        return sorted(self.random.sample(ids, min(len(ids), self.random.randint(1, len(self.ids) // 2 + 1))))
+        return sorted(self.random.sample(ids, min(len(ids), self.random.choice([1, 2, len(self.ids) // 2 + 1]))))
 
     def command(self, words: Sequence[object]) -> str:
         """Runs a command. Returns its message if it is refused."""
@@ -154,7 +154,7 @@ class DiskRun(Base):
         require(not must_keep or self.missing == before, f"the advice has lost {sorted(self.missing - before)}")
 
     def check_advice(self, done: subprocess.CompletedProcess[str]) -> None:
-        """If no disk has a write, the command that starts a quorum reports the loss, and may exit with 1."""
+        """A command fails if it reports a loss, or finds a server that cannot join after a loss."""
         has_lost = done.returncode == FAILED and " lost" in done.stderr
         require(done.returncode == DONE or has_lost, f"the advice exits with {done.returncode}")
         self.look()
@@ -194,6 +194,11 @@ class DiskRun(Base):
             lambda: self.do("resume", paused), lambda: self.do("heal"), lambda: self.do("heal", None, "--all")])()
         self.refresh()
         self.cut_off &= set(self.servers(lambda s: s["faults"]))
+
+    def step_force(self) -> None:
+        """Restarts the servers whose disks the user has replaced, and perhaps others."""
+        others = [i for i in self.servers(is_down) if i not in self.replaced]
+        self.do("restart", sorted(self.replaced | set(self.some(others)[1:])))
 
     def step_lose_data(self) -> None:
         ids = self.some(self.ids)
@@ -270,7 +275,7 @@ class DiskRun(Base):
             self.command(["up"])
             self.look()
 
-        steps = {self.step_kill: 3, self.step_fault: 4, self.step_return: 7, self.step_lose_data: 2, self.step_replace_disks: 4,
+        steps = {self.step_kill: 3, self.step_fault: 4, self.step_return: 7, self.step_lose_data: 3, self.step_replace_disks: 4, self.step_force: 2,
                  self.step_down_and_up: 1, self.step_repair: 1, self.step_new_history: 0.2}
         has_lost = False
         for _ in range(STEPS):

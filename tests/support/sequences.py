@@ -613,7 +613,7 @@ class Run(Base):
             expected = next((shown[i] for i in pids if pids[i] == pid), DOWN)
             if process_state(pid) != expected:
                 return f"process {pid} is {process_state(pid)}, not {expected}"
-        require(not m.running or not self.status.get("lost_writes", {}).get("count"), f"a loss is reported: {self.status.get('lost_writes')}")
+        require(not m.running or not self.status["lost_writes"]["count"], f"a loss is reported: {self.status.get('lost_writes')}")
         if m.has_quorum() and (self.status["stopped_us"] or not all(servers[i]["serving"] for i in m.connected())):
             return f"there is a quorum, but the states are {[s['state'] for s in servers.values()]}: {self.status['stopped_text']}"
         if m.running and not m.has_quorum() and not self.status["stopped_us"]:

@@ -273,7 +273,13 @@ static void explain_leader(struct why *w, const struct why_scene *s, int64_t lea
     why_bring_back(w, s, RETURN_ALL);
 
     bool needs_new_members = false;
-    servers_each(row, s->cluster) needs_new_members |= elects_with_other_members(s->cluster, row);
+    servers_each(row, s->cluster) {
+        needs_new_members |= elects_with_other_members(s->cluster, row);
+
+        /* A rebuilt server is empty, so it must not take part in an election. */
+        bool is_excluded = !server_has_role(row) && !server_is_gone(row) && why_has_other_data(s, row);
+        if (is_excluded && s->cluster->stopped_cause == OUTAGE_NONE) why_zkserver_remedy(w, s, row, "rebuild");
+    }
     if (needs_new_members) why_remedy(w, s, "up");
 }
 

@@ -5,9 +5,32 @@
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 
+/* A server also refuses a leader that has been replaced. So the refusal is final only if that leader commits writes. */
+static char *exclusion_text(struct op *o, const struct server *v)
+{
+    struct supervisor *s = o->supervisor;
+    const struct server *leader = leader_now(s);
+    if (!leader || v->view.refused_leader != leader->member->id) return NULL;
+
+    bool is_recent = v->view.refused_us > leader->view.served_us;
+    bool commits = !s->measuring && availability_now(s).cause == OUTAGE_NONE;
+    if (!is_recent || !commits || v->state != SERVER_UP) return NULL;
+    return xasprintf(
+        "zoo%d cannot join, because it has data that the leader zoo%d has lost; find out how to continue: %s",
+        v->member->id, leader->member->id, op_advise(o, "why"));
+}
+
+bool op_finds_excluded(struct op *o)
+{
+    for (size_t i = 0; i < o->supervisor->n && !o->error; i++) o->error = exclusion_text(o, &o->supervisor->servers[i]);
+    if (o->error) o->exit_code = EXIT_FAILED;
+    return o->error != NULL;
+}
+
 char *op_overtaken(struct op *o, const struct server *v)
 {
     char *refusal = start_order_failure(o, v);
+    if (!refusal) refusal = exclusion_text(o, v);
     if (refusal || start_order_will_resume(v)) return refusal;
 
     if (v->state != SERVER_DOWN && v->state != SERVER_PAUSED) return NULL;

@@ -23,8 +23,12 @@ bool op_is_interrupted(struct op *o, const struct interruption *at_step);
 /* Fails the operation and returns true if a target has crashed, or if op_overtaken() reports it. */
 bool op_targets_failed(struct op *o);
 
-/* Returns an error message if the start of the server was refused, or if another command has stopped or paused it.
- * Otherwise returns NULL. The caller frees the text. */
+/* For an operation that waits for all running servers. Fails it and returns true if one of them cannot join the leader,
+ * because its data belong to another history. */
+bool op_finds_excluded(struct op *o);
+
+/* Returns an error message if the start of the server was refused, if it cannot join the leader, or if another command
+ * has stopped or paused it. Otherwise returns NULL. The caller frees the text. */
 char *op_overtaken(struct op *o, const struct server *v);
 
 #endif

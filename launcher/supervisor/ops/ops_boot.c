@@ -101,7 +101,7 @@ bool op_boot_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     enum boot_phase phase = phase_now(o);
-    if (phase == BOOT_STARTING) return false;
+    if (phase == BOOT_STARTING) return op_finds_excluded(o);
 
     /* Servers can serve without their Kerberos KDC, but no client could then log in. */
     if (phase == BOOT_FAILED) op_targets_failed(o);

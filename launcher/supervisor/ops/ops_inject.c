@@ -333,9 +333,8 @@ static bool heal_done(struct op *o)
         o->note = bytes_text(&b);
         return true;
     }
-    if (!has_leader(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s) ||
-        !all_running_serve(s))
-        return false;
+    if (!has_leader(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s)) return false;
+    if (!all_running_serve(s)) return op_finds_excluded(o);
     bytes_printf(&b, "leader zoo%" PRId64 ", ", leader_id(s));
     put_votes(&b, s, leader ? server_reach(leader) : voters_joined(s));
     bytes_printf(&b, " connected after ");
