@@ -58,7 +58,7 @@ class Base:
     # -- commands --
 
     def spawn(self, words: Sequence[object]) -> subprocess.Popen[str]:
-        return subprocess.Popen([program("pseudo-cluster"), "-C", self.folder, *map(str, words)], env=self.env, text=True,
+        return subprocess.Popen([program("pseudo-cluster"), "-C", self.folder, *map(str, words)], env=self.env, cwd=self.home, text=True,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def finish(self, process: subprocess.Popen[str]) -> tuple[int, str, str]:
@@ -90,7 +90,7 @@ class Base:
     def paste(self, line: str, source: str) -> subprocess.CompletedProcess[str]:
         """Pastes one piece of advice into a shell."""
         try:
-            done = advice.paste(line, self.env)
+            done = advice.paste(line, self.env, self.home)
         except subprocess.TimeoutExpired:
             raise Violation(f"the advice `{line}` does not end") from None
         call = shlex.join([program("pseudo-cluster"), "-C", self.folder])
