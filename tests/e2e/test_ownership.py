@@ -99,6 +99,12 @@ class Clean(Case):
         self.do(up, "down --clean")
         self.assertEqual(self.paths(), before)
 
+    @harness.slow
+    def test_no_command_leaves_a_file(self):
+        self.do("up 3 --fast --tls --hostnames", "cli create /a", "sessions --mark m", "save a", "traffic --for 100ms", "follow set /a b",
+                "certificate 1 revoked", "add", "remove 4", "ui --no-browser", "reset a", "kill all --power-loss", "down", "up 5", "down --clean")
+        self.assertEqual(self.paths(), set())
+
     def test_a_copy_of_the_cluster(self):
         self.do("up 1 --fast", "down")
         copy = self.cluster("copy")

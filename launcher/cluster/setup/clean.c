@@ -35,7 +35,7 @@ struct cleaning {
     size_t n;
 };
 
-#define each_target(t, w) for (const struct target *t = (w)->targets; t < (w)->targets + (w)->n; t++)
+#define cleaning_each(t, w) for (const struct target *t = (w)->targets; t < (w)->targets + (w)->n; t++)
 
 /* This folder contains the record, so it has no entry itself. */
 static const struct made_entry run_entry = {MADE_FOLDER, "run"};
@@ -131,8 +131,7 @@ static bool lock_folders(const struct cleaning *w, struct data_locks *locks, cha
         free(path);
     }
 
-    each_target(t, w)
-    {
+    cleaning_each(t, w) {
         char *parent = dir_parent(t->path);
         ok = ok && data_locks_take(locks, made_is_folder(t->entry) ? t->path : parent, why) == 0;
         free(parent);
@@ -142,8 +141,7 @@ static bool lock_folders(const struct cleaning *w, struct data_locks *locks, cha
 
 static bool delete_data(const struct cleaning *w, char **why)
 {
-    each_target(t, w)
-    {
+    cleaning_each(t, w) {
         /* myid has an entry of its own, unless an earlier release has moved it to DIR.previous. */
         unsigned kinds = file_name_matches("*.previous", t->entry->name) ? FILES_ALL : FILES_ALL & ~FILES_ID;
         if (t->entry->kind == MADE_DATA && server_files_delete(t->path, kinds, why) != 0) return false;
@@ -168,8 +166,7 @@ static int delete_run(const struct cleaning *w, const char *path, char **why)
 
 static bool delete_files(const struct cleaning *w, char **why)
 {
-    each_target(t, w)
-    {
+    cleaning_each(t, w) {
         const struct made_entry *e = t->entry;
         int rc = 0;
         if (e == &run_entry)
@@ -191,7 +188,8 @@ static void remove_empty_folders(const struct cleaning *w, bool is_state_folder)
     bool is_users_run = made_is(&w->record, w->last.dir, MADE_BY_USER, run_entry.name);
     for (bool has_removed = true; has_removed;) {
         has_removed = false;
-        each_target(t, w) if (t->entry != &run_entry || !is_users_run) has_removed |= rmdir(t->path) == 0;
+        cleaning_each(t, w)
+            if (t->entry != &run_entry || !is_users_run) has_removed |= rmdir(t->path) == 0;
     }
     if (!is_state_folder) return;
 
@@ -208,8 +206,7 @@ static void remove_empty_folders(const struct cleaning *w, bool is_state_folder)
  * folders of the user, and keep the data of the next cluster. */
 static void note_remaining(const struct cleaning *w)
 {
-    each_target(t, w)
-    {
+    cleaning_each(t, w) {
         const struct made_entry *e = t->entry;
         bool needs_note = e != &run_entry && strcmp(e->name, OWN_CONFS) != 0;
         if (!needs_note || access(t->path, F_OK) != 0) continue;
@@ -231,7 +228,8 @@ static void add_once(json_t *names, const char *name)
 
 static bool is_target(const struct cleaning *w, const char *name)
 {
-    each_target(t, w) if (strcmp(t->entry->name, name) == 0) return true;
+    cleaning_each(t, w)
+        if (strcmp(t->entry->name, name) == 0) return true;
     return false;
 }
 
@@ -267,8 +265,7 @@ static bool add_saves(const struct cleaning *w, const struct target *all, json_t
 static json_t *list_deleted(const struct cleaning *w)
 {
     json_t *names = json_array();
-    each_target(t, w)
-    {
+    cleaning_each(t, w) {
         const char *name = t->entry->name;
         bool is_listed = strcmp(name, "saves") == 0 && add_saves(w, t, names);
         if (!is_listed && is_outermost(w, name)) add_once(names, name);
@@ -333,8 +330,7 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
         if (w->last.members[i].data_dir) keeps_data |= add_member(w, &w->last.members[i], kept);
     if (!is_target(w, "saves")) add_if_kept(w, "saves", kept);
 
-    each_target(t, w)
-    {
+    cleaning_each(t, w) {
         if (has_data(t->path)) {
             add_once(kept, t->entry->name);
             keeps_data = true;
@@ -350,7 +346,7 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
 
 static void cleaning_free(struct cleaning *w)
 {
-    each_target(t, w) free(t->path);
+    cleaning_each(t, w) free(t->path);
     free(w->targets);
     made_free(&w->record);
     conf_files_free(&w->files);

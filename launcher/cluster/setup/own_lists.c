@@ -116,11 +116,12 @@ static bool back_up(const char *path, char **why)
     return ok;
 }
 
-static bool restore_list(const char *path, int id, const char *members, int64_t version, char **why)
+static bool restore_list(const struct member *m, const char *members, int64_t version, char **why)
 {
+    const char *path = m->cfg;
     struct conf conf;
     struct bytes list = {0};
-    bool ok = conf_read(&conf, path, why) == 0 && conf_take_id(&conf, id, why) == 0;
+    bool ok = start_place_read(&m->place, &conf, path, why) == 0 && conf_take_id(&conf, m->id, why) == 0;
     if (ok) conf_put_list(&conf, slice_str(members), false, &list);
 
     /* The list is empty if the servers' lines do not fit together, and the present one is better than none. */
@@ -160,7 +161,7 @@ bool own_lists_restore(const struct cluster *c, json_t *notes, char **why)
         bool has_changes_in_log = s->own[id].reconfigures && version > zxid_make(1, 0);
         if (s->lists[id].version == 0 && !has_changes_in_log) continue;
 
-        ok = restore_list(s->own[id].cfg, id, members, version, why);
+        ok = restore_list(&s->own[id], members, version, why);
         has_rewritten = true;
     }
     if (ok && has_rewritten)

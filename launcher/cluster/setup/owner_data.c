@@ -173,7 +173,7 @@ static bool convert(struct cluster *c, const struct member *m, const struct memb
                          .member = !m->standalone,
                          .remark = add_remark};
     importing = c;
-    if (!folder_make(m->data_dir, why) || store_take_over(&t, why) != 0) return false;
+    if (!member_make_folders(m, why) || store_take_over(&t, why) != 0) return false;
 
     cluster_add_notice(c, xasprintf("zoo%d runs in %s, with a copy of Apache ZooKeeper's data in %s; `down --clean` "
                                     "deletes the copy",

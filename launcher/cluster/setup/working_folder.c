@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/system/inside.h"
 #include "os/files/real_path.h"
 #include "store/dir.h"
 #include "store/server_files.h"
@@ -32,20 +33,13 @@ struct folder_search {
 
 char *working_folder_name(const char *base, const char *folder)
 {
-    char *real = path_real(folder), *real_base = path_real(base);
-    const char *path = real ? real : folder, *top = real_base ? real_base : base;
-    size_t len = strlen(top);
+    char *real = path_real(folder);
+    if (!real) return xstrdup(folder);
 
-    const char *name = path;
-    if (strcmp(path, top) == 0)
-        name = ".";
-    else if (strncmp(path, top, len) == 0 && path[len] == '/')
-        name = path + len + 1;
-
-    char *copy = xstrdup(name);
-    free(real_base);
+    char *name = path_inside(base, real);
+    if (!name) return real;
     free(real);
-    return copy;
+    return name;
 }
 
 /* --- the evidence for one folder --- */

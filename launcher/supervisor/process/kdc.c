@@ -30,6 +30,7 @@ bool kdc_prepare(struct supervisor *s, char **why)
     if (!s->cluster->topology.kerberos) return true;
     if (!command) return false;
     command_free(command);
+    made_expect(".", KDC_LOG); /* the programs that create the realm write to it */
     s->kdc.port = kerberos_make(s->cluster, &s->ports, why);
     return s->kdc.port != 0;
 }
