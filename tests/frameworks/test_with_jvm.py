@@ -166,6 +166,15 @@ class Jvm(user_project.Case):
         [jar] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*[0-9].jar")
         return "-cp '" + os.pathsep.join([".", str(jar), *maven.jars(name, *artifacts)]) + "'"
 
+    def test_a_registration_that_vanishes(self):
+        """The recipe of the manual fails for ServiceDiscovery, and passes for PersistentNode."""
+        path = self.prepare("", "org.apache.curator:curator-x-discovery:5.9.0", "org.junit.platform:junit-platform-console-standalone:1.10.1")
+        self.write("ProviderTest.java", re.findall(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1])
+        run = f"java {path} org.junit.platform.console.ConsoleLauncher execute -c ProviderTest"
+        out = self.shell(f"javac {path} ProviderTest.java; {run}", status=1)
+        self.assertEqual(re.findall(r"methodName = '(\w+)'", out), ["serviceDiscovery"], out)
+        self.assertRegex(out, r"(?s)delete /providers/greeter/a.* 1 tests successful")
+
     def test_junit_4(self):
         path = self.prepare("JUnit 4", "junit:junit:4.13.2")
         self.write("Both.java", """class Both { public static void main(String[] words) {
