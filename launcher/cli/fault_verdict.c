@@ -1,4 +1,4 @@
-/* Reads the event log after `heal --armed`, and reports the faults that were missed. */
+/* Reads the event log after `heal --armed`, and reports the faults that were missed and the writes that were lost. */
 #include "launcher/cli/fault_verdict.h"
 
 #include <stdlib.h>
@@ -33,6 +33,14 @@ static void judge(struct bytes *errors, const struct events_log *log, const json
             terminal_line(stderr, "pseudo-cluster: warning: %s: %s", f->name, f->reason);
     }
     missed_faults_free(&faults);
+
+    /* A loss is no failure, because the test may intend it. */
+    for (const struct event_line *event = present.events; event < present.events + present.n_events; event++) {
+        bool is_of_test = event->at_us > FIELD(end, result_line, judged_us) ||
+                          fault_periods_contain(FIELD(end, result_line, deferred), event->at_us);
+        if (event->kind == TRACE_WRITES_LOST && is_of_test)
+            terminal_line(stderr, "pseudo-cluster: warning: %s", FIELD(event, TRACE_WRITES_LOST, text));
+    }
 }
 
 void fault_verdict_add(json_t *end, const struct globals *g, bool allows_missed)

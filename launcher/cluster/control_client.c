@@ -189,6 +189,9 @@ bool control_request(struct control *c, json_t *request)
 {
     if (!request) return false;
     if (c->call) FIELD_SET(request, any_request, call, c->call);
+    const char *allow_loss = getenv("PSEUDO_CLUSTER_ALLOW_LOSS");
+    if (allow_loss && strcmp(allow_loss, "1") == 0) FIELD_SET(request, any_request, allow_loss, true);
+
     char *text = json_dumps(request, JSON_COMPACT);
     struct bytes line = {0};
     bytes_printf(&line, "%s\n", text);

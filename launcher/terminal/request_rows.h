@@ -11,7 +11,8 @@
 
 /* Each request can have these fields. ticket: chosen by the web page, which receives it with the answer.
  * test: the owner of a fault (ops_disarm.c). */
-REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(FLAG, no_wait) KEY(TEXT, ticket) KEY(TEXT, test))
+REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(FLAG, no_wait) KEY(TEXT, ticket) KEY(TEXT, test)
+        KEY(FLAG, allow_loss))
 
 /* --- verbs --- */
 

@@ -428,6 +428,7 @@ static bool call_begin(struct op *o, const json_t *request)
 /* Returns true for the commands that promise to keep the data. `heal --armed` ends a test, which may intend a loss. */
 static bool keeps_data(const char *name, const json_t *request)
 {
+    if (FIELD(request, any_request, allow_loss)) return false;
     if (strcmp(name, "restart") == 0) return FIELD(request, restart_request, rolling);
     if (strcmp(name, "heal") == 0) return !FIELD(request, heal_request, armed);
     return strcmp(name, "up") == 0 || strcmp(name, "start") == 0;

@@ -79,6 +79,7 @@ static void on_lost(void *arg, const struct ledger_loss *loss)
     s->acting = NULL;
     send_own(s, TRACE_WRITES_LOST, clock_us(), loss->leader, event);
     s->acting = acting;
+    s->is_disturbed = true; /* the end of the test must read the event, even if the test has run no command */
 }
 
 static void judge(struct supervisor *s)

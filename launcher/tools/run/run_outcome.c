@@ -81,11 +81,12 @@ static bool are_faults_late(const struct test_result *test, int64_t first_strike
 }
 
 /* A loss or a replacement is no failure, because the script may have deleted the data on purpose. */
-static void add_losses(struct run_outcome *o, const struct events_log *log, int64_t since_us)
+static void add_losses(struct run_outcome *o, const struct events_log *log, int64_t since_us, const json_t *deferred)
 {
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *event = &log->events[i];
-        bool is_of_this_test = event->run + 1 == log->n_runs && event->at_us >= since_us;
+        bool has_no_verdict = event->at_us >= since_us || fault_periods_contain(deferred, event->at_us);
+        bool is_of_this_test = event->run + 1 == log->n_runs && has_no_verdict;
         if (event->kind == TRACE_WRITES_LOST && is_of_this_test)
             run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, trace_name(event->kind),
                             xstrdup(FIELD(event, TRACE_WRITES_LOST, text)));
@@ -111,7 +112,7 @@ void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log
         run_outcome_add(o, CHECK_FAULT, CHECK_SKIPPED, "faults during the command",
                         xstrdup("the command exited before the first fault was injected, so no fault was tested"));
     missed_faults_free(&faults);
-    add_losses(o, log, since_us);
+    add_losses(o, log, since_us, deferred);
 }
 
 /* --- results --- */
