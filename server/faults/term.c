@@ -53,13 +53,31 @@ void term_begin(struct messages *o)
     core_observe(o->core, on_applied, o);
 }
 
+enum leadership { LEADERSHIP_NONE, LEADERSHIP_ELECTED, LEADERSHIP_SERVING };
+
+/* A leader that has lost its quorum can keep its clients until it is elected again (WEAK_OLD_LEADER). For that time,
+ * only the status shows that its term has ended. */
+static enum leadership leadership_of(const struct core *c)
+{
+    const struct zab *z = core_zab(c);
+    if (!zab_leading(z)) return LEADERSHIP_NONE;
+    if (!zab_steps_down(z)) return zab_serving(z) ? LEADERSHIP_SERVING : LEADERSHIP_ELECTED;
+
+    struct core_status status;
+    core_status(c, &status);
+    if (status.state != PEER_LEADING) return LEADERSHIP_NONE;
+    return status.service == SERVICE_FULL ? LEADERSHIP_SERVING : LEADERSHIP_ELECTED;
+}
+
 void term_update(struct messages *o)
 {
     struct term *t = o->term;
     const struct zab *z = core_zab(o->core);
     if (!t) return;
-    if (!zab_leading(z) || (t->is_established && !zab_serving(z))) end_term(t);
-    if (!zab_leading(z) || t->is_established) return;
+
+    enum leadership now = leadership_of(o->core);
+    if (now == LEADERSHIP_NONE || (t->is_established && now != LEADERSHIP_SERVING)) end_term(t);
+    if (now == LEADERSHIP_NONE || t->is_established) return;
 
     /* A leader commits nothing in the step that elects it, because it must store its epoch first. */
     const struct tree *tree = zab_tree(z);
@@ -70,7 +88,7 @@ void term_update(struct messages *o)
         t->base = t->last;
     }
 
-    if (!t->base || !zab_serving(z)) return;
+    if (!t->base || now != LEADERSHIP_SERVING) return;
     int32_t epoch = (int32_t)zxid_epoch(zab_zxid(z));
     append(t, &(struct ledger_entry){.kind = LEDGER_ESTABLISHED, .zxid = tree_zxid(tree), .epoch = epoch}, tree);
     t->is_established = true;

@@ -146,6 +146,21 @@ class Verdicts(Case):
         self.assertEqual(self.pc(self.dir, "up")[0], 1)
         self.assert_lost(1, "/last")
 
+    @harness.slow
+    def test_a_status_during_elections_keeps_the_result_exact(self):
+        """The supervisor can read a term in the ledger before it receives the leader's event."""
+        self.begin()
+        for _ in range(10):
+            self.do("kill leader --no-wait", "status", "up")
+        self.assert_lost(0)
+
+    def test_a_leader_that_is_elected_again_gets_a_verdict(self):
+        """The leader keeps its clients after it has lost its quorum, for at most a tick."""
+        self.begin("--set", "tickTime=60000")
+        self.do("kill 1,2", "restart 1,2")
+        self.assertEqual(self.status(self.dir)["leader"], 3)
+        self.assert_lost(0)
+
     def test_without_digests(self):
         self.begin("--set", "digest.enabled=false")
         self.do("kill leader", "up", "stop 1")

@@ -61,7 +61,7 @@ static void on_judged(void *arg, int id)
 {
     const struct judging *j = arg;
     const struct server *v = server_by_id(j->supervisor, id);
-    if (v) j->supervisor->losses->unjudged &= ~member_bit((int)server_index(v));
+    if (v && !v->member_adapter) j->supervisor->losses->unjudged[server_index(v)]--;
 }
 
 static void on_lost(void *arg, const struct ledger_loss *loss)
@@ -102,9 +102,13 @@ static void judge(struct supervisor *s)
     }
     log_index_close(&j.index);
 
-    /* A leader appends its term before it reports that it serves. So these leaders could not open the ledger. */
-    if (losses->unjudged) l->verdicts.is_partial = true;
-    losses->unjudged = 0;
+    /* A leader appends its term before it reports that it serves, so the balance can be negative for a moment. If it is
+     * positive, the leader could not open the ledger. */
+    for (size_t i = 0; i < s->n; i++) {
+        if (losses->unjudged[i] <= 0) continue;
+        losses->unjudged[i] = 0;
+        l->verdicts.is_partial = true;
+    }
 }
 
 void losses_judge_if_due(struct supervisor *s)
@@ -155,7 +159,7 @@ void losses_take_event(struct server *v, const struct event_line *event)
     losses->is_due = true;
     losses->described_us = 0; /* a server that has joined the leader has replaced its data */
     if (event->kind != TRACE_SERVING || !view_leads(&v->view, NULL) || v->member_adapter) return;
-    losses->unjudged |= member_bit((int)server_index(v));
+    losses->unjudged[server_index(v)]++;
     losses->transcript.served_us = event->at_us;
 }
 

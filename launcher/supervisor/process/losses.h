@@ -20,7 +20,8 @@ struct transcript {
 struct losses {
     struct ledger_file file; /* not open if the ledger cannot be written */
     bool is_due;             /* a server has begun or ceased to serve since the last verdict */
-    member_set unjudged;     /* the leaders, by index, whose established term has not been read yet */
+    /* By index: the number of times that the server has reported that it leads, minus that of its judged terms. */
+    int64_t unjudged[MEMBERS_MOST];
     struct transcript transcript;
 
     json_t *described; /* the losses of the status, or NULL; a search for their copies reads files */
