@@ -110,12 +110,18 @@ class Run:
 
     def lock_operation(self):
         contender = self.random.choice(children(self.tree, "/lock") or ["/lock/none"])
-        return self.random.choice([(wire.CREATE, "/lock/c-", b"", wire.EPHEMERAL_SEQUENTIAL), (wire.DELETE, contender), (wire.CHECK, contender)])
+        contend = (wire.CREATE, "/lock/c-", b"", wire.EPHEMERAL_SEQUENTIAL)
+        return self.random.choices([contend, (wire.DELETE, contender), (wire.CHECK, contender)], [2, 1, 2])[0]
 
     def send_request(self):
         ops = [self.data_operation()]
         if self.random.random() < 0.5:
             ops.insert(self.random.randrange(2), self.random.choice([self.data_operation, self.lock_operation, self.lock_operation])())
+        self.write(self.random.choice(self.clients), ops)
+
+    def send_with_lock(self):
+        ops = [self.lock_operation(), (wire.SET, "/orders", b"x")]
+        self.random.shuffle(ops)
         self.write(self.random.choice(self.clients), ops)
 
     def end_session(self):
@@ -194,7 +200,9 @@ class Run:
         self.check_always(mark, ["znode", "/config", "=", "x"], lambda tree: tree["/config"].data == b"x")
 
         unlocked = [at for at in range(self.marks[mark] + 1, len(self.states)) if self.states[at].is_unlocked_write]
-        found, result = self.check(["writes-without-lock", "/orders", "lock:/lock", f"since:{mark}", "=", 0], not unlocked)
+        words = ["writes-without-lock", "/orders", "lock:/lock", f"since:{mark}", "="]
+        self.check([*words, len(unlocked)], True)
+        found, result = self.check([*words, 0], not unlocked)
         if found:
             held, owner = lock_owner(self.states[unlocked[0] - 1].tree)
             self.case.assertEqual((result["count"], found["zxid"]), (len(unlocked), hex(self.states[unlocked[0]].zxid)), result)
@@ -204,7 +212,7 @@ class Run:
     def play(self):
         self.set_mark()
         for step in range(STEPS):
-            self.random.choices([self.send_request, self.end_session, self.inject_fault], [90, 5, 5])[0]()
+            self.random.choices([self.send_request, self.send_with_lock, self.end_session, self.inject_fault], [68, 23, 4, 5])[0]()
             if step in (STEPS // 2, STEPS - 12, STEPS - 3):
                 self.set_mark()
         for mark in self.marks:
