@@ -45,6 +45,14 @@ class Case(launcher_case.Case):
         return err
 
 
+class Judge(launcher_case.Case):
+    @harness.slow
+    def test_random_layouts(self):
+        for seed in 0, 1, 2, 3, 4, 5, 35, 71, 72, 1098:
+            report = layouts.run(seed)
+            self.assertIsNone(report, "\n" + str(report))
+
+
 class WorkingFolders(Case):
     def test_one_folder_per_server(self):
         self.layout("z{0}/z{0}.cfg", "./data", "z{}/data/myid")

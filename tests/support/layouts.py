@@ -167,6 +167,7 @@ class Trial:
         self.env = {k: v for k, v in os.environ.items() if not k.startswith(("PSEUDO_CLUSTER", "ZOO")) and not k.endswith("JVMFLAGS")}
         self.env.update(HOME=str(top), XDG_STATE_HOME=str(top), XDG_RUNTIME_DIR=str(top), TMPDIR=str(top),
                         PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
+        self.has_generated_data = False
         self.story = [str(self.layout)]
 
     def run(self, name, *words, cwd=None, check=True, code=0):
@@ -197,6 +198,7 @@ class Trial:
     def plain_up(self):
         """Leaves generated configurations and their data in the cluster's folder."""
         self.layout.project.mkdir(exist_ok=True)
+        self.has_generated_data = True
         for words in ["up", "3", "--fast", "--ports", "auto"], ["down"]:
             self.run("pseudo-cluster", *(self.cluster or ["-C", "."]), *words)
 
@@ -216,6 +218,9 @@ class Trial:
         self.rng.shuffle(files)
         return self.rng.choice([["."], [os.path.commonpath(files) or "."], [str(self.layout.project)], files])
 
+    def has_data_inside(self):
+        return "--name" not in self.cluster and self.layout.project in self.layout.servers[0].data.parents
+
     def compare(self, settings):
         self.pc("up", *self.operands())
         ids = sorted(s["id"] for s in json.loads(self.pc("status", "--json"))["servers"])
@@ -229,14 +234,24 @@ class Trial:
         self.pc("restart", "down")
 
         # `lose-data` is documented to refuse (exit code 4) if the data are outside the cluster's folder.
-        is_inside = "--name" not in self.cluster and self.layout.project in self.servers[0].data.parents
-        self.pc("lose-data", "follower", code=0 if is_inside else 4)
+        self.pc("lose-data", "follower", code=0 if self.has_data_inside() else 4)
         self.expect_everywhere("/mine")
+
+    def add(self):
+        """`add` takes the id after the highest one, and is documented to refuse if an earlier server with that id has left data."""
+        sid = self.servers[-1].sid + 1
+        if sid in self.layout.ids:
+            is_taken = not self.has_data_inside()
+        else:
+            is_taken = self.has_generated_data and sid <= 3
+        self.pc("add", code=4 if is_taken else 0)
 
     def end(self):
         for step in self.ending:
             if step == "remove":
                 self.pc("remove", str(self.servers.pop(self.rng.randrange(len(self.servers))).sid))
+            elif step == "add":
+                self.add()
             else:
                 self.pc(step)
         znodes = ["/last"] if "reset" in self.ending else ["/mine", "/last"]

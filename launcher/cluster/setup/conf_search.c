@@ -62,7 +62,10 @@ static char *join(const char *folder, const char *name)
 /* Describes a file without the rules of the server, which would reject a template. */
 static struct found_conf describe(const char *path)
 {
-    json_t *settings = settings_read(path);
+    char *text = conf_text(path);
+    json_t *settings = settings_parse(slice_str(text));
+    free(text);
+
     const char *data_dir = settings_get(settings, "dataDir"), *slash = strrchr(path, '/');
     struct found_conf f = {.path = xstrdup(path), .data_dir = xstrdup(data_dir ? data_dir : "")};
 

@@ -367,9 +367,10 @@ bool conf_exists(const char *dir, int id, bool *ours)
 
 size_t cluster_conf_count(const struct cluster *c)
 {
-    char *path = cluster_own_conf(c, cluster_id_at(c, 0));
+    int id = cluster_id_at(c, 0);
+    char *path = cluster_own_conf(c, id);
     struct conf conf;
-    struct start_place place = cluster_start_place(c, c->dir, 1, path);
+    struct start_place place = cluster_start_place(c, c->dir, id, path);
     bool ok = start_place_read(&place, &conf, path, NULL) == 0;
     start_place_free(&place);
     size_t n = ok ? (conf.membership.n_servers ? conf.membership.n_servers : 1) : 0;

@@ -223,11 +223,15 @@ bool membership_store(struct cluster *c, char **why)
 
 /* --- changes --- */
 
-/* Returns false with *why if the dataDir of a new member contains data. */
+/* Returns false with *why if the dataDir or dataLogDir of a new member contains data. */
 static bool is_empty(const struct cluster *c, const struct member *m, char **why)
 {
-    if (!server_files_exist(m->data_dir, FILES_DATA | FILES_APACHE)) return true;
-    *why = xasprintf("%s/%s contains the data of an earlier zoo%d; move or delete it", c->dir, m->data_dir, m->id);
+    bool has_data = server_files_exist(m->data_dir, FILES_DATA | FILES_APACHE);
+    if (!has_data && !server_files_exist(m->log_dir, FILES_DATA | FILES_APACHE)) return true;
+
+    char *folder = cluster_path(c, has_data ? m->data_dir : m->log_dir);
+    *why = xasprintf("%s contains the data of an earlier zoo%d; move or delete it", folder, m->id);
+    free(folder);
     return false;
 }
 

@@ -74,7 +74,11 @@ static char *find_moved_near(const struct member *m, const char *folder, bool wa
 /* recorded: the folder at the server's last start, or NULL. */
 static char *moved_problem(const struct member *m, const char *key, const char *folder, const char *recorded)
 {
-    if (*folder != '/' || has_data(folder)) return NULL;
+    /* A dataDir in use has no data files before its first snapshot, if the log is in another folder. */
+    char *inner = xasprintf("%s/" VERSION_2, folder);
+    bool is_in_use = access(inner, F_OK) == 0 || has_data(folder);
+    free(inner);
+    if (*folder != '/' || is_in_use) return NULL;
 
     char *moved = find_moved_near(m, folder, recorded && strcmp(recorded, folder) == 0);
     if (!moved) return NULL;

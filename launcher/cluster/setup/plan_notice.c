@@ -112,7 +112,7 @@ static size_t put_options(struct bytes *b, const char *words, json_t *previous, 
  * settings that the launcher has written into that file, or NULL. */
 static void add_unused(json_t *keys, const struct cluster *c, size_t at, json_t *generated)
 {
-    json_t *file = settings_read(member_source(&c->members[at]));
+    json_t *file = settings_read(&c->members[at]);
     json_t *edited = json_object_size(file) ? settings_edited(generated, file, PART_SETTINGS) : NULL;
 
     struct bytes text = {0};

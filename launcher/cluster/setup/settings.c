@@ -7,6 +7,7 @@
 
 #include "conf/client_port.h"
 #include "conf/conf.h"
+#include "launcher/cluster/setup/start_record.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 #include "wire/properties.h"
@@ -56,16 +57,18 @@ json_t *settings_parse(struct slice text)
     return settings;
 }
 
-json_t *settings_read(const char *path)
+json_t *settings_read(const struct member *m)
 {
     json_t *settings = json_object();
-    add_file(settings, path);
+    add_file(settings, member_source(m));
 
     /* Without reconfiguration, only the user changes the dynamic file, so its lines belong to the settings. */
     const char *list = settings_get(settings, DYNAMIC_FILE), *reconfig = settings_get(settings, "reconfigEnabled");
     bool reconfigures = reconfig && strcasecmp(reconfig, "true") == 0;
     if (list && !reconfigures) {
-        add_file(settings, list);
+        char *path = start_place_resolve(&m->place, list);
+        add_file(settings, path);
+        free(path);
         json_object_del(settings, DYNAMIC_FILE);
     }
     return settings;

@@ -9,8 +9,9 @@
 
 /* Returns the settings in a text, as a new reference. */
 json_t *settings_parse(struct slice text);
-/* Returns the settings in a file, as a new reference. A file that cannot be read has none. */
-json_t *settings_read(const char *path);
+/* Returns the settings in the member's source (member_source()), as a new reference. A file that cannot be read has
+ * none. The current directory must be the cluster's folder. */
+json_t *settings_read(const struct member *m);
 
 /* Returns the value of a key, which is borrowed, or NULL. */
 const char *settings_get(const json_t *settings, const char *key);

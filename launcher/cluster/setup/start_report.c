@@ -200,7 +200,7 @@ void start_report_pending(struct bytes *b, const struct cluster *c, const struct
         return;
     }
 
-    json_t *now = settings_read(member_source(m));
+    json_t *now = settings_read(m);
     json_t *edited = settings_edited(before, now, PART_SETTINGS), *list = settings_edited(before, now, PART_SERVERS);
     put_ignored(b, c, m, now, edited);
     put_list(b, c, m, list, true);

@@ -77,7 +77,7 @@ static bool is_of_options(const struct topology *t, const char *warning)
 
 bool start_is_edited(const struct server *v)
 {
-    json_t *now = settings_read(member_source(v->member));
+    json_t *now = settings_read(v->member);
     bool is_edited = !json_equal(now, v->tried_settings);
     json_decref(now);
     return is_edited;
@@ -85,7 +85,7 @@ bool start_is_edited(const struct server *v)
 
 void start_defer(struct server *v)
 {
-    v->tried_settings = settings_read(member_source(v->member));
+    v->tried_settings = settings_read(v->member);
 }
 
 char *start_prepare(struct server *v)
@@ -105,7 +105,7 @@ char *start_prepare(struct server *v)
 
     json_t *generated = is_planned && m->conf == PLAN_CONF_WRITE ? start_record_settings(s->cluster, m) : NULL;
     json_decref(v->tried_settings);
-    v->tried_settings = generated ? json_copy(generated) : settings_read(member_source(m));
+    v->tried_settings = generated ? json_copy(generated) : settings_read(m);
     if (why) return why;
 
     struct bytes notice = {0};
