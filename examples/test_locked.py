@@ -4,7 +4,7 @@ from typing import Callable
 import pytest
 from kazoo.client import KazooClient
 from kazoo.recipe.lock import Lock
-from orders import save, save_fixed
+from locked import save, save_fixed
 from pytest_pseudo_cluster import Ensemble
 
 
