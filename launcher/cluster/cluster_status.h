@@ -20,6 +20,7 @@ enum obstacle {
     OBSTACLE_LOCKED, /* another server uses its dataDir */
     OBSTACLE_FOLDER, /* its dataDir is not writable, or belongs to another server or engine */
     OBSTACLE_DAMAGED,
+    OBSTACLE_MISSING, /* its data were moved or deleted while it ran, and no leader has a copy */
     OBSTACLE_PROGRAM, /* zkserver has been moved or deleted since the start of the supervisor */
     OBSTACLES
 };

@@ -77,11 +77,10 @@ static void note_roster(struct attaching *a, char *twice)
     bool ordered = false;
     for (size_t i = 0; i < r->n; i++) {
         const struct member *m = &r->list[i].member;
-        bool is_guess = r->n > 1 && r->list[i].from >= ROSTER_OF_REST;
+        bool is_guess = r->n > 1 && r->list[i].from == ROSTER_OF_ORDER;
         ordered |= is_guess && !m->problem;
         if (is_guess && m->problem)
-            note(a, xasprintf("the id of zoo%d is a guess, because %s:%u does not answer", m->id, m->client_host,
-                              m->client_port));
+            note(a, xasprintf("%s:%u does not answer, so its id is unknown; it is shown as zoo%d", m->client_host, m->client_port, m->id));
         if (!r->list[i].named) bytes_printf(&unnamed, "%szoo%d", unnamed.len ? ", " : "", r->list[i].member.id);
     }
     if (ordered)

@@ -183,6 +183,7 @@ static void report(const struct globals *g, const struct up *up, const json_t *e
     json_t *object = FIELD(end, result_line, cluster);
     if (g->json) {
         if (up->fields) json_object_update(object, up->fields);
+        FIELD_SET(object, result_line, commands, json_incref(FIELD(end, result_line, commands)));
         talk_json(object);
         return;
     }

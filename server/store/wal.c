@@ -116,7 +116,7 @@ int wal_take_over(struct log *l, bool *found, bool *alone, char **why)
 /* Returns whether the disk has so much space that all members of an ensemble can extend their logs at the same time. */
 static bool has_space_to_spare(const struct log *l)
 {
-    enum { PREFILLS = 32 };
+    enum { PREFILLS = 8 };
     struct statvfs disk;
     if (statvfs(l->dir, &disk) != 0) return false;
     return (uint64_t)disk.f_bavail * disk.f_frsize / PREFILLS >= (uint64_t)l->tuning.prefill;

@@ -7,6 +7,7 @@ import signal
 import subprocess
 
 import advice
+import harness
 import launcher_case
 from ensemble import program, wait_for
 from zkserver_case import alive
@@ -48,6 +49,7 @@ class Refusals(launcher_case.Case):
         folder = self.up(1)
         _, out, err = self.pc(folder, "up", "3")
         self.assertNotIn("kill leader", out)
+        self.assertEqual(self.objects(folder, "up", "3", code=1)[0]["commands"][0][-1], "down")
         advice.follow(err, self.env)
         self.ok(folder, "up", "3")
 
@@ -67,6 +69,26 @@ class Accidents(launcher_case.Case):
         advice.follow(self.objects(folder, "why")[0], self.env)
         self.assertTrue(self.objects(folder, "why")[0]["well"])
         self.ok(folder, "cli", "get", "/kept")
+
+    @harness.slow
+    def test_the_data_are_moved(self):
+        folder = self.up()
+        self.ok(folder, "cli", "create", "/kept")
+        data = os.path.join(folder, "data")
+        os.rename(data, data + ".moved")
+        self.ok(folder, "wait", "running", "=", "0")
+        self.assertEqual(self.objects(folder, "why")[0]["commands"], [])
+
+        os.rename(data + ".moved", data)
+        advice.follow(self.objects(folder, "why")[0], self.env)
+        self.ok(folder, "cli", "get", "/kept")
+
+    def test_postmortem_does_not_call_the_logs_of_zkserver_healthy(self):
+        folder = self.up()
+        self.ok(folder, "kill", "leader")
+        [answer] = self.objects(None, "postmortem", os.path.join(folder, "logs"))
+        self.assertIn("zkserver", [note["note"] for note in answer["notes"]])
+        self.assertNotIn("no outage", self.ok(None, "postmortem", os.path.join(folder, "logs")))
 
     def test_the_folder_is_renamed(self):
         old, new = self.up(1), os.path.join(os.path.realpath(self.folder), "renamed")

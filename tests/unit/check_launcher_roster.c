@@ -115,15 +115,15 @@ TEST(a_server_that_is_down_gets_the_remaining_id)
     ck_assert_ptr_null(roster_unknown(&r));
 }
 
-TEST(several_remaining_ids_are_a_guess)
+TEST(several_servers_that_are_down_get_no_id_of_a_member)
 {
     roster_name(&r, "h", 2181);
     roster_name(&r, "h", 2182);
     roster_name(&r, "h", 2183);
     ck_assert(roster_take_conf(&r, 1, CONF("12", "server.11=h:1:2\nserver.12=h:3:4\nserver.13=h:5:6\n")));
     roster_complete(&r, &twice);
-    ck_assert_int_eq(r.list[2].member.id, 13);
-    ck_assert_int_eq(r.list[2].from, ROSTER_OF_REST);
+    ck_assert_int_eq(r.list[0].member.id, 1);
+    ck_assert_int_eq(r.list[1].member.id, 2);
     ck_assert_ptr_null(roster_unknown(&r));
 }
 

@@ -54,31 +54,43 @@ static bool id_taken(const struct roster *r, int id)
     return false;
 }
 
-/* Pairs the remaining addresses with the remaining lines, in their order, if there are equally many. A server that is
- * down cannot report its id, and its line often has no client port. */
-static void match_rest(struct roster *r)
+/* Returns the number of addresses that have no match, and one of them. */
+static size_t unmatched_servers(const struct roster *r, size_t *at)
 {
-    struct roster_server *servers[ROSTER_MOST];
-    const struct membership_server *lines[ROSTER_MOST];
-    size_t n_servers = 0, n_lines = 0;
-    for (size_t i = 0; i < r->n; i++)
-        if (r->list[i].from == ROSTER_OF_ORDER) servers[n_servers++] = &r->list[i];
+    size_t n = 0;
+    for (size_t i = 0; i < r->n; i++) {
+        if (r->list[i].from != ROSTER_OF_ORDER) continue;
+        *at = i;
+        n++;
+    }
+    return n;
+}
+
+/* Does the same for the lines of the membership. */
+static size_t unmatched_lines(const struct roster *r, size_t *at)
+{
+    size_t n = 0;
     for (size_t i = 0; i < r->membership.n_servers; i++) {
         if (id_taken(r, (int)r->membership.servers[i].sid)) continue;
-        if (n_lines == n_servers) return;
-        lines[n_lines++] = &r->membership.servers[i];
+        *at = i;
+        n++;
     }
-    if (n_lines != n_servers) return;
+    return n;
+}
 
-    /* A line with another client port describes another server. */
-    for (size_t i = 0; i < n_lines; i++)
-        if (lines[i]->client_port && lines[i]->client_port != servers[i]->member.client_port) return;
+/* A server that is down cannot report its id, and its line often has no client port. If only one address and one line
+ * remain, they belong together. Among several, a guess could give a server the id of another one. */
+static void match_last(struct roster *r)
+{
+    size_t server_at = 0, line_at = 0;
+    if (unmatched_servers(r, &server_at) != 1 || unmatched_lines(r, &line_at) != 1) return;
 
-    for (size_t i = 0; i < n_lines; i++) {
-        servers[i]->from = n_lines == 1 ? ROSTER_OF_MEMBERSHIP : ROSTER_OF_REST;
-        servers[i]->member.id = (int)lines[i]->sid;
-        servers[i]->member.observer |= lines[i]->observer;
-    }
+    struct roster_server *s = &r->list[server_at];
+    const struct membership_server *l = &r->membership.servers[line_at];
+    if (l->client_port && l->client_port != s->member.client_port) return;
+    s->from = ROSTER_OF_MEMBERSHIP;
+    s->member.id = (int)l->sid;
+    s->member.observer |= l->observer;
 }
 
 /* Adds servers that only the membership contains. If the id of a server that the user named is unknown, it adds none,
@@ -222,7 +234,7 @@ void roster_complete(struct roster *r, char **twice)
     mark_other_ensembles(r);
     drop_twice(r, twice);
     bool matched = has_known_ids(r);
-    if (matched) match_rest(r);
+    if (matched) match_last(r);
     int next = 1;
     for (size_t i = 0; i < r->n; i++) {
         if (r->list[i].from != ROSTER_OF_ORDER) continue;
@@ -235,6 +247,10 @@ void roster_complete(struct roster *r, char **twice)
 
 char *roster_unknown(const struct roster *r)
 {
+    /* The addresses without a match may be those of all remaining lines. */
+    size_t at;
+    if (unmatched_lines(r, &at) <= unmatched_servers(r, &at)) return NULL;
+
     struct bytes b = {0};
     /* If no id is known, the lines cannot be matched with the addresses that the user gave. */
     for (size_t i = 0; has_known_ids(r) && i < r->membership.n_servers; i++) {

@@ -9,13 +9,8 @@
 
 enum { ROSTER_MOST = 64 };
 
-/* The source of an id, the most reliable first. */
-enum roster_source {
-    ROSTER_OF_ITSELF,
-    ROSTER_OF_MEMBERSHIP,
-    ROSTER_OF_REST,  /* a guess: as many lines of the membership as addresses have remained without a match */
-    ROSTER_OF_ORDER, /* a guess: the position on the command line */
-};
+/* The source of an id, the most reliable first: the server itself, the membership, or the order on the command line. */
+enum roster_source { ROSTER_OF_ITSELF, ROSTER_OF_MEMBERSHIP, ROSTER_OF_ORDER };
 
 struct roster_server {
     struct member member; /* id, role and client address; `problem` if it did not answer */

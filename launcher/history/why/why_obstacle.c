@@ -21,6 +21,14 @@ static void advise(struct why *w, const struct why_scene *s, const struct server
     free(text);
 }
 
+static void advise_moving_back(struct why *w, const struct why_scene *s, const struct server_status *row)
+{
+    char *text = advice_after(xasprintf("zoo%" PRId64 " starts empty unless you move its data folder back. Then run", row->id),
+                              advice_new(s->call, "start zoo%" PRId64, row->id));
+    why_add_once(&w->advice, text);
+    free(text);
+}
+
 /* A new supervisor searches for zkserver again. It helps all servers, so it replaces the other remedies. */
 static void advise_new_supervisor(struct why *w, const struct why_scene *s)
 {
@@ -46,6 +54,7 @@ bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct 
         if (can_copy) why_zkserver_remedy(w, s, row, "rebuild");
         if (!can_copy) advise(w, s, row, "restore its files from a backup, or move them away with `zkserver rebuild`");
         break;
+    case OBSTACLE_MISSING: advise_moving_back(w, s, row); break;
     case OBSTACLE_PROGRAM: advise_new_supervisor(w, s); break;
     case OBSTACLE_NONE:
     case OBSTACLES: break;

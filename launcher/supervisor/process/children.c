@@ -353,6 +353,8 @@ enum obstacle server_obstacle(const struct server *v)
 
     /* The user may have removed the cause since the failure, so the files decide. */
     if (start_is_edited(v)) return OBSTACLE_NONE;
+    bool has_lost_folder = exit == EXIT_DISK && access(m->log_dir, F_OK) != 0 && errno == ENOENT;
+    if (has_lost_folder && !has_leader(v->of)) return OBSTACLE_MISSING;
     if (!v->has_bad_source && !member_has_usable_folders(m)) return OBSTACLE_FOLDER;
     if (v->has_bad_source || server_rejected_settings(v)) return OBSTACLE_SETTINGS;
 

@@ -177,8 +177,10 @@ static void on_folder_due(evutil_socket_t fd, short what, void *arg)
     if (!s->hosts) hostnames_publish(s); /* the disk may have been full */
 
     enum folder_state state = examine_folder(s);
-    if (state == FOLDER_OURS && s->listener && access(SOCKET_PATH, F_OK) != 0) state = folder_after_error(errno);
     if (state == FOLDER_GONE) supervisor_end(s, "its folder was deleted");
+
+    bool lacks_socket = state == FOLDER_OURS && s->listener && access(SOCKET_PATH, F_OK) != 0;
+    if (lacks_socket && folder_after_error(errno) == FOLDER_GONE) supervisor_end(s, "its control socket was deleted");
 }
 
 static void on_signal(evutil_socket_t signal, short what, void *arg)

@@ -138,7 +138,8 @@ void db_file_close(sqlite3_file *file)
 /* system_error: the errno behind rc, or 0. It is more precise than the code of SQLite. */
 static const char *fix_text(int rc, int system_error)
 {
-    if (system_error != 0 && system_error != ENOSPC) return file_remedy(system_error);
+    /* SQLite also reports ENOENT if it cannot create a file beside the database, for example on a read-only disk. */
+    if (system_error != 0 && system_error != ENOSPC && system_error != ENOENT) return file_remedy(system_error);
     switch (system_error == ENOSPC ? SQLITE_FULL : rc & 0xff) {
     case SQLITE_NOTADB:
     case SQLITE_CORRUPT: return db_damaged();

@@ -194,6 +194,7 @@ struct slice release_text(const struct story *s)
 
 bool leaves_question_open(const struct story *s)
 {
+    if (s->logs->has_zkserver) return true;
     for (size_t i = 0; i < s->n_undecided; i++)
         if (is_asked(s, &s->undecided[i])) return true;
     for (int id = 1; id < APACHE_SIDS && !s->was_stopped; id++)

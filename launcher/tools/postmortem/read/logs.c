@@ -184,8 +184,21 @@ static void search_classes(struct log_part *part, struct slice line, struct slic
     part->names_zookeeper |= names_any(text, of_any) || names_any(line, of_any);
 }
 
+/* zkserver logs its version at each start. */
+static void detect_zkserver(struct logs *logs, struct slice line)
+{
+    if (logs->has_zkserver || !slice_find(line, "] INFO  zkserver ")) return;
+    logs->has_zkserver = true;
+    logs_note(logs, "zkserver",
+              xasprintf("%s is a log of zkserver, and `postmortem` reads only the messages of Apache ZooKeeper; use "
+                        "`timeline` for a cluster of pseudo-cluster",
+                        logs->reader->file));
+}
+
 static void take_log_line(struct logs *logs, struct slice line, bool is_glued)
 {
+    detect_zkserver(logs, line);
+
     struct logs_reader *r = logs->reader;
     struct log_form *f = &r->form;
     log_form_parse(f, line);

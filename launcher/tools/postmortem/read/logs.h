@@ -120,6 +120,7 @@ struct logs {
     int n_authors;
     bool is_timeless;  /* no log has times, so nothing is known about durations */
     bool has_conflict; /* the logs of the servers are not of one ensemble and time, as a note says */
+    bool has_zkserver; /* a file is the log of a zkserver, whose lines are not understood */
     bool lacks_files;  /* a log of ZooKeeper or a part of one is left out, as a note says */
     json_t *notes;     /* what a reader must know about the input: objects with `note` (a code) and `text` */
     struct log_part *parts;
