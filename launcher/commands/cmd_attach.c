@@ -80,7 +80,8 @@ static void note_roster(struct attaching *a, char *twice)
         bool is_guess = r->n > 1 && r->list[i].from == ROSTER_OF_ORDER;
         ordered |= is_guess && !m->problem;
         if (is_guess && m->problem)
-            note(a, xasprintf("%s:%u does not answer, so its id is unknown; it is shown as zoo%d", m->client_host, m->client_port, m->id));
+            note(a, xasprintf("%s:%u does not answer, so its id is unknown; it is shown as zoo%d", m->client_host,
+                              m->client_port, m->id));
         if (!r->list[i].named) bytes_printf(&unnamed, "%szoo%d", unnamed.len ? ", " : "", r->list[i].member.id);
     }
     if (ordered)
