@@ -6,9 +6,9 @@
 const char *obstacle_name(enum obstacle obstacle)
 {
     static const char *const names[OBSTACLES] = {
-        [OBSTACLE_NONE] = "",         [OBSTACLE_SETTINGS] = "settings", [OBSTACLE_LOCKED] = "locked",
-        [OBSTACLE_FOLDER] = "folder", [OBSTACLE_DAMAGED] = "damaged",
-                                                 [OBSTACLE_MISSING] = "missing",   [OBSTACLE_PROGRAM] = "program"};
+        [OBSTACLE_NONE] = "",          [OBSTACLE_SETTINGS] = "settings", [OBSTACLE_LOCKED] = "locked",
+        [OBSTACLE_FOLDER] = "folder",  [OBSTACLE_DAMAGED] = "damaged",   [OBSTACLE_MISSING] = "missing",
+        [OBSTACLE_PROGRAM] = "program"};
     return names[obstacle];
 }
 

@@ -167,7 +167,7 @@ static char *unreadable_text(sqlite3 *db, const char *path)
 {
     int code = sqlite3_errcode(db) & 0xff;
     int error = code == SQLITE_IOERR || code == SQLITE_CANTOPEN ? sqlite3_system_errno(db) : 0;
-    
+
     /* The database exists, so ENOENT belongs to a file that SQLite could not create beside it. */
     if (error == ENOENT) error = access(path, W_OK) == 0 ? 0 : errno;
     if (error) return xasprintf("cannot read %s: %s; %s", path, strerror(error), file_remedy(error));

@@ -211,8 +211,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
                   xasprintf("the cluster is not running: its supervisor (pid %" PRId64
                             ") was killed, the machine was reset, or a full disk has kept its end out of the event log",
                             run->supervisor));
-        why_add(w, "supervisor-killed", NO_SERVER, 0,
-                xstrdup("the event log does not show the end of the supervisor"));
+        why_add(w, "supervisor-killed", NO_SERVER, 0, xstrdup("the event log does not show the end of the supervisor"));
     } else {
         bool asked = strcmp(run->why, "asked to") == 0;
         why_print(w, false, xasprintf("the cluster is not running: %s", asked ? "it was stopped" : run->why));

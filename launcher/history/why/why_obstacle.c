@@ -23,8 +23,9 @@ static void advise(struct why *w, const struct why_scene *s, const struct server
 
 static void advise_moving_back(struct why *w, const struct why_scene *s, const struct server_status *row)
 {
-    char *text = advice_after(xasprintf("zoo%" PRId64 " starts empty unless you move its data folder back. Then run", row->id),
-                              advice_new(s->call, "start zoo%" PRId64, row->id));
+    char *text =
+        advice_after(xasprintf("zoo%" PRId64 " starts empty unless you move its data folder back. Then run", row->id),
+                     advice_new(s->call, "start zoo%" PRId64, row->id));
     why_add_once(&w->advice, text);
     free(text);
 }
