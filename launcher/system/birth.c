@@ -1,4 +1,4 @@
-/* Reads birth times on Linux and macOS. */
+/* Reads birth and modification times on Linux and macOS. */
 #include "launcher/system/birth.h"
 
 #include <fcntl.h>
@@ -10,6 +10,17 @@
 #endif
 
 enum { NS_PER_S = 1000 * 1000 * 1000 };
+
+int64_t modified_ns(const char *path)
+{
+    struct stat st;
+    if (lstat(path, &st) != 0 || st.st_mtime <= 0 || st.st_mtime >= INT64_MAX / NS_PER_S) return 0;
+#ifdef __APPLE__
+    return (int64_t)st.st_mtime * NS_PER_S + st.st_mtimespec.tv_nsec;
+#else
+    return (int64_t)st.st_mtime * NS_PER_S + st.st_mtim.tv_nsec;
+#endif
+}
 
 #if defined(__APPLE__)
 

@@ -42,7 +42,7 @@ static char *resolve(const char *from, const char *path)
     return at;
 }
 
-char *path_inside(const char *folder, const char *path)
+char *path_resolved(const char *folder, const char *path)
 {
     char *top = *folder == '/' ? resolve("/", folder) : path_real(folder);
     char *real = top ? resolve(top, path) : NULL, *name = NULL;
@@ -51,10 +51,19 @@ char *path_inside(const char *folder, const char *path)
         name = xstrdup(".");
     } else if (real) {
         size_t len = strcmp(top, "/") == 0 ? 0 : strlen(top);
-        if (strncmp(real, top, len) == 0 && real[len] == '/') name = xstrdup(real + len + 1);
+        bool is_inside = strncmp(real, top, len) == 0 && real[len] == '/';
+        name = xstrdup(is_inside ? real + len + 1 : real);
     }
 
     free(real);
     free(top);
     return name;
+}
+
+char *path_inside(const char *folder, const char *path)
+{
+    char *name = path_resolved(folder, path);
+    if (!name || *name != '/') return name;
+    free(name);
+    return NULL;
 }

@@ -9,5 +9,7 @@
  * Returns NULL if the path is outside. A link with a missing target is outside, because it may lead to a disk that is
  * not mounted. */
 char *path_inside(const char *folder, const char *path);
+/* Returns path_inside(), or else the absolute, resolved path. Returns NULL if the path cannot be resolved. */
+char *path_resolved(const char *folder, const char *path);
 
 #endif

@@ -112,6 +112,41 @@ class Clean(Case):
         self.ok(copy, "down", "--clean")
         self.assertEqual((os.listdir(copy), self.has_data("data/zoo1")), ([], True))
 
+    def test_a_copied_record_proves_nothing(self):
+        for name, up, data in ("plain", "up 1 --fast", "data/zoo1"), ("own", None, "d1"):
+            self.do(up or self.configure(), "down")
+            if up:
+                (self.c / data / "myid").write_text("1\n")
+            copy = pathlib.Path(self.cluster(name))
+            shutil.copytree(self.c, copy, dirs_exist_ok=True)
+            self.ok(str(copy), "up")
+            end = self.done(str(copy), "down", "--clean")
+            self.assertEqual((data in end["kept"], len(end["notes"])), (True, 1))
+            self.assertTrue((copy / data / "version-2/log.sqlite").exists())
+            self.clean()
+
+    def test_data_beside_a_changed_myid_stay(self):
+        for change in "rm myid; echo 1 >myid", "echo 1 >myid", "rm myid":
+            self.do(self.configure(settings="dataLogDir=log\nforceSync=no\n"), "down")
+            subprocess.run(change, shell=True, cwd=self.c / "d1", check=True)
+            self.do("up")
+            self.assertLessEqual({"d1", "log"}, set(self.clean()["kept"]), change)
+            self.assertTrue(self.has_data("log"))
+            for name in "d1", "log", "conf":
+                shutil.rmtree(self.c / name)
+
+    def test_a_kept_log_is_listed_once(self):
+        self.write("d1/myid", "1\n")
+        self.do(self.configure(settings=f"dataLogDir={self.c}/txlog/1\n"))
+        end = self.clean()
+        self.assertEqual([name for name in end["kept"] + end["cleaned"] if "txlog" in name], [f"{self.c}/txlog/1"])
+
+    def test_deleted_edits_are_printed(self):
+        self.do("up 2 --fast", "down")
+        self.write("confs/zoo1.cfg", (self.c / "confs/zoo1.cfg").read_text() + "maxClientCnxns=7\n")
+        (note,) = self.clean()["notes"]
+        self.assertRegex(note, "confs/zoo1.cfg.*maxClientCnxns.*7")
+
     def test_a_record_of_format_1(self):
         for converts in (False, True):
             self.do("up 2 --fast --tls", "save a", "down")
@@ -145,13 +180,41 @@ class Data(Case):
         self.assertEqual([(self.c / f"d{i}/myid").read_text() for i in (1, 2, 3)], ["1", "2", "3"])
         self.assertTrue(self.has_data("d1"))
 
-    def test_a_link_in_the_middle_leads_outside(self):
-        os.mkdir(self.folder + "/elsewhere")
-        (self.c / "db").symlink_to(self.folder + "/elsewhere")
+    def link(self, name):
+        disk = pathlib.Path(self.folder, "disk")
+        disk.mkdir()
+        (self.c / name).symlink_to(disk)
+        return disk
+
+    def test_the_users_folder_behind_a_link(self):
+        self.link("db")
+        self.write("db/1/myid", "1\n")
         self.do(self.configure(data_dir="db/{}"))
         self.assertEqual(self.pc(str(self.c), "lose-data", "1")[0], 4)
         self.do("down --clean")
         self.assertTrue(self.has_data("db/1"))
+
+    def test_our_folders_behind_a_link(self):
+        disk = self.link("data")
+        self.do("up 3 --fast", "lose-data 1", "add", "remove 4", "add", "down")
+
+        # The copy has the same link, but the data belong to the original.
+        copy = self.cluster("copy")
+        shutil.copytree(self.c, copy, symlinks=True, dirs_exist_ok=True)
+        self.ok(copy, "down", "--clean")
+        self.assertTrue(self.has_data("data/zoo1"))
+
+        self.do("up 1", "down", "up 3", "down --clean")
+        self.assertEqual((os.listdir(disk), os.listdir(self.c)), ([], ["data"]))
+
+    def test_emptied_servers_are_named(self):
+        for i in (1, 2, 3):
+            self.write(f"d{i}/myid", f"{i}")
+        up = self.configure((1, 2, 3))
+        warning = "zoo1, zoo2, which have no data. Only zoo3 has data.*`up`"
+        self.assertRegex(" ".join(self.do(up, "cli create /a", "remove 1", "remove 2").split()), warning)
+        self.assertRegex(self.clean()["notes"][-1], warning)
+        self.do(up, "cli get /a")
 
 
 class Reconfig(Case):

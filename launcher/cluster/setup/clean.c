@@ -17,6 +17,9 @@
 #include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/own_files.h"
 #include "launcher/cluster/setup/own_lists.h"
+#include "launcher/cluster/setup/settings.h"
+#include "launcher/cluster/setup/start_record.h"
+#include "launcher/system/inside.h"
 #include "launcher/terminal/event_line.h"
 #include "store/dir.h"
 #include "store/server_files.h"
@@ -33,6 +36,7 @@ struct cleaning {
     struct made_record record;
     struct target *targets;
     size_t n;
+    json_t *kept_paths; /* its keys are the resolved paths that the report lists as kept */
 };
 
 #define cleaning_each(t, w) for (const struct target *t = (w)->targets; t < (w)->targets + (w)->n; t++)
@@ -211,7 +215,18 @@ static void note_remaining(const struct cleaning *w)
         bool needs_note = e != &run_entry && strcmp(e->name, OWN_CONFS) != 0;
         if (!needs_note || access(t->path, F_OK) != 0) continue;
         made_open(w->last.dir);
-        made_note(w->last.dir, e->kind == MADE_DATA ? MADE_DATA : MADE_FOLDER, e->name);
+        made_note_again(w->last.dir, &(struct made_entry){e->kind == MADE_DATA ? MADE_DATA : MADE_FOLDER, e->name});
+    }
+
+    /* These folders have no entry, so the next record would list them as the user's. */
+    static const char *const in_run[] = {"run/clocks", "run/usage"};
+    for (size_t i = 0; w->record.exists && i < sizeof in_run / sizeof *in_run; i++) {
+        char *path = cluster_path(&w->last, in_run[i]);
+        if (access(path, F_OK) == 0 && !made_is(&w->record, w->last.dir, MADE_BY_USER, path)) {
+            made_open(w->last.dir);
+            made_note(w->last.dir, MADE_FOLDER, path);
+        }
+        free(path);
     }
 }
 
@@ -273,11 +288,35 @@ static json_t *list_deleted(const struct cleaning *w)
     return names;
 }
 
+/* Returns true if a file or folder was deleted in the listed path. */
+static bool was_cleaned(const struct cleaning *w, const char *name)
+{
+    if (!is_target(w, name)) return true;
+
+    size_t len = strlen(name);
+    cleaning_each(t, w) {
+        const struct made_entry *e = t->entry;
+        bool is_within = strncmp(e->name, name, len) == 0 && (!e->name[len] || e->name[len] == '/');
+        if (is_within && (e == &run_entry || e->kind != MADE_FOLDER || access(t->path, F_OK) != 0)) return true;
+    }
+    return false;
+}
+
+/* Lists a path unless it is listed in another spelling. */
+static void add_kept(const struct cleaning *w, const char *name, json_t *kept)
+{
+    char *resolved = path_resolved(w->last.dir, name);
+    bool is_new = !resolved || !json_object_get(w->kept_paths, resolved);
+    if (resolved) json_object_set_new_nocheck(w->kept_paths, resolved, json_null());
+    if (is_new) add_once(kept, name);
+    free(resolved);
+}
+
 static void add_if_kept(const struct cleaning *w, const char *name, json_t *kept)
 {
     char *path = cluster_path(&w->last, name);
     struct folder_list files = folder_list(path);
-    if (files.n > 0) add_once(kept, name);
+    if (files.n > 0) add_kept(w, name, kept);
     folder_list_free(&files);
     free(path);
 }
@@ -290,7 +329,7 @@ static bool add_remains(const struct cleaning *w, const struct target *folder, j
     for (size_t i = 0; i < files.n; i++) {
         char *name = xasprintf("%s/%s", folder->entry->name, files.names[i]), *path = cluster_path(&w->last, name);
         if (!is_target(w, name)) {
-            add_once(kept, name);
+            add_kept(w, name, kept);
             keeps_data |= has_data(path);
         }
         free(path);
@@ -311,7 +350,7 @@ static bool add_member(const struct cleaning *w, const struct member *m, json_t 
     }
 
     char *messages = cluster_path(&w->last, m->log);
-    if (access(messages, F_OK) == 0) add_once(kept, m->log);
+    if (access(messages, F_OK) == 0) add_kept(w, m->log, kept);
 
     free(messages);
     free(data);
@@ -323,7 +362,7 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
 {
     json_t *kept = report->kept;
     add_if_kept(w, OWN_CONFS, kept);
-    for (size_t i = 0; i < w->files.n; i++) add_once(kept, w->files.paths[i]);
+    for (size_t i = 0; i < w->files.n; i++) add_kept(w, w->files.paths[i], kept);
 
     bool keeps_data = false;
     for (size_t i = 0; i < w->last.n; i++)
@@ -332,7 +371,7 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
 
     cleaning_each(t, w) {
         if (has_data(t->path)) {
-            add_once(kept, t->entry->name);
+            add_kept(w, t->entry->name, kept);
             keeps_data = true;
         } else if (strcmp(t->entry->name, OWN_CONFS) != 0) {
             keeps_data |= add_remains(w, t, kept);
@@ -340,14 +379,44 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
     }
 
     if (keeps_data)
-        add_once(report->notes, "data are kept if pseudo-cluster has no record that it created their folder inside the "
-                                "cluster's folder");
+        add_once(report->notes, "data are kept unless pseudo-cluster can prove that it created them: their folder or "
+                                "myid is yours, was replaced or copied, or is outside the cluster's folder");
+}
+
+/* Reports the user's edits in the generated configurations that will be deleted. */
+static void add_edits(struct cleaning *w, json_t *notes)
+{
+    start_records_new(&w->last);
+    for (const struct member *m = w->last.members; m < w->last.members + w->last.n; m++) {
+        const struct start_record *r = start_record_of(&w->last, m->id);
+        if (!r->generated || !r->source || !is_target(w, r->source)) continue;
+
+        char *path = cluster_path(&w->last, r->source), *text = conf_text(path);
+        json_t *now = settings_parse(slice_str(text)), *keys = settings_edited(r->generated, now, PART_SETTINGS);
+        json_t *servers = settings_edited(r->generated, now, PART_SERVERS);
+        json_object_update(keys, servers);
+        json_decref(servers);
+
+        if (json_object_size(keys) > 0) {
+            struct bytes b = {0};
+            bytes_printf(&b, "the generated file %s was deleted with your edits: ", r->source);
+            settings_put_edits(&b, keys, r->generated, now);
+            char *note = bytes_text(&b);
+            add_once(notes, note);
+            free(note);
+        }
+        json_decref(keys);
+        json_decref(now);
+        free(text);
+        free(path);
+    }
 }
 
 static void cleaning_free(struct cleaning *w)
 {
     cleaning_each(t, w) free(t->path);
     free(w->targets);
+    json_decref(w->kept_paths);
     made_free(&w->record);
     conf_files_free(&w->files);
     cluster_free(&w->last);
@@ -369,7 +438,8 @@ bool cluster_clean(const struct cluster *c, const struct clean_report *report, c
     /* The configurations name the data folders, so they are read first. */
     struct cleaning w = {.last = {.dir = xstrdup(c->dir), .call = xstrdup(c->call)},
                          .files = conf_files_of(c),
-                         .record = made_read(c->dir)};
+                         .record = made_read(c->dir),
+                         .kept_paths = json_object()};
     char *unknown = NULL;
     cluster_read_members(&w.last, &unknown);
     free(unknown);
@@ -378,17 +448,26 @@ bool cluster_clean(const struct cluster *c, const struct clean_report *report, c
     /* The version of a restored list depends on the data that remain. */
     struct data_locks locks = {0};
     json_t *names = list_deleted(&w);
-    bool ok = lock_folders(&w, &locks, why) && delete_data(&w, why) && own_lists_restore(c, report->notes, why) &&
-              delete_files(&w, why);
+    bool ok = lock_folders(&w, &locks, why) && delete_data(&w, why) && own_lists_restore(c, report->notes, why);
+
+    /* Both notes need files in run/. */
+    char *warning = ok ? own_lists_warning(c) : NULL;
+    if (ok) add_edits(&w, report->notes);
+    ok = ok && delete_files(&w, why);
     data_locks_release(&locks);
     if (lock >= 0) close(lock);
 
     if (ok) {
         remove_empty_folders(&w, c->made);
-        json_array_extend(report->deleted, names);
+        for (size_t i = 0; i < json_array_size(names); i++) {
+            json_t *name = json_array_get(names, i);
+            if (was_cleaned(&w, json_string_value(name))) json_array_append(report->deleted, name);
+        }
         list_kept(&w, report);
         note_remaining(&w);
     }
+    if (warning) add_once(report->notes, warning);
+    free(warning);
     json_decref(names);
     cleaning_free(&w);
     return ok;

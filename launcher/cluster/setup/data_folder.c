@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/made.h"
 #include "launcher/system/inside.h"
 #include "os/files/lock.h"
 #include "store/dir.h"
@@ -94,7 +95,7 @@ static int plain_length(const char *path)
     return len;
 }
 
-bool data_folder_is_inside(const char *base, const char *path)
+static bool is_data_inside(const char *base, const char *path)
 {
     char *inner = xasprintf("%s/" VERSION_2, path);
     char *folder = path_inside(base, path), *data = path_inside(base, inner);
@@ -103,6 +104,16 @@ bool data_folder_is_inside(const char *base, const char *path)
     free(folder);
     free(inner);
     return is_inside;
+}
+
+bool data_folder_is_managed(const char *path)
+{
+    if (is_data_inside(".", path)) return true;
+
+    struct made_record record = made_read(".");
+    bool is_managed = made_is(&record, ".", MADE_DATA, path) && is_data_inside(path, ".");
+    made_free(&record);
+    return is_managed;
 }
 
 char *data_folder_previous(const char *path)
@@ -134,7 +145,10 @@ int data_folders_move_aside(const char *const *paths, size_t n, char **why)
     int result = 0;
     for (size_t i = 0; i < n && result == 0; i++) {
         result = data_locks_take(&l, paths[i], why);
-        if (result == 0 && !data_folder_is_inside(".", previous[i]))
+
+        struct stat st;
+        bool is_new = lstat(previous[i], &st) != 0 && errno == ENOENT && made_covers(".", previous[i]);
+        if (result == 0 && !is_new && !data_folder_is_managed(previous[i]))
             result = fail_with(why, "%s leads out of the cluster's folder; move it away", previous[i]);
     }
 

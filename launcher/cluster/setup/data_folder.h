@@ -27,9 +27,10 @@ int data_folders_move_aside(const char *const *paths, size_t n, char **why);
 /* Returns "DIR.previous", which the caller frees. */
 char *data_folder_previous(const char *path);
 
-/* Returns true if the data in this folder are inside the folder `base` (path_inside()). They are not if version-2 is a
- * link that leads out of `base`. */
-bool data_folder_is_inside(const char *base, const char *path);
+/* Returns true if commands may delete or move the data in this folder: it is inside the cluster's folder, or the
+ * launcher has created it (made.h). Returns false if version-2 is a link to another place outside. The current
+ * directory must be the cluster's folder. */
+bool data_folder_is_managed(const char *path);
 
 /* Returns the process id of the server that uses this dataDir or dataLogDir; 0 if none does, and -1 if its id is not
  * known. */

@@ -136,12 +136,12 @@ static bool copy_data(const struct cluster *c, const struct member *source, cons
     return ok;
 }
 
-/* Returns false with *why if a receiver has data outside the cluster's folder, which the launcher never moves. */
+/* Returns false with *why if a receiver has data that the launcher may not move. */
 static bool can_replace(const struct cluster *c, member_set receivers, const struct member *source, char **why)
 {
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];
-        if (!(receivers & member_bit((int)i)) || !has_data(m) || member_has_data_inside(m)) continue;
+        if (!(receivers & member_bit((int)i)) || !has_data(m) || member_has_managed_data(m)) continue;
         *why = xasprintf("the set of voters has changed, and zoo%d may be missing acknowledged writes that are stored "
                          "on zoo%d. Move the data out of %s, so that `up` can copy the newer data from %s",
                          m->id, source->id, m->data_dir, source->data_dir);

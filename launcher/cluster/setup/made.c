@@ -30,10 +30,15 @@ static const char *const kind_names[MADE_KINDS] = {
     [MADE_FILE] = "file",     [MADE_ONCE] = "once", [MADE_BY_USER] = "user",
 };
 
+static char *path_of(const char *dir, const char *name)
+{
+    return *name == '/' ? xstrdup(name) : xasprintf("%s/%s", dir, name);
+}
+
 static bool exists(const char *dir, const char *name)
 {
     struct stat st;
-    char *path = xasprintf("%s/%s", dir, name);
+    char *path = path_of(dir, name);
     bool does = lstat(path, &st) == 0;
     free(path);
     return does;
@@ -42,7 +47,7 @@ static bool exists(const char *dir, const char *name)
 /* The birth time comes first, because a file system gives the inode of a deleted folder to the next one. */
 static int64_t identity_of(const char *dir, enum made_kind kind, const char *name)
 {
-    char *path = xasprintf("%s/%s", dir, name);
+    char *path = path_of(dir, name);
     if (kind == MADE_FILE) strrchr(path, '/')[1] = '\0';
 
     struct stat st;
@@ -50,6 +55,14 @@ static int64_t identity_of(const char *dir, enum made_kind kind, const char *nam
     if (!identity && lstat(path, &st) == 0) identity = (int64_t)st.st_ino;
     free(path);
     return identity;
+}
+
+static int64_t modified_of(const char *dir, const char *name)
+{
+    char *path = path_of(dir, name);
+    int64_t at_ns = modified_ns(path);
+    free(path);
+    return at_ns;
 }
 
 /* Earlier releases can leave run/ without a record, but not without one of their locks. */
@@ -63,7 +76,8 @@ static bool has_cluster_files(const char *dir)
 static void put_line(struct bytes *b, const char *dir, enum made_kind kind, const char *name)
 {
     if (strchr(name, '\n')) return;
-    bytes_printf(b, LINE_PREFIX "%s %" PRId64 " %s\n", kind_names[kind], identity_of(dir, kind, name), name);
+    bytes_printf(b, LINE_PREFIX "%s %" PRId64 ",%" PRId64 " %s\n", kind_names[kind], identity_of(dir, kind, name),
+                 modified_of(dir, name), name);
 }
 
 static void put_home(struct bytes *b, const char *dir)
@@ -112,27 +126,52 @@ void made_open(const char *dir)
     free(run);
 }
 
+bool made_covers(const char *dir, const char *path)
+{
+    if (strstr(path, "..")) {
+        char *name = path_inside(dir, path);
+        bool is_inside = name != NULL;
+        free(name);
+        return is_inside;
+    }
+
+    bool begins_inside = *path != '/';
+    char *start = xstrdup(path);
+    for (char *slash = start + strlen(start); slash > start && !begins_inside; slash = strrchr(start, '/')) {
+        *slash = '\0';
+        char *name = path_inside(dir, start);
+        begins_inside = name != NULL;
+        free(name);
+    }
+    free(start);
+    return begins_inside;
+}
+
+void made_note_again(const char *dir, const struct made_entry *e)
+{
+    struct bytes line = {0};
+    put_line(&line, dir, e->kind, e->name);
+    append(dir, &line);
+}
+
 void made_note(const char *dir, enum made_kind kind, const char *path)
 {
-    char *name = path_inside(dir, path);
-    if (!name) return;
-
-    struct bytes line = {0};
-    put_line(&line, dir, kind, name);
-    append(dir, &line);
-    free(name);
+    bool may_be_outside = (kind == MADE_FOLDER || kind == MADE_DATA || kind == MADE_ONCE) && made_covers(dir, path);
+    struct made_entry e = {kind, may_be_outside ? path_resolved(dir, path) : path_inside(dir, path)};
+    if (e.name) made_note_again(dir, &e);
+    free(e.name);
 }
 
 void made_expect(const char *dir, const char *path)
 {
-    if (!exists(*path == '/' ? "" : dir, path)) made_note(dir, MADE_FILE, path);
+    if (!exists(dir, path)) made_note(dir, MADE_FILE, path);
 }
 
 /* --- reading --- */
 
 struct reading {
     const char *dir;
-    json_t *lines; /* by name, the last line: [kind, identity], or null for a line of format 1 */
+    json_t *lines; /* by name, the last line: [kind, identity, modified], or null for a line of format 1 */
     size_t n_lines;
     bool has_home, is_copy;
     int64_t written_ns; /* when format 1 was last written in this folder; 0 if that is unknown */
@@ -161,7 +200,14 @@ static void take_line(struct reading *r, char *line)
     const char *kind_name = strsep(&name, " "), *identity = strsep(&name, " ");
     for (int kind = 0; name && kind < MADE_KINDS; kind++) {
         if (strcmp(kind_names[kind], kind_name) != 0) continue;
-        json_object_set_new_nocheck(r->lines, name, json_pack("[iI]", kind, (json_int_t)strtoll(identity, NULL, 10)));
+
+        /* The line of an earlier myid does not describe a new folder. */
+        char *myid = xasprintf("%s/myid", name), *end;
+        if (kind == MADE_DATA) json_object_del(r->lines, myid);
+        free(myid);
+
+        json_int_t number = strtoll(identity, &end, 10), modified = *end ? strtoll(end + 1, NULL, 10) : 0;
+        json_object_set_new_nocheck(r->lines, name, json_pack("[iII]", kind, number, modified));
     }
 }
 
@@ -204,6 +250,10 @@ static bool was_data_dir(const struct reading *r, const char *folder)
 /* Returns the kind for a line of format 1, or MADE_KINDS if the user may have created the path. */
 static enum made_kind kind_in_format_1(const struct reading *r, const char *name, const char *path, bool is_folder)
 {
+    if (!is_folder && file_name_matches("*/myid", name)) {
+        bool is_unchanged = r->written_ns && birth_ns(path) <= r->written_ns && modified_ns(path) <= r->written_ns;
+        return is_unchanged ? MADE_ONCE : MADE_KINDS;
+    }
     if (!is_folder) {
         char *parent = dir_parent(path);
         bool is_in_new_folder = r->written_ns && birth_ns(parent) > r->written_ns;
@@ -217,30 +267,75 @@ static enum made_kind kind_in_format_1(const struct reading *r, const char *name
     if (file_name_matches("*.previous", origin)) *strrchr(origin, '.') = '\0';
     bool is_data = was_data_dir(r, origin);
     free(origin);
-    return is_data ? MADE_DATA : MADE_FILLED;
+    if (!is_data) return MADE_FILLED;
+    return r->written_ns ? MADE_DATA : MADE_FOLDER;
+}
+
+/* Returns true if the path is the one that the line has recorded, or its unchanged copy. */
+static bool is_recorded(const struct reading *r, const struct made_entry *e, const json_t *line)
+{
+    bool is_unmodified = json_integer_value(json_array_get(line, 2)) == modified_of(r->dir, e->name);
+    if (e->kind == MADE_ONCE && !is_unmodified) return false;
+    if (!r->is_copy) return json_integer_value(json_array_get(line, 1)) == identity_of(r->dir, e->kind, e->name);
+
+    /* A path outside belongs to the original cluster. has_own_data() examines the data folders. */
+    bool is_save = e->kind == MADE_FILLED && file_name_matches("saves*", e->name);
+    return *e->name != '/' && (!is_save || is_unmodified);
 }
 
 /* Returns the kind of a line, or MADE_KINDS if its path is not the one that was recorded. */
 static enum made_kind valid_kind(const struct reading *r, const char *name, const json_t *line)
 {
-    /* The launcher creates no links, so a link on the way is the user's replacement. */
+    /* The name was resolved when it was recorded, so a link on the way is the user's replacement. */
     struct stat st;
-    char *resolved = path_inside(r->dir, name), *path = xasprintf("%s/%s", r->dir, name);
+    char *resolved = path_resolved(r->dir, name), *path = path_of(r->dir, name);
     bool is_in_place = resolved && strcmp(resolved, name) == 0 && strcmp(name, ".") != 0 && lstat(path, &st) == 0;
 
     enum made_kind kind = MADE_KINDS;
     if (is_in_place && json_is_null(line)) {
         kind = kind_in_format_1(r, name, path, S_ISDIR(st.st_mode));
     } else if (is_in_place) {
-        const struct made_entry e = {.kind = (enum made_kind)json_integer_value(json_array_get(line, 0))};
-        bool is_same = r->is_copy || json_integer_value(json_array_get(line, 1)) == identity_of(r->dir, e.kind, name);
+        const struct made_entry e = {(enum made_kind)json_integer_value(json_array_get(line, 0)), resolved};
         bool has_same_type = made_is_folder(&e) == (S_ISDIR(st.st_mode) != 0);
-        if (e.kind == MADE_BY_USER || (is_same && has_same_type)) kind = e.kind;
+        if (e.kind == MADE_BY_USER || (has_same_type && is_recorded(r, &e, line))) kind = e.kind;
     }
 
     free(resolved);
     free(path);
     return kind;
+}
+
+/* Returns true for the dataDir of a configuration that the launcher has generated. */
+static bool is_generated_data_dir(const struct reading *r, const char *name)
+{
+    if (!file_name_matches("data/zoo#", name)) return false;
+
+    char *conf = xasprintf("confs/%s.cfg", name + strlen("data/"));
+    bool is = json_object_get(r->lines, conf) != NULL;
+    free(conf);
+    return is;
+}
+
+/* Returns false if the user may have put other data into a recorded data folder. Its myid is the evidence, because
+ * servers replace all other files. A dataLogDir has no myid, and shares the fate of its dataDir (clean.c). */
+static bool has_own_data(const struct reading *r, const char *name)
+{
+    char *myid = xasprintf("%s/myid", name), *path = path_of(r->dir, name);
+    const json_t *line = json_object_get(r->lines, myid);
+
+    bool is_own;
+    if (line && valid_kind(r, myid, line) == MADE_ONCE)
+        is_own = !r->is_copy || is_generated_data_dir(r, name);
+    else if (r->is_copy)
+        is_own = false;
+    else if (exists(r->dir, myid))
+        is_own = file_name_matches("*.previous", name); /* earlier releases move myid with the data */
+    else
+        is_own = !line || !server_files_exist(path, FILES_ALL);
+
+    free(path);
+    free(myid);
+    return is_own;
 }
 
 struct made_record made_read(const char *dir)
@@ -255,6 +350,10 @@ struct made_record made_read(const char *dir)
         const char *name = json_object_iter_key(at);
         const json_t *line = json_object_iter_value(at);
         enum made_kind kind = valid_kind(&r, name, line);
+        if (kind == MADE_DATA && !has_own_data(&r, name)) {
+            kind = MADE_FOLDER;
+            record.is_outdated = true;
+        }
         if (kind != MADE_KINDS) record.entries[record.n++] = (struct made_entry){kind, xstrdup(name)};
         record.is_outdated |= json_is_null(line);
     }
@@ -290,7 +389,7 @@ void made_renew(const char *dir)
 struct made_entry *made_find(const struct made_record *r, const char *dir, const char *path)
 {
     struct made_entry *found = NULL;
-    char *name = path_inside(dir, path);
+    char *name = path_resolved(dir, path);
     for (size_t i = 0; name && i < r->n && !found; i++)
         if (strcmp(r->entries[i].name, name) == 0) found = &r->entries[i];
     free(name);

@@ -1,12 +1,13 @@
 /* The record of the files and folders that the launcher has created in a cluster's folder. `down --clean` deletes only
  * these. A parent, a name or the spelling of a path proves nothing.
  *
- * Each line of MADE_LIST is "/2 KIND IDENTITY NAME". NAME is resolved, and relative to the cluster's folder. IDENTITY
- * is a birth time, or else an inode number, so a folder of the user does not inherit the entry of a deleted one. Format
- * 1 has only a NAME in each line, and its readers skip lines that begin with a slash.
+ * Each line of MADE_LIST is "/2 KIND IDENTITY,MODIFIED NAME". NAME is the result of path_resolved(). IDENTITY is a
+ * birth time, or else an inode number, so a folder of the user does not inherit the entry of a deleted one. MODIFIED is
+ * the modification time, which `cp -a` preserves. Format 1 has only a NAME in each line, and its readers skip lines
+ * that begin with a slash.
  *
- * In all functions, `dir` is the cluster's folder, and a relative `path` begins there. A path outside `dir` is never
- * recorded. Failures are not reported, because their only result is that `down --clean` keeps a file and lists it. */
+ * In all functions, `dir` is the cluster's folder, and a relative `path` begins there. Failures are not reported,
+ * because their only result is that `down --clean` keeps a file and lists it. */
 #ifndef LAUNCHER_MADE_H
 #define LAUNCHER_MADE_H
 
@@ -20,7 +21,7 @@ enum made_kind {
     MADE_DATA,    /* a folder, and the files that a server writes in it (store/server_files.h), except for myid */
     MADE_FILLED,  /* a folder, and the files that own_files.h lists for it */
     MADE_FILE,    /* a file that is replaced when it is rewritten, so its entry has the identity of its folder */
-    MADE_ONCE,    /* a file that is never rewritten */
+    MADE_ONCE,    /* a file that is never rewritten: myid */
     MADE_BY_USER, /* run/, or a file in it, that existed before the record */
     MADE_KINDS
 };
@@ -39,14 +40,21 @@ struct made_record {
 
 /* Creates run/ and the record if they are missing. */
 void made_open(const char *dir);
-/* Records a path that the caller has just created. The entry replaces an earlier one for that path. */
+/* Returns true if the path is inside `dir`, or if it begins there and leaves through a link. Other folders are never
+ * recorded, because the user's configurations share them with the user's own installation. */
+bool made_covers(const char *dir, const char *path);
+/* Records a path that the caller has just created. The entry replaces an earlier one for that path. Behind a link that
+ * leaves `dir`, only data folders, their parents and their myid are recorded. */
 void made_note(const char *dir, enum made_kind kind, const char *path);
+/* Appends an entry of an earlier record. */
+void made_note_again(const char *dir, const struct made_entry *e);
 /* Records a file that the caller or its child is about to create. Does nothing if the file exists. */
 void made_expect(const char *dir, const char *path);
 /* Rewrites an outdated record. The caller must hold the lock of the supervisor. */
 void made_renew(const char *dir);
 
-/* Returns the entries whose file or folder still exists. Call made_free() afterwards. */
+/* Returns the entries whose file or folder still exists. A data folder that may contain the user's data has the kind
+ * MADE_FOLDER. Call made_free() afterwards. */
 struct made_record made_read(const char *dir);
 void made_free(struct made_record *r);
 /* Returns the entry of a path, or NULL. */

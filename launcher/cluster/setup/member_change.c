@@ -97,7 +97,7 @@ static char *engine_problem(const struct cluster *c, const struct member *m, enu
     if (c->reconfigures)
         return xstrdup("with reconfigEnabled=true, a server cannot change between zkserver and Apache ZooKeeper; add "
                        "a server with `add --engine`, and remove the old server");
-    if (!member_has_data_inside(m))
+    if (!member_has_managed_data(m))
         return xasprintf("cannot change the engine of zoo%d: the new engine needs an empty dataDir. `restart` cannot "
                          "move the old data away, because %s is outside the cluster's folder",
                          m->id, m->data_dir);

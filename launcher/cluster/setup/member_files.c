@@ -98,18 +98,26 @@ bool member_make_folders(const struct member *m, char **why)
     if (!is_data_new && !is_log_new) return true;
 
     /* A log is useless without its snapshots, so the launcher owns the data in both folders or in none. */
-    bool owns_data = is_data_new ? data_folder_is_inside(".", m->data_dir) : owns_data_folder(m->data_dir);
-    bool owns_log = is_log_new ? data_folder_is_inside(".", m->log_dir) : owns_data_folder(m->log_dir);
+    bool owns_data = is_data_new ? made_covers(".", m->data_dir) : owns_data_folder(m->data_dir);
+    bool owns_log = is_log_new ? made_covers(".", m->log_dir) : owns_data_folder(m->log_dir);
 
     /* The server reports why it cannot create a dataLogDir elsewhere. */
     bool makes_log = *m->log_dir != '/' || owns_log;
     if (!folder_make(m->data_dir, why) || (makes_log && !folder_make(m->log_dir, why))) return false;
 
     if (owns_data && owns_log) {
-        made_note(".", MADE_DATA, m->data_dir);
-        if (!dir_same(m->data_dir, m->log_dir)) made_note(".", MADE_DATA, m->log_dir);
+        if (is_data_new) made_note(".", MADE_DATA, m->data_dir);
+        if (is_log_new && !dir_same(m->data_dir, m->log_dir)) made_note(".", MADE_DATA, m->log_dir);
     }
     return true;
+}
+
+/* Data without their myid can be the user's. Stores that result of made_read(), which a new myid would hide. */
+static void note_doubt(const char *data_dir)
+{
+    struct made_record record = made_read(".");
+    if (made_is(&record, ".", MADE_FOLDER, data_dir)) made_note(".", MADE_FOLDER, data_dir);
+    made_free(&record);
 }
 
 int member_make(const struct member *m, char **why)
@@ -120,7 +128,9 @@ int member_make(const struct member *m, char **why)
     char *path = xasprintf("%s/myid", m->data_dir);
     struct bytes id = {0};
     bytes_printf(&id, "%d\n", m->id);
-    bool is_new = access(path, F_OK) != 0, ok = !is_new || file_write(path, &id, why);
+    bool is_new = access(path, F_OK) != 0;
+    if (is_new && server_files_exist(m->data_dir, FILES_ALL)) note_doubt(m->data_dir);
+    bool ok = !is_new || file_write(path, &id, why);
     if (is_new && ok) made_note(".", MADE_ONCE, path);
     bytes_free(&id);
     free(path);

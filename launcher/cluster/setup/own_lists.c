@@ -1,4 +1,4 @@
-/* Restores the lists of members in the user's configurations. */
+/* Restores the lists of members in the user's configurations, and warns if listed servers have no data. */
 #include "launcher/cluster/setup/own_lists.h"
 
 #include <inttypes.h>
@@ -10,6 +10,7 @@
 #include "conf/dynamic.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan.h"
+#include "launcher/system/text.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 #include "store/reader.h"
@@ -172,4 +173,46 @@ bool own_lists_restore(const struct cluster *c, json_t *notes, char **why)
     site_free(s);
     free(s);
     return ok;
+}
+
+/* --- servers without data --- */
+
+static bool has_data(const struct cluster *c, const struct member *m)
+{
+    char *data = cluster_path(c, m->data_dir), *log = cluster_path(c, m->log_dir);
+    const unsigned kinds = FILES_DATA | FILES_APACHE;
+    bool has = server_files_exist(data, kinds) || server_files_exist(log, kinds);
+    free(data);
+    free(log);
+    return has;
+}
+
+char *own_lists_warning(const struct cluster *c)
+{
+    struct site *s = xmalloc(sizeof *s);
+    site_read(s, c, c->dir);
+
+    int empty[SERVER_IDS], filled[SERVER_IDS];
+    size_t n_empty = 0, n_filled = 0;
+    for (int id = 0; id < SERVER_IDS; id++) {
+        if (!own_line(s, id)) continue;
+        if (has_data(c, &s->own[id]))
+            filled[n_filled++] = id;
+        else
+            empty[n_empty++] = id;
+    }
+    site_free(s);
+    free(s);
+    if (!n_empty || !n_filled) return NULL;
+
+    struct bytes b = {0};
+    bytes_printf(&b, "warning: your configurations list ");
+    put_server_names(&b, empty, n_empty);
+    bytes_printf(&b, ", which %s no data. Only ", n_empty == 1 ? "has" : "have");
+    put_server_names(&b, filled, n_filled);
+    bytes_printf(&b,
+                 " %s data. If you start the servers by hand, a quorum of empty servers can replace these data. Start "
+                 "your configurations with `up`, which gives the data precedence",
+                 n_filled == 1 ? "has" : "have");
+    return bytes_text(&b);
 }

@@ -16,4 +16,7 @@ bool conf_name_list(const struct conf *conf, const struct bytes *list, int64_t v
  * *why on failure. */
 bool own_lists_restore(const struct cluster *c, json_t *notes, char **why);
 
+/* Returns a warning if only some servers of the user's files have data, and otherwise NULL. The caller frees it. */
+char *own_lists_warning(const struct cluster *c);
+
 #endif

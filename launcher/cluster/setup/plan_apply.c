@@ -357,15 +357,15 @@ static void drop_conf(const char *dir, int id)
     free(path);
 }
 
-bool member_has_data_inside(const struct member *m)
+bool member_has_managed_data(const struct member *m)
 {
-    return data_folder_is_inside(".", m->data_dir) && data_folder_is_inside(".", m->log_dir);
+    return data_folder_is_managed(m->data_dir) && data_folder_is_managed(m->log_dir);
 }
 
 bool member_drop_data(const struct cluster *c, const struct member *m, char **why)
 {
     /* A log is useless without its snapshots, so both folders stay if one does. */
-    if (!member_has_data_inside(m)) return true;
+    if (!member_has_managed_data(m)) return true;
 
     char *data = cluster_path(c, m->data_dir), *log = cluster_path(c, m->log_dir);
     bool ok = data_folders_delete((const char *[]){data, log}, 2, why) == 0;
@@ -391,6 +391,9 @@ static void drop_folders(const struct member *m)
         if (owns_data) rmdir(m->data_dir);
         if (owns_log) rmdir(m->log_dir);
     }
+
+    /* A folder remains if it contains files of the user. A new entry shows that no myid is missing. */
+    if (owns_data && access(m->data_dir, F_OK) == 0) made_note(".", MADE_DATA, m->data_dir);
     made_free(&record);
 }
 
@@ -403,7 +406,7 @@ bool member_drop_files(const struct cluster *c, const struct member *m, bool kee
     if (m->run_cfg) unlink(m->run_cfg);
     if (m->run_cfg) conf_drop_lists(m->run_cfg);
     security_drop(m);
-    if (keep_data || !member_has_data_inside(m)) return true;
+    if (keep_data || !member_has_managed_data(m)) return true;
 
     bool ok = member_drop_data(c, m, why);
     if (ok) drop_folders(m);

@@ -20,10 +20,10 @@ bool plan_apply_members(struct cluster *c, const struct plan *p, struct ports *p
 /* Writes the planned configurations of the other members. Returns false with *why on failure. */
 bool plan_apply_lists(struct cluster *c, const struct plan *p, char **why);
 
-/* Returns true if all of its data is in the cluster's folder. */
-bool member_has_data_inside(const struct member *m);
-/* Deletes the data of a member that is not running, unless some are outside the cluster's folder. Returns false with
- * *why on failure. */
+/* Returns true if commands may delete all of its data: data_folder_is_managed(). */
+bool member_has_managed_data(const struct member *m);
+/* Deletes the data of a member that is not running, if member_has_managed_data(). Returns false with *why on
+ * failure. */
 bool member_drop_data(const struct cluster *c, const struct member *m, char **why);
 /* Deletes the files of a removed member: its configuration, unless the user has written it, its certificates, and its
  * data unless keep_data. Returns false with *why on failure. */

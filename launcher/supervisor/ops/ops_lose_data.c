@@ -29,12 +29,13 @@ static bool begin(struct op *o, const json_t *request)
 
     /* A folder elsewhere may belong to a real installation. */
     targets_each(v, o) {
-        if (member_has_data_inside(v->member)) continue;
+        if (member_has_managed_data(v->member)) continue;
         const struct member *m = v->member;
-        const char *outside = data_folder_is_inside(".", m->data_dir) ? m->log_dir : m->data_dir;
+        const char *outside = data_folder_is_managed(m->data_dir) ? m->log_dir : m->data_dir;
         char *why = xasprintf(
-            "zoo%d has data in %s, but this command deletes data only inside the cluster's folder, and follows no link "
-            "out of it; instead, stop the server, move its data away yourself, and start the server again",
+            "zoo%d has data in %s, but this command deletes data only inside the cluster's folder, or in a folder "
+            "that pseudo-cluster has created behind a link in it; instead, stop the server, move its data away "
+            "yourself, and start the server again",
             m->id, outside);
         return op_refuse(o, EXIT_REFUSED, why);
     }
