@@ -346,7 +346,7 @@ int replacement_install(struct replacement *r, char **why)
      * others. */
     if (r->highest >= r->image.epoch && draft(r, why) != 0) return -1;
     r->touched = true;
-    ledger_file_note(r->c->dir, LEDGER_DATA_RESET);
+    ledger_file_note(r->c->dir, strcmp(r->name, SAVE_CONTINUED) == 0 ? LEDGER_DATA_CONTINUED : LEDGER_DATA_RESET);
     return place(r, why) == 0 ? delete_reset(r->c, why) : -1;
 }
 

@@ -15,6 +15,10 @@
 #include "launcher/cluster/cluster.h"
 #include "launcher/znodes/state.h"
 
+/* The name of a temporary save that contains all writes of the stopped servers. A reset to it keeps the count of lost
+ * writes. */
+#define SAVE_CONTINUED ".continued"
+
 /* Returns true if users can choose this name for a save. Names that begin with '.' are reserved for the launcher. */
 bool save_name_is_valid(const char *name);
 bool save_exists(const struct cluster *c, const char *name);

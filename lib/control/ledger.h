@@ -40,9 +40,10 @@ enum ledger_kind {
     LEDGER_SIDE_EFFECT, /* the end of a session has deleted ephemeral znodes */
 
     /* These entries belong to no term. */
-    LEDGER_DATA_RESET,   /* a command has replaced the data of all servers */
-    LEDGER_DATA_CHANGED, /* the user has changed the files of all servers, while none was running */
-    LEDGER_TREE_REPLACED /* `import --replace` has replaced the tree through the present leader */
+    LEDGER_DATA_RESET,    /* a command has replaced the data of all servers */
+    LEDGER_DATA_CHANGED,  /* the user has changed the files of all servers, while none was running */
+    LEDGER_TREE_REPLACED, /* `import --replace` has replaced the tree through the present leader */
+    LEDGER_DATA_CONTINUED /* `import --versions` has given all servers a snapshot with all writes of the last leader */
 };
 
 enum ledger_flag {

@@ -1,6 +1,8 @@
 """Tests `import --versions`, and what follows the overflow of each counter. Apache ZooKeeper is the judge of the overflows."""
+import contextlib
 import json
 import os
+import threading
 
 import data_case
 import harness
@@ -88,6 +90,46 @@ class Versions(Case):
         stat = c.exists("/old")
         self.assertEqual((stat.version, stat.aversion, stat.cversion, stat.num_children), (2, 7, 21, 1))
         self.assertEqual(zk.retry(zk.exists, "/mine").ephemeralOwner, zk.client_id[0])
+
+    def test_concurrent_writes_stay(self):
+        folder = self.up(3)
+        for number in range(3):
+            writer, acknowledged = self.client(folder), []
+            parent = writer.create(f"/w{number}")
+
+            def write_until_disconnected():
+                with contextlib.suppress(OSError, wire.Closed):
+                    while True:
+                        acknowledged.append(create_sequential(writer, parent + "/n"))
+
+            thread = threading.Thread(target=write_until_disconnected, daemon=True)
+            thread.start()
+            self.ok(folder, "import", "--versions", self.file([{"path": f"/q{number}", "stat": {"version": 5}}]))
+            thread.join()
+            self.ok(folder, "assert", "znode", [path for path in acknowledged if isinstance(path, str)][-1])
+        self.ok(folder, "assert", "lost-writes", "=", "0")
+
+    def test_only_replace_resets_the_count_of_lost_writes(self):
+        folder, file = self.up(1), self.file(NEAR_OVERFLOW)
+        self.client(folder).create("/paid")
+        self.ok(folder, "lose-data", "all")
+        self.ok(folder, "sessions", "--mark", "m")
+
+        self.assertRegex(self.ok(folder, "import", "--versions", file), "marks.*except.lost-writes")
+        self.ok(folder, "assert", "lost-writes", "=", "1")
+        self.assertIn("`import`", self.pc(folder, "assert", "expirations", "since:m", "=", "0")[2])
+
+        self.assertNotIn("except", self.ok(folder, "import", "--versions", "--replace", file))
+        self.ok(folder, "assert", "lost-writes", "=", "0")
+
+    def test_the_servers_continue_after_a_failure(self):
+        folder = self.up(3)
+        self.ok(folder, "kill", "3")
+        with open(os.path.join(self.status(folder)["dir"], "saves"), "w"):  # a file prevents the temporary save
+            pass
+        self.assertIn("counters", self.refused(folder, "import", "--versions", self.file(NEAR_OVERFLOW), code=1))
+        self.ok(folder, "assert", "serving", "=", "2")
+        self.assertEqual(self.client(folder).exists("/high").version, 0)
 
     def test_an_export_keeps_its_counters(self):
         folder, exported = self.up(1), os.path.join(self.folder, "exported.json")

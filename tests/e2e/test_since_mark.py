@@ -248,6 +248,19 @@ class WritesWithoutLock(Case):
         self.contend(self.client())
         self.holds("writes-without-lock", "/", "lock:/lock", "=", "0")
 
+    def test_a_check_of_a_fixed_name_is_no_fence(self):
+        owner, former = self.start(), self.client()
+        owner.create("/e", flags=wire.EPHEMERAL)
+        ops = (wire.CHECK, wire.versioned("/e")), (wire.SET, wire.set_data("/orders", b"x"))
+        condition = "writes-without-lock", "/orders", "lock:/e", "since:m", "=", "0"
+        self.mark()
+        owner.multi(*ops)
+        self.holds(*condition)
+
+        former.multi(*ops)
+        found = self.fails(*condition)["violation"]
+        self.assertEqual((found["session"], found["owner"]), (hex(former.session.id), hex(owner.session.id)))
+
     def test_a_lock_whose_children_are_not_sequential(self):
         zk = self.start()
         zk.ok(wire.DELETE, wire.versioned(self.held))

@@ -296,8 +296,9 @@ int request_mark_delete(const char *dir, const char *name, char **why)
 char *request_mark_problem(const char *name, int error)
 {
     if (error != ENOENT) return xasprintf("cannot read the mark '%s': %s", name, strerror(error));
-    return xasprintf("there is no mark '%s'; set it with `sessions --mark %s`. `up` and `reset` delete all marks", name,
-                     name);
+    return xasprintf("there is no mark '%s'; set it with `sessions --mark %s`. `up`, `reset` and an `import` that "
+                     "restarts the servers delete all marks",
+                     name, name);
 }
 
 int request_counts_read_since(struct request_counts *c, const char *dir, const char *name, char **why)

@@ -319,6 +319,7 @@ static void take_entry(struct ledger *l, struct ledger_entry *e, const struct lo
         begin_history(l);
         l->verdicts.tip = 0;
         break;
+    case LEDGER_DATA_CONTINUED: l->verdicts.tip = l->verdicts.late = 0; break;
     case LEDGER_DATA_CHANGED: l->verdicts.is_excused = true; break;
     case LEDGER_TREE_REPLACED: begin_history(l); break;
     }

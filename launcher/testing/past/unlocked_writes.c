@@ -12,7 +12,7 @@
 /* The findings about the operations of one transaction. */
 struct finding {
     bool writes;           /* an operation changes the data that the lock protects */
-    bool is_entitled;      /* the session has owned the lock, or an operation has checked the owner's znode */
+    bool is_entitled;      /* the session has owned the lock, or an operation is a fence */
     bool is_owner_unknown; /* the lock had children, but none of them was an ephemeral sequential one */
 };
 
@@ -48,12 +48,21 @@ static void take_owner(struct lock_check *c, int64_t session)
     c->txn.is_owner_unknown |= !owner && c->lock.znode.n_children > 0;
 }
 
+/* Returns true if the operation fences the write. Each owner of a lock with a fixed name creates the same path with
+ * version 0, so a check of that path also succeeds for a former owner. */
+static bool is_fence(const struct lock_check *c, const struct txn_part *op)
+{
+    const struct ephemeral *owner = excerpt_owner(&c->lock);
+    bool is_sequential = owner && !slice_equal(owner->path, c->lock.path);
+    return op->type == OP_CHECK && is_sequential && slice_equal(op->path, owner->path);
+}
+
 static void take_operation(void *check, const struct replayed *txn, const struct txn_part *op)
 {
     struct lock_check *c = check;
     const struct ephemeral *owner = excerpt_owner(&c->lock);
     take_owner(c, txn->header.session);
-    c->txn.is_entitled |= op->type == OP_CHECK && owner && slice_equal(op->path, owner->path);
+    c->txn.is_entitled |= is_fence(c, op);
     if (c->txn.writes || !is_protected_write(c, txn->header.session, op)) return;
 
     c->txn.writes = true;

@@ -175,12 +175,14 @@ void conditions_put_help(struct bytes *b)
         bytes_printf(b, "%s\n", r->help);
     }
 
-    bytes_printf(b,
-                 "\nRELATION is = (default), !=, <, <=, > or >=.\n\n"
-                 "`always` can precede `znode`, `children` and `ephemerals`. The condition must then be true at the "
-                 "mark of since:NAME, or else at the last `up` or `reset`, and after each committed transaction since "
-                 "then.\n\n"
-                 "Filters precede the relation. `watches`, `ephemerals` and `requests` accept the first four:\n");
+    bytes_printf(
+        b, "\nRELATION is = (default), !=, <, <=, > or >=.\n\n"
+           "`always` can precede `znode`, `children` and `ephemerals`. The condition must then be true at the "
+           "mark of since:NAME, or else at the last `up` or `reset`, and after each committed transaction since "
+           "then.\n\n"
+           "An `import` that restarts the servers counts as a `reset`: it deletes the marks, and the counts begin "
+           "at 0. Only `lost-writes` keeps its count after `import --versions` without --replace.\n\n"
+           "Filters precede the relation. `watches`, `ephemerals` and `requests` accept the first four:\n");
     for (const struct filter_row *f = filter_rows; f->name; f++) {
         bytes_printf(b, "  %-*s %s", LEFT_WIDTH, f->usage, f->help);
         for (size_t i = 0; f->id == FILTER_TYPE && filter_type_at(f->only, i).name; i++)

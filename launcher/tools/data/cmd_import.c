@@ -30,6 +30,8 @@
 #define IMPORTED ".import"
 /* Backup of the previous znodes while they are replaced in several steps. */
 #define FORMER "run/replaced.json"
+/* The side effects of installing a whole state. The argument names the exceptions. */
+#define RESTARTED "the restart of the servers has removed all faults and marks, and reset the counts of `assert`%s\n"
 enum { SESSION_MS = 30000, AUTHS_MOST = 16 };
 
 /* An import of a JSON file. */
@@ -42,7 +44,7 @@ struct file_import {
     struct znode_file f;
     struct import_rules rules;
     struct cluster_handle ensemble;
-    bool has_versions;
+    bool has_versions, has_restarted;
     struct versions_result versions;
 };
 
@@ -138,16 +140,15 @@ static int import_by_client(struct file_import *job, const char *connect, bool *
     return exit;
 }
 
-/* Installs a state on all servers. Returns an exit code, with *why on failure. */
+/* Installs a state on all servers, through the temporary save r->name. Returns an exit code, with *why on failure. */
 static int install(struct reset *r, const struct state *s, const char *from, char **why)
 {
     struct cluster *cluster = r->cluster;
-    r->name = IMPORTED;
     interrupt_note();
-    int exit = save_write(cluster, IMPORTED, s, from, why) == 0 ? 0 : EXIT_FAILED;
+    int exit = save_write(cluster, r->name, s, from, why) == 0 ? 0 : EXIT_FAILED;
     if (!exit && interrupted()) {
         *why = xstrdup("interrupted; nothing was changed");
-        save_delete(cluster, IMPORTED);
+        save_delete(cluster, r->name);
         return EXIT_INTERRUPTED;
     }
     /* From here on, the import cannot be interrupted. */
@@ -161,8 +162,14 @@ static int install(struct reset *r, const struct state *s, const char *from, cha
         *why = told;
     }
     /* If the reset was not completed, the next start needs the save to complete it. */
-    if (exit != EXIT_FAILED) save_delete(cluster, IMPORTED);
+    if (exit != EXIT_FAILED) save_delete(cluster, r->name);
     return exit;
+}
+
+/* Lets the servers continue with their data after a failure, unless the supervisor has begun to replace the data. */
+static void abandon(const struct reset *r, int exit, char **why)
+{
+    if (!r->end || exit == EXIT_REFUSED) reset_restart_servers(r, why);
 }
 
 /* Restarts the servers with a new state, which has the counters of the file if the user asked for them. is_replacing:
@@ -172,8 +179,21 @@ static int install_whole_state(struct file_import *job, bool is_replacing, char 
     struct sources sources;
     struct state former = {0}, made = {0};
     if (sources_of_cluster(&sources, job->g, why) != 0) return EXIT_FAILED;
-    const struct source *from = sources_furthest(&sources, false, why);
-    int exit = from ? state_read(&former, from, STATE_NEWEST, why) : EXIT_FAILED;
+    struct reset r = {.cluster = &sources.cluster,
+                      .name = is_replacing ? IMPORTED : SAVE_CONTINUED,
+                      .unseen = true,
+                      .timeout_ms = job->timeout_ms};
+
+    /* The present znodes must include each acknowledged write. If another command starts the servers meanwhile, they
+     * begin the epoch of the new state, and the supervisor refuses the reset. */
+    int exit = 0;
+    if (!is_replacing) {
+        interrupt_note();
+        exit = reset_kill_servers(&r, why);
+    }
+
+    const struct source *from = exit ? NULL : sources_furthest(&sources, false, why);
+    if (!exit) exit = from ? state_read(&former, from, STATE_NEWEST, why) : EXIT_FAILED;
     progress_begin("importing %s", job->file);
 
     struct state *next = is_replacing ? &made : &former;
@@ -181,9 +201,10 @@ static int install_whole_state(struct file_import *job, bool is_replacing, char 
     if (!exit && !is_replacing) former.zxid = replace_first_zxid(&former) + 1;
     if (!exit && job->has_versions) job->versions = versions_set(next, &job->f, &job->im);
 
-    struct reset r = {
-        .cluster = &sources.cluster, .epoch = zxid_epoch(next->zxid), .unseen = true, .timeout_ms = job->timeout_ms};
+    r.epoch = zxid_epoch(next->zxid);
     if (!exit) exit = install(&r, next, job->file, why);
+    if (exit) abandon(&r, exit, why);
+    job->has_restarted = !exit;
     reset_free(&r);
     state_free(&former);
     state_free(&made);
@@ -267,6 +288,7 @@ static void print_imported(const struct file_import *job)
         bytes_printf(&b, "; %zu ephemerals left out (--ephemerals imports them as persistent znodes)", im->left_out);
     bytes_u8(&b, '\n');
     if (job->has_versions) put_versions(&b, &job->versions);
+    if (job->has_restarted) bytes_printf(&b, RESTARTED, im->mode == IMPORT_REPLACE ? "" : ", except lost-writes");
     talk_print(&b);
 }
 
@@ -334,6 +356,19 @@ static char *holds_something(const struct sources *sources)
     return xasprintf("the ensemble already has %zu znode%s; --replace deletes them", n - none, plural(n - none));
 }
 
+/* Kills the servers of an ensemble without data. Returns an exit code, with *why if it has data or cannot be reset. */
+static int kill_if_empty(struct reset *r, const struct sources *sources, char **why)
+{
+    if ((*why = holds_something(sources)) || (*why = save_mismatch(r->cluster))) return EXIT_REFUSED;
+
+    interrupt_note();
+    int exit = reset_kill_servers(r, why);
+    if (exit || !r->killed) return exit;
+
+    /* A client may have written since the first check. */
+    return (*why = holds_something(sources)) ? EXIT_REFUSED : 0;
+}
+
 /* The output of --json for the data of Apache ZooKeeper. */
 struct import_apache_result {
     struct hex zxid;
@@ -359,10 +394,12 @@ static int import_apache(const struct globals *g, const struct apache_import *t)
         exit = EXIT_REFUSED;
     }
     if (!exit) state_drop_orphans(&s);
-    if (!exit && !t->replace && (why = holds_something(&sources))) exit = EXIT_REFUSED;
+    struct reset r = {
+        .cluster = &sources.cluster, .name = IMPORTED, .epoch = apache_epoch(t->dir), .timeout_ms = t->timeout_ms};
+    if (!exit && !t->replace) exit = kill_if_empty(&r, &sources, &why);
     progress_begin("importing %s", t->dir);
-    struct reset r = {.cluster = &sources.cluster, .epoch = apache_epoch(t->dir), .timeout_ms = t->timeout_ms};
     if (!exit) exit = install(&r, &s, t->dir, &why);
+    if (exit) abandon(&r, exit, &why);
     progress_end();
     free(logs);
     if (exit) {
@@ -379,6 +416,7 @@ static int import_apache(const struct globals *g, const struct apache_import *t)
         put_duration(&b, clock_us() - g->started_us);
         bytes_printf(&b, ": %zu znodes, %zu sessions, zxid 0x%" PRIx64 "%s\n", state_znodes(&s),
                      tree_session_count(s.tree), (uint64_t)s.zxid, r.end ? "" : "; the cluster is down");
+        if (r.end) bytes_printf(&b, RESTARTED, "");
         talk_print(&b);
     }
     reset_free(&r);

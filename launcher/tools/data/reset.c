@@ -16,16 +16,57 @@
 #include "os/clock.h"
 
 /* Returns the exit code of the supervisor's answer, with *why if it is not 0. */
-static int reset_result(const struct reset *r, char **why)
+static int answer_exit(json_t *end, char **why)
 {
-    if (!r->end) {
+    if (!end) {
         *why = xstrdup("the supervisor exited before it answered; its log is logs/supervisor.log");
         return EXIT_FAILED;
     }
-    talk_notice(r->end);
-    int exit = (int)FIELD_OR(r->end, result_line, exit, EXIT_FAILED);
-    if (exit) *why = xstrdup(*FIELD(r->end, result_line, error) ? FIELD(r->end, result_line, error) : "failed");
+    talk_notice(end);
+    int exit = (int)FIELD_OR(end, result_line, exit, EXIT_FAILED);
+    if (exit) *why = xstrdup(*FIELD(end, result_line, error) ? FIELD(end, result_line, error) : "failed");
     return exit;
+}
+
+/* Runs `kill` or `start`. Returns an exit code, with *why on failure. A cluster that is down is no failure. */
+static int run_verb(const struct reset *r, const char *verb, const char *target, char **why)
+{
+    json_t *end = NULL, *request = OBJECT(target_request, (cmd, verb), (target, target), (timeout_ms, r->timeout_ms));
+    int exit = cluster_request_if_running(r->cluster, request, &end, why);
+    if (exit == EXIT_NO_CLUSTER) return 0;
+
+    if (!exit) exit = answer_exit(end, why);
+    json_decref(end);
+    return exit;
+}
+
+int reset_kill_servers(struct reset *r, char **why)
+{
+    json_t *end = NULL;
+    int reached = cluster_request_if_running(r->cluster, OBJECT(any_request, (cmd, "status")), &end, why);
+    if (reached) return reached == EXIT_NO_CLUSTER ? 0 : reached;
+
+    const struct cluster_status cluster = cluster_status_in(end);
+    struct bytes running = {0};
+    servers_each(server, &cluster) {
+        if (!server_is_down(server)) bytes_printf(&running, "%s%" PRId64, running.len ? "," : "", server->id);
+    }
+    json_decref(end);
+    if (!running.len) return 0;
+
+    r->killed = bytes_text(&running);
+    return run_verb(r, "kill", "all", why);
+}
+
+void reset_restart_servers(const struct reset *r, char **why)
+{
+    char *problem = NULL;
+    if (!r->killed || run_verb(r, "start", r->killed, &problem) == 0) return;
+
+    char *both = xasprintf("%s. The servers were stopped, and their start has failed: %s", *why, problem);
+    free(problem);
+    free(*why);
+    *why = both;
 }
 
 int reset_cluster(struct reset *r, char **why)
@@ -33,7 +74,7 @@ int reset_cluster(struct reset *r, char **why)
     json_t *request = OBJECT(reset_request, (cmd, "reset"), (name, r->name), (epoch, r->epoch), (unseen, r->unseen),
                              (timeout_ms, r->timeout_ms));
     int reached = cluster_request_if_running(r->cluster, request, &r->end, why);
-    if (reached == 0) return reset_result(r, why);
+    if (reached == 0) return answer_exit(r->end, why);
     if (reached != EXIT_NO_CLUSTER) return reached; /* a server may be using its files */
     if (!r->cluster->n && cluster_read_members(r->cluster, why) != 0) return EXIT_FAILED;
     if ((*why = save_refusal(r->cluster, r->name))) return EXIT_REFUSED;
@@ -86,4 +127,5 @@ int reset_print(const struct globals *g, const struct reset *r)
 void reset_free(struct reset *r)
 {
     json_decref(r->end);
+    free(r->killed);
 }
