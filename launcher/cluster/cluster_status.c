@@ -98,6 +98,7 @@ struct cluster_status cluster_status_of(const json_t *object)
     const json_t *lost = FIELD(object, status_cluster, lost_writes);
     s.lost.count = FIELD(lost, status_losses, count);
     s.lost.is_exact = FIELD(lost, status_losses, exact);
+    s.lost.is_pending = FIELD(lost, status_losses, pending);
     s.lost.losses = FIELD(lost, status_losses, losses);
 
     const json_t *rows = FIELD(object, status_cluster, servers);

@@ -83,6 +83,7 @@ struct cluster_status {
     struct {
         int64_t count;
         bool is_exact;        /* false: more writes may be lost */
+        bool is_pending;      /* no leader has been elected since a disk was emptied or replaced */
         const json_t *losses; /* an object for each of the latest losses (struct status_loss) */
     } lost;
 

@@ -16,7 +16,7 @@ struct status_cluster {
 /* The field `lost_writes`, and an element of its `losses`. */
 struct status_losses {
     int64_t count;
-    bool exact;
+    bool exact, pending;
     json_t *losses;
 };
 

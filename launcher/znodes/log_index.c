@@ -16,7 +16,8 @@ struct listing {
 static void add_record(void *arg, int64_t zxid, struct slice txn)
 {
     const struct listing *l = arg;
-    map_put(&l->index->txns, ledger_txn_id(txn), l->index);
+    l->index->last_txn = ledger_txn_id(txn);
+    map_put(&l->index->txns, l->index->last_txn, l->index);
     l->index->last = zxid;
     if (l->each) l->each(l->arg, zxid, txn);
 }
@@ -33,7 +34,10 @@ static void open_apache(struct log_index *x, const char *data_dir, const char *l
     apache_files_free(&snapshots);
     free(folder);
 
-    if (x->covered > x->last) x->last = x->covered;
+    if (x->covered > x->last) {
+        x->last = x->covered;
+        x->last_txn = 0;
+    }
     if (!is_read) x->covered = INT64_MAX;
 }
 
@@ -73,4 +77,11 @@ enum presence log_index_find(const struct log_index *x, int64_t zxid, uint64_t t
     if (x->reader && reader_records(x->reader, zxid - 1, zxid, take_id, &logged, NULL) != 0) return PRESENCE_UNKNOWN;
     if (logged == txn || map_get(&x->txns, txn)) return PRESENCE_YES;
     return zxid <= x->covered ? PRESENCE_UNKNOWN : PRESENCE_NO;
+}
+
+uint64_t log_index_last_txn(const struct log_index *x)
+{
+    uint64_t logged = x->last_txn;
+    if (x->reader && reader_records(x->reader, x->last - 1, x->last, take_id, &logged, NULL) != 0) return 0;
+    return logged;
 }

@@ -15,6 +15,7 @@ struct log_index {
 
     struct store_reader *reader; /* only for zkserver */
     struct map txns;             /* only for Apache ZooKeeper: the set of ledger_txn_id() */
+    uint64_t last_txn;           /* only for Apache ZooKeeper: see log_index_last_txn() */
 };
 
 /* Opens the files. A folder without data contains no transaction. The logs of Apache ZooKeeper are read at once, and
@@ -24,5 +25,8 @@ void log_index_close(struct log_index *x);
 
 /* txn: the result of ledger_txn_id(). */
 enum presence log_index_find(const struct log_index *x, int64_t zxid, uint64_t txn);
+
+/* Returns the ledger_txn_id() of the transaction with the zxid `last`, or 0 if the log lacks it. */
+uint64_t log_index_last_txn(const struct log_index *x);
 
 #endif

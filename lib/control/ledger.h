@@ -86,12 +86,37 @@ struct ledger_loss {
     char paths[LEDGER_LOSS_PATHS][LEDGER_PATH_SIZE]; /* the first distinct paths; unused ones are "" */
 };
 
+enum ledger_disk_state {
+    LEDGER_DISK_NEW,     /* the server has never been started */
+    LEDGER_DISK_IN_USE,  /* the server is running */
+    LEDGER_DISK_EXITED,  /* the server has exited, and the end of its history is still to be read */
+    LEDGER_DISK_READ,    /* the end of its history at its exit is stored */
+    LEDGER_DISK_UNKNOWN, /* that end could not be read */
+    LEDGER_DISK_DELETED, /* a command has deleted its data since its exit */
+};
+
+/* The end of the history on a disk. */
+struct ledger_end {
+    int64_t zxid;
+    uint64_t txn;  /* 0 if the log lacks that transaction */
+    int64_t epoch; /* the current epoch, or -1 if it is unknown */
+};
+
+/* The data of one server (launcher/supervisor/process/losses_disks.c). */
+struct ledger_disk {
+    struct ledger_end end; /* only in the state LEDGER_DISK_READ */
+    int64_t replaced_at;   /* the number of the last entry when the data were last deleted or replaced; or 0 */
+    uint8_t state;
+    uint8_t awaits_leader; /* the server has not served with a leader since that time */
+};
+
 /* The state of the supervisor's verdicts. No other process uses it. */
 struct ledger_verdicts {
     int64_t read;      /* the number of the last entry that was read */
     int64_t term, tip; /* the last established term, and its last entry; 0 at the beginning of a history */
     int64_t epoch;     /* of that term */
     int64_t late;      /* the last entry that an earlier term has appended since; 0 after its verdict */
+    uint64_t imported; /* the id of the last write of `import --replace`, which stands for the whole tree; or 0 */
 
     int64_t lost;       /* the number of lost writes of this history */
     uint8_t is_partial; /* more writes may be lost */
@@ -100,10 +125,7 @@ struct ledger_verdicts {
     int64_t n_losses, first_loss;             /* the losses of this history have the indexes between these numbers */
     struct ledger_loss losses[LEDGER_LOSSES]; /* a ring */
 
-    struct {
-        uint64_t stamp;      /* identifies the files of a stopped server (launcher/supervisor/process/losses.c) */
-        int64_t replaced_at; /* the number of the last entry when its data were last deleted or replaced; or 0 */
-    } disks[LEDGER_SERVERS];
+    struct ledger_disk disks[LEDGER_SERVERS];
 };
 
 struct ledger {

@@ -1,8 +1,10 @@
 """Tests the verdict on lost writes: each loss is reported with its exact number, and nothing else is."""
+import contextlib
 import json
 import os
 import shutil
 import signal
+import sqlite3
 import subprocess
 from pathlib import Path
 
@@ -40,6 +42,11 @@ class Case(launcher_case.Case):
         self.empty(*servers)
         for server in servers:
             shutil.copytree(Path(self.folder, f"backup{server}"), self.data(server))
+
+    def run_script(self, script):
+        Path(self.folder, "faults").write_text(script + "\n")
+        return subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "3", "--faults", "faults"], cwd=self.folder, env=self.env,
+                              capture_output=True, text=True, timeout=DEADLINE)
 
     def lost(self):
         return self.status(self.dir)["lost_writes"]
@@ -94,10 +101,15 @@ class Reports(Case):
         self.assertIn("warning: zoo3", self.done(self.dir, "restart", "3")["notice"])
         self.assertEqual(self.objects(self.dir, "why")[0]["writes"], [])
 
+    def test_writes_that_have_returned_are_described_so(self):
+        self.begin()
+        self.do("restart all", "stop 3", "lose-data 1,2")
+        self.assertIn("are lost", self.lost()["losses"][0]["text"])
+        self.do("down", "up", "cli get /later", "assert lost-writes = 2")
+        self.assertRegex(self.lost()["losses"][0]["text"], "were lost.*again")
+
     def test_run_warns(self):
-        Path(self.folder, "faults").write_text("cli create /paid; lose-data all; assert lost-writes = 1\n")
-        done = subprocess.run([program("pseudo-cluster"), "run", "-q", "-n", "3", "--faults", "faults"], cwd=self.folder, env=self.env,
-                              capture_output=True, text=True, timeout=DEADLINE)
+        done = self.run_script("cli create /paid; lose-data all; assert lost-writes = 1")
         self.assertEqual((done.returncode, "warning: writes-lost" in done.stderr), (0, True), done.stderr)
 
 
@@ -185,7 +197,84 @@ class Verdicts(Case):
         self.assertEqual(self.objects(self.dir, "assert", "lost-writes", "=", "1", code=1)[0]["is"], "unknown")
 
 
+class PendingVerdicts(Case):
+    def assert_pending(self):
+        self.assertTrue(self.lost().get("pending"))
+        self.assertEqual(self.objects(self.dir, "assert", "--timeout", "50ms", "lost-writes", "=", "0", code=1)[0]["is"], "unknown")
+
+    def test_the_result_is_unknown_until_the_next_leader(self):
+        self.begin()
+        self.do("partition 1 / 2 / 3", "lose-data all")
+        self.assert_pending()
+        self.pc(self.dir, "heal")
+        self.do("wait lost-writes = 2")
+        self.assert_lost(2, "/paid", "/later")
+
+    def test_a_script_does_not_pass_before_the_election(self):
+        done = self.run_script("cli create /paid; lose-data all --no-wait; assert lost-writes = 0")
+        self.assertEqual((done.returncode, "lost-writes" in done.stderr), (1, True), done.stderr)
+
+    def test_the_disks_of_stopped_servers_count(self):
+        self.begin()
+        self.do("kill all", "assert lost-writes = 0")
+        self.empty(1, 2)
+        self.assert_pending()
+
+    def test_a_minority_under_a_leader_needs_no_election(self):
+        self.begin()
+        self.do("isolate 1", "lose-data 1 --no-wait", "assert lost-writes = 0")
+        self.do("heal", "wait serving = 3", "kill all", "assert lost-writes = 0")
+
+
 class NewHistories(Case):
+    def test_a_disk_that_was_only_read_or_copied_keeps_the_history(self):
+        def query():
+            with contextlib.closing(sqlite3.connect(self.data(3) / "log.db")) as db:
+                db.execute("select count(*) from sqlite_master").fetchall()
+
+        def copy():
+            self.back_up(3)
+            self.restore(3)
+
+        self.begin()
+        for name, step in {"query": query, "copy": copy, "touch": lambda: (self.data(3) / "log.db").touch()}.items():
+            with self.subTest(name):
+                self.do("reset")
+                self.create("/paid", "/later")
+                self.do("kill all")
+                step()
+                self.empty(1, 2)
+                self.do("restart 1,2")
+                self.assert_lost(2, "/paid", "/later")
+
+    def test_one_backup_restores_all_servers(self):
+        """The backup is newer than the data of zoo1, and older than those of the others."""
+        self.begin()
+        self.do("stop 1")
+        self.create("/saved")
+        self.do("stop 2,3")
+        self.back_up(3)
+        self.do("start 2,3")
+        self.create("/after")
+        self.do("down")
+        self.empty(1, 2, 3)
+        for server in 1, 2, 3:
+            shutil.copytree(Path(self.folder, "backup3"), self.data(server))
+        self.do("up", "cli get /saved")
+        self.assert_lost(0)
+
+    def test_a_loss_names_no_znode_that_an_import_has_replaced(self):
+        self.begin()
+        exported = os.path.join(self.folder, "tree.json")
+        self.ok(self.dir, "export", exported)
+        self.create("/old1", "/old2")
+        self.ok(self.dir, "import", exported, "--replace")
+        self.do("kill all", "up")
+        self.assert_lost(0)
+        self.create("/new")
+        self.do("lose-data all")
+        self.assert_lost(2, "/new", exact=False)
+
     def test_the_user_replaces_all_data(self):
         self.begin()
         self.do("down")
@@ -222,5 +311,6 @@ class Apache(Case):
         self.do("kill leader --timeout 150s")
         self.assert_lost(0)
         self.create("/last")
-        self.do("lose-data 1,2 --timeout 150s")
+        running = [str(server["id"]) for server in self.status(self.dir)["servers"] if server["pid"]]
+        self.do(f"lose-data {','.join(running)} --timeout 150s")
         self.assert_lost(3, "/paid", "/later", "/last")

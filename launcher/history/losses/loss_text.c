@@ -18,10 +18,16 @@ static const struct {
     [LOSS_FORMER_LEADER] = {"former-leader", "was elected while the former leader was still committing"},
 };
 
+static void put_count(struct bytes *b, int64_t count, bool is_exact, bool is_past)
+{
+    const char *one = is_past ? "write was" : "write is", *several = is_past ? "writes were" : "writes are";
+    bytes_printf(b, "%s%" PRId64 " acknowledged %s lost", is_exact ? "" : "at least ", count,
+                 count == 1 ? one : several);
+}
+
 void loss_put_count(struct bytes *b, int64_t count, bool is_exact)
 {
-    bytes_printf(b, "%s%" PRId64 " acknowledged write%s lost", is_exact ? "" : "at least ", count,
-                 count == 1 ? " is" : "s are");
+    put_count(b, count, is_exact, false);
 }
 
 void losses_put(struct bytes *b, const struct cluster_status *cluster)
@@ -29,7 +35,7 @@ void losses_put(struct bytes *b, const struct cluster_status *cluster)
     size_t n = json_array_size(cluster->lost.losses);
     if (n > 1) {
         bytes_printf(b, "in total, ");
-        loss_put_count(b, cluster->lost.count, cluster->lost.is_exact);
+        put_count(b, cluster->lost.count, cluster->lost.is_exact, true);
         bytes_printf(b, "\n");
     }
     for (size_t i = 0; i < n; i++)
@@ -41,7 +47,7 @@ static void put_paths(struct bytes *b, const json_t *from)
 {
     const json_t *paths = FIELD(from, status_loss, paths);
     size_t n = json_array_size(paths);
-    if (n == 0) bytes_printf(b, " (the znodes with which the ensemble began)");
+    if (n == 0) bytes_printf(b, " (the initial or imported znodes)");
     if (n == 0) return;
 
     for (size_t i = 0; i < n; i++) {
@@ -77,7 +83,9 @@ static void put_cause(struct bytes *b, const struct ledger_loss *loss)
 
 static void put_copies(struct bytes *b, const struct loss_copies *c)
 {
-    if (c->certain.len > 0)
+    if (c->has_returned)
+        bytes_printf(b, ". The present leader has these data again");
+    else if (c->certain.len > 0)
         bytes_printf(b, ". A %scopy is %.*s", c->is_complete ? "" : "partial ", SLICE_ARG(bytes_slice(&c->certain)));
     else if (c->possible.len > 0)
         bytes_printf(b, ". A copy may be %.*s", SLICE_ARG(bytes_slice(&c->possible)));
@@ -99,7 +107,7 @@ json_t *loss_json(const struct ledger_loss *loss, const struct loss_copies *copi
                          (cause, causes[loss->cause % LOSS_CAUSES].name));
 
     struct bytes text = {0};
-    loss_put_count(&text, loss->count, !loss->is_partial);
+    put_count(&text, loss->count, !loss->is_partial, copies && copies->has_returned);
     put_paths(&text, one);
     bytes_printf(&text, ": ");
     put_cause(&text, loss);

@@ -14,6 +14,7 @@ struct loss_copies {
     struct bytes certain;  /* these folders in words: "on the disk of zoo3, in /x/damaged-1" */
     struct bytes possible; /* the same for the folders whose snapshots may contain them */
     bool is_complete;      /* one of the folders contains the last write, and so all of them */
+    bool has_returned;     /* the log of the present leader contains the last write */
 };
 
 /* Returns an element of `losses` (struct status_loss), a new reference. copies: NULL omits them. */

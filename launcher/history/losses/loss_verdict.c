@@ -156,6 +156,9 @@ static struct missing find_missing(struct ledger *l, int64_t tip, int64_t common
             add_counted(l, &counted);
         }
         if (!map_get(&counted, e->txn)) m.writes[m.n++] = e;
+
+        /* The user has replaced the results of all earlier writes. */
+        if (e->txn == l->verdicts.imported) break;
     }
 
     m.is_partial |= m.root || (!has_root && w.number != common);
@@ -165,12 +168,13 @@ static struct missing find_missing(struct ledger *l, int64_t tip, int64_t common
 
 /* --- losses --- */
 
-static void add_paths(struct ledger_loss *loss, const struct missing *m)
+/* Omits the write of an import, whose path can be that of a znode that it has deleted. */
+static void add_paths(struct ledger_loss *loss, const struct missing *m, uint64_t imported)
 {
     size_t n = 0;
     for (size_t i = m->n; i-- > 0 && n < LEDGER_LOSS_PATHS;) {
         const char *path = m->writes[i]->path;
-        bool is_new = true;
+        bool is_new = m->writes[i]->txn != imported;
         for (size_t k = 0; k < n; k++) is_new &= strncmp(loss->paths[k], path, LEDGER_PATH_SIZE) != 0;
         if (is_new) memcpy(loss->paths[n++], path, LEDGER_PATH_SIZE - 1);
     }
@@ -194,7 +198,7 @@ static void report(struct ledger *l, const struct missing *m, int leader, enum l
         loss->last.zxid = m->writes[0]->zxid;
         loss->last.txn = m->writes[0]->txn;
     }
-    add_paths(loss, m);
+    add_paths(loss, m, v->imported);
     for (int id = 0; id < LEDGER_SERVERS; id++)
         if (v->disks[id].replaced_at >= first->number) loss->emptied[id / 8] |= (uint8_t)(1 << id % 8);
 
@@ -218,6 +222,15 @@ static void begin_history(struct ledger *l)
     v->lost = v->late = 0;
     v->is_partial = v->is_excused = false;
     v->first_loss = v->n_losses;
+}
+
+/* Begins a history with the newest write, which has completed an import. */
+static void take_import(struct ledger *l)
+{
+    struct walk w = walk_from(l, l->verdicts.tip);
+    while (w.entry && w.entry->kind != LEDGER_WRITE) walk_back(&w);
+    l->verdicts.imported = w.entry ? w.entry->txn : 0;
+    begin_history(l);
 }
 
 /* Reports the writes up to a former tip that the leader of the present term lacks. */
@@ -321,7 +334,7 @@ static void take_entry(struct ledger *l, struct ledger_entry *e, const struct lo
         break;
     case LEDGER_DATA_CONTINUED: l->verdicts.tip = l->verdicts.late = 0; break;
     case LEDGER_DATA_CHANGED: l->verdicts.is_excused = true; break;
-    case LEDGER_TREE_REPLACED: begin_history(l); break;
+    case LEDGER_TREE_REPLACED: take_import(l); break;
     }
 }
 

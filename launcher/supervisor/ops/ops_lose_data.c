@@ -43,6 +43,7 @@ static bool begin(struct op *o, const json_t *request)
     char *names = op_targets_text(o);
     op_headline(o, "data deleted: %s", names);
     free(names);
+    targets_each(v, o) losses_expect_deletion(v);
     op_signal_targets(o, SUPERVISE_KILL);
     return true;
 }

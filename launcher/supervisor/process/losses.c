@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
@@ -17,15 +16,13 @@
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/advice.h"
 #include "os/clock.h"
-#include "store/apache/apache_files.h"
-#include "store/server_files.h"
 
 /* The user can delete a copy at any time, so `status` searches again after this time. */
 enum { DESCRIBED_FOR_US = 2 * 1000 * 1000 };
 
-static struct ledger *ledger_of(const struct supervisor *s)
+static bool is_electing(struct supervisor *s)
 {
-    return s->losses ? s->losses->file.ledger : NULL;
+    return outage_ends_soon(s) && quorum_is_possible(s);
 }
 
 /* --- the verdict --- */
@@ -93,7 +90,10 @@ static void judge(struct supervisor *s)
     bool is_due = losses->is_due;
     losses->is_due = false;
 
-    if (is_due) transcript_continue(s);
+    /* The note of an import refers to the newest write, so the writes of an Apache leader must be appended first. */
+    const struct ledger_entry *newest = ledger_entry(l, l->last);
+    bool has_import = newest && newest->kind == LEDGER_TREE_REPLACED && newest->number > l->verdicts.read;
+    if (is_due || has_import) transcript_continue(s);
     loss_verdicts_update(l, &context);
     if (transcript_begin(s)) {
         loss_verdicts_update(l, &context);
@@ -101,6 +101,7 @@ static void judge(struct supervisor *s)
         loss_verdicts_update(l, &context);
     }
     log_index_close(&j.index);
+    if (!is_electing(s)) disks_read_ends(s);
 
     /* A leader appends its term before it reports that it serves, so the balance can be negative for a moment. If it is
      * positive, the leader could not open the ledger. */
@@ -158,101 +159,16 @@ void losses_take_event(struct server *v, const struct event_line *event)
 
     losses->is_due = true;
     losses->described_us = 0; /* a server that has joined the leader has replaced its data */
+    if (event->kind == TRACE_SERVING) disks_server_serves(v);
     if (event->kind != TRACE_SERVING || !view_leads(&v->view, NULL) || v->member_adapter) return;
     losses->unjudged[server_index(v)]++;
     losses->transcript.served_us = event->at_us;
 }
 
-/* --- data that the user has replaced --- */
-
-/* The values of a stamp that are no hashes. */
-enum { STAMP_UNKNOWN, STAMP_RUNNING, STAMP_EMPTY, STAMP_VALUES };
-
-/* Returns a number that changes when the log is deleted, replaced or overwritten. No program can restore a ctime. */
-static uint64_t stamp_now(const struct member *m)
-{
-    struct stat st;
-    char *log = xasprintf("%s/" VERSION_2 "/" LOG_FILE, m->log_dir), *folder = xasprintf("%s/" VERSION_2, m->log_dir);
-    bool exists = stat(log, &st) == 0 || (store_has_apache(m->data_dir, m->log_dir) && stat(folder, &st) == 0);
-    free(log);
-    free(folder);
-    if (!exists) return STAMP_EMPTY;
-
-#ifdef __APPLE__
-    const struct timespec changed = st.st_ctimespec;
-#else
-    const struct timespec changed = st.st_ctim;
-#endif
-    const int64_t parts[] = {(int64_t)st.st_ino, st.st_size, changed.tv_sec, changed.tv_nsec};
-    return hash_bytes(0, parts, sizeof parts) | (STAMP_VALUES + 1);
-}
-
-static uint64_t *stamp_of(const struct server *v)
-{
-    return &ledger_of(v->of)->verdicts.disks[(unsigned)v->member->id % LEDGER_SERVERS].stamp;
-}
-
-static void note_replaced(const struct server *v)
-{
-    struct ledger *l = ledger_of(v->of);
-    l->verdicts.disks[(unsigned)v->member->id % LEDGER_SERVERS].replaced_at = l->last;
-}
-
-static bool is_changed(const struct server *v)
-{
-    uint64_t stamp = *stamp_of(v);
-    if (stamp == STAMP_RUNNING) return false;
-    return stamp == STAMP_UNKNOWN ? stamp_now(v->member) == STAMP_EMPTY : stamp_now(v->member) != stamp;
-}
-
-static bool are_all_changed(const struct supervisor *s)
-{
-    for (const struct server *v = s->servers; v < s->servers + s->n; v++)
-        if (v->member->membership == MEMBER_IN && !is_changed(v)) return false;
-    return true;
-}
-
-void losses_server_starts(struct server *v)
-{
-    struct supervisor *s = v->of;
-    if (!ledger_of(s)) return;
-
-    /* The new process may truncate the log from which the verdict on an Apache leader is read. */
-    if (s->losses->transcript.leader) losses_judge_if_due(s);
-
-    if (is_changed(v)) {
-        if (*stamp_of(v) > STAMP_EMPTY) note_replaced(v);
-        if (are_all_changed(s))
-            ledger_file_append(&s->losses->file, &(struct ledger_entry){.kind = LEDGER_DATA_CHANGED});
-    }
-    *stamp_of(v) = STAMP_RUNNING;
-}
-
-void losses_server_exited(struct server *v)
-{
-    if (!ledger_of(v->of)) return;
-    *stamp_of(v) = stamp_now(v->member);
-    v->of->losses->is_due = true;
-}
-
-void losses_before_deletion(struct server *v)
-{
-    const struct losses *losses = v->of->losses;
-    if (losses && losses->transcript.leader) losses_judge_if_due(v->of);
-}
-
-void losses_after_deletion(struct server *v)
-{
-    if (!ledger_of(v->of)) return;
-    note_replaced(v);
-    *stamp_of(v) = stamp_now(v->member);
-    v->of->losses->described_us = 0;
-}
-
 /* --- the status, and the results of commands --- */
 
 /* Returns the losses from an index on, as far as the ledger has their details; a new reference. */
-static json_t *describe_from(const struct supervisor *s, int64_t index)
+static json_t *describe_from(struct supervisor *s, int64_t index)
 {
     const struct ledger_verdicts *v = &ledger_of(s)->verdicts;
     json_t *all = json_array();
@@ -271,15 +187,18 @@ json_t *losses_json(struct supervisor *s)
     if (!l) return OBJECT(status_losses, (count, 0), (exact, false), (losses, json_array()));
 
     judge(s);
-    bool is_electing = outage_ends_soon(s) && quorum_is_possible(s);
-    bool is_old = !is_electing && clock_us() - losses->described_us > DESCRIBED_FOR_US;
+    bool is_old = !is_electing(s) && clock_us() - losses->described_us > DESCRIBED_FOR_US;
     if (!losses->described || l->verdicts.lost == 0 || is_old) {
         json_decref(losses->described);
         losses->described = describe_from(s, 0);
         losses->described_us = clock_us();
     }
-    return OBJECT(status_losses, (count, l->verdicts.lost), (exact, !l->verdicts.is_partial),
-                  (losses, json_incref(losses->described)));
+
+    bool is_pending = disks_await_verdict(s);
+    json_t *all = OBJECT(status_losses, (count, l->verdicts.lost), (exact, !l->verdicts.is_partial && !is_pending),
+                         (losses, json_incref(losses->described)));
+    if (is_pending) FIELD_SET(all, status_losses, pending, true);
+    return all;
 }
 
 int64_t losses_count(const struct supervisor *s)
@@ -351,15 +270,18 @@ void losses_open(struct supervisor *s)
 
     /* A killed supervisor has not recorded the exits of its servers. */
     for (size_t id = 0; id < LEDGER_SERVERS; id++) {
-        uint64_t *stamp = &file->ledger->verdicts.disks[id].stamp;
-        if (*stamp == STAMP_RUNNING) *stamp = STAMP_UNKNOWN;
+        struct ledger_disk *disk = &file->ledger->verdicts.disks[id];
+        if (disk->state == LEDGER_DISK_IN_USE || disk->state == LEDGER_DISK_EXITED) disk->state = LEDGER_DISK_UNKNOWN;
     }
 }
 
 void losses_close(struct supervisor *s)
 {
     if (!s->losses) return;
-    if (s->servers && (!s->ephemeral || s->keep)) losses_judge_if_due(s);
+    if (ledger_of(s) && s->servers && (!s->ephemeral || s->keep)) {
+        losses_judge_if_due(s);
+        disks_read_ends(s);
+    }
     ledger_file_close(&s->losses->file);
     json_decref(s->losses->described);
     free(s->losses);

@@ -28,6 +28,12 @@ struct losses {
     int64_t described_us;
 };
 
+/* Returns NULL if the ensemble is attached, or if the ledger cannot be written. */
+static inline struct ledger *ledger_of(const struct supervisor *s)
+{
+    return s->losses ? s->losses->file.ledger : NULL;
+}
+
 /* --- losses.c --- */
 
 /* Opens or creates the ledger. s->losses stays NULL for an attached ensemble, and the other functions accept that. */
@@ -42,13 +48,6 @@ void losses_judge_if_due(struct supervisor *s);
 /* Makes a verdict that is due, unless an outage will end soon. */
 void losses_end_iteration(struct supervisor *s);
 
-/* Called before a process starts, and after it has exited. They detect that the user has replaced the server's data. */
-void losses_server_starts(struct server *v);
-void losses_server_exited(struct server *v);
-/* Called before and after a command deletes the data of a stopped server. */
-void losses_before_deletion(struct server *v);
-void losses_after_deletion(struct server *v);
-
 /* Appends the control message with which a new process finds the ledger. */
 void losses_put_message(struct bytes *b, struct server *v);
 
@@ -58,6 +57,26 @@ json_t *losses_json(struct supervisor *s);
 int64_t losses_count(const struct supervisor *s);
 /* Adds the losses during an operation to its result, and fails an operation that promises to keep the data. */
 void losses_report(struct op *o);
+
+/* --- losses_disks.c --- */
+
+/* Called before a process starts, and after it has exited. They detect that the user has replaced the server's data. */
+void losses_server_starts(struct server *v);
+void losses_server_exited(struct server *v);
+/* Called when a command begins that will delete the server's data. The command may return before the deletion. */
+void losses_expect_deletion(struct server *v);
+/* Called before and after a command deletes the data of a stopped server. */
+void losses_before_deletion(struct server *v);
+void losses_after_deletion(struct server *v);
+
+/* Stores the end of the history of each server that has exited. This reads files, so it does not happen at the exit,
+ * where it would delay the election. */
+void disks_read_ends(struct supervisor *s);
+/* Called when a server begins to serve. */
+void disks_server_serves(const struct server *v);
+/* Returns true if a voter's disk has been emptied or replaced since the last verdict, so that the next leader may lack
+ * writes. Returns false if the present leader and a quorum of running servers have kept their data. */
+bool disks_await_verdict(struct supervisor *s);
 
 /* --- losses_transcript.c --- */
 
@@ -71,6 +90,6 @@ void transcript_establish(struct supervisor *s);
 /* --- losses_copies.c --- */
 
 /* Searches the data folders for the writes of a loss. Returns an element of `losses`, a new reference. */
-json_t *loss_describe(const struct supervisor *s, const struct ledger_loss *loss);
+json_t *loss_describe(struct supervisor *s, const struct ledger_loss *loss);
 
 #endif

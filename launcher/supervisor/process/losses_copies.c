@@ -6,10 +6,12 @@
 #include "base/xalloc.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/supervisor/process/losses.h"
+#include "launcher/supervisor/process/status.h"
 #include "launcher/znodes/log_index.h"
 
 struct search {
     const struct cluster *cluster;
+    const struct server *leader; /* the leader of the last verdict, or NULL */
     const struct ledger_loss *loss;
     struct loss_copies found;
 };
@@ -40,6 +42,7 @@ static void search_in(struct search *s, const char *data_dir, const char *log_di
     }
     if (is_certain) json_array_append_new(s->found.folders, word_json(folder));
     s->found.is_complete |= last == PRESENCE_YES;
+    s->found.has_returned |= last == PRESENCE_YES && v && v == s->leader;
     free(folder);
 }
 
@@ -61,9 +64,18 @@ static void search_copies(struct search *s, const char *dir)
     folder_list_free(&list);
 }
 
-json_t *loss_describe(const struct supervisor *s, const struct ledger_loss *loss)
+/* A replaced leader can still serve for a while, but its history is not that of the ensemble. */
+static const struct server *judged_leader(struct supervisor *s)
 {
-    struct search search = {s->cluster, loss, {.folders = json_array()}};
+    struct ledger *l = ledger_of(s);
+    const struct ledger_entry *tip = ledger_entry(l, l->verdicts.tip);
+    const struct server *v = tip ? server_by_id(s, tip->server) : NULL;
+    return v && view_leads(&v->view, NULL) ? v : NULL;
+}
+
+json_t *loss_describe(struct supervisor *s, const struct ledger_loss *loss)
+{
+    struct search search = {s->cluster, judged_leader(s), loss, {.folders = json_array()}};
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         const struct member *m = v->member;
         if (!m->data_dir || !m->log_dir) continue;
