@@ -22,7 +22,7 @@ struct any_event {
     int64_t t, sid;
     const char *fact;
     bool of_server; /* `sid` 0 is zoo0, and not the whole ensemble */
-    int64_t op; /* the command that has caused it, with the next two fields */
+    int64_t op;     /* the command that has caused it, with the next two fields */
     const char *verb, *command;
     const char *test;              /* the test that has run this command */
     const char *says;              /* its sentence */

@@ -9,8 +9,8 @@
 #include "os/files/text.h"
 #include "store/dir.h"
 
-#define FORMAT_BY_POSITION "format 1"
-#define FORMAT_WITH_IDS    "format 2"
+#define FORMAT_BY_POSITION  "format 1"
+#define FORMAT_WITH_IDS     "format 2"
 #define FOLDERS_FORMAT_LINE "format 1"
 
 /* Adds the file of a line. Returns false if the line lacks an id that is higher than the previous one. */

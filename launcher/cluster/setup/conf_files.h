@@ -18,9 +18,9 @@
 #define WORKING_FOLDERS_NOTE "run/working-folders"
 
 struct conf_files {
-    int ids[MEMBERS_MOST];     /* in ascending order */
-    char *paths[MEMBERS_MOST]; /* relative to the cluster's folder, or absolute */
-    size_t n;                  /* 0: the files are in OWN_CONFS */
+    int ids[MEMBERS_MOST];       /* in ascending order */
+    char *paths[MEMBERS_MOST];   /* relative to the cluster's folder, or absolute */
+    size_t n;                    /* 0: the files are in OWN_CONFS */
     char *folders[MEMBERS_MOST]; /* for each path, the working folder of its server: start_place.folder */
     char *const *operands;       /* the files and folders as the user has typed them, for advice; borrowed */
     int n_operands;
