@@ -60,7 +60,8 @@ class OldMember(Case):
         self.assertFalse(self.servers(folder)["zoo3"]["serving"])
         why = self.why(folder, "zoo3")
         self.assertEqual([c["cause"] for c in why["causes"]], ["other-data"])
-        self.assertEqual(self.objects(folder, "why")[0]["commands"], why["commands"])
+        rebuilds = [command for command in self.objects(folder, "why")[0]["commands"] if command[0] == "sh"]
+        self.assertEqual(rebuilds, [command for command in why["commands"] if command[0] == "sh"])
         zk = self.kazoo(self.status(folder)["connect"])
         self.assertEqual(zk.get("/new")[0], b"x")
         self.follow(folder, why)

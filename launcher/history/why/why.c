@@ -277,7 +277,9 @@ static void explain_leader(struct why *w, const struct why_scene *s, int64_t lea
 
         /* A rebuilt server is empty, so it must not take part in an election. */
         bool is_excluded = !server_has_role(row) && !server_is_gone(row) && why_has_other_data(s, row);
-        if (is_excluded && s->cluster->stopped_cause == OUTAGE_NONE) why_zkserver_remedy(w, s, row, "rebuild");
+        bool is_advised = numbers_contain(return_abandoned(s->cluster), row->id);
+        if (is_excluded && !is_advised && s->cluster->stopped_cause == OUTAGE_NONE)
+            why_zkserver_remedy(w, s, row, "rebuild");
     }
     if (needs_new_members) why_remedy(w, s, "up");
 }
