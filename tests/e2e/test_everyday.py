@@ -7,7 +7,6 @@ import shlex
 import shutil
 import socket
 import sqlite3
-import subprocess
 
 import advice
 import harness

@@ -97,7 +97,7 @@ class Versions(Case):
             writer, acknowledged = self.client(folder), []
             parent = writer.create(f"/w{number}")
 
-            def write_until_disconnected():
+            def write_until_disconnected(writer=writer, parent=parent, acknowledged=acknowledged):
                 with contextlib.suppress(OSError, wire.Closed):
                     while True:
                         acknowledged.append(create_sequential(writer, parent + "/n"))

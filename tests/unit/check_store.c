@@ -595,7 +595,7 @@ TEST(a_full_disk_does_not_end_an_idle_store)
     limit_file_size(LIMIT);
     fault_set(&(struct fault_plan){.room = -1, .no_sync = true, .observe = note_truncation, .arg = &has_shrunk});
     wait_persisted(append_range(1, 1));
-    for (int ms = 0; !has_shrunk; ms++) {
+    for (int ms = 0; !atomic_load(&has_shrunk); ms++) {
         ck_assert_int_lt(ms, DEADLINE_MS);
         usleep(1000);
     }

@@ -120,8 +120,9 @@ static void read_files(struct conf_choice *w)
 
         struct member_file *f = &w->files[w->n];
         f->id = NO_SERVER;
-        f->place = find_place(w, found, &former);
-        start_place_read(&f->place, &f->conf, found->path, &found->problem);
+        const struct start_place place = find_place(w, found, &former);
+        start_place_read(&place, &f->conf, found->path, &found->problem);
+        f->place = place;
         for (size_t k = 0; k < f->conf.membership.n_servers && !found->problem; k++)
             found->problem = server_problem(&f->conf, &f->conf.membership.servers[k]);
         if (!found->problem) found->problem = path_problem(w->cluster, f);

@@ -61,6 +61,7 @@ void op_assign_to_test(struct op *o, const json_t *request)
 static void release_operations(struct supervisor *s, const char *test)
 {
     list_each(l, &s->ops) {
+        /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
         struct op *o = list_entry(l, struct op, link);
         if (!o->test || strcmp(o->test, test) != 0) continue;
         free(o->test);
