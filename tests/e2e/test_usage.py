@@ -341,8 +341,9 @@ class Requests(Case):
         self.assertLess(os.path.getsize(os.path.join(self.at, "run", "usage", "later.mark")), 100)
 
     def test_a_server_that_cannot_write_its_counts(self):
-        zk = self.start()
+        self.at = self.up(1)
         os.makedirs(os.path.join(self.at, "run", "usage", "1.counts"))
+        zk = self.kazoo(self.status(self.at)["connect"])
         zk.exists("/a")
         self.assert_unknown("requests", "0")
         self.assertIsNone(self.objects(self.at, "sessions")[0]["requests"])
