@@ -113,6 +113,7 @@ class Run(Base):
         self.user_files = user_files.UserFiles(self.folder, seed)
         self.user_files.spread()
         self.has_own_folders = False  # the user has chosen or created a dataDir
+        self.own_myids: set[str] = set()  # the dataDirs whose myid the user has written, as the restore of a backup does
         if seed % 4 == 3:
             self.edit(self.random.randint(1, 3), "dataDir", ".")
 
@@ -221,9 +222,10 @@ class Run(Base):
     def step_clean(self) -> None:
         self.do("down", "--clean")
         self.model = Model()
-        remaining = {name for _, _, names in os.walk(os.path.join(self.folder, "data")) for name in names} - set(user_files.NAMES)
+        ours = (names for folder, _, names in os.walk(os.path.join(self.folder, "data")) if not folder.startswith(tuple(self.own_myids)))
+        remaining = {name for names in ours for name in names} - set(user_files.NAMES)
         require(self.has_own_folders or not remaining, f"data remain: {remaining}")
-        if self.has_own_folders:  # `down --clean` keeps the data in a folder that it has not created
+        if self.has_own_folders or self.own_myids:  # `down --clean` keeps the data that can be the user's
             self.step_delete_all_version_2()
 
     def step_reset(self) -> None:
@@ -435,6 +437,7 @@ class Run(Base):
         with open(os.path.join(self.folder, folder, "myid"), "w") as f:
             f.write(f"{i}\n")
         self.story.append(f"# echo {i} >{folder}/myid")
+        self.own_myids.add(os.path.join(self.folder, folder))
 
     def delete(self, path: str) -> None:
         self.user_files.release(os.path.join(self.folder, path))
