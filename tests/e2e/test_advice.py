@@ -54,6 +54,24 @@ class Refusals(launcher_case.Case):
         self.ok(folder, "up", "3")
 
 
+class AfterALoss(launcher_case.Case):
+    def test_a_restored_backup_does_not_replace_the_later_writes(self):
+        folder = self.up()
+        data, backup = os.path.join(folder, "data"), os.path.join(self.folder, "backup")
+        for number in range(5):
+            self.ok(folder, "cli", "create", f"/old{number}")
+        self.ok(folder, "stop", "1")
+        shutil.copytree(os.path.join(data, "zoo1"), backup, symlinks=True)
+        self.ok(folder, "lose-data", "all")
+        self.ok(folder, "cli", "create", "/new")
+        self.ok(folder, "stop", "all")
+        shutil.rmtree(os.path.join(data, "zoo1"))
+        shutil.copytree(backup, os.path.join(data, "zoo1"), symlinks=True)
+
+        advice.follow(self.objects(folder, "why")[0], self.env)
+        self.ok(folder, "cli", "get", "/new")
+
+
 class Accidents(launcher_case.Case):
     def test_the_programs_are_moved(self):
         old, new, folder = os.path.join(self.folder, "v1"), os.path.join(self.folder, "v2"), self.cluster()

@@ -367,3 +367,10 @@ const struct ledger_entry *loss_find_write(struct ledger *l, int64_t zxid, struc
     }
     return NULL;
 }
+
+const struct ledger_entry *loss_last_write(struct ledger *l)
+{
+    struct walk w = walk_from(l, l->verdicts.tip);
+    while (w.entry && w.entry->kind != LEDGER_WRITE) walk_back(&w);
+    return w.entry;
+}

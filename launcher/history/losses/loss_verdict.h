@@ -26,6 +26,9 @@ struct loss_context {
  * number, unless writes are lost or a leader has an unknown digest. */
 void loss_verdicts_update(struct ledger *l, const struct loss_context *c);
 
+/* Returns the last write of the present history, or NULL. */
+const struct ledger_entry *loss_last_write(struct ledger *l);
+
 /* Returns the newest write with this zxid and path, or NULL. */
 const struct ledger_entry *loss_find_write(struct ledger *l, int64_t zxid, struct slice path);
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/history/losses/loss_verdict.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/znodes/log_index.h"
@@ -159,4 +160,27 @@ bool disks_await_verdict(struct supervisor *s)
     for (const struct server *v = s->servers; v < s->servers + s->n; v++)
         if (s->cluster->quorum.voters & member_bit((int)server_index(v)) && is_replaced_in_term(v)) return true;
     return false;
+}
+
+/* --- the disks of an abandoned history --- */
+
+member_set disks_without_last_write(struct supervisor *s)
+{
+    struct ledger *ledger = ledger_of(s);
+    if (!ledger || ledger->verdicts.lost == 0) return 0;
+    const struct ledger_entry *write = loss_last_write(ledger);
+    if (!write) return 0;
+
+    member_set lacking = 0;
+    bool exists = false;
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        struct log_index index;
+        log_index_open(&index, v->member->data_dir, v->member->log_dir, NULL, NULL);
+        const enum presence presence = log_index_find(&index, write->zxid, write->txn);
+        log_index_close(&index);
+
+        exists |= presence == PRESENCE_YES;
+        if (presence == PRESENCE_NO) lacking |= member_bit((int)server_index(v));
+    }
+    return exists ? lacking : 0;
 }

@@ -8,6 +8,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/first_leader.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -265,7 +266,8 @@ static member_set of_earlier_history(const struct supervisor *s)
 /* Returns the voters of an earlier history that would replace the present one in an election, or cannot join it. */
 static member_set find_abandoned(struct supervisor *s, const struct history_end *ends)
 {
-    const member_set earlier = of_earlier_history(s);
+    /* The content also identifies a restored backup, and a disk from before the last `up`. */
+    const member_set earlier = of_earlier_history(s) | (is_led(s) ? 0 : disks_without_last_write(s));
     struct history_end present = {0};
     for (size_t i = 0; i < s->n; i++)
         if (!contains(earlier, i) && history_end_is_newer(ends[i], present)) present = ends[i];
