@@ -67,6 +67,7 @@ class Model:
         self.isolated: set[int] = set()
         self.writes: set[str] = set()
         self.has_other_data = False  # `up` has reported that the servers start without their previous znodes
+        self.was_killed = False  # the last supervisor
         self.saved: set[str] | None = None
 
     def with_state(self, *states: str) -> list[int]:
@@ -143,6 +144,11 @@ class Run(Base):
         before = self.read_files(*watched) if set(expect) != {DONE} else {}
         code, out, err = self.finish(self.spawn(words))
         self.story.append(" ".join(map(str, words)) + (f"  # {code}: {err.strip()}" if err else ""))
+
+        # A killed supervisor has not recorded the disks. So `up` cannot prove that the user has chosen other data, and reports a loss.
+        if self.model.was_killed and code == FAILED and "start without the znodes" in err and " lost" in err:
+            code = DONE if self.do("reset") else code
+
         require(code in expect, f"the exit code is {code}, not one of {list(expect)}:\n{out}")
         require(code == DONE or err, "the command has failed without a message")
         self.model.has_other_data |= self.has_own_folders and "start without the znodes" in err
@@ -160,7 +166,7 @@ class Run(Base):
             m.stop()
             return
         servers = lines[0]["servers"]
-        m.has_run = True
+        m.has_run, m.was_killed = True, False
         m.states = {s["id"]: m.states.get(s["id"], UP) for s in servers}
         m.weights = {s["id"]: 0 if s["observer"] else s.get("weight", 1) for s in servers}
         m.pids.clear()
@@ -249,6 +255,7 @@ class Run(Base):
         os.kill(self.status["supervisor"], signal.SIGKILL)
         wait_for("the end of the supervisor", lambda: process_state(self.status["supervisor"]) == DOWN)
         self.model.stop()
+        self.model.was_killed = True
 
     def step_up_again(self) -> None:
         m = self.model
