@@ -59,6 +59,17 @@ class Case(launcher_case.Case):
 
 
 class Reports(Case):
+    def test_disks_that_were_empty_at_the_exit_begin_no_new_history(self):
+        self.begin()
+        self.do("stop 1")
+        self.back_up(1)
+        self.do("start 1", "cli create /newest", "stop 1", "disk 2,3 full")
+        self.pc(self.dir, "lose-data", "2,3")
+        self.do("wait running = 0")
+        self.restore(1)
+        self.pc(self.dir, "heal", "--all")
+        self.assert_lost(1, "/newest")
+
     def test_each_view_shows_a_loss_until_reset(self):
         self.begin()
         self.do("stop 1")

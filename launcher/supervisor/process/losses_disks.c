@@ -73,8 +73,12 @@ void disks_read_ends(struct supervisor *s)
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         struct ledger_disk *disk = disk_of(v);
         if (disk->state != LEDGER_DISK_EXITED) continue;
-        disk->state =
-            !has_no_log(v->member) && read_end(v->member, &disk->end) ? LEDGER_DISK_READ : LEDGER_DISK_UNKNOWN;
+
+        /* A disk that is already empty at the exit must not count as emptied by the user afterwards. */
+        if (has_no_log(v->member))
+            disk->state = LEDGER_DISK_DELETED;
+        else
+            disk->state = read_end(v->member, &disk->end) ? LEDGER_DISK_READ : LEDGER_DISK_UNKNOWN;
     }
 }
 
