@@ -67,7 +67,6 @@ class Model:
         self.isolated: set[int] = set()
         self.writes: set[str] = set()
         self.has_other_data = False  # `up` has reported that the servers start without their previous znodes
-        self.was_killed = False  # the last supervisor
         self.saved: set[str] | None = None
 
     def with_state(self, *states: str) -> list[int]:
@@ -145,8 +144,10 @@ class Run(Base):
         code, out, err = self.finish(self.spawn(words))
         self.story.append(" ".join(map(str, words)) + (f"  # {code}: {err.strip()}" if err else ""))
 
-        # A killed supervisor has not recorded the disks. So `up` cannot prove that the user has chosen other data, and reports a loss.
-        if self.model.was_killed and code == FAILED and "start without the znodes" in err and " lost" in err:
+        # Other dataDirs begin a new history only if each disk has provably changed. Otherwise `up` reports the missing writes as lost.
+        if self.has_own_folders and code == FAILED and "start without the znodes" in err and " lost" in err:
+            found = set(re.findall(r"w\d+", self.finish(self.spawn(["cli", "ls", "/"]))[1]))
+            require(self.model.writes - found, "a loss is reported, but no write is missing")
             code = DONE if self.do("reset") else code
 
         require(code in expect, f"the exit code is {code}, not one of {list(expect)}:\n{out}")
@@ -166,7 +167,7 @@ class Run(Base):
             m.stop()
             return
         servers = lines[0]["servers"]
-        m.has_run, m.was_killed = True, False
+        m.has_run = True
         m.states = {s["id"]: m.states.get(s["id"], UP) for s in servers}
         m.weights = {s["id"]: 0 if s["observer"] else s.get("weight", 1) for s in servers}
         m.pids.clear()
@@ -255,7 +256,6 @@ class Run(Base):
         os.kill(self.status["supervisor"], signal.SIGKILL)
         wait_for("the end of the supervisor", lambda: process_state(self.status["supervisor"]) == DOWN)
         self.model.stop()
-        self.model.was_killed = True
 
     def step_up_again(self) -> None:
         m = self.model
