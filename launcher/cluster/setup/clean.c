@@ -113,7 +113,8 @@ static void choose(struct cleaning *w)
         if (w->last.members[i].data_dir) pair_folders(w, &w->last.members[i]);
 
     w->targets = xcalloc(w->record.n + 1, sizeof *w->targets);
-    for (const struct made_entry *e = w->record.entries; e < w->record.entries + w->record.n; e++) {
+    for (size_t i = 0; i < w->record.n; i++) {
+        const struct made_entry *e = &w->record.entries[i];
         if (e->kind == MADE_BY_USER || strcmp(e->name, run_entry.name) == 0 || is_adopted(w, e)) continue;
         w->targets[w->n++] = (struct target){e, cluster_path(&w->last, e->name)};
     }
@@ -387,7 +388,8 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
 static void add_edits(struct cleaning *w, json_t *notes)
 {
     start_records_new(&w->last);
-    for (const struct member *m = w->last.members; m < w->last.members + w->last.n; m++) {
+    for (size_t i = 0; i < w->last.n; i++) {
+        const struct member *m = &w->last.members[i];
         const struct start_record *r = start_record_of(&w->last, m->id);
         if (!r->generated || !r->source || !is_target(w, r->source)) continue;
 
