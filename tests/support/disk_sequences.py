@@ -253,7 +253,9 @@ class DiskRun(Base):
         self.command(["up"])
 
     def step_new_history(self) -> None:
-        if self.random.random() < 0.5:
+        """Nothing shows that the user has emptied a disk that had no log, so only `reset` begins a new history in that case."""
+        all_have_logs = all(os.path.exists(os.path.join(self.data_of(i), "log.db")) for i in self.ids)
+        if self.random.random() < 0.5 or not all_have_logs:
             self.command(["reset"])
         else:
             self.command(["down"])
