@@ -287,7 +287,7 @@ static struct repair find_repair(struct supervisor *s)
     struct repair repair = {.can_win = true};
     if (s->cluster->attached || (is_led(s) && !of_earlier_history(s))) return repair;
 
-    struct history_end ends[MEMBERS_MOST];
+    struct history_end ends[MEMBERS_MOST] = {{0}};
     read_disks(s, ends);
     repair.abandoned = find_abandoned(s, ends);
     for (size_t i = 0; i < s->n; i++)
