@@ -33,3 +33,8 @@ class Sequences(launcher_case.Case):
     @harness.slow
     def test_disks_are_emptied_and_restored(self):
         self.run_seeds(range(8), disk_sequences.DiskRun)
+
+    @harness.slow
+    def test_advice_after_a_loss(self):
+        """In the first sequence, a paused server has stopped voting. In the second, a backup ends at the same zxid as the new history."""
+        self.run_seeds([630083, 630122], disk_sequences.DiskRun)

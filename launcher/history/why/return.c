@@ -210,14 +210,16 @@ struct return_steps return_advise(const struct cluster_status *cluster, const ch
 {
     if (return_risks_data(cluster)) return steps_for_data(cluster, call);
 
+    /* After a loss, a server with the old data may have stopped voting, so a bare quorum is not enough. */
+    const bool needs_all = cluster->lost.count > 0 && cluster->leader == NO_SERVER;
     bool chosen[SERVER_IDS] = {false};
-    choose_scope(cluster, scope, chosen);
+    choose_scope(cluster, needs_all ? RETURN_ALL : scope, chosen);
     struct advice resume = command_for(cluster, call, chosen, true),
                   restart = command_for(cluster, call, chosen, false);
 
     struct return_steps all = {0};
     bool has_faults = json_array_size(cluster->broken) > 0;
-    if (has_faults && (resume.commands || restart.commands) && heal_returns_all(cluster)) {
+    if ((has_faults || needs_all) && (resume.commands || restart.commands) && heal_returns_all(cluster)) {
         add_step(&all, advice_new(call, "heal --all"));
         advice_free(&resume);
         advice_free(&restart);

@@ -13,6 +13,7 @@
 #include "launcher/znodes/log_index.h"
 #include "store/apache/apache_files.h"
 #include "store/server_files.h"
+#include "wire/proto.h"
 
 static struct ledger_disk *disk_of(const struct server *v)
 {
@@ -168,14 +169,15 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
-member_set disks_without_last_write(struct supervisor *s)
+member_set disks_of_other_history(struct supervisor *s, const struct history_end *ends)
 {
     struct ledger *ledger = ledger_of(s);
     if (!ledger || ledger->verdicts.lost == 0) return 0;
     const struct ledger_entry *write = loss_last_write(ledger);
     if (!write) return 0;
 
-    member_set lacking = 0;
+    const struct history_end end_of_write = {.epoch = zxid_epoch(write->zxid), .zxid = write->zxid};
+    member_set others = 0;
     bool exists = false;
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         struct log_index index;
@@ -183,8 +185,9 @@ member_set disks_without_last_write(struct supervisor *s)
         const enum presence presence = log_index_find(&index, write->zxid, write->txn);
         log_index_close(&index);
 
+        const size_t i = server_index(v);
         exists |= presence == PRESENCE_YES;
-        if (presence == PRESENCE_NO) lacking |= member_bit((int)server_index(v));
+        if (presence == PRESENCE_NO && !history_end_is_newer(end_of_write, ends[i])) others |= member_bit((int)i);
     }
-    return exists ? lacking : 0;
+    return exists ? others : 0;
 }

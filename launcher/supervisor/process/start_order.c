@@ -267,16 +267,17 @@ static member_set of_earlier_history(const struct supervisor *s)
 static member_set find_abandoned(struct supervisor *s, const struct history_end *ends)
 {
     /* The content also identifies a restored backup, and a disk from before the last `up`. */
-    const member_set earlier = of_earlier_history(s) | (is_led(s) ? 0 : disks_without_last_write(s));
+    member_set abandoned = is_led(s) ? 0 : disks_of_other_history(s, ends);
+
+    const member_set earlier = of_earlier_history(s) | abandoned;
     struct history_end present = {0};
     for (size_t i = 0; i < s->n; i++)
         if (!contains(earlier, i) && history_end_is_newer(ends[i], present)) present = ends[i];
-    if (present.zxid == 0) return 0;
+    if (present.zxid == 0) return abandoned;
 
     /* A leader replaces the data of a server with its own epoch. */
     if (is_led(s)) present.zxid = INT64_MAX;
 
-    member_set abandoned = 0;
     for (size_t i = 0; i < s->n; i++)
         if (history_end_is_newer(ends[i], present)) abandoned |= member_bit((int)i);
     return abandoned;
