@@ -36,5 +36,5 @@ class Sequences(launcher_case.Case):
 
     @harness.slow
     def test_advice_after_a_loss(self):
-        """In the first sequence, a paused server has stopped voting. In the second, a backup ends at the same zxid as the new history."""
-        self.run_seeds([630083, 630122], disk_sequences.DiskRun)
+        """The cases: a paused server has stopped voting, a backup ends at the same zxid as the new history, and no disk has the new history."""
+        self.run_seeds([630083, 630122, 640095], disk_sequences.DiskRun)

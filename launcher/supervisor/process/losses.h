@@ -77,9 +77,15 @@ void disks_server_serves(const struct server *v);
 /* Returns true if a voter's disk has been emptied or replaced since the last verdict, so that the next leader may lack
  * writes. Returns false if the present leader and a quorum of running servers have kept their data. */
 bool disks_await_verdict(struct supervisor *s);
-/* Returns the servers whose logs lack the last write of the present history, although an election would not rank them
- * below it. Returns 0 unless a loss has created a second history, and a disk has that write. ends: by index. */
-member_set disks_of_other_history(struct supervisor *s, const struct history_end *ends);
+
+/* The last write of the present history, and the servers by index. A server is in neither set if a snapshot may contain
+ * the write. */
+struct last_write {
+    int64_t zxid; /* 0 unless a loss has created a second history, and that history has a write */
+    member_set having, lacking;
+};
+
+struct last_write disks_find_last_write(struct supervisor *s);
 
 /* --- losses_transcript.c --- */
 

@@ -13,7 +13,6 @@
 #include "launcher/znodes/log_index.h"
 #include "store/apache/apache_files.h"
 #include "store/server_files.h"
-#include "wire/proto.h"
 
 static struct ledger_disk *disk_of(const struct server *v)
 {
@@ -169,25 +168,21 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
-member_set disks_of_other_history(struct supervisor *s, const struct history_end *ends)
+struct last_write disks_find_last_write(struct supervisor *s)
 {
     struct ledger *ledger = ledger_of(s);
-    if (!ledger || ledger->verdicts.lost == 0) return 0;
-    const struct ledger_entry *write = loss_last_write(ledger);
-    if (!write) return 0;
+    const struct ledger_entry *write = ledger && ledger->verdicts.lost > 0 ? loss_last_write(ledger) : NULL;
+    if (!write) return (struct last_write){0};
 
-    const struct history_end end_of_write = {.epoch = zxid_epoch(write->zxid), .zxid = write->zxid};
-    member_set others = 0;
-    bool exists = false;
+    struct last_write found = {.zxid = write->zxid};
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         struct log_index index;
         log_index_open(&index, v->member->data_dir, v->member->log_dir, NULL, NULL);
         const enum presence presence = log_index_find(&index, write->zxid, write->txn);
         log_index_close(&index);
 
-        const size_t i = server_index(v);
-        exists |= presence == PRESENCE_YES;
-        if (presence == PRESENCE_NO && !history_end_is_newer(end_of_write, ends[i])) others |= member_bit((int)i);
+        if (presence == PRESENCE_YES) found.having |= member_bit((int)server_index(v));
+        if (presence == PRESENCE_NO) found.lacking |= member_bit((int)server_index(v));
     }
-    return exists ? others : 0;
+    return found;
 }

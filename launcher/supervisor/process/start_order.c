@@ -263,24 +263,30 @@ static member_set of_earlier_history(const struct supervisor *s)
     return set;
 }
 
-/* Returns the voters of an earlier history that would replace the present one in an election, or cannot join it. */
+static member_set newer_than(const struct supervisor *s, const struct history_end *ends, struct history_end limit)
+{
+    member_set set = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (history_end_is_newer(ends[i], limit)) set |= member_bit((int)i);
+    return set;
+}
+
+/* Returns the voters of an earlier history that cannot join the leader, or that would replace the last write in an
+ * election. Their data are the best ones if no disk has that write. */
 static member_set find_abandoned(struct supervisor *s, const struct history_end *ends)
 {
-    /* The content also identifies a restored backup, and a disk from before the last `up`. */
-    member_set abandoned = is_led(s) ? 0 : disks_of_other_history(s, ends);
-
-    const member_set earlier = of_earlier_history(s) | abandoned;
-    struct history_end present = {0};
-    for (size_t i = 0; i < s->n; i++)
-        if (!contains(earlier, i) && history_end_is_newer(ends[i], present)) present = ends[i];
-    if (present.zxid == 0) return abandoned;
-
     /* A leader replaces the data of a server with its own epoch. */
-    if (is_led(s)) present.zxid = INT64_MAX;
+    const member_set earlier = of_earlier_history(s);
+    if (is_led(s))
+        return earlier & newer_than(s, ends, (struct history_end){.epoch = s->start_order.epoch, .zxid = INT64_MAX});
 
-    for (size_t i = 0; i < s->n; i++)
-        if (history_end_is_newer(ends[i], present)) abandoned |= member_bit((int)i);
-    return abandoned;
+    const struct last_write write = disks_find_last_write(s);
+    if (!write.zxid) return 0;
+
+    /* Each disk that reaches the place of the write either has it, or belongs to another history. */
+    const struct history_end before = {.epoch = zxid_epoch(write.zxid), .zxid = write.zxid - 1};
+    const member_set reaching = newer_than(s, ends, before), others = write.lacking | (earlier & ~write.having);
+    return reaching & ~others ? reaching & others : 0;
 }
 
 static struct repair find_repair(struct supervisor *s)
