@@ -68,9 +68,11 @@ class Npm(user_project.Case):
         cls.env.update(npm_config_audit="false", npm_config_fund="false")
         cls.write("package.json", "{}")
         cls.follow_readme("node")
-        # Without a version, npm takes the newest release that supports this Node.js.
-        cls.shell("npm install -D " + " ".join(name if user_project.NEWEST else f"{name}@{version}" for name, version in VERSIONS.items()))
         cls.env["PATH"] = f"{cls.folder}/node_modules/.bin:{cls.env['PATH']}"
+
+    def install(self, *names):
+        """Without a version, npm takes the newest release that supports this Node.js."""
+        self.shell("npm install -D " + " ".join(name if user_project.NEWEST else f"{name}@{VERSIONS[name]}" for name in names))
 
     def assert_passes(self, text, suffix, command, parallel, passed):
         """Runs two copies of a test in parallel. They would fail on a shared ensemble."""
@@ -102,6 +104,7 @@ class Npm(user_project.Case):
 
     @harness.nightly
     def test_vitest(self):
+        self.install("vitest", "vite")
         text = replaced(example("node", "js"), "^import test .*", "import {test} from 'vitest'")
         text = replaced(text, r"t\.after", "t.onTestFinished")
         self.assert_passes(text, ".test.mjs", "vitest run", "--maxWorkers=2", r"Tests +%d passed")
@@ -115,6 +118,7 @@ class Npm(user_project.Case):
 
     @harness.nightly
     def test_mocha(self):
+        self.install("mocha")
         head = block_with("ensemble(this").removesuffix("})\n")
         self.assert_passes(with_hooks(head), ".mocha.mjs", "mocha --timeout 60s", "--parallel --jobs 2", r" %d passing")
         shared = "let zk\nbefore(async function () { zk = await ensemble(this) })\nbeforeEach(() => zk.reset())\n" + head.splitlines(True)[0]
@@ -124,6 +128,7 @@ class Npm(user_project.Case):
 
     @harness.nightly
     def test_jest(self):
+        self.install("jest")
         text = with_require(on_shared_ensemble())
         out = self.run_forms([text], ".spec.js", "jest --testTimeout=60000", more=TIMES_OUT)
         self.assert_forms(out, "\u25cf .*")
@@ -133,5 +138,6 @@ class Npm(user_project.Case):
         self.assert_explored(with_require(ADDS_JOB), "job.spec.js", "jest --testTimeout=60000")
 
     def test_typescript_with_commonjs(self):
+        self.install("typescript")
         self.write("hosts.ts", "import {ensemble} from 'pseudo-cluster'\nexport const hosts: Promise<string> = ensemble().then(zk => zk.hosts)\n")
         self.assertEqual(self.shell("tsc --noEmit --strict --skipLibCheck --target es2022 --lib es2022 --module commonjs hosts.ts"), "")
