@@ -39,6 +39,16 @@ class Case(launcher_case.Case):
         *cells, summary = self.objects(None, "torture", "--recovery", *args, code=code)
         return cells, summary
 
+    def assert_finds(self, violation, *args):
+        """Interrupts the run after the first cell with this violation."""
+        with subprocess.Popen([program("pseudo-cluster"), "--json", "torture", "--recovery", *args], env=self.env, text=True,
+                              stdout=subprocess.PIPE) as torture:
+            is_found = any(json.loads(line).get("violation") == violation for line in torture.stdout)
+            torture.send_signal(signal.SIGINT)
+            rest = torture.stdout.readlines()
+        self.assertTrue(is_found, f"no cell has the violation {violation}")
+        self.assertGreater(json.loads(rest[-1])["failed"], 0)
+
     def left(self):
         return [name for name in os.listdir(self.folder) if name.startswith("pseudo-cluster-")]
 
@@ -164,12 +174,10 @@ class Whole(Case):
                                      ("trunc-only-in-memory", "TRUNC follower", "data-replaced")):
             with self.subTest(bug):
                 self.seed_bug(bug)
-                cells, _ = self.torture("--only", only, *PATIENT, code=1)
-                self.assertIn(violation, [c["violation"] for c in cells])
+                self.assert_finds(violation, "--only", only, *PATIENT)
         self.seed_bug("new-leader-shortens-sessions")
         # A leader must last for three ticks. So the ticks are short, and the cells include the kinds that wait.
-        cells, _ = self.torture("--only", "follower kill", "--jobs", "4", code=1)
-        self.assertIn("lost-session", [c["violation"] for c in cells])
+        self.assert_finds("lost-session", "--only", "follower kill", "--jobs", "4")
 
 
 @harness.peers
