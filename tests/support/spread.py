@@ -24,6 +24,7 @@ LIMIT = float(os.environ.get("E2E_LIMIT", "900"))  # time limit in seconds for o
 FAILED = 3  # exit status of a process that has run all of its tests, of which some failed
 LEFT_ALONE = 10.0
 POLL_S = 0.02
+NICE, IDLE, IOWAIT = 1, 3, 4  # columns of /proc/stat
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 LINE = re.compile(r"(ok|not ok) \d+ - (.*)")
 
@@ -62,14 +63,18 @@ class Jobs:
 
 
 def processor_ticks():
-    """Returns the idle time and the whole time of the processors that this process may use, or zeros."""
+    """Returns the idle time and the whole time of the processors that this process may use, or zeros.
+
+    The simulators and the linters have a low priority, and yield to a test. So their time counts as idle, unless the tests have a low
+    priority themselves."""
     try:
         with open("/proc/stat") as f:
             usable = {"cpu%d" % number for number in os.sched_getaffinity(0)}
             rows = [[int(word) for word in line.split()[1:9]] for line in f if line.split()[0] in usable]
     except OSError:
         return 0, 0
-    return sum(row[3] + row[4] for row in rows), sum(map(sum, rows))  # the columns idle and iowait
+    columns = (IDLE, IOWAIT) if os.nice(0) > 0 else (NICE, IDLE, IOWAIT)
+    return sum(row[column] for row in rows for column in columns), sum(map(sum, rows))
 
 
 def units(tests):
