@@ -14,6 +14,7 @@ from examples import example
 from user_project import NEWEST, TOP, forms, replaced
 
 GRADLE = "9.3.1"
+CONSOLE = "org.junit.platform:junit-platform-console-standalone:1.10.1"
 FAST_START = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 PARALLEL = "junit.jupiter.execution.parallel"
 EXPLORES = "-Dpseudo-cluster.explore '-Dpseudo-cluster.explore.only=create /job#:reply lost'"
@@ -156,27 +157,28 @@ class Jvm(user_project.Case):
 
     # --- other frameworks, with their own runners ---
 
-    def prepare(self, heading, *artifacts, language="java"):
-        """Writes the two copies of an example. Returns the option for the class path, which lacks JUnit 5 unless it is an artifact."""
-        name = "examples-" + "-".join(artifact.partition(":")[2].replace(":", "-") for artifact in artifacts)
-        if NEWEST:
-            name, artifacts = str(self.root / name), [artifact.rpartition(":")[0] + ":RELEASE" for artifact in artifacts]
+    def prepare(self, heading, language="java"):
+        """Writes the two copies of an example. Returns the option for the class path, which lacks JUnit 5 unless the test uses it."""
+        newest = [artifact.rpartition(":")[0] + ":RELEASE" for artifact in maven.artifacts_of(self)]
+        libraries = maven.jars(str(self.root / self.id()), *newest) if NEWEST else maven.jars_of(self)
         for test, text in copies(heading, language).items():
             self.write(f"{test}.{language}", text)
         [jar] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*[0-9].jar")
-        return "-cp '" + os.pathsep.join([".", str(jar), *maven.jars(name, *artifacts)]) + "'"
+        return "-cp '" + os.pathsep.join([".", str(jar), *libraries]) + "'"
 
+    @maven.uses("org.apache.curator:curator-x-discovery:5.9.0", CONSOLE)
     def test_a_registration_that_vanishes(self):
         """The recipe of the manual fails for ServiceDiscovery, and passes for PersistentNode."""
-        path = self.prepare("", "org.apache.curator:curator-x-discovery:5.9.0", "org.junit.platform:junit-platform-console-standalone:1.10.1")
+        path = self.prepare("")
         self.write("ProviderTest.java", re.findall(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1])
         run = f"java {path} org.junit.platform.console.ConsoleLauncher execute -c ProviderTest"
         out = self.shell(f"javac {path} ProviderTest.java; {run}", status=1)
         self.assertEqual(re.findall(r"methodName = '(\w+)'", out), ["serviceDiscovery"], out)
         self.assertRegex(out, r"(?s)delete /providers/greeter/a.* 1 tests successful")
 
+    @maven.uses("junit:junit:4.13.2")
     def test_junit_4(self):
-        path = self.prepare("JUnit 4", "junit:junit:4.13.2")
+        path = self.prepare("JUnit 4")
         self.write("Both.java", """class Both { public static void main(String[] words) {
             var result = org.junit.runner.JUnitCore.runClasses(org.junit.experimental.ParallelComputer.classes(), FirstTest.class, SecondTest.class);
             System.out.println(result.getRunCount() + " run, failures: " + result.getFailures());
@@ -186,33 +188,36 @@ class Jvm(user_project.Case):
         self.assertIn("junit-vintage-engine", self.shell(f"java -Dpseudo-cluster.explore {path} org.junit.runner.JUnitCore FirstTest", status=1))
 
     @harness.nightly
+    @maven.uses("org.testng:testng:7.5.1")
     def test_testng(self):
-        path = self.prepare("TestNG", "org.testng:testng:7.5.1")
+        path = self.prepare("TestNG")
         run = f"java {path} org.testng.TestNG -testclass"
         self.assert_forms(self.shell(f"javac {path} *.java; {run} FormsTest -verbose 2", status=1), r"^FAILED: \S+")
         self.assertIn("run: 2, Passes: 2", self.shell(f"{run} FirstTest,SecondTest -parallel classes"))
 
+    # The compiler comes first, so that Maven takes its version of Scala's libraries.
     @harness.nightly
+    @maven.uses("org.scala-lang:scala-compiler:2.13.10", "org.scalatest:scalatest_2.13:3.2.19")
     def test_scalatest(self):
-        # The compiler comes first, so that Maven takes its version of Scala's libraries.
-        path = self.prepare("ScalaTest", "org.scala-lang:scala-compiler:2.13.10", "org.scalatest:scalatest_2.13:3.2.19", language="scala")
+        path = self.prepare("ScalaTest", language="scala")
         run = f"java {path} org.scalatest.tools.Runner -R . -oW"
         out = self.shell(f"java {path} scala.tools.nsc.Main -usejavacp *.scala; {run} -s FormsTest", status=1)
         self.assert_forms(out, "^(?=.*FAILED)- .*")
         self.assertIn("succeeded 2, failed 0", self.shell(f"{run} -s FirstTest -s SecondTest -P2"))
 
     @harness.nightly
+    @maven.uses("org.springframework:spring-test:5.3.39", "org.springframework:spring-context:5.3.39", CONSOLE)
     def test_spring(self):
-        spring = "org.springframework:spring-test:5.3.39", "org.springframework:spring-context:5.3.39"
-        path = self.prepare("Spring", *spring, "org.junit.platform:junit-platform-console-standalone:1.10.1")
+        path = self.prepare("Spring")
         run = f"java {path} org.junit.platform.console.ConsoleLauncher execute"
         self.assert_forms(self.shell(f"javac {path} *.java; {run} -c FormsTest", status=1), r"methodName = '\w+")
         run += " -c FirstTest"
         self.assertIn(" 2 tests successful", self.shell(f"{run} -c SecondTest --config {PARALLEL}.enabled=true --config {PARALLEL}.mode.default=concurrent"))
 
     @harness.nightly
+    @maven.uses("org.jetbrains.kotlin:kotlin-compiler-embeddable:2.0.21")
     def test_a_block_in_kotlin(self):
-        path = self.prepare("", "org.jetbrains.kotlin:kotlin-compiler-embeddable:2.0.21")
+        path = self.prepare("")
         self.write("Block.kt", KOTLIN)
         self.shell(f"java {path} org.jetbrains.kotlin.cli.jvm.K2JVMCompiler -no-stdlib -no-reflect {path} Block.kt")
         self.assertIn("requests: 1", self.shell(f"java {path} BlockKt"))

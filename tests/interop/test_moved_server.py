@@ -22,7 +22,7 @@ class MovedServer(hostnames_case.Case):
         if not shutil.which("javac"):
             self.skipTest("there is no javac")
         try:
-            old = maven.jars("zookeeper-client-3.4.12", "org.apache.zookeeper:zookeeper:3.4.12", "org.slf4j:slf4j-simple:1.7.25", without="log4j")
+            old = maven.jars_of(self, without="log4j")
             return ":".join(old), ensemble.class_path(REFERENCE)
         except ensemble.NotAvailable as e:
             self.skipTest(str(e))
@@ -41,6 +41,7 @@ class MovedServer(hostnames_case.Case):
                 return f.read()
         return output
 
+    @maven.uses("org.apache.zookeeper:zookeeper:3.4.12", "org.slf4j:slf4j-simple:1.7.25")
     def test_only_the_current_client_reconnects(self):
         old_path, current_path = self.class_paths()
         subprocess.run(["javac", *("-J" + flag for flag in jvm.LIGHT), "-cp", old_path, "-d", self.folder, SOURCE], check=True)

@@ -18,6 +18,7 @@ from types import ModuleType
 from typing import Any
 
 import machine
+import maven
 
 BUILD = Path(os.environ.get("top_builddir", ".")).resolve()
 DIST = Path(os.environ.get("DIST") or BUILD / "dist").resolve()
@@ -92,8 +93,6 @@ def install(project: Any, language: Callable[[Any], list[Callable[[], object]]])
 
 def compile_java(project: Any) -> None:
     """Compiles a test that needs only our jar. JUnit's console runs it."""
-    sys.path.insert(0, machine.TOP + "/tests/interop")
-    import maven
     console, = maven.jars("junit-console-1.9.2", "org.junit.platform:junit-platform-console-standalone:1.9.2")
     shutil.copy(console, PROJECT / "console.jar")
     project.write("SurvivalTest.java", SURVIVAL_TEST)

@@ -1,5 +1,6 @@
 """Downloads programs and libraries of other projects from Maven Central. Each is downloaded once and stored beside the releases of Apache
 ZooKeeper."""
+import contextlib
 import glob
 import os
 import re
@@ -30,6 +31,31 @@ def jars(name, *artifacts, without=None):
         fetch(name, artifacts, home)
     found = sorted(glob.glob(os.path.join(home, "lib", "*.jar")))
     return [j for j in found if not without or without not in os.path.basename(j)]
+
+
+def uses(*artifacts):
+    """Marks a test with the artifacts that it needs, so that tests/run downloads them before the first test."""
+    def mark(method):
+        method.artifacts = artifacts
+        return method
+    return mark
+
+
+def artifacts_of(test):
+    return getattr(getattr(test, test.id().rpartition(".")[2]), "artifacts", ())
+
+
+def jars_of(test, without=None):
+    """Returns the jars for the mark of this test, as jars() does."""
+    artifacts = artifacts_of(test)
+    return jars("-".join(artifact.partition(":")[2].replace(":", "-") for artifact in artifacts), *artifacts, without=without)
+
+
+def prepare(tests):
+    """Downloads the jars of these tests. If that fails, the test reports the cause."""
+    for test in filter(artifacts_of, tests):
+        with contextlib.suppress(ensemble.NotAvailable):
+            jars_of(test)
 
 
 def dependency(artifact):
