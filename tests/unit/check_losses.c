@@ -19,6 +19,7 @@ static uint64_t next_txn;
 /* A server. The digest of its tree is the id of its last write. */
 struct leader {
     int id;
+    int32_t epoch;
     int64_t zxid, term, tip;
     uint64_t digest;
 };
@@ -82,7 +83,7 @@ static struct leader begin_term(int id, struct leader data)
 
 static void establish(struct leader *l)
 {
-    append(l, &(struct ledger_entry){.kind = LEDGER_ESTABLISHED});
+    append(l, &(struct ledger_entry){.kind = LEDGER_ESTABLISHED, .epoch = l->epoch});
     present_leader = l->id;
 }
 
@@ -157,6 +158,36 @@ TEST(a_former_leader_can_outlast_its_successor)
     ck_assert_int_eq(judge(), 0);
 
     write_many(&old, 1);
+    ck_assert_int_eq(judge(), 3);
+}
+
+/* Returns a leader that is paused before it reads the last ACK of NEWLEADER. Its successor applies three writes. */
+static struct leader replace_before_it_serves(void)
+{
+    struct leader paused = begin_term(1, empty), successor = begin_term(2, empty);
+    paused.epoch = 1;
+    successor.epoch = 2;
+    establish(&successor);
+    write_many(&successor, 3);
+    return paused;
+}
+
+TEST(a_leader_that_serves_after_its_successor_loses_nothing)
+{
+    struct leader paused = replace_before_it_serves();
+    establish(&paused);
+    ck_assert_int_eq(judge(), 0);
+    ck_assert(!verdicts->is_partial);
+
+    elect(1, paused);
+    ck_assert_int_eq(judge(), 3);
+}
+
+TEST(emptied_servers_can_follow_a_replaced_leader)
+{
+    struct leader paused = replace_before_it_serves();
+    verdicts->disks[3].replaced_at = ledger.last;
+    establish(&paused);
     ck_assert_int_eq(judge(), 3);
 }
 

@@ -283,9 +283,24 @@ static void judge_late(struct ledger *l, const struct loss_context *c)
     free(m.writes);
 }
 
+/* A paused leader can read its last ACK of NEWLEADER after its successor has begun to serve. It is then no later
+ * leader: a quorum has accepted a higher epoch, and cannot follow it while these disks are intact. */
+static bool is_already_replaced(const struct ledger_verdicts *v, const struct ledger_entry *established)
+{
+    if (established->term >= v->term || established->epoch >= v->epoch) return false;
+    for (int id = 0; id < LEDGER_SERVERS; id++)
+        if (v->disks[id].replaced_at >= v->term) return false;
+    return true;
+}
+
 static void take_established(struct ledger *l, const struct ledger_entry *e, const struct loss_context *c)
 {
     struct ledger_verdicts *v = &l->verdicts;
+    if (is_already_replaced(v, e)) {
+        c->judged(c->arg, e->server);
+        return;
+    }
+
     int64_t former_tip = v->tip, late = v->late;
     v->term = e->term;
     v->tip = e->number;
