@@ -81,7 +81,7 @@ bool disks_await_verdict(struct supervisor *s);
 /* The last write of the present history, and the servers by index. A server is in neither set if a snapshot may contain
  * the write. */
 struct last_write {
-    int64_t zxid; /* 0 unless a loss has created a second history, and that history has a write */
+    int64_t zxid; /* 0 if the history has no write, or if no disk can belong to another one */
     member_set having, lacking;
 };
 

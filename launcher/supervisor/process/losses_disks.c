@@ -168,10 +168,19 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
+/* A second history needs no lost write: the first one may have had only elections and sessions. */
+static bool may_have_two_histories(const struct ledger_verdicts *v)
+{
+    for (int id = 0; id < LEDGER_SERVERS; id++)
+        if (v->disks[id].replaced_at) return true;
+    return v->lost > 0;
+}
+
 struct last_write disks_find_last_write(struct supervisor *s)
 {
     struct ledger *ledger = ledger_of(s);
-    const struct ledger_entry *write = ledger && ledger->verdicts.lost > 0 ? loss_last_write(ledger) : NULL;
+    if (!ledger || !may_have_two_histories(&ledger->verdicts)) return (struct last_write){0};
+    const struct ledger_entry *write = loss_last_write(ledger);
     if (!write) return (struct last_write){0};
 
     struct last_write found = {.zxid = write->zxid};
