@@ -213,6 +213,16 @@ class SafeAdvice(Case):
             self.follow(folder, self.why(folder))
             self.assertTrue(Path(folder, "data/zoo1/damaged-1").exists())
 
+    def test_why_keeps_the_writes_after_a_loss_without_a_ledger(self):
+        folder = self.cluster()
+        for command in "up 3 --fast", "down":
+            self.ok(folder, *command.split())
+        Path(folder, "run/ledger").unlink()
+        Path(folder, "run/ledger").mkdir()
+        for command in "up", "restart all", "stop 1", "lose-data 2,3", "cli create /paid 1", "kill 2":
+            self.ok(folder, *command.split())
+        self.follow(folder, self.why(folder))
+
     def test_a_restored_server_is_not_complete(self):
         folder = self.cluster()
         data, backup = Path(folder, "data/zoo2/version-2"), Path(folder, "backup")

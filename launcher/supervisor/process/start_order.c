@@ -271,14 +271,26 @@ static member_set newer_than(const struct supervisor *s, const struct history_en
     return set;
 }
 
+/* Returns the voters of `earlier` that would win an election against all other voters, if one of those has data. */
+static member_set winning_of(const struct supervisor *s, const struct history_end *ends, member_set earlier)
+{
+    struct history_end best = {0};
+    for (size_t i = 0; i < s->n; i++)
+        if (!contains(earlier, i) && history_end_is_newer(ends[i], best)) best = ends[i];
+    return best.zxid ? newer_than(s, ends, best) : 0;
+}
+
 /* Returns the voters of an earlier history that cannot join the leader, or that would replace the last write in an
- * election. Their data are the best ones if no disk has that write. */
+ * election. If no disk has that write, an election can lose nothing, and the old data should win. */
 static member_set find_abandoned(struct supervisor *s, const struct history_end *ends)
 {
     /* A leader replaces the data of a server with its own epoch. */
     const member_set earlier = of_earlier_history(s);
     if (is_led(s))
         return earlier & newer_than(s, ends, (struct history_end){.epoch = s->start_order.epoch, .zxid = INT64_MAX});
+
+    /* Only the ledger identifies the last write. */
+    if (!ledger_of(s)) return winning_of(s, ends, earlier);
 
     const struct last_write write = disks_find_last_write(s);
     if (!write.zxid) return 0;
