@@ -283,8 +283,8 @@ static void judge_late(struct ledger *l, const struct loss_context *c)
     free(m.writes);
 }
 
-/* A paused leader can read its last ACK of NEWLEADER after its successor has begun to serve. It is then no later
- * leader: a quorum has accepted a higher epoch, and cannot follow it while these disks are intact. */
+/* A paused leader can read its last ACK of NEWLEADER after its successor has begun to serve. It cannot commit
+ * anything then: a quorum has accepted a higher epoch, and rejects it unless a disk has been replaced since. */
 static bool is_already_replaced(const struct ledger_verdicts *v, const struct ledger_entry *established)
 {
     if (established->term >= v->term || established->epoch >= v->epoch) return false;

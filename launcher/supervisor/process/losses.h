@@ -78,8 +78,8 @@ void disks_server_serves(const struct server *v);
  * writes. Returns false if the present leader and a quorum of running servers have kept their data. */
 bool disks_await_verdict(struct supervisor *s);
 
-/* The last write of the present history, and the servers by index. A server is in neither set if a snapshot may contain
- * the write. */
+/* The last write of the present history. The sets contain indexes of servers. A server is in neither set if its
+ * snapshot may contain the write. */
 struct last_write {
     int64_t zxid; /* 0 if the history has no write, or if no disk can belong to another one */
     member_set having, lacking;

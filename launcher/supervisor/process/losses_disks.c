@@ -168,7 +168,7 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
-/* A second history needs no lost write: the first one may have had only elections and sessions. */
+/* A second history can begin without a lost write, if the first one had only elections and sessions. */
 static bool may_have_two_histories(const struct ledger_verdicts *v)
 {
     for (int id = 0; id < LEDGER_SERVERS; id++)
