@@ -5,6 +5,7 @@ import { beginCommandBar, withCommands } from "./command_bar.js";
 import { hasElection, showElection } from "./election.js";
 import { followTogether } from "./events.js";
 import { beginFollow } from "./follow.js";
+import { beginFrames, requestFrame } from "./frames.js";
 import { beginHeal, isHealthy } from "./heal.js";
 import { drawIncident, lengthOf, readIncidents, saveIncidents } from "./incidents.js";
 import { beginLessons } from "./lessons.js";
@@ -42,6 +43,7 @@ function hear(line) {
   if (stage.isAutomatic && isNews(line)) stage.stop();
   stage.showCommand(line);
   changed = true;
+  requestFrame();
   if (line.says && line.fact !== "cluster") tell(line);
   if (stage.replay || document.hidden || performance.now() < heldUntil) return;
   picture.send(model, line, picture.turn(line, performance.now()));
@@ -157,10 +159,9 @@ function explainElection() {
 
 // --- animation frames ---
 
-let shown = performance.now();
 let changed = false; // since the diagram was drawn
-function frame(now) {
-  if (stage.replay) stage.advance(now - shown);
+function frame(now, elapsed) {
+  if (stage.replay) stage.advance(elapsed);
   else if (model.cluster && now >= heldUntil) {
     if (changed) picture.draw(model);
     changed = false;
@@ -168,8 +169,7 @@ function frame(now) {
   }
   showHead();
   explainElection();
-  shown = now;
-  requestAnimationFrame(frame);
+  return stage.replay ? stage.replay.playing : changed || picture.flights.length > 0;
 }
 
 let clock = -Infinity; // clock of events minus that of the page, in microseconds
@@ -228,6 +228,7 @@ function choose(what) {
   if (what && stage.isAutomatic) stage.stop(); // the actions apply to the present state
   panel.choose(what);
   changed = true;
+  if (stage.replay) picture.redraw();
   if (isId(what?.server) && matchMedia("(max-width: 900px)").matches) keepInView(document.querySelector(`[data-server="${what.server}"]`));
 }
 
@@ -263,6 +264,7 @@ function offer(incidents) {
 /** Draws the present state after a replay, and offers to repeat it. */
 function showLive() {
   changed = true;
+  requestFrame();
   if (stage.offered) showOffer(stage.offered[0]);
 }
 
@@ -386,8 +388,8 @@ beginHeal(model, () => (stage.stop(), follower.replay.close()));
 beginTraffic();
 await beginLessons(play, follower.replay); // the title depends on it
 followTogether(listen);
-setInterval(() => (showPresent(), panel.show()), 200);
+setInterval(() => (showPresent(), panel.show(), requestFrame()), 200);
 setInterval(watchPlaces, 100);
 setInterval(() => document.hidden || !connected || (updateSessions(), tree.look()), 1000);
 setInterval(() => document.hidden || !connected || at("causes").matches(":hover, :focus-within") || showWhy(), 10000); // it contains durations
-requestAnimationFrame(frame);
+beginFrames(frame);

@@ -1,4 +1,5 @@
 // The diagram with its caption, and the controls that replay an incident on it.
+import { requestFrame } from "./frames.js";
 import { listenToKeys } from "./keys.js";
 import { Picture } from "./picture.js";
 import { Replay } from "./replay.js";
@@ -100,6 +101,7 @@ export class Stage {
     at("replay").hidden = false;
     this.setTitle(`Replay of incident ${incident.incident} in slow motion`, `${dateAndTime(new Date(incident.at))}: ${incident.what.replaceAll("`", "")}`);
     document.body.classList.add("replaying");
+    requestFrame();
   }
 
   /** Replays an incident from its first event, and then returns to the present state. If the user pauses or moves this replay, it

@@ -1,4 +1,5 @@
 // A report: the page with the data of report.h inside, instead of a running ensemble.
+import { beginFrames } from "../frames.js";
 import { drawIncident } from "../incidents.js";
 import { findMoment, formatMoment, parseMoment } from "./moment.js";
 import { drawOutageReport } from "./outage.js";
@@ -104,13 +105,10 @@ if (incidents.length > 0) {
   at("replay-link").addEventListener("click", copyMoment);
   addEventListener("hashchange", openMoment);
   openMoment();
-  let shown = performance.now();
-  const frame = (now) => {
-    stage.advance(now - shown);
-    shown = now;
-    requestAnimationFrame(frame);
-  };
-  requestAnimationFrame(frame);
+  beginFrames((_, elapsed) => {
+    stage.advance(elapsed);
+    return stage.replay.playing;
+  });
 } else {
   for (const id of ["stage", "present"]) at(id).hidden = true;
   at("traffic").remove();
