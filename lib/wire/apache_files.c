@@ -138,6 +138,19 @@ bool apache_log_next(struct apache_log *log, struct slice *txn)
     return true;
 }
 
+bool apache_log_ends_within(const uint8_t *p, size_t len)
+{
+    struct apache_log log;
+    if (!apache_log_open(&log, p, len)) return false;
+
+    for (struct cursor *c = &log.at;;) {
+        cursor_i64(c);
+        int32_t size = cursor_i32(c);
+        if (c->bad || size <= 0) return !c->bad && size == 0;
+        cursor_take(c, (size_t)size + 1); /* with END_OF_RECORD */
+    }
+}
+
 void apache_log_begin(struct bytes *b)
 {
     bytes_i32(b, MAGIC_LOG);

@@ -81,6 +81,7 @@ static void replay(struct tree *t, struct slice file, bool sound)
         exact_free(exact);
     }
     assert(!sound || (!log.problem && !log.torn && cursor_left(&log.at) == 0));
+    assert(!log.at.bad || !apache_log_ends_within(file.p, (size_t)file.len));
     assert(!apache_log_next(&log, &txn));
 }
 

@@ -164,6 +164,27 @@ TEST_LOOP(an_unreadable_apache_file_is_named, 0, 2)
              strerror(EISDIR));
 }
 
+/* The log is longer than the first steps in which it is read. */
+TEST(an_apache_log_is_read_up_to_its_preallocated_space)
+{
+    enum { COUNT = 9000, RECORD_HEADER = 12 };
+    struct bytes b = {0};
+    apache_log_begin(&b);
+    for (int at = 1; at <= COUNT; at++) apache_log_put(&b, txn_at(in_epoch_1(at)));
+    size_t used = b.len;
+    ck_assert_uint_gt(used, 256 << 10);
+    for (int i = 0; i < 1 << 20; i++) bytes_u8(&b, 0);
+
+    for (size_t len = used - 200; len < used + 200; len++)
+        ck_assert(apache_log_ends_within(b.data, len) == (len >= used + RECORD_HEADER));
+
+    int64_t base;
+    put_apache("");
+    put_apache_file(logs, "log", 1, &b);
+    ck_works(apache_dir_records(logs, in_epoch_1(COUNT - 2), &base, see_later, NULL, &why));
+    ck_assert_str_eq(take_said(), "+8999 +9000");
+}
+
 TEST(apache_logs_are_listed_from_a_zxid)
 {
     int64_t base;

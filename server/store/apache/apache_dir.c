@@ -2,6 +2,7 @@
 #include "store/apache/apache_dir.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -80,14 +81,31 @@ static bool begins_an_epoch(const struct apache_files *logs)
     return logs->n > 0 && (logs->list[0].zxid & UINT32_MAX) == 1;
 }
 
+/* Reads a file in growing steps, and omits the preallocated space of a log, which is up to 64 MiB by default. Returns 0
+ * or an errno. */
+static int read_used_part(struct bytes *b, const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return errno;
+
+    size_t most = 64 << 10;
+    int error = file_read_from(b, fd, most);
+    while (error == EFBIG && most < FILE_ANY_SIZE / 2) {
+        most *= 2;
+        error = apache_log_ends_within(b->data, b->len) ? 0 : file_read_from(b, fd, most);
+    }
+    close(fd);
+    return error;
+}
+
 /* Reads a file, which may be compressed. Returns NULL, or an error message that follows the path. *unsupported is set
  * if the file may be intact, but a library is missing or the content is too large; it may be NULL. */
-static const char *read_whole(const char *path, struct bytes *b, bool *unsupported)
+static const char *read_content(const char *path, struct bytes *b, bool *unsupported)
 {
     const uint64_t unpacked_most = UINT64_C(4) << 30; /* a few megabytes can expand to more than the memory */
     const char *problem = NULL;
     bytes_clear(b);
-    int error = file_read(b, path, FILE_ANY_SIZE);
+    int error = read_used_part(b, path);
     if (error != 0) return strerror(error);
     enum unpacked result = unpack(b, unpacked_most, &problem);
     if (unsupported) *unsupported = result == UNPACK_MISSING || result == UNPACK_TOO_LARGE;
@@ -109,7 +127,7 @@ static int load_newest(struct apache_dir_reader *r, const struct apache_files *s
         const struct apache_file *f = &snapshots->list[i];
         if (at != APACHE_NEWEST && f->zxid > at) continue;
         bool unsupported = false;
-        const char *problem = read_whole(f->path, &b, &unsupported);
+        const char *problem = read_content(f->path, &b, &unsupported);
         if (!problem) problem = load_snapshot(s->tree, &b, f->zxid, &digest);
 
         /* A log cannot undo changes. If the snapshot contains changes after `at`, an older one is needed. */
@@ -213,7 +231,7 @@ static int replay_file(struct apache_dir_reader *r, const struct apache_file *f)
     struct slice txn;
     struct txn_header h;
     int rc = 0;
-    const char *problem = read_whole(f->path, &b, NULL);
+    const char *problem = read_content(f->path, &b, NULL);
     if (problem) {
         bytes_free(&b);
         return fail_with(r->why, "%s %s", f->path, problem);
@@ -326,7 +344,7 @@ static int list_file(struct log_listing *l, const struct apache_file *f, char **
     struct slice txn;
     struct txn_header h;
     int rc = 0;
-    const char *problem = read_whole(f->path, &b, NULL);
+    const char *problem = read_content(f->path, &b, NULL);
     if (!problem) apache_log_open(&log, b.data, b.len);
     while (!problem && apache_log_next(&log, &txn)) {
         struct cursor c = cursor_slice(txn);
