@@ -1,6 +1,8 @@
 /* Comparing and erasing secrets. */
 #include "base/secret.h"
 
+#include <string.h>
+
 bool secret_equal(struct slice a, struct slice b)
 {
     if (a.len != b.len) return false;
@@ -12,6 +14,7 @@ bool secret_equal(struct slice a, struct slice b)
 
 void secret_clear(void *p, size_t len)
 {
-    volatile unsigned char *at = p;
-    for (size_t i = 0; i < len; i++) at[i] = 0;
+    /* volatile prevents the compiler from omitting the call for memory that is freed afterwards. */
+    static void *(*volatile const fill)(void *, int, size_t) = memset;
+    if (len > 0) fill(p, 0, len);
 }

@@ -56,7 +56,10 @@ bool java_long_get(struct slice s, int64_t *v)
 
 bool java_text_is_plain(struct slice s)
 {
-    for (int32_t at = 0; at < s.len;) {
+    int32_t at = 0;
+    while (at < s.len && s.p[at] < 0x80) at++; /* most texts are ASCII */
+
+    while (at < s.len) {
         int32_t from = at, c = java_char(s, &at);
         if (c > 0xffff) return false;
         if (c == REPLACEMENT && (at - from != 3 || s.p[from] != 0xef)) return false;
