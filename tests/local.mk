@@ -34,7 +34,7 @@ sim_LDADD = libsim.a libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
 # For tests/bugs/build: links PROGRAM with the copies of the PATCHED files in the folder WORK. The copies find their headers at the originals.
 seeded-program:
 	@$(foreach file,$(PATCHED),$(COMPILE) $(seeded_flags) -iquote $(srcdir)/$(dir $(file)) -w -O0 -g0 -c -o $(WORK)/$(file:.c=.o) $(WORK)/$(file) &&) \
-	$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS) -o $(WORK)/program $(PATCHED:%.c=$(WORK)/%.o) \
+	$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(FAST_LINKER) $(LDFLAGS) -o $(WORK)/program $(PATCHED:%.c=$(WORK)/%.o) \
 	    $(filter-out $(PATCHED:.c=.$(OBJEXT)),$($(seeded_name)_OBJECTS)) $(or $($(seeded_name)_LDADD),$(LDADD)) $(LIBS)
 seeded_name = $(subst -,_,$(PROGRAM))
 seeded_flags = $(if $(filter sim_store:server/store/%,$(PROGRAM):$(file)),$(libstore_sim_a_CPPFLAGS)) \

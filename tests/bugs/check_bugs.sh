@@ -3,9 +3,19 @@
 #
 # A seeded bug is a patch in this folder. Its first line describes a mistake that a programmer might make. A line "Found by: PROGRAM ARGUMENTS"
 # names a command that must exit with 1 if the program is built with the bug. Bugs without this line belong to end-to-end tests.
+#
+# A line "Seed: N" names the seed of the command that finds the bug. That seed runs first. A change of the simulator can change what it does,
+# and the whole command then runs.
 set -u
 bugs=$(cd "$(dirname "$0")" && pwd)
 passed=0 failed=0
+
+# run_program ARGUMENT...: sets output and code. Files in the arguments are relative to the sources.
+run_program() {
+    output=$(cd "$bugs/../.." && nice -n 10 "$program" "$@" 2>&1)
+    code=$?
+}
+
 for bug; do
     grep -qs '^Found by: ' "$bugs/$(basename "$bug" .patch).patch" && continue
     echo "$bug is no patch in $bugs with a line \"Found by:\"" >&2
@@ -16,12 +26,14 @@ for bug; do
     bug=$(basename "$bug" .patch)
     command=$(sed -n 's/^Found by: //p' "$bugs/$bug.patch") || exit 2
     [ -n "$command" ] || continue
+    seed=$(sed -n 's/^Seed: //p' "$bugs/$bug.patch")
     name=${command%% *} output='' code=2
     if program=$("$bugs/build" "$bug" "$name"); then
-        # Files in the arguments are relative to the sources.
         # shellcheck disable=SC2086
-        output=$(cd "$bugs/../.." && nice -n 10 "$program" ${command#"$name"} 2>&1)
-        code=$?
+        {
+            [ -z "$seed" ] || run_program ${command#"$name"} --first "$seed" --seeds 1
+            [ "$code" -eq 1 ] || run_program ${command#"$name"}
+        }
         rm -f "$program"
     fi
     if [ "$code" -eq 1 ]; then
