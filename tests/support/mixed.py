@@ -188,9 +188,8 @@ def brief(znode):
 def read_batch(c, batch, tree):
     """Reads these paths into tree, and returns the paths of their children."""
     found = []
-    for path in batch:
-        for op, body in ((wire.GET, wire.watched(path)), (wire.GET_ACL, wire.buf(path)), (wire.CHILDREN, wire.watched(path))):
-            c.send(op, body)
+    bodies = {wire.GET: wire.watched, wire.GET_ACL: wire.buf, wire.CHILDREN: wire.watched}
+    c.send_batch((op, body(path)) for path in batch for op, body in bodies.items())
     for path in batch:
         replies = [c.reply() for _ in range(3)]
         if any(r.err == wire.NO_NODE for r in replies):

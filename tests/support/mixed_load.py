@@ -29,8 +29,7 @@ class LoadCase(mixed.MixedCase):
                 try:
                     while done < count:
                         batch = range(done, min(done + window, count))
-                        for n in batch:
-                            c.send(wire.CREATE, wire.create("%s/%s-%d" % (root, name, n), data))
+                        c.send_batch((wire.CREATE, wire.create("%s/%s-%d" % (root, name, n), data)) for n in batch)
                         self.assertEqual({c.reply().err for _ in batch} - fine, set())
                         done = batch[-1] + 1
                     c.close_session()

@@ -248,6 +248,14 @@ class Conn:
         self.send_frame(i(xid) + i(op) + body)
         return xid
 
+    def send_batch(self, requests):
+        """Sends requests, given as (op, body), in one write, which costs both sides far less than a write for each."""
+        frames = []
+        for op, body in requests:
+            self.xid += 1
+            frames += struct.pack(">iii", 8 + len(body), self.xid, op), body
+        self.send_raw(b"".join(frames))
+
     def recv(self):
         """Returns the next frame: a Reply or an Event."""
         r = Reader(self.recv_frame())
@@ -338,9 +346,7 @@ def read_tree(address, root="/", skip=("/zookeeper",), window=64):
             nxt = []
             for at in range(0, len(wave), window):
                 batch = wave[at:at + window]
-                for path in batch:
-                    c.send(GET, watched(path))
-                    c.send(CHILDREN, watched(path))
+                c.send_batch((op, watched(path)) for path in batch for op in (GET, CHILDREN))
                 for path in batch:
                     got, names = c.reply(), c.reply()
                     if got.err == NO_NODE or names.err == NO_NODE:
