@@ -9,11 +9,13 @@ import launcher_case
 # The start of an explored program that uses kazoo. By default, kazoo repeats a request once, after about 0.1 s, and doubles a random pause between its
 # attempts to connect. The requests after a fault would then depend on chance and on the speed of the machine.
 CLIENT = """
-import os
-from kazoo.client import KazooClient
+import gc, os
+gc.disable()  # the program is short, and the collector would take a seventh of its time
 FAULT = os.environ.get("PSEUDO_CLUSTER_FAULT", "")
 
 def connect(hosts=None, timeout=30, **options):
+    from kazoo.client import KazooClient
+    gc.freeze()
     forever = {"max_tries": -1, "max_delay": 0.2}
     zk = KazooClient(hosts or os.environ["ZOOKEEPER_CONNECT"], timeout=timeout, command_retry=forever, connection_retry=forever, **options)
     zk.start(60)
