@@ -35,8 +35,9 @@ class Jobs:
     `usual` processes always run. Up to `extra` more start one by one while the processors are idle, which only Linux reports. No extra
     process starts while a test runs whose name begins with one of `timed`. Those tests run first."""
 
-    SAMPLE_S = 0.2
+    SAMPLE_S = 0.3
     IDLE_SHARE = 0.1
+    SPARE_SHARE = 0.35  # tests that compete for the processors take longer, and meanwhile poll and write more
 
     def __init__(self, usual, extra=0, timed=()):
         self.usual, self.extra, self.timed = usual, extra, timed
@@ -58,23 +59,24 @@ class Jobs:
         if time.monotonic() - self.sampled_at < self.SAMPLE_S:
             return False
         earlier, self.ticks, self.sampled_at = self.ticks, processor_ticks(), time.monotonic()
-        idle, total = (now - before for now, before in zip(self.ticks, earlier))
-        return idle > self.IDLE_SHARE * total
+        idle, spare, total = (now - before for now, before in zip(self.ticks, earlier))
+        return idle > self.IDLE_SHARE * total or spare > self.SPARE_SHARE * total
 
 
 def processor_ticks():
-    """Returns the idle time and the whole time of the processors that this process may use, or zeros.
+    """Returns the idle time, the spare time and the whole time of the processors that this process may use, or zeros.
 
-    The simulators and the linters have a low priority, and yield to a test. So their time counts as idle, unless the tests have a low
+    The simulators and the linters have a low priority, and yield to a test. So their time is spare like idle time, unless the tests have a low
     priority themselves."""
     try:
         with open("/proc/stat") as f:
             usable = {"cpu%d" % number for number in os.sched_getaffinity(0)}
             rows = [[int(word) for word in line.split()[1:9]] for line in f if line.split()[0] in usable]
     except OSError:
-        return 0, 0
-    columns = (IDLE, IOWAIT) if os.nice(0) > 0 else (NICE, IDLE, IOWAIT)
-    return sum(row[column] for row in rows for column in columns), sum(map(sum, rows))
+        return 0, 0, 0
+    idle = sum(row[IDLE] + row[IOWAIT] for row in rows)
+    yielding = 0 if os.nice(0) > 0 else sum(row[NICE] for row in rows)
+    return idle, idle + yielding, sum(map(sum, rows))
 
 
 def units(tests):
@@ -94,6 +96,7 @@ def run(tests, jobs, run_unit):
     count, running, failures = collections.Counter(), {}, []
     waiting = sorted(units(tests), key=jobs.is_timed, reverse=True)
     gc.freeze()  # keeps the memory shared between all processes
+    gc.set_threshold(100_000)  # by default, a test with a large tree or history spends much of its time in the collector
     os.environ["E2E_SHARED"] = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-shared-")
     try:
         while waiting or running:
