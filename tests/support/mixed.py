@@ -31,7 +31,8 @@ OWN_FAULTS = re.compile(r'"this.learner.sock" is null|Severe unrecoverable error
 OWN_FAULTS_UNDER_APACHE = re.compile(r'"pif" is null|\[main\] (?:WARN|ERROR) .*[Dd]igest')
 # Warnings that Apache ZooKeeper also logs in an ensemble without zkserver and without faults.
 EVERYDAY = re.compile(r"NIOServerCnxn - (?:Unexpected exception|Close of session|CancelledKeyException)|expected 0x|Either no config or no quorum|not recommended"
-                      r"|Incorrect password|is not set|maxClientCnxns|fsync-ing the write ahead log")
+                      r"|Incorrect password|is not set|maxClientCnxns|fsync-ing the write ahead log"
+                      r"|NIOServerCnxnFactory - Ignoring unexpected runtime exception\njava.nio.channels.CancelledKeyException")
 
 def apache():
     """Returns the release of the Apache members as text."""
