@@ -18,6 +18,13 @@ remove-header-lists:
 	@rm -f $(HEADER_LISTS)
 .PHONY: remove-header-lists
 
+# Cancels the built-in rules for RCS and SCCS. make would try them for each source and header, which takes a third of its start.
+%:: %,v
+%:: RCS/%,v
+%:: RCS/%
+%:: s.%
+%:: SCCS/s.%
+
 bin_PROGRAMS =
 noinst_PROGRAMS =
 noinst_LIBRARIES =

@@ -25,12 +25,14 @@ list_all() {
     echo "UI_PAGES =" launcher/page/*.html launcher/page/*.json launcher/page/*.svg launcher/page/styles/*.css launcher/page/scripts/*.js launcher/page/scripts/reports/*.js
     echo "PAGES =" docs/*.md docs/apache/*.md docs/pictures/*.png docs/pictures/*.svg
     for test in tests/unit/check_*.c; do
-        name=$(basename "$test" .c)
+        name=${test##*/}
+        name=${name%.c}
         echo "UNIT_TESTS += $name"
         echo "${name}_SOURCES = $test"
     done
     for target in tests/fuzz/fuzz_*.c; do
-        name=$(basename "$target" .c)
+        name=${target##*/}
+        name=${name%.c}
         echo "CORPUS_TESTS += corpus_${name#fuzz_}"
         echo "corpus_${name#fuzz_}_SOURCES = $target tests/fuzz/corpus_main.c"
         echo "FUZZERS += $name"
