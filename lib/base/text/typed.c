@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WORD_MAX = 48 };
+enum { WORD_MAX = 48, TOO_FAR = 3 };
 
 bool parse_duration(const char *text, int64_t bare_us, int64_t *us)
 {
@@ -50,12 +50,13 @@ static bool same(char a, char b)
     return tolower((unsigned char)a) == tolower((unsigned char)b);
 }
 
-/* Returns the number of edits (insert, delete, change, swap neighbours) from a to b, ignoring case, or WORD_MAX if
- * either is longer than any command or setting. */
+/* Returns the number of edits (insert, delete, change, swap neighbours) from a to b, ignoring case. Returns
+ * TOO_FAR if the lengths alone need that many edits, or if a word is longer than any command or setting. */
 static int distance(const char *a, const char *b)
 {
     size_t n = strlen(a), m = strlen(b);
-    if (n >= WORD_MAX || m >= WORD_MAX) return WORD_MAX;
+    bool lengths_differ = n >= m + TOO_FAR || m >= n + TOO_FAR;
+    if (n >= WORD_MAX || m >= WORD_MAX || lengths_differ) return TOO_FAR;
     int d[WORD_MAX][WORD_MAX];
     for (size_t i = 0; i <= n; i++) d[i][0] = (int)i;
     for (size_t j = 0; j <= m; j++) d[0][j] = (int)j;
@@ -72,7 +73,7 @@ static int distance(const char *a, const char *b)
 const char *nearest_word(const char *typed, const char *const *words)
 {
     const char *best = NULL;
-    int best_distance = 3;
+    int best_distance = TOO_FAR;
     for (; *words; words++) {
         size_t len = strlen(typed);
         /* A prefix of a word counts as similar, however short it is. */
