@@ -228,7 +228,6 @@ function choose(what) {
   if (what && stage.isAutomatic) stage.stop(); // the actions apply to the present state
   panel.choose(what);
   changed = true;
-  if (stage.replay) picture.redraw();
   if (isId(what?.server) && matchMedia("(max-width: 900px)").matches) keepInView(document.querySelector(`[data-server="${what.server}"]`));
 }
 

@@ -29,6 +29,7 @@ export class Panel {
   choose(what) {
     Object.assign(this, { chosen: what, story: [] });
     this.stage.picture.chosen = what?.server ?? null;
+    if (this.stage.replay) this.stage.picture.redraw();
     this.search.value = "";
     this.show(true);
     this.tellStory();
