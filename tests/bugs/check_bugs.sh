@@ -10,6 +10,13 @@ set -u
 bugs=$(cd "$(dirname "$0")" && pwd)
 passed=0 failed=0
 
+# seed_of BUG COMMAND: prints the seed of the patch, if the command includes it. Any other seed would prove nothing about the command.
+seed_of() {
+    named=$(sed -n 's/^Seed: \([1-9][0-9]*\)$/\1/p' "$bugs/$1.patch")
+    last=$(echo "$2" | sed -n '/--first/!s/.* --seeds \([0-9]*\).*/\1/p')
+    [ -z "$named" ] || [ "$named" -gt "${last:-0}" ] || echo "$named"
+}
+
 # run_program ARGUMENT...: sets output and code. Files in the arguments are relative to the sources.
 run_program() {
     output=$(cd "$bugs/../.." && nice -n 10 "$program" "$@" 2>&1)
@@ -26,7 +33,7 @@ for bug; do
     bug=$(basename "$bug" .patch)
     command=$(sed -n 's/^Found by: //p' "$bugs/$bug.patch") || exit 2
     [ -n "$command" ] || continue
-    seed=$(sed -n 's/^Seed: //p' "$bugs/$bug.patch")
+    seed=$(seed_of "$bug" "$command")
     name=${command%% *} output='' code=2
     if program=$("$bugs/build" "$bug" "$name"); then
         # shellcheck disable=SC2086
