@@ -18,7 +18,7 @@ remove-header-lists:
 	@rm -f $(HEADER_LISTS)
 .PHONY: remove-header-lists
 
-# Cancels the built-in rules for RCS and SCCS. make would try them for each source and header, which takes a third of its start.
+# Cancels the built-in rules for RCS and SCCS. make would try them for each source and header, which slows each start.
 %:: %,v
 %:: RCS/%,v
 %:: RCS/%

@@ -47,8 +47,8 @@ bool apache_log_open(struct apache_log *log, const uint8_t *p, size_t len);
 /* Returns the next transaction: header, body and possibly a digest. *txn points into the file. Returns false at the
  * end, or with log->problem on errors. */
 bool apache_log_next(struct apache_log *log, struct slice *txn);
-/* Returns true if these first bytes of a file are a log up to its preallocated space. apache_log_next() then needs no
- * further byte of the file. */
+/* Returns true if the bytes begin a log and reach its preallocated space. apache_log_next() then needs no further byte
+ * of the file. Only the sizes of the transactions are read. */
 bool apache_log_ends_within(const uint8_t *p, size_t len);
 
 void apache_log_begin(struct bytes *b);

@@ -4,8 +4,8 @@
 # A seeded bug is a patch in this folder. Its first line describes a mistake that a programmer might make. A line "Found by: PROGRAM ARGUMENTS"
 # names a command that must exit with 1 if the program is built with the bug. Bugs without this line belong to end-to-end tests.
 #
-# A line "Seed: N" names the seed of the command that finds the bug. That seed runs first. A change of the simulator can change what it does,
-# and the whole command then runs.
+# A line "Seed: N" saves time: the command first runs with only this seed. If the seed does not find the bug, for example after a change of
+# the simulator, the whole command runs.
 set -u
 bugs=$(cd "$(dirname "$0")" && pwd)
 passed=0 failed=0

@@ -15,7 +15,7 @@ FAULT = os.environ.get("PSEUDO_CLUSTER_FAULT", "")
 
 def connect(hosts=None, timeout=30, **options):
     from kazoo.client import KazooClient
-    gc.freeze()
+    gc.freeze()  # the exit then skips the objects of kazoo
     forever = {"max_tries": -1, "max_delay": 0.2}
     zk = KazooClient(hosts or os.environ["ZOOKEEPER_CONNECT"], timeout=timeout, command_retry=forever, connection_retry=forever, **options)
     zk.start(60)

@@ -32,8 +32,8 @@ LINE = re.compile(r"(ok|not ok) \d+ - (.*)")
 class Jobs:
     """Decides whether another process of tests may start.
 
-    `usual` processes always run. Up to `extra` more start one by one while the processors are idle, which only Linux reports. No extra
-    process starts while a test runs whose name begins with one of `timed`. Those tests run first."""
+    `usual` processes always run. Up to `extra` more start one by one while the processors have spare time, which only Linux reports. No
+    extra process starts while a test runs whose name begins with one of `timed`. Those tests run first."""
 
     SAMPLE_S = 0.3
     IDLE_SHARE = 0.1
@@ -52,9 +52,9 @@ class Jobs:
             return True
         if len(running) >= self.usual + self.extra or any(map(self.is_timed, [unit, *running])):
             return False
-        return self.sample_shows_idle_time()
+        return self.sample_shows_spare_time()
 
-    def sample_shows_idle_time(self):
+    def sample_shows_spare_time(self):
         """Ends the current sample if it is long enough. Each sample permits at most one start."""
         if time.monotonic() - self.sampled_at < self.SAMPLE_S:
             return False
@@ -96,7 +96,7 @@ def run(tests, jobs, run_unit):
     count, running, failures = collections.Counter(), {}, []
     waiting = sorted(units(tests), key=jobs.is_timed, reverse=True)
     gc.freeze()  # keeps the memory shared between all processes
-    gc.set_threshold(100_000)  # by default, a test with a large tree or history spends much of its time in the collector
+    gc.set_threshold(100_000)  # the collector would otherwise run very often while a test builds a large tree or history
     os.environ["E2E_SHARED"] = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-shared-")
     try:
         while waiting or running:

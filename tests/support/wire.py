@@ -249,7 +249,7 @@ class Conn:
         return xid
 
     def send_batch(self, requests):
-        """Sends requests, given as (op, body), in one write, which costs both sides far less than a write for each."""
+        """Sends requests, given as (op, body), with one system call and without waiting."""
         frames = []
         for op, body in requests:
             self.xid += 1

@@ -17,7 +17,7 @@ function drawFrame(now) {
   if (isMoving) requestFrame();
 }
 
-/** Requests a frame after a change that no input of the user has caused. */
+/** Requests one frame. An input of the user needs no call. */
 export function requestFrame() {
   if (!isRequested) requestAnimationFrame(drawFrame);
   isRequested = true;

@@ -113,7 +113,7 @@ export class Replay {
 
   advance(ms) {
     this.at = Math.min(this.length, this.until, this.at + ms);
-    const drawn = this.done;
+    const doneBefore = this.done;
     let last = null;
     for (; this.done < this.steps.length && this.steps[this.done].at <= this.at; this.done++) {
       const { at, fact } = this.steps[this.done];
@@ -125,7 +125,7 @@ export class Replay {
     const ends = this.hasEnded();
     if (ends && reason) this.told({ says: reason });
     else if (last || this.done === 0) this.told(last);
-    if (this.done > drawn) this.picture.draw(this.model);
+    if (this.done > doneBefore) this.picture.draw(this.model);
     this.picture.fly(this.at, false);
     if (ends || this.at >= this.until) this.playing = false;
   }

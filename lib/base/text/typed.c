@@ -55,8 +55,8 @@ static bool same(char a, char b)
 static int distance(const char *a, const char *b)
 {
     size_t n = strlen(a), m = strlen(b);
-    bool lengths_differ = n >= m + TOO_FAR || m >= n + TOO_FAR;
-    if (n >= WORD_MAX || m >= WORD_MAX || lengths_differ) return TOO_FAR;
+    bool lengths_are_far = n >= m + TOO_FAR || m >= n + TOO_FAR;
+    if (n >= WORD_MAX || m >= WORD_MAX || lengths_are_far) return TOO_FAR;
     int d[WORD_MAX][WORD_MAX];
     for (size_t i = 0; i <= n; i++) d[i][0] = (int)i;
     for (size_t j = 0; j <= m; j++) d[0][j] = (int)j;
