@@ -8,6 +8,7 @@ from pathlib import Path
 
 import ensemble
 import harness
+import jvm
 import maven
 import user_project
 from examples import example
@@ -15,7 +16,6 @@ from user_project import NEWEST, TOP, forms, replaced
 
 GRADLE = "9.3.1"
 CONSOLE = "org.junit.platform:junit-platform-console-standalone:1.10.1"
-FAST_START = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 PARALLEL = "junit.jupiter.execution.parallel"
 EXPLORES = "-Dpseudo-cluster.explore '-Dpseudo-cluster.explore.only=create /job#:reply lost'"
 
@@ -82,7 +82,8 @@ class Jvm(user_project.Case):
         for group in "com", "io", "org":
             (shared / group).mkdir(parents=True, exist_ok=True)
             (cls.repository / group).symlink_to(shared / group)
-        cls.env.update(MAVEN_OPTS=f"-Dmaven.repo.local={cls.repository}", JAVA_TOOL_OPTIONS=FAST_START, XDG_CACHE_HOME=str(cls.root / "cache"))
+        cls.env.update(MAVEN_OPTS=f"-Dmaven.repo.local={cls.repository}", JAVA_TOOL_OPTIONS=" ".join(jvm.FAST_START),
+                       XDG_CACHE_HOME=str(cls.root / "cache"))
         cls.follow_readme("junit5")
 
     def setUp(self):

@@ -44,7 +44,7 @@ class MovedServer(hostnames_case.Case):
     @maven.uses("org.apache.zookeeper:zookeeper:3.4.12", "org.slf4j:slf4j-simple:1.7.25")
     def test_only_the_current_client_reconnects(self):
         old_path, current_path = self.class_paths()
-        subprocess.run(["javac", *("-J" + flag for flag in jvm.LIGHT), "-cp", old_path, "-d", self.folder, SOURCE], check=True)
+        subprocess.run([*jvm.JAVAC, "-cp", old_path, "-d", self.folder, SOURCE], check=True)
         folder, env = self.named("1")
         old, current = self.client("old", old_path, env), self.client("current", current_path, env)
 

@@ -198,13 +198,13 @@ def jvm_flags(release=None):
     release = release or apache_release()
     if release == "system":
         return jvm.LIGHT
-    return jvm.flags(class_path(release), os.path.join(ports.folder, "classes-%s.jsa" % release), ports.take)
+    return jvm.flags(class_path(release), os.path.join(ports.folder, "archive-%s.jsa" % release), ports.take)
 
 
 def package_flags():
     """Returns the same for the system's package, with the class path that the launcher uses."""
     class_path = PACKAGE_JAR + ":/usr/share/java/slf4j-simple.jar"
-    return jvm.flags(class_path, os.path.join(ports.folder, "classes-package.jsa"), ports.take)
+    return jvm.flags(class_path, os.path.join(ports.folder, "archive-package.jsa"), ports.take)
 
 
 def prepare_apache():
@@ -288,6 +288,7 @@ class Member:
         self.observer = False
         self.engine = engine_of(sid)
         self.release = None  # of Apache ZooKeeper; None: apache_release()
+        self.boot_log_at = None  # where the log of a JVM begins, until is_booting() has seen the end of its boot
 
     def __repr__(self):
         return self.name

@@ -26,7 +26,7 @@ class Case(launcher_case.Case):
         self.need_apache()
         if ensemble.apache_release() != ensemble.REFERENCE:
             self.skipTest("Apache ZooKeeper %s is not available" % ensemble.REFERENCE)
-        del self.env["SERVER_JVMFLAGS"]  # for the system's package
+        self.env["SERVER_JVMFLAGS"] = " ".join(ensemble.jvm_flags())
         self.env["XDG_CACHE_HOME"] = os.path.dirname(ensemble.cache_folder())  # which has the release
         return self.up(str(n), *args, "--engine", "apache@%s:1" % ensemble.REFERENCE)
 
