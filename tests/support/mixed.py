@@ -189,17 +189,21 @@ def brief(znode):
 def read_batch(c, batch, tree):
     """Reads these paths into tree, and returns the paths of their children."""
     found = []
-    bodies = {wire.GET: wire.watched, wire.GET_ACL: wire.buf, wire.CHILDREN: wire.watched}
-    c.send_batch((op, body(path)) for path in batch for op, body in bodies.items())
-    for path in batch:
-        replies = [c.reply() for _ in range(3)]
-        if any(r.err == wire.NO_NODE for r in replies):
+    # A JVM spends most of its time per request, not per znode. A multi cannot read an ACL.
+    reads = wire.multi(*((op, wire.watched(path)) for path in batch for op in (wire.GET, wire.CHILDREN)))
+    c.send_batch([(wire.MULTI_READ, reads), *((wire.GET_ACL, wire.buf(path)) for path in batch)])
+    reply = c.reply()
+    assert not reply.err, (batch, reply)
+    results = wire.read_multi(reply.body)
+    assert len(results) == 2 * len(batch), (batch, results)
+    for path, (_, data_err, data), (_, names_err, names) in zip(batch, results[::2], results[1::2]):
+        acls = c.reply()
+        errors = data_err, names_err, acls.err
+        if wire.NO_NODE in errors:
             continue
-        assert not any(r.err for r in replies), (path, replies)
-        data, acls, names = [wire.Reader(r.body) for r in replies]
-        value = data.buf()
-        tree[path] = (value, data.stat(), sorted(acls.acls()))
-        found += [(path if path != "/" else "") + "/" + n for n in names.strs()]
+        assert not any(errors), (path, errors)
+        tree[path] = (*data, sorted(wire.Reader(acls.body).acls()))
+        found += [(path if path != "/" else "") + "/" + n for n in names]
     return found
 
 
