@@ -299,6 +299,7 @@ class Member:
         assert not self.running(), "%s runs already" % self.name
         self.paused = False
         with open(self.log, "ab") as log:
+            self.boot_log_at = log.tell() if self.engine == "apache" and self.ensemble.quorum else None
             command = server_command(self.cfg, self.engine, self.ensemble.properties, self.release)
             self.process = subprocess.Popen(with_parent(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             cwd=self.ensemble.folder, env=env, start_new_session=True)
@@ -349,6 +350,18 @@ class Member:
         return self.process is not None and self.process.poll() is None
 
     # state
+
+    def is_booting(self):
+        """Returns whether a JVM has started and has not yet opened its election port. Until then, it contacts no other member."""
+        at = self.boot_log_at
+        if at is None or not self.running() or self.paused:
+            return False
+        with open(self.log, "rb") as f:
+            f.seek(at)
+            if b"election bind port" not in f.read():
+                return True
+        self.boot_log_at = None
+        return False
 
     def word(self, word, timeout=2.0):
         """Returns the response to a four-letter word, or None."""

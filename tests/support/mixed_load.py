@@ -41,9 +41,10 @@ class LoadCase(mixed.MixedCase):
                     fine = {0, wire.NODE_EXISTS}
 
     def writers(self, ens, root, n):
+        """Starts n writers. They leave the processors to a JVM that boots, and have their full speed again when it joins the others."""
         found = []
         for k in range(n):
-            w = KazooWriter(ens.hosts, root, "w%d" % k)
+            w = KazooWriter(ens.hosts, root, "w%d" % k, may_rest=lambda: any(m.is_booting() for m in ens.members))
             self.addCleanup(w.end)
             found.append(w.start())
         return found
