@@ -83,8 +83,9 @@ check-unit:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(C_TESTS)'
 check-peers:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(PEERS_TESTS)'
+# .ci/run sets SLOW_C_TESTS_HAVE_RUN after check-unit.
 check-slow:
-	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(SLOW_TESTS)'
+	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(filter-out $(if $(SLOW_C_TESTS_HAVE_RUN),$(SLOW_C_TESTS)),$(SLOW_TESTS))'
 check-nightly:
 	@$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(NIGHTLY_TESTS)'
 # The rings run in succession. A failure in one does not prevent the next one.
