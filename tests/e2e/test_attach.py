@@ -144,10 +144,15 @@ class Looking(Case):
 
 class Reading(Case):
     @harness.slow
-    def test_trees(self):
+    def test_trees_exports_and_differences(self):
         ens = self.foreign()
-        self.fill(ens)
+        zk = self.fill(ens)
         folder = self.attach(ens.hosts)
+        self.check_trees(ens, folder)
+        self.check_export(folder)
+        self.check_differences(ens, folder, zk)
+
+    def check_trees(self, ens, folder):
         before = ens[1].zxid()
         head, znodes = self.tree(folder, "--server", "zoo1")
         self.assertEqual(ens[1].zxid() - before, 2, "a session is made and closed, and nothing else")
@@ -180,11 +185,18 @@ class Reading(Case):
         self.assertEqual(status, 2)
         self.assertNotIn(SECRET, err)
 
-    @harness.slow
-    def test_differences(self):
-        ens = self.foreign()
-        zk = self.fill(ens)
-        folder = self.attach(ens.hosts)
+    def check_export(self, folder):
+        path = os.path.join(self.folder, "all.json")
+        self.assertEqual(self.objects(folder, "export", path)[0]["unreadable_left_out"], 1)
+        self.ok(folder, "export", path, "--auth", "digest:joe:" + SECRET)
+        own = self.up(1, name="own")
+        self.ok(own, "import", path, "--auth", "digest:joe:" + SECRET)
+        zk = self.kazoo(self.status(own)["connect"])
+        self.assertEqual(zk.get("/app/n123")[0], b"x" * 123)
+        zk.add_auth("digest", "joe:" + SECRET)
+        self.assertEqual(zk.exists("/private").numChildren, 1)
+
+    def check_differences(self, ens, folder, zk):
         before = ens.leader().zxid()
         told = json.loads(self.ok(folder, "diff", "zoo1", "zoo3", "--json"))
         self.assertEqual(ens.leader().zxid() - before, 4, "a session with each of the two")
@@ -230,21 +242,6 @@ class Reading(Case):
         self.assertEqual((head["server"], znodes["/app"]["data"]), (last.name, "text"))
         self.assertEqual(last.zxid(), before, "a session with it is no transaction")
         self.assertEqual([self.status(folder)[key] for key in ("running", "voters")], [1, 3])
-
-    @harness.slow
-    def test_an_export(self):
-        ens = self.foreign()
-        self.fill(ens)
-        folder = self.attach(ens.hosts)
-        path = os.path.join(self.folder, "all.json")
-        self.assertEqual(self.objects(folder, "export", path)[0]["unreadable_left_out"], 1)
-        self.ok(folder, "export", path, "--auth", "digest:joe:" + SECRET)
-        own = self.up(1, name="own")
-        self.ok(own, "import", path, "--auth", "digest:joe:" + SECRET)
-        zk = self.kazoo(self.status(own)["connect"])
-        self.assertEqual(zk.get("/app/n123")[0], b"x" * 123)
-        zk.add_auth("digest", "joe:" + SECRET)
-        self.assertEqual(zk.exists("/private").numChildren, 1)
 
 
 class Refusals(Case):

@@ -97,8 +97,10 @@ class Case(launcher_case.Case):
         zk.create("/app/passing", b"e", ephemeral=True)
         zk.create("/private", b"hidden", acl=[make_digest_acl("joe", SECRET, all=True)])
         zk.create("/private/below", b"deep", acl=[make_digest_acl("joe", SECRET, all=True)])
+        many = zk.transaction()
         for i in range(300):
-            zk.create("/app/n%03d" % i, b"x" * i)
+            many.create("/app/n%03d" % i, b"x" * i)
+        self.assertEqual(many.commit()[-1], "/app/n299")
         for m in ens.members:
             at = self.kazoo(m.hosts)
             at.sync("/")
