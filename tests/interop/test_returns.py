@@ -15,8 +15,8 @@ NO_LOG_SYNC = {"snapshotSizeFactor": "-1"}
 class Returns:
     """Tests in which zoo3 leads, zoo1 restarts, and zoo2 keeps running. `word` gives the engine of each."""
 
-    def returns(self, way, missed, data=b"x" * 20, load=0, options=None):
-        ens = self.mixed(self.word, 3, options)
+    def returns(self, way, missed, data=b"x" * 20, load=0, options=None, ens=None):
+        ens = ens or self.mixed(self.word, 3, options)
         leader, learner = ens[3], ens[1]
         root = self.root(leader)
         self.fill(ens[2], root, 30, name="before")
@@ -38,15 +38,10 @@ class Returns:
         self.clean_return(ens)
         return ens
 
-    @harness.slow
-    def test_nothing_missed(self):
-        self.returns("DIFF", 0)
-
-    def test_a_few_missed(self):
-        self.returns("DIFF", 150)
-
-    def test_a_few_missed_under_load(self):
-        self.returns("DIFF", 150, load=2)
+    def test_nothing_or_a_few_missed(self):
+        ens = self.returns("DIFF", 0)
+        self.returns("DIFF", 150, ens=ens)
+        self.returns("DIFF", 150, load=2, ens=ens)
 
     def test_several_megabytes_missed(self):
         self.returns("SNAP", 600, bytes(range(256)) * 64, options=NO_LOG_SYNC)
