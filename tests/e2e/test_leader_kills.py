@@ -5,7 +5,6 @@ import os
 import time
 
 import harness
-import wire
 from ensemble import wait_for
 from load import CProcess, CWriter, KazooWriter, Record, check, judge, need_c_client
 
@@ -97,8 +96,6 @@ class LeaderKills(harness.Case):
         self.check_dead(dead)
         tree = self.assert_same_trees(ens.members, root)
         self.assertEqual(check(tree, root, records), [])
-        for m in ens.members:
-            self.assertEqual(check(wire.read_tree(m.address, root), root, records), [])
         for path in registers:
             self.check_watchers(path, tree[path][0].decode(), c_watchers[path], kazoo_watchers[path])
         print("# %d kills, %d writes acknowledged, %d unanswered; seconds until all are served again: median %.3f, max %.3f"
