@@ -1,7 +1,6 @@
 """Creates certificates for the tests with the openssl command: an authority, a server, several clients, and a certificate of another
 authority. They are created once per run, in a folder that is deleted at its end."""
 import atexit
-import fcntl
 import functools
 import os
 import shutil
@@ -10,6 +9,7 @@ import tempfile
 import unittest
 
 import ensemble
+from spread import fill_once
 
 PASSWORD = "storesecret"  # for every PKCS #12 store and for server-locked.pem
 
@@ -120,19 +120,3 @@ def made_once():
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     fill_once(folder, "certs", lambda empty: Certs(empty).make())
     return Certs(folder)
-
-
-def fill_once(folder, name, fill):
-    """Adds the files that fill(folder) creates. The processes of spread.run() copy those that the first of them has created."""
-    shared = os.environ.get("E2E_SHARED")
-    if not shared:
-        fill(folder)
-        return
-    made = os.path.join(shared, name)
-    with open(made + ".lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.isdir(made):
-            draft = tempfile.mkdtemp(dir=shared)
-            fill(draft)
-            os.rename(draft, made)
-    shutil.copytree(made, folder, dirs_exist_ok=True)

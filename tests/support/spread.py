@@ -7,6 +7,7 @@ import collections
 import contextlib
 import ctypes
 import faulthandler
+import fcntl
 import gc
 import os
 import random
@@ -115,6 +116,22 @@ def run(tests, jobs, run_unit):
     for name in dict.fromkeys(failures):
         print("# repeat: %s %s" % (os.path.relpath(sys.argv[0]), name))
     return count["passed"], count["failed"], count["skipped"]
+
+
+def fill_once(folder, name, fill):
+    """Adds the files that fill(folder) creates. The processes of run() copy those that the first of them has created."""
+    shared = os.environ.get("E2E_SHARED")
+    if not shared:
+        fill(folder)
+        return
+    made = os.path.join(shared, name)
+    with open(made + ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.isdir(made):
+            draft = tempfile.mkdtemp(dir=shared)
+            fill(draft)
+            os.rename(draft, made)
+    shutil.copytree(made, folder, dirs_exist_ok=True)
 
 
 def report(unit, out, began, status, used, count):
