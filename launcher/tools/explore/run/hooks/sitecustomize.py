@@ -6,7 +6,12 @@ import importlib.machinery
 import importlib.util
 import os
 import sys
-from typing import Any
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+else:
+    Any = object  # importing typing would add up to 20 ms to the start of each process
 
 __unittest = True  # unittest omits the frames of this module from its tracebacks
 
