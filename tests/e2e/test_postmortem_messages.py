@@ -367,8 +367,9 @@ class Archives(Case):
 
     @harness.slow
     def test_data_above_the_limit_are_refused(self):
-        member = gzip.compress(bytes(1 << 24)) + gzip.compress(bytes(1 << 15), compresslevel=0)
-        self.assertIn("limit of 4 GB", self.refusal("zeros.gz", member * 257, timeout=300))
+        pattern = bytes(range(33, 97))  # zlib inflates it three times as fast as a single repeated byte
+        member = gzip.compress(pattern * (1 << 18)) + gzip.compress(bytes(1 << 15), compresslevel=0)
+        self.assertIn("limit of 4 GB", self.refusal("large.gz", member * 257, timeout=300))
 
     @harness.slow
     def test_too_many_members_are_refused(self):
