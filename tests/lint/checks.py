@@ -138,14 +138,15 @@ def javac(files: list[Path]) -> str:
 
 
 Check = Callable[[list[Path]], str]
+# C comes last. .ci/run waits for the end of the list, and only clang-tidy uses all processors.
 LINTERS: dict[Language, tuple[Check, ...]] = {
-    Language.C: (clang_format, clang_tidy),
     Language.PYTHON: (ruff,),
     Language.SHELL: (shellcheck,),
     Language.JAVASCRIPT: (eslint,),
     Language.GO: (go_vet,),
     Language.RUST: (rustfmt, clippy),
     Language.JAVA: (javac,),
+    Language.C: (clang_format, clang_tidy),
 }
 # In the other languages with types, the linter compiles the file.
 TYPE_CHECKERS: dict[Language, Check] = {Language.PYTHON: mypy, Language.JAVASCRIPT: tsc}
