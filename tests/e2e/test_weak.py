@@ -566,6 +566,27 @@ class OnlyOurs(Ensemble):
         self.assertRegex(self.ok(self.folder, "status"), r"(?m)^weak +none$")
 
     @harness.slow
+    def test_strict_reads_after_a_pause_with_much_work(self):
+        """The writes fit into the buffer of a socket. Their watch events take longer than one iteration of the event loop."""
+        self.begin("guarantees=strict", "maxClientCnxns=0")
+        _, hangs, other = self.roles()
+        reader, writer = self.client(hangs), self.client(other)
+        path = writer.create(self.root + "/x")
+        for _ in range(150):
+            self.client(hangs).ok(wire.ADD_WATCH, wire.buf(path) + wire.i(0))
+        reader.sync()
+
+        self.pause(hangs)
+        try:
+            writer.send_batch((wire.SET, wire.set_data(path, b"%d" % n)) for n in range(100))
+            self.assertEqual({writer.reply().err for _ in range(100)}, {0})
+            reader.send(wire.GET, wire.watched(path))
+            writer.sync()
+        finally:
+            self.go_on(hangs)
+        self.assertEqual(wire.Reader(reader.reply().body).buf(), b"99")
+
+    @harness.slow
     def test_no_late_upgrade(self):
         self.begin("guarantees=strict", *self.LOCAL)
         attempt = self.create_and_reconnect(*self.roles()[1:])
