@@ -60,9 +60,10 @@ def loaded_classes(class_path: str, folder: Path, port: Callable[[], int]) -> li
     that each JVM gives them."""
     clients, admin = (port(), port()), port()
     members = "".join(f"server.{sid}=127.0.0.1:{port()}:{port()};127.0.0.1:{client}\n" for sid, client in enumerate(clients, 1))
-    with recording_member(class_path, folder / "1", members + f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n"), \
-            recording_member(class_path, folder / "2", members + "admin.enableServer=false\n"):
+    with recording_member(class_path, folder / "1", members + f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n") as one, \
+            recording_member(class_path, folder / "2", members + "admin.enableServer=false\n") as other:
         for client in clients:
+            wait_serving(client, [one, other])
             send_requests(client)
         with contextlib.suppress(OSError):  # a package may lack Jetty
             urllib.request.urlopen(f"http://127.0.0.1:{admin}/commands/monitor", timeout=SECONDS).close()
@@ -72,7 +73,7 @@ def loaded_classes(class_path: str, folder: Path, port: Callable[[], int]) -> li
 
 
 @contextlib.contextmanager
-def recording_member(class_path: str, folder: Path, settings: str) -> Iterator[None]:
+def recording_member(class_path: str, folder: Path, settings: str) -> Iterator[subprocess.Popen[bytes]]:
     """Runs the member whose id is the name of the folder. It lists the classes that it loads."""
     folder.mkdir()
     (folder / "myid").write_text(folder.name)
@@ -80,21 +81,23 @@ def recording_member(class_path: str, folder: Path, settings: str) -> Iterator[N
     command = ["java", *LIGHT, "-Xshare:off", f"-XX:DumpLoadedClassList={folder}/classes", "-cp", class_path, MAIN, f"{folder}/zoo.cfg"]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
         try:
-            yield
+            yield server
             server.terminate()
             server.wait(SECONDS)
         finally:
             server.kill()
 
 
-def send_requests(port: int) -> None:
-    """Waits until the member serves, and sends the most frequent kinds of requests."""
+def wait_serving(port: int, servers: list[subprocess.Popen[bytes]]) -> None:
     end = time.monotonic() + SECONDS
     while "Mode: " not in answer(port, b"srvr"):
-        if time.monotonic() >= end:
-            raise TimeoutError
+        assert time.monotonic() < end, "the member does not serve"
+        assert all(server.poll() is None for server in servers), "a member has exited"
         time.sleep(0.2)
 
+
+def send_requests(port: int) -> None:
+    """Sends the most frequent kinds of requests."""
     with wire.Conn(("127.0.0.1", port)) as c:
         c.connect()
         path = c.create("/a-", flags=wire.EPHEMERAL_SEQUENTIAL)
