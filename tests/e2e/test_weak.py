@@ -567,7 +567,7 @@ class OnlyOurs(Ensemble):
 
     @harness.slow
     def test_strict_reads_after_a_pause_with_much_work(self):
-        """The writes fit into the buffer of a socket. Their watch events take longer than one iteration of the event loop."""
+        """The writes are so few that TCP delivers them to the paused server. Their watch events take longer than one iteration of the event loop."""
         self.begin("guarantees=strict", "maxClientCnxns=0")
         _, hangs, other = self.roles()
         reader, writer = self.client(hangs), self.client(other)

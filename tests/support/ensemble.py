@@ -288,7 +288,7 @@ class Member:
         self.observer = False
         self.engine = engine_of(sid)
         self.release = None  # of Apache ZooKeeper; None: apache_release()
-        self.boot_log_at = None  # where the log of a JVM begins, until is_booting() has seen the end of its boot
+        self.boot_log_at = None  # the size of the log at the start of a JVM; None after its boot
 
     def __repr__(self):
         return self.name

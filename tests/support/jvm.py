@@ -90,7 +90,7 @@ def recording_member(class_path: str, folder: Path, settings: str) -> Iterator[s
 
 def wait_serving(port: int, servers: list[subprocess.Popen[bytes]]) -> None:
     end = time.monotonic() + SECONDS
-    while "Mode: " not in answer(port, b"srvr"):
+    while "Mode: " not in four_letter_word(port, b"srvr"):
         assert time.monotonic() < end, "the member does not serve"
         assert all(server.poll() is None for server in servers), "a member has exited"
         time.sleep(0.2)
@@ -108,10 +108,10 @@ def send_requests(port: int) -> None:
         c.ok(wire.GET_ACL, wire.buf(path))
         c.ok(wire.DELETE, wire.versioned("/b"))
         c.close_session()
-    answer(port, b"mntr")
+    four_letter_word(port, b"mntr")
 
 
-def answer(port: int, word: bytes) -> str:
+def four_letter_word(port: int, word: bytes) -> str:
     """Returns the answer to a four-letter word, or an empty text if the member does not listen yet."""
     try:
         with wire.Conn(("127.0.0.1", port)) as c:

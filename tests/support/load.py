@@ -63,7 +63,7 @@ class Record:
 class KazooWriter:
     """A thread that writes one operation after the other, without retries. It writes slowly while may_rest() is true."""
 
-    REST = 0.05
+    PAUSE_AT_REST = 0.05
 
     def __init__(self, hosts, root, name, pause=0.002, may_rest=lambda: False):
         self.hosts, self.root, self.name, self.pause, self.may_rest = hosts, root, name, pause, may_rest
@@ -86,7 +86,7 @@ class KazooWriter:
     def run(self):
         n = 0
         try:
-            while not self.stopping.wait(self.REST if self.may_rest() else self.pause):
+            while not self.stopping.wait(self.PAUSE_AT_REST if self.may_rest() else self.pause):
                 self.step(n)
                 n += 1
         except BaseException as e:

@@ -189,7 +189,7 @@ def brief(znode):
 def read_batch(c, batch, tree):
     """Reads these paths into tree, and returns the paths of their children."""
     found = []
-    # A JVM spends most of its time per request, not per znode. A multi cannot read an ACL.
+    # Each request is expensive for a JVM, so one multi reads the data and children. A multi cannot read ACLs.
     reads = wire.multi(*((op, wire.watched(path)) for path in batch for op in (wire.GET, wire.CHILDREN)))
     c.send_batch([(wire.MULTI_READ, reads), *((wire.GET_ACL, wire.buf(path)) for path in batch)])
     reply = c.reply()

@@ -41,7 +41,7 @@ class LoadCase(mixed.MixedCase):
                     fine = {0, wire.NODE_EXISTS}
 
     def writers(self, ens, root, n):
-        """Starts n writers. They leave the processors to a JVM that boots, and have their full speed again when it joins the others."""
+        """Starts n writers. They write slowly while a JVM boots, and at full speed when it joins the ensemble."""
         found = []
         for k in range(n):
             w = KazooWriter(ens.hosts, root, "w%d" % k, may_rest=lambda: any(m.is_booting() for m in ens.members))

@@ -33,7 +33,7 @@ def apache_shell(hosts, words=()):
     jars = command.index("-cp") + 1
     # jline would print a prompt and echo the input.
     command[jars] = ":".join(j for j in ensemble.apache_jars() if "jline" not in os.path.basename(j))
-    return [word for word in command if not word.startswith("-XX:SharedArchiveFile=")]  # it is invalid for this class path
+    return [word for word in command if not word.startswith("-XX:SharedArchiveFile=")]  # the archive is for another class path
 
 
 def apache(hosts, *words, stdin=None):

@@ -119,7 +119,7 @@ def run(tests, jobs, run_unit):
 
 
 def fill_once(folder, name, fill):
-    """Adds the files that fill(folder) creates. The processes of run() copy those that the first of them has created."""
+    """Adds the files that fill(folder) creates. Within run(), only the first caller runs fill(), and the others get copies."""
     shared = os.environ.get("E2E_SHARED")
     if not shared:
         fill(folder)
