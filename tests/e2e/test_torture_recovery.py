@@ -39,15 +39,19 @@ class Case(launcher_case.Case):
         *cells, summary = self.objects(None, "torture", "--recovery", *args, code=code)
         return cells, summary
 
-    def assert_finds(self, violation, *args):
-        """Interrupts the run after the first cell with this violation."""
+    def finds(self, violation, *args):
+        """Returns whether a cell has this violation. Interrupts the run after the first such cell."""
         with subprocess.Popen([program("pseudo-cluster"), "--json", "torture", "--recovery", *args], env=self.env, text=True,
                               stdout=subprocess.PIPE) as torture:
             is_found = any(json.loads(line).get("violation") == violation for line in torture.stdout)
             torture.send_signal(signal.SIGINT)
             rest = torture.stdout.readlines()
-        self.assertTrue(is_found, f"no cell has the violation {violation}")
-        self.assertGreater(json.loads(rest[-1])["failed"], 0)
+        if is_found:
+            self.assertGreater(json.loads(rest[-1])["failed"], 0)
+        return is_found
+
+    def assert_finds(self, violation, *args, runs=1):
+        self.assertTrue(any(self.finds(violation, *args) for _ in range(runs)), f"no cell has the violation {violation}")
 
     def left(self):
         return [name for name in os.listdir(self.folder) if name.startswith("pseudo-cluster-")]
@@ -170,11 +174,14 @@ class Whole(Case):
 
     def test_losses_that_a_recovery_repairs_or_hides_are_found(self):
         for bug, only, violation in (("persisted-covers-the-next-batch", "blackout", "lost-write"),  # only some cells lose a write
-                                     ("epochs-not-awaited", "blackout follower epoch-stored newleader-acked", "lost-epoch"),
                                      ("trunc-only-in-memory", "TRUNC follower", "data-replaced")):
             with self.subTest(bug):
                 self.seed_bug(bug)
                 self.assert_finds(violation, "--only", only, *PATIENT)
+        # This bug acts only if the member stores its epoch without a transaction. On a busy machine, the member misses the last write
+        # before the blackout in about one cell of seven. The server then behaves correctly, so that cell rightly passes.
+        self.seed_bug("epochs-not-awaited")
+        self.assert_finds("lost-epoch", "--only", "blackout follower epoch-stored newleader-acked", *PATIENT, runs=3)
         self.seed_bug("new-leader-shortens-sessions")
         # A leader must last for three ticks. So the ticks are short, and the cells include the kinds that wait.
         self.assert_finds("lost-session", "--only", "follower kill", "--jobs", "4")

@@ -218,8 +218,8 @@ static bool prepare_observer(struct running_trial *t)
     return rig_kill(t->rig, t->member) && write_in_two_epochs(t->rig);
 }
 
-/* All servers lose power, with slow disks. They then have the same log, so the member has the lowest id in order to
- * lose the election. */
+/* All servers lose power, with slow disks. They then usually have the same log, so the member has the lowest id in
+ * order to lose the election. */
 static bool prepare_blackout(struct running_trial *t)
 {
     struct rig *r = t->rig;
