@@ -7,42 +7,10 @@ from kazoo.security import make_digest_acl  # noqa: E402
 
 
 class Together(mixed.MixedCase):
-    """Checks for each combination that every member serves, and that the logs have no problems."""
+    """Checks that every member serves, and that the logs have no problems. test_returns.Kills does so for more combinations."""
 
     def check(self, word, first):
-        ens = self.mixed(word, first)
-        self.assertEqual(ens.leader().sid, first)
-        ens.mark()
-        conns = self.conns(ens)
-        root = conns[ens[1]].create(self.fresh())
-        for n in range(60):
-            m = ens.members[n % len(ens.members)]
-            self.sync(m, conns[m])
-            conns[m].create("%s/from-%d-%d" % (root, m.sid, n), b"%d" % n)
-        for m, c in conns.items():
-            self.sync(m, c)
-            self.assertEqual(len(c.children(root)), 60)
-        self.assert_equal_trees(ens)
-        for c in conns.values():
-            c.close_session()
-        self.assert_equal_trees(ens)
-        self.assert_quiet(ens, calm=True)
-
-    @harness.slow
-    def test_two_ours_led_by_ours(self):
-        self.check("oao", 3)
-
-    @harness.slow
-    def test_two_ours_led_by_apache(self):
-        self.check("ooa", 3)
-
-    @harness.slow
-    def test_two_apache_led_by_ours(self):
-        self.check("aao", 3)
-
-    @harness.slow
-    def test_two_apache_led_by_apache(self):
-        self.check("aoa", 3)
+        self.assert_all_serve(self.mixed(word, first), first)
 
     @harness.slow
     def test_two_ours_come_first(self):
@@ -58,9 +26,6 @@ class Together(mixed.MixedCase):
     @harness.slow
     def test_all_releases_led_by_the_previous_one(self):
         self.check("oap", 3)
-
-    def test_five_led_by_ours(self):
-        self.check("oaoao", 5)
 
     @harness.slow
     def test_five_led_by_apache(self):

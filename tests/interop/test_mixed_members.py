@@ -105,11 +105,8 @@ class Growing(LoadCase):
     def test_secure_ports_led_by_apache(self):
         self.secure_ports("ooa", 3)
 
-    def test_all_releases(self):
-        self.grow_and_shrink("pao", 3, "pa")
-
-    def test_led_by_ours(self):
-        self.grow_and_shrink("aao", 3, "oa")
+    def test_all_releases_led_by_ours(self):
+        self.grow_and_shrink("pao", 3, "po")
 
     def test_led_by_apache(self):
         self.grow_and_shrink("ooa", 3, "ao")

@@ -1,6 +1,5 @@
 """Tests ensembles of zkserver and Apache ZooKeeper with TLS between the servers."""
 import mixed
-import harness  # noqa: E402
 from quorum_tls_setup import quorum_options  # noqa: E402
 from mixed_load import LoadCase  # noqa: E402
 
@@ -29,10 +28,6 @@ class MixedTls(LoadCase):
     def test_led_by_apache(self):
         self.check("ooa", 3)
 
-    def test_most_are_apache(self):
-        self.check("aao", 3)
-
-    @harness.slow
     def test_all_releases(self):
         self.check("apo", 3)
 

@@ -43,15 +43,12 @@ class Returns:
         self.returns("DIFF", 150, ens=ens)
         self.returns("DIFF", 150, load=2, ens=ens)
 
-    def test_several_megabytes_missed(self):
-        self.returns("SNAP", 600, bytes(range(256)) * 64, options=NO_LOG_SYNC)
-
     @harness.slow
     def test_very_many_missed(self):
         self.returns("SNAP", 21000, b"", options=NO_LOG_SYNC)
 
-    def test_a_snapshot_under_load(self):
-        self.returns("SNAP", 1500, bytes(range(256)) * 32, load=4, options=NO_LOG_SYNC)
+    def test_several_megabytes_missed_under_load(self):
+        self.returns("SNAP", 750, bytes(range(256)) * 64, load=4, options=NO_LOG_SYNC)
 
     @harness.slow
     def test_a_good_many_missed(self):
@@ -125,6 +122,8 @@ class Kills(LoadCase):
 
     def kills(self, word, first, rounds=1):
         ens = self.mixed(word, first)
+        self.assert_all_serve(ens, first)
+        ens.marks.clear()  # the last check reads the whole logs
         root = self.root(ens[1])
         writers = self.writers(ens, root, 3)
         for m in ens.members * rounds:

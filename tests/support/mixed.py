@@ -239,6 +239,25 @@ class MixedCase(harness.Case):
                              % (first, first.engine, m, m.engine, len(paths), len(tree), shown))
         return tree
 
+    def assert_all_serve(self, ens, first):
+        """Checks that a new ensemble with the leader `first` serves writes and reads through each member, without any warning."""
+        self.assertEqual(ens.leader().sid, first)
+        ens.mark()
+        conns = self.conns(ens)
+        root = conns[ens[1]].create(self.fresh())
+        for n in range(60):
+            m = ens.members[n % len(ens.members)]
+            self.sync(m, conns[m])
+            conns[m].create("%s/from-%d-%d" % (root, m.sid, n), b"%d" % n)
+        for m, c in conns.items():
+            self.sync(m, c)
+            self.assertEqual(len(c.children(root)), 60)
+        self.assert_equal_trees(ens)
+        for c in conns.values():
+            c.close_session()
+        self.assert_equal_trees(ens)
+        self.assert_quiet(ens, calm=True)
+
     def assert_quiet(self, ens, calm=False):
         """Checks Apache's logs since mark() for problems, and that each tree matches its digest. A killed Apache member may report a wrong
         digest of its own (see OWN_FAULTS_UNDER_APACHE)."""
