@@ -6,7 +6,7 @@ import explore_case
 # The next session gets its turn after three times the longest usual pause. The pause in run() raises that time from 30 ms to its limit of 0.5 s, so that
 # a busy machine does not cause the race in the runs without a fault.
 TWO_MEMBERS = explore_case.CLIENT + """
-import subprocess, sys, threading, time
+import sys, threading, time
 from kazoo.exceptions import BadVersionError, NodeExistsError, NoNodeError, NotEmptyError
 
 def create_once(zk, path):
@@ -15,15 +15,19 @@ def create_once(zk, path):
     except NodeExistsError:
         pass
 
-def run():
-    if len(sys.argv) == 1:
-        members = [subprocess.Popen([sys.executable, __file__, n]) for n in "12"]
-        sys.exit(max(member.wait() for member in members))
+def member(me):
     zk = connect()
     zk.exists("/zookeeper")
     time.sleep(0 if FAULT else 0.35)
-    main(zk, int(sys.argv[1]))
+    main(zk, me)
     zk.stop()
+
+def run():
+    import kazoo.client  # once for both members, because it takes most of their time
+    for me in 1, 2:
+        if os.fork() == 0:
+            return member(me)
+    sys.exit(any([os.wait()[1], os.wait()[1]]))
 """
 RUN = "\nrun()\n"
 

@@ -367,7 +367,8 @@ class Archives(Case):
 
     @harness.slow
     def test_data_above_the_limit_are_refused(self):
-        pattern = bytes(range(33, 97))  # zlib inflates it three times as fast as a single repeated byte
+        # zlib inflates this three times as fast as a single repeated byte, and the readers of logs find no separator in it.
+        pattern = b"abcdefgh" * 7 + b"stuvwxyz"
         member = gzip.compress(pattern * (1 << 18)) + gzip.compress(bytes(1 << 15), compresslevel=0)
         self.assertIn("limit of 4 GB", self.refusal("large.gz", member * 257, timeout=300))
 

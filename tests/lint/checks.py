@@ -131,8 +131,8 @@ def javac(files: list[Path]) -> str:
         for folder in sorted({file.parent for file in files}):
             sourcepath = os.pathsep.join(map(str, (folder, fixture / "src", work, fixture)))
             own = [file for file in files if file.parent == folder]
-            done = run("javac", "-J-XX:TieredStopAtLevel=1", "-Xlint:all,-path", "-Xmaxwarns", 10000, "--release", 11, "-encoding", "UTF-8",
-                       "-d", Path(work, "classes"), "-cp", classpath, "-sourcepath", sourcepath, *own)
+            done = run("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all,-path", "-Xmaxwarns", 10000, "--release", 11,
+                       "-encoding", "UTF-8", "-d", Path(work, "classes"), "-cp", classpath, "-sourcepath", sourcepath, *own)
             found += warnings_about(done, own)
     return found
 
