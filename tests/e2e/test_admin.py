@@ -147,6 +147,7 @@ def plain_page(member, name):
     name = got["command"]
     if name in ("environment", "system_properties"):
         return sorted(k for k in got if not re.match(r"file\.|java\.(?!version$)|jdk\.|jetty\.|line\.|native\.|org\.|path\.|sun\.|user\.(?!name$|home$|dir$)"
+                                                     r"|std(?:in|out|err)\.encoding$|javax\.management\.builder\.initial$"
                                                      r"|zookeeper\.(?!4lw|admin\.enable)|host\.name|(?:os|jvm)\.memory|zookeeper.version", k))
     if name == "monitor":
         got = {k: v for k, v in got.items() if not APACHES_OWN.fullmatch(k)}

@@ -177,7 +177,8 @@ def apache_jars():
     if apache_release() != "system":
         home = apache_home(apache_release())
         os.environ.setdefault("ZOOKEEPER_HOME", home)
-        os.environ.setdefault("SERVER_JVMFLAGS", " ".join(jvm_flags()))
+        if "SERVER_JVMFLAGS" not in os.environ:
+            os.environ.update(jvm.launcher_variables(jvm_flags()))
         return sorted(glob.glob(os.path.join(home, "lib", "*.jar")))
     jars = [os.path.join(os.environ.get("ZOOKEEPER_JARS", "/usr/share/java"), j + ".jar") for j in JARS]
     missing = [j for j in jars if not os.path.exists(j)]
@@ -197,14 +198,15 @@ def class_path(release=None):
 def jvm_flags(release=None):
     release = release or apache_release()
     if release == "system":
-        return jvm.LIGHT
-    return jvm.flags(class_path(release), os.path.join(ports.folder, "archive-%s.jsa" % release), ports.take)
+        return jvm.common_options(None)
+    return jvm.flags(class_path(release), os.path.join(ports.folder, "classes-" + release), ports.take)
 
 
 def package_flags():
     """Returns the same for the system's package, with the class path that the launcher uses."""
-    class_path = PACKAGE_JAR + ":/usr/share/java/slf4j-simple.jar"
-    return jvm.flags(class_path, os.path.join(ports.folder, "archive-package.jsa"), ports.take)
+    others = ("slf4j-simple", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")
+    class_path = ":".join([PACKAGE_JAR, *("/usr/share/java/%s.jar" % name for name in others)])
+    return jvm.flags(class_path, os.path.join(ports.folder, "classes-package"), ports.take)
 
 
 def prepare_apache():
@@ -212,6 +214,7 @@ def prepare_apache():
     release is not available, its tests report the cause."""
     if not shutil.which("java"):
         return
+    jvm.install_aot_java()
     if os.path.exists(PACKAGE_JAR):
         package_flags()
     with contextlib.suppress(NotAvailable):
@@ -223,7 +226,7 @@ def prepare_apache():
 def java_command(main, arguments, properties=(), release=None):
     """Returns the command line that runs a class of Apache ZooKeeper: the server, or the shell org.apache.zookeeper.ZooKeeperMain."""
     apache_jars()
-    return ["java"] + jvm_flags(release) + ["-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dfile.encoding=UTF-8"] + [
+    return [jvm.server_java()] + jvm_flags(release) + ["-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dfile.encoding=UTF-8"] + [
         "-D" + p for p in properties] + ["-cp", class_path(release), main] + arguments
 
 

@@ -1,15 +1,19 @@
-"""Options for JVMs in tests: little memory, only the fast compiler, and an archive of the classes of Apache ZooKeeper (class data sharing),
-which saves a third of the start time. The first test that needs the archive creates it."""
+"""Options for JVMs in tests: little memory, only the fast compiler, and an archive of the classes of Apache ZooKeeper, which saves at least
+a third of the start time. The first test that needs the archive creates it.
+
+In CI, Apache ZooKeeper runs on Java 25, whose archive (the AOT cache) also holds the linked classes. Elsewhere it runs on the system's Java."""
 from __future__ import annotations
 
 import contextlib
 import fcntl
+import functools
 import os
-import re
+import shutil
 import subprocess
 import tempfile
 import time
 import urllib.request
+import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -23,63 +27,137 @@ JAVAC = ["javac", *("-J" + flag for flag in FAST_START)]
 MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 SECONDS = 60
 
+AOT_RELEASE = "25.0.2"
+AOT_HOME = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "pseudo-cluster", "openjdk-" + AOT_RELEASE)
+# Without these options, Java 25 prints warnings about Netty and Snappy.
+AOT_OPTIONS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]
 
-def flags(class_path: str, archive: str, port: Callable[[], int]) -> list[str]:
-    """Returns the options for `java`. While another process creates the archive, it is not used. The JVM silently ignores an archive of
-    another Java version or other jars, and then starts slowly."""
-    if not os.path.exists(archive):
-        with open(archive + ".lock", "w") as lock:
+
+def install_aot_java() -> None:
+    """Installs Java 25 from conda-forge in CI, if micromamba is there. If that fails, the system's Java remains in use."""
+    if not os.environ.get("CI") or not shutil.which("micromamba"):
+        return
+    AOT_HOME.parent.mkdir(parents=True, exist_ok=True)
+    with open(f"{AOT_HOME}.lock", "w") as lock, tempfile.TemporaryDirectory(prefix=".fetching-", dir=AOT_HOME.parent) as folder:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if AOT_HOME.is_dir():
+            return
+        try:
+            run("micromamba", "create", "-qy", "--no-deps", "-p", f"{folder}/env", "-c", "conda-forge", f"openjdk={AOT_RELEASE}", seconds=600)
+            run(f"{folder}/env/lib/jvm/bin/java", "-version")
+            os.rename(f"{folder}/env/lib/jvm", AOT_HOME)
+            has_aot_java.cache_clear()
+        except (OSError, subprocess.SubprocessError) as e:
+            print(f"# Apache ZooKeeper runs on the system's Java, because Java {AOT_RELEASE} could not be installed: {e}", flush=True)
+
+
+@functools.lru_cache(maxsize=None)
+def has_aot_java() -> bool:
+    """The answer stays the same in a process, also if another process installs Java 25 meanwhile."""
+    return bool(os.environ.get("CI")) and AOT_HOME.is_dir()
+
+
+def server_java() -> str:
+    """Returns the program `java` to which flags() belong."""
+    return str(AOT_HOME / "bin/java") if has_aot_java() else "java"
+
+
+def launcher_variables(options: list[str]) -> dict[str, str]:
+    """Returns the environment variables with which the launcher starts server_java() with these options."""
+    return {"SERVER_JVMFLAGS": " ".join(options), **({"JAVA_HOME": str(AOT_HOME)} if has_aot_java() else {})}
+
+
+def flags(class_path: str, stem: str, port: Callable[[], int]) -> list[str]:
+    """Returns the options for server_java(). `stem` is the path of the archive without its suffix. While another process creates the archive,
+    it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
+    archive = Path(stem + (".aot" if has_aot_java() else ".jsa"))
+    if not archive.exists():
+        with open(f"{archive}.lock", "w") as lock:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:
-                return LIGHT
-            if not os.path.exists(archive):
+                return common_options(None)
+            if not archive.exists():
                 make(class_path, archive, port)
-    if os.path.getsize(archive) == 0:
-        return LIGHT
-    return [*LIGHT, "-XX:SharedArchiveFile=" + archive, "-Xlog:cds=off"]
+    if archive.stat().st_size == 0:
+        return common_options(None)
+    if has_aot_java():
+        return [*common_options(archive), f"-XX:AOTCache={archive}", "-Xlog:aot=off"]
+    return [*common_options(archive), f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off"]
 
 
-def make(class_path: str, archive: str, port: Callable[[], int]) -> None:
+def common_options(archive: Path | None) -> list[str]:
+    """Returns the options that must be the same when the archive is created and when it is used."""
+    options = [*LIGHT, *(AOT_OPTIONS if has_aot_java() else [])]
+    if archive and os.path.exists(f"{archive}.jar"):
+        options += [f"-Xbootclasspath/a:{archive}.jar", "-Djavax.management.builder.initial=OnlyOwnBeans"]
+    return options
+
+
+def run(*command: str | Path, seconds: int = SECONDS) -> None:
+    subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds, check=True)
+
+
+def make(class_path: str, archive: Path, port: Callable[[], int]) -> None:
     """Creates the archive. If this fails, an empty file prevents further attempts."""
-    draft = Path(archive + ".draft")
-    with tempfile.TemporaryDirectory(prefix="pseudo-cluster-e2e-") as folder:
-        names = Path(folder, "classes")
+    draft = Path(f"{archive}.draft")
+    with tempfile.TemporaryDirectory(prefix="pseudo-cluster-e2e-") as name:
+        folder, record = Path(name), Path(name, "record")
         try:
-            names.write_text("\n".join(loaded_classes(class_path, Path(folder), port)) + "\n")
-            subprocess.run(["java", "-Xshare:dump", "-Xmx128m", f"-XX:SharedClassListFile={names}", f"-XX:SharedArchiveFile={draft}", "-cp", class_path],
-                           stdin=subprocess.DEVNULL, capture_output=True, timeout=SECONDS, check=True)
+            if shutil.which("javac"):
+                make_jar(folder, Path(f"{archive}.jar"))
+            java = [server_java(), *common_options(archive), "-cp", class_path]
+            if has_aot_java():
+                train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port)
+                run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}")
+            else:
+                train(java, ["-Xshare:off", f"-XX:DumpLoadedClassList={record}"], folder, port)
+                run(*java, "-Xshare:dump", f"-XX:SharedClassListFile={record}", f"-XX:SharedArchiveFile={draft}")
         except (OSError, AssertionError, wire.Closed, subprocess.SubprocessError):
             draft.unlink(missing_ok=True)
     draft.touch()
     draft.rename(archive)
 
 
-def loaded_classes(class_path: str, folder: Path, port: Callable[[], int]) -> list[str]:
-    """Runs a leader and a follower that serve a client and an admin page. Returns the lines of their lists of classes, without the numbers
-    that each JVM gives them."""
+def make_jar(folder: Path, path: Path) -> None:
+    run(*JAVAC, "--release", "8", "-d", folder, Path(__file__).with_name("OnlyOwnBeans.java"))
+    with zipfile.ZipFile(path, "w") as jar:
+        jar.write(folder / "OnlyOwnBeans.class", "OnlyOwnBeans.class")
+
+
+def train(java: list[str], recording: list[str], folder: Path, port: Callable[[], int]) -> None:
+    """Runs a member with the options `recording`. It follows and then leads, with TLS, and serves a client and an admin page."""
     clients, admin = (port(), port()), port()
-    members = "".join(f"server.{sid}=127.0.0.1:{port()}:{port()};127.0.0.1:{client}\n" for sid, client in enumerate(clients, 1))
-    with recording_member(class_path, folder / "1", members + f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n") as one, \
-            recording_member(class_path, folder / "2", members + "admin.enableServer=false\n") as other:
-        for client in clients:
-            wait_serving(client, [one, other])
-            send_requests(client)
+    settings = "".join(f"server.{sid}=127.0.0.1:{port()}:{port()};127.0.0.1:{client}\n" for sid, client in enumerate(clients, 1)) + quorum_tls(folder)
+    with_admin = f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n"
+
+    with member([*java, *recording], 1, folder / "recorded", settings + with_admin) as recorded:
+        # The other member wins the first election by its id. It loses the second, because it returns without data.
+        for name, mode in ("first", "follower"), ("second", "leader"):
+            with member(java, 2, folder / name, settings + "admin.enableServer=false\n") as other:
+                wait_for_mode(clients[0], mode, [recorded, other])
+                send_requests(clients[0])
         with contextlib.suppress(OSError):  # a package may lack Jetty
             urllib.request.urlopen(f"http://127.0.0.1:{admin}/commands/monitor", timeout=SECONDS).close()
 
-    lines = (line for path in folder.glob("*/classes") for line in path.read_text().splitlines() if " source: " not in line)
-    return list(dict.fromkeys(re.sub(r" id: \d+", "", line) for line in lines))
+
+def quorum_tls(folder: Path) -> str:
+    """Returns the lines of zoo.cfg for TLS between the members, with a new certificate."""
+    if not shutil.which("openssl"):
+        return ""
+    key, certificate, both = folder / "key", folder / "certificate", folder / "both.pem"
+    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=localhost",
+        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate)
+    both.write_text(key.read_text() + certificate.read_text())
+    return f"sslQuorum=true\nssl.quorum.keyStore.location={both}\nssl.quorum.trustStore.location={both}\n"
 
 
 @contextlib.contextmanager
-def recording_member(class_path: str, folder: Path, settings: str) -> Iterator[subprocess.Popen[bytes]]:
-    """Runs the member whose id is the name of the folder. It lists the classes that it loads."""
+def member(java: list[str], sid: int, folder: Path, settings: str) -> Iterator[subprocess.Popen[bytes]]:
     folder.mkdir()
-    (folder / "myid").write_text(folder.name)
+    (folder / "myid").write_text(str(sid))
     (folder / "zoo.cfg").write_text(f"tickTime=1000\ninitLimit=30\nsyncLimit=30\n4lw.commands.whitelist=*\ndataDir={folder}\n{settings}")
-    command = ["java", *LIGHT, "-Xshare:off", f"-XX:DumpLoadedClassList={folder}/classes", "-cp", class_path, MAIN, f"{folder}/zoo.cfg"]
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+    with subprocess.Popen([*java, MAIN, f"{folder}/zoo.cfg"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
         try:
             yield server
             server.terminate()
@@ -88,10 +166,10 @@ def recording_member(class_path: str, folder: Path, settings: str) -> Iterator[s
             server.kill()
 
 
-def wait_serving(port: int, servers: list[subprocess.Popen[bytes]]) -> None:
+def wait_for_mode(port: int, mode: str, servers: list[subprocess.Popen[bytes]]) -> None:
     end = time.monotonic() + SECONDS
-    while "Mode: " not in four_letter_word(port, b"srvr"):
-        assert time.monotonic() < end, "the member does not serve"
+    while f"Mode: {mode}" not in four_letter_word(port, b"srvr"):
+        assert time.monotonic() < end, f"the member is no {mode}"
         assert all(server.poll() is None for server in servers), "a member has exited"
         time.sleep(0.2)
 

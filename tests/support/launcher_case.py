@@ -8,6 +8,7 @@ import sys
 import tempfile
 
 import harness
+import jvm
 from ensemble import ENGINE, NotAvailable, apache_command, package_flags, program
 
 
@@ -29,7 +30,7 @@ class Case(harness.Case):
             apache_command("zoo.cfg")
         except NotAvailable as e:
             self.skipTest(str(e))
-        self.env["SERVER_JVMFLAGS"] = " ".join(package_flags())
+        self.env.update(jvm.launcher_variables(package_flags()))
         self.limit = 180  # a command may start several JVMs in succession, and each takes 15 s on a busy machine
 
     def preload(self, library):

@@ -9,6 +9,7 @@ import subprocess
 import time
 
 import ensemble
+import jvm
 from ensemble import DEADLINE
 
 MARK = "printwatches"  # a command that changes nothing, prints one line, and needs no server
@@ -28,12 +29,10 @@ def zkcli(hosts, *words, stdin=None, options=(), env=None, timeout=DEADLINE):
 
 def apache_shell(hosts, words=()):
     """Returns the command line of Apache's shell. Raises ensemble.NotAvailable if it is missing on this machine."""
-    command = ensemble.java_command("org.apache.zookeeper.ZooKeeperMain", ["-server", hosts] + list(words),
-                                    ["org.slf4j.simpleLogger.defaultLogLevel=off"])
-    jars = command.index("-cp") + 1
-    # jline would print a prompt and echo the input.
-    command[jars] = ":".join(j for j in ensemble.apache_jars() if "jline" not in os.path.basename(j))
-    return [word for word in command if not word.startswith("-XX:SharedArchiveFile=")]  # the archive is for another class path
+    # jline would print a prompt and echo the input. The archive of classes is not valid without it.
+    jars = ":".join(j for j in ensemble.apache_jars() if "jline" not in os.path.basename(j))
+    return ["java", *jvm.LIGHT, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-Dfile.encoding=UTF-8", "-cp", jars,
+            "org.apache.zookeeper.ZooKeeperMain", "-server", hosts, *words]
 
 
 def apache(hosts, *words, stdin=None):
