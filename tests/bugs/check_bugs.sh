@@ -5,7 +5,7 @@
 # names a command that must exit with 1 if the program is built with the bug. Bugs without this line belong to end-to-end tests.
 #
 # A line "Seed: N" saves time: the command first runs with only this seed. If the seed does not find the bug, for example after a change of
-# the simulator, the whole command runs.
+# the simulator, the whole command runs. A line "Test: NAME" does the same for one test of a Check program.
 set -u
 bugs=$(cd "$(dirname "$0")" && pwd)
 passed=0 failed=0
@@ -34,11 +34,13 @@ for bug; do
     command=$(sed -n 's/^Found by: //p' "$bugs/$bug.patch") || exit 2
     [ -n "$command" ] || continue
     seed=$(seed_of "$bug" "$command")
+    unit_test=$(sed -n 's/^Test: //p' "$bugs/$bug.patch")
     name=${command%% *} output='' code=2
     if program=$("$bugs/build" "$bug" "$name"); then
         # shellcheck disable=SC2086
         {
             [ -z "$seed" ] || run_program ${command#"$name"} --first "$seed" --seeds 1
+            [ -z "$unit_test" ] || { export UNIT_TEST="$unit_test" && run_program ${command#"$name"} && unset UNIT_TEST; }
             [ "$code" -eq 1 ] || run_program ${command#"$name"}
         }
         rm -f "$program"

@@ -355,8 +355,9 @@ static bool search_change(const struct member_change *c, bool late_members)
     running = &s;
     signal(SIGABRT, on_abort);
 
+    /* Late members come first, because --no-late-members finds the other defects in less time. */
     bool good = true;
-    for (s.late = 0; good && s.late <= (late_members ? s.n_servers : 0); s.late++) {
+    for (s.late = late_members ? s.n_servers : 0; good && s.late >= 0; s.late--) {
         if (s.late == c->voters) continue; /* the leader */
         for (unsigned order = 0; good && order < REQUESTS << (REQUESTS - 1); order++) {
             s.position = (int)(order % REQUESTS);
