@@ -4,6 +4,7 @@ import socket
 
 import ensemble
 import harness
+import jvm
 import launcher_case
 from releases import PREVIOUS, REFERENCE
 
@@ -124,7 +125,7 @@ class Upgrade(Case):
         except ensemble.NotAvailable as e:
             self.skipTest(str(e))
         self.env["XDG_CACHE_HOME"] = os.path.dirname(ensemble.cache_folder())
-        self.env["SERVER_JVMFLAGS"] = " ".join(ensemble.jvm_flags(PREVIOUS))  # most of the JVMs run this release
+        self.env.update(jvm.launcher_variables(ensemble.jvm_flags(PREVIOUS)))  # most of the JVMs run this release
         folder, patient = self.cluster(), ("--timeout", "120s")
         self.ok(folder, "up", "3", "--fast", "--tick", "500ms", "--set", "initLimit=60")
         self.ok(folder, "cli", "create", "/a", "kept")

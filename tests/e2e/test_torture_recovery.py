@@ -178,8 +178,8 @@ class Whole(Case):
             with self.subTest(bug):
                 self.seed_bug(bug)
                 self.assert_finds(violation, "--only", only, *PATIENT)
-        # This bug acts only if the member stores its epoch without a transaction. On a busy machine, the member misses the last write
-        # before the blackout in about one cell of seven. The server then behaves correctly, so that cell rightly passes.
+        # This bug acts only if the member stores its epoch without a transaction. On a busy machine, the member sometimes misses the last
+        # write before the blackout. It then stores both together, and the cell rightly passes.
         self.seed_bug("epochs-not-awaited")
         self.assert_finds("lost-epoch", "--only", "blackout follower epoch-stored newleader-acked", *PATIENT, runs=3)
         self.seed_bug("new-leader-shortens-sessions")

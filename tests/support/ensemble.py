@@ -22,7 +22,7 @@ import tempfile
 import time
 
 import jvm
-from releases import PREVIOUS, REFERENCE
+from releases import PREVIOUS, REFERENCE, cache_folder
 
 ENGINE = os.environ.get("ENGINE", "ours")
 DEADLINE = float(os.environ.get("E2E_DEADLINE", "30"))
@@ -114,11 +114,6 @@ def apache_command(cfg, properties=(), release=None):
     return java_command("org.apache.zookeeper.server.quorum.QuorumPeerMain", [cfg], properties, release)
 
 
-def cache_folder():
-    """Returns the folder in which the launcher stores releases of Apache ZooKeeper."""
-    return os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "pseudo-cluster")
-
-
 @functools.lru_cache(maxsize=None)
 def apache_home(release):
     """Returns the folder of a release of Apache ZooKeeper, which the launcher downloads once per user."""
@@ -198,7 +193,7 @@ def class_path(release=None):
 def jvm_flags(release=None):
     release = release or apache_release()
     if release == "system":
-        return jvm.common_options(None)
+        return jvm.common_options()
     return jvm.flags(class_path(release), os.path.join(ports.folder, "classes-" + release), ports.take)
 
 

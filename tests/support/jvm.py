@@ -1,7 +1,7 @@
 """Options for JVMs in tests: little memory, only the fast compiler, and an archive of the classes of Apache ZooKeeper, which saves at least
 a third of the start time. The first test that needs the archive creates it.
 
-In CI, Apache ZooKeeper runs on Java 25, whose archive (the AOT cache) also holds the linked classes. Elsewhere it runs on the system's Java."""
+In CI with micromamba, Apache's servers run on Java 25. Its archive, the AOT cache, also saves the time of linking the classes."""
 from __future__ import annotations
 
 import contextlib
@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import wire
+from releases import cache_folder
 
 # Most JVMs run only for seconds and would spend a third of that on compiling, so only frequently used code is compiled.
 FAST_START = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=3", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
@@ -28,8 +29,8 @@ MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 SECONDS = 60
 
 AOT_RELEASE = "25.0.2"
-AOT_HOME = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "pseudo-cluster", "openjdk-" + AOT_RELEASE)
-# Without these options, Java 25 prints warnings about Netty and Snappy.
+AOT_HOME = Path(cache_folder(), "openjdk-" + AOT_RELEASE)
+# Without these options, Java 25 warns about libraries that use native code or sun.misc.Unsafe.
 AOT_OPTIONS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]
 
 
@@ -53,12 +54,12 @@ def install_aot_java() -> None:
 
 @functools.lru_cache(maxsize=None)
 def has_aot_java() -> bool:
-    """The answer stays the same in a process, also if another process installs Java 25 meanwhile."""
+    """The answer is cached, because another process may install Java 25 between the calls of server_java() and flags()."""
     return bool(os.environ.get("CI")) and AOT_HOME.is_dir()
 
 
 def server_java() -> str:
-    """Returns the program `java` to which flags() belong."""
+    """Returns the `java` program that runs Apache's servers."""
     return str(AOT_HOME / "bin/java") if has_aot_java() else "java"
 
 
@@ -76,17 +77,17 @@ def flags(class_path: str, stem: str, port: Callable[[], int]) -> list[str]:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:
-                return common_options(None)
+                return common_options()
             if not archive.exists():
                 make(class_path, archive, port)
     if archive.stat().st_size == 0:
-        return common_options(None)
+        return common_options()
     if has_aot_java():
         return [*common_options(archive), f"-XX:AOTCache={archive}", "-Xlog:aot=off"]
     return [*common_options(archive), f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off"]
 
 
-def common_options(archive: Path | None) -> list[str]:
+def common_options(archive: Path | None = None) -> list[str]:
     """Returns the options that must be the same when the archive is created and when it is used."""
     options = [*LIGHT, *(AOT_OPTIONS if has_aot_java() else [])]
     if archive and os.path.exists(f"{archive}.jar"):
@@ -126,7 +127,8 @@ def make_jar(folder: Path, path: Path) -> None:
 
 
 def train(java: list[str], recording: list[str], folder: Path, port: Callable[[], int]) -> None:
-    """Runs a member with the options `recording`. It follows and then leads, with TLS, and serves a client and an admin page."""
+    """Lets one member load the usual classes: it follows and then leads, uses TLS, and serves a client and an admin page.
+    Only this member gets the JVM options in `recording`."""
     clients, admin = (port(), port()), port()
     settings = "".join(f"server.{sid}=127.0.0.1:{port()}:{port()};127.0.0.1:{client}\n" for sid, client in enumerate(clients, 1)) + quorum_tls(folder)
     with_admin = f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n"
@@ -169,7 +171,7 @@ def member(java: list[str], sid: int, folder: Path, settings: str) -> Iterator[s
 def wait_for_mode(port: int, mode: str, servers: list[subprocess.Popen[bytes]]) -> None:
     end = time.monotonic() + SECONDS
     while f"Mode: {mode}" not in four_letter_word(port, b"srvr"):
-        assert time.monotonic() < end, f"the member is no {mode}"
+        assert time.monotonic() < end, f"the member has not become a {mode}"
         assert all(server.poll() is None for server in servers), "a member has exited"
         time.sleep(0.2)
 

@@ -29,7 +29,7 @@ def zkcli(hosts, *words, stdin=None, options=(), env=None, timeout=DEADLINE):
 
 def apache_shell(hosts, words=()):
     """Returns the command line of Apache's shell. Raises ensemble.NotAvailable if it is missing on this machine."""
-    # jline would print a prompt and echo the input. The archive of classes is not valid without it.
+    # jline would print a prompt and echo the input. The archive of classes needs the full class path, so it is not used.
     jars = ":".join(j for j in ensemble.apache_jars() if "jline" not in os.path.basename(j))
     return ["java", *jvm.LIGHT, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-Dfile.encoding=UTF-8", "-cp", jars,
             "org.apache.zookeeper.ZooKeeperMain", "-server", hosts, *words]

@@ -6,6 +6,7 @@ import subprocess
 
 import ensemble
 import harness
+import jvm
 import launcher_case
 import security_case
 from kazoo.security import make_acl
@@ -26,7 +27,7 @@ class Case(launcher_case.Case):
         self.need_apache()
         if ensemble.apache_release() != ensemble.REFERENCE:
             self.skipTest("Apache ZooKeeper %s is not available" % ensemble.REFERENCE)
-        self.env["SERVER_JVMFLAGS"] = " ".join(ensemble.jvm_flags())
+        self.env.update(jvm.launcher_variables(ensemble.jvm_flags()))
         self.env["XDG_CACHE_HOME"] = os.path.dirname(ensemble.cache_folder())  # which has the release
         return self.up(str(n), *args, "--engine", "apache@%s:1" % ensemble.REFERENCE)
 
