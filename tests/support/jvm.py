@@ -104,9 +104,9 @@ def make(class_path: str, archive: Path, port: Callable[[], int]) -> None:
     draft = Path(f"{archive}.draft")
     with tempfile.TemporaryDirectory(prefix="pseudo-cluster-e2e-") as name:
         folder, record = Path(name), Path(name, "record")
+        with contextlib.suppress(OSError, subprocess.SubprocessError):  # without javac, the servers keep the JVM's beans
+            make_jar(folder, Path(f"{archive}.jar"))
         try:
-            if shutil.which("javac"):
-                make_jar(folder, Path(f"{archive}.jar"))
             java = [server_java(), *common_options(archive), "-cp", class_path]
             if has_aot_java():
                 train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port)
