@@ -15,6 +15,7 @@ import certs
 import digest_md5
 import ensemble
 import harness
+import jvm
 import kazoo.client
 import wire
 from ensemble import ENGINE, Ensemble, wait_for
@@ -34,7 +35,7 @@ def identities(conn):
 def java_shell(hosts, command, *properties):
     """Returns the output of Apache's shell for one command, as a client with these Java properties."""
     try:
-        line = ensemble.java_command("org.apache.zookeeper.ZooKeeperMain", ["-server", hosts] + command, properties)
+        line = ensemble.java_command("org.apache.zookeeper.ZooKeeperMain", ["-server", hosts] + command, properties, large=True)
     except ensemble.NotAvailable as e:
         raise unittest.SkipTest(str(e))
     done = subprocess.run(line, stdout=subprocess.PIPE, stderr=subprocess.PIPE, stdin=subprocess.DEVNULL, timeout=60)
@@ -543,7 +544,7 @@ class TestStores(harness.Case):
         for kind, old in (("JKS", []), ("PKCS12", ["-J-Dkeystore.pkcs12.legacy"])):
             for name in ("server", "ca"):
                 target = c["%s-java.%s" % (name, kind.lower())]
-                certs.run("keytool", *old, "-importkeystore", "-srckeystore", c[name + ".p12"], "-srcstorepass", certs.PASSWORD, "-srcstoretype",
+                certs.run(*jvm.KEYTOOL, *old, "-importkeystore", "-srckeystore", c[name + ".p12"], "-srcstorepass", certs.PASSWORD, "-srcstoretype",
                           "PKCS12", "-destkeystore", target, "-deststorepass", certs.PASSWORD, "-deststoretype", kind)
             with self.subTest(kind):
                 own, trusted = c["server-java." + kind.lower()], c["ca-java." + kind.lower()]

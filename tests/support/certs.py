@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 import ensemble
+import jvm
 from spread import fill_once
 
 PASSWORD = "storesecret"  # for every PKCS #12 store and for server-locked.pem
@@ -65,7 +66,7 @@ class Certs:
 
         def make_stores(folder):
             for kind, name in ("PKCS12", "ca.p12"), ("JKS", "ca.jks"):
-                run("keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", self["ca.pem"], "-storetype", kind,
+                run(*jvm.KEYTOOL, "-importcert", "-noprompt", "-alias", "ca", "-file", self["ca.pem"], "-storetype", kind,
                     "-keystore", os.path.join(folder, name), "-storepass", PASSWORD)
         os.remove(self["ca.p12"])
         fill_once(self.folder, "java-stores", make_stores)

@@ -111,7 +111,13 @@ def server_command(cfg, engine=None, properties=(), release=None):
 
 
 def apache_command(cfg, properties=(), release=None):
-    return java_command("org.apache.zookeeper.server.quorum.QuorumPeerMain", [cfg], properties, release)
+    return java_command("org.apache.zookeeper.server.quorum.QuorumPeerMain", [cfg], properties, release, uses_tls_or_admin(cfg))
+
+
+def uses_tls_or_admin(cfg):
+    with contextlib.suppress(OSError), open(cfg, "rb") as f:
+        return bool(re.search(rb"(?m)^(ssl|admin\.enableServer=true)", f.read()))
+    return False
 
 
 @functools.lru_cache(maxsize=None)
@@ -190,11 +196,12 @@ def class_path(release=None):
     return "{0}/conf:{0}/lib/*:{0}/*".format(apache_home(release))
 
 
-def jvm_flags(release=None):
+def jvm_flags(release=None, large=False):
+    """`large` selects the archive with the classes of TLS and of the admin server. Only the usual release has it."""
     release = release or apache_release()
     if release == "system":
         return jvm.common_options()
-    return jvm.flags(class_path(release), os.path.join(ports.folder, "classes-" + release), ports.take)
+    return jvm.flags(class_path(release), os.path.join(ports.folder, "classes-" + release), ports.take, large and release == apache_release())
 
 
 def package_flags():
@@ -216,12 +223,13 @@ def prepare_apache():
         if apache_release() != "system":
             for release in dict.fromkeys((apache_release(), PREVIOUS)):
                 jvm_flags(release)
+            jvm_flags(large=True)
 
 
-def java_command(main, arguments, properties=(), release=None):
+def java_command(main, arguments, properties=(), release=None, large=False):
     """Returns the command line that runs a class of Apache ZooKeeper: the server, or the shell org.apache.zookeeper.ZooKeeperMain."""
     apache_jars()
-    return [jvm.server_java()] + jvm_flags(release) + ["-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dfile.encoding=UTF-8"] + [
+    return [jvm.server_java()] + jvm_flags(release, large) + ["-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dfile.encoding=UTF-8"] + [
         "-D" + p for p in properties] + ["-cp", class_path(release), main] + arguments
 
 

@@ -1,5 +1,6 @@
 """Options for JVMs in tests: little memory, only the fast compiler, and an archive of the classes of Apache ZooKeeper, which saves at least
-a third of the start time. The first test that needs the archive creates it.
+a third of the start time. The first test that needs the archive creates it. Java 25 loads the whole archive at each start, so the classes of
+TLS and of the admin server are only in a second archive, the large one.
 
 In CI with micromamba, Apache's servers run on Java 25. Its archive, the AOT cache, also saves the time of linking the classes."""
 from __future__ import annotations
@@ -25,6 +26,7 @@ FAST_START = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=3", "-XX:+
 LIGHT = [*FAST_START, "-Xmx128m"]
 JAVA = ["java", *FAST_START]
 JAVAC = ["javac", *("-J" + flag for flag in FAST_START)]
+KEYTOOL = ["keytool", *JAVAC[1:]]
 MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 SECONDS = 60
 
@@ -32,6 +34,9 @@ AOT_RELEASE = "25.0.2"
 AOT_HOME = Path(cache_folder(), "openjdk-" + AOT_RELEASE)
 # Without these options, Java 25 warns about libraries that use native code or sun.misc.Unsafe.
 AOT_OPTIONS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]
+# By default, Java 25 compiles in advance what the member of train() has used, and moves the archive to a random address. That takes a fifth of
+# the start time.
+AOT_QUICK_START = ["-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:ArchiveRelocationMode=0"]
 
 
 def install_aot_java() -> None:
@@ -68,10 +73,10 @@ def launcher_variables(options: list[str]) -> dict[str, str]:
     return {"SERVER_JVMFLAGS": " ".join(options), **({"JAVA_HOME": str(AOT_HOME)} if has_aot_java() else {})}
 
 
-def flags(class_path: str, stem: str, port: Callable[[], int]) -> list[str]:
+def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = False) -> list[str]:
     """Returns the options for server_java(). `stem` is the path of the archive without its suffix. While another process creates the archive,
     it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
-    archive = Path(stem + (".aot" if has_aot_java() else ".jsa"))
+    archive = Path(stem + ("-large" if large else "-small") + (".aot" if has_aot_java() else ".jsa"))
     if not archive.exists():
         with open(f"{archive}.lock", "w") as lock:
             try:
@@ -79,11 +84,11 @@ def flags(class_path: str, stem: str, port: Callable[[], int]) -> list[str]:
             except BlockingIOError:
                 return common_options()
             if not archive.exists():
-                make(class_path, archive, port)
+                make(class_path, archive, port, large)
     if archive.stat().st_size == 0:
         return common_options()
     if has_aot_java():
-        return [*common_options(archive), f"-XX:AOTCache={archive}", "-Xlog:aot=off"]
+        return [*common_options(archive), *AOT_QUICK_START, f"-XX:AOTCache={archive}", "-Xlog:aot=off"]
     return [*common_options(archive), f"-XX:SharedArchiveFile={archive}", "-Xlog:cds=off"]
 
 
@@ -99,7 +104,7 @@ def run(*command: str | Path, seconds: int = SECONDS) -> None:
     subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds, check=True)
 
 
-def make(class_path: str, archive: Path, port: Callable[[], int]) -> None:
+def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -> None:
     """Creates the archive. If this fails, an empty file prevents further attempts."""
     draft = Path(f"{archive}.draft")
     with tempfile.TemporaryDirectory(prefix="pseudo-cluster-e2e-") as name:
@@ -109,10 +114,10 @@ def make(class_path: str, archive: Path, port: Callable[[], int]) -> None:
         try:
             java = [server_java(), *common_options(archive), "-cp", class_path]
             if has_aot_java():
-                train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port)
+                train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port, large)
                 run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}")
             else:
-                train(java, ["-Xshare:off", f"-XX:DumpLoadedClassList={record}"], folder, port)
+                train(java, ["-Xshare:off", f"-XX:DumpLoadedClassList={record}"], folder, port, large)
                 run(*java, "-Xshare:dump", f"-XX:SharedClassListFile={record}", f"-XX:SharedArchiveFile={draft}")
         except (OSError, AssertionError, wire.Closed, subprocess.SubprocessError):
             draft.unlink(missing_ok=True)
@@ -126,12 +131,13 @@ def make_jar(folder: Path, path: Path) -> None:
         jar.write(folder / "OnlyOwnBeans.class", "OnlyOwnBeans.class")
 
 
-def train(java: list[str], recording: list[str], folder: Path, port: Callable[[], int]) -> None:
-    """Lets one member load the usual classes: it follows and then leads, uses TLS, and serves a client and an admin page.
-    Only this member gets the JVM options in `recording`."""
+def train(java: list[str], recording: list[str], folder: Path, port: Callable[[], int], large: bool) -> None:
+    """Lets one member load the usual classes: it follows and then leads, and serves a client. For the large archive, it also uses TLS and
+    serves an admin page. Only this member gets the JVM options in `recording`."""
     clients, admin = (port(), port()), port()
-    settings = "".join(f"server.{sid}=127.0.0.1:{port()}:{port()};127.0.0.1:{client}\n" for sid, client in enumerate(clients, 1)) + quorum_tls(folder)
-    with_admin = f"admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n"
+    settings = "".join(f"server.{sid}=127.0.0.1:{port()}:{port()};127.0.0.1:{client}\n" for sid, client in enumerate(clients, 1))
+    settings += quorum_tls(folder) if large else ""
+    with_admin = f"admin.enableServer={str(large).lower()}\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n"
 
     with member([*java, *recording], 1, folder / "recorded", settings + with_admin) as recorded:
         # The other member wins the first election by its id. It loses the second, because it returns without data.
@@ -139,7 +145,7 @@ def train(java: list[str], recording: list[str], folder: Path, port: Callable[[]
             with member(java, 2, folder / name, settings + "admin.enableServer=false\n") as other:
                 wait_for_mode(clients[0], mode, [recorded, other])
                 send_requests(clients[0])
-        with contextlib.suppress(OSError):  # a package may lack Jetty
+        if large:
             urllib.request.urlopen(f"http://127.0.0.1:{admin}/commands/monitor", timeout=SECONDS).close()
 
 

@@ -27,7 +27,7 @@ class Case(launcher_case.Case):
         self.need_apache()
         if ensemble.apache_release() != ensemble.REFERENCE:
             self.skipTest("Apache ZooKeeper %s is not available" % ensemble.REFERENCE)
-        self.env.update(jvm.launcher_variables(ensemble.jvm_flags()))
+        self.env.update(jvm.launcher_variables(ensemble.jvm_flags(large=True)))
         self.env["XDG_CACHE_HOME"] = os.path.dirname(ensemble.cache_folder())  # which has the release
         return self.up(str(n), *args, "--engine", "apache@%s:1" % ensemble.REFERENCE)
 
@@ -107,7 +107,7 @@ class ClientTests:
             with self.subTest(name):
                 folder = self.start(name, options)
                 try:
-                    command = ensemble.java_command("org.apache.zookeeper.ZooKeeperMain", ["-server", self.status(folder)["connect"], "whoami"])
+                    command = ensemble.java_command("org.apache.zookeeper.ZooKeeperMain", ["-server", self.status(folder)["connect"], "whoami"], large=True)
                 except ensemble.NotAvailable as e:
                     self.skipTest(str(e))
                 env = {**self.env, "LC_ALL": "C"}
@@ -126,7 +126,7 @@ class ClientTests:
         for store, kind in (("ca.p12", "trustedCertEntry"), ("client.p12", "PrivateKeyEntry"), ("ca.jks", "trustedCertEntry"),
                             ("client.jks", "PrivateKeyEntry")):
             path = os.path.join(folder, "security", store)
-            self.assertIn(kind, self.run_client(["keytool", "-J-Duser.language=en", "-list", "-keystore", path, "-storepass", "changeit"]))
+            self.assertIn(kind, self.run_client([*jvm.KEYTOOL, "-J-Duser.language=en", "-list", "-keystore", path, "-storepass", "changeit"]))
 
     def install(self, *commands):
         for command in commands:
