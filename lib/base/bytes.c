@@ -46,9 +46,15 @@ void bytes_printf(struct bytes *b, const char *format, ...)
     va_list ap, again;
     va_start(ap, format);
     va_copy(again, ap);
-    int n = vsnprintf(NULL, 0, format, ap);
+    char start[256]; /* most texts fit, and are then formatted only once */
+    size_t len = (size_t)vsnprintf(start, sizeof start, format, ap);
     va_end(ap);
-    vsnprintf((char *)bytes_room(b, (size_t)n + 1), (size_t)n + 1, format, again);
+
+    char *room = (char *)bytes_room(b, len + 1);
+    if (len < sizeof start)
+        memcpy(room, start, len + 1);
+    else
+        vsnprintf(room, len + 1, format, again);
     va_end(again);
-    b->len += (size_t)n;
+    b->len += len;
 }

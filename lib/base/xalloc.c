@@ -48,9 +48,14 @@ char *xvasprintf(const char *format, va_list ap)
 {
     va_list again;
     va_copy(again, ap);
-    int n = vsnprintf(NULL, 0, format, ap);
-    char *s = xmalloc((size_t)n + 1);
-    vsnprintf(s, (size_t)n + 1, format, again);
+    char start[256]; /* most texts fit, and are then formatted only once */
+    size_t len = (size_t)vsnprintf(start, sizeof start, format, ap);
+
+    char *s = xmalloc(len + 1);
+    if (len < sizeof start)
+        memcpy(s, start, len + 1);
+    else
+        vsnprintf(s, len + 1, format, again);
     va_end(again);
     return s;
 }

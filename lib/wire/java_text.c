@@ -1,6 +1,8 @@
 /* Strings as Java's String class converts them. */
 #include "wire/java_text.h"
 
+#include <string.h>
+
 #include "base/cursor.h"
 #include "base/text/utf8.h"
 
@@ -54,11 +56,21 @@ bool java_long_get(struct slice s, int64_t *v)
     return true;
 }
 
-bool java_text_is_plain(struct slice s)
+/* Returns the length of the ASCII text at the start of s. Most texts are ASCII, so it tests 8 bytes at a time. */
+static int32_t ascii_length(struct slice s)
 {
     int32_t at = 0;
-    while (at < s.len && s.p[at] < 0x80) at++; /* most texts are ASCII */
+    for (uint64_t word; s.len - at >= (int32_t)sizeof word; at += (int32_t)sizeof word) {
+        memcpy(&word, s.p + at, sizeof word);
+        if (word & UINT64_C(0x8080808080808080)) break;
+    }
+    while (at < s.len && s.p[at] < 0x80) at++;
+    return at;
+}
 
+bool java_text_is_plain(struct slice s)
+{
+    int32_t at = ascii_length(s);
     while (at < s.len) {
         int32_t from = at, c = java_char(s, &at);
         if (c > 0xffff) return false;

@@ -186,9 +186,8 @@ static bool any_matches(const struct auth_rules *rules, struct identity who, str
 static bool digest_id_is_valid(struct slice id)
 {
     while (id.len > 0 && id.p[id.len - 1] == ':') id.len--;
-    int colons = 0;
-    for (int32_t i = 0; i < id.len; i++) colons += id.p[i] == ':';
-    return colons == 1;
+    const uint8_t *colon = id.len > 0 ? memchr(id.p, ':', (size_t)id.len) : NULL;
+    return colon && !memchr(colon + 1, ':', (size_t)(id.p + id.len - colon - 1));
 }
 
 /* Accepts a Kerberos principal, "service/host@realm", or any name without an @. Source: KerberosName.java. */

@@ -11,6 +11,7 @@
 #include "base/secret.h"
 #include "base/text/quote.h"
 #include "base/text/utf8.h"
+#include "base/xalloc.h"
 #include "tests/unit/unit.h"
 
 CASE("base", NULL, NULL)
@@ -46,6 +47,23 @@ TEST(bytes)
     ck_assert_uint_eq(b.head, 0);
     bytes_free(&b);
     ck_assert_ptr_null(b.data);
+}
+
+TEST(formatted_texts_of_each_length_are_whole)
+{
+    char wanted[600] = "";
+    for (size_t len = 0; len + 1 < sizeof wanted; len++) {
+        struct bytes b = {0};
+        bytes_printf(&b, "%s", wanted);
+        ck_assert_uint_eq(b.len, len);
+        ck_assert_str_eq((const char *)b.data, wanted);
+        bytes_free(&b);
+
+        char *text = xasprintf("%s", wanted);
+        ck_assert_str_eq(text, wanted);
+        free(text);
+        wanted[len] = (char)('a' + len % 26);
+    }
 }
 
 /* A queue of numbers: they must come out in the order in which they were put in, however they are consumed. */

@@ -5,6 +5,7 @@
 #include "control/trace_event.h"
 #include "tests/unit/unit.h"
 #include "wire/client_records.h"
+#include "wire/java_text.h"
 #include "wire/peer_records.h"
 #include "wire/proto.h"
 #include "wire/snap_stream.h"
@@ -591,6 +592,19 @@ TEST(print_hides_hashes)
     ck_slice_eq(bytes_slice(&b), "[1@\"digest\":\"user\"]");
     bytes_free(&acl);
     bytes_free(&b);
+}
+
+TEST(a_malformed_byte_is_found_at_each_place_of_a_text)
+{
+    uint8_t text[] = "the quick brown fox jumps";
+    for (size_t len = 1; len < sizeof text; len++) {
+        ck_assert(java_text_is_plain(slice_of(text, len)));
+        for (size_t at = 0; at < len; at++) {
+            text[at] ^= 0x80;
+            ck_assert(!java_text_is_plain(slice_of(text, len)));
+            text[at] ^= 0x80;
+        }
+    }
 }
 
 UNIT("wire")
