@@ -28,6 +28,9 @@ real_tmpdir=$(cd "${TMPDIR:-/tmp}" && pwd -P) && export TMPDIR="$real_tmpdir"
 # Maven runs only for seconds, and would spend most of its processor time in the optimizing compiler.
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 
+# Go's compiler and linker would spend a quarter of their time on collecting garbage.
+export GOGC="${GOGC:-400}"
+
 # A test keeps a descriptor for each port and each client. The default limit of macOS is 256.
 # shellcheck disable=SC3045 # dash, bash and BusyBox have the option
 if [ "$(ulimit -S -n)" != unlimited ] && [ "$(ulimit -S -n)" -lt 1024 ]; then ulimit -S -n 1024 2>/dev/null || :; fi

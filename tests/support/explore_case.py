@@ -9,11 +9,22 @@ import launcher_case
 # The start of an explored program that uses kazoo. By default, kazoo repeats a request once, after about 0.1 s, and doubles a random pause between its
 # attempts to connect. The requests after a fault would then depend on chance and on the speed of the machine.
 CLIENT = """
-import gc, os
+import gc, os, sys
 gc.disable()  # the program is short, and the collector would take a seventh of its time
 FAULT = os.environ.get("PSEUDO_CLUSTER_FAULT", "")
 
+def import_at_first_use(name):
+    def load(attribute):
+        if sys.modules.get(name) is stand_in:
+            del sys.modules[name]
+        return getattr(__import__(name), attribute)
+    stand_in = type(sys)(name)
+    stand_in.__getattr__ = load
+    sys.modules.setdefault(name, stand_in)
+
 def connect(hosts=None, timeout=30, **options):
+    for name in "ssl", "uuid", "json":  # kazoo imports them for features that few programs use, which takes a sixth of a run
+        import_at_first_use(name)
     from kazoo.client import KazooClient
     gc.freeze()  # the exit then skips the objects of kazoo
     forever = {"max_tries": -1, "max_delay": 0.2}
