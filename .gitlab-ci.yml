@@ -54,7 +54,7 @@ laptop:
     matrix:
       - SYSTEM: [bullseye, sid --venv, sid --clang, trixie --no-sudo]
   script:
-    - apt-get install -y --no-install-recommends debootstrap
+    - apt-get install -y --no-install-recommends mmdebstrap
     - .ci/laptop $SYSTEM
   allow_failure:
     exit_codes: 77

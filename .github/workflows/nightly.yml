@@ -52,6 +52,6 @@ jobs:
       image: debian:trixie
       options: --privileged # .ci/laptop creates namespaces
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates debootstrap git
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git mmdebstrap
       - uses: actions/checkout@v4
       - run: .ci/laptop ${{ matrix.system }}
