@@ -193,30 +193,15 @@ static void read_table(struct tcp_sockets *s, const char *path, unsigned wanted)
     if (f) fclose(f);
 }
 
-/* Returns the sockets in this state, in the network of a process; 0: of this one. The caller frees the list. */
-static struct tcp_sockets read_sockets(pid_t member, unsigned state)
-{
-    struct tcp_sockets s = {0};
-    for (int v6 = 0; v6 <= 1; v6++) {
-        char *path = member ? xasprintf("/proc/%d/net/tcp%s", (int)member, v6 ? "6" : "")
-                            : xasprintf("/proc/net/tcp%s", v6 ? "6" : "");
-        read_table(&s, path, state);
-        free(path);
-    }
-    if (s.n > 1) qsort(s.list, s.n, sizeof *s.list, by_inode);
-    return s;
-}
-
-/* Adds the listening sockets of one address family. Returns false if the kernel does not provide them. Source:
- * sock_diag(7). */
-static bool ask_for_listeners(struct tcp_sockets *s, int netlink, uint8_t family)
+/* Like ask_for_sockets(), for one address family. Source: sock_diag(7). */
+static bool ask_for_family(struct tcp_sockets *s, int netlink, uint8_t family, unsigned state)
 {
     struct {
         struct nlmsghdr header;
         struct inet_diag_req_v2 filter;
     } request = {
         {.nlmsg_len = sizeof request, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = 1 << TCP_STATE_LISTEN}};
+        {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = 1u << state}};
     if (send(netlink, &request, sizeof request, 0) < 0) return false;
 
     uint32_t replies[2048];
@@ -228,27 +213,38 @@ static bool ask_for_listeners(struct tcp_sockets *s, int netlink, uint8_t family
             if (h->nlmsg_type != SOCK_DIAG_BY_FAMILY) return false;
 
             const struct inet_diag_msg *m = payload;
-            add_socket(s, (struct tcp_socket){.inode = m->idiag_inode, .port = ntohs(m->id.idiag_sport)});
+            add_socket(s, (struct tcp_socket){m->idiag_inode, ntohs(m->id.idiag_sport), ntohs(m->id.idiag_dport)});
             at += NLMSG_ALIGN(h->nlmsg_len);
         }
     }
     return false;
 }
 
-/* Returns the listening sockets in the network of this process. The caller frees the list. /proc/net/tcp is the second
- * choice, because each read visits the kernel's whole table of connections, which takes milliseconds. */
-static struct tcp_sockets read_listeners(void)
+/* Adds the sockets in this state, in the network of this process. Returns false if the kernel does not provide them. */
+static bool ask_for_sockets(struct tcp_sockets *s, unsigned state)
+{
+    int netlink = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (netlink < 0) return false;
+
+    bool is_complete = ask_for_family(s, netlink, AF_INET, state) && ask_for_family(s, netlink, AF_INET6, state);
+    close(netlink);
+    return is_complete;
+}
+
+/* Returns the sockets in this state, in the network of a process; 0: of this one. The caller frees the list.
+ * /proc/net/tcp is the second choice, because each read takes milliseconds. */
+static struct tcp_sockets read_sockets(pid_t member, unsigned state)
 {
     struct tcp_sockets s = {0};
-    int netlink = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    bool is_complete =
-        netlink >= 0 && ask_for_listeners(&s, netlink, AF_INET) && ask_for_listeners(&s, netlink, AF_INET6);
-    if (netlink >= 0) close(netlink);
-    if (!is_complete) {
-        free(s.list);
-        return read_sockets(0, TCP_STATE_LISTEN);
+    if (member || !ask_for_sockets(&s, state)) {
+        s.n = 0;
+        for (int v6 = 0; v6 <= 1; v6++) {
+            char *path = member ? xasprintf("/proc/%d/net/tcp%s", (int)member, v6 ? "6" : "")
+                                : xasprintf("/proc/net/tcp%s", v6 ? "6" : "");
+            read_table(&s, path, state);
+            free(path);
+        }
     }
-
     if (s.n > 1) qsort(s.list, s.n, sizeof *s.list, by_inode);
     return s;
 }
@@ -324,7 +320,7 @@ void platform_name_clients(struct tcp_client *all, size_t n)
 
 size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, size_t most)
 {
-    struct tcp_sockets s = n > 0 ? read_listeners() : (struct tcp_sockets){0};
+    struct tcp_sockets s = n > 0 ? read_sockets(0, TCP_STATE_LISTEN) : (struct tcp_sockets){0};
     size_t found = 0;
     for (size_t i = 0; i < n; i++) {
         unsigned long *inodes;
@@ -341,7 +337,7 @@ size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, si
 
 pid_t platform_listener(uint16_t port, char *name, size_t size)
 {
-    struct tcp_sockets s = read_listeners();
+    struct tcp_sockets s = read_sockets(0, TCP_STATE_LISTEN);
     struct tcp_client found = {0};
     struct folder_list proc = folder_list("/proc");
     for (size_t i = 0; i < proc.n; i++) {
