@@ -75,7 +75,7 @@ def launcher_variables(options: list[str]) -> dict[str, str]:
 
 def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = False) -> list[str]:
     """Returns the options for server_java(). `stem` is the path of the archive without its suffix. While another process creates the archive,
-    it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
+    it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly. make() checks that."""
     archive = Path(stem + ("-large" if large else "-small") + (".aot" if has_aot_java() else ".jsa"))
     if not archive.exists():
         with open(f"{archive}.lock", "w") as lock:
@@ -115,14 +115,29 @@ def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -
             java = [server_java(), *common_options(archive), "-cp", class_path]
             if has_aot_java():
                 train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port, large)
-                run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}")
+                # Java 25.0.2 later compares the class path only if this step has loaded another class from it (JDK-8377932).
+                (folder / "more").write_text("org/apache/zookeeper/version/VersionInfoMain\n")
+                run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}", f"-XX:ExtraSharedClassListFile={folder}/more")
             else:
                 train(java, ["-Xshare:off", f"-XX:DumpLoadedClassList={record}"], folder, port, large)
                 run(*java, "-Xshare:dump", f"-XX:SharedClassListFile={record}", f"-XX:SharedArchiveFile={draft}")
+
+            # Otherwise a test that starts another release with these options would run the classes of this one.
+            assert is_accepted(draft, archive, class_path) and not is_accepted(draft, archive, f"{folder}:{class_path}")
         except (OSError, AssertionError, wire.Closed, subprocess.SubprocessError):
             draft.unlink(missing_ok=True)
     draft.touch()
     draft.rename(archive)
+
+
+def is_accepted(draft: Path, archive: Path, class_path: str) -> bool:
+    """Returns whether the JVM uses the draft of an archive with this class path."""
+    demand = ["-XX:AOTMode=on", f"-XX:AOTCache={draft}"] if has_aot_java() else ["-Xshare:on", f"-XX:SharedArchiveFile={draft}"]
+    try:
+        run(server_java(), *common_options(archive), *demand, "-cp", class_path, "-version")
+    except subprocess.CalledProcessError:
+        return False
+    return True
 
 
 def make_jar(folder: Path, path: Path) -> None:
