@@ -28,7 +28,7 @@ real_tmpdir=$(cd "${TMPDIR:-/tmp}" && pwd -P) && export TMPDIR="$real_tmpdir"
 # Maven runs only for seconds, and would spend most of its processor time in the optimizing compiler.
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 
-# Go's compiler and linker would spend a quarter of their time on collecting garbage.
+# Go's compiler and linker run only for seconds, so they need not collect garbage often.
 export GOGC="${GOGC:-400}"
 
 # A test keeps a descriptor for each port and each client. The default limit of macOS is 256.

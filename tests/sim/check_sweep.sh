@@ -2,7 +2,7 @@
 # Injects each fault after each step of each recovery in tests/sim/recoveries. SWEEP_FAULTS is the number of faults in a schedule, and
 # SWEEP_RECOVERIES lists the names of the recoveries.
 set -u
-export LD_BIND_NOW=1 # otherwise each forked process would search for the same functions of libraries again
+export LD_BIND_NOW=1 # otherwise each forked process would look up the same library functions again
 passed=0
 failed=0
 for name in ${SWEEP_RECOVERIES:-diff trunc snap differ observer five}; do

@@ -23,7 +23,7 @@ def import_at_first_use(name):
     sys.modules.setdefault(name, stand_in)
 
 def connect(hosts=None, timeout=30, **options):
-    for name in "ssl", "uuid", "json":  # kazoo imports them for features that few programs use, which takes a sixth of a run
+    for name in "ssl", "uuid", "json":  # kazoo imports them at once, but few programs need them
         import_at_first_use(name)
     from kazoo.client import KazooClient
     gc.freeze()  # the exit then skips the objects of kazoo

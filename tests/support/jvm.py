@@ -25,8 +25,9 @@ from releases import cache_folder
 FAST_START = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=3", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
 LIGHT = [*FAST_START, "-Xmx128m"]
 JAVA = ["java", *FAST_START]
-JAVAC = ["javac", *("-J" + flag for flag in FAST_START)]
-KEYTOOL = ["keytool", *JAVAC[1:]]
+FAST_TOOL = ["-J" + flag for flag in FAST_START]
+JAVAC = ["javac", *FAST_TOOL]
+KEYTOOL = ["keytool", *FAST_TOOL]
 MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 SECONDS = 60
 
@@ -34,8 +35,8 @@ AOT_RELEASE = "25.0.2"
 AOT_HOME = Path(cache_folder(), "openjdk-" + AOT_RELEASE)
 # Without these options, Java 25 warns about libraries that use native code or sun.misc.Unsafe.
 AOT_OPTIONS = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]
-# By default, Java 25 compiles in advance what the member of train() has used, and moves the archive to a random address. That takes a fifth of
-# the start time.
+# By default, Java 25 compiles the methods of the training run at each start, and moves the archive to a random address. These options turn
+# both off, which saves a fifth of the start time.
 AOT_QUICK_START = ["-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining", "-XX:ArchiveRelocationMode=0"]
 
 
@@ -75,7 +76,7 @@ def launcher_variables(options: list[str]) -> dict[str, str]:
 
 def flags(class_path: str, stem: str, port: Callable[[], int], large: bool = False) -> list[str]:
     """Returns the options for server_java(). `stem` is the path of the archive without its suffix. While another process creates the archive,
-    it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly. make() checks that."""
+    it is not used. The JVM silently ignores an archive of another Java version or other jars, and then starts slowly."""
     archive = Path(stem + ("-large" if large else "-small") + (".aot" if has_aot_java() else ".jsa"))
     if not archive.exists():
         with open(f"{archive}.lock", "w") as lock:
@@ -115,14 +116,14 @@ def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -
             java = [server_java(), *common_options(archive), "-cp", class_path]
             if has_aot_java():
                 train(java, ["-XX:AOTMode=record", f"-XX:AOTConfiguration={record}"], folder, port, large)
-                # Java 25.0.2 later compares the class path only if this step has loaded another class from it (JDK-8377932).
+                # This step must load a new class from the jars. Otherwise Java 25.0.2 accepts the archive with any class path (JDK-8377932).
                 (folder / "more").write_text("org/apache/zookeeper/version/VersionInfoMain\n")
                 run(*java, "-XX:AOTMode=create", f"-XX:AOTConfiguration={record}", f"-XX:AOTCache={draft}", f"-XX:ExtraSharedClassListFile={folder}/more")
             else:
                 train(java, ["-Xshare:off", f"-XX:DumpLoadedClassList={record}"], folder, port, large)
                 run(*java, "-Xshare:dump", f"-XX:SharedClassListFile={record}", f"-XX:SharedArchiveFile={draft}")
 
-            # Otherwise a test that starts another release with these options would run the classes of this one.
+            # The JVM must refuse the archive with other jars, or a member of another release would run the classes of this one.
             assert is_accepted(draft, archive, class_path) and not is_accepted(draft, archive, f"{folder}:{class_path}")
         except (OSError, AssertionError, wire.Closed, subprocess.SubprocessError):
             draft.unlink(missing_ok=True)
@@ -131,7 +132,7 @@ def make(class_path: str, archive: Path, port: Callable[[], int], large: bool) -
 
 
 def is_accepted(draft: Path, archive: Path, class_path: str) -> bool:
-    """Returns whether the JVM uses the draft of an archive with this class path."""
+    """Returns whether the JVM uses `draft`, the future `archive`, with this class path."""
     demand = ["-XX:AOTMode=on", f"-XX:AOTCache={draft}"] if has_aot_java() else ["-Xshare:on", f"-XX:SharedArchiveFile={draft}"]
     try:
         run(server_java(), *common_options(archive), *demand, "-cp", class_path, "-version")
