@@ -17,6 +17,8 @@ LETTERS = {"o": "ours", "a": "apache", "p": "apache"}
 CREATOR_ALL = ACL(31, Id("auth", ""))
 # The interval in which Apache checks for empty containers, which zoo.cfg cannot set.
 PROPERTIES = ("znode.container.checkIntervalMs=300",)
+# Without its two pools of worker threads, Apache serves a client with fewer switches between threads. Its quorum protocol stays the same.
+NO_WORKERS = ("zookeeper.nio.numWorkerThreads=0", "zookeeper.commitProcessor.numWorkerThreads=0")
 OPTIONS = {"znode.container.checkIntervalMs": 300, "preAllocSize": 1024}
 
 # Texts that must never be in Apache's log, in a line or its stack trace, whatever happens to the ensemble.
@@ -62,7 +64,7 @@ class Mixed(ensemble.Ensemble):
         assert word_of.islower(), "observers come last: %s" % word
         super().__init__(len(word_of), quorum=True, observers=len(word) - len(word_of),
                          options=dict(OPTIONS, **(options or {})), engines=[LETTERS[c.lower()] for c in word],
-                         properties=PROPERTIES + properties)
+                         properties=PROPERTIES + NO_WORKERS + properties)
         for m, letter in zip(self.members, word.lower()):
             m.release = ensemble.PREVIOUS if letter == "p" else None
         self.word = word
