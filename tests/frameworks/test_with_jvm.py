@@ -107,12 +107,14 @@ class Jvm(user_project.Case):
         self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
 
         passed = "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0\n"
-        out = self.shell("mvn -B test -Dtest=FormsTest,SharedFormsTest,LeakTest", status=1)
+        finding = "again: mvn .*" + user_project.FINDING
+        out = self.shell("mvn -B test -Dtest=FormsTest,SharedFormsTest,LeakTest,JobTest#annotated", status=1)
+        self.assertRegex(out, finding)
+        self.assertRegex(out, "FAILURE!.* in JobTest")
         self.assert_forms(out, r"^\[ERROR\] \w+\.\w+", sets=2)
         self.assertRegex(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0.* LeakTest")
         self.assertIn(passed, self.shell(f"mvn -B test -Dtest=FirstTest,SecondTest -D{PARALLEL}.enabled=true -D{PARALLEL}.mode.default=concurrent"))
-        for selection in "annotated", f"unchanged {EXPLORES}":
-            self.assertRegex(self.shell(f"mvn -B test -Dtest=JobTest#{selection}", status=1), "again: mvn .*" + user_project.FINDING)
+        self.assertRegex(self.shell(f"mvn -B test -Dtest=JobTest#unchanged {EXPLORES}", status=1), finding)
 
     def test_the_sources_are_installed(self):
         [path] = self.repository.glob("pseudo-cluster/pseudo-cluster/*/*-sources.jar")
