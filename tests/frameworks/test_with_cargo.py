@@ -19,7 +19,7 @@ class Cargo(user_project.Case):
     def setUpClass(cls):
         super().setUpClass()
         cls.begin("cargo")
-        cls.env["CARGO_PROFILE_DEV_DEBUG"] = "false"
+        cls.env.update(CARGO_PROFILE_DEV_DEBUG="false", CARGO_INCREMENTAL="0")
         cls.shell("cargo init --vcs none --lib")
         cls.follow_readme("rust")
 
