@@ -57,7 +57,9 @@ def clang_tidy(files: list[Path]) -> str:
     build = Path(os.environ.get("top_builddir", "."))
 
     def check(file: Path) -> str:
-        return findings(run(f"clang-tidy-{LLVM_RELEASE}", "--quiet", file.resolve(), "--", "-xc", *flags, folder=build))
+        # With huge pages, the analyzer needs a tenth less time.
+        return findings(run(f"clang-tidy-{LLVM_RELEASE}", "--quiet", file.resolve(), "--", "-xc", *flags, folder=build,
+                            GLIBC_TUNABLES="glibc.malloc.hugetlb=1"))
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         return "".join(pool.map(check, files))
