@@ -21,9 +21,12 @@ from pathlib import Path
 import wire
 from releases import cache_folder
 
-# Most JVMs run only for seconds and would spend a third of that on compiling, so only frequently used code is compiled.
-FAST_START = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=3", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
-LIGHT = [*FAST_START, "-Xmx128m"]
+# Most JVMs run only for seconds and would spend a third of that on compiling. So they use only the fast compiler, and it inlines only tiny
+# methods. Java 11 lacks the option for that.
+FAST_COMPILER = ["-XX:TieredStopAtLevel=1", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:C1MaxInlineSize=10"]
+FAST_START = [*FAST_COMPILER, "-XX:+UseSerialGC", "-XX:-UsePerfData"]
+# A server or a shell often exits after a few requests, so it compiles only frequently used code.
+LIGHT = [*FAST_START, "-XX:CompileThresholdScaling=3", "-Xmx128m"]
 JAVA = ["java", *FAST_START]
 FAST_TOOL = ["-J" + flag for flag in FAST_START]
 JAVAC = ["javac", *FAST_TOOL]
