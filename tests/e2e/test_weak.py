@@ -259,8 +259,8 @@ class Faults(Ensemble):
 
     @harness.slow
     def test_early_expiry(self):
-        patient_ms = 120000  # the readers send no pings, and their sessions must outlast an attempt
-        self.begin("tickTime=500", f"maxSessionTimeout={patient_ms}")
+        reader_timeout_ms = 120000  # the readers send no pings, and their sessions must outlast an attempt
+        self.begin("tickTime=500", f"maxSessionTimeout={reader_timeout_ms}")
         _, one, _ = self.roles()
 
         def leave_znodes(count):
@@ -281,7 +281,7 @@ class Faults(Ensemble):
             return owners, paths
 
         def attempt():
-            readers = [self.client(one, timeout=patient_ms) for _ in range(20)]
+            readers = [self.client(one, timeout=reader_timeout_ms) for _ in range(20)]
             try:
                 owners, paths = leave_znodes(len(readers))
             except Disturbed:

@@ -21,8 +21,8 @@ from pathlib import Path
 import wire
 from releases import cache_folder
 
-# Most JVMs run only for seconds and would spend a third of that on compiling. So they use only the fast compiler, and it inlines only tiny
-# methods. Java 11 lacks the option for that.
+# Most JVMs run only for seconds and would spend a third of that on compiling. So they use only the fast compiler, which inlines only tiny
+# methods. Java 11 has no C1MaxInlineSize, and must ignore it.
 FAST_COMPILER = ["-XX:TieredStopAtLevel=1", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:C1MaxInlineSize=10"]
 FAST_START = [*FAST_COMPILER, "-XX:+UseSerialGC", "-XX:-UsePerfData"]
 # A server or a shell often exits after a few requests, so it compiles only frequently used code.

@@ -17,7 +17,7 @@ LETTERS = {"o": "ours", "a": "apache", "p": "apache"}
 CREATOR_ALL = ACL(31, Id("auth", ""))
 # The interval in which Apache checks for empty containers, which zoo.cfg cannot set.
 PROPERTIES = ("znode.container.checkIntervalMs=300",)
-# Without its two pools of worker threads, Apache serves a client with fewer switches between threads. Its quorum protocol stays the same.
+# Without its two pools of worker threads, Apache needs less processor time for a request. Its quorum protocol stays the same.
 NO_WORKERS = ("zookeeper.nio.numWorkerThreads=0", "zookeeper.commitProcessor.numWorkerThreads=0")
 OPTIONS = {"znode.container.checkIntervalMs": 300, "preAllocSize": 1024}
 
