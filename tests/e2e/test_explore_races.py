@@ -24,6 +24,7 @@ def member(me):
 
 def run():
     import kazoo.client  # once for both members, because it takes most of their time
+    gc.freeze()
     for me in 1, 2:
         if os.fork() == 0:
             return member(me)

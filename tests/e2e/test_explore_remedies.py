@@ -9,10 +9,10 @@ import explore_case
 import harness
 
 CONNECT = explore_case.CLIENT + """
-import concurrent.futures, threading, time, uuid
+import threading, time
 from kazoo.exceptions import BadVersionError, ConnectionLoss, NodeExistsError, NoNodeError, SessionExpiredError
 from kazoo.handlers.threading import KazooTimeoutError
-ME, LOST = uuid.uuid4().hex, (ConnectionLoss, SessionExpiredError)
+ME, LOST = os.urandom(16).hex(), (ConnectionLoss, SessionExpiredError)
 
 def again(function, *args, **options):
     while True:
@@ -177,6 +177,8 @@ writer.stop()
 """
 
 LOCKS = """
+import concurrent.futures
+
 def work(client, is_first):
     lost = threading.Event()
     client.add_listener(lambda state: lost.set() if state != "CONNECTED" else None)

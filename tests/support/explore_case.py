@@ -13,18 +13,22 @@ import gc, os, sys
 gc.disable()  # the program is short, and the collector would take a seventh of its time
 FAULT = os.environ.get("PSEUDO_CLUSTER_FAULT", "")
 
-def import_at_first_use(name):
+def import_at_first_use(name, **known):
     def load(attribute):
         if sys.modules.get(name) is stand_in:
             del sys.modules[name]
         return getattr(__import__(name), attribute)
     stand_in = type(sys)(name)
-    stand_in.__getattr__ = load
+    vars(stand_in).update(known, __getattr__=load)
     sys.modules.setdefault(name, stand_in)
 
+# kazoo imports these modules at once, but few programs need them. No program needs SASL, which is optional for kazoo.
+for module in "hashlib", "ipaddress", "json", "ssl", "textwrap", "uuid":
+    import_at_first_use(module)
+import_at_first_use("inspect", isclass=lambda value: isinstance(value, type))
+sys.modules["puresasl"] = None
+
 def connect(hosts=None, timeout=30, **options):
-    for name in "ssl", "uuid", "json":  # kazoo imports them at once, but few programs need them
-        import_at_first_use(name)
     from kazoo.client import KazooClient
     gc.freeze()  # the exit then skips the objects of kazoo
     forever = {"max_tries": -1, "max_delay": 0.2}
