@@ -477,8 +477,16 @@ class Ensemble:
 
     def wait_serving(self, timeout=DEADLINE):
         """Waits until all members that are running and not paused serve with one leader."""
+        have_served = set()
+
         def settled():
-            modes = {m: m.mode() for m in self.members if m.running() and not m.paused}
+            # Each query costs a JVM milliseconds, so a round ends at the first member that does not serve.
+            modes = {}
+            for m in sorted((m for m in self.members if m.running() and not m.paused), key=lambda m: m in have_served):
+                modes[m] = m.mode()
+                if not modes[m]:
+                    break
+                have_served.add(m)
             if None in modes.values() or not modes:
                 dead = [m for m in self.members if m.process is not None and m.process.poll() is not None]
                 if dead:
