@@ -4,9 +4,8 @@
 #ifndef LIB_CORE_DRIVER_H
 #define LIB_CORE_DRIVER_H
 
-#include <check.h>
-
 #include "request/core.h"
+#include "tests/lib/assertions.h"
 
 enum {
     DRIVER_WIRES = 24,

@@ -2,17 +2,12 @@
 #ifndef UNIT_UNIT_H
 #define UNIT_UNIT_H
 
-#include <check.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Check writes a note to a file for each passed assertion, which takes most of the time of a loop with assertions. This
- * version does so only for failures. For a crash, Check then reports only the name and first line of the test. */
-#undef ck_assert_msg
-#define ck_assert_msg(expr, ...)                                                                                       \
-    ((expr) ? (void)0 : _ck_assert_failed(__FILE__, __LINE__, "Assertion '" #expr "' failed", ##__VA_ARGS__))
+#include "tests/lib/assertions.h"
 
 /* A test registers itself:
  *
