@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Tests that each C file of the programs compiles against the headers of musl, the C library of Alpine. check_musl_runs.py links and runs them."""
-import concurrent.futures
 import os
 import shutil
 import subprocess
@@ -30,23 +29,23 @@ class Headers(unittest.TestCase):
         for name in "linux", "asm-generic", machine + "/asm", "mit-krb5", "et", "com_err.h":
             (self.headers / Path(name).name).symlink_to("/usr/include/" + name)
 
-    def errors(self, source):
+    def errors(self, sources):
         folders = ["-isystem", self.headers, "-isystem", self.headers / "mit-krb5", "-I", BUILD, "-Ilib", "-Iserver", "-I."]
-        command = ["musl-gcc", "-fsyntax-only", "-std=gnu11", "-DHAVE_CONFIG_H", "-D_DEFAULT_SOURCE", "-D_XOPEN_SOURCE=600", *ERRORS, *folders, source]
+        command = ["musl-gcc", "-fsyntax-only", "-std=gnu11", "-DHAVE_CONFIG_H", "-D_DEFAULT_SOURCE", "-D_XOPEN_SOURCE=600", *ERRORS, *folders, *sources]
         done = subprocess.run(command, cwd=TOP, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         return done.stdout if done.returncode else ""
 
     def test_each_file_compiles(self):
         sources = [path for folder in ("lib", "server", "client", "launcher") for path in sorted((TOP / folder).rglob("*.c"))]
         self.assertGreater(len(sources), 500)
-        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            self.assertEqual("".join(pool.map(self.errors, sources)), "")
+        self.assertEqual(self.errors(sources), "")
 
     def test_a_function_of_glibc_is_an_error(self):
         source = self.headers / "glibc.c"
         source.write_text("#include <resolv.h>\nint start(void) { return res_ninit(0); }\n")
-        self.assertIn("res_ninit", self.errors(source))
+        self.assertIn("res_ninit", self.errors([source, TOP / "lib/base/xalloc.c"]))
 
 
 if __name__ == "__main__":
+    os.nice(10)  # other tests have deadlines
     unittest.main(verbosity=2)
