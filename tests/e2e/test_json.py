@@ -201,9 +201,9 @@ class Json(network_case.Case):
         texts = [f.read_text() for f in (*tests.glob("e2e/test_*.py"), *tests.glob("support/*.py")) if f.name != "test_json.py"]
         missing = []
         for verb in self.verbs():
-            of_verb = [t for t in texts if re.search(r"""["' ]%s["' ,]""" % verb, t)]
+            of_verb = [t for t in texts if verb in t and re.search(r"""["' ]%s["' ,]""" % verb, t)]
             for forms in self.options(verb) or [("", )]:
-                if not [t for t in of_verb for form in forms if re.search(r"""["' ]%s["' =\n]""" % form, t)]:
+                if not any(form in t and re.search(r"""["' ]%s["' =\n]""" % form, t) for t in of_verb for form in forms):
                     missing.append("%s %s" % (verb, forms[-1]))
         self.assertEqual(missing, [])
 

@@ -14,6 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "support"))
 
 import ensemble  # noqa: E402
+import jvm  # noqa: E402
 import maven  # noqa: E402
 
 JARS = ensemble.JARS + ("curator-client", "curator-framework", "curator-recipes", "guava")
@@ -38,9 +39,9 @@ def jar(name):
 
 def run(folder, servers, jars):
     classes = ":".join(jars + [folder])
-    subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-cp", classes, "-d", folder, os.path.join(HERE, "CuratorFlows.java")], check=True, timeout=240)
+    subprocess.run([*jvm.JAVAC, "-cp", classes, "-d", folder, os.path.join(HERE, "CuratorFlows.java")], check=True, timeout=240)
     servers.start()
-    return subprocess.run(ensemble.with_parent(["java", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+    return subprocess.run(ensemble.with_parent([*jvm.JAVA, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
                                                 "-cp", classes, "CuratorFlows", servers.hosts]), timeout=240).returncode
 
 

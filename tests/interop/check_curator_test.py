@@ -23,6 +23,7 @@ TOP = os.path.dirname(os.path.dirname(HERE))
 sys.path.insert(0, os.path.join(TOP, "tests", "support"))
 
 import ensemble  # noqa: E402
+import jvm  # noqa: E402
 import maven  # noqa: E402
 
 CURATOR = "5.9.0"
@@ -62,7 +63,7 @@ def replacement(folder, jars):
     """Compiles our classes, and returns their class path."""
     sources, classes = os.path.join(folder, "sources"), os.path.join(folder, "classes")
     subprocess.run(["sh", os.path.join(FIXTURE, "sources"), sources], check=True)
-    subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-cp", ":".join(jars), "-d", classes,
+    subprocess.run([*jvm.JAVAC, "-nowarn", "-cp", ":".join(jars), "-d", classes,
                     *glob.glob(sources + "/**/*.java", recursive=True)], check=True, timeout=300)
     return [classes, os.path.join(FIXTURE, "resources")]
 

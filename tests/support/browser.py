@@ -13,10 +13,13 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 def places():
-    """Returns the possible folders of playwright-core: that of `CI=1 ./bootstrap tests`, and those of npm."""
+    """Yields the possible folders of playwright-core: that of `CI=1 ./bootstrap tests`, and those of npm."""
     top = os.path.dirname(os.path.dirname(HERE))
-    asked = subprocess.run(["npm", "root", "-g"], stdout=subprocess.PIPE, text=True, check=False).stdout.strip() if shutil.which("npm") else ""
-    return [p for p in (os.environ.get("NODE_PATH", ""), os.path.join(top, "linters", "browser", "node_modules"), asked) if p]
+    if os.environ.get("NODE_PATH"):
+        yield os.environ["NODE_PATH"]
+    yield os.path.join(top, "linters", "browser", "node_modules")
+    if shutil.which("npm"):
+        yield subprocess.run(["npm", "root", "-g"], stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
 
 
 class Browser(ui_case.Case):

@@ -246,7 +246,11 @@ void vfs_install(void)
                               .xSleep = vfs_sleep,
                               .xCurrentTime = vfs_time,
                               .xGetLastError = vfs_last_error};
-    sqlite3_config(SQLITE_CONFIG_SINGLETHREAD); /* without mutexes, a run takes less time */
+
+    /* A run takes less time without mutexes, statistics of memory, and pages that are allocated in advance. */
+    sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
     int rc = sqlite3_vfs_register(&vfs, 1);
     assert(rc == SQLITE_OK);
 }
