@@ -86,7 +86,7 @@ int history_mark_set(struct cluster *cluster, const char *name, char **why)
     if (mark.has_zxids) FIELDS_SET(object, history_mark_file, (earliest, mark.earliest), (latest, mark.latest));
 
     char *text = json_dumps(object, JSON_COMPACT), *path = mark_path(cluster->dir, name);
-    bool is_written = file_replace(path, text, strlen(text), 0600);
+    bool is_written = file_replace_concurrently(path, text, strlen(text), 0600);
     if (!is_written) *why = xasprintf("cannot set the mark in %s: %s", path, strerror(errno));
     free(path);
     free(text);

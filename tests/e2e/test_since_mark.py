@@ -3,6 +3,7 @@ import json
 import os
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import launcher_case
@@ -55,6 +56,16 @@ class Case(launcher_case.Case):
         zk.create("/providers")
         zk.create("/providers/a")
         self.mark()
+
+
+class Marks(Case):
+    @harness.slow
+    def test_several_processes_set_the_same_mark(self):
+        self.start().create("/providers")
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(lambda _: self.mark(), range(200)))
+        self.holds("always", "children", "/providers", "=", "0", "since:m")
+        self.holds("requests", "/providers", "since:m", "=", "0")
 
 
 class Always(Case):

@@ -275,7 +275,7 @@ int request_mark_set(const char *dir, const char *name, char **why)
         if (strcmp(suffix, USAGE_COUNTS) == 0) error = mark_file(&records, counts, server);
         free(counts);
     }
-    if (!error && !file_replace(path, bytes_text(&records), records.len, 0600)) error = errno;
+    if (!error && !file_replace_concurrently(path, bytes_text(&records), records.len, 0600)) error = errno;
     if (error) *why = xasprintf("cannot set the mark in %s: %s", folder, strerror(error));
 
     folder_list_free(&files);

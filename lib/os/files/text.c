@@ -80,13 +80,23 @@ static int draft_close(int fd, const char *draft, const char *path, int error)
     return error;
 }
 
-bool file_replace(const char *path, const void *data, size_t len, mode_t mode)
+/* Writes the file `draft`, renames it to `path`, and frees `draft`. Returns false with errno on failure. */
+static bool replace_unsynced(const char *path, char *draft, const void *data, size_t len, mode_t mode)
 {
-    char *draft = xasprintf("%s.new", path);
     int fd = draft_open(draft, mode), error = fd < 0 ? errno : draft_close(fd, draft, path, write_all(fd, data, len));
     free(draft);
     errno = error;
     return error == 0;
+}
+
+bool file_replace(const char *path, const void *data, size_t len, mode_t mode)
+{
+    return replace_unsynced(path, xasprintf("%s.new", path), data, len, mode);
+}
+
+bool file_replace_concurrently(const char *path, const void *data, size_t len, mode_t mode)
+{
+    return replace_unsynced(path, xasprintf("%s.%ld.new", path, (long)getpid()), data, len, mode);
 }
 
 /* Returns 0 or errno. Some file systems cannot sync a folder; that is not an error. */

@@ -20,6 +20,9 @@ int text_replace(const char *path, struct slice text, const char *like, char **w
 /* Replaces or creates a file that other processes may be reading: they see the old or the new content. Does not sync.
  * Returns false with errno on failure. */
 bool file_replace(const char *path, const void *data, size_t len, mode_t mode);
+/* Like file_replace(), but several processes may write at once, and the last one wins. A crash can leave a temporary
+ * file, which no later call deletes. */
+bool file_replace_concurrently(const char *path, const void *data, size_t len, mode_t mode);
 /* Removes a file durably. A missing file is not an error. Returns 0, or -1 with one line in *why. */
 int text_remove(const char *path, char **why);
 /* Removes the next line from *rest and returns it in *line without its line end. Returns false if there is none. */
