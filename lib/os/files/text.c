@@ -80,9 +80,10 @@ static int draft_close(int fd, const char *draft, const char *path, int error)
     return error;
 }
 
-/* Writes the file `draft`, renames it to `path`, and frees `draft`. Returns false with errno on failure. */
-static bool replace_unsynced(const char *path, char *draft, const void *data, size_t len, mode_t mode)
+/* Writes a draft, whose name is `path` with the suffix, and renames it. Returns false with errno on failure. */
+static bool replace_unsynced(const char *path, const char *suffix, const void *data, size_t len, mode_t mode)
 {
+    char *draft = xasprintf("%s%s", path, suffix);
     int fd = draft_open(draft, mode), error = fd < 0 ? errno : draft_close(fd, draft, path, write_all(fd, data, len));
     free(draft);
     errno = error;
@@ -91,12 +92,14 @@ static bool replace_unsynced(const char *path, char *draft, const void *data, si
 
 bool file_replace(const char *path, const void *data, size_t len, mode_t mode)
 {
-    return replace_unsynced(path, xasprintf("%s.new", path), data, len, mode);
+    return replace_unsynced(path, ".new", data, len, mode);
 }
 
 bool file_replace_concurrently(const char *path, const void *data, size_t len, mode_t mode)
 {
-    return replace_unsynced(path, xasprintf("%s.%ld.new", path, (long)getpid()), data, len, mode);
+    char suffix[32];
+    snprintf(suffix, sizeof suffix, ".%ld.new", (long)getpid());
+    return replace_unsynced(path, suffix, data, len, mode);
 }
 
 /* Returns 0 or errno. Some file systems cannot sync a folder; that is not an error. */
