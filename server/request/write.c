@@ -122,6 +122,13 @@ bool is_write(int32_t type)
     }
 }
 
+bool core_is_write(struct slice frame)
+{
+    struct cursor at = cursor_slice(frame);
+    struct request_header header;
+    return request_header_get(&at, &header) && is_write(header.type);
+}
+
 /* Without TTL flags and a time to live, Apache's leader would create a transaction that makes every server exit. */
 static int32_t create_ttl_fault(struct cursor body)
 {

@@ -28,7 +28,7 @@ enum event_type {
     EV_TIME,        /* the deadline of an earlier update has passed */
     EV_LINK_UP,     /* kind, id; for LINK_CLIENT, frame is the client's address as text, without the port */
     /* kind, id, reason; also sent if LINK_OPEN fails (REFUSED, TIMEOUT), but not after the core's own LINK_CLOSE.
-     * frame: the first request of a client that was dropped because the client has exited (WEAK_LOST_REQUESTS), or
+     * frame: the first write of a client that was dropped because the client has exited (WEAK_LOST_REQUESTS), or
      * null. */
     EV_LINK_DOWN,
     /* kind, id, frame: one client frame or election message without its length, one quorum packet, or one snapshot

@@ -618,6 +618,37 @@ class OnlyOurs(Ensemble):
         self.assertEqual(c.err(wire.CREATE, wire.create("%s/%0200d" % (self.root, 0), b"", wire.EPHEMERAL)), 0)
         self.assertIn("ZOOKEEPER-4306", self.ok(self.folder, "logs", "leader"))
 
+    def assert_lost_and_reported(self, server, c, path):
+        wait_for("the server to close the connection", lambda: self.received(server, c) is None)
+        self.assertIsNone(self.client(server).exists(path))
+        self.told("lost-requests")
+        self.assertIn(path, self.ok(self.folder, "why", "0x%x" % c.session.id))
+
+    @harness.slow
+    def test_lost_write_behind_unread_replies(self):
+        """The replies fill all buffers, so the server stops reading, and detects the reset when it sends."""
+        self.begin(n=1)
+        server = self.roles()[0]
+        c = self.client(server)
+        large = c.create(self.root + "/large", bytes(1000000))
+        c.send_batch([(wire.GET, wire.watched(large))] * 100)
+        c.reply()
+        c.send(wire.CREATE, wire.create(self.root + "/lost"))
+        c.drop()
+        self.assert_lost_and_reported(server, c, self.root + "/lost")
+
+    def test_lost_write_behind_reads(self):
+        self.begin(n=1)
+        server = self.roles()[0]
+        c = self.client(server)
+        self.pause(server)
+        try:
+            c.send_batch([(wire.GET, wire.watched(self.root))] * 20 + [(wire.CREATE, wire.create(self.root + "/lost"))])
+            c.drop()
+        finally:
+            self.go_on(server)
+        self.assert_lost_and_reported(server, c, self.root + "/lost")
+
     def test_reads_wait(self):
         self.begin(n=1)
         server = self.roles()[0]
