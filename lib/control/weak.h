@@ -54,9 +54,9 @@
       "The closeSession transaction of such a large session would make an Apache ensemble fail (ZOOKEEPER-4306)",      \
       "A client that creates very many ephemeral znodes in one session")                                               \
     W(LOST_REQUESTS, "lost-requests", true,                                                                            \
-      "Asynchronous writes are lost if the client exits without closing its session",                                  \
+      "Writes can be lost if the client exits or disconnects before their replies arrive",                             \
       "NIOServerCnxn reads one request at a time, and drops the unread requests when the connection is reset",         \
-      "A program that exits without `close()` and without waiting for replies")                                        \
+      "A program that exits without waiting for replies, or that ignores a ConnectionLoss")                            \
     W(READS_WAIT, "reads-wait", true,                                                                                  \
       "On a single server with a slow disk, reads and pings wait until earlier writes are on disk",                    \
       "SyncRequestProcessor has one queue for all requests",                                                           \

@@ -31,7 +31,7 @@ static const struct {
     [WEAK_EXPIRED_TTL] = {"updated an expired TTL znode with its write",
                           ", but the znode was still deleted afterwards"},
     [WEAK_LOST_REQUESTS] = {"has lost its write",
-                            " and all later requests, because the client exited without closing the session"},
+                            " and all later requests of that connection, because the client disconnected first"},
     [WEAK_LATE_HEARTBEATS] = {"ended while its requests were queued on this server",
                               " because of `request_throttle_max_requests`"},
     [WEAK_LATE_UPGRADE] = {"was reported as expired, but still created an ephemeral znode afterwards", ""},

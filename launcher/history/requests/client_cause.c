@@ -119,8 +119,9 @@ const struct client_cause_text client_causes[CLIENT_CAUSES] = {
                            "Update the znode long before its TTL ends, and create it again if it is missing."},
     [CAUSE_LARGE_SESSION] = {"large-session", "One session has too many ephemeral znodes.",
                              "Spread the ephemeral znodes over several sessions, or use shorter paths."},
-    [CAUSE_EARLY_EXIT] = {"early-exit", "The client exited before the server had read its requests.",
-                          "Wait for the replies, then close the session."},
+    [CAUSE_EARLY_EXIT] =
+        {"early-exit", "The client disconnected before the server had read its requests.",
+         "Wait for the replies before you exit. After a ConnectionLoss, check whether the write was applied."},
     [CAUSE_SLOW_SERVER] =
         {"slow-server",
          "The server processed the pings of a session late, because they were queued behind other requests.",
