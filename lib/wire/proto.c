@@ -119,3 +119,20 @@ const char *packet_name(int32_t type)
     if (type <= 0 || (size_t)type >= sizeof names / sizeof *names || !names[type]) return "unknown";
     return names[type];
 }
+
+bool opcode_is_write(int32_t op)
+{
+    switch (op) {
+    case OP_CREATE:
+    case OP_CREATE2:
+    case OP_CREATE_CONTAINER:
+    case OP_CREATE_TTL:
+    case OP_RECONFIG:
+    case OP_DELETE:
+    case OP_SET_DATA:
+    case OP_SET_ACL:
+    case OP_MULTI:
+    case OP_DELETE_CONTAINER: return true;
+    default: return false;
+    }
+}

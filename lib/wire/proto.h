@@ -147,6 +147,9 @@ static inline int64_t zxid_counter(int64_t zxid)
     return zxid & 0xffffffff;
 }
 
+/* Returns true if a request with this opcode writes znodes or the configuration. */
+bool opcode_is_write(int32_t op);
+
 /* Returns the name of an opcode, such as "getData", or "unknown". */
 const char *opcode_name(int32_t op);
 /* Returns the name of an error code, such as "NONODE", or "UNKNOWN". */

@@ -1,6 +1,8 @@
 /* Implements WEAK_LOST_REQUESTS. A client that exits without closing its session resets the connection, and Apache
  * ZooKeeper drops the requests that it has not read. The core reports the first write among them. */
 #include "net/conn.h"
+#include "wire/client_records.h"
+#include "wire/proto.h"
 
 /* With TLS, Apache ZooKeeper needs Netty, which reads all requests at once. */
 static bool may_lose_requests(const struct conn *c)
@@ -14,6 +16,13 @@ bool lost_requests_begin_at(const struct conn *c, size_t index)
     return index % EVERY == 1 && may_lose_requests(c) && socket_is_closed(c->fd);
 }
 
+static bool is_write(struct slice frame)
+{
+    struct cursor at = cursor_slice(frame);
+    struct request_header header;
+    return request_header_get(&at, &header) && opcode_is_write(header.type);
+}
+
 struct slice lost_requests_find_write(struct conn *c, const uint8_t *p, size_t len)
 {
     for (size_t at = 0; at < len;) {
@@ -21,7 +30,7 @@ struct slice lost_requests_find_write(struct conn *c, const uint8_t *p, size_t l
         enum reason reason;
         long size = conn_next_frame(c, p + at, len - at, &frame, &reason);
         if (size <= 0) break;
-        if (core_is_write(frame)) return frame;
+        if (is_write(frame)) return frame;
         at += (size_t)size;
     }
     return SLICE_NULL;

@@ -121,7 +121,7 @@ static void submit_without_client(struct core *c, const struct held *w)
     int32_t type = w->header.type;
     int64_t session = w->caller->session;
     bool ends = type == OP_CLOSE_SESSION;
-    if (!w->body || !zab_serving(c->zab) || (!ends && !is_write(type))) return;
+    if (!w->body || !zab_serving(c->zab) || (!ends && !opcode_is_write(type))) return;
     if (type == OP_DELETE_CONTAINER) return; /* Apache's leader would execute it without an ACL check */
     if (ends && session_is_local(c, session)) {
         tracker_remove(&c->locals, session);

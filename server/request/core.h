@@ -57,9 +57,6 @@ bool core_accepts_input(const struct core *c, enum link_kind kind, int64_t id);
 int64_t core_cost(const struct core *c, int64_t client, struct slice frame);
 enum { COST_EXPENSIVE = 32 * 1024 };
 
-/* Returns true if a client's frame is a write request. */
-bool core_is_write(struct slice frame);
-
 /* Returns true if the shell must keep this frame of a client, and ask again after each update. The reads that wait for
  * a write of their session are answered in the step that commits it, because they must not see the next write. So their
  * cost is limited. */

@@ -101,7 +101,7 @@ static struct request *next_write(const struct client *cl, const struct request 
     const struct list *l = after ? &after->link : &cl->queue;
     for (l = l->next; l != &cl->queue; l = l->next) {
         struct request *r = list_entry(l, struct request, link);
-        if (r->wait == WAIT_COMMIT && is_write(r->type)) return r;
+        if (r->wait == WAIT_COMMIT && opcode_is_write(r->type)) return r;
     }
     return NULL;
 }
@@ -278,7 +278,7 @@ void weak_dropped(struct core *c, const struct client *cl, struct slice frame)
 {
     struct cursor body = cursor_slice(frame);
     struct request_header h;
-    if (!request_header_get(&body, &h) || !is_write(h.type)) return;
+    if (!request_header_get(&body, &h) || !opcode_is_write(h.type)) return;
     struct request dropped = {.client = (struct client *)cl, .xid = h.xid, .type = h.type};
     request_keep_path(&dropped, h.type, body);
     size_t begin = begin_list(c);

@@ -105,30 +105,6 @@ static bool multi_is_readable(struct cursor body)
 
 /* --- all writes --- */
 
-bool is_write(int32_t type)
-{
-    switch (type) {
-    case OP_CREATE:
-    case OP_CREATE2:
-    case OP_CREATE_CONTAINER:
-    case OP_CREATE_TTL:
-    case OP_RECONFIG:
-    case OP_DELETE:
-    case OP_SET_DATA:
-    case OP_SET_ACL:
-    case OP_MULTI:
-    case OP_DELETE_CONTAINER: return true;
-    default: return false;
-    }
-}
-
-bool core_is_write(struct slice frame)
-{
-    struct cursor at = cursor_slice(frame);
-    struct request_header header;
-    return request_header_get(&at, &header) && is_write(header.type);
-}
-
 /* Without TTL flags and a time to live, Apache's leader would create a transaction that makes every server exit. */
 static int32_t create_ttl_fault(struct cursor body)
 {
