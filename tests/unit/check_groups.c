@@ -75,6 +75,32 @@ TEST(who_weighs_nothing_does_not_lead_and_follows)
     ck_assert_int_eq(driver_status(&d).leader, 2);
 }
 
+/* Server 3 wins, but no follower connects. Apache ZooKeeper needs a leader with a weight in its next vote. */
+TEST(a_server_that_does_not_stand_names_itself_with_an_ignored_zxid)
+{
+    look(3, 3, one_group, (int64_t[]){1, 1, 1});
+    for (int64_t sid = 1; sid <= 2; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 0, 1);
+    ck_assert_int_eq(state(), PEER_LEADING);
+    driver_forget(&d);
+    driver_time(&d, DRIVER_INIT_LIMIT * DRIVER_TICK_US);
+
+    struct slice piece;
+    struct notification n;
+    ck_assert(driver_take(&d, LINK_ELECTION, 1, &piece) && notification_get(piece, &n));
+    ck_assert_int_eq(n.leader, 3);
+    ck_assert_int_eq(n.zxid, -1);
+    ck_assert_int_eq(n.peer_epoch, INT64_MIN);
+}
+
+TEST(a_follower_leaves_a_leader_that_no_longer_stands)
+{
+    look(1, 3, one_group, (int64_t[]){1, 1, 1});
+    for (int64_t sid = 2; sid <= 3; sid++) hear_vote(&d, sid, PEER_LOOKING, 3, 0, 0, 1);
+    ck_assert_int_eq(state(), PEER_FOLLOWING);
+    hear_vote(&d, 3, PEER_LOOKING, 3, -1, INT64_MIN, 1);
+    ck_assert_int_eq(state(), PEER_LOOKING);
+}
+
 /* All servers but one agree, but they have less than half of the weight. */
 TEST(heads_decide_nothing)
 {
