@@ -81,6 +81,23 @@ class Lint(unittest.TestCase):
         self.commit()
         self.assertIn("new.sh", self.lint()["the list of older files"])
 
+    def test_a_renamed_file_keeps_its_exemption(self) -> None:
+        for old, new in ("old.sh", "moved.sh"), ("moved.sh", "tests/moved.sh"):
+            self.git("mv", old, new)
+            self.write(LIST, f"{new}\n")
+            self.assertEqual(self.lint(), {})
+            self.commit()
+            self.assertEqual(self.lint(), {})
+
+    def test_a_rename_gives_no_exemption(self) -> None:
+        self.write("new.sh", UNQUOTED)
+        self.commit()
+        for old, new in ("new.sh", "moved.sh"), ("moved.sh", "again.sh"):
+            self.git("mv", old, new)
+            self.write(LIST, f"{new}\nold.sh\n")
+            self.commit()
+            self.assertIn(new, self.lint()["the list of older files"])
+
     def test_a_deleted_file_must_leave_the_list(self) -> None:
         (self.folder / "old.sh").unlink()
         self.assertIn("old.sh", self.lint()["the list of older files"])

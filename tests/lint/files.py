@@ -60,10 +60,26 @@ def older_files() -> set[Path]:
     return {Path(line) for line in OLDER_FILES.read_text(encoding="utf-8").splitlines() if line and not line.startswith("#")}
 
 
+def added_by_change(repository: Path, revisions: list[str], added_earlier: set[Path]) -> set[Path]:
+    """Returns the names that one change adds to the list. A file that git shows as renamed keeps the exemption of its old name."""
+    diff = ("diff", "--no-color", "--no-ext-diff", *revisions)
+    patch = git(repository, *diff, "--", str(OLDER_FILES))
+    added = {Path(name) for name in re.findall(r"(?m)^\+([^+#\n].*)", patch)}
+    if not added:
+        return added
+
+    exempt = {Path(name) for name in re.findall(r"(?m)^-([^-#\n].*)", patch)} - added_earlier
+    renames = git(repository, *diff, "--find-renames", "-l0", "--diff-filter=R", "--name-status", "-z").split("\0")
+    moved = {Path(new) for old, new in zip(renames[1::3], renames[2::3]) if Path(old) in exempt}
+    return added - moved - exempt
+
+
 def added_to_list(repository: Path) -> set[Path] | None:
     """Returns the names that were added to the list after its first commit, or None if the history is not available."""
     if not (repository / ".git").exists() or git(repository, "rev-parse", "--is-shallow-repository").strip() == "true":
         return None
-    of_list = ("--no-color", "--no-ext-diff", "--diff-filter=M", "--", str(OLDER_FILES))
-    changes = git(repository, "log", "--patch", "--format=", *of_list) + git(repository, "diff", "HEAD", *of_list)
-    return {Path(name) for name in re.findall(r"(?m)^\+([^+#\n].*)", changes)}
+
+    added: set[Path] = set()
+    for commit in git(repository, "log", "--reverse", "--format=%H", "--diff-filter=M", "--", str(OLDER_FILES)).split():
+        added |= added_by_change(repository, [f"{commit}^", commit], added)
+    return added | added_by_change(repository, ["HEAD"], added)
