@@ -1,6 +1,6 @@
 #!/bin/sh
 # Writes sources.mk, the lists of C files for make: lib_base contains the files of lib/base and of its parts, and so on. The
-# client and the launcher have one list each. Each tests/unit/check_NAME.c and each tests/fuzz/fuzz_NAME.c becomes a program.
+# client and the launcher have one list each. Each check_NAME.c below tests/unit and each tests/fuzz/fuzz_NAME.c becomes a program.
 # autoreconf runs this script, and make runs it to detect new files.
 set -eu
 export LC_ALL=C
@@ -24,7 +24,7 @@ list_all() {
         } END { for (folder in files) print folder " =" files[folder] }' | sort
     echo "UI_PAGES =" launcher/page/*.html launcher/page/*.json launcher/page/*.svg launcher/page/styles/*.css launcher/page/scripts/*.js launcher/page/scripts/reports/*.js
     echo "PAGES =" docs/*.md docs/apache/*.md docs/pictures/*.png docs/pictures/*.svg
-    for test in tests/unit/check_*.c; do
+    find tests/unit -name 'check_*.c' | sort | while read -r test; do
         name=${test##*/}
         name=${name%.c}
         echo "UNIT_TESTS += $name"

@@ -122,7 +122,7 @@ fill_go_cache() {
 }
 
 # Installs type checkers, linters and the browser driver from their registries into a folder of the checkout.
-# tests/fixtures/check_types.py and tests/e2e/test_page.py skip checks whose tools are missing.
+# tests/fixtures/check_types.py and tests/e2e/page/test_page.py skip checks whose tools are missing.
 get_linters() {
     require_developer_tools linters
     if [ ! -x linters/bin/ruff ]; then

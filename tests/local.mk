@@ -1,10 +1,10 @@
-# tests: the test programs in C. Each tests/unit/check_NAME.c and each tests/fuzz/fuzz_NAME.c is one. rings.mk contains the other tests.
+# tests: the test programs in C. Each check_NAME.c below tests/unit and each tests/fuzz/fuzz_NAME.c is one. rings.mk contains the other tests.
 if HAVE_CHECK
 EXTRA_LIBRARIES += libtests.a
-libtests_a_SOURCES = $(tests_lib) tests/fuzz/host.c tests/fuzz/make.c tests/unit/disk_model.c tests/unit/txn_make.c
+libtests_a_SOURCES = $(tests_lib) tests/fuzz/host.c tests/fuzz/make.c
 C_TESTS += $(UNIT_TESTS) $(CORPUS_TESTS)
 else
-TESTS += tests/unit/without_check.sh
+TESTS += tests/lib/without_check.sh
 endif
 LDADD = libtests.a libfaults.a libadmin.a libnet.a $(LAUNCHER_LIBS) $(LIBEDIT_LIBS) $(CHECK_LIBS)
 CLEANFILES += $(CORPUS_TESTS:=.crash)
@@ -19,7 +19,7 @@ fuzz_%: AM_LDFLAGS += $(FUZZ_LDFLAGS)
 
 # Optimizing would take longer than it saves in these tests.
 tests/unit/%.o: CFLAGS += -O0 -DCONFS_DIR='"$(abs_top_srcdir)/confs"' -DUNIT_DIR='"$(abs_top_srcdir)/tests/unit"'
-tests/fuzz/%.o: CFLAGS += -O0
+tests/fuzz/%.o tests/lib/disk_model.o tests/lib/txn_make.o: CFLAGS += -O0
 # With the default linker, the links of the test programs take as long as their compilation.
 check_% corpus_%: AM_LDFLAGS += $(FAST_LINKER)
 
@@ -73,11 +73,13 @@ zkserver_steps_SOURCES = $(zkserver_SOURCES) $(libnet_a_SOURCES) $(libstore_a_SO
 zkserver_steps_CPPFLAGS = $(AM_CPPFLAGS) -DMARK_STEPS
 zkserver_steps_LDADD = libfaults.a libadmin.a libcore.a libconf.a $(SECURE_LIBS) $(LIBEVENT_LIBS) $(SQLITE_LIBS)
 
-# Programs with Apache's C client. cflows calls each of its functions.
+# Programs with Apache's C client. cflows calls each of its functions. The tests of earlier releases expect cload and creads in tests/e2e.
 if HAVE_ZOOKEEPER_C
 TEST_HELPERS += tests/e2e/cload tests/e2e/creads tests/interop/cflows
+tests_e2e_cload_SOURCES = tests/helpers/cload.c
 tests_e2e_cload_CPPFLAGS = $(AM_CPPFLAGS) -DTHREADED
 tests_e2e_cload_LDADD = -lzookeeper_mt
+tests_e2e_creads_SOURCES = tests/helpers/creads.c
 tests_e2e_creads_CPPFLAGS = $(AM_CPPFLAGS) -DTHREADED
 tests_e2e_creads_LDADD = -lzookeeper_mt
 tests_interop_cflows_CPPFLAGS = $(AM_CPPFLAGS) -DTHREADED
@@ -85,19 +87,19 @@ tests_interop_cflows_LDADD = -lzookeeper_mt
 endif
 
 if LINUX
-TEST_HELPERS += tests/e2e/shared_folder.so
-tests_e2e_shared_folder_so_SOURCES = tests/e2e/shared_folder.c
-tests_e2e_shared_folder_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) -U_FORTIFY_SOURCE -fPIC
-tests_e2e_shared_folder_so_LDFLAGS = -shared
-tests_e2e_shared_folder_so_LDADD = -ldl
-TEST_HELPERS += tests/e2e/unsteady_share.so
-tests_e2e_unsteady_share_so_SOURCES = tests/e2e/unsteady_share.c
-tests_e2e_unsteady_share_so_CFLAGS = $(tests_e2e_shared_folder_so_CFLAGS)
-tests_e2e_unsteady_share_so_LDFLAGS = -shared
-TEST_HELPERS += tests/e2e/long_sleep.so
-tests_e2e_long_sleep_so_SOURCES = tests/e2e/long_sleep.c
-tests_e2e_long_sleep_so_CFLAGS = $(tests_e2e_shared_folder_so_CFLAGS)
-tests_e2e_long_sleep_so_LDFLAGS = -shared
+TEST_HELPERS += tests/helpers/shared_folder.so
+tests_helpers_shared_folder_so_SOURCES = tests/helpers/shared_folder.c
+tests_helpers_shared_folder_so_CFLAGS = -std=gnu11 $(WARN_CFLAGS) -U_FORTIFY_SOURCE -fPIC
+tests_helpers_shared_folder_so_LDFLAGS = -shared
+tests_helpers_shared_folder_so_LDADD = -ldl
+TEST_HELPERS += tests/helpers/unsteady_share.so
+tests_helpers_unsteady_share_so_SOURCES = tests/helpers/unsteady_share.c
+tests_helpers_unsteady_share_so_CFLAGS = $(tests_helpers_shared_folder_so_CFLAGS)
+tests_helpers_unsteady_share_so_LDFLAGS = -shared
+TEST_HELPERS += tests/helpers/long_sleep.so
+tests_helpers_long_sleep_so_SOURCES = tests/helpers/long_sleep.c
+tests_helpers_long_sleep_so_CFLAGS = $(tests_helpers_shared_folder_so_CFLAGS)
+tests_helpers_long_sleep_so_LDFLAGS = -shared
 endif
 
 # Our end-to-end tests with Apache ZooKeeper, which must pass them as well, and ensembles with servers of both kinds.

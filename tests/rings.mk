@@ -28,7 +28,7 @@ QUICK_TESTS = \
 	tests/sim/check_seeds.sh \
 	tests/sim/check_sim.sh \
 	tests/sim/check_sweep.sh \
-	tests/unit/check_series.sh
+	tests/unit/launcher/page/check_series.sh
 PEERS_TESTS = \
 	tests/check_peers.py \
 	tests/lint/check_lint.py \
@@ -53,7 +53,7 @@ SLOW_TESTS = \
 	tests/packages/check_image.py \
 	tests/packages/check_install.py \
 	tests/packages/check_workflows.py \
-	tests/e2e/test_torture.sh
+	tests/e2e/tools/test_torture.sh
 # check_arm64.py builds and tests the packages for Linux on x86-64 and arm64. No test builds the programs for macOS, because their libraries
 # are compiled from source, which takes a quarter of an hour. `make packages` builds them.
 NIGHTLY_TESTS = \

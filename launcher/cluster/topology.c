@@ -212,7 +212,7 @@ void topology_drop_requirements(struct topology *t)
 /* A server of Apache ZooKeeper waits for 200 ms after a quorum has agreed, and for 100 ms if the leader refuses the
  * first connection. An observer waits for up to 200 ms, elects the former leader in 200 ms, tries to connect to it for
  * 400 ms, and waits again for up to 200 ms. The rest of the time is the work of the JVM, measured on an idle machine
- * (tests/e2e/test_next_leader.py compares both). */
+ * (tests/e2e/faults/test_next_leader.py compares both). */
 void topology_slow_elections(struct topology *t)
 {
     enum { ELECTION_MS = 480, JOIN_MS = 300, START_MS = 1100, OBSERVER_MS = 850 };

@@ -13,7 +13,7 @@
  * failed. If an SQLite shell has moved the write-ahead log into a marked log.db, log.db is rebuilt before the start.
  * A snapshot gets its final name only after its fsync, and an incomplete one is deleted at the start. Folders need no
  * copies: a file system that cannot write its journal accepts no changes until it is mounted again.
- * tests/unit/check_powerloss.c fails each single write and fsync.
+ * tests/unit/server/store/check_powerloss.c fails each single write and fsync.
  *
  * Data that may not be on disk is written to new files. The marks that show this are written before any failure:
  * wal.synced after an fsync, and the mark of a checkpoint is durable before the first page of log.db changes. An

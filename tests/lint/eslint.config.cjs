@@ -8,6 +8,6 @@ module.exports = [
   javascript.configs.recommended,
   ...typescript.config({ files: ["**/*.{ts,mts,cts}"], extends: typescript.configs.recommended }),
   { ignores: ["launcher/page/**"], languageOptions: { globals: globals.node } },
-  { files: ["launcher/page/**/*.js", "tests/e2e/page*.cjs"], languageOptions: { globals: globals.browser } },
+  { files: ["launcher/page/**/*.js", "tests/drivers/page/*.cjs"], languageOptions: { globals: globals.browser } },
   { files: ["tests/fixtures/**/*.{js,mjs,cjs}"], languageOptions: { globals: { ...globals.mocha, ...globals.jest } } },
 ];

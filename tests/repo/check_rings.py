@@ -74,9 +74,10 @@ def commands_of(test):
 class Rings(unittest.TestCase):
     def test_each_program_runs_in_one_ring(self):
         files = ["tests/" + os.path.relpath(f, TESTS) for f in glob.glob(TESTS + "/*/*")]
+        files += ["tests/" + os.path.relpath(f, TESTS) for top in ("e2e", "unit") for f in pathlib.Path(TESTS, top).glob("*/**/*")]
         marked = ["tests/" + os.path.relpath(f, TESTS) for f in RUNNER["files"]()]
         rings = [line.split() for line in output("make", "-s", "--no-print-directory", "-C", BUILD, "rings")]
-        if ["quick", "tests/unit/without_check.sh"] in rings:
+        if ["quick", "tests/lib/without_check.sh"] in rings:
             files = [f for f in files if not f.endswith(".c")]
         self.assertEqual({ring for ring, _ in rings}, set(RINGS))
         self.assertEqual(wrong(files, rings + [("marks", f) for f in marked]), [])
@@ -99,9 +100,14 @@ class Rings(unittest.TestCase):
             self.assertEqual(end.exception.code, 2)
             self.assertIn(cause, printed.getvalue())
 
+    def test_no_two_files_have_the_same_name(self):
+        """The name of a file becomes that of a module or a program, so one file would hide the other."""
+        files = [*RUNNER["files"](), *pathlib.Path(TESTS, "unit").rglob("check_*.c")]
+        self.assertEqual([name for name, count in collections.Counter(map(os.path.basename, files)).items() if count > 1], [])
+
     def test_no_file_imports_a_test(self):
         importing = re.compile(r"^(import|from) (test|check)_", re.MULTILINE)
-        self.assertEqual([str(f) for f in pathlib.Path(TESTS).glob("*/*.py") if importing.search(f.read_text())], [])
+        self.assertEqual([str(f) for f in pathlib.Path(TESTS).glob("*/**/*.py") if importing.search(f.read_text())], [])
 
     def test_a_forgotten_program_is_found(self):
         rings = [("quick", "check_a"), ("quick", "tests/e2e/check_b.py"), ("slow", "tests/e2e/check_b.py")]

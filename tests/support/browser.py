@@ -1,4 +1,4 @@
-"""A browser that tests control with the scenes of tests/e2e/page.cjs."""
+"""A browser that tests control with the scenes of tests/drivers/page/page.cjs."""
 import json
 import os
 import shutil
@@ -36,7 +36,7 @@ class Browser(ui_case.Case):
         cls.home = tempfile.TemporaryDirectory(prefix="pseudo-cluster-e2e-")
         cls.complaints = open(os.path.join(cls.home.name, "complaints"), "w+")
         env = dict(os.environ, HOME=cls.home.name, TMPDIR=cls.home.name, NODE_PATH=module, CHROMIUM=browser)
-        cls.browser = subprocess.Popen(with_parent(["node", os.path.join(HERE, os.pardir, "e2e", "page.cjs")]), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+        cls.browser = subprocess.Popen(with_parent(["node", os.path.join(HERE, os.pardir, "drivers", "page", "page.cjs")]), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                        stderr=cls.complaints, text=True, env=env)
 
     @classmethod

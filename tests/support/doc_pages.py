@@ -1,4 +1,4 @@
-"""Reads and writes the commands of a page of the manual. tests/e2e/test_docs.py describes their format."""
+"""Reads and writes the commands of a page of the manual. tests/e2e/texts/test_docs.py describes their format."""
 import re
 
 COMMENT = re.compile(r"<!-- (%|file:|not run:) (.*) -->$")

@@ -67,12 +67,12 @@ def builddir():
 
 
 def program(name):
-    """Returns the path of one of our programs: $NAME (ZKSERVER, PSEUDO_CLUSTER, CLOAD), or the file in the root of the build, tests/e2e or
-    tests/interop."""
+    """Returns the path of one of our programs: $NAME (ZKSERVER, PSEUDO_CLUSTER, CLOAD), or the file in the root of the build, tests/e2e,
+    tests/helpers or tests/interop."""
     named = os.environ.get(name.upper().replace("-", "_"))
     if named:
         return os.path.abspath(named)
-    for folder in ("", "tests/e2e", "tests/interop"):
+    for folder in ("", "tests/e2e", "tests/helpers", "tests/interop"):
         path = os.path.join(builddir(), folder, name)
         if os.access(path, os.X_OK) and os.path.isfile(path):
             return path

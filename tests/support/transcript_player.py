@@ -76,7 +76,7 @@ def unwrapped(text):
 
 
 class Player(launcher_case.Case):
-    """Runs the commands of a file in a new folder, and compares or rewrites their output. tests/e2e/test_docs.py uses this class as
+    """Runs the commands of a file in a new folder, and compares or rewrites their output. tests/e2e/texts/test_docs.py uses this class as
     well."""
 
     def play_file(self, path, read, write):

@@ -10,7 +10,7 @@
  *   launcher/local.mk          its name in FAULTS, in the order of the help
  *   server/faults/NAME.c       if it acts inside the server: `NAME_messages` with its control message, and its name in
  *                              MESSAGES of server/local.mk
- *   tests/e2e/test_NAME.py
+ *   tests/e2e/faults/test_NAME.py
  *
  * and run `make update`.
  *

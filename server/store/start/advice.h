@@ -1,5 +1,5 @@
 /* The messages about the folders of a server. Each command in them stands between backticks, works in any current
- * folder, and deletes no data. tests/e2e/test_habits.py runs these commands. */
+ * folder, and deletes no data. tests/e2e/recovery/test_habits.py runs these commands. */
 #ifndef STORE_ADVICE_H
 #define STORE_ADVICE_H
 

@@ -1,0 +1,40 @@
+"""Runs random sequences of the launcher's commands against a model. tests/drivers/sequences runs many more."""
+
+import disk_sequences
+import harness
+import launcher_case
+import needs
+import sequences
+
+
+class Sequences(launcher_case.Case):
+    def run_seeds(self, seeds, kind=sequences.Run):
+        needs.LINUX.require()
+        for seed in seeds:
+            report = kind(seed).run()
+            self.assertIsNone(report, "\n" + str(report))
+
+    @harness.slow
+    def test_with_generated_configurations(self):
+        self.run_seeds(range(0, 10, 2))
+
+    @harness.slow
+    def test_with_own_configurations(self):
+        self.run_seeds(range(1, 10, 2))
+
+    @harness.slow
+    def test_more(self):
+        self.run_seeds(range(10, 50))
+
+    @harness.slow
+    def test_a_voter_exits_during_a_removal(self):
+        self.run_seeds([81816, 81436], lambda seed: sequences.Run(seed, follows_refusals=False))
+
+    @harness.slow
+    def test_disks_are_emptied_and_restored(self):
+        self.run_seeds(range(8), disk_sequences.DiskRun)
+
+    @harness.slow
+    def test_advice_after_a_loss(self):
+        """The cases: a paused server has stopped voting, a backup ends at the same zxid as the new history, and no disk has the new history."""
+        self.run_seeds([630083, 630122, 640095], disk_sequences.DiskRun)

@@ -1,0 +1,223 @@
+/* Tests of the reader for histories from files: valid content, errors with their line, and robustness against any
+ * input. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/rnd.h"
+#include "base/xalloc.h"
+#include "launcher/tools/torture/verdict/history_read.h"
+#include "launcher/tools/torture/verdict/verdict.h"
+#include "tests/lib/unit.h"
+
+#define STAT(c, m, v, owner) "[" #c "," #m ",1,1," #v ",0,0," #owner ",1,0," #c "]"
+
+/* A history with every kind of line. */
+static const char good[] =
+    "{\"history\": 1, \"root\": \"/t\"}\n"
+    "{\"connected\": 0, \"id\": 77}\n"
+    "{\"connected\": 1, \"id\": 78}\n"
+    "{\"ask\": 0, \"session\": 0, \"op\": \"create\", \"path\": \"/t\", \"value\": \"r\"}\n"
+    "{\"answer\": 0, \"result\": \"ok\", \"zxid\": 1, \"stat\": " STAT(
+        1, 1, 0,
+        0) "}\n"
+           "{\"ask\": 1, \"session\": 0, \"op\": \"create\", \"path\": \"/t/s-\", \"value\": \"a\", \"mode\": "
+           "\"sequential\", \"us\": 5}\n"
+           "{\"fault\": \"kill zoo1\", \"deposes\": true}\n"
+           "{\"answer\": 1, \"result\": \"ok\", \"zxid\": 2, \"made\": \"/t/s-0000000000\", \"stat\": " STAT(
+               2, 2, 0,
+               0) "}\n"
+                  "{\"ask\": 2, \"session\": 1, \"op\": \"set\", \"path\": \"/t\", \"value\": \"b\"}\n"
+                  "{\"ask\": 3, \"session\": 0, \"op\": \"create\", \"path\": \"/t/e\", \"value\": \"e\", \"mode\": "
+                  "\"ephemeral\"}\n"
+                  "{\"answer\": 3, \"result\": \"ok\", \"zxid\": 3, \"stat\": " STAT(
+                      3, 3, 0,
+                      77) "}\n"
+                          "{\"answer\": 2, \"result\": \"unknown\"}\n"
+                          "{\"connected\": 1, \"id\": 78}\n"
+                          "{\"ask\": 4, \"session\": 1, \"op\": \"get\", \"path\": \"/t\"}\n"
+                          "{\"answer\": 4, \"result\": \"ok\", \"zxid\": 4, \"value\": \"b\", \"stat\": " STAT(
+                              1, 4, 1,
+                              0) "}\n"
+                                 "{\"ask\": 5, \"session\": 1, \"op\": \"delete\", \"path\": \"/t/x\"}\n"
+                                 "{\"answer\": 5, \"result\": \"NONODE\"}\n"
+                                 "{\"ask\": 6, \"session\": 1, \"op\": \"delete\", \"path\": \"/t/s-0000000000\"}\n"
+                                 "{\"answer\": 6, \"result\": \"ok\"}\n"
+                                 "{\"ended\": 0, \"how\": \"closed\"}\n"
+                                 "{\"tree\": 1, \"path\": \"/t\", \"value\": \"b\", \"stat\": " STAT(
+                                     1, 4, 1, 0) "}\n"
+                                                 "{\"tree\": 2, \"path\": \"/t\", \"value\": \"b\", \"stat\": " STAT(
+                                                     1, 4, 1, 0) "}\n"
+                                                                 "{\"end\": true}\n";
+
+static char path[] = "/tmp/check_history_read.XXXXXX";
+
+static void write_file(const void *text, size_t len)
+{
+    unlink(path); /* some file systems wait for the disk when a file is overwritten */
+    FILE *f = fopen(path, "w");
+    ck_assert(f && fwrite(text, 1, len, f) == len && fclose(f) == 0);
+}
+
+/* Returns the number of violations in the text, or -1 with *why if it is rejected. */
+static int judge(const void *text, size_t len, char **why)
+{
+    struct client_history h;
+    struct verdict v = {0};
+    write_file(text, len);
+    if (!history_read(&h, path, why)) return -1;
+    verdict_give(&v, &h);
+    int count = (int)v.count;
+    verdict_free(&v);
+    client_history_free(&h);
+    return count;
+}
+
+static void assert_clean(const void *text, size_t len)
+{
+    char *why = NULL;
+    int count = judge(text, len, &why);
+    ck_assert_msg(count == 0, "%d: %s", count, why ? why : "violated");
+}
+
+/* Returns a copy of the text with one replacement. The caller frees it. */
+static char *with(const char *old, const char *new)
+{
+    const char *at = strstr(good, old);
+    ck_assert_msg(at, "%s", old);
+    return xasprintf("%.*s%s%s", (int)(at - good), good, new, at + strlen(old));
+}
+
+CASE("history_read", NULL, NULL)
+
+TEST(a_good_one_is_clean)
+{
+    assert_clean(good, strlen(good));
+}
+
+TEST(files_as_people_save_them)
+{
+    struct bytes crlf = {0}, utf16 = {0};
+    bytes_printf(&crlf, "\xef\xbb\xbf");
+    bytes_u8(&utf16, 0xff);
+    bytes_u8(&utf16, 0xfe);
+    for (const char *p = good; *p; p++) {
+        if (*p == '\n') bytes_u8(&crlf, '\r');
+        bytes_u8(&crlf, (uint8_t)*p);
+        bytes_u8(&utf16, (uint8_t)*p);
+        bytes_u8(&utf16, 0);
+    }
+    assert_clean(crlf.data, crlf.len);
+    assert_clean(utf16.data, utf16.len);
+    bytes_free(&crlf);
+    bytes_free(&utf16);
+}
+
+TEST(violations_are_found)
+{
+    static const struct {
+        const char *old, *new;
+    } cases[] = {
+        {"{\"tree\": 2, \"path\": \"/t\", \"value\": \"b\"", "{\"tree\": 2, \"path\": \"/t\", \"value\": \"r\""},
+        {"\"zxid\": 4, \"value\": \"b\"", "\"zxid\": 4, \"value\": \"nobody's\""},
+        {"{\"answer\": 6, \"result\": \"ok\"}",
+         "{\"answer\": 6, \"result\": \"unknown\"}\n"
+         "{\"ask\": 7, \"session\": 1, \"op\": \"create\", \"path\": \"/t/l\", \"value\": \"l\"}\n"
+         "{\"answer\": 7, \"result\": \"ok\", \"zxid\": 9, \"stat\": " STAT(9, 9, 0, 0) "}"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *text = with(cases[i].old, cases[i].new), *why = NULL;
+        int count = judge(text, strlen(text), &why);
+        ck_assert_msg(count > 0, "%zu: %d %s", i, count, why ? why : "");
+        free(text);
+    }
+}
+
+TEST(what_is_malformed_is_refused_with_its_line)
+{
+    static const struct {
+        const char *old, *new;
+        int line;
+    } cases[] = {
+        {"{\"history\": 1", "{\"history\": 2", 1},
+        {"\"root\": \"/t\"}", "\"root\": \"t\"}", 1},
+        {"{\"connected\": 1", "{\"connected\": 3", 3},
+        {"\"op\": \"create\"", "\"op\": \"creat\"", 4},
+        {"\"value\": \"r\"}", "\"valve\": \"r\"}", 4},
+        {", \"value\": \"r\"}", "}", 4},
+        {"\"ask\": 1,", "\"ask\": 0,", 6},
+        {"{\"answer\": 1,", "{\"answer\": 0,", 8},
+        {"s-0000000000\"", "s-000000000\"", 8},
+        {"\"NONODE\"", "\"NOTNODE\"", 17},
+        {"{\"ended\": 0", "{\"ended\": 9", 20},
+        {"{\"ended\": 0", "[\"ended\", 0", 20},
+        {"{\"end\": true}\n", "", 22},
+        {"{\"end\": true}\n", "{\"end\": true}\n{\"end\": true}\n", 24},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *text = with(cases[i].old, cases[i].new), *why = NULL, place[64];
+        snprintf(place, sizeof place, "%s:%d: ", path, cases[i].line);
+        ck_assert_int_eq(judge(text, strlen(text), &why), -1);
+        ck_assert_msg(strncmp(why, place, strlen(place)) == 0, "%zu: %s", i, why);
+        free(why);
+        free(text);
+    }
+}
+
+TEST(cut_off_anywhere)
+{
+    for (size_t len = 0; len + 2 < strlen(good); len++) {
+        char *why = NULL;
+        ck_assert_int_eq(judge(good, len, &why), -1);
+        ck_assert_ptr_nonnull(why);
+        free(why);
+    }
+}
+
+/* Changes bytes and numbers and moves lines at random; a sanitizer detects errors. */
+static void mutate(struct rnd *rnd, char *text, size_t len)
+{
+    static const char bytes[] = "0123456789-\"{}[],:/\n ete";
+    for (uint64_t n = 1 + rnd_below(rnd, 4); n > 0; n--) {
+        size_t at = (size_t)rnd_below(rnd, len), from = (size_t)rnd_below(rnd, len),
+               most = len - (at > from ? at : from);
+        switch (rnd_below(rnd, 4)) {
+        case 0: text[at] = bytes[rnd_below(rnd, sizeof bytes - 1)]; break;
+        case 1: text[at] = (char)rnd_below(rnd, 256); break;
+        case 2: memmove(text + at, text + from, (size_t)rnd_below(rnd, (most < 80 ? most : 80) + 1)); break;
+        default:
+            while (at < len && (text[at] < '0' || text[at] > '9')) at++;
+            if (at < len) text[at] = (char)('0' + rnd_below(rnd, 10));
+        }
+    }
+}
+
+TEST(no_file_breaks_it)
+{
+    enum { TRIES = 6000 };
+    size_t len = strlen(good), read = 0;
+    char *text = xmalloc(len + 1);
+    for (uint64_t seed = 1; seed <= TRIES; seed++) {
+        struct rnd rnd = {seed};
+        char *why = NULL;
+        memcpy(text, good, len + 1);
+        mutate(&rnd, text, len);
+        int count = judge(text, len, &why);
+        ck_assert_msg((count < 0) == (why != NULL), "seed %lu", (unsigned long)seed);
+        read += count >= 0;
+        free(why);
+    }
+    ck_assert_uint_gt(read, TRIES / 50); /* otherwise the rules were not tested */
+    free(text);
+}
+
+int main(void)
+{
+    int fd = mkstemp(path);
+    if (fd < 0) return EXIT_FAILURE;
+    close(fd);
+    int result = unit_run("history_read");
+    unlink(path);
+    return result;
+}
