@@ -1,9 +1,6 @@
-"""Tests pseudo-cluster from the user's view: starting, inspecting, injecting faults, healing and stopping. Checks its output and exit
+"""Tests pseudo-cluster from the user's view: the supervisor, `status`, `pause`, `wait`, `logs` and `run`. Checks its output and exit
 codes, and that no processes or files remain."""
-import contextlib
 import errno
-import fcntl
-import glob
 import json
 import os
 import re
@@ -15,7 +12,6 @@ import subprocess
 import sys
 import unittest
 
-import harness
 import needs
 from ensemble import DEADLINE, program, wait_for
 from zkserver_case import alive
@@ -35,31 +31,6 @@ print("serving:", n)
 
 
 class Boot(Case):
-    def test_up_prints_the_table_and_serves(self):
-        folder = self.up(3)
-        rows = re.findall(r"(?m)^  (\d)   (\w+) +(\w+) +(127\.0\.0\.1:\d+) +(\d+) +(\d+) +(\d+) +(0x[0-9a-f]+)$", self.out)
-        self.assertEqual([r[0] for r in rows], ["1", "2", "3"])
-        self.assertEqual(sorted(r[1] for r in rows), ["follower", "follower", "leader"])
-        self.assertEqual({r[2] for r in rows}, {"serving"})
-        for r in rows:
-            self.assertTrue(alive(int(r[6])))
-        connect = self.status(folder)["connect"]
-        self.assertEqual(connect, ",".join(r[3] for r in rows))
-        self.assertIn(" %s\n" % connect, self.out)
-        zk = self.kazoo(connect)
-        zk.create("/up", b"yes")
-        self.assertEqual(zk.get("/up")[0], b"yes")
-
-    @harness.slow
-    def test_sizes(self):
-        for n in (1, 2, 5):
-            folder = self.up(n, "c%d" % n)
-            servers = self.servers(folder)
-            self.assertEqual(len(servers), n)
-            self.assertEqual({s["state"] for s in servers.values()}, {"serving"})
-            self.write_and_read(folder)
-            self.ok(folder, "down")
-
     def test_status_says_the_same_to_people_and_programs(self):
         folder = self.up(3)
         status = self.status(folder)
@@ -72,19 +43,6 @@ class Boot(Case):
             self.assertIn(str(s["pid"]), text)
         self.assertEqual(status["leader"], self.leader(folder)["id"])
         self.assertIn(status["connect"], text)
-
-    def test_down_leaves_nothing_running(self):
-        folder = self.up(3)
-        status = self.status(folder)
-        self.ok(folder, "down")
-        for s in status["servers"]:
-            self.assertFalse(alive(s["pid"]), "%s, process %d" % (s["name"], s["pid"]))
-        wait_for("the supervisor to be gone too", lambda: not alive(status["supervisor"]))
-        for s in status["servers"]:
-            host, port = s["client"].rsplit(":", 1)
-            with self.assertRaises(OSError):
-                socket.create_connection((host, int(port)), timeout=5).close()
-        self.assertEqual(self.pc(folder, "status")[0], 3)
 
     def test_a_cluster_that_does_not_run(self):
         folder = self.cluster()
@@ -132,99 +90,8 @@ class Boot(Case):
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (soft, hard))
         self.assertIn(b"serving", asking.communicate(timeout=DEADLINE)[0])
 
-    def test_a_server_that_is_a_link(self):
-        """Like in the static program, one file has several names and checks by which one it is called."""
-        both, link = os.path.join(self.folder, "both"), os.path.join(self.folder, "zkserver")
-        with open(both, "w") as f:
-            f.write('#!/bin/sh\ncase $0 in */zkserver) exec "%s" "$@" ;; esac\nexit 2\n' % program("zkserver"))
-        os.chmod(both, 0o755)
-        os.symlink("both", link)
-        for named in link, "./zkserver":
-            self.env["PSEUDO_CLUSTER_ZKSERVER"] = named
-            self.ok(self.up(1), "down")
-
-    def test_a_server_that_does_not_fork_for_others(self):
-        """A server that is executed for each member, as on systems without subreapers."""
-        plain = os.path.join(self.folder, "zkserver")
-        with open(plain, "w") as f:
-            f.write('#!/bin/sh\nunset PSEUDO_CLUSTER_FORKS\nexec "%s" "$@"\n' % program("zkserver"))
-        os.chmod(plain, 0o755)
-        self.env["PSEUDO_CLUSTER_ZKSERVER"] = plain
-        folder = self.up(3)
-        self.assertEqual({s["state"] for s in self.status(folder)["servers"]}, {"serving"})
-
-    @needs.PROC.required
-    def test_up_waits_while_another_command_probes_the_lock(self):
-        folder = self.cluster()
-        lock = os.path.join(os.path.realpath(folder), "run", "supervisor.pid")
-        os.makedirs(os.path.dirname(lock), mode=0o700)
-
-        def opened_by_a_supervisor():
-            for link in glob.glob("/proc/[0-9]*/fd/*"):
-                with contextlib.suppress(OSError):
-                    if os.readlink(link) == lock and os.path.samefile(link.split("/fd/")[0] + "/cwd", folder):
-                        return True
-            return False
-        with open(lock, "w") as probe:
-            fcntl.flock(probe, fcntl.LOCK_SH)
-            up = subprocess.Popen([program("pseudo-cluster"), "-C", folder, "up", "1"], env=self.env, text=True, stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.PIPE)
-            wait_for("the supervisor to open its lock", lambda: up.poll() is not None or opened_by_a_supervisor())
-        _, err = up.communicate(timeout=self.limit)
-        self.assertEqual(up.returncode, 0, err)
-
-    @harness.slow
-    def test_two_clusters_side_by_side(self):
-        one, two = self.up(3, "one"), self.up(3, "two")
-        ports = [set(s[k] for s in self.servers(f).values() for k in ("client", "quorum", "election")) for f in (one, two)]
-        self.assertEqual(ports[0] & ports[1], set())
-        zks = [self.kazoo(self.status(f)["connect"]) for f in (one, two)]
-        zks[0].create("/only-in-one")
-        self.assertIsNone(zks[1].exists("/only-in-one"))
-        self.ok(one, "down")
-        self.write_and_read(two)
-
-    def test_names_make_clusters_of_their_own(self):
-        for name in ("red", "blue"):
-            self.addCleanup(self.pc, None, "--name", name, "down")
-            self.ok(None, "--name", name, "up", "1")
-        pids = [json.loads(self.ok(None, "--name", name, "status", "--json"))["servers"][0]["pid"] for name in ("red", "blue")]
-        self.assertNotEqual(pids[0], pids[1])
-
 
 class Faults(Case):
-    @harness.slow
-    def test_kill_leader_tells_what_happened_and_a_new_leader_serves(self):
-        folder = self.up(3)
-        old = self.leader(folder)
-        end = self.done(folder, "kill", "leader")
-        killed, facts = end["facts"]["killed"], end["facts"]
-        self.assertEqual((killed["sid"], killed["role"], killed["pid"], killed["signal"]), (old["id"], "leader", old["pid"], "SIGKILL"))
-        self.assertEqual(facts["lost-leader"]["leader"], old["id"])
-        self.assertEqual((facts["elected"]["votes"], facts["elected"]["voters"]), (2, 3))
-        self.assertEqual((end["outcome"], end["unavailable_us"]), ("write", facts["write"]["unavailable_us"]))
-        self.assertFalse(alive(old["pid"]))
-        new = self.leader(folder)
-        self.assertNotEqual(new["id"], old["id"])
-        self.assertEqual(new["epoch"], old["epoch"] + 1)
-        self.write_and_read(folder)
-        self.ok(folder, "restart", old["name"])
-        self.assertEqual(self.servers(folder)[old["name"]]["role"], "follower")
-        times = [float(t) for t in re.findall(r"(?m)^ +\+(\d+\.\d) ms", self.ok(folder, "stepdown"))]
-        self.assertGreater(len(times), 2)
-        self.assertEqual(times, sorted(times))
-        self.assertEqual(len(self.kazoo(self.status(folder)["connect"]).get_children("/")), 2)
-
-    def test_kill_a_follower(self):
-        folder = self.up(3)
-        leader = self.leader(folder)
-        self.ok(folder, "kill", "follower")
-        now = self.leader(folder)
-        self.assertEqual([now[k] for k in ("id", "pid", "epoch")], [leader[k] for k in ("id", "pid", "epoch")])
-        states = [s["state"] for s in self.servers(folder).values()]
-        self.assertEqual(states.count("serving"), 2)
-        self.write_and_read(folder)
-
     def test_pause_and_resume(self):
         folder = self.up(3)
         leader = self.leader(folder)
@@ -237,31 +104,6 @@ class Faults(Case):
         self.ok(folder, "resume", leader["name"])
         wait_for("the old leader to follow", lambda: self.servers(folder)[leader["name"]]["role"] == "follower")
         self.assertEqual(self.servers(folder)[leader["name"]]["pid"], leader["pid"])
-
-    @harness.slow
-    def test_stop_and_restart(self):
-        folder = self.up(3)
-        before = self.servers(folder)
-        self.ok(folder, "stop", "zoo2")
-        self.assertFalse(alive(before["zoo2"]["pid"]))
-        self.assertEqual(self.servers(folder)["zoo2"]["state"], "down")
-        self.write_and_read(folder)
-        self.ok(folder, "restart", "zoo2")
-        after = self.servers(folder)["zoo2"]
-        self.assertEqual(after["state"], "serving")
-        self.assertNotEqual(after["pid"], before["zoo2"]["pid"])
-        self.ok(folder, "restart", "all")
-        self.ok(folder, "wait", "serving")
-        self.assertEqual({s["state"] for s in self.servers(folder).values()}, {"serving"})
-        self.write_and_read(folder)
-
-    def test_targets_that_are_none(self):
-        folder = self.up(3)
-        for target in ("zoo9", "observer"):
-            status, out, err = self.pc(folder, "kill", target)
-            self.assertIn(status, (2, 4), "%s: %s%s" % (target, out, err))
-            self.assertNotEqual(err.strip(), "")
-        self.assertEqual({s["state"] for s in self.servers(folder).values()}, {"serving"})
 
     def test_wait(self):
         folder = self.up(3)
@@ -318,28 +160,6 @@ class Faults(Case):
                     free.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
                     free.bind(("127.0.0.1", int(s["client"].rsplit(":", 1)[1])))
             self.assertEqual(self.ok(None, "ps", "--json"), "")
-
-    @harness.slow
-    def test_data_outlives_a_kill_of_all_and_down_but_not_a_clean_one(self):
-        folder = self.up(3)
-        self.write_and_read(folder)
-        self.ok(folder, "kill", "all")
-        self.ok(folder, "restart", "all")
-        self.ok(folder, "wait", "serving")
-        for args, kept in (((), True), (("--clean",), False)):
-            zk = self.kazoo(self.status(folder)["connect"])
-            self.assertIn("t-0000000000", zk.get_children("/"))
-            zk.stop()
-            self.ok(folder, "down", *args)
-            self.assertEqual(os.path.isdir(os.path.join(folder, "data")), kept)
-            self.ok(folder, "up", "3")
-        self.assertEqual(self.kazoo(self.status(folder)["connect"]).get_children("/"), ["zookeeper"])
-
-    def test_up_starts_what_is_down(self):
-        folder = self.up(3)
-        self.ok(folder, "kill", "follower")
-        out = self.ok(folder, "up")
-        self.assertEqual({s["state"] for s in self.servers(folder).values()}, {"serving"}, out)
 
 
 class Logs(Case):

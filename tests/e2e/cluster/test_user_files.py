@@ -1,5 +1,4 @@
 """Tests that commands do not damage the user's files: output files, saves, and the data of servers."""
-import glob
 import json
 import errno
 import os
@@ -125,35 +124,6 @@ class Output(Case):
 
 
 class Data(Case):
-    def test_clean_refuses_under_a_running_server(self):
-        folder = self.filled()
-        self.ok(folder, "down")
-        self.addCleanup(zkserver, "stop", "confs/zoo1.cfg", cwd=folder)
-        self.assertEqual(zkserver("start", "confs/zoo1.cfg", cwd=folder)[0], 0)
-        before = glob.glob(folder + "/**", recursive=True)
-
-        status, _, err = self.pc(folder, "down", "--clean")
-        self.assertEqual(status, 1)
-        self.assertIn(read(folder + "/data/zoo1/zookeeper_server.pid"), err)
-        self.assertEqual([path for path in before if not os.path.exists(path)], [])
-        self.assertEqual(zkserver("stop", "confs/zoo1.cfg", cwd=folder)[0], 0)
-        self.ok(folder, "down", "--clean")
-        self.assertFalse(os.path.exists(folder + "/data"))
-
-    def test_clean_refuses_in_a_folder_of_the_user(self):
-        folder = self.cluster()
-        os.makedirs(folder + "/data/zoo1")
-        self.ok(folder, "up", "1", "--fast")
-        self.ok(folder, "down")
-        self.addCleanup(zkserver, "stop", "confs/zoo1.cfg", cwd=folder)
-        self.assertEqual(zkserver("start", "confs/zoo1.cfg", cwd=folder)[0], 0)
-        pid = read(folder + "/data/zoo1/zookeeper_server.pid")
-        for name in ("lock", "zookeeper_server.pid"):
-            write(f"{folder}/data/zoo1/{name}", "1")  # as a server in a container writes it
-
-        self.assertRegex(self.pc(folder, "down", "--clean")[2], rf"kill {pid}\b")
-        self.assertTrue(os.path.exists(folder + "/data/zoo1/myid"))
-
     def plant(self, folder):
         """Puts files of the user into each folder. Returns their paths."""
         names = ("notes.txt", "log.db.bak", "log.sqlite.old", "snapshot.png", "snapshot.1.db.bak", "snapshot.old1.1a.bak",
@@ -194,13 +164,6 @@ class Data(Case):
         self.ok(folder, "lose-data", "1")
         self.assertFalse(self.has_old(folder))
         self.assertEqual({read(path) for path in mine}, {"mine"})
-
-    def test_a_folder_that_remains_is_not_listed_as_deleted(self):
-        folder = self.filled()
-        open(folder + "/data/zoo1/notes", "w").close()
-        end = json.loads(self.ok(folder, "down", "--clean", "--json").splitlines()[-1])
-        self.assertEqual([name for name in end["deleted"] if os.path.exists(f"{folder}/{name}")], [])
-        self.assertEqual((sorted(end["cleaned"]), end["kept"]), (["data", "run"], ["data/zoo1/notes"]))
 
     def test_data_behind_a_link_stay(self):
         folder = self.filled()

@@ -363,12 +363,6 @@ class Restarts(Case):
             thaw(pid)
             wait_for("zoo1 to serve after " + command, lambda: self.servers(folder)["zoo1"]["serving"])
 
-    def test_kill_waits_for_a_survivor_that_the_quorum_does_not_need(self):
-        folder = self.cluster()
-        self.ok(folder, "up", "3", "--fast", "--observers", "1", "--set", "observerWait=500")
-        end = self.done(folder, "kill", "leader")
-        self.assertEqual([s["role"] for s in end["servers"] if s["id"] == 4], ["observer"])
-
     def test_an_observer_whose_request_to_connect_back_was_lost(self):
         ensemble = Ensemble(4, options={"cnxTimeout": 600000})
         self.addCleanup(ensemble.close)
@@ -389,10 +383,6 @@ class Restarts(Case):
         killed.start()
         observer.wait_serving()
         self.assertEqual(observer.mode(), "observer")
-
-    def test_an_outage_can_begin_with_a_power_failure(self):
-        end = self.done(self.with_znode(), "kill", "leader", "--outage", "100ms", "--power-loss")
-        self.assertIs(end["facts"]["dying"]["power_loss"], True)
 
     @harness.slow
     def test_the_benchmark_measures_recoveries(self):

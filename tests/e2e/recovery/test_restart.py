@@ -1,5 +1,6 @@
-"""Tests `restart` with --rolling, --set and --engine."""
+"""Tests `restart`, also with --rolling, --set and --engine. test_restarts.py tests which data win when several servers start."""
 import os
+import pathlib
 import socket
 
 import ensemble
@@ -7,6 +8,44 @@ import harness
 import jvm
 import launcher_case
 from releases import PREVIOUS, REFERENCE
+from zkserver_case import alive
+
+
+class Restart(launcher_case.Case):
+    def test_the_killed_leader_recovers_and_follows(self):
+        folder = self.up(3)
+        former = self.leader(folder)
+        self.ok(folder, "kill", "leader")
+        self.ok(folder, "cli", "create", "/missed", "100")
+
+        result = self.done(folder, "restart", former["name"])
+
+        self.assertEqual(result["facts"]["synced"]["mode"], "DIFF")
+        self.assertEqual(self.servers(folder)[former["name"]]["role"], "follower")
+        self.assertEqual(self.kazoo(former["client"]).get("/missed")[0], b"100")
+
+    @harness.slow
+    def test_stop_and_restart(self):
+        folder = self.up(3)
+        before = self.servers(folder)
+        self.ok(folder, "stop", "zoo2")
+        self.assertFalse(alive(before["zoo2"]["pid"]))
+        self.assertEqual(self.servers(folder)["zoo2"]["state"], "down")
+        self.write_and_read(folder)
+        self.ok(folder, "restart", "zoo2")
+        after = self.servers(folder)["zoo2"]
+        self.assertEqual(after["state"], "serving")
+        self.assertNotEqual(after["pid"], before["zoo2"]["pid"])
+        self.ok(folder, "restart", "all")
+        self.ok(folder, "wait", "serving")
+        self.assertEqual({s["state"] for s in self.servers(folder).values()}, {"serving"})
+        self.write_and_read(folder)
+
+    def test_restart_replaces_another_spelling(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--fast", "--set", "zookeeper.snapCount = 500")
+        self.ok(folder, "restart", "1", "--set", "snapCount = 600")
+        self.assertEqual([line for line in pathlib.Path(folder, "confs/zoo1.cfg").read_text().split() if "snapCount" in line], ["snapCount=600"])
 
 
 class Case(launcher_case.Case):
