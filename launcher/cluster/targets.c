@@ -194,6 +194,14 @@ int targets_choose(const char *text, struct candidate *c, size_t n, struct rnd *
     return result;
 }
 
+bool targets_are_plural(const char *text)
+{
+    static const char *const words[] = {"all", "down", "followers", "observers"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcmp(text, words[i]) == 0) return true;
+    return strpbrk(text, ",-") != NULL;
+}
+
 int targets_choose_in_status(const char *text, const struct cluster_status *status, struct candidate *c, struct rnd *r,
                              char **why)
 {

@@ -25,6 +25,9 @@ struct candidate {
  * caller frees. */
 int targets_choose(const char *text, struct candidate *c, size_t n, struct rnd *r, char **why);
 
+/* Returns true if the text can select more than one server, such as `all` or a list. */
+bool targets_are_plural(const char *text);
+
 struct cluster_status;
 /* Does the same for the servers of a status. It fills c with one candidate for each of them, in their order. */
 int targets_choose_in_status(const char *text, const struct cluster_status *status, struct candidate *c, struct rnd *r,

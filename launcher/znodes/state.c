@@ -164,6 +164,22 @@ static int choose_leader(const struct sources *s, const struct cluster *cluster,
     return EXIT_REFUSED;
 }
 
+int sources_select(const struct sources *s, const char *target, member_set *selected, char **why)
+{
+    struct candidate all[MEMBERS_MOST];
+    struct rnd rnd = {(uint64_t)getpid()};
+    for (size_t i = 0; i < s->n; i++) all[i] = (struct candidate){.id = s->list[i].id, .able = true};
+    bool has_only_ids = target[strspn(target, "zo0123456789,-")] == '\0';
+    if (!has_only_ids && strcmp(target, "all") != 0) control_roles(&s->cluster, all, s->n);
+    int wrong = targets_choose(target, all, s->n, &rnd, why);
+    if (wrong) return wrong == -1 ? EXIT_USAGE : EXIT_REFUSED;
+
+    *selected = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (all[i].chosen) *selected |= member_bit((int)i);
+    return 0;
+}
+
 int sources_choose(const struct sources *s, const char *text, const struct source **chosen, struct source *made,
                    char **why)
 {
@@ -177,21 +193,15 @@ int sources_choose(const struct sources *s, const char *text, const struct sourc
         *chosen = made;
         return 0;
     }
-    struct candidate all[MEMBERS_MOST];
-    struct rnd rnd = {(uint64_t)getpid()};
-    for (size_t i = 0; i < s->n; i++) all[i] = (struct candidate){.id = s->list[i].id, .able = true};
-    if (!isdigit((unsigned char)text[strspn(text, "zo")])) control_roles(&s->cluster, all, s->n);
-    int wrong = targets_choose(text, all, s->n, &rnd, why);
-    if (wrong) return wrong == -1 ? EXIT_USAGE : EXIT_REFUSED;
-    *chosen = NULL;
-    for (size_t i = 0; i < s->n; i++) {
-        if (!all[i].chosen) continue;
-        if (*chosen) {
-            *why = xasprintf("'%s' selects several servers; select only one", text);
-            return EXIT_USAGE;
-        }
-        *chosen = &s->list[i];
+    member_set selected;
+    int exit = sources_select(s, text, &selected, why);
+    if (exit) return exit;
+    if (member_count(selected) > 1) {
+        *why = xasprintf("'%s' selects several servers; select only one", text);
+        return EXIT_USAGE;
     }
+    for (size_t i = 0; i < s->n; i++)
+        if (selected == member_bit((int)i)) *chosen = &s->list[i];
     return 0;
 }
 

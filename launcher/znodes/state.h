@@ -48,6 +48,8 @@ int sources_authenticate(struct sources *s, struct remote_auth *auth, char **why
 /* Sets *s to a folder outside of the cluster, which must be a dataDir of zkserver or of Apache ZooKeeper, or a save.
  * Returns -1 with *why if it is none of them. */
 int source_of_folder(struct source *s, const char *path, char **why);
+/* Finds the servers of a target, as indexes of the list. Returns an exit code, with *why on failure. */
+int sources_select(const struct sources *s, const char *target, member_set *selected, char **why);
 /* Finds the source that the user specified: an id, zooN, a role, or a folder. If text is NULL,
  * chooses the server with the latest data. If *chosen is `made`, the caller frees it with source_free(). Returns an
  * exit code, with *why on failure. */

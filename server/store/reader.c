@@ -20,6 +20,7 @@ struct store_reader {
     char *snapshot_dir, *path; /* the present places of the snapshots and of the log */
     bool shared; /* a server uses log.db, so SQLite's locks are needed */
     sqlite3 *db; /* NULL: there is no log.db */
+    sqlite3_stmt *cursor; /* of reader_seek(); NULL at the end of the log */
     struct store_extent extent;
     int64_t format; /* of log.db; format 1 has no checksums */
     int64_t unsummed, voided_above, voided_upto;
@@ -130,6 +131,7 @@ static int look_at_snapshots(struct store_reader *r, char **why)
     if (e->last < e->base) e->last = e->base;
     for (size_t i = 0; i < n; i++) {
         if (!usable(r, zxids[i])) continue;
+        if (zxids[i] > e->snapshot) e->snapshot = zxids[i];
         if (zxids[i] > e->last) e->last = zxids[i];
         if (e->base > 0) e->oldest = zxids[i]; /* the list is sorted newest first */
     }
@@ -141,7 +143,7 @@ static int look_at_snapshots(struct store_reader *r, char **why)
 static int look(struct store_reader *r, char **why)
 {
     struct store_extent *e = &r->extent;
-    *e = (struct store_extent){.accepted_epoch = -1, .current_epoch = -1};
+    *e = (struct store_extent){.snapshot = -1, .accepted_epoch = -1, .current_epoch = -1};
     r->format = r->unsummed = r->voided_above = r->voided_upto = 0;
     if (r->db) {
         const struct db_keyed all[] = {
@@ -212,6 +214,41 @@ static int choose(struct store_reader *r, int64_t at, int64_t *zxid, char **why)
     return rc;
 }
 
+/* --- records --- */
+
+/* Returns a statement for the records with above < zxid <= upto, or NULL with a line in *why. */
+static sqlite3_stmt *select_records(struct store_reader *r, int64_t above, int64_t upto, char **why)
+{
+    const char *sql = r->format == 1 ? "SELECT zxid, record, NULL FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid"
+                                     : "SELECT zxid, record, sum FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid";
+    sqlite3_stmt *st = db_prepare(r->db, sql, "read the log", why);
+    if (!st) return NULL;
+    sqlite3_bind_int64(st, 1, above < r->extent.base ? r->extent.base : above);
+    sqlite3_bind_int64(st, 2, upto);
+    return st;
+}
+
+/* Reads and verifies the next record of that statement. The result is that of reader_next(). */
+static int step_record(struct store_reader *r, sqlite3_stmt *st, int64_t *zxid, struct slice *record, char **why)
+{
+    int rc = sqlite3_step(st);
+    if (rc == SQLITE_DONE) return 0;
+    if (rc != SQLITE_ROW) return db_error(r->db, rc, NULL, "read the log", why);
+
+    *zxid = sqlite3_column_int64(st, 0);
+    *record = db_column(st, 1);
+    bool unsummed = *zxid <= r->unsummed && sqlite3_column_type(st, 2) == SQLITE_NULL;
+    if (unsummed || sqlite3_column_int64(st, 2) == log_sum(*zxid, *record)) return 1;
+    return fail_with(why, "%s: table log, zxid 0x%" PRIx64 ": the checksum of this transaction is wrong; %s", r->path,
+                     (uint64_t)*zxid, db_damaged());
+}
+
+static void end_cursor(struct store_reader *r)
+{
+    sqlite3_finalize(r->cursor);
+    r->cursor = NULL;
+}
+
 /* --- public functions --- */
 
 struct store_reader *reader_open(const char *data_dir, const char *log_dir, char **why)
@@ -242,6 +279,7 @@ struct store_reader *reader_open(const char *data_dir, const char *log_dir, char
 void reader_close(struct store_reader *r)
 {
     if (!r) return;
+    end_cursor(r);
     sqlite3_close(r->db);
     free(r->data_dir);
     free(r->log_dir);
@@ -252,6 +290,7 @@ void reader_close(struct store_reader *r)
 
 void reader_rest(struct store_reader *r)
 {
+    end_cursor(r);
     if (r->db && !sqlite3_get_autocommit(r->db)) db_exec(r->db, "END", "read it", NULL);
 }
 
@@ -298,26 +337,45 @@ int reader_load(struct store_reader *r, int64_t at, const struct store_sink *sin
 
 int reader_records(struct store_reader *r, int64_t above, int64_t upto, reader_record_fn *fn, void *arg, char **why)
 {
-    const char *sql = r->format == 1 ? "SELECT zxid, record, NULL FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid"
-                                     : "SELECT zxid, record, sum FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid";
     if (!r->db) return 0;
-    if (above < r->extent.base) above = r->extent.base;
+    sqlite3_stmt *st = select_records(r, above, upto, why);
+    if (!st) return -1;
+
+    int64_t zxid = 0;
+    struct slice record = SLICE_NULL;
+    int rc;
+    while ((rc = step_record(r, st, &zxid, &record, why)) == 1) fn(arg, zxid, record);
+    sqlite3_finalize(st);
+    return rc;
+}
+
+int reader_seek(struct store_reader *r, int64_t above, char **why)
+{
+    end_cursor(r);
+    if (!r->db) return 0;
+    r->cursor = select_records(r, above, INT64_MAX, why);
+    return r->cursor ? 0 : -1;
+}
+
+int reader_next(struct store_reader *r, int64_t *zxid, struct slice *record, char **why)
+{
+    int rc = r->cursor ? step_record(r, r->cursor, zxid, record, why) : 0;
+    if (rc != 1) end_cursor(r);
+    return rc;
+}
+
+int reader_last_zxids(struct store_reader *r, int64_t *zxids, size_t most, char **why)
+{
+    if (!r->db) return 0;
+    const char *sql = "SELECT zxid FROM log WHERE zxid > ?1 ORDER BY zxid DESC LIMIT ?2";
     sqlite3_stmt *st = db_prepare(r->db, sql, "read the log", why);
     if (!st) return -1;
-    sqlite3_bind_int64(st, 1, above);
-    sqlite3_bind_int64(st, 2, upto);
-    int rc, bad = 0;
-    while (bad == 0 && (rc = sqlite3_step(st)) == SQLITE_ROW) {
-        int64_t zxid = sqlite3_column_int64(st, 0);
-        struct slice record = db_column(st, 1);
-        bool unsummed = zxid <= r->unsummed && sqlite3_column_type(st, 2) == SQLITE_NULL;
-        if (unsummed || sqlite3_column_int64(st, 2) == log_sum(zxid, record))
-            fn(arg, zxid, record);
-        else
-            bad = fail_with(why, "%s: table log, zxid 0x%" PRIx64 ": the checksum of this transaction is wrong; %s",
-                            r->path, (uint64_t)zxid, db_damaged());
-    }
-    if (bad == 0 && rc != SQLITE_DONE) bad = db_error(r->db, rc, NULL, "read the log", why);
+    sqlite3_bind_int64(st, 1, r->extent.base);
+    sqlite3_bind_int64(st, 2, (int64_t)most);
+
+    int rc, n = 0;
+    while ((rc = sqlite3_step(st)) == SQLITE_ROW) zxids[n++] = sqlite3_column_int64(st, 0);
+    if (rc != SQLITE_DONE) n = db_error(r->db, rc, NULL, "read the log", why);
     sqlite3_finalize(st);
-    return bad;
+    return n;
 }

@@ -14,6 +14,7 @@ struct store_extent {
                         * zxid of a snapshot */
     int64_t last;      /* the newest state: zxid of the last record or of a newer snapshot; 0: none */
     int64_t committed; /* the highest zxid known to be committed; later transactions may still be truncated */
+    int64_t snapshot;  /* the zxid of the newest snapshot, which is not checked for damage; -1: none */
     int64_t accepted_epoch, current_epoch; /* -1: never stored */
 };
 
@@ -40,5 +41,15 @@ int reader_load(struct store_reader *r, int64_t at, const struct store_sink *sin
  * checksum is wrong. */
 typedef void reader_record_fn(void *arg, int64_t zxid, struct slice record);
 int reader_records(struct store_reader *r, int64_t above, int64_t upto, reader_record_fn *fn, void *arg, char **why);
+
+/* Moves the reader's cursor to the first record above a zxid. reader_rest() ends the cursor. Returns 0, or -1 with a
+ * line in *why. */
+int reader_seek(struct store_reader *r, int64_t above, char **why);
+/* Reads the record at the cursor, which is valid until the cursor moves again. Returns 1, 0 at the end of the log, or
+ * -1 with a line in *why. */
+int reader_next(struct store_reader *r, int64_t *zxid, struct slice *record, char **why);
+
+/* Stores the zxids of the last `most` records, newest first. Returns their number, or -1 with a line in *why. */
+int reader_last_zxids(struct store_reader *r, int64_t *zxids, size_t most, char **why);
 
 #endif

@@ -9,11 +9,13 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
+#include "launcher/cluster/targets.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/tools/data/log_columns.h"
 #include "launcher/tools/data/selection.h"
 #include "launcher/tools/data/txn_text.h"
 #include "launcher/znodes/state.h"
@@ -28,6 +30,7 @@ struct log_options {
     int64_t above; /* only transactions with a higher zxid */
     const char *server;
     bool following;
+    long ends; /* for the web page: the number of transactions at the end of each log */
 };
 
 static struct log_options given = {.above = -1};
@@ -55,8 +58,9 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("f,follow", &given.following, "print new transactions until Ctrl-C"),
     OPT_SERVER("server", "TARGET", &given.server,
                "read the log of this server (default: of those with the highest zxid, the one with the longest log). "
-               "TARGET can be the path of a "
+               "`all` or a list shows the logs side by side. TARGET can be the path of a "
                "dataDir (zkserver or Apache ZooKeeper); then no cluster is needed"),
+    OPT_NUMBER("ends", "N", &given.ends, 1, 100, NULL),
     {0}};
 
 struct log_printing {
@@ -199,6 +203,45 @@ static const struct source *with_longest_log(const struct sources *sources, cons
     return best;
 }
 
+static int show_merged(const struct globals *g, const struct log_options *opts, struct log_merge *merge)
+{
+    const struct merged_log *longest = NULL;
+    for (const struct merged_log *log = merge->logs; log < merge->logs + merge->n; log++) {
+        bool has_data = log->source->apache || log->extent.last > 0;
+        if (has_data && (!longest || log->extent.base < longest->extent.base)) longest = log;
+    }
+
+    if (longest) {
+        int64_t base = longest->extent.base;
+        if (opts->above >= 0 && opts->above < base) return talk_fail(EXIT_REFUSED, begins_later(longest->source, base));
+        print_beginning(opts, longest->source, base);
+    }
+    return log_columns_print(merge, opts->above, &opts->filter, g->json);
+}
+
+static int show_side_by_side(const struct globals *g, const struct log_options *opts)
+{
+    struct sources sources;
+    struct log_merge merge;
+    member_set selected;
+    char *why = NULL;
+    if (sources_of_cluster(&sources, g, &why) != 0) return talk_fail(EXIT_FAILED, why);
+    int exit = sources_select(&sources, opts->server, &selected, &why);
+    if (exit) {
+        sources_free(&sources);
+        return talk_fail(exit, why);
+    }
+
+    log_merge_open(&merge, &sources, selected, opts->ends > 0);
+    if (opts->ends > 0)
+        log_columns_print_ends(&merge, (size_t)opts->ends);
+    else
+        exit = show_merged(g, opts, &merge);
+    log_merge_close(&merge);
+    sources_free(&sources);
+    return exit;
+}
+
 static int run_log(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int exit = EXIT_DONE;
@@ -206,9 +249,17 @@ static int run_log(const struct command *self, struct globals *g, int argc, char
     if (given.since) given.above = given.since - 1;
     bool folder = given.server && source_is_folder(given.server);
     if (!folder && (exit = cluster_refuse_attached(g, "log"))) return exit;
+    bool is_plural = given.server && !folder && targets_are_plural(given.server);
+    if (is_plural && !given.following) return show_side_by_side(g, &given);
+
     struct selection chosen = {.names = {given.server}, .n = 1};
     char *why = NULL;
     exit = selection_open(&chosen, g, &why);
+    if (exit == EXIT_USAGE && is_plural) {
+        char *cause = why;
+        why = xasprintf("--follow reads the log of one server: %s", cause);
+        free(cause);
+    }
     const struct source *from = chosen.from[0];
     if (!exit && !given.server) from = with_longest_log(&chosen.sources, from);
     if (!exit && from->apache && given.following) {
@@ -223,13 +274,19 @@ static int run_log(const struct command *self, struct globals *g, int argc, char
 const struct command cmd_log = {
     .name = "log",
     .args = "[--path PATH] [--session ID] [--since ZXID] [--follow]",
-    .summary = "Show the transaction log of a server.",
+    .summary = "Show the transaction log of one or all servers.",
     .help = "Prints zxid, time (UTC), session, type, path and value of each transaction. If the log begins after a "
             "purge or a snapshot transfer, standard error names the zxid. The "
-            "newest transactions may be uncommitted. Works while the server runs or is down.\n",
+            "newest transactions may be uncommitted. Works while the server runs or is down.\n"
+            "\n"
+            "With several servers, prints each transaction once, with a column for each server. A column shows whether "
+            "the transaction is in that log (+), missing (-), or before the beginning of the log (<). Different "
+            "transactions with the same zxid get separate lines (!). S marks the newest snapshot of a zkserver. An "
+            "unreadable log (?) makes the exit code 1.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster log --path /app -f\n"
+             "  pseudo-cluster log --server all\n"
              "  pseudo-cluster log --server 2 --since 0x100000004\n"
              "  pseudo-cluster log --server /backup/zookeeper\n"
              "\n"

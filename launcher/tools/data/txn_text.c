@@ -145,7 +145,7 @@ bool txn_matches(const struct txn_filter *f, struct slice txn)
     return txn_part_get(&c, h.type, &w) && touches(&w, f->path);
 }
 
-void txn_put(struct bytes *b, struct slice txn)
+void txn_put_operation(struct bytes *b, struct slice txn, int column)
 {
     struct cursor c = cursor_slice(txn);
     struct txn_header h;
@@ -154,9 +154,6 @@ void txn_put(struct bytes *b, struct slice txn)
         bytes_printf(b, "%d bytes that are not a valid transaction\n", (int)txn.len);
         return;
     }
-    bytes_printf(b, "0x%" PRIx64 "  ", (uint64_t)h.zxid);
-    time_put(b, h.time);
-    bytes_printf(b, "  0x%" PRIx64 "  ", (uint64_t)h.session);
     if (!txn_part_get(&c, h.type, &w)) {
         bytes_printf(b, "%s (%d), %d bytes\n", opcode_name(h.type), h.type, (int)txn.len);
         return;
@@ -166,10 +163,22 @@ void txn_put(struct bytes *b, struct slice txn)
     if (h.type != OP_MULTI) return;
     struct cursor at = vector_elements(w.ops);
     for (int32_t i = 0; i < w.ops.count && txn_part_next(&at, &part); i++) {
-        bytes_printf(b, "    ");
+        bytes_printf(b, "%*s", column + 4, "");
         what_put(b, &part);
         bytes_u8(b, '\n');
     }
+}
+
+void txn_put(struct bytes *b, struct slice txn)
+{
+    struct cursor c = cursor_slice(txn);
+    struct txn_header h;
+    if (txn_header_get(&c, &h)) {
+        bytes_printf(b, "0x%" PRIx64 "  ", (uint64_t)h.zxid);
+        time_put(b, h.time);
+        bytes_printf(b, "  0x%" PRIx64 "  ", (uint64_t)h.session);
+    }
+    txn_put_operation(b, txn, 0);
 }
 
 json_t *txn_json(struct slice txn)

@@ -15,6 +15,8 @@ bool txn_matches(const struct txn_filter *f, struct slice txn);
 
 /* Appends a line with zxid, time, session, type, path and value. A multi has another, indented line for each part. */
 void txn_put(struct bytes *b, struct slice txn);
+/* Appends the same without zxid, time and session. column: the length of the line so far, for the parts of a multi. */
+void txn_put_operation(struct bytes *b, struct slice txn, int column);
 
 /* Returns {"zxid", "epoch", "time" (ms), "session", "cxid", "type"} and the fields of the type: "path", "data" or
  * "base64", "acl", "version", "ttl", "ephemeral", "timeout", "error", "paths", "ops". A new reference. */

@@ -28,6 +28,8 @@ static const struct ui_reading {
     {"tree", "at", "--at", HEX},
     {"tree", "server", "--server", WORDS},
     {"log", "since", "--since", HEX},
+    {"log", "server", "--server", WORDS},
+    {"log", "ends", "--ends", NUMBERS},
     {"timeline", "last", "--last", NUMBERS},
     {"timeline", "samples", "--samples", WORDS},
     {"why", "about", NULL, WORDS},

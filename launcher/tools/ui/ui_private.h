@@ -57,7 +57,7 @@ json_t *rejoin_answer(const struct rejoin *r, const char *nonce, const char *tok
 /* Starts the command that the query describes, with --json:
  *
  *   of=tree [path=/app] [at=0x100000004] [server=2]
- *   of=log [since=0x100000004]
+ *   of=log [since=0x100000004] [server=all] [ends=20]
  *   of=timeline [last=20] [samples=3m]
  *   of=why [about=zoo3 or a session]
  *

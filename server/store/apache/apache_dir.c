@@ -331,49 +331,92 @@ const char *apache_dir_epochs(const char *data_dir, int64_t *accepted, int64_t *
 
 /* --- the logs alone --- */
 
-struct log_listing {
-    int64_t above; /* the last transaction that was passed on */
-    void (*fn)(void *arg, int64_t zxid, struct slice txn);
-    void *arg;
+struct apache_records {
+    struct apache_files logs;
+    size_t file;  /* the index of the log at the cursor */
+    bool is_open; /* `content` and `log` belong to that file */
+    struct bytes content;
+    struct apache_log log;
+    int64_t above; /* the last transaction that was returned */
 };
 
-static int list_file(struct log_listing *l, const struct apache_file *f, char **why)
+/* Reads the next transaction of the current file. Returns false at its end, or with r->log.problem on failure. */
+static bool next_in_file(struct apache_records *r, struct slice *txn)
 {
-    struct bytes b = {0};
-    struct apache_log log;
-    struct slice txn;
-    struct txn_header h;
-    int rc = 0;
-    const char *problem = read_content(f->path, &b, NULL);
-    if (!problem) apache_log_open(&log, b.data, b.len);
-    while (!problem && apache_log_next(&log, &txn)) {
-        struct cursor c = cursor_slice(txn);
-        if (!txn_header_get(&c, &h)) {
-            problem = "contains an invalid transaction";
-        } else if (h.zxid > l->above) {
-            l->fn(l->arg, h.zxid, txn);
-            l->above = h.zxid;
-        }
+    if (!r->is_open) {
+        r->log.problem = read_content(r->logs.list[r->file].path, &r->content, NULL);
+        if (r->log.problem) return false;
+        apache_log_open(&r->log, r->content.data, r->content.len);
+        r->is_open = true;
     }
-    if (!problem) problem = log.problem;
-    if (problem) rc = fail_with(why, "%s %s, behind 0x%" PRIx64, f->path, problem, (uint64_t)l->above);
-    bytes_free(&b);
-    return rc;
+
+    while (apache_log_next(&r->log, txn)) {
+        struct cursor c = cursor_slice(*txn);
+        struct txn_header h;
+        if (!txn_header_get(&c, &h)) {
+            r->log.problem = "contains an invalid transaction";
+            return false;
+        }
+        if (h.zxid <= r->above) continue;
+        r->above = h.zxid;
+        return true;
+    }
+    return false;
+}
+
+struct apache_records *apache_records_open(const char *log_dir, int64_t *base, char **why)
+{
+    struct apache_records *r = xcalloc(1, sizeof *r);
+    char *folder = apache_folder(log_dir);
+    int rc = apache_files_find(&r->logs, folder, "log.", why);
+    free(folder);
+    *base = r->logs.n > 0 ? r->logs.list[0].zxid - 1 : 0;
+    if (rc == 0) return r;
+    apache_records_close(r);
+    return NULL;
+}
+
+void apache_records_close(struct apache_records *r)
+{
+    if (!r) return;
+    apache_files_free(&r->logs);
+    bytes_free(&r->content);
+    free(r);
+}
+
+void apache_records_seek(struct apache_records *r, int64_t above)
+{
+    r->above = above;
+    r->is_open = false;
+    r->file = 0;
+    while (r->file + 1 < r->logs.n && r->logs.list[r->file + 1].zxid - 1 <= above) r->file++;
+}
+
+int apache_records_next(struct apache_records *r, int64_t *zxid, struct slice *txn, char **why)
+{
+    for (; r->file < r->logs.n; r->file++) {
+        if (next_in_file(r, txn)) {
+            *zxid = r->above;
+            return 1;
+        }
+        const char *path = r->logs.list[r->file].path;
+        if (r->log.problem) return fail_with(why, "%s %s, behind 0x%" PRIx64, path, r->log.problem, (uint64_t)r->above);
+        r->is_open = false;
+    }
+    return 0;
 }
 
 int apache_dir_records(const char *log_dir, int64_t above, int64_t *base,
                        void (*fn)(void *arg, int64_t zxid, struct slice txn), void *arg, char **why)
 {
-    struct apache_files logs = {0};
-    struct log_listing l = {above, fn, arg};
-    char *folder = apache_folder(log_dir);
-    int rc = apache_files_find(&logs, folder, "log.", why);
-    *base = logs.n > 0 ? logs.list[0].zxid - 1 : 0;
-    for (size_t i = 0; i < logs.n && rc == 0; i++) {
-        bool later = i + 1 < logs.n && logs.list[i + 1].zxid <= above + 1; /* the next log has all of them */
-        if (!later) rc = list_file(&l, &logs.list[i], why);
-    }
-    apache_files_free(&logs);
-    free(folder);
+    struct apache_records *r = apache_records_open(log_dir, base, why);
+    if (!r) return -1;
+
+    int64_t zxid = 0;
+    struct slice txn = SLICE_NULL;
+    int rc;
+    apache_records_seek(r, above);
+    while ((rc = apache_records_next(r, &zxid, &txn, why)) == 1) fn(arg, zxid, txn);
+    apache_records_close(r);
     return rc;
 }

@@ -42,6 +42,17 @@ void apache_state_free(struct apache_state *s);
 int apache_dir_records(const char *log_dir, int64_t above, int64_t *base,
                        void (*fn)(void *arg, int64_t zxid, struct slice txn), void *arg, char **why);
 
+/* A cursor over the same transactions. It keeps one log file in memory. */
+struct apache_records;
+/* Lists the logs, and sets *base as above. Returns NULL with a line in *why on failure. */
+struct apache_records *apache_records_open(const char *log_dir, int64_t *base, char **why);
+void apache_records_close(struct apache_records *r);
+/* Moves the cursor to the first transaction above a zxid. */
+void apache_records_seek(struct apache_records *r, int64_t above);
+/* Reads the transaction at the cursor, which is valid until the cursor moves again. Returns 1, 0 at the end of the
+ * logs, or -1 with a line in *why. */
+int apache_records_next(struct apache_records *r, int64_t *zxid, struct slice *txn, char **why);
+
 /* Reads the accepted and the current epoch; -1 for a file that does not exist or contains no valid epoch. Returns
  * the name of a file of the second kind, or NULL. */
 const char *apache_dir_epochs(const char *data_dir, int64_t *accepted, int64_t *current);
