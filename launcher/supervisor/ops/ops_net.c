@@ -22,7 +22,9 @@ json_t *cut_links(const struct supervisor *s)
     json_t *all = NULL;
     for (size_t from = 0; from < s->n; from++) {
         for (size_t to = 0; to < s->n; to++) {
-            if (from == to || !links_cut(&s->links, from, to)) continue;
+            bool is_removed =
+                s->servers[from].member->membership == MEMBER_GONE || s->servers[to].member->membership == MEMBER_GONE;
+            if (is_removed || !links_cut(&s->links, from, to)) continue;
             if (!all) all = json_array();
             json_array_append_new(all, json_pack("[i, i]", s->servers[from].member->id, s->servers[to].member->id));
         }

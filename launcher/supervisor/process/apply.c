@@ -58,6 +58,8 @@ static void put_faults(struct bytes *b, struct server *v, bool starts)
     size_t self = (size_t)(v - s->servers);
     for (size_t i = 0; i < s->n; i++) {
         struct link_state l = links_between(&s->links, self, i), *told = &v->told[i];
+        /* A server identifies a link by the id of the peer, and a new member can have the id of a removed one. */
+        if (s->servers[i].member->membership == MEMBER_GONE) l = (struct link_state){0};
         bool same = l.in_cut == told->in_cut && l.out_cut == told->out_cut && l.delay_us == told->delay_us &&
                     l.jitter_us == told->jitter_us;
         if (i == self || same) continue;

@@ -16,6 +16,16 @@ SILENCE = TICK_MS * SYNC_LIMIT / 1000
 
 
 class Partitions(Case):
+    def test_a_new_member_with_the_id_of_a_removed_one(self):
+        folder = self.cluster()
+        for command in "up 3 --fast --tick 200ms", "slow 3 --delay 1ms", "remove 3", "add", "slow all --delay 1ms", "heal":
+            self.ok(folder, *command.split())
+        fault = self.done(folder, "isolate", "3")["facts"]["fault"]
+        self.assertEqual(sorted(fault["cut"]), [[1, 3], [2, 3], [3, 1], [3, 2]])
+        self.ok(folder, "wait", "role", "3", "looking")
+        self.ok(folder, "heal")
+        self.ok(folder, "wait", "serving", "=", "3")
+
     @harness.slow
     def test_an_isolated_leader_commits_nothing_and_the_others_go_on(self):
         folder = self.up(3)
