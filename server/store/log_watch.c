@@ -143,7 +143,10 @@ static enum name_state compare_name(const char *path, int fd)
     struct stat named, held;
     if (stat(path, &named) != 0) return errno == ENOENT ? NAME_DELETED : NAME_OURS;
     if (fstat(fd, &held) != 0) return NAME_OURS;
-    if (named.st_ino != held.st_ino) return named.st_size == 0 ? NAME_EMPTY : NAME_REPLACED;
+
+    /* On FAT, an empty file has no reliable number. If the files do differ, the first write shows it. */
+    bool may_lack_number = named.st_size == 0 && held.st_size == 0 && held.st_nlink > 0;
+    if (named.st_ino != held.st_ino && !may_lack_number) return named.st_size == 0 ? NAME_EMPTY : NAME_REPLACED;
 
     keep_fresh(path, &named);
     return NAME_OURS;

@@ -1,6 +1,7 @@
 /* A library for LD_PRELOAD that imitates a network share which reconnects. While the file $SHARE_FAILS exists, stat()
  * fails with EIO. While the file $SHARE_RENUMBERS exists, all files have other inode numbers. stat() appends its path
- * to the file, so that a test can wait for the calls. */
+ * to the file, so that a test can wait for the calls. If $SHARE_IS_FAT is set, stat() reports another number for a
+ * file while it is empty. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -33,6 +34,7 @@ int stat(const char *path, struct stat *st)
 
     if (fstatat(AT_FDCWD, path, st, 0) != 0) return -1;
     if (is_switched_on("SHARE_RENUMBERS", path)) st->st_ino += INODE_SHIFT;
+    if (getenv("SHARE_IS_FAT") && S_ISREG(st->st_mode) && st->st_size == 0) st->st_ino += INODE_SHIFT;
     return 0;
 }
 

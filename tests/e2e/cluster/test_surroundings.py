@@ -57,7 +57,7 @@ class SharedFolder(launcher_case.Case):
 class UnsteadyShare(launcher_case.Case):
     """A network share that reconnects."""
 
-    def survive(self, variable):
+    def survive(self, variable, options=("--fast",)):
         """Keeps the condition until the supervisor and both servers have examined their files twice."""
         libc, version = platform.libc_ver()
         try:
@@ -68,7 +68,7 @@ class UnsteadyShare(launcher_case.Case):
             self.skipTest(str(e))
         folder, calls = self.cluster(), pathlib.Path(self.folder, "calls")
         self.env.update({variable: str(calls), "ASAN_OPTIONS": "verify_asan_link_order=0"})
-        self.ok(folder, "up", "2", "--fast")
+        self.ok(folder, "up", "2", *options)
 
         calls.touch()
         names = ("supervisor.pid\n", "zoo1/version-2/log.sqlite\n", "zoo2/version-2/log.sqlite\n")
@@ -79,6 +79,12 @@ class UnsteadyShare(launcher_case.Case):
         folder, _ = self.survive("SHARE_RENUMBERS")
         self.ok(folder, "cli", "create", "/a")
         self.assertEqual(self.status(folder)["running"], 2)
+
+    def test_the_number_of_an_empty_file_proves_no_deletion(self):
+        self.env["SHARE_IS_FAT"] = "1"
+        folder, _ = self.survive("SHARE_RENUMBERS", options=())
+        self.ok(folder, "cli", "create", "/a")
+        self.assertNotIn("log.sqlite", self.ok(folder, "logs", "-n", "0"))
 
     def test_an_error_is_no_deletion(self):
         folder, calls = self.survive("SHARE_FAILS")
