@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/quote.h"
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/network/hostnames.h"
@@ -22,15 +23,20 @@ void table_put(struct bytes *out, const char *const *cells, size_t columns, size
 {
     enum { ALIGNED_MOST = 500 }; /* a longer cell does not widen its column */
     size_t *widths = xcalloc(columns, sizeof *widths);
+    struct bytes *escaped = xcalloc(rows * columns, sizeof *escaped);
     for (size_t i = 0; i < rows * columns; i++) {
-        size_t len = strlen(cells[i]);
+        line_put(&escaped[i], cells[i], strlen(cells[i]));
+        size_t len = escaped[i].len;
         if (len > widths[i % columns] && len <= ALIGNED_MOST) widths[i % columns] = len;
     }
     for (size_t r = 0; r < rows; r++) {
+        struct bytes *row = &escaped[r * columns];
         bytes_printf(out, "  ");
-        for (size_t c = 0; c + 1 < columns; c++) bytes_printf(out, "%-*s  ", (int)widths[c], cells[r * columns + c]);
-        bytes_printf(out, "%s\n", cells[r * columns + columns - 1]);
+        for (size_t c = 0; c + 1 < columns; c++) bytes_printf(out, "%-*s  ", (int)widths[c], bytes_text(&row[c]));
+        bytes_printf(out, "%s\n", bytes_text(&row[columns - 1]));
     }
+    for (size_t i = 0; i < rows * columns; i++) bytes_free(&escaped[i]);
+    free(escaped);
     free(widths);
 }
 

@@ -6,7 +6,7 @@
 #include "launcher/cluster/cluster_status.h"
 
 /* Appends rows with the given number of cells. Rows are indented by two blanks, and cells are separated by two. The
- * last column is not padded. */
+ * last column is not padded. Control characters in a cell are escaped. */
 void table_put(struct bytes *out, const char *const *cells, size_t columns, size_t rows);
 
 /* A table that is filled cell by cell, and owns its cells. */

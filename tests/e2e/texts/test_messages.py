@@ -44,6 +44,13 @@ why
 ZKCLI = ["", "get", "create /x y", "setAcl /m", "addauth", "set /m x -v", "-timeout", "-client-configuration", "-server", "create /y @"]
 
 
+class Tables(launcher_case.Case):
+    def test_the_name_of_a_folder_stays_in_its_cell(self):
+        self.up(1, "a\nb\x1b[2J")
+        _, row = self.ok(None, "ps").splitlines()
+        self.assertTrue(row.endswith(r"a\nb\x1b[2J"), row)
+
+
 class Messages(launcher_case.Case):
     def printed(self, name, *args):
         done = subprocess.run([program(name), *args], cwd=self.folder, env=self.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
