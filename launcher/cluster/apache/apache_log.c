@@ -31,16 +31,25 @@ static bool is_exception(const char *line)
 char *apache_log_reason(const char *path)
 {
     enum { TAIL = 64 << 10 };
-    char line[1024], *class = NULL, *reason = NULL;
+    char line[1024], *class = NULL, *reason = NULL, *no_memory = NULL;
     FILE *f = fopen(path, "r");
     if (!f) return NULL;
     if (fseek(f, -TAIL, SEEK_END) != 0) rewind(f);
     while (fgets(line, sizeof line, f)) {
         line[strcspn(line, "\n")] = '\0';
         char *found = missing_class(line);
+        const char *error = strstr(line, "java.lang.OutOfMemoryError");
         if (found) {
             free(class);
             class = found;
+        } else if (strstr(line, "Reading configuration from")) {
+            /* The earlier lines belong to another process. */
+            free(class);
+            free(reason);
+            free(no_memory);
+            class = reason = no_memory = NULL;
+        } else if (error) {
+            if (!no_memory) no_memory = xstrdup(error);
         } else if (is_exception(line)) {
             free(reason);
             reason = xstrdup(line);
@@ -51,6 +60,14 @@ char *apache_log_reason(const char *path)
         free(reason);
         reason = xasprintf("the class %s is not on the class path; add its jar to $ZOOKEEPER_HOME/lib", class);
         free(class);
+    }
+    if (no_memory) {
+        /* The other errors are its consequences. */
+        free(reason);
+        reason = xasprintf("the JVM has run out of memory (%s). For a larger heap, run `down`, and then `up` with "
+                           "a higher limit, such as SERVER_JVMFLAGS=-Xmx2g",
+                           no_memory);
+        free(no_memory);
     }
     return reason ? reason : last_line(path);
 }

@@ -265,6 +265,9 @@ static void add_crash(struct why *w, const struct why_scene *s, const struct ser
                                  : "; its log may show the reason"));
     } else if (code < 0) {
         why_add(w, "exit", id, since, xasprintf("it could not be started: %s", last));
+    } else if (code == 0) {
+        /* Apache ZooKeeper can exit with 0 after a fatal error. */
+        why_add(w, "exit", id, since, xasprintf("exited unexpectedly with code 0%s%s", *last ? ": " : "", last));
     } else {
         why_add(w, crash_cause(code), id, since,
                 is_ended_by_fault(row) && server_exit_is_disk(code)

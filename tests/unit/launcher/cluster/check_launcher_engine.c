@@ -85,6 +85,10 @@ TEST(the_log_names_the_reason)
         {"java.lang.RuntimeException: My id 1 not in the peer list\n\tat a.b(C.java:1)\nERROR - Exiting JVM with code "
          "1\n",
          "java.lang.RuntimeException: My id 1 not in the peer list"},
+        {"java.lang.OutOfMemoryError: Java heap space\njava.io.IOException: closed\nINFO Exiting normally\n",
+         "the JVM has run out of memory (java.lang.OutOfMemoryError: Java heap space). For a larger heap, run `down`, "
+         "and then `up` with a higher limit, such as SERVER_JVMFLAGS=-Xmx2g"},
+        {"java.lang.OutOfMemoryError: Java heap space\nINFO Reading configuration from: zoo.cfg\nINFO b\n", "INFO b"},
         {"INFO a\nINFO b\n", "INFO b"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char *reason = reason_in(cases[i][0]);
