@@ -1,13 +1,27 @@
 /* Reads a text file in UTF-8 or UTF-16. */
 #include "launcher/system/text_file.h"
 
+#include <errno.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "os/files/file.h"
+
+enum { GIB_MOST = 2 }; /* the whole text is in memory */
+
+/* Returns like file_read(). A regular file that exceeds the limit is not read. */
+static int read_within_limit(struct bytes *b, const char *file, bool is_input)
+{
+    const size_t most = (size_t)GIB_MOST << 30;
+    struct stat st;
+    int rc = is_input ? fstat(STDIN_FILENO, &st) : stat(file, &st);
+    if (rc == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size > most) return EFBIG;
+    return file_read(b, file, most);
+}
 
 int text_file_read(struct bytes *text, const char *file, char **why)
 {
@@ -15,9 +29,11 @@ int text_file_read(struct bytes *text, const char *file, char **why)
     struct bytes b = {0};
     bool big_endian;
     bool is_input = strcmp(file, "-") == 0;
-    int error = is_input ? file_read_from(&b, STDIN_FILENO, FILE_ANY_SIZE) : file_read(&b, file, FILE_ANY_SIZE);
+    int error = read_within_limit(&b, file, is_input);
     if (error != 0) {
-        *why = xasprintf("%s: %s", is_input ? "standard input" : file, strerror(error));
+        const char *name = is_input ? "standard input" : file;
+        *why = error == EFBIG ? xasprintf("%s: exceeds the limit of %d GiB; use several smaller files", name, GIB_MOST)
+                              : xasprintf("%s: %s", name, strerror(error));
         bytes_free(&b);
         return -1;
     }

@@ -11,6 +11,7 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import threading
 import time
 
@@ -207,6 +208,15 @@ class Replace(Case):
 
 
 class Files(Case):
+    def test_a_file_above_the_limit_is_not_read(self):
+        folder, path = self.up(1), self.file([])
+        os.truncate(path, 3 << 30)
+        process = self.start(folder, "import", path, stderr=subprocess.STDOUT)
+        self.assertIn("2 GiB", process.stdout.read())
+        _, status, used = os.wait4(process.pid, 0)
+        self.assertEqual(os.WEXITSTATUS(status), 1)
+        self.assertLess(used.ru_maxrss * (1 if sys.platform == "darwin" else 1024), 1 << 30)
+
     @harness.slow
     def test_as_people_save_them(self):
         folder = self.up(1)
