@@ -151,6 +151,43 @@ bool apache_log_ends_within(const uint8_t *p, size_t len)
     }
 }
 
+bool apache_log_is_unused(const uint8_t *p, size_t len)
+{
+    return len == 0 || (p[0] == 0 && memcmp(p, p + 1, len - 1) == 0);
+}
+
+/* Returns true if a whole transaction with this checksum begins at the cursor, whatever size its header states. */
+static bool is_whole(struct cursor c, int64_t sum)
+{
+    uLong so_far = adler32(0, NULL, 0);
+    for (size_t i = 0; i < cursor_left(&c) && i <= JUTE_MAXBUFFER_PEER; i++) {
+        if (c.p[i] == END_OF_RECORD && (int64_t)so_far == sum) return true;
+        so_far = adler32(so_far, c.p + i, 1);
+    }
+    return false;
+}
+
+size_t apache_log_find_hole(const uint8_t *p, size_t len)
+{
+    struct apache_log log;
+    if (!apache_log_open(&log, p, len)) return 0;
+
+    for (struct cursor *c = &log.at;;) {
+        size_t offset = len - cursor_left(c);
+        int64_t sum = cursor_i64(c);
+        int32_t size = cursor_i32(c);
+        if (c->bad || size < 0) return 0;
+
+        const struct cursor body = *c;
+        cursor_take(c, (size_t)size);
+        if (size > 0 && cursor_u8(c) == END_OF_RECORD) continue;
+
+        /* A damaged size can include all later transactions. */
+        bool has_data_behind = !c->bad && !apache_log_is_unused(c->p, cursor_left(c));
+        return has_data_behind || (size > 0 && is_whole(body, sum)) ? offset : 0;
+    }
+}
+
 void apache_log_begin(struct bytes *b)
 {
     bytes_i32(b, MAGIC_LOG);

@@ -50,6 +50,11 @@ bool apache_log_next(struct apache_log *log, struct slice *txn);
 /* Returns true if the bytes begin a log and reach its preallocated space. apache_log_next() then needs no further byte
  * of the file. Only the sizes of the transactions are read. */
 bool apache_log_ends_within(const uint8_t *p, size_t len);
+/* Returns the offset of a zeroed or incomplete transaction after which the log continues, or 0 if there is none.
+ * apache_log_next() takes such a hole for the end, as Apache ZooKeeper does. */
+size_t apache_log_find_hole(const uint8_t *p, size_t len);
+/* Returns true if the bytes look like the preallocated space of a log. */
+bool apache_log_is_unused(const uint8_t *p, size_t len);
 
 void apache_log_begin(struct bytes *b);
 void apache_log_put(struct bytes *b, struct slice txn);

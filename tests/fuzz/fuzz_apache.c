@@ -82,6 +82,7 @@ static void replay(struct tree *t, struct slice file, bool sound)
     }
     assert(!sound || (!log.problem && !log.torn && cursor_left(&log.at) == 0));
     assert(!log.at.bad || !apache_log_ends_within(file.p, (size_t)file.len));
+    assert(apache_log_find_hole(file.p, (size_t)file.len) == 0 || !sound);
     assert(!apache_log_next(&log, &txn));
 }
 

@@ -81,6 +81,17 @@ static bool begins_an_epoch(const struct apache_files *logs)
     return logs->n > 0 && (logs->list[0].zxid & UINT32_MAX) == 1;
 }
 
+/* Returns false if the file has data after the offset, or cannot be read. */
+static bool is_unused_from(int fd, size_t offset)
+{
+    enum { STEP = 256 << 10 };
+    uint8_t *part = xmalloc(STEP);
+    ssize_t n;
+    while ((n = pread(fd, part, STEP, (off_t)offset)) > 0 && apache_log_is_unused(part, (size_t)n)) offset += (size_t)n;
+    free(part);
+    return n == 0;
+}
+
 /* Reads a file in growing steps, and omits the preallocated space of a log, which is up to 64 MiB by default. Returns 0
  * or an errno. */
 static int read_used_part(struct bytes *b, const char *path)
@@ -94,6 +105,7 @@ static int read_used_part(struct bytes *b, const char *path)
         most *= 2;
         error = apache_log_ends_within(b->data, b->len) ? 0 : file_read_from(b, fd, most);
     }
+    if (error == 0 && !is_unused_from(fd, b->len)) error = file_read_from(b, fd, FILE_ANY_SIZE);
     close(fd);
     return error;
 }
@@ -110,6 +122,15 @@ static const char *read_content(const char *path, struct bytes *b, bool *unsuppo
     enum unpacked result = unpack(b, unpacked_most, &problem);
     if (unsupported) *unsupported = result == UNPACK_MISSING || result == UNPACK_TOO_LARGE;
     return problem;
+}
+
+/* Returns the offset of a hole in the log whose content is in b, or 0. A running server can append while its log is
+ * read, so a second reading must confirm the hole. */
+static size_t find_hole(const char *path, struct bytes *b)
+{
+    size_t hole = apache_log_find_hole(b->data, b->len);
+    if (hole == 0 || read_content(path, b, NULL)) return hole;
+    return apache_log_find_hole(b->data, b->len) == hole ? hole : 0;
 }
 
 /* Loads the newest complete snapshot. An incomplete one was interrupted while it was written; the previous snapshot and
@@ -253,6 +274,15 @@ static int replay_file(struct apache_dir_reader *r, const struct apache_file *f)
                        "%s %s, after zxid 0x%" PRIx64
                        "; restore the file from a backup, or import another member's dataDir",
                        f->path, log.problem, (uint64_t)s->last);
+
+    bool needs_more = rc == 0 && (r->how->at == APACHE_NEWEST || r->logged < r->how->at);
+    size_t hole = needs_more ? find_hole(f->path, &b) : 0;
+    if (hole > 0)
+        rc = fail_with(r->why,
+                       "%s continues after a damaged transaction, which follows zxid 0x%" PRIx64
+                       ". Restore the file from a backup, or import another member's dataDir. To use only the earlier "
+                       "transactions, truncate the file to %zu bytes in a copy of the folder",
+                       f->path, (uint64_t)r->logged, hole);
     bytes_free(&b);
     return rc;
 }
@@ -361,6 +391,8 @@ static bool next_in_file(struct apache_records *r, struct slice *txn)
         r->above = h.zxid;
         return true;
     }
+    if (!r->log.problem && find_hole(r->logs.list[r->file].path, &r->content) > 0)
+        r->log.problem = "continues after a damaged transaction";
     return false;
 }
 

@@ -185,6 +185,48 @@ TEST(an_apache_log_is_read_up_to_its_preallocated_space)
     ck_assert_str_eq(take_said(), "+8999 +9000");
 }
 
+/* The last hole is longer than the first steps in which a log is read. */
+TEST_LOOP(a_hole_in_an_apache_log_is_not_its_end, 0, 5)
+{
+    static const struct {
+        size_t from, len;
+        uint8_t value;
+    } damage[] = {{0, 12, 0}, {20, 512, 0}, {10, 1, 0xff}, {9, 1, 0x0f}, {0, 200 << 10, 0}};
+    struct bytes b = {0};
+    size_t fourth = 0;
+    apache_log_begin(&b);
+    for (int at = 1; at <= 9000; at++) {
+        if (at == 4) fourth = b.len;
+        apache_log_put(&b, txn_at(in_epoch_1(at)));
+    }
+    memset(b.data + fourth + damage[_i].from, damage[_i].value, damage[_i].len);
+    ck_assert_uint_eq(apache_log_find_hole(b.data, b.len), fourth);
+    put_apache("s2-2");
+    put_apache_file(logs, "log", 1, &b);
+
+    struct apache_state s;
+    struct apache_reading how = {.data_dir = data, .log_dir = logs, .at = APACHE_NEWEST};
+    int64_t base;
+    ck_fails(apache_dir_read(&s, &how, &why) == -1, "0x100000003");
+    ck_fails(apache_dir_records(logs, in_epoch_1(3), &base, see_later, NULL, &why) == -1, "0x100000003");
+    how.at = in_epoch_1(3);
+    ck_works(apache_dir_read(&s, &how, &why));
+    apache_state_free(&s);
+}
+
+TEST(an_interrupted_append_is_no_hole)
+{
+    struct bytes b = {0};
+    apache_log_begin(&b);
+    for (int at = 1; at <= 3; at++) apache_log_put(&b, txn_at(in_epoch_1(at)));
+    for (size_t written = b.len; written-- > 0;) {
+        b.data[written] = 0;
+        ck_assert_uint_eq(apache_log_find_hole(b.data, b.len), 0);
+        ck_assert_uint_eq(apache_log_find_hole(b.data, written), 0);
+    }
+    bytes_free(&b);
+}
+
 TEST(apache_logs_are_listed_from_a_zxid)
 {
     int64_t base;
