@@ -31,6 +31,7 @@ struct hex {
 #define MEMBER_OF_JSON      struct json_t *
 #define MEMBER_OF_TEXT      const char *
 #define MEMBER_OF_STATE     const char *
+#define MEMBER_OF_ZXID_OR_NULL struct hex
 #define MEMBER_OF_SYNC_MODE const char *
 #define MEMBER_OF_REASON    const char *
 #define MEMBER_OF_LINK      const char *

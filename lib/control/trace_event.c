@@ -77,9 +77,12 @@ static int64_t value_at(const struct trace_event *f, int index)
 /* Returns the name of an enum value, or a zxid or session in hexadecimal, which is written to hex. */
 static const char *field_text(enum trace_field type, int64_t v, char hex[24])
 {
+    if (type == FIELD_ZXID_OR_NULL && v == -1) return "none";
+
     switch (type) {
     case FIELD_NONE:
     case FIELD_NUMBER: break;
+    case FIELD_ZXID_OR_NULL:
     case FIELD_HEX: snprintf(hex, 24, "0x%" PRIx64, (uint64_t)v); return hex;
     case FIELD_STATE: return peer_state_name((enum peer_state)v);
     case FIELD_SYNC_MODE: return sync_mode_name((enum sync_mode)v);
@@ -108,6 +111,8 @@ void trace_json(struct bytes *b, int64_t sid, const struct trace_event *f, struc
         if (row->fields[i].type == FIELD_NONE) continue;
         if (row->fields[i].type == FIELD_NUMBER)
             json_put_int(&w, row->fields[i].name, value_at(f, i));
+        else if (row->fields[i].type == FIELD_ZXID_OR_NULL && value_at(f, i) == -1)
+            json_put_raw(&w, row->fields[i].name, SLICE_OF("null"));
         else
             json_put_text(&w, row->fields[i].name, field_text(row->fields[i].type, value_at(f, i), hex));
     }

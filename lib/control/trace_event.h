@@ -12,6 +12,7 @@ enum trace_field {
     FIELD_NONE,
     FIELD_NUMBER,
     FIELD_HEX,
+    FIELD_ZXID_OR_NULL, /* -1 is null in JSON, and "none" in text */
     FIELD_STATE,
     FIELD_SYNC_MODE,
     FIELD_REASON,

@@ -13,6 +13,11 @@
  * The file that includes this one defines the macros, so it has no include guard. The events of servers come before
  * TRACE_STARTED. */
 /* clang-format off */
+EVENT(TRACE_LOADED, "loaded", 'i', SERVER,
+      VALUE(ZXID_OR_NULL, snapshot) VALUE(HEX, zxid) VALUE(NUMBER, transactions) VALUE(NUMBER, damaged),
+      "a zkserver read its data from disk, at its start or after a restore. `snapshot` is the zxid of the snapshot, or "
+      "null if it loaded none. `transactions` counts all later rows of the log, committed or not. `zxid` is the last "
+      "zxid of these data. `damaged` counts the damaged snapshots that it skipped")
 EVENT(TRACE_STATE, "state", 'i', SERVER, VALUE(STATE, state),
       "the server changed its state to looking, following, leading or observing")
 EVENT(TRACE_VOTE, "vote", 'i', SERVER,

@@ -12,7 +12,7 @@
 #include "runtime/log.h"
 #include "runtime/server_private.h"
 
-static void show_event(struct zkserver *s, const struct trace_event *f)
+void iteration_report(struct zkserver *s, const struct trace_event *f)
 {
     if (f->kind == TRACE_CLIENT_REFUSED) {
         refusal_report(s, f);
@@ -88,7 +88,7 @@ void iteration_end(struct zkserver *s)
         if (u->n_snap > 0) store_snapshot(s->store, u->snap, u->n_snap);
         net_carry_out(s->net, u);
         if (now) note_persisted(s, store_write_now(s->store, u->disk, u->n_disk));
-        for (size_t i = 0; i < u->n_events; i++) show_event(s, &u->events[i]);
+        for (size_t i = 0; i < u->n_events; i++) iteration_report(s, &u->events[i]);
         if (s->supervision) s->supervision->carried_out(s->supervision);
         int exit_code = u->exit_code;
         update_clear(u);

@@ -29,6 +29,7 @@ static void load_snapshot(void *arg, int64_t zxid, struct slice elements)
     struct event e = {.type = EV_LOAD_SNAPSHOT, .zxid = zxid, .frame = elements};
     net_step(s->net, &e);
     s->admin_state.snapshot_zxid = zxid;
+    s->load.snapshot = s->load.zxid = zxid;
     s->load.log_us = clock_us();
     look_up(s);
 }
@@ -38,6 +39,7 @@ static void load_record(void *arg, int64_t zxid, int64_t committed, struct slice
     struct zkserver *s = arg;
     struct event e = {.type = EV_LOAD_RECORD, .zxid = zxid, .committed = committed, .frame = record};
     net_step(s->net, &e);
+    s->load.zxid = zxid;
     if (s->load.records++ % LOOK_UP_EVERY == 0) look_up(s);
 }
 
@@ -73,10 +75,17 @@ int load_disk(struct zkserver *s, struct store_epochs *epochs)
 {
     char *why = NULL;
     const struct store_sink sink = {s, load_snapshot, load_record, expect};
-    s->load.from_us = s->load.log_us = clock_us();
+    int64_t now = clock_us();
+    s->load = (struct load_progress){.from_us = now, .log_us = now, .snapshot = -1};
     int rc = store_load(s->store, &sink, epochs, &why);
     if (rc != 0) server_fail(s, EXIT_DATA_DIR, "%s", why);
     free(why);
     if (rc == 0) count_load(s);
     return rc;
+}
+
+void load_report(struct zkserver *s)
+{
+    iteration_report(s, &TRACE_EVENT(clock_us(), TRACE_LOADED, .snapshot = s->load.snapshot, .zxid = s->load.zxid,
+                                     .transactions = s->load.records, .damaged = store_damaged_snapshots(s->store)));
 }

@@ -273,6 +273,8 @@ int server_open(struct zkserver *s, uint64_t seed, struct store_epochs *epochs)
 
 int server_start(struct zkserver *s, const struct store_epochs *epochs)
 {
+    load_report(s);
+
     s->mutes_warnings = true; /* the user has injected the faults that are logged here */
     if (s->supervision) s->supervision->begin(s->supervision, s->net, &s->security, s->conf);
     s->mutes_warnings = false;

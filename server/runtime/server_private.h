@@ -27,8 +27,10 @@ struct zkserver {
     struct admin_state admin_state;
     struct admin *admin;
     struct metrics_clock clock;
-    struct load_times {
+    struct load_progress {
         int64_t from_us, log_us, records;
+        int64_t snapshot; /* its zxid, or -1 */
+        int64_t zxid;     /* of the last record, or else of the snapshot */
     } load;
     uint64_t flushing; /* a ticket that is being written and its start time; 0 if there is none */
     int64_t flushing_us, snapping_us;
@@ -95,6 +97,11 @@ int32_t members_outstanding_max(const struct conf *c);
 
 /* Loads the data from disk into the core. Returns 0, or -1 after server_fail(). */
 int load_disk(struct zkserver *s, struct store_epochs *epochs);
+/* Reports the result of load_disk() as the event `loaded`. */
+void load_report(struct zkserver *s);
+
+/* Sends an event to the supervisor, counts it in the metrics, and logs it. */
+void iteration_report(struct zkserver *s, const struct trace_event *f);
 
 /* Starts the disk threads and the pipe by which they wake the loop. Returns 0, or -1 after server_fail(). */
 int iteration_open(struct zkserver *s);

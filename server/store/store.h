@@ -90,6 +90,8 @@ struct store_epochs {
     int64_t accepted, current; /* -1: never stored */
 };
 int store_load(struct store *s, const struct store_sink *sink, struct store_epochs *epochs, char **why);
+/* Returns the number of damaged snapshots that store_load() has skipped. */
+int store_damaged_snapshots(const struct store *s);
 
 /* Starts the log thread. wake is called on other threads when store_poll() has a new event. It must be fast and
  * thread-safe, for example write a byte to a pipe. */

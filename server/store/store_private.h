@@ -338,6 +338,7 @@ struct store {
     char *data_dir, *log_dir;
     char *snapshot_dir; /* dataDir/version-2 */
     char *warning;      /* for store_warning() */
+    int damaged_snapshots;
     struct store_listener listener;
     struct layout_locks locks;
     struct log log;
