@@ -19,11 +19,11 @@ launcher/cluster/faults/list.c: launcher/local.mk
 	    printf 'extern const struct fault fault_%s;\n' $(FAULTS) at_step && \
 	    echo 'const struct fault *const fault_list[] = {' && printf '    &fault_%s,\n' $(FAULTS) at_step && echo '    NULL};' && \
 	    echo 'const struct verb *const verb_table[] = {' && printf '    &fault_%s.verb,\n' $(FAULTS) && \
-	    echo '    &verb_add, &verb_remove, NULL};'; } >$@.part && mv $@.part $@
+	    echo '    &verb_add, &verb_remove, &verb_snapshot, NULL};'; } >$@.part && mv $@.part $@
 
 # The requests that the supervisor carries out. launcher/supervisor/ops/ops_NAME.c contains NAME_ops.
 OPS = certificate client cluster committed data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
-OPS += partition pause requests restart rolling start step traffic up usage
+OPS += partition pause requests restart rolling snapshot start step traffic up usage
 launcher/supervisor/ops/list.c: launcher/local.mk
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && { \
 	    echo '/* The tables of requests. Made by launcher/local.mk. */' && echo '#include "launcher/supervisor/ops/ops.h"' && \

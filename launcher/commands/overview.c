@@ -9,7 +9,7 @@
     G("tests", "Test your service") C(run) C(explore) C(traffic) C(wait) C(assert) C(torture)                          \
     G("faults", "Inject and remove faults") V(VERBS_FAULTS) C(every)                                                   \
     G("explain", "Find out what happened") C(ui) C(learn) C(watch) C(follow) C(timeline) C(why) C(logs) C(postmortem)  \
-    G("data", "Read and replace data") C(tree) C(log) C(diff) C(save) C(reset) C(export) C(import)                     \
+    G("data", "Read and replace data") C(tree) C(log) C(diff) V(VERBS_DATA) C(save) C(reset) C(export) C(import)       \
     G(NULL, "Other") C(completion) C(help) C(version)
 /* clang-format on */
 

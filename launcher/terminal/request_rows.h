@@ -16,7 +16,7 @@ REQUEST(any_request, "", KEY(NUMBER, for_ms) KEY(FLAG, no_wait) KEY(TEXT, ticket
 
 /* --- verbs --- */
 
-REQUEST(target_request, "stop start lose-data resume drop-links drop-name", KEY(TEXT, target))
+REQUEST(target_request, "stop start lose-data resume drop-links drop-name snapshot", KEY(TEXT, target))
 REQUEST(add_request, "add", KEY(FLAG, observer) KEY(TEXT, engine) KEY(NUMBER, group) KEY(NUMBER, weight) KEY(TEXT, home))
 REQUEST(remove_request, "remove", KEY(TEXT, target) KEY(FLAG, keep_data))
 REQUEST(kill_request, "kill",
