@@ -1,4 +1,5 @@
 /* Draws the screen of `watch` with ncurses and handles keys. Without ncurses, `watch` prints lines. */
+#include "launcher/history/events/events.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/outcome.h"
 #include "launcher/tools/watch/watch.h"
@@ -298,6 +299,33 @@ static void take_keys(struct screen *s)
     }
 }
 
+/* Fills the timeline with the last events of this run before until_us. The supervisor sends the later ones. */
+static void take_past(struct screen *s, int64_t until_us)
+{
+    /* The connection of the screen is busy with its request. */
+    struct cluster_handle second;
+    char *why = NULL;
+    if (cluster_handle_open_folder(&second, s->ensemble->cluster.dir, &why) == 0) {
+        json_decref(cluster_handle_request(&second, OBJECT(flush_request, (cmd, "flush")), NULL));
+        cluster_handle_close(&second);
+    }
+
+    struct events_log log;
+    char *path = cluster_path(&s->ensemble->cluster, EVENTS_PATH);
+    if (!why && events_read(&log, path, false, 0, &why)) {
+        for (size_t i = log.n_events > WATCH_FACTS ? log.n_events - WATCH_FACTS : 0; i < log.n_events; i++) {
+            const struct event_line *event = &log.events[i];
+            if (event->run + 1 == log.n_runs && event->at_us < until_us) watch_model_take(&s->model, event->line);
+        }
+        events_log_free(&log);
+    } else {
+        s->model.now_us = until_us;
+        watch_model_note(&s->model, "the earlier events cannot be read; `timeline` gives the reason");
+    }
+    free(path);
+    free(why);
+}
+
 /* --- public functions --- */
 
 bool watch_screen_possible(void)
@@ -309,7 +337,9 @@ bool watch_screen_possible(void)
 int watch_screen(struct cluster_handle *ensemble, char **why)
 {
     struct screen s = {.ensemble = ensemble};
+    take_past(&s, clock_us());
     if (!begin(&s)) {
+        watch_model_free(&s.model);
         *why = advice_after(xasprintf("unknown terminal type %s; set TERM, or run", getenv("TERM")),
                             advice_new(ensemble->cluster.call, "watch --lines"));
         return EXIT_FAILED;
