@@ -118,25 +118,25 @@ static void put_writes(struct bytes *b, const json_t *end, const struct cluster 
     if (outcome == OUTCOME_UNTOUCHED) put_went_on(b, end, "were not interrupted");
 }
 
-/* Appends a line such as "zoo1 is follower again after 8 ms". again: " again" or "". */
-static void put_roles(struct bytes *b, const json_t *end, const char *again)
+/* Appends a line such as "zoo1 is follower after 8 ms". */
+static void put_roles(struct bytes *b, const json_t *end)
 {
     bool no_quorum = op_outcome_in(end) == OUTCOME_NO_QUORUM;
     put_targets(b, end, no_quorum ? "up" : NULL);
-    bytes_printf(b, "%s after ", no_quorum ? "" : again);
+    bytes_printf(b, " after ");
     put_duration(b, FIELD(end, result_line, took_us));
     bytes_printf(b, "\n");
 }
 
 static void put_again(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    put_roles(b, end, " again");
+    put_roles(b, end);
     if (op_outcome_in(end) == OUTCOME_NO_QUORUM) put_no_quorum(b, end, c);
 }
 
 static void put_started(struct bytes *b, const json_t *end, const struct cluster *c)
 {
-    put_roles(b, end, "");
+    put_roles(b, end);
     if (op_outcome_in(end) != OUTCOME_NO_QUORUM) return;
 
     /* put_absent() names the missing servers. */
