@@ -218,19 +218,24 @@ void servers_put(struct bytes *out, const struct cluster_status *cluster)
     }
 }
 
-/* Appends the URL of each server's admin page or metrics: "admin    http://127.0.0.1:40001/commands". */
-static void pages_put(struct bytes *out, const struct cluster_status *cluster, bool metrics)
+/* Appends the URL of each server's admin page or metrics: "admin    http://127.0.0.1:40001/commands".
+ * is_brief: only the first URL. */
+static void pages_put(struct bytes *out, const struct cluster_status *cluster, bool metrics, bool is_brief)
 {
     const char *label = metrics ? "metrics" : "admin";
     servers_each(server, cluster) {
         const char *url = metrics ? server->metrics : server->admin;
         if (!*url) continue;
+        if (is_brief) {
+            bytes_printf(out, "%-9s%s (zoo%d; `status` lists all)\n", label, url, (int)server->id);
+            return;
+        }
         bytes_printf(out, "%-9s%s\n", label, url);
         label = "";
     }
 }
 
-void addresses_put(struct bytes *out, const struct cluster_status *cluster)
+static void endpoints_put(struct bytes *out, const struct cluster_status *cluster, bool is_brief)
 {
     const char *tls = cluster->tls;
     bytes_printf(out, "\nconnect  %s\n", cluster->connect);
@@ -245,16 +250,28 @@ void addresses_put(struct bytes *out, const struct cluster_status *cluster)
         bytes_printf(out, "/" SECURITY_FOLDER "/ca.pem\n");
         bytes_printf(out, "         client certificate and key " SECURITY_FOLDER "/client.pem\n");
     }
-    pages_put(out, cluster, false);
-    pages_put(out, cluster, true);
+    pages_put(out, cluster, false, is_brief);
+    pages_put(out, cluster, true, is_brief);
+}
+
+void addresses_put(struct bytes *out, const struct cluster_status *cluster)
+{
+    endpoints_put(out, cluster, false);
 }
 
 void connect_put(struct bytes *out, const struct cluster_status *cluster, const char *call)
 {
-    addresses_put(out, cluster);
+    /* The output of `up` must fit on a screen of 80x24 with its headline. */
+    enum { DETAILED_SERVERS_MOST = 3 };
+    bool is_brief = cluster->n > DETAILED_SERVERS_MOST;
+    endpoints_put(out, cluster, is_brief);
     bytes_printf(out, "try      %1$s kill leader\n         %1$s ui\n", call);
     if (*cluster->tls || cluster->authenticates) {
         bytes_printf(out, "         %1$s cli\n         %1$s env --client python\n", call);
+        return;
+    }
+    if (is_brief) {
+        bytes_printf(out, "         %1$s watch\n         %1$s cli\n", call);
         return;
     }
     char *zkcli = program_call("zkcli");

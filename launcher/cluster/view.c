@@ -116,6 +116,7 @@ void view_take(struct view *v, const struct event_line *event, bool alone)
         v->epoch = FIELD_OR(f, TRACE_SERVING, epoch, v->epoch);
         v->zxid = FIELD_OR(f, TRACE_SERVING, zxid, v->zxid);
         break;
+    case TRACE_LOADED: v->loaded = FIELD(f, TRACE_LOADED, zxid); break;
     case TRACE_NOT_SERVING: set_serving(v, false, event->at_us); break;
     case TRACE_VOTE: v->vote = FIELD_SERVER(f, TRACE_VOTE, leader); break;
     case TRACE_ELECTED: v->vote = v->leader = FIELD_SERVER(f, TRACE_ELECTED, leader); break;

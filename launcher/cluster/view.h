@@ -25,6 +25,7 @@ struct view {
     bool serving;                  /* it processes client requests */
     bool read_only;                /* it has no leader and serves reads to clients that allow read-only mode */
     int64_t epoch, zxid;           /* zxid: the highest that it has reported */
+    int64_t loaded;                /* the last zxid that this process has read from its disk; 0: none, or unknown */
     int64_t leader;                /* id of its leader, or NO_SERVER */
     int64_t vote;                  /* id of the server that it voted for last; NO_SERVER if there is none */
     STATUS_NUMBERS(VIEW_FIELD) /* requests: number answered since the start; latency_us: the sum of their latencies */

@@ -159,6 +159,20 @@ static int plan(struct up *up, struct cluster *cluster, const struct command *se
 
 /* --- report --- */
 
+/* Appends a line if the command has started servers that had data. */
+static void put_recovered(struct bytes *b, const json_t *end)
+{
+    const json_t *ids = FIELD(end, result_line, recovered);
+    size_t n = json_array_size(ids);
+    if (n == 0) return;
+
+    if (n == 1)
+        bytes_printf(b, "zoo%d recovered its", (int)json_integer_value(json_array_get(ids, 0)));
+    else
+        bytes_printf(b, "%zu servers recovered their", n);
+    bytes_printf(b, " data from disk, up to zxid %s\n", FIELD_TEXT(end, result_line, recovered_zxid));
+}
+
 static void put_headline(struct bytes *b, const struct globals *g, const json_t *end,
                          const struct cluster_status *status)
 {
@@ -173,7 +187,9 @@ static void put_headline(struct bytes *b, const struct globals *g, const json_t 
     if (!already) put_duration(b, clock_us() - g->started_us);
     if (status->n > 1) bytes_printf(b, ", leader zoo%" PRId64 ", epoch %" PRId64, status->leader, status->epoch);
     relaxed_put(b, status);
-    bytes_printf(b, "\n\n");
+    bytes_u8(b, '\n');
+    put_recovered(b, end);
+    bytes_u8(b, '\n');
 }
 
 /* Prints the status in the last line of the supervisor's answer. */

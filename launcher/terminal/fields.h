@@ -179,6 +179,8 @@ struct result_line {
     int64_t test_began_us; /* after `usage`: the start of the current test on a shared ensemble, or 0 */
     int64_t usage_format; /* after `usage` and `counts`: the USAGE_FORMAT of the supervisor */
     json_t *checking;     /* after `certificate revoked`: the ids of the servers that check revocation */
+    json_t *recovered;    /* after `up`: the ids of the servers that it has started with existing data */
+    struct hex recovered_zxid; /* the highest zxid of these data */
     json_t *steps;        /* of a rolling restart */
     json_t *sessions;     /* of the one client that the fault follows */
     int64_t dropped, expired; /* the numbers of connections and sessions */

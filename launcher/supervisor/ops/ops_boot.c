@@ -110,6 +110,18 @@ bool op_boot_done(struct op *o)
     return true;
 }
 
+/* Adds the started servers that have found data on their disks to the last line. */
+static void report_recovered(struct op *o)
+{
+    json_t *ids = json_array();
+    int64_t zxid = 0;
+    targets_each(v, o) {
+        if (v->view.loaded > 0) json_array_append_new(ids, json_integer(v->member->id));
+        if (v->view.loaded > zxid) zxid = v->view.loaded;
+    }
+    FIELDS_SET(o->fields, result_line, (recovered, ids), (recovered_zxid, zxid));
+}
+
 /* A full disk can accept the test write, and fail at the next one. */
 void op_boot_confirm(struct op *o)
 {
@@ -121,6 +133,8 @@ void op_boot_confirm(struct op *o)
         o->error = not_serving_text(s);
     else if (!has_leader(s))
         o->error = xasprintf("the ensemble has lost its leader after the start; find out why: %s", op_advise(o, "why"));
+    else if (strcmp(o->name, "up") == 0)
+        report_recovered(o);
     if (o->error) o->exit_code = EXIT_FAILED;
 }
 
