@@ -115,12 +115,18 @@ class Screen(Case):
                 self.assertIn(s["name"], screen)
                 self.assertIn(str(s["pid"]), screen)
                 t.see(r" %s " % s["zxid"])
-            self.assertEqual(len(re.findall("serving", screen)), n)
+            self.assertEqual(len(re.findall("serving", screen.partition("TIMELINE")[0])), n)
             self.assertRegex(screen, self.FAULTLESS)
             self.assertRegex(lines[-1], r"\bk .* r .* q ")
             t.keys("q")
             t.see("exit=0")
             self.ok(folder, "down")
+
+    def test_it_shows_an_earlier_election(self):
+        folder = self.up(3)
+        self.ok(folder, "kill", "leader")
+        screen = self.watch(folder).see("leads epoch 2")
+        self.assertEqual(screen.count("leads epoch 2"), 1)
 
     def test_the_keys(self):
         folder = self.up(3)
