@@ -31,6 +31,9 @@ NEVER = re.compile(r"NullPointer|ClassCast|IndexOutOfBounds|BufferUnderflow|Ille
 OWN_FAULTS = re.compile(r'"this.learner.sock" is null|Severe unrecoverable error, from thread : (?:Follower|Observer)RequestProcessor:\d+\n'
                         r'java.net.SocketException: (?:Socket closed|Broken pipe|Connection reset|Connection or outbound has closed)')
 OWN_FAULTS_UNDER_APACHE = re.compile(r'"pif" is null|\[main\] (?:WARN|ERROR) .*[Dd]igest')
+# A race in Apache ZooKeeper: a client resumes its session while the learner loses its leader. NIOServerCnxn.readConnectRequest() has seen a
+# running server, and QuorumPeer.run() then sets the learner to null without a common lock. Before Java 15, the exception has no message.
+LEARNER_RACE = re.compile(r'NullPointerException(?:: .*getLearner\(\)" is null)?\n\tat \S+\.LearnerZooKeeperServer\.revalidateSession\(')
 # Warnings that Apache ZooKeeper also logs in an ensemble without zkserver and without faults.
 EVERYDAY = re.compile(r"NIOServerCnxn - (?:Unexpected exception|Close of session|CancelledKeyException)|expected 0x|Either no config or no quorum|not recommended"
                       r"|Incorrect password|is not set|maxClientCnxns|fsync-ing the write ahead log"
@@ -54,6 +57,10 @@ def need_apache():
         ensemble.apache_command("zoo.cfg")
     except ensemble.NotAvailable as e:
         raise unittest.SkipTest("%s (Debian: zookeeper, default-jre-headless)" % e) from e
+
+
+class LearnerRace(AssertionError):
+    """The only problem in Apache's logs is LEARNER_RACE."""
 
 
 class Mixed(ensemble.Ensemble):
@@ -263,8 +270,11 @@ class MixedCase(harness.Case):
     def assert_quiet(self, ens, calm=False):
         """Checks Apache's logs since mark() for problems, and that each tree matches its digest. A killed Apache member may report a wrong
         digest of its own (see OWN_FAULTS_UNDER_APACHE)."""
-        self.assertEqual(ens.complaints(calm), [])
         self.assertEqual({m: n for m, n in mismatches(ens).items() if n and (calm or m.engine == "ours")}, {})
+        complaints = ens.complaints(calm)
+        if complaints and all(map(LEARNER_RACE.search, complaints)):
+            raise LearnerRace(complaints[0])
+        self.assertEqual(complaints, [])
 
     def conns(self, ens, **kw):
         """Returns a connection to each member, as {member: Conn}."""
