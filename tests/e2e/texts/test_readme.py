@@ -20,7 +20,7 @@ PAUSE = "pseudo-cluster pause 1,3"
 # A reader may wait for any time after this command. The test waits until the leader has stepped down.
 READS_ON = "pseudo-cluster wait role 2 looking --timeout 60s"
 # The exit codes of the commands that show a failure, in the order of the pages.
-FAILURES = (("./pseudo-cluster explore", 1), (PAUSE, 124), ("python3 -m pytest -q --tb=line shop", 1), ("pseudo-cluster explore", 1))
+FAILURES = (("./pseudo-cluster explore", 1), (PAUSE, 124), ("python3 -m pytest -q --tb=line shop", 1))
 # The guide expects that zoo2 wins an election against zoo1. A script can kill the leader before zoo2 has read the last transaction.
 EQUAL_LOGS = "until pseudo-cluster diff 1 2 --newest >/dev/null; do :; done"
 PORT = re.compile(r"(?<=[:=])(218\d|[23]66\d)\b")
@@ -89,5 +89,5 @@ class Readme(launcher_case.Case):
         if done.returncode == 77:
             self.skipTest("the guide needs the program sqlite3")
         self.assertEqual(done.returncode, 0, done.stdout[-4000:])
-        for printed in ("3 servers up", "1 passed", "reply lost", "at step sync-sent", "synchronised: SNAP", "assert 2 == 1"):
+        for printed in ("3 servers up", "loaded snapshot", "1 passed", "reply lost", "at step sync-sent", "synchronised: SNAP", "assert 2 == 1"):
             self.assertIn(printed, done.stdout)
