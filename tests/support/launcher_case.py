@@ -81,7 +81,10 @@ class Case(harness.Case):
         return {s["name"]: s for s in self.status(folder)["servers"]}
 
     def leader(self, folder):
-        return next(s for s in self.status(folder)["servers"] if s["role"] == "leader")
+        leaders = [s for s in self.status(folder)["servers"] if s["role"] == "leader"]
+        if not leaders:
+            self.fail("there is no leader:\n" + self.pc(folder, "why")[1] + self.pc(folder, "timeline")[1])
+        return leaders[0]
 
     def up(self, n=3, name="c"):
         folder = self.cluster(name)
