@@ -10,7 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/network/hostnames.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/cluster/strays.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"

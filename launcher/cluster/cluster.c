@@ -18,7 +18,7 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan.h"
-#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
 #include "os/files/real_path.h"

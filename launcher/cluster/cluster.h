@@ -40,7 +40,7 @@ struct cluster {
     /* Relays for servers that cannot inject network faults themselves; borrowed; NULL: none are created */
     struct relays *relays;
     struct topology topology;
-    /* The configurations that this `up` names (setup/conf_files.h); borrowed; NULL: those of the previous start */
+    /* The configurations that this `up` names (setup/records/conf_files.h); borrowed; NULL: those of the previous start */
     const struct conf_files *files;
     char *attached;         /* addresses given to `attach`; NULL if the launcher runs the servers */
     bool probes;            /* only for an attached ensemble: sessions may be opened to test its availability */
@@ -55,7 +55,7 @@ struct cluster {
     /* Voters that a client has added and another program runs. They are assumed to run. They use the highest indexes.
      */
     member_set unlisted;
-    struct start_record *records; /* by id (setup/start_record.h); NULL before cluster_prepare() */
+    struct start_record *records; /* by id (setup/records/start_record.h); NULL before cluster_prepare() */
 };
 
 /* Environment variable for commands that another command starts: the command line prefix for suggested commands. */

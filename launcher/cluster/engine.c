@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/release.h"
+#include "launcher/cluster/apache/release.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"

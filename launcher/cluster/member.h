@@ -9,7 +9,7 @@
 #include "launcher/cluster/engine.h"
 #include "launcher/cluster/network/detour.h"
 #include "launcher/cluster/setting_map.h"
-#include "launcher/cluster/setup/start_place.h"
+#include "launcher/cluster/start_place.h"
 
 /* The source of a member's ports. */
 enum plan_ports {

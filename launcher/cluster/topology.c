@@ -11,7 +11,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/setup/release.h"
+#include "launcher/cluster/apache/release.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"

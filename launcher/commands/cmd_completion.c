@@ -11,7 +11,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/control_client.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/terminal/talk.h"

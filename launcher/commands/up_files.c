@@ -7,8 +7,8 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
-#include "launcher/cluster/setup/conf_choice.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/read/conf_choice.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"

@@ -2,7 +2,7 @@
 #ifndef LAUNCHER_UP_PRIVATE_H
 #define LAUNCHER_UP_PRIVATE_H
 
-#include "launcher/cluster/setup/conf_files.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/supervisor/boot.h"
 #include "launcher/twin/setup.h"
 

@@ -9,7 +9,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "client/hosts.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/own_files.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/advice.h"

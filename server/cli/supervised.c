@@ -38,7 +38,7 @@ static pid_t supervisor_in(const char *folder)
 }
 
 /* Returns the id of the server if `up FOLDER` has given this file to the cluster, or 0. The launcher's note has a line
- * with its format, and then one path for each id (launcher/cluster/setup/conf_files.h). */
+ * with its format, and then one path for each id (launcher/cluster/setup/records/conf_files.h). */
 static long listed_id(const char *folder, const char *cfg)
 {
     char *note = xasprintf("%s/run/conf-files", folder);

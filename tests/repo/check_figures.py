@@ -45,11 +45,11 @@ FIGURES = {
     "znodes of one multi": [("launcher/znodes/writer.c", r"BATCH_OPS = (\d+)"), ("docs/import.md", r"up to (\d+) znodes per")],
     "maxClientCnxns": [("docs/zoo.cfg.5", r"maxClientCnxns = (\d+)"), ("docs/troubleshooting.md", r"accepts (\d+) connections")],
     "password of the key stores": [
-        ("launcher/cluster/setup/security.h", r'STORE_PASSWORD "(\w+)"'),
+        ("launcher/cluster/security/security.h", r'STORE_PASSWORD "(\w+)"'),
         ("docs/secure-clients.md", r"`.jks` files is `(\w+)`"),
     ],
     "Kerberos realm": [
-        ("launcher/cluster/setup/kerberos.h", r'KERBEROS_REALM "([A-Z.-]+)"'),
+        ("launcher/cluster/security/kerberos.h", r'KERBEROS_REALM "([A-Z.-]+)"'),
         ("docs/secure-clients.md", r"client@([A-Z.-]*[A-Z])"),
         (MANUAL, r"client@([A-Z.-]*[A-Z])"),
     ],

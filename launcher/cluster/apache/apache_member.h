@@ -6,7 +6,7 @@
  * between two Apache members go through relays (network/relay.h), whose addresses are in their configurations, or
  * through detours (network/detour.h) if they share one list of members. A link with a zkserver is cut at the end of the
  * zkserver. Clients connect through a relay on the configured port, and the process gets a copy of the configuration
- * with another port (cluster/setup/apache_conf.h). The relay adds about 0.1 ms to a round trip.
+ * with another port (cluster/apache/apache_conf.h). The relay adds about 0.1 ms to a round trip.
  *
  * `stepdown` separates the leader from its followers (server_depose()). It is isolated, so that no server finds it
  * leading, and its followers lose their connections. The isolation ends when another server leads or the leader starts

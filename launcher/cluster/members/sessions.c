@@ -17,7 +17,7 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/dial.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
 #include "launcher/terminal/fields.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/inside.h"
 #include "os/files/lock.h"
 #include "store/dir.h"

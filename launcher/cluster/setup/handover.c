@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/changes/membership.h"
+#include "launcher/cluster/history_end.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
-#include "launcher/cluster/setup/history_end.h"
-#include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/system/text.h"
 #include "store/apache/apache_files.h"

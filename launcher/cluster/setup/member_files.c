@@ -11,7 +11,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
 #include "os/files/remedy.h"

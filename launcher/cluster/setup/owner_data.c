@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/records/conf_files.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/terminal/advice.h"
 #include "os/files/real_path.h"
 #include "store/apache/apache_files.h"

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/network/hostnames.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/owner_data.h"
-#include "launcher/cluster/setup/security.h"
 #include "launcher/terminal/advice.h"
 
 /* --- ports --- */

@@ -10,7 +10,7 @@
 #define LAUNCHER_PLAN_H
 
 #include "launcher/cluster/cluster.h"
-#include "launcher/cluster/setup/conf_files.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "wire/membership.h"
 
 /* --- the configurations in a cluster's folder, from which a plan is computed (site.c) --- */

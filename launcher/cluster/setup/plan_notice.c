@@ -6,8 +6,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/settings.h"
-#include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/text.h"
 #include "os/files/assignments.h"
 #include "os/files/deployment.h"

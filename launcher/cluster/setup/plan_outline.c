@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/security.h"
 #include "launcher/terminal/fields.h"
 
 static const char *const ports_reasons[] = {

@@ -7,7 +7,7 @@
 
 #include "conf/client_port.h"
 #include "conf/conf.h"
-#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 #include "wire/properties.h"

@@ -8,7 +8,7 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/owner_data.h"
-#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "os/names/address.h"
 #include "store/dir.h"
 

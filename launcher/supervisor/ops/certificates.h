@@ -2,7 +2,7 @@
 #ifndef LAUNCHER_SUPERVISOR_CERTIFICATES_H
 #define LAUNCHER_SUPERVISOR_CERTIFICATES_H
 
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/supervisor/process/children.h"
 
 /* The injected fault of a certificate. */

@@ -4,9 +4,9 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
-#include "launcher/cluster/setup/membership.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/changes/reconfig.h"
 #include "launcher/cluster/control_message.h"
-#include "launcher/cluster/setup/reconfig.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/apply.h"

@@ -1,4 +1,4 @@
-/* The variant of `restart` that is rolling, or that changes the servers (cluster/setup/member_change.h).
+/* The variant of `restart` that is rolling, or that changes the servers (cluster/changes/member_change.h).
  *
  * The operation consists of steps. A step stops its servers, changes them, starts them, and waits until the ensemble is
  * complete and acknowledges writes. With --rolling, each step has one server. Otherwise one step has all targets. */
@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/changes/member_change.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/member_change.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/outage.h"

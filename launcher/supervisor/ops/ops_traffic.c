@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"

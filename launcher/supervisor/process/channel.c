@@ -7,7 +7,7 @@
 
 #include "base/xalloc.h"
 #include "control/exit_code.h"
-#include "launcher/cluster/setup/reconfig.h"
+#include "launcher/cluster/changes/reconfig.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_step.h"
 #include "launcher/supervisor/process/apply.h"

@@ -13,9 +13,9 @@
 
 #include "base/xalloc.h"
 #include "control/exit_code.h"
+#include "launcher/cluster/changes/member_start.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
-#include "launcher/cluster/setup/member_start.h"
 #include "launcher/cluster/setup/start_check.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"

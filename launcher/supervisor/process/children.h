@@ -6,7 +6,7 @@
 
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/kind.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/process/supervise.h"
 #include "launcher/supervisor/process/supervisor.h"

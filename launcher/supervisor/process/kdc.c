@@ -10,8 +10,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/apache/apache_process.h"
-#include "launcher/cluster/setup/kerberos.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/security/kerberos.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/system/text.h"

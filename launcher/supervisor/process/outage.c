@@ -5,7 +5,7 @@
 
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/network/zk_run.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/status.h"

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/member_start.h"
+#include "launcher/cluster/changes/member_start.h"
+#include "launcher/cluster/changes/start_report.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/settings.h"
-#include "launcher/cluster/setup/start_record.h"
-#include "launcher/cluster/setup/start_report.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"

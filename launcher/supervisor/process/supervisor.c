@@ -15,7 +15,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/control_socket.h"
 #include "launcher/cluster/running.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"

@@ -18,8 +18,8 @@
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/common/injected.h"
+#include "launcher/cluster/history_end.h"
 #include "launcher/cluster/network/relay.h"
-#include "launcher/cluster/setup/history_end.h"
 #include "launcher/system/awake.h"
 
 struct events;

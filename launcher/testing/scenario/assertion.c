@@ -12,7 +12,7 @@
 #include "control/request_trace.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/attached.h"
-#include "launcher/cluster/setup/conf_files.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/incidents/incidents.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/testing/scenario/assertion.h"

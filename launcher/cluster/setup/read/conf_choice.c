@@ -1,5 +1,5 @@
 /* Finds the id of the server for each of the user's files, and checks that they are an ensemble on this machine. */
-#include "launcher/cluster/setup/conf_choice.h"
+#include "launcher/cluster/setup/read/conf_choice.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -9,7 +9,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/working_folder.h"
+#include "launcher/cluster/setup/read/working_folder.h"
 #include "store/dir.h"
 
 #define TWIN_ADVICE "`up --like FILE` starts a local copy of the ensemble"

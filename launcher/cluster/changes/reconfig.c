@@ -1,5 +1,5 @@
 /* Follows changes of the members while the servers run, and prepares requests for such changes. */
-#include "launcher/cluster/setup/reconfig.h"
+#include "launcher/cluster/changes/reconfig.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -7,9 +7,9 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/membership.h"
 #include "wire/membership.h"
 
 /* --- changes by the servers --- */

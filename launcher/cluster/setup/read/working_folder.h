@@ -3,8 +3,8 @@
 #ifndef LAUNCHER_WORKING_FOLDER_H
 #define LAUNCHER_WORKING_FOLDER_H
 
-#include "launcher/cluster/setup/conf_search.h"
-#include "launcher/cluster/setup/start_place.h"
+#include "launcher/cluster/setup/read/conf_search.h"
+#include "launcher/cluster/start_place.h"
 
 /* The question about one file. All members are borrowed. */
 struct folder_question {

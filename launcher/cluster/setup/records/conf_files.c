@@ -1,5 +1,5 @@
 /* Stores and looks up the paths of a cluster's own configurations. */
-#include "launcher/cluster/setup/conf_files.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Reads configurations and converts paths for a server with its own working folder or variables. */
-#include "launcher/cluster/setup/start_place.h"
+#include "launcher/cluster/start_place.h"
 
 #include <stdlib.h>
 #include <string.h>

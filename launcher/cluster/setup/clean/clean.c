@@ -1,7 +1,7 @@
 /* Deletes the files that the launcher and its servers have created in a cluster's folder.
  *
  * The user may have put other files into a recorded folder. So a folder is removed only if it is empty afterwards. */
-#include "launcher/cluster/setup/clean.h"
+#include "launcher/cluster/setup/clean/clean.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,14 +11,14 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
-#include "launcher/cluster/setup/made.h"
 #include "launcher/cluster/setup/own_files.h"
 #include "launcher/cluster/setup/own_lists.h"
+#include "launcher/cluster/setup/records/conf_files.h"
+#include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/settings.h"
-#include "launcher/cluster/setup/start_record.h"
 #include "launcher/system/inside.h"
 #include "launcher/terminal/event_line.h"
 #include "store/dir.h"

@@ -2,8 +2,8 @@
 #ifndef LAUNCHER_CONF_CHOICE_H
 #define LAUNCHER_CONF_CHOICE_H
 
-#include "launcher/cluster/setup/conf_files.h"
-#include "launcher/cluster/setup/conf_search.h"
+#include "launcher/cluster/setup/read/conf_search.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 
 /* Chooses one file and the working folder for each server, and checks that the servers can run on this machine. `found`
  * must contain a file that lists servers, or only the file of a standalone server. Its invalid files get their

@@ -1,5 +1,5 @@
 /* Adds and removes members. */
-#include "launcher/cluster/setup/membership.h"
+#include "launcher/cluster/changes/membership.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "launcher/cluster/apache/apache_conf.h"
 #include "launcher/cluster/attached.h"
-#include "launcher/cluster/setup/apache_conf.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/plan_apply.h"
 #include "launcher/terminal/advice.h"

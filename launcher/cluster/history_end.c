@@ -1,5 +1,5 @@
 /* Reads the end of a server's history from its files. */
-#include "launcher/cluster/setup/history_end.h"
+#include "launcher/cluster/history_end.h"
 
 #include <stdlib.h>
 

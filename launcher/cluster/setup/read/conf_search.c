@@ -1,6 +1,6 @@
 /* Lists the files in a folder that can be the zoo.cfg of a server. */
 #define _GNU_SOURCE /* FNM_CASEFOLD */
-#include "launcher/cluster/setup/conf_search.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/conf_files.h"
 #include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/settings.h"
 #include "store/dir.h"
 #include "store/server_files.h"

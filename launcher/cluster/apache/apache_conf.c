@@ -1,5 +1,5 @@
 /* Writes configuration files for Apache ZooKeeper servers whose clients connect through a relay. */
-#include "launcher/cluster/setup/apache_conf.h"
+#include "launcher/cluster/apache/apache_conf.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -13,7 +13,7 @@
 #include "conf/conf.h"
 #include "launcher/cluster/network/relay.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 

@@ -1,5 +1,5 @@
 /* Creates the keys, certificates and passwords of a cluster, and the TLS context of the launcher's own clients. */
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -17,7 +17,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "os/names/address.h"

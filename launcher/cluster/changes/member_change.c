@@ -1,5 +1,5 @@
 /* Checks and applies the changes of a restart. */
-#include "launcher/cluster/setup/member_change.h"
+#include "launcher/cluster/changes/member_change.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,13 +8,13 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/membership.h"
 #include "launcher/cluster/setup/plan_apply.h"
-#include "launcher/cluster/setup/security.h"
-#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 

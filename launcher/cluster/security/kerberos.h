@@ -19,7 +19,7 @@
 #define LAUNCHER_KERBEROS_H
 
 #include "launcher/cluster/cluster.h"
-#include "launcher/cluster/setup/security.h"
+#include "launcher/cluster/security/security.h"
 
 #define KERBEROS_REALM       "PSEUDO-CLUSTER.TEST"
 #define KERBEROS_CLIENT      "client@" KERBEROS_REALM

@@ -1,5 +1,5 @@
 /* Compares the files of a member with its record, and describes the differences. */
-#include "launcher/cluster/setup/start_report.h"
+#include "launcher/cluster/changes/start_report.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,9 +8,9 @@
 #include "base/xalloc.h"
 #include "conf/client_port.h"
 #include "launcher/cluster/setup/plan.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/settings.h"
 #include "launcher/cluster/setup/start_check.h"
-#include "launcher/cluster/setup/start_record.h"
 #include "launcher/terminal/advice.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"

@@ -1,5 +1,5 @@
 /* Tries the folders in which people start a server, and chooses the one with the strongest evidence. */
-#include "launcher/cluster/setup/working_folder.h"
+#include "launcher/cluster/setup/read/working_folder.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Creates the Kerberos realm of a cluster with the programs of MIT Kerberos. */
-#include "launcher/cluster/setup/kerberos.h"
+#include "launcher/cluster/security/kerberos.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/plain_path.h"
 #include "launcher/system/program.h"
 #include "launcher/system/spawn.h"

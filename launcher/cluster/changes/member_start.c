@@ -1,5 +1,5 @@
 /* Updates the configuration and the folders of a member before it starts again. */
-#include "launcher/cluster/setup/member_start.h"
+#include "launcher/cluster/changes/member_start.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -8,12 +8,12 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/setup/apache_conf.h"
+#include "launcher/cluster/apache/apache_conf.h"
 #include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/data_folder.h"
 #include "launcher/cluster/setup/plan_apply.h"
+#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/start_check.h"
-#include "launcher/cluster/setup/start_record.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "store/reader.h"

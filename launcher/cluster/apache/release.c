@@ -1,5 +1,5 @@
 /* Downloads Apache ZooKeeper with Maven. */
-#include "launcher/cluster/setup/release.h"
+#include "launcher/cluster/apache/release.h"
 
 #include <ctype.h>
 #include <errno.h>

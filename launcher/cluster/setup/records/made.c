@@ -1,5 +1,5 @@
 /* Writes and reads the record of created files, and converts that of format 1. */
-#include "launcher/cluster/setup/made.h"
+#include "launcher/cluster/setup/records/made.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

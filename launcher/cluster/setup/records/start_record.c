@@ -1,5 +1,5 @@
 /* Keeps the records of the servers' last starts, in memory and in files. */
-#include "launcher/cluster/setup/start_record.h"
+#include "launcher/cluster/setup/records/start_record.h"
 
 #include <assert.h>
 #include <errno.h>
