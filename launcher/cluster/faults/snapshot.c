@@ -20,6 +20,6 @@ const struct verb verb_snapshot = {
                 "snapshot zoo1\n",
     .buttons = PAGE_BUTTONS({"Disk and clock", "Write snapshot", "$", WHEN_ALIVE | WHEN_NOT_PAUSED}),
     .gentle = true,
-    .left = "the servers complete the snapshots that they have begun; to be sure of all, repeat the command",
+    .left = "the servers complete the snapshots that they have begun; to request the others",
     .undo = "snapshot",
 };
