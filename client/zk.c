@@ -193,6 +193,17 @@ const char *zk_problem(const struct zk *zk)
     return zk->problem ? zk->problem : "";
 }
 
+enum zk_problem_kind zk_problem_kind(const struct zk *zk)
+{
+    return zk->problem_kind;
+}
+
+void zk_observe_events(struct zk *zk, zk_event_fn *fn, void *arg)
+{
+    zk->on_event = fn;
+    zk->event_arg = arg;
+}
+
 const char *zk_problem_reason(const struct zk *zk)
 {
     return zk->problem ? zk->problem + zk->reason : "";

@@ -17,6 +17,7 @@
 struct pollfd;
 struct sasl;
 struct tls_context;
+struct watcher_event;
 struct zk;
 
 enum zk_state {
@@ -109,8 +110,17 @@ const char *zk_server(const struct zk *zk);
 const char *zk_problem(const struct zk *zk);
 /* Returns the same without the server, such as "Connection refused". */
 const char *zk_problem_reason(const struct zk *zk);
-/* Makes both more precise if a port accepted the last connection but granted no session: it may be a port for TLS, for
- * HTTP or for other servers. Connects to that port, and blocks for at most two seconds. */
+enum zk_problem_kind {
+    ZK_PROBLEM_NONE,
+    ZK_PROBLEM_CONNECTION, /* the connection could not be opened, was closed, or has timed out */
+    ZK_PROBLEM_REJECTED,   /* the server has rejected the client for a reason that the protocol allows */
+    ZK_PROBLEM_PROTOCOL,   /* the server has sent a frame that a correct server never sends */
+    ZK_PROBLEM_ORDER,      /* the server has not answered the oldest pending request first */
+};
+/* Returns the kind of the same problem. Decisions must depend on the kind, not on the text. */
+enum zk_problem_kind zk_problem_kind(const struct zk *zk);
+/* Makes both texts more precise if a port accepted the last connection but granted no session: it may be a port for
+ * TLS, for HTTP or for other servers. Connects to that port, and blocks for at most two seconds. */
 void zk_explain_problem(struct zk *zk);
 /* Returns the answer to config.word after the server has closed the connection; it is "" if there was none. Returns
  * NULL if no server has accepted the connection. Valid until the client is freed. */
@@ -128,6 +138,9 @@ struct zk_watcher {
 
 /* Returns the zxid of the change during a zk_watch_fn, or -1. Servers before 3.9 do not send it. */
 int64_t zk_event_zxid(const struct zk *zk);
+/* Passes each watch event to fn as the server has sent it, before the watchers, and even if no watch matches. */
+typedef void zk_event_fn(void *arg, const struct watcher_event *event);
+void zk_observe_events(struct zk *zk, zk_event_fn *fn, void *arg);
 
 void zk_get(struct zk *zk, const char *path, const struct zk_watcher *watch, zk_reply_fn *done, void *arg);
 /* Like zk_get(), but the chroot is not applied to the path. For /zookeeper/config. Source: ZooKeeper.java

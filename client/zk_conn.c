@@ -30,6 +30,7 @@ static void problem_note(struct zk *zk, const char *name, const char *what)
     free(zk->problem);
     zk->problem = xasprintf("%s: %s", name, what);
     zk->reason = strlen(name) + 2;
+    zk->problem_kind = ZK_PROBLEM_CONNECTION;
     zk->unserved = false;
 }
 
@@ -70,7 +71,7 @@ static void attempt_failed(struct zk *zk, int error)
 {
     if (error == ECONNREFUSED) zk->refused++;
     bool nobody = zk->refused == zk->address_count;
-    conn_drop(zk, "%s", strerror(error));
+    conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s", strerror(error));
     /* If every address refuses connections, no server is starting either, so the requests fail at once instead of
      * timing out. */
     if (nobody && !zk->patient) requests_fail(zk, &zk->waiting, ZK_CONNECTION_LOSS);
@@ -110,7 +111,8 @@ static void handshake(struct zk *zk)
     /* A TLS failure is treated like a refused connection, because waiting changes neither certificates nor ports. */
     bool nobody = ++zk->refused == zk->address_count;
     const char *why = tls_problem(zk->tls);
-    conn_drop(zk, "TLS: %s", *why ? why : "the server closed the connection; check that this port uses TLS");
+    conn_drop(zk, ZK_PROBLEM_CONNECTION, "TLS: %s",
+              *why ? why : "the server closed the connection; check that this port uses TLS");
     if (nobody && !zk->patient) requests_fail(zk, &zk->waiting, ZK_CONNECTION_LOSS);
 }
 
@@ -216,7 +218,7 @@ static void serve_begin(struct zk *zk, struct slice frame)
 {
     bool read_only;
     if (!greeting_take(zk, frame, &read_only)) {
-        conn_drop(zk, "malformed connect response");
+        conn_drop(zk, ZK_PROBLEM_PROTOCOL, "malformed connect response");
         return;
     }
     if (zk->timeout <= 0) {
@@ -232,7 +234,7 @@ static void serve_begin(struct zk *zk, struct slice frame)
     zk->conn = CONN_PROVING;
     zk->proving_read_only = read_only;
     const char *wrong = auth_begin(zk);
-    if (wrong) conn_drop(zk, "%s", wrong);
+    if (wrong) conn_drop(zk, ZK_PROBLEM_REJECTED, "%s", wrong);
 }
 
 static void frames_take(struct zk *zk)
@@ -241,7 +243,7 @@ static void frames_take(struct zk *zk)
         const uint8_t *p = zk->in.data + zk->in.head;
         uint32_t len = be32_get(p);
         if (len > FRAME_MAX) {
-            conn_drop(zk, "invalid frame length: %u bytes", len);
+            conn_drop(zk, ZK_PROBLEM_PROTOCOL, "invalid frame length: %u bytes", len);
             return;
         }
         if (bytes_waiting(&zk->in) - 4 < len) return;
@@ -250,8 +252,10 @@ static void frames_take(struct zk *zk)
         if (zk->conn == CONN_GREETING) {
             serve_begin(zk, frame);
         } else {
-            const char *wrong = zk->conn == CONN_PROVING ? auth_receive(zk, frame, &proven) : frame_take(zk, frame);
-            if (wrong) conn_drop(zk, "%s", wrong);
+            enum zk_problem_kind kind = ZK_PROBLEM_REJECTED;
+            const char *wrong =
+                zk->conn == CONN_PROVING ? auth_receive(zk, frame, &proven, &kind) : frame_take(zk, frame, &kind);
+            if (wrong) conn_drop(zk, kind, "%s", wrong);
         }
         if (proven) {
             auth_end(zk);
@@ -277,11 +281,11 @@ static void read_ready(struct zk *zk)
         return;
     }
     if (n < 0) {
-        conn_drop(zk, "%s", errno == EPROTO && zk->tls ? tls_problem(zk->tls) : strerror(errno));
+        conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s", errno == EPROTO && zk->tls ? tls_problem(zk->tls) : strerror(errno));
         return;
     }
     if (n == 0) {
-        conn_drop(zk, "%s",
+        conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s",
                   zk->conn == CONN_GREETING ? "the server closed the connection before it granted a session"
                                             : "connection closed");
         return;
@@ -291,7 +295,7 @@ static void read_ready(struct zk *zk)
     if (zk->conn != CONN_ASKING)
         frames_take(zk);
     else if (bytes_waiting(&zk->in) > FRAME_MAX)
-        conn_drop(zk, "the server's reply is too long");
+        conn_drop(zk, ZK_PROBLEM_CONNECTION, "the server's reply is too long");
 }
 
 static ssize_t transmit(struct zk *zk, const void *p, size_t len)
@@ -312,7 +316,7 @@ static void write_ready(struct zk *zk)
         ssize_t n = transmit(zk, zk->out.data + zk->out.head, bytes_waiting(&zk->out));
         if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
         if (n < 0) {
-            conn_drop(zk, "%s", strerror(errno));
+            conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s", strerror(errno));
             return;
         }
         bytes_consume(&zk->out, (size_t)n);
@@ -369,11 +373,11 @@ static void timers_run(struct zk *zk)
     case CONN_GREETING:
     case CONN_PROVING:
         if (now < zk->attempt_until) break;
-        conn_drop(zk, "%s", silence_text(zk));
+        conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s", silence_text(zk));
         break;
     case CONN_READY:
         if (now >= zk->last_heard + zk->timeout * 2 / 3) {
-            conn_drop(zk, "no data received for %lld ms", (long long)(now - zk->last_heard));
+            conn_drop(zk, ZK_PROBLEM_CONNECTION, "no data received for %lld ms", (long long)(now - zk->last_heard));
         } else if (now >= zk->last_sent + zk->timeout / 3) {
             zk_frame_end(&zk->out, frame_begin(&zk->out, XID_PING, OP_PING));
         }
@@ -455,7 +459,7 @@ void zk_conn_close(struct zk *zk)
     for (struct credential *c = zk->credentials; c; c = c->next) c->sent = false;
 }
 
-void conn_drop(struct zk *zk, const char *why, ...)
+void conn_drop(struct zk *zk, enum zk_problem_kind kind, const char *why, ...)
 {
     char text[600]; /* the errors of SASL also describe the fix */
     va_list ap;
@@ -463,6 +467,7 @@ void conn_drop(struct zk *zk, const char *why, ...)
     vsnprintf(text, sizeof text, why, ap);
     va_end(ap);
     problem_note_connection(zk, text);
+    zk->problem_kind = kind;
     bool was_ready = zk->conn == CONN_READY;
     zk_conn_close(zk);
     if (was_ready) {

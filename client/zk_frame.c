@@ -57,11 +57,15 @@ void credential_put(struct zk *zk, struct credential *c)
     c->sent = true;
 }
 
-static const char *reply_take(struct zk *zk, const struct reply_header *h, struct slice body)
+static const char *reply_take(struct zk *zk, const struct reply_header *h, struct slice body,
+                              enum zk_problem_kind *kind)
 {
     if (list_empty(&zk->sent)) return "received a reply although no request was pending";
     struct zk_request *r = list_first(&zk->sent, struct zk_request, link);
-    if (r->xid != h->xid) return "received replies out of order";
+    if (r->xid != h->xid) {
+        *kind = ZK_PROBLEM_ORDER;
+        return "received replies out of order";
+    }
     struct zk_reply reply = {.op = r->op, .err = h->err, .zxid = h->zxid, .body = body};
     bool fine = h->err != ZK_OK || reply_decode(&reply, zk->hosts.chroot);
     bool closed = r->op == OP_CLOSE_SESSION;
@@ -79,6 +83,7 @@ static const char *notification_take(struct zk *zk, int64_t zxid, struct slice b
     size_t under = path_under(zk->hosts.chroot, (const char *)e.path.p, (size_t)e.path.len);
     char *path = xasprintf("%.*s", e.path.len - (int)under, (const char *)e.path.p + under);
     zk->event_zxid = zxid;
+    if (zk->on_event) zk->on_event(zk->event_arg, &e);
     watch_fire(zk, e.type, path[0] == '\0' ? "/" : path);
     zk->event_zxid = 0;
     free(path);
@@ -86,7 +91,7 @@ static const char *notification_take(struct zk *zk, int64_t zxid, struct slice b
 }
 
 /* Replies come in the order of the sent credentials. A rejected credential ends the client. */
-static const char *auth_reply_take(struct zk *zk, int32_t err)
+static const char *auth_reply_take(struct zk *zk, int32_t err, enum zk_problem_kind *kind)
 {
     struct credential *c = zk->credentials;
     while (c && !c->sent) c = c->next;
@@ -98,11 +103,22 @@ static const char *auth_reply_take(struct zk *zk, int32_t err)
     if (done) done(c->arg, &reply);
     if (err == ZK_OK) return NULL;
     zk_move(zk, ZK_STATE_AUTH_FAILED);
+    *kind = ZK_PROBLEM_REJECTED;
     return "authentication failed";
 }
 
-const char *frame_take(struct zk *zk, struct slice frame)
+static const char *set_watches_reply_take(int32_t err, enum zk_problem_kind *kind)
 {
+    if (err == ZK_OK) return NULL;
+    bool has_lost_session =
+        err == ZK_SESSION_EXPIRED || err == ZK_SESSION_MOVED || err == ZK_SESSION_CLOSED_REQUIRE_SASL;
+    if (has_lost_session || err == ZK_THROTTLED_OP) *kind = ZK_PROBLEM_REJECTED;
+    return "the server did not restore the watches after the reconnect";
+}
+
+const char *frame_take(struct zk *zk, struct slice frame, enum zk_problem_kind *kind)
+{
+    *kind = ZK_PROBLEM_PROTOCOL;
     struct cursor c = cursor_slice(frame);
     struct reply_header h;
     if (!reply_header_get(&c, &h)) return "malformed reply header";
@@ -110,9 +126,9 @@ const char *frame_take(struct zk *zk, struct slice frame)
     if (h.zxid > zk->last_zxid && h.xid != XID_NOTIFICATION) zk->last_zxid = h.zxid;
     switch (h.xid) {
     case XID_PING: return NULL;
-    case XID_SET_WATCHES: return h.err == ZK_OK ? NULL : "the server did not restore the watches after the reconnect";
+    case XID_SET_WATCHES: return set_watches_reply_take(h.err, kind);
     case XID_NOTIFICATION: return notification_take(zk, h.zxid, body);
-    case XID_AUTH: return auth_reply_take(zk, h.err);
-    default: return reply_take(zk, &h, body);
+    case XID_AUTH: return auth_reply_take(zk, h.err, kind);
+    default: return reply_take(zk, &h, body, kind);
     }
 }

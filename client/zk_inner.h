@@ -109,9 +109,12 @@ struct zk {
     struct rnd rnd;
     char *server, *problem; /* NULL if there is none */
     size_t reason;          /* the index in problem after the server */
+    enum zk_problem_kind problem_kind;
     bool unserved; /* the problem is that unserved_at accepted a connection without TLS, but granted no session */
     struct address unserved_at;
 
+    zk_event_fn *on_event; /* see zk_observe_events(); may be NULL */
+    void *event_arg;
     int64_t event_zxid; /* the zxid of the notification that is being delivered, or 0 */
     int64_t session_id, last_zxid;
     uint8_t passwd[PASSWD_LEN];
@@ -130,7 +133,7 @@ void request_answer(struct zk *zk, struct zk_request *r, const struct zk_reply *
 
 /* zk_conn.c */
 /* Closes the connection, fails the requests in flight, and schedules the next attempt. why is a printf format. */
-void conn_drop(struct zk *zk, const char *why, ...) __attribute__((format(printf, 2, 3)));
+void conn_drop(struct zk *zk, enum zk_problem_kind kind, const char *why, ...) __attribute__((format(printf, 3, 4)));
 void conn_iterate(struct zk *zk, short revents);
 /* Returns the descriptor and events for poll(). */
 struct pollfd conn_pollfd(const struct zk *zk);
@@ -153,8 +156,8 @@ void seek_iterate(struct zk *zk, const struct pollfd *p);
  * It lasts until auth_end(). */
 const char *auth_begin(struct zk *zk);
 /* Handles a frame during the authentication. Returns NULL, or the reason why the connection must be closed. *done is
- * set when the user is authenticated. */
-const char *auth_receive(struct zk *zk, struct slice frame, bool *done);
+ * set when the user is authenticated. *kind changes only for a frame that is no part of the authentication. */
+const char *auth_receive(struct zk *zk, struct slice frame, bool *done, enum zk_problem_kind *kind);
 void auth_end(struct zk *zk);
 
 /* zk_frame.c: the content of frames */
@@ -164,8 +167,9 @@ void zk_frame_end(struct bytes *b, size_t begin);
 void greeting_put(struct zk *zk);
 bool greeting_take(struct zk *zk, struct slice frame, bool *read_only_server);
 void credential_put(struct zk *zk, struct credential *c);
-/* Handles a frame after the connect response. Returns NULL, or the reason why the connection must be closed. */
-const char *frame_take(struct zk *zk, struct slice frame);
+/* Handles a frame after the connect response. Returns NULL, or the reason why the connection must be closed, with its
+ * kind in *kind. */
+const char *frame_take(struct zk *zk, struct slice frame, enum zk_problem_kind *kind);
 
 /* zk_reply.c */
 /* Decodes reply->body according to reply->op, and removes the chroot from the path. Returns false if it is

@@ -46,14 +46,14 @@ const char *auth_begin(struct zk *zk)
     return take_token(zk, SLICE_OF(""), &done);
 }
 
-const char *auth_receive(struct zk *zk, struct slice frame, bool *done)
+const char *auth_receive(struct zk *zk, struct slice frame, bool *done, enum zk_problem_kind *kind)
 {
     struct cursor c = cursor_slice(frame);
     struct reply_header h;
     struct slice token;
     *done = false;
     if (!reply_header_get(&c, &h)) return "malformed reply header";
-    if (h.xid != zk->proving_xid) return frame_take(zk, frame);
+    if (h.xid != zk->proving_xid) return frame_take(zk, frame, kind);
     jute_get_string(&c, &token);
     if (h.err != ZK_OK) return refused(zk, sasl_exchange_doubts(zk->exchange), "");
     if (c.bad) return "malformed reply";

@@ -63,5 +63,6 @@ void seek_iterate(struct zk *zk, const struct pollfd *p)
     if (!s->found || !list_empty(&zk->sent)) return;
     const struct host *h = &zk->hosts.list[zk->addresses[s->address].host];
     zk->address_next = s->address;
-    conn_drop(zk, "the server is read-only, so the client switches to %s:%s, which accepts writes", h->name, h->port);
+    conn_drop(zk, ZK_PROBLEM_CONNECTION,
+              "the server is read-only, so the client switches to %s:%s, which accepts writes", h->name, h->port);
 }

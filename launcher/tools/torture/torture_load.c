@@ -87,16 +87,14 @@ static void on_state(void *arg, size_t i, enum zk_state state)
     struct torture_client *w = &l->workers[i];
     struct client_history *h = l->history;
     struct history_session *s = &h->sessions[w->session];
-    const char *problem = zk_problem(zk_of(w));
-    /* Errors that the client library has found in the responses of the server. */
-    bool wrong = strstr(problem, "order") || strstr(problem, "malformed") || strstr(problem, "no request") ||
-                 strstr(problem, "refused to set");
     if (state == ZK_STATE_CONNECTED) {
         w->server = server_at(&l->options, zk_server(zk_of(w)));
         load_record_connect(h, w->session, zk_of(w), w->server, w->searches_us);
     }
     if (state == ZK_STATE_CONNECTING) w->searches_us = clock_us();
-    if (state == ZK_STATE_CONNECTING && wrong && !s->complaint) s->complaint = xstrdup(problem);
+    enum zk_problem_kind kind = zk_problem_kind(zk_of(w));
+    if ((kind == ZK_PROBLEM_PROTOCOL || kind == ZK_PROBLEM_ORDER) && !s->complaint)
+        s->complaint = xstrdup(zk_problem(zk_of(w)));
 }
 
 static void take_stat(struct history_part *part, const struct zk_reply *r)

@@ -298,6 +298,24 @@ TEST(a_session_resumes_on_the_other_server)
     hears("CONNECTED w:event 1 /new waiting:delete:OK ");
 }
 
+TEST_LOOP(a_problem_has_a_kind, 0, 4)
+{
+    static const enum zk_problem_kind kinds[] = {ZK_PROBLEM_CONNECTION, ZK_PROBLEM_REJECTED, ZK_PROBLEM_PROTOCOL,
+                                                 ZK_PROBLEM_ORDER};
+    struct mock_server *s = connected("");
+    int32_t xid;
+    zk_sync(zk, "/", NULL, NULL);
+    request(s, OP_SYNC, &xid);
+    ck_assert_int_eq(zk_problem_kind(zk), ZK_PROBLEM_NONE);
+
+    if (_i == 0) hang_up(s);
+    if (_i == 1) give_reply(s, XID_SET_WATCHES, 1, ZK_SESSION_MOVED);
+    if (_i == 2) give_reply(s, XID_SET_WATCHES, 1, ZK_MARSHALLING_ERROR);
+    if (_i == 3) give_reply(s, xid + 1, 1, ZK_NO_NODE);
+    hears("CONNECTING ");
+    ck_assert_int_eq(zk_problem_kind(zk), kinds[_i]);
+}
+
 TEST(watches_hear_what_is_theirs)
 {
     struct mock_server *s = connected("");
