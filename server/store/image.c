@@ -138,12 +138,12 @@ static int remove_snapshots(const char *dir, char **why)
 
 int image_verify(const char *dir, int64_t zxid, char **why)
 {
-    if (snapshot_check(dir, zxid, why) == 0) return 0;
-
-    /* The store's advice is for the files of a server. It follows a separator of two characters. */
-    char *advice = why && *why ? strstr(*why, db_damaged()) : NULL;
-    if (advice && advice >= *why + 2) advice[-2] = '\0';
-    return -1;
+    /* The usual remedy is for the files of a server. */
+    const char *usual = db_damaged();
+    store_suggest_fix("the file is damaged");
+    int rc = snapshot_check(dir, zxid, why);
+    store_suggest_fix(usual);
+    return rc == 0 ? 0 : -1;
 }
 
 static int place_log(const char *log_dir, char **why)

@@ -11,7 +11,8 @@
 typedef bool image_more_fn(void *arg, struct bytes *b);
 int image_write(const char *dir, int64_t zxid, image_more_fn *more, void *arg, char **why);
 
-/* Verifies the snapshot that image_write() has written. Returns 0, or -1 with a line in *why. */
+/* Verifies the snapshot that image_write() has written. Returns 0, or -1 with a line in *why. No other thread may use a
+ * store meanwhile. */
 int image_verify(const char *dir, int64_t zxid, char **why);
 
 struct image {

@@ -113,9 +113,9 @@ struct fault {
     void (*describe_all)(json_t *lines, const struct links *l, const int *ids);
     /* Appends the line that the command prints first. who: the targets. Default: "NAME: WHO; " and the description. */
     void (*headline)(struct bytes *b, const char *who, const json_t *request);
-    /* Appends what happened in an incident that begins with this fault; it follows the names of the servers. headline:
-     * of the command. Default: the headline alone describes the incident. */
-    void (*incident)(struct bytes *b, const char *headline);
+    /* Appends what happened in an incident that begins with this fault; it follows the names of the servers. server:
+     * the first target. cut: that field of the event `fault`. Default: the headline alone describes the incident. */
+    void (*incident)(struct bytes *b, int64_t server, const json_t *cut);
     enum fault_result shows;
     bool lists_absent; /* the result ends with the servers that are still down or paused */
     bool acts_later; /* the command begins no incident, because the fault acts at a later write */

@@ -31,12 +31,19 @@ static void headline(struct bytes *b, const char *who, const json_t *request)
                                            : "client connections are not affected");
 }
 
-/* "isolated", or "isolated: incoming packets are dropped". */
-static void incident(struct bytes *b, const char *headline)
+/* Appends "isolated", and the direction if more links of the server are cut in one direction than in the other. */
+static void incident(struct bytes *b, int64_t server, const json_t *cut)
 {
-    const char *what = strstr(headline, "; ");
+    size_t outgoing = 0, incoming = 0;
+    for (size_t i = 0; i < json_array_size(cut); i++) {
+        const json_t *link = json_array_get(cut, i);
+        outgoing += json_integer_value(json_array_get(link, 0)) == server;
+        incoming += json_integer_value(json_array_get(link, 1)) == server;
+    }
+
     bytes_printf(b, "isolated");
-    if (what && strstr(what, "packets are dropped")) bytes_printf(b, ": %s", what + 2);
+    if (incoming != outgoing)
+        bytes_printf(b, ": %s packets are dropped", incoming > outgoing ? "incoming" : "outgoing");
 }
 
 static void affect(struct links *l, size_t server, const json_t *faults)

@@ -108,7 +108,7 @@ static void put_fault(struct bytes *b, const struct event_line *f, const struct 
         bytes_printf(b, "%szoo%" PRId64 "%s", k ? ", " : "", sid, sid == i->leader_before ? " (leader)" : "");
     }
     bytes_u8(b, ' ');
-    fault->incident(b, text);
+    fault->incident(b, json_integer_value(json_array_get(targets, 0)), FIELD(f, TRACE_FAULT, cut));
 }
 
 /* Returns the event of the request that the fault of the incident has hit; NULL if there is none. */

@@ -69,7 +69,8 @@ bool op_is_interrupted(struct op *o, const struct interruption *at_step)
     struct step_trap trap = at_step->trap;
     const char *remedy = verb_find(step_fault_verb(trap.fault))->reverts_by;
     o->outcome = OUTCOME_STEP;
-    o->note = xasprintf("zoo%d was %s at step `%s`\nto continue: %s", at_step->server_id, step_fault_done(trap.fault),
-                        recovery_step_name(trap.step), op_advise(o, "%s zoo%d", remedy, at_step->server_id));
+    o->note =
+        xasprintf("zoo%d was %s at step `%s`\nto continue: %s", at_step->server_id, step_fault_done(trap.fault),
+                  recovery_step_name(trap.step), op_advise_in(o, IN_NOTE, "%s zoo%d", remedy, at_step->server_id));
     return true;
 }

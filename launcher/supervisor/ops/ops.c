@@ -216,16 +216,23 @@ static void record_miss(struct op *o, enum miss miss, const char *reason)
     o->supervisor->acting = NULL;
 }
 
+static const char *keep_advice(struct op *o, enum advice_place place, struct advice advice)
+{
+    size_t i = 0;
+    while (i < o->n_advice && !json_equal(o->advice[i].advice.commands, advice.commands)) i++;
+    if (i < o->n_advice) {
+        advice_free(&advice);
+    } else {
+        o->advice = xrealloc(o->advice, (o->n_advice + 1) * sizeof *o->advice);
+        o->advice[o->n_advice++] = (struct op_advice){.advice = advice};
+    }
+    o->advice[i].places |= place;
+    return advice_text(&o->advice[i].advice);
+}
+
 const char *op_suggest(struct op *o, struct advice advice)
 {
-    for (size_t i = 0; i < o->n_advice; i++) {
-        if (!json_equal(o->advice[i].commands, advice.commands)) continue;
-        advice_free(&advice);
-        return advice_text(&o->advice[i]);
-    }
-    o->advice = xrealloc(o->advice, (o->n_advice + 1) * sizeof *o->advice);
-    o->advice[o->n_advice++] = advice;
-    return advice_text(&advice);
+    return keep_advice(o, IN_ERROR, advice);
 }
 
 const char *op_advise(struct op *o, const char *format, ...)
@@ -238,15 +245,32 @@ const char *op_advise(struct op *o, const char *format, ...)
     return op_suggest(o, advice);
 }
 
-/* Returns the commands that the error message suggests, or NULL. An operation prepares its hint before it knows how it
- * ends, so the message need not contain each piece of advice. */
+const char *op_advise_in(struct op *o, enum advice_place place, const char *format, ...)
+{
+    struct advice advice = {0};
+    va_list ap;
+    va_start(ap, format);
+    advice_vthen(&advice, o->supervisor->cluster->call, format, ap);
+    va_end(ap);
+    return keep_advice(o, place, advice);
+}
+
+void op_fail_with_hint(struct op *o, char *error)
+{
+    o->error = xasprintf("%s%s%s", error, o->hint ? "; " : "", o->hint ? o->hint : "");
+    free(error);
+    for (size_t i = 0; i < o->n_advice; i++)
+        if (o->advice[i].places & IN_HINT) o->advice[i].places |= IN_ERROR;
+}
+
+/* Returns the commands that the error message suggests, or NULL. */
 static json_t *suggested_commands(const struct op *o)
 {
     json_t *commands = NULL;
     for (size_t i = 0; o->error && i < o->n_advice; i++) {
-        if (!strstr(o->error, advice_text(&o->advice[i]))) continue;
+        if (!(o->advice[i].places & IN_ERROR)) continue;
         if (!commands) commands = json_array();
-        json_array_extend(commands, o->advice[i].commands);
+        json_array_extend(commands, o->advice[i].advice.commands);
     }
     return commands;
 }
@@ -387,7 +411,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     char *missing = missing_text(o);
     o->exit_code = EXIT_TIMEOUT;
     o->outcome = OUTCOME_TIMEOUT;
-    o->error = xasprintf("timeout: %s%s%s", missing, o->hint ? "; " : "", o->hint ? o->hint : "");
+    op_fail_with_hint(o, xasprintf("timeout: %s", missing));
     free(missing);
     op_request_status(o);
 }
@@ -486,7 +510,7 @@ void op_drop(struct op *o)
     free(o->note);
     json_decref(o->fields);
     free(o->hint);
-    for (size_t i = 0; i < o->n_advice; i++) advice_free(&o->advice[i]);
+    for (size_t i = 0; i < o->n_advice; i++) advice_free(&o->advice[i].advice);
     free(o->advice);
     free(o->line);
     free(o->test);

@@ -58,7 +58,10 @@ struct op {
     json_t *fields;   /* the fields that only this command adds to the last line */
     enum op_outcome outcome;
     char *hint;            /* what to do if it times out, or NULL */
-    struct advice *advice; /* the commands of op_advise() */
+    struct op_advice {
+        struct advice advice;
+        unsigned places; /* bits of enum advice_place */
+    } *advice;           /* the commands of op_advise() */
     size_t n_advice;
     void *state; /* of its verb: op_type.state_size bytes, zero at first */
 };
@@ -137,11 +140,18 @@ bool ops_ending(const struct supervisor *s);
 /* Ends the operation with an error, and frees the operation and why. Returns false, as `begin` must then do. */
 bool op_refuse(struct op *o, int exit_code, char *why);
 
-/* Returns the text of a command for `error`, `hint` or `note`, which is formatted as by advice_new(). The text belongs
- * to the operation. The last line lists the commands that `error` contains, in the order of the calls. */
+/* Returns the text of a command for `error`, which is formatted as by advice_new(). The text belongs to the operation.
+ * The last line lists these commands in the order of the calls. */
 const char *op_advise(struct op *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Does the same for a list that the caller has built. Takes ownership of it. */
 const char *op_suggest(struct op *o, struct advice advice);
+
+enum advice_place { IN_ERROR = 1, IN_HINT = 2, IN_NOTE = 4 };
+/* Does the same for `hint` or `note`. The last line lists the command of a hint only after op_fail_with_hint(). */
+const char *op_advise_in(struct op *o, enum advice_place place, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Sets `error` to the text, followed by the hint if there is one. Frees the text. */
+void op_fail_with_hint(struct op *o, char *error);
 
 /* Ends the operation with exit code 0 because there is nothing to do; takes ownership of note. `begin` must then return
  * false. */

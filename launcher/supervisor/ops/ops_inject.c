@@ -314,7 +314,7 @@ const char *op_advise_heal(struct op *o)
         has_faults |= injected_any(&s->faults, i);
         has_away |= is_away(v) && !is_revived;
     }
-    return has_faults && has_away ? op_advise(o, "heal --all") : op_advise(o, "heal");
+    return has_faults && has_away ? op_advise_in(o, IN_NOTE, "heal --all") : op_advise_in(o, IN_NOTE, "heal");
 }
 
 static bool heal_done(struct op *o)

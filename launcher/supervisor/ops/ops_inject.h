@@ -30,8 +30,8 @@ bool op_inject(struct op *o, const json_t *request);
 void op_injected(struct op *o, const char *who, const json_t *request);
 /* Whether the processes of all faults are ready. If not, `done` is called again soon. */
 bool op_settled(struct op *o);
-/* Returns the command that repairs the whole cluster: "heal --all" if it has faults and servers that are down or
- * paused, else "heal". */
+/* Returns the command for a note that repairs the whole cluster: "heal --all" if it has faults and servers that are
+ * down or paused, else "heal". */
 const char *op_advise_heal(struct op *o);
 /* Whether an operation that has removed a disk fault is about to restart a server that exited because of it. */
 bool ops_will_revive(const struct supervisor *s);

@@ -72,7 +72,7 @@ static bool done(struct op *o)
     o->note = xasprintf("the leader will be killed when %s\n"
                         "to wait for the next leader: %s\n"
                         "to cancel: %s",
-                        trigger, op_advise(o, "wait leader"), op_advise(o, "heal"));
+                        trigger, op_advise_in(o, IN_NOTE, "wait leader"), op_advise_in(o, IN_NOTE, "heal"));
     return true;
 }
 

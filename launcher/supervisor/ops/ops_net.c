@@ -102,8 +102,8 @@ static void cut_begins(struct op *o, int ways)
                             ", which was not started by pseudo-cluster. Disconnected followers start an election %s",
                             leader_id(s), limit);
     } else if (o->outcome == OUTCOME_PENDING) {
-        o->note =
-            xasprintf("the other servers detect the fault %s\nto see how they react: %s", limit, op_advise(o, "watch"));
+        o->note = xasprintf("the other servers detect the fault %s\nto see how they react: %s", limit,
+                            op_advise_in(o, IN_NOTE, "watch"));
         outage_begin(s, o->since_us);
     } else {
         op_headline(o, "the other servers detect the fault %s and then start an election", limit);

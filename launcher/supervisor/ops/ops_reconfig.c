@@ -28,7 +28,7 @@ static void hear(struct op *o, bool open)
                   code == ZK_CONNECTION_LOSS;
     if (!o->error || (open && !passes)) return;
     free(o->hint);
-    o->hint = xasprintf("%s; complete the change: %s", o->error, op_advise(o, "up"));
+    o->hint = xasprintf("%s; complete the change: %s", o->error, op_advise_in(o, IN_HINT, "up"));
     free(o->error);
     o->error = NULL;
     o->exit_code = 0;

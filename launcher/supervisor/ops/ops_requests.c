@@ -193,7 +193,7 @@ static bool at_request_done(struct op *o)
     bool has_ended = aiming(o)->is_hit || o->error;
     if (!has_ended && (aiming(o)->waits || !messages_answered(o->supervisor))) return false;
     o->outcome = has_ended ? OUTCOME_DONE : OUTCOME_PENDING;
-    if (!has_ended) o->note = xasprintf("the fault is armed\nto cancel: %s", op_advise(o, "heal"));
+    if (!has_ended) o->note = xasprintf("the fault is armed\nto cancel: %s", op_advise_in(o, IN_NOTE, "heal"));
     return true;
 }
 

@@ -231,8 +231,7 @@ static bool step_survives(struct op *o)
         bytes_printf(&b, "zoo%d exited after its restart%s: %s", v->member->id, rolling(o)->description,
                      v->last_words ? v->last_words : "see its log");
         if (left > 0) bytes_printf(&b, "; %zu server%s not restarted", left, left == 1 ? " was" : "s were");
-        if (o->hint) bytes_printf(&b, "; %s", o->hint);
-        o->error = bytes_text(&b);
+        op_fail_with_hint(o, bytes_text(&b));
         return false;
     }
 
@@ -330,7 +329,8 @@ static bool begin_rolling(struct op *o, const json_t *request)
     r->steps = json_array();
     FIELD_SET(o->fields, result_line, steps, r->steps);
     if (r->change.settings.n)
-        o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s", op_advise(o, "why"));
+        o->hint = xasprintf("the new setting stays in effect; find out how to revert it: %s",
+                            op_advise_in(o, IN_HINT, "why"));
     return true;
 }
 

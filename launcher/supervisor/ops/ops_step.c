@@ -71,11 +71,11 @@ static char *next_commands(struct op *o, struct step_trap trap)
     while (!o->target[first]) first++;
     bool needs_election =
         trap.side != SIDE_ANY || recovery_step_trigger(trap.step, SIDE_LEARNER).timing == TIMING_NEVER;
-    const char *cancel = op_advise(o, "heal");
+    const char *cancel = op_advise_in(o, IN_NOTE, "heal");
     if (needs_election)
-        return xasprintf("to start an election: %s\nto cancel: %s", op_advise(o, "kill leader"), cancel);
+        return xasprintf("to start an election: %s\nto cancel: %s", op_advise_in(o, IN_NOTE, "kill leader"), cancel);
     return xasprintf("to start a recovery: %s\nto cancel: %s",
-                     op_advise(o, "restart zoo%d", o->supervisor->servers[first].member->id), cancel);
+                     op_advise_in(o, IN_NOTE, "restart zoo%d", o->supervisor->servers[first].member->id), cancel);
 }
 
 static bool begin(struct op *o, const json_t *request)

@@ -72,7 +72,7 @@ static bool begin(struct op *o, const json_t *request)
     o->outcome = has_started ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
 
     if (op_change_is_pending(s)) op_begin_finish(o);
-    if (!o->hint) o->hint = xasprintf("find out why: %s", op_advise(o, "why"));
+    if (!o->hint) o->hint = xasprintf("find out why: %s", op_advise_in(o, IN_HINT, "why"));
     return true;
 }
 

@@ -52,6 +52,14 @@ class Records(Case):
         events = [f for i in self.incidents(folder) for f in i["facts"] if f["fact"] == "fault"]
         self.assertEqual([len(f.get("cut", ())) for f in events], [4, 6, 2, 0])
 
+    def test_the_title_of_an_isolation_has_its_direction(self):
+        folder = self.up(3)
+        for way in ("in", "out"):
+            self.ok(folder, "isolate", "follower", "--one-way", way)
+            self.ok(folder, "heal")
+        titles = [i["what"] for i in self.incidents(folder) if "isolated" in i["what"]]
+        self.assertEqual([("incoming" in t, "outgoing" in t) for t in titles], [(True, False), (False, True)])
+
     @harness.slow
     def test_a_jump_of_the_wall_clock(self):
         """The records have the right wall time afterwards, and nothing else happens."""

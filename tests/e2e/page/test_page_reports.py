@@ -18,8 +18,10 @@ class Sharing(browser.Browser):
         self.assertEqual((seen["hidden"], seen["scrolled"]), ([], 0))
         self.assertLess(seen["chart"], 1280 / 3)
         states = seen["rounds"][0]["states"]
-        self.assertTrue([state for state in states if f"zoo{killed['leader']} leads," in state], states)
-        self.assertEqual([state for state in states if "leader: zoo" in state and "no leader" in state], [])
+        leading = {state for state in states if f"zoo{killed['leader']} leads," in state}
+        leaderless = {state for state in states if "no leader" in state}
+        self.assertTrue(leading and leaderless, states)
+        self.assertEqual(leading & leaderless, set(), "the header contradicts the diagram")
 
     def test_space_pauses_a_replay_and_the_keys_are_listed(self):
         self.ok(self.page(3), "kill", "leader")
