@@ -33,6 +33,8 @@ struct committed_result {
     struct hex origin; /* the zxid of `up` or `reset`; missing if it is unknown */
     int64_t origin_us; /* their time, by the clock of events; also after `usage` */
     int64_t lost_us;   /* when a leader has last lacked committed transactions since then; 0: never */
+
+    const char *missing; /* why there is no answer, if the request has timed out */
 };
 
 #endif

@@ -40,7 +40,11 @@ void events_commit_now(struct events *e);
 /* Waits until all queued events have been written, at most three seconds. Returns the number of events that are not in
  * the file. If it is not 0, *why is the reason, which the caller frees. why may be NULL. */
 uint64_t events_flush(struct events *e, char **why);
-/* Ends the run. why: the reason, such as "asked to". NULL: the file will be deleted, so nothing more is written. */
+
+/* The value of the column run.why after `down`. It is part of the file format. */
+#define EVENTS_END_REQUESTED "asked to"
+
+/* Ends the run. why: EVENTS_END_REQUESTED, or a reason. NULL: the file will be deleted, so nothing more is written. */
 void events_close(struct events *e, const char *why);
 
 /* --- reading --- */
@@ -60,6 +64,7 @@ struct events_run {
     size_t n_clocks;
     int64_t ended_us; /* by the clock of events; 0: the end is not recorded */
     char *why;        /* reason of the end, or NULL */
+    bool is_taken_down; /* `down` has ended the run */
     int servers;
     int64_t supervisor; /* pid of the supervisor; 0 if the events are derived from log files */
 };

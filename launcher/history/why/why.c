@@ -213,7 +213,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
                             run->supervisor));
         why_add(w, "supervisor-killed", NO_SERVER, 0, xstrdup("the event log does not show the end of the supervisor"));
     } else {
-        bool asked = strcmp(run->why, "asked to") == 0;
+        bool asked = run->is_taken_down;
         why_print(w, false, xasprintf("the cluster is not running: %s", asked ? "it was stopped" : run->why));
         why_add(w, asked ? "taken-down" : "supervisor-ended", NO_SERVER, run->ended_us,
                 asked ? xstrdup("stopped with `down`") : xasprintf("its supervisor exited: %s", run->why));

@@ -140,7 +140,7 @@ static bool begin_flush(struct op *o, const json_t *request)
 static bool begin_down(struct op *o, const json_t *request)
 {
     if (FIELD(request, down_request, keep)) o->supervisor->keep = true;
-    supervisor_end(o->supervisor, "asked to");
+    supervisor_end(o->supervisor, EVENTS_END_REQUESTED);
     return true;
 }
 

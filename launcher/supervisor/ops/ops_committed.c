@@ -95,7 +95,8 @@ static char *committed_missing(const struct op *o)
     return leader ? xasprintf("zoo%d does not answer", leader->member->id) : xstrdup("there is no leader");
 }
 
-static bool committed_done(struct op *o)
+/* Returns true if the result is complete. */
+static bool collect_answer(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct committed_reading *r = reading(o);
@@ -121,6 +122,17 @@ static bool committed_done(struct op *o)
                (epoch, leader->view.epoch), (origin_us, s->origin.at_us), (lost_us, s->origin.lost_us));
     if (s->origin.is_known) FIELD_SET(o->fields, committed_result, origin, s->origin.zxid);
     return true;
+}
+
+static bool committed_done(struct op *o)
+{
+    json_object_del(o->fields, FIELD_KEY(committed_result, missing));
+    if (collect_answer(o)) return true;
+
+    char *missing = committed_missing(o);
+    FIELD_SET(o->fields, committed_result, missing, missing);
+    free(missing);
+    return false;
 }
 
 static void committed_drop(struct op *o)
