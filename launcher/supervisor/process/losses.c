@@ -41,7 +41,7 @@ static enum presence log_contains(void *arg, int id, const struct ledger_entry *
 
     if (v != j->indexed) {
         log_index_close(&j->index);
-        log_index_open(&j->index, v->member->data_dir, v->member->log_dir, NULL, NULL);
+        log_index_open(&j->index, v->member->data_dir, v->member->log_dir);
         j->indexed = v;
     }
     return log_index_find(&j->index, txn->zxid, txn->txn);

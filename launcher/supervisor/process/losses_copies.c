@@ -20,7 +20,7 @@ struct search {
 static void search_in(struct search *s, const char *data_dir, const char *log_dir, const struct server *v)
 {
     struct log_index index;
-    log_index_open(&index, data_dir, log_dir, NULL, NULL);
+    log_index_open(&index, data_dir, log_dir);
     enum presence first = log_index_find(&index, s->loss->first.zxid, s->loss->first.txn);
     enum presence last = log_index_find(&index, s->loss->last.zxid, s->loss->last.txn);
     if (s->loss->first.zxid == 0) first = last = index.last > 0 ? PRESENCE_UNKNOWN : PRESENCE_NO;

@@ -33,10 +33,9 @@ static bool has_no_log(const struct member *m)
 static bool read_end(const struct member *m, struct ledger_end *end)
 {
     struct log_index index;
-    log_index_open(&index, m->data_dir, m->log_dir, NULL, NULL);
+    log_index_open(&index, m->data_dir, m->log_dir);
     bool is_read = index.covered != INT64_MAX;
-    *end = (struct ledger_end){index.last, log_index_last_txn(&index), -1};
-    if (index.reader) end->epoch = reader_extent(index.reader)->current_epoch;
+    *end = (struct ledger_end){index.last, log_index_last_txn(&index), index.epoch};
     log_index_close(&index);
     return is_read;
 }
@@ -186,7 +185,7 @@ struct last_write disks_find_last_write(struct supervisor *s)
     struct last_write found = {.zxid = write->zxid};
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         struct log_index index;
-        log_index_open(&index, v->member->data_dir, v->member->log_dir, NULL, NULL);
+        log_index_open(&index, v->member->data_dir, v->member->log_dir);
         const enum presence presence = log_index_find(&index, write->zxid, write->txn);
         log_index_close(&index);
 

@@ -14,18 +14,18 @@
 /* More entries at once would overwrite the ones with which they are compared. */
 enum { WRITES_MOST = LEDGER_ENTRIES / 2 };
 
-/* The newest writes above a zxid, in a ring. */
+/* The newest writes, in a ring. */
 struct logged_writes {
-    int64_t above;
     struct ledger_entry *ring;
     size_t n; /* including the overwritten ones */
 };
 
 static void add_write(void *arg, int64_t zxid, struct slice txn)
 {
+    (void)zxid;
     struct logged_writes *w = arg;
     struct ledger_entry e = {0};
-    if (zxid > w->above) ledger_describe(&e, txn);
+    ledger_describe(&e, txn);
     if (e.kind == LEDGER_WRITE) memcpy(&w->ring[w->n++ % WRITES_MOST], &e, sizeof e);
 }
 
@@ -43,7 +43,7 @@ static size_t count_committed(const struct server *leader, const struct logged_w
         for (size_t i = 0; i < s->n; i++) {
             const struct member *m = s->servers[i].member;
             bool needs_opening = n == w->n && m != leader->member && s->cluster->quorum.voters & member_bit((int)i);
-            if (needs_opening) log_index_open(&indexes[i], m->data_dir, m->log_dir, NULL, NULL);
+            if (needs_opening) log_index_open(&indexes[i], m->data_dir, m->log_dir);
             if (log_index_find(&indexes[i], e->zxid, e->txn) == PRESENCE_YES) logged |= member_bit((int)i);
         }
         if (is_quorum(&s->cluster->quorum, logged)) break;
@@ -56,9 +56,10 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
 {
     struct transcript *t = &s->losses->transcript;
     const struct server *leader = t->leader;
-    struct logged_writes w = {t->zxid, xcalloc(WRITES_MOST, sizeof *w.ring), 0};
+    struct logged_writes w = {xcalloc(WRITES_MOST, sizeof *w.ring), 0};
     struct log_index *indexes = xcalloc(s->n, sizeof *indexes), *own = &indexes[server_index(leader)];
-    log_index_open(own, leader->member->data_dir, leader->member->log_dir, add_write, &w);
+    log_index_open(own, leader->member->data_dir, leader->member->log_dir);
+    bool is_whole = log_index_tail(own, t->zxid, add_write, &w) && w.n <= WRITES_MOST;
 
     /* The leader has reported a transaction that its files do not contain, so somebody has deleted them. */
     if (zxid_counter(leader->view.zxid) > 0 && leader->view.zxid > own->last && !supervise_alive(leader->state))
@@ -70,12 +71,15 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
         e->server = (int16_t)leader->member->id;
         e->term = t->term;
         e->parent = parent;
-        if (i == oldest && oldest > 0) e->flags = LEDGER_AFTER_GAP;
+        if (i == oldest && !is_whole) e->flags = LEDGER_AFTER_GAP;
 
         int64_t number = ledger_file_append(&s->losses->file, e);
         if (number) parent = number;
         t->zxid = e->zxid;
     }
+
+    /* No entry marks the gap, so a loss of the omitted writes would not be detected. */
+    if (!is_whole && end == oldest) s->losses->file.ledger->verdicts.is_partial = true;
 
     for (size_t i = 0; i < s->n; i++) log_index_close(&indexes[i]);
     free(indexes);
@@ -104,7 +108,7 @@ bool transcript_begin(struct supervisor *s)
     if (!leader || !leader->member_adapter || leader->view.served_us <= t->served_us) return false;
 
     struct log_index index;
-    log_index_open(&index, leader->member->data_dir, leader->member->log_dir, NULL, NULL);
+    log_index_open(&index, leader->member->data_dir, leader->member->log_dir);
     struct ledger_entry base = {.kind = LEDGER_BASE, .zxid = index.last, .server = (int16_t)leader->member->id};
     bool has_earlier_data = zxid_epoch(index.base) < leader->view.epoch || leader->member->standalone;
     if (index.last > 0 && has_earlier_data) base.flags = LEDGER_HAS_ZNODES;
