@@ -46,7 +46,7 @@ static void put_remedy(struct bytes *b, const json_t *end, const struct cluster 
     const struct votes votes = votes_of(end);
     json_t *status = control_status(c);
     const struct cluster_status cluster = cluster_status_of(status);
-    if (return_abandoned(&cluster)) {
+    if (return_abandoned(&cluster) || return_restores(&cluster)) {
         advice_put_line(b, "find out how to keep the data", advice_new(c->call, "why"));
         json_decref(status);
         return;

@@ -54,6 +54,15 @@ struct status_group {
 struct status_newest_data {
     json_t *servers, *rivals, *abandoned;
     bool can_win;
+    int64_t source;
+    bool conflict;
+    json_t *copy;
+};
+
+/* The field `copy` of `newest_data`. */
+struct status_copy {
+    int64_t server;
+    const char *folder, *script;
 };
 
 /* An element of `broken`. */

@@ -15,6 +15,35 @@ struct ledger_entry *ledger_entry(struct ledger *l, int64_t number)
     return atomic_load_explicit(&e->number, memory_order_acquire) == number ? e : NULL;
 }
 
+struct ledger_walk ledger_walk_from(struct ledger *l, int64_t number)
+{
+    return (struct ledger_walk){l, number, ledger_entry(l, number), 0};
+}
+
+void ledger_walk_back(struct ledger_walk *w)
+{
+    w->number = w->entry->parent;
+
+    /* A damaged file can contain a cycle. */
+    w->entry = ++w->steps < LEDGER_ENTRIES ? ledger_entry(w->ledger, w->number) : NULL;
+}
+
+static bool is_within(int64_t number, int64_t most)
+{
+    return number >= 0 && number <= most;
+}
+
+bool ledger_is_valid(const struct ledger *l)
+{
+    const struct ledger_verdicts *v = &l->verdicts;
+    const int64_t last = l->last;
+    if (l->format != LEDGER_FORMAT || !is_within(last, INT64_MAX >> 16)) return false;
+
+    bool has_valid_places = is_within(v->read, last) && is_within(v->term, last) && is_within(v->tip, last);
+    return has_valid_places && is_within(v->lost, last) && is_within(v->n_losses, last) &&
+           is_within(v->first_loss, v->n_losses);
+}
+
 void ledger_store(struct ledger *l, int64_t number, const struct ledger_entry *e)
 {
     const size_t body = offsetof(struct ledger_entry, parent);

@@ -16,6 +16,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/slice.h"
@@ -28,6 +29,7 @@ enum {
     LEDGER_ENTRIES = 1 << 15,
     LEDGER_PATH_SIZE = 72, /* a longer path is shortened */
     LEDGER_PAGE = 4096,
+    LEDGER_HEADER = 4 * LEDGER_PAGE,
     LEDGER_SERVERS = 256, /* the ids of the servers are below this number */
     LEDGER_LOSSES = 8,    /* only the latest losses keep their details */
     LEDGER_LOSS_PATHS = 5,
@@ -51,7 +53,7 @@ enum ledger_flag {
 
     /* The supervisor sets these flags. */
     LEDGER_AFTER_GAP = 1 << 1, /* BASE: writes may lie between its parent and this state */
-    LEDGER_UNPROVEN = 1 << 2,  /* BASE: no file proves that this state contains its parent */
+    LEDGER_UNPROVEN = 1 << 2,  /* BASE: no file proves that this state contains its parent. DATA_CHANGED: a guess */
     LEDGER_LOST = 1 << 3,      /* a loss has counted this entry */
 };
 
@@ -71,6 +73,13 @@ _Static_assert(LEDGER_PAGE % sizeof(struct ledger_entry) == 0, "no entry spans t
 
 /* The reason why a leader lacks writes. */
 enum loss_cause { LOSS_EMPTY, LOSS_OLDER_DATA, LOSS_OTHER_HISTORY, LOSS_FORMER_LEADER, LOSS_CAUSES };
+
+/* The reason why missing writes begin a new history, and are no loss. */
+enum loss_excuse {
+    EXCUSE_NONE,
+    EXCUSE_CHANGED,  /* the data of all servers have changed while none was running */
+    EXCUSE_UNPROVEN, /* they may have changed, but a crash has prevented the comparison */
+};
 
 /* The writes that one verdict has found lost. */
 struct ledger_loss {
@@ -95,6 +104,13 @@ enum ledger_disk_state {
     LEDGER_DISK_DELETED, /* a command has deleted its data since its exit */
 };
 
+/* The relation of a disk to the present history (launcher/history/losses/lineage.c). */
+enum ledger_standing {
+    LEDGER_UNSEEN,  /* the server has not served with these data */
+    LEDGER_CURRENT, /* the server has served since the last break */
+    LEDGER_EARLIER, /* the server has served only before a break */
+};
+
 /* The end of the history on a disk. */
 struct ledger_end {
     int64_t zxid;
@@ -108,6 +124,7 @@ struct ledger_disk {
     int64_t replaced_at;   /* the number of the last entry when the data were last deleted or replaced; or 0 */
     uint8_t state;
     uint8_t awaits_leader; /* the server has not served with a leader since that time */
+    uint8_t standing;
 };
 
 /* The state of the supervisor's verdicts. No other process uses it. */
@@ -120,29 +137,47 @@ struct ledger_verdicts {
 
     int64_t lost;       /* the number of lost writes of this history */
     uint8_t is_partial; /* more writes may be lost */
-    uint8_t is_excused; /* LEDGER_DATA_CHANGED is newer than the last established term */
+    uint8_t excuse;     /* not EXCUSE_NONE if LEDGER_DATA_CHANGED is newer than the last established term */
 
     int64_t n_losses, first_loss;             /* the losses of this history have the indexes between these numbers */
     struct ledger_loss losses[LEDGER_LOSSES]; /* a ring */
 
     struct ledger_disk disks[LEDGER_SERVERS];
+    int64_t standing_since[LEDGER_SERVERS]; /* the number of the entry at which each disk has got its standing */
 };
 
 struct ledger {
     int64_t format;
     _Atomic int64_t last;   /* the number of the newest entry, which may be incomplete */
-    _Atomic int64_t missed; /* the number of entries for which the disk had no space */
+    _Atomic int64_t missed; /* not 0 if a process could not append an entry */
     struct ledger_verdicts verdicts;
-    _Alignas(LEDGER_PAGE) struct ledger_entry entries[LEDGER_ENTRIES];
+    uint8_t unused[LEDGER_HEADER - 3 * sizeof(int64_t) - sizeof(struct ledger_verdicts)]; /* zeros */
+    struct ledger_entry entries[LEDGER_ENTRIES];
 };
+_Static_assert(offsetof(struct ledger, entries) == LEDGER_HEADER, "the format fixes the place of the entries");
 
 static inline struct ledger_entry *ledger_slot(struct ledger *l, int64_t number)
 {
-    return &l->entries[(uint64_t)(number - 1) % LEDGER_ENTRIES];
+    return &l->entries[((uint64_t)number - 1) % LEDGER_ENTRIES];
 }
+
+/* Returns false if the counters in the header contradict each other. */
+bool ledger_is_valid(const struct ledger *l);
 
 /* Returns an entry, or NULL if the number is 0, or if the entry is incomplete or overwritten. */
 struct ledger_entry *ledger_entry(struct ledger *l, int64_t number);
+
+/* A walk from an entry to the beginning of its history. At the end, `entry` is NULL. `number` is then 0, unless the
+ * older entries are overwritten. */
+struct ledger_walk {
+    struct ledger *ledger;
+    int64_t number;
+    struct ledger_entry *entry;
+    int steps;
+};
+
+struct ledger_walk ledger_walk_from(struct ledger *l, int64_t number);
+void ledger_walk_back(struct ledger_walk *w);
 
 /* Copies an entry to the slot of a number that the caller has taken from `last`. */
 void ledger_store(struct ledger *l, int64_t number, const struct ledger_entry *e);

@@ -1,11 +1,12 @@
-/* Maps a ledger, because a system call for each write would reduce the throughput. The file is sparse, and a store into
- * a hole raises SIGBUS if the disk is full. So each page is first written with pwrite(). */
+/* Maps a ledger, because a system call for each write would reduce the throughput. The file is sparse, so each page is
+ * first written with pwrite(), which reports a full disk. A guard catches all other failures of an access. */
 #include "store/ledger_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -28,8 +29,23 @@ static int map(struct ledger_file *f, int fd)
 
     /* Otherwise the first access would read ahead, and fill the page cache with the zeros of the holes. */
     posix_madvise(mapped, sizeof *f->ledger, POSIX_MADV_RANDOM);
-    *f = (struct ledger_file){mapped, fd};
+    *f = (struct ledger_file){
+        .ledger = mapped, .is_shared = true, .map = {.begin = mapped, .size = sizeof *f->ledger, .fd = fd}};
+    mapped_guard_begin(&f->map);
     return 0;
+}
+
+static bool has_size(int fd)
+{
+    struct stat st;
+    return fstat(fd, &st) == 0 && st.st_size == sizeof(struct ledger);
+}
+
+/* Returns the number of bytes up to the end of the last slot in use. */
+static size_t used_size(const struct ledger *l)
+{
+    const uint64_t last = (uint64_t)l->last;
+    return offsetof(struct ledger, entries) + (last < LEDGER_ENTRIES ? last : LEDGER_ENTRIES) * sizeof *l->entries;
 }
 
 int ledger_file_open(struct ledger_file *f, const char *path)
@@ -37,63 +53,96 @@ int ledger_file_open(struct ledger_file *f, const char *path)
     int fd = open(path, O_RDWR | O_CLOEXEC);
     if (fd < 0) return -1;
 
-    struct stat st;
     int64_t format = 0;
-    bool has_size = fstat(fd, &st) == 0 && st.st_size == sizeof *f->ledger;
-    if (!has_size || pread(fd, &format, sizeof format, 0) != sizeof format || format != LEDGER_FORMAT) {
+    if (!has_size(fd) || pread(fd, &format, sizeof format, 0) != sizeof format || format != LEDGER_FORMAT) {
         errno = EINVAL;
         return abandon(fd);
     }
     return map(f, fd);
 }
 
-int ledger_file_create(struct ledger_file *f, const char *path)
-{
-    int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) return -1;
-
-    const size_t size = offsetof(struct ledger, entries);
-    int64_t *header = xcalloc(1, size);
-    header[0] = LEDGER_FORMAT;
-    errno = ENOSPC; /* the cause of a short write */
-    bool is_written = pwrite(fd, header, size, 0) == (ssize_t)size && ftruncate(fd, sizeof *f->ledger) == 0;
-    free(header);
-    return is_written ? map(f, fd) : abandon(fd);
-}
-
 void ledger_file_close(struct ledger_file *f)
 {
-    if (!f->ledger) return;
-    munmap(f->ledger, sizeof *f->ledger);
-    close(f->fd);
-    f->ledger = NULL;
+    if (f->is_shared) {
+        mapped_guard_end(&f->map);
+        munmap(f->ledger, sizeof *f->ledger);
+        close(f->map.fd);
+    } else {
+        free(f->ledger);
+    }
+    *f = (struct ledger_file){0};
+}
+
+bool ledger_file_is_intact(const struct ledger_file *f)
+{
+    return has_size(f->map.fd) && ledger_is_valid(f->ledger) && f->ledger->missed == 0 && !f->map.has_failed;
+}
+
+void ledger_file_unshare(struct ledger_file *f)
+{
+    struct ledger *copy = xcalloc(1, sizeof *copy);
+    if (f->ledger && ledger_is_valid(f->ledger)) memcpy(copy, f->ledger, used_size(f->ledger));
+    copy->format = LEDGER_FORMAT;
+    copy->missed = 0;
+
+    /* The file lacks all later entries, which matters if this process is killed. */
+    if (f->ledger) f->ledger->missed = 1;
+    ledger_file_close(f);
+    f->ledger = copy;
+}
+
+int ledger_file_share(struct ledger_file *f, const char *path)
+{
+    int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) return -1;
+
+    /* The file gets its size last, so an incomplete one does not open. */
+    struct ledger *copy = f->ledger;
+    const size_t size = used_size(copy);
+    errno = ENOSPC; /* the cause of a short write */
+    if (pwrite(fd, copy, size, 0) != (ssize_t)size || ftruncate(fd, sizeof *copy) != 0) return abandon(fd);
+    if (map(f, fd) != 0) return -1;
+    free(copy);
+    return 0;
+}
+
+/* Marks the file as incomplete. The header may be a private page, so the file is written directly. */
+static void mark_missed(struct ledger_file *f)
+{
+    const int64_t missed = 1;
+    f->ledger->missed = missed;
+    f->is_marked = pwrite(f->map.fd, &missed, sizeof missed, offsetof(struct ledger, missed)) == sizeof missed;
 }
 
 int64_t ledger_file_append(struct ledger_file *f, const struct ledger_entry *e)
 {
     static const struct ledger_entry incomplete;
     struct ledger *l = f->ledger;
-    int64_t number = atomic_fetch_add_explicit(&l->last, 1, memory_order_relaxed) + 1;
+    int64_t number = 0;
+    if (!f->map.has_failed) {
+        number = (int64_t)((uint64_t)atomic_fetch_add_explicit(&l->last, 1, memory_order_relaxed) + 1);
 
-    /* Only the own slot is written, because another process may already use the next one. After a failure, any page may
-     * be a hole. */
-    off_t offset = (char *)ledger_slot(l, number) - (char *)l;
-    bool begins_page = number <= LEDGER_ENTRIES && offset % LEDGER_PAGE == 0;
-    bool may_be_hole = begins_page || atomic_load_explicit(&l->missed, memory_order_relaxed) > 0;
-    if (may_be_hole && pwrite(f->fd, &incomplete, sizeof incomplete, offset) != sizeof incomplete) {
-        atomic_fetch_add(&l->missed, 1);
-        return 0;
+        /* Only the own slot is written, because another process may already use the next one. */
+        off_t offset = (char *)ledger_slot(l, number) - (char *)l;
+        bool begins_page = f->is_shared && number <= LEDGER_ENTRIES && offset % LEDGER_PAGE == 0;
+        if (begins_page && pwrite(f->map.fd, &incomplete, sizeof incomplete, offset) != sizeof incomplete)
+            f->map.has_failed = true;
+        else
+            ledger_store(l, number, e);
     }
 
-    ledger_store(l, number, e);
-    return number;
+    if (!f->map.has_failed) return number;
+    if (!f->is_marked) mark_missed(f);
+    return 0;
 }
 
 void ledger_file_note(const char *cluster_dir, enum ledger_kind kind)
 {
     struct ledger_file f = {0};
     char *path = xasprintf("%s/" LEDGER_PATH, cluster_dir);
-    if (ledger_file_open(&f, path) == 0) ledger_file_append(&f, &(struct ledger_entry){.kind = (uint8_t)kind});
+    bool is_open = ledger_file_open(&f, path) == 0;
+    if (is_open) ledger_file_append(&f, &(struct ledger_entry){.kind = (uint8_t)kind});
+    if (kind == LEDGER_DATA_RESET && !(is_open && ledger_file_is_intact(&f))) unlink(path);
     ledger_file_close(&f);
     free(path);
 }

@@ -3,23 +3,35 @@
 #define STORE_LEDGER_FILE_H
 
 #include "control/ledger.h"
+#include "os/files/mapped.h"
 
+/* No state of the file ends a process. An open struct must not move. */
 struct ledger_file {
-    struct ledger *ledger; /* NULL if the file is not open */
-    int fd;
+    struct ledger *ledger; /* NULL if it is not open */
+    bool is_shared;        /* the ledger is the mapped file, and not a copy in the memory of this process */
+    bool is_marked;        /* this process has set `missed` in the file */
+    struct mapped_guard map;
 };
 
 /* Maps an existing file. Returns 0, or -1 with errno, which is EINVAL if the file is no ledger of this format. */
 int ledger_file_open(struct ledger_file *f, const char *path);
-/* Replaces the file by an empty ledger, and maps it. Returns 0, or -1 with errno. */
-int ledger_file_create(struct ledger_file *f, const char *path);
+
+/* Returns false if a shared ledger is damaged, or if a process could not append an entry. */
+bool ledger_file_is_intact(const struct ledger_file *f);
+/* Replaces a shared ledger by a copy in memory. The copy is empty if the file is damaged or not open. */
+void ledger_file_unshare(struct ledger_file *f);
+/* Replaces the file by the ledger in memory, and maps it. No other process may use the file. Returns 0, or -1 with
+ * errno. After a failure, the ledger stays in memory. */
+int ledger_file_share(struct ledger_file *f, const char *path);
+
 /* Has no effect if the file is not open. */
 void ledger_file_close(struct ledger_file *f);
 
-/* Appends an entry, and returns its number. Returns 0 if the disk is full, and counts that in the ledger. */
+/* Appends an entry, and returns its number. Returns 0 if the file cannot be written, and sets `missed`. */
 int64_t ledger_file_append(struct ledger_file *f, const struct ledger_entry *e);
 
-/* Appends an entry that belongs to no term to the ledger in a cluster's folder. Has no effect if there is none. */
+/* Appends an entry that belongs to no term to the ledger in a cluster's folder. Has no effect if there is none.
+ * LEDGER_DATA_RESET deletes a file that is not intact. */
 void ledger_file_note(const char *cluster_dir, enum ledger_kind kind);
 
 #endif

@@ -28,6 +28,11 @@ def lines_of(message: str | Mapping[str, Any]) -> list[str]:
     return lines
 
 
+def choices_of(message: str) -> dict[str, str]:
+    """Returns the command lines with which the user chooses between two histories, by "keep" and "return"."""
+    return dict(re.findall(r"\bto (keep|return) [^:\n]* history[^:\n]*: (.*)$", message, re.M))
+
+
 def paste(line: str, env: Mapping[str, str] | None = None, cwd: str | None = None) -> subprocess.CompletedProcess[str]:
     """Runs one line in a shell."""
     return subprocess.run(["sh", "-c", line], env=env, cwd=cwd, stdin=subprocess.DEVNULL, capture_output=True, text=True,

@@ -5,6 +5,7 @@ The judge is a client. It keeps the list of its acknowledged writes, and reads t
 - a write of the list has been missing if and only if a loss has been reported, and the numbers and paths agree;
 - `up`, `start`, `heal` and `restart --rolling` exit with 1 if they report a loss;
 - `assert lost-writes = 0` agrees with the client;
+- `down` and `up` after a loss lose no further write while a disk has all of them, and both choices that `up` offers work;
 - the advice of `why` and of each refusal removes the problem. It loses no write while a disk has all of them, unless the other servers
   are already a quorum.
 
@@ -252,6 +253,31 @@ class DiskRun(Base):
             self.random.choices([self.back_up, self.replace_disk, lambda _: None], [1, 1, 2])[0](i)
         self.command(["up"])
 
+    def step_up_after_loss(self) -> None:
+        wanted, before = self.acknowledged - self.missing, set(self.missing)
+        must_keep = any(wanted <= writes for writes in self.on_disk.values())
+        self.command(["down"])
+        self.cut_off.clear()
+        code, _, err = self.finish(self.spawn(["up"]))
+        self.story.append(f"up  # {code}: {err.strip()}")
+        require(code in (DONE, FAILED), f"the exit code is {code}")
+        self.look()
+        self.counts["restarts after a loss"] += 1
+
+        choices = advice.choices_of(err)
+        choice = self.random.choice([*choices, None])
+        if choice == "keep":
+            self.choose(choices[choice])
+        require(not must_keep or self.missing == before, f"`down` and `up` have lost {sorted(self.missing - before)}")
+        if choice == "return":
+            self.choose(choices[choice])
+            require(any(writes & (before | self.unanswered) for writes in self.on_disk.values()), "no lost write has returned")
+
+    def choose(self, line: str) -> None:
+        self.on_disk = {i: set() for i in self.ids}
+        self.check_advice(self.paste(line, "the choice"))
+        self.eventually(lambda: None if self.look() else "no write is acknowledged after the choice")
+
     def step_new_history(self) -> None:
         """Nothing shows that the user has emptied a disk that had no log, so only `reset` begins a new history in that case."""
         all_have_logs = all(os.path.exists(os.path.join(self.data_of(i), "log.db")) for i in self.ids)
@@ -281,8 +307,11 @@ class DiskRun(Base):
                  self.step_down_and_up: 1, self.step_repair: 1, self.step_new_history: 0.2}
         has_lost = False
         for _ in range(STEPS):
+            known = len(self.missing)
             self.random.choices(list(steps), list(steps.values()))[0]()
             self.look()
+            if len(self.missing) > known and self.random.random() < 0.5:
+                self.step_up_after_loss()
             self.require_no_miss()
             has_lost |= bool(self.missing)
 

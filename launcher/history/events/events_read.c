@@ -81,7 +81,7 @@ static bool read_runs(struct events_log *log, sqlite3 *db)
                                                        .clock_us = sqlite3_column_int64(st, 2),
                                                        .ended_us = sqlite3_column_int64(st, 3),
                                                        .why = why ? xstrdup(why) : NULL,
-.is_taken_down = why && strcmp(why, EVENTS_END_REQUESTED) == 0,
+                                                       .is_taken_down = why && strcmp(why, EVENTS_END_REQUESTED) == 0,
                                                        .servers = sqlite3_column_int(st, 5),
                                                        .supervisor = sqlite3_column_int64(st, 6)};
     }

@@ -9,28 +9,6 @@
 
 /* --- the tree of histories --- */
 
-/* A walk from an entry to the beginning of its history. At the end, `entry` is NULL. `number` is then 0, unless the
- * older entries are overwritten. */
-struct walk {
-    struct ledger *ledger;
-    int64_t number;
-    struct ledger_entry *entry;
-    int steps;
-};
-
-static struct walk walk_from(struct ledger *l, int64_t number)
-{
-    return (struct walk){l, number, ledger_entry(l, number), 0};
-}
-
-static void walk_back(struct walk *w)
-{
-    w->number = w->entry->parent;
-
-    /* A damaged file can contain a cycle. */
-    w->entry = ++w->steps < LEDGER_ENTRIES ? ledger_entry(w->ledger, w->number) : NULL;
-}
-
 /* A root stands for all earlier writes that the ledger lacks: those of a save, or overwritten ones. */
 static bool is_root(struct ledger *l, const struct ledger_entry *e)
 {
@@ -61,8 +39,8 @@ static int64_t find_same_tree(struct ledger *l, const struct ledger_entry *base)
 static void place_by_log(struct ledger *l, struct ledger_entry *base, const struct loss_context *c)
 {
     bool is_proven = false;
-    struct walk w = walk_from(l, base->zxid ? l->verdicts.tip : 0);
-    for (; w.entry; walk_back(&w)) {
+    struct ledger_walk w = ledger_walk_from(l, base->zxid ? l->verdicts.tip : 0);
+    for (; w.entry; ledger_walk_back(&w)) {
         if (is_root(l, w.entry) && !(w.entry->flags & base->flags & LEDGER_HAS_ZNODES)) return;
         if (is_root(l, w.entry)) break;
         if (!w.entry->txn || w.entry->zxid > base->zxid) continue;
@@ -98,12 +76,12 @@ static bool is_same(struct ledger *l, const struct ledger_entry *former, const s
 static struct fork find_fork(struct ledger *l, int64_t former_tip, int64_t leaders_tip)
 {
     struct fork f = {0};
-    struct walk leader = walk_from(l, leaders_tip);
-    for (struct walk former = walk_from(l, former_tip); former.entry; walk_back(&former)) {
+    struct ledger_walk leader = ledger_walk_from(l, leaders_tip);
+    for (struct ledger_walk former = ledger_walk_from(l, former_tip); former.entry; ledger_walk_back(&former)) {
         const struct ledger_entry *e = former.entry;
         if (!e->txn && !is_root(l, e)) continue;
 
-        for (; leader.entry && !is_same(l, e, leader.entry); walk_back(&leader)) {
+        for (; leader.entry && !is_same(l, e, leader.entry); ledger_walk_back(&leader)) {
             bool is_earlier = leader.entry->txn ? leader.entry->zxid <= e->zxid : is_root(l, leader.entry);
             if (is_earlier && e->txn) break;
             f.has_own_writes |= leader.entry->kind == LEDGER_WRITE;
@@ -143,8 +121,8 @@ static struct missing find_missing(struct ledger *l, int64_t tip, int64_t common
     struct missing m = {0};
     struct map counted = {0};
     bool has_root = false;
-    struct walk w = walk_from(l, tip);
-    for (; w.entry && w.number != common; walk_back(&w)) {
+    struct ledger_walk w = ledger_walk_from(l, tip);
+    for (; w.entry && w.number != common; ledger_walk_back(&w)) {
         struct ledger_entry *e = w.entry;
         m.is_partial |= (e->flags & LEDGER_AFTER_GAP) != 0;
         has_root = is_root(l, e);
@@ -206,6 +184,7 @@ static void report(struct ledger *l, const struct missing *m, int leader, enum l
     if (m->root) m->root->flags |= LEDGER_LOST;
     v->lost += loss->count;
     v->is_partial |= loss->is_partial;
+    lineage_take_loss(c->lineage, false, c->now_us);
     c->lost(c->arg, loss);
 }
 
@@ -220,17 +199,17 @@ static void begin_history(struct ledger *l)
     }
 
     v->lost = v->late = 0;
-    v->is_partial = v->is_excused = false;
+    v->is_partial = false;
+    v->excuse = EXCUSE_NONE;
     v->first_loss = v->n_losses;
 }
 
 /* Begins a history with the newest write, which has completed an import. */
-static void take_import(struct ledger *l)
+static void take_import(const struct lineage *h)
 {
-    struct walk w = walk_from(l, l->verdicts.tip);
-    while (w.entry && w.entry->kind != LEDGER_WRITE) walk_back(&w);
-    l->verdicts.imported = w.entry ? w.entry->txn : 0;
-    begin_history(l);
+    const struct ledger_entry *write = lineage_last_write(h);
+    h->ledger->verdicts.imported = write ? write->txn : 0;
+    begin_history(h->ledger);
 }
 
 /* Reports the writes up to a former tip that the leader of the present term lacks. */
@@ -250,10 +229,13 @@ static void judge(struct ledger *l, int64_t former_tip, const struct loss_contex
     if (leader->zxid == 0) cause = LOSS_EMPTY;
 
     /* A copy of the cluster's folder changes all files too, but its history continues. */
-    if (v->is_excused && (lacks_writes || f.is_unproven || cause == LOSS_EMPTY))
+    if (v->excuse && (lacks_writes || f.is_unproven || cause == LOSS_EMPTY)) {
+        if (former_tip) c->excused(c->arg, v->excuse);
+        lineage_take_loss(c->lineage, true, c->now_us);
         begin_history(l);
-    else if (lacks_writes)
+    } else if (lacks_writes) {
         report(l, &m, leader->server, cause, c);
+    }
     free(m.writes);
 }
 
@@ -274,43 +256,23 @@ static void judge_late(struct ledger *l, const struct loss_context *c)
         v->late = 0;
         report(l, &m, tip->server, LOSS_FORMER_LEADER, c);
     } else if (c->leads(c->arg, late->server)) {
-        v->term = late->term;
-        v->epoch = late->zxid >> 32;
-        v->tip = v->late;
+        lineage_take_return(c->lineage, late, c->now_us);
         v->late = 0;
         judge(l, tip_number, c);
     }
     free(m.writes);
 }
 
-/* A paused leader can read its last ACK of NEWLEADER after its successor has begun to serve. It cannot commit
- * anything then: a quorum has accepted a higher epoch, and rejects it unless a disk has been replaced since. */
-static bool is_already_replaced(const struct ledger_verdicts *v, const struct ledger_entry *established)
-{
-    if (established->term >= v->term || established->epoch >= v->epoch) return false;
-    for (int id = 0; id < LEDGER_SERVERS; id++)
-        if (v->disks[id].replaced_at >= v->term) return false;
-    return true;
-}
-
 static void take_established(struct ledger *l, const struct ledger_entry *e, const struct loss_context *c)
 {
     struct ledger_verdicts *v = &l->verdicts;
-    if (is_already_replaced(v, e)) {
-        c->judged(c->arg, e->server);
-        return;
+    const int64_t former_tip = v->tip, late = v->excuse ? 0 : v->late;
+    if (lineage_take_term(c->lineage, e, c->is_standalone, c->now_us)) {
+        v->late = 0;
+        judge(l, former_tip, c);
+        if (late && !find_fork(l, late, v->tip).is_overwritten) judge(l, late, c);
+        v->excuse = EXCUSE_NONE;
     }
-
-    int64_t former_tip = v->tip, late = v->late;
-    v->term = e->term;
-    v->tip = e->number;
-    v->epoch = e->epoch;
-    v->late = 0;
-
-    bool is_excused = v->is_excused;
-    judge(l, former_tip, c);
-    if (late && !is_excused && !find_fork(l, late, v->tip).is_overwritten) judge(l, late, c);
-    v->is_excused = false;
     c->judged(c->arg, e->server);
 }
 
@@ -348,15 +310,16 @@ static void take_entry(struct ledger *l, struct ledger_entry *e, const struct lo
         l->verdicts.tip = 0;
         break;
     case LEDGER_DATA_CONTINUED: l->verdicts.tip = l->verdicts.late = 0; break;
-    case LEDGER_DATA_CHANGED: l->verdicts.is_excused = true; break;
-    case LEDGER_TREE_REPLACED: take_import(l); break;
+    case LEDGER_DATA_CHANGED: l->verdicts.excuse = e->flags & LEDGER_UNPROVEN ? EXCUSE_UNPROVEN : EXCUSE_CHANGED; break;
+    case LEDGER_TREE_REPLACED: take_import(c->lineage); break;
     }
 }
 
 /* --- public functions --- */
 
-void loss_verdicts_update(struct ledger *l, const struct loss_context *c)
+void loss_verdicts_update(const struct loss_context *c)
 {
+    struct ledger *l = c->lineage->ledger;
     struct ledger_verdicts *v = &l->verdicts;
     int64_t last = l->last, oldest = oldest_number(l);
 
@@ -369,7 +332,6 @@ void loss_verdicts_update(struct ledger *l, const struct loss_context *c)
     }
 
     judge_late(l, c);
-    if (l->missed > 0) v->is_partial = true;
 }
 
 const struct ledger_entry *loss_find_write(struct ledger *l, int64_t zxid, struct slice path)
@@ -381,11 +343,4 @@ const struct ledger_entry *loss_find_write(struct ledger *l, int64_t zxid, struc
         if (e && e->kind == LEDGER_WRITE && e->zxid == zxid && strncmp(e->path, stored, sizeof stored) == 0) return e;
     }
     return NULL;
-}
-
-const struct ledger_entry *loss_last_write(struct ledger *l)
-{
-    struct walk w = walk_from(l, l->verdicts.tip);
-    while (w.entry && w.entry->kind != LEDGER_WRITE) walk_back(&w);
-    return w.entry;
 }

@@ -10,24 +10,25 @@
 #ifndef LAUNCHER_LOSS_VERDICT_H
 #define LAUNCHER_LOSS_VERDICT_H
 
-#include "control/ledger.h"
-#include "launcher/znodes/log_index.h"
+#include "launcher/history/losses/lineage.h"
 
 /* The facts that the ledger does not contain, and the receivers of the results. */
 struct loss_context {
+    struct lineage *lineage;
+    bool is_standalone;
+    int64_t now_us;
+
     void *arg;
     enum presence (*log_contains)(void *arg, int server, const struct ledger_entry *txn);
     bool (*leads)(void *arg, int server);                    /* whether the server serves as a leader at present */
     void (*judged)(void *arg, int server);                   /* called for each established term */
     void (*lost)(void *arg, const struct ledger_loss *loss); /* called after the ledger has stored the loss */
+    void (*excused)(void *arg, enum loss_excuse excuse);     /* called if changed data begin a new history */
 };
 
-/* Reads the entries that are new since the last call, and updates l->verdicts. The effort is proportional to their
+/* Reads the entries that are new since the last call, and updates the lineage. The effort is proportional to their
  * number, unless writes are lost or a leader has an unknown digest. */
-void loss_verdicts_update(struct ledger *l, const struct loss_context *c);
-
-/* Returns the last write of the present history, or NULL. */
-const struct ledger_entry *loss_last_write(struct ledger *l);
+void loss_verdicts_update(const struct loss_context *c);
 
 /* Returns the newest write with this zxid and path, or NULL. */
 const struct ledger_entry *loss_find_write(struct ledger *l, int64_t zxid, struct slice path);

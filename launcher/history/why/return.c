@@ -39,10 +39,17 @@ const json_t *return_abandoned(const struct cluster_status *cluster)
     return json_array_size(ids) > 0 ? ids : NULL;
 }
 
+bool return_restores(const struct cluster_status *cluster)
+{
+    const json_t *data = cluster->newest_data;
+    if (FIELD(data, status_newest_data, copy)) return true;
+    return FIELD_HAS(data, status_newest_data, source) && !FIELD(data, status_newest_data, conflict);
+}
+
 bool return_risks_data(const struct cluster_status *cluster)
 {
     if (!cluster->newest_data) return false;
-    if (return_abandoned(cluster)) return true;
+    if (return_abandoned(cluster) || return_restores(cluster)) return true;
 
     /* Without faults, a running server with the newest data is part of the next quorum. */
     const json_t *complete = FIELD(cluster->newest_data, status_newest_data, servers);

@@ -28,6 +28,9 @@ bool return_risks_data(const struct cluster_status *cluster);
 /* Returns the ids of the servers that must be rebuilt before any other step, or NULL. The array is borrowed. */
 const json_t *return_abandoned(const struct cluster_status *cluster);
 
+/* Returns true if a copy prevents a loss, or if a disk undoes one. Its restore then replaces all other advice. */
+bool return_restores(const struct cluster_status *cluster);
+
 enum return_scope {
     RETURN_NONE,   /* only remove the faults */
     RETURN_QUORUM, /* as many voters as a quorum needs, the paused ones first; all servers if none is running */

@@ -135,6 +135,7 @@ void why_free(struct why *w)
     for (size_t i = 0; i < w->n_remedies; i++) advice_free(&w->remedies[i]);
     free(w->causes);
     free(w->remedies);
+    free(w->alternative);
     free(w->summary);
     json_decref(w->unknown);
     json_decref(w->advice);
@@ -158,6 +159,11 @@ static void add_newest_data(struct why *w, const struct why_scene *s)
 
 void why_bring_back(struct why *w, const struct why_scene *s, enum return_scope scope)
 {
+    if (return_restores(s->cluster)) {
+        why_restore(w, s);
+        return;
+    }
+
     if (return_abandoned(s->cluster))
         why_rebuild_abandoned(w, s);
     else if (return_risks_data(s->cluster))
@@ -228,6 +234,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
         }
     }
 
+    why_warn_before_up(w, s);
     struct advice up = advice_new(s->call, "up");
     if (s->voters_of_up) advice_add(&up, "%zu", s->voters_of_up);
     why_suggest(w, s, up);
@@ -277,7 +284,7 @@ static void explain_leader(struct why *w, const struct why_scene *s, int64_t lea
 
         /* A rebuilt server is empty, so it must not take part in an election. */
         bool is_excluded = !server_has_role(row) && !server_is_gone(row) && why_has_other_data(s, row);
-        bool is_advised = numbers_contain(return_abandoned(s->cluster), row->id);
+        bool is_advised = return_restores(s->cluster) || numbers_contain(return_abandoned(s->cluster), row->id);
         if (is_excluded && !is_advised && s->cluster->stopped_cause == OUTAGE_NONE)
             why_zkserver_remedy(w, s, row, "rebuild");
     }
@@ -386,7 +393,10 @@ static void explain_undetected(struct why *w, const struct why_scene *s, const s
     bytes_printf(&text, ") and then start an election");
     why_print(w, false, bytes_text(&text));
     why_gone(w, s, lost);
-    why_remedy(w, s, "%s zoo%" PRId64, lost->state == SERVER_PAUSED ? "resume" : "restart", lost->id);
+    if (return_abandoned(s->cluster))
+        why_bring_back(w, s, RETURN_ALL);
+    else
+        why_remedy(w, s, "%s zoo%" PRId64, lost->state == SERVER_PAUSED ? "resume" : "restart", lost->id);
     why_remedy(w, s, "wait leader");
 }
 

@@ -33,6 +33,7 @@ struct why {
     size_t n;
     struct advice *remedies; /* suggested commands, in this order */
     size_t n_remedies;
+    char *alternative;   /* a line with a command that the user can run instead of the remedies, or NULL */
     json_t *unknown;     /* strings, or NULL: what the events do not show, and what would show it */
     json_t *advice;      /* strings, or NULL: remedies that are not commands, such as a setting or a ticket */
     const json_t *lines; /* as in a cause, for the summary */
@@ -175,6 +176,10 @@ bool why_gone_at_step(struct why *w, const struct why_scene *s, const struct ser
 bool why_has_other_data(const struct why_scene *s, const struct server_status *row);
 void why_add_other_data(struct why *w, const struct why_scene *s, const struct server_status *row);
 void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb);
+/* Explains and suggests the restore for which return_restores() is true. */
+void why_restore(struct why *w, const struct why_scene *s);
+/* Warns if the start of a stopped cluster can delete a copy of lost writes. */
+void why_warn_before_up(struct why *w, const struct why_scene *s);
 /* Adds a cause for each server of return_abandoned(), and suggests to rebuild it without a start. */
 void why_rebuild_abandoned(struct why *w, const struct why_scene *s);
 

@@ -1,12 +1,13 @@
 /* Handles servers that cannot join because their data belong to another history. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
+#include "launcher/history/why/data_choice.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
@@ -43,39 +44,63 @@ void why_losses(struct why *w, const struct why_scene *s)
     }
 }
 
-/* Returns the commands that stop the server, and run zkserver for it. That must happen in the cluster's folder, because
- * paths in a configuration can be relative to it. */
-static struct advice zkserver_advice(const struct why_scene *s, const struct server_status *row, const char *verb)
+static struct data_choice choice_of(const struct why_scene *s)
 {
-    struct bytes script = {0};
-    bytes_printf(&script, "cd ");
-    put_word(&script, s->cluster->dir);
-    bytes_printf(&script, " && ");
-    put_word(&script, s->zkserver);
-    bytes_printf(&script, " %s ", verb);
-    put_word(&script, row->cfg);
-
-    struct advice advice = {0};
-    if (!server_is_gone(row) || row->state == SERVER_PAUSED) advice_then(&advice, s->call, "stop zoo%" PRId64, row->id);
-    advice_then(&advice, "sh", "-c %s", bytes_text(&script));
-    bytes_free(&script);
-    return advice;
+    return (struct data_choice){s->cluster, s->call, s->zkserver};
 }
 
 void why_zkserver_remedy(struct why *w, const struct why_scene *s, const struct server_status *row, const char *verb)
 {
-    struct advice advice = zkserver_advice(s, row, verb);
+    const struct data_choice choice = choice_of(s);
+    json_t *ids = json_array();
+    json_array_append_new(ids, json_integer(row->id));
+    struct advice advice = choice_run_zkserver(&choice, ids, verb);
+    json_decref(ids);
+
     advice_then(&advice, s->call, "restart zoo%" PRId64, row->id);
     why_suggest(w, s, advice);
 }
 
+void why_restore(struct why *w, const struct why_scene *s)
+{
+    const struct data_choice choice = choice_of(s);
+    const json_t *copy = FIELD(s->cluster->newest_data, status_newest_data, copy);
+    if (copy) {
+        why_add(w, "newest-data", FIELD(copy, status_copy, server), 0,
+                xasprintf("no disk has the last acknowledged write, but the copy in %s has it. A start without that "
+                          "copy loses the write",
+                          FIELD(copy, status_copy, folder)));
+        why_suggest(w, s, choice_restore(&choice, copy));
+        return;
+    }
+
+    const int64_t source = FIELD(s->cluster->newest_data, status_newest_data, source);
+    why_add(w, "newest-data", source, 0,
+            xstrdup("its disk has lost writes, and no other disk has a later write. The fix gives its data to all "
+                    "servers, and moves their data to folders named damaged-N. If it joins the others instead, it can "
+                    "delete the last copy of the lost writes"));
+    why_suggest(w, s, choice_return(&choice, source));
+}
+
 void why_rebuild_abandoned(struct why *w, const struct why_scene *s)
 {
+    const struct data_choice choice = choice_of(s);
     servers_each(row, s->cluster) {
         if (!numbers_contain(return_abandoned(s->cluster), row->id)) continue;
         why_add(w, "newest-data", row->id, 0,
-                xstrdup("its data are from before a majority lost its data. They would win an election, and replace "
-                        "the writes since that loss. `zkserver rebuild` moves them to a folder named damaged-N"));
-        why_suggest(w, s, zkserver_advice(s, row, "rebuild"));
+                xstrdup("its data belong to a history that a later leader has abandoned, and the two histories cannot "
+                        "be merged. `zkserver rebuild` moves its data to a folder named damaged-N"));
     }
+    why_suggest(w, s, choice_run_zkserver(&choice, return_abandoned(s->cluster), "rebuild"));
+    if (!FIELD(s->cluster->newest_data, status_newest_data, conflict)) return;
+
+    free(w->alternative);
+    w->alternative = choice_return_text(&choice, FIELD(s->cluster->newest_data, status_newest_data, source));
+}
+
+void why_warn_before_up(struct why *w, const struct why_scene *s)
+{
+    if (why_last(s->log, TRACE_WRITES_LOST, NO_SERVER, SIZE_MAX) == SIZE_MAX) return;
+    why_add_once(&w->advice, "the last run has lost writes, and `up` can delete the last copy of them. To check that "
+                             "first, run `up --no-start` and then `why`");
 }

@@ -68,7 +68,10 @@ static void explain_service(struct why *w, const struct why_scene *s, const stru
     why_put_since(&text, s, id);
     if (shut) bytes_printf(&text, ", but it accepts no clients");
     why_broken(w, s, id);
-    if (w->n) why_remedy(w, s, "heal zoo%" PRId64, id);
+    if (numbers_contain(return_abandoned(s->cluster), id))
+        why_bring_back(w, s, RETURN_ALL);
+    else if (w->n)
+        why_remedy(w, s, "heal zoo%" PRId64, id);
     why_add_mismatch(w, s, row);
     why_print(w, w->n == 0, bytes_text(&text));
 }
@@ -78,7 +81,7 @@ static void help(struct why *w, const struct why_scene *s, const struct server_s
 {
     int64_t id = row->id, leader = s->cluster->leader;
     bool can_copy = leader != NO_SERVER || !return_risks_data(s->cluster);
-    if (can_copy && why_has_other_data(s, row)) {
+    if (can_copy && !return_restores(s->cluster) && why_has_other_data(s, row)) {
         why_zkserver_remedy(w, s, row, "rebuild");
         return;
     }

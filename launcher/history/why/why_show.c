@@ -105,6 +105,7 @@ void why_put_remedies(struct bytes *b, const struct why *w)
     put_labelled(b, "advice: ", w->advice);
     for (size_t i = 0; i < w->n_remedies; i++)
         bytes_printf(b, "%s%s\n", i == 0 ? "to fix: " : "        ", advice_text(&w->remedies[i]));
+    if (w->alternative) bytes_printf(b, "or, %s\n", w->alternative);
 }
 
 /* An element of `causes`. */
@@ -146,9 +147,12 @@ json_t *why_json(const struct why *w, const struct why_scene *s)
         json_array_append_new(remedies, json_string(advice_text(&w->remedies[i])));
         json_array_extend(commands, w->remedies[i].commands);
     }
+
+    json_t *advice = w->advice ? json_copy(w->advice) : json_array();
+    if (w->alternative) json_array_append_new(advice, word_json(w->alternative));
     return OBJECT(why_object, (well, w->well), (summary, w->summary), (causes, causes), (remedies, remedies),
-                  (unknown, w->unknown ? json_incref(w->unknown) : json_array()),
-                  (advice, w->advice ? json_incref(w->advice) : json_array()), (commands, commands));
+                  (unknown, w->unknown ? json_incref(w->unknown) : json_array()), (advice, advice),
+                  (commands, commands));
 }
 
 json_t *why_history_json(const struct why_scene *s, int64_t session)

@@ -190,7 +190,7 @@ void op_plan_restart(struct op *o, struct start_plan *plan)
 {
     plan->policy = START_KEEP_DATA;
     start_order_plan(o->supervisor, plan);
-    if (!plan->has_data) plan->policy = START_ACCEPT_LOSS;
+    if (!plan->has_data || plan->decision.contested) plan->policy = START_ACCEPT_LOSS;
 }
 
 /* --- what the engine of a server supports --- */

@@ -270,11 +270,6 @@ void op_assign_to_test(struct op *o, const json_t *request);
 /* Deletes the counts of requests and the marks, and sets a new origin. No server may be running. */
 void usage_clear(struct supervisor *s);
 
-/* --- ops_committed.c --- */
-
-/* Updates s->origin after the event `serving`. */
-void origin_take_serving(struct server *v, const struct event_line *event);
-
 /* --- ops_name.c --- */
 
 /* Writes the names and the present addresses of the servers, if the cluster has host names and they have changed. */

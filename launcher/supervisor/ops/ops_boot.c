@@ -28,7 +28,7 @@ void op_start_all(struct op *o)
     usage_clear(s);
     for (size_t i = 0; i < s->n; i++) o->target[i] = true;
 
-    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA};
+    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true};
     start_order_plan(s, &plan);
     if (!s->cluster->attached) first_leader_begin(s, plan.decision.winners);
     start_order_apply(s, &plan);
@@ -102,9 +102,9 @@ bool op_boot_done(struct op *o)
     struct supervisor *s = o->supervisor;
     enum boot_phase phase = phase_now(o);
     if (phase == BOOT_STARTING) return op_finds_excluded(o);
+    if (phase == BOOT_FAILED && op_targets_failed(o)) start_order_offer_choice(o);
 
     /* Servers can serve without their Kerberos KDC, but no client could then log in. */
-    if (phase == BOOT_FAILED) op_targets_failed(o);
     if (!o->error) o->error = kdc_problem(s);
     if (o->error) o->exit_code = EXIT_FAILED;
     return true;

@@ -9,7 +9,6 @@
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
-#include "wire/proto.h"
 
 /* A server drops its answer if the channel is full. The time doubles, so that a slow server can answer. */
 enum { ASK_AGAIN_US = 250 * 1000 };
@@ -31,35 +30,6 @@ static struct committed_reading *reading(const struct op *o)
 static bool has_channel(const struct server *v)
 {
     return !member_kind(v->member->engine)->speak;
-}
-
-/* Returns true if a new leader uses zxids again, as it does after a quorum has lost its data. */
-static bool repeats_zxids(const struct server *leader, const struct event_line *serving)
-{
-    const struct origin *origin = &leader->of->origin;
-    if (leader->member->standalone) return origin->has_served && FIELD_OR(serving, TRACE_SERVING, zxid, -1) == 0;
-    return FIELD_OR(serving, TRACE_SERVING, epoch, INT64_MAX) <= origin->epoch;
-}
-
-void origin_take_serving(struct server *v, const struct event_line *event)
-{
-    struct origin *origin = &v->of->origin;
-    if (view_leads(&v->view, NULL)) {
-        if (repeats_zxids(v, event)) origin->lost_us = event->at_us;
-        origin->epoch = FIELD_OR(event, TRACE_SERVING, epoch, origin->epoch);
-    }
-
-    if (origin->has_served) return;
-    origin->has_served = true;
-
-    /* A standalone server begins no new epoch. Apache ZooKeeper is polled, so its zxid may include later writes. */
-    if (v->member->standalone) {
-        origin->is_known = has_channel(v);
-        origin->zxid = FIELD(event, TRACE_SERVING, zxid);
-    } else {
-        origin->is_known = FIELD(event, TRACE_SERVING, epoch) > 0;
-        origin->zxid = zxid_make(FIELD(event, TRACE_SERVING, epoch), 0);
-    }
 }
 
 static bool begin_committed(struct op *o, const json_t *request)
@@ -119,8 +89,8 @@ static bool collect_answer(struct op *o)
 
     losses_judge_if_due(s);
     FIELDS_SET(o->fields, committed_result, (answer, json_incref(r->answer)), (leader, leader->member->id),
-               (epoch, leader->view.epoch), (origin_us, s->origin.at_us), (lost_us, s->origin.lost_us));
-    if (s->origin.is_known) FIELD_SET(o->fields, committed_result, origin, s->origin.zxid);
+               (epoch, leader->view.epoch), (origin_us, s->lineage.origin.at_us), (lost_us, s->lineage.broken_us));
+    if (s->lineage.origin.zxid >= 0) FIELD_SET(o->fields, committed_result, origin, s->lineage.origin.zxid);
     return true;
 }
 

@@ -7,6 +7,7 @@
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/first_leader.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/text.h"
@@ -18,6 +19,7 @@
 struct resetting {
     struct replacement *data; /* the new data, installed when all servers have exited */
     bool starting;            /* it is installed, and the servers are starting */
+    bool continues;           /* the new data contain all writes of the last leader */
 };
 
 static struct resetting *resetting(const struct op *o)
@@ -49,6 +51,7 @@ static bool begin_reset(struct op *o, const json_t *request)
     }
     int64_t epoch = 0;
     s->resetting = true;
+    resetting(o)->continues = strcmp(name, SAVE_CONTINUED) == 0;
     forks_begin(s, s->n);
     op_headline(o, "reset to %s", !*name ? "the empty state" : *name == '.' ? "the imported data" : name);
     for (size_t i = 0; i < s->n; i++) {
@@ -99,6 +102,7 @@ static bool reset_done(struct op *o)
     resetting(o)->starting = true;
     o->outcome = OUTCOME_RESET;
     first_leader_begin(s, s->cluster->quorum.voters);
+    losses_after_reset(s, resetting(o)->continues ? LEDGER_DATA_CONTINUED : LEDGER_DATA_RESET);
     usage_clear(s);
     member_set members = 0;
     for (size_t i = 0; i < s->n; i++)

@@ -306,6 +306,8 @@ bool op_settled(struct op *o)
 
 const char *op_advise_heal(struct op *o)
 {
+    if (start_order_needs_why(o->supervisor)) return op_advise(o, "why");
+
     const struct supervisor *s = o->supervisor;
     bool has_faults = injected_any(&s->faults, WHOLE_CLUSTER), has_away = false;
     for (size_t i = 0; i < s->n; i++) {

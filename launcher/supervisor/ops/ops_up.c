@@ -62,7 +62,7 @@ static bool begin(struct op *o, const json_t *request)
     for (size_t i = 0; i < s->n; i++)
         o->target[i] = s->servers[i].member->membership == MEMBER_IN && supervise_down(s->servers[i].state);
 
-    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA};
+    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = o->keeps_data};
     start_order_plan(s, &plan);
     char *refusal = start_order_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_FAILED, refusal);

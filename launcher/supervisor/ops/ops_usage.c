@@ -21,7 +21,7 @@ static bool can_count(const struct server *v)
 
 void usage_clear(struct supervisor *s)
 {
-    s->origin = (struct origin){.at_us = clock_us()};
+    lineage_begin(&s->lineage, clock_us());
     own_files_delete(".", USAGE_FOLDER, NULL);
 }
 
@@ -57,7 +57,7 @@ static bool begin_usage(struct op *o, const json_t *request)
     (void)request;
     FIELDS_SET(o->fields, result_line, (reported, json_array()), (usage_format, USAGE_FORMAT),
                (test_began_us, s->test_began_us));
-    FIELD_SET(o->fields, committed_result, origin_us, s->origin.at_us);
+    FIELD_SET(o->fields, committed_result, origin_us, s->lineage.origin.at_us);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))

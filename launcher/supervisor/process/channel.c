@@ -15,7 +15,6 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -112,11 +111,7 @@ static void take_event(struct server *v, const struct event_line *event)
         free(v->last_words);
         v->last_words = xstrdup(FIELD(event, TRACE_EXITING, text));
         break;
-    case TRACE_SERVING:
-        setting_map_free(&v->undo);
-        origin_take_serving(v, event);
-        start_order_take_serving(v);
-        break;
+    case TRACE_SERVING: setting_map_free(&v->undo); break;
     case TRACE_RECONFIGURED: take_members(v, event); break;
     case TRACE_FIRST_WRITE: outage_take_write(s, event->at_us); break;
     case TRACE_LOST_QUORUM:

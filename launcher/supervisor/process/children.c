@@ -23,7 +23,6 @@
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
@@ -222,8 +221,7 @@ static void ended(struct server *v, int status)
     if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
     if (now == SERVER_CRASHED) start_keep_record(v); /* the user may now edit a generated file */
     unfinished_exited(v, now_us, event);
-    start_order_take_applied(s, FIELD(event, TRACE_EXITED, applied));
-    losses_server_exited(v);
+    losses_server_exited(v, FIELD(event, TRACE_EXITED, applied));
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_event(v, SUPERVISE_EXITED, &why);
 }

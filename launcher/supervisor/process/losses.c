@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
@@ -16,6 +17,7 @@
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/advice.h"
 #include "os/clock.h"
+#include "wire/proto.h"
 
 /* The user can delete a copy at any time, so `status` searches again after this time. */
 enum { DESCRIBED_FOR_US = 2 * 1000 * 1000 };
@@ -23,6 +25,38 @@ enum { DESCRIBED_FOR_US = 2 * 1000 * 1000 };
 static bool is_electing(struct supervisor *s)
 {
     return outage_ends_soon(s) && quorum_is_possible(s);
+}
+
+/* --- the file --- */
+
+static void leave_file(struct supervisor *s)
+{
+    ledger_file_unshare(&s->losses->file);
+    s->lineage.ledger = s->losses->file.ledger;
+    ledger_of(s)->verdicts.is_partial = true;
+    if (s->lineage.origin.entry > ledger_of(s)->last) s->lineage.origin.entry = 0;
+}
+
+/* Returns true if it has left the file. */
+static bool leave_failed_file(struct supervisor *s)
+{
+    const struct ledger_file *file = &s->losses->file;
+    if (!file->is_shared) return false;
+
+    bool is_deleted = access(LEDGER_PATH, F_OK) != 0 && errno == ENOENT;
+    if (!is_deleted && ledger_file_is_intact(file)) return false;
+    fprintf(stderr, "the number of lost writes is unknown, because " LEDGER_PATH " is damaged or incomplete\n");
+    leave_file(s);
+    return true;
+}
+
+/* Writes a ledger that is only in memory. No server may be running. */
+static void return_to_file(struct supervisor *s)
+{
+    struct ledger_file *file = &s->losses->file;
+    if (!file->is_shared && ledger_file_share(file, LEDGER_PATH) != 0)
+        fprintf(stderr, "the number of lost writes is unknown: " LEDGER_PATH ": %s\n", strerror(errno));
+    s->lineage.ledger = file->ledger;
 }
 
 /* --- the verdict --- */
@@ -69,7 +103,6 @@ static void on_lost(void *arg, const struct ledger_loss *loss)
     json_object_del(event, FIELD_KEY(status_loss, leader));
     json_decref(s->losses->described);
     s->losses->described = NULL;
-    s->origin.lost_us = clock_us();
 
     /* An event with the id of a command would begin an incident of its own. */
     const struct op *acting = s->acting;
@@ -79,47 +112,73 @@ static void on_lost(void *arg, const struct ledger_loss *loss)
     s->is_disturbed = true; /* the end of the test must read the event, even if the test has run no command */
 }
 
-static void judge(struct supervisor *s)
+static void on_excused(void *arg, enum loss_excuse excuse)
 {
-    struct ledger *l = ledger_of(s);
-    if (!l) return;
+    const struct judging *j = arg;
+    const char *cause = excuse == EXCUSE_UNPROVEN
+                            ? "warning: no disk has the last write from before the crash, either because you have "
+                              "replaced the data or because the crash has lost it"
+                            : "the data of all servers have changed since pseudo-cluster last ran them";
+    starts_notify_all(j->supervisor,
+                      xasprintf("%s; a new history begins, and earlier acknowledged writes are not checked", cause));
+}
 
+/* A leader appends its term before it reports that it serves, so the balance can be negative for a moment. */
+static bool lacks_term(const struct supervisor *s)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (s->losses->unjudged[i] > 0) return true;
+    return false;
+}
+
+void losses_judge(struct supervisor *s)
+{
     struct losses *losses = s->losses;
+    if (!losses) return;
+
     struct judging j = {.supervisor = s};
-    const struct loss_context context = {&j, log_contains, leads, on_judged, on_lost};
-    bool is_due = losses->is_due;
+    const struct loss_context context = {.lineage = &s->lineage,
+                                         .is_standalone = s->cluster->members[0].standalone,
+                                         .now_us = clock_us(),
+                                         .arg = &j,
+                                         .log_contains = log_contains,
+                                         .leads = leads,
+                                         .judged = on_judged,
+                                         .lost = on_lost,
+                                         .excused = on_excused};
+    bool is_due = losses->is_due, has_left_file = leave_failed_file(s);
     losses->is_due = false;
 
     /* The note of an import refers to the newest write, so the writes of an Apache leader must be appended first. */
-    const struct ledger_entry *newest = ledger_entry(l, l->last);
-    bool has_import = newest && newest->kind == LEDGER_TREE_REPLACED && newest->number > l->verdicts.read;
+    const struct ledger_entry *newest = ledger_entry(ledger_of(s), ledger_of(s)->last);
+    bool has_import = newest && newest->kind == LEDGER_TREE_REPLACED && newest->number > ledger_of(s)->verdicts.read;
     if (is_due || has_import) transcript_continue(s);
-    loss_verdicts_update(l, &context);
+    loss_verdicts_update(&context);
+
+    if (has_left_file) transcript_take_over(s);
+    if (losses->file.is_shared && lacks_term(s)) leave_file(s);
     if (transcript_begin(s)) {
-        loss_verdicts_update(l, &context);
+        loss_verdicts_update(&context);
         transcript_establish(s);
-        loss_verdicts_update(l, &context);
+        loss_verdicts_update(&context);
     }
     log_index_close(&j.index);
     if (!is_electing(s)) disks_read_ends(s);
 
-    /* A leader appends its term before it reports that it serves, so the balance can be negative for a moment. If it is
-     * positive, the leader could not open the ledger. */
-    for (size_t i = 0; i < s->n; i++) {
-        if (losses->unjudged[i] <= 0) continue;
-        losses->unjudged[i] = 0;
-        l->verdicts.is_partial = true;
-    }
+    /* The term of a leader that has already been replaced cannot be read from its log. */
+    for (size_t i = 0; i < s->n; i++)
+        if (losses->unjudged[i] > 0) losses->unjudged[i] = 0;
+    if (!losses->file.is_shared) ledger_of(s)->verdicts.is_partial = true;
 }
 
 void losses_judge_if_due(struct supervisor *s)
 {
-    if (s->losses && s->losses->is_due) judge(s);
+    if (s->losses && s->losses->is_due) losses_judge(s);
 }
 
 void losses_end_iteration(struct supervisor *s)
 {
-    if (s->losses && s->losses->is_due && !s->resetting && !outage_ends_soon(s)) judge(s);
+    if (s->losses && s->losses->is_due && !s->resetting && !outage_ends_soon(s)) losses_judge(s);
 }
 
 /* Marks the applied writes in the event `truncated`, and warns of their deletion. A killed server does not store which
@@ -150,16 +209,29 @@ static void take_truncation(struct server *v, const struct event_line *event)
     starts_notify_all(s, advice_after(warning, advice_new(s->cluster->call, "why")));
 }
 
+/* Returns the zxid at which the leader of a server that begins to serve has begun, or -1 if it is unknown. */
+static int64_t start_of_term(const struct server *v, const struct event_line *serving)
+{
+    /* A standalone server begins no new epoch. Apache ZooKeeper is polled, so its zxid may include later writes. */
+    if (v->member->standalone) return v->member_adapter ? -1 : FIELD(serving, TRACE_SERVING, zxid);
+
+    const int64_t epoch = FIELD(serving, TRACE_SERVING, epoch);
+    return epoch > 0 ? zxid_make(epoch, 0) : -1;
+}
+
 void losses_take_event(struct server *v, const struct event_line *event)
 {
     struct losses *losses = v->of->losses;
+    bool is_led = v->view.role == ROLE_FOLLOWER || v->view.role == ROLE_OBSERVER || view_leads(&v->view, NULL);
+    if (event->kind == TRACE_SERVING && is_led)
+        lineage_take_serving(&v->of->lineage, v->member->id, start_of_term(v, event));
+
     if (!ledger_of(v->of)) return;
     if (event->kind == TRACE_TRUNCATED) take_truncation(v, event);
     if (event->kind != TRACE_SERVING && event->kind != TRACE_NOT_SERVING) return;
 
     losses->is_due = true;
     losses->described_us = 0; /* a server that has joined the leader has replaced its data */
-    if (event->kind == TRACE_SERVING) disks_server_serves(v);
     if (event->kind != TRACE_SERVING || !view_leads(&v->view, NULL) || v->member_adapter) return;
     losses->unjudged[server_index(v)]++;
     losses->transcript.served_us = event->at_us;
@@ -182,11 +254,10 @@ static json_t *describe_from(struct supervisor *s, int64_t index)
 json_t *losses_json(struct supervisor *s)
 {
     struct losses *losses = s->losses;
-    const struct ledger *l = ledger_of(s);
     if (!losses) return NULL;
-    if (!l) return OBJECT(status_losses, (count, 0), (exact, false), (losses, json_array()));
 
-    judge(s);
+    losses_judge(s);
+    const struct ledger *l = ledger_of(s);
     bool is_old = !is_electing(s) && clock_us() - losses->described_us > DESCRIBED_FOR_US;
     if (!losses->described || l->verdicts.lost == 0 || is_old) {
         json_decref(losses->described);
@@ -209,8 +280,8 @@ int64_t losses_count(const struct supervisor *s)
 void losses_report(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    judge(s);
-    if (losses_count(s) == o->losses_before || ledger_of(s)->verdicts.lost == 0) return;
+    losses_judge(s);
+    if (losses_count(s) <= o->losses_before || ledger_of(s)->verdicts.lost == 0) return;
 
     json_t *all = describe_from(s, o->losses_before), *loss;
     struct bytes notice = {0};
@@ -246,7 +317,7 @@ struct ledger_message {
 
 void losses_put_message(struct bytes *b, struct server *v)
 {
-    if (!ledger_of(v->of) || member_kind(v->member->engine)->speak) return;
+    if (!v->of->losses || !v->of->losses->file.is_shared || member_kind(v->member->engine)->speak) return;
     char *path = cluster_path(v->of->cluster, LEDGER_PATH);
     server_put_message(b, v,
                        OBJECT(ledger_message, (cmd, "ledger"), (path, text_hex_json(path)), (server, v->member->id)));
@@ -260,13 +331,12 @@ void losses_open(struct supervisor *s)
     struct ledger_file *file = &s->losses->file;
 
     if (ledger_file_open(file, LEDGER_PATH) != 0) {
-        bool was_damaged = errno != ENOENT;
-        if (ledger_file_create(file, LEDGER_PATH) != 0) {
-            fprintf(stderr, "cannot detect lost writes: %s: %s\n", LEDGER_PATH, strerror(errno));
-            return;
-        }
-        file->ledger->verdicts.is_partial = was_damaged;
+        bool is_new = errno == ENOENT;
+        leave_file(s);
+        file->ledger->verdicts.is_partial = !is_new;
     }
+    leave_failed_file(s);
+    return_to_file(s);
 
     /* A killed supervisor has not recorded the exits of its servers. */
     for (size_t id = 0; id < LEDGER_SERVERS; id++) {
@@ -275,13 +345,27 @@ void losses_open(struct supervisor *s)
     }
 }
 
+void losses_after_reset(struct supervisor *s, enum ledger_kind note)
+{
+    leave_failed_file(s);
+    if (s->losses->file.is_shared) return;
+
+    /* The replacement of the data has appended its note only to the file. */
+    s->losses->transcript.leader = NULL;
+    losses_judge(s);
+    ledger_file_append(&s->losses->file, &(struct ledger_entry){.kind = (uint8_t)note});
+    return_to_file(s);
+}
+
 void losses_close(struct supervisor *s)
 {
     if (!s->losses) return;
     if (ledger_of(s) && s->servers && (!s->ephemeral || s->keep)) {
-        losses_judge_if_due(s);
+        losses_judge(s);
         disks_read_ends(s);
+        return_to_file(s);
     }
+    s->lineage.ledger = NULL;
     ledger_file_close(&s->losses->file);
     json_decref(s->losses->described);
     free(s->losses);

@@ -1,6 +1,9 @@
 /* The supervisor's verdict on lost writes: when it is made, and who receives it. history/losses/loss_verdict.h has the
  * rule.
  *
+ * If the file of the ledger fails, the supervisor continues with a ledger in its own memory, and reads the terms of all
+ * leaders from their logs. The number of lost writes is then a lower bound. `reset` and `down` write the file again.
+ *
  * A verdict waits until the outage has ended, because it would otherwise delay the election that is being measured.
  * Each status and each result of a command contains the verdicts on all leaders up to that moment. */
 #ifndef LAUNCHER_LOSSES_H
@@ -18,7 +21,7 @@ struct transcript {
 };
 
 struct losses {
-    struct ledger_file file; /* not open if the ledger cannot be written */
+    struct ledger_file file;
     bool is_due;             /* a server has begun or ceased to serve since the last verdict */
     /* By index: the number of times that the server has reported that it leads, minus that of its judged terms. */
     int64_t unjudged[MEMBERS_MOST];
@@ -28,10 +31,10 @@ struct losses {
     int64_t described_us;
 };
 
-/* Returns NULL if the ensemble is attached, or if the ledger cannot be written. */
+/* Returns NULL if the ensemble is attached. */
 static inline struct ledger *ledger_of(const struct supervisor *s)
 {
-    return s->losses ? s->losses->file.ledger : NULL;
+    return s->lineage.ledger;
 }
 
 /* --- losses.c --- */
@@ -40,9 +43,13 @@ static inline struct ledger *ledger_of(const struct supervisor *s)
 void losses_open(struct supervisor *s);
 /* Makes the last verdict, and closes the ledger. */
 void losses_close(struct supervisor *s);
+/* Called after `reset` has replaced the data, and before a server starts. note: the entry that describes the reset. */
+void losses_after_reset(struct supervisor *s, enum ledger_kind note);
 
 /* Takes each event of a server or about a server, before it is recorded. Marks the applied writes in `truncated`. */
 void losses_take_event(struct server *v, const struct event_line *event);
+/* Reads the new entries of the ledger, so that s->lineage is up to date. */
+void losses_judge(struct supervisor *s);
 /* Makes a verdict that is due. */
 void losses_judge_if_due(struct supervisor *s);
 /* Makes a verdict that is due, unless an outage will end soon. */
@@ -62,7 +69,7 @@ void losses_report(struct op *o);
 
 /* Called before a process starts, and after it has exited. They detect that the user has replaced the server's data. */
 void losses_server_starts(struct server *v);
-void losses_server_exited(struct server *v);
+void losses_server_exited(struct server *v, int64_t applied);
 /* Called when a command begins that will delete the server's data. The command may return before the deletion. */
 void losses_expect_deletion(struct server *v);
 /* Called before and after a command deletes the data of a stopped server. */
@@ -72,27 +79,23 @@ void losses_after_deletion(struct server *v);
 /* Stores the end of the history of each server that has exited. This reads files, so it does not happen at the exit,
  * where it would delay the election. */
 void disks_read_ends(struct supervisor *s);
-/* Called when a server begins to serve. */
-void disks_server_serves(const struct server *v);
 /* Returns true if a voter's disk has been emptied or replaced since the last verdict, so that the next leader may lack
  * writes. Returns false if the present leader and a quorum of running servers have kept their data. */
 bool disks_await_verdict(struct supervisor *s);
 
-/* The last write of the present history. The sets contain indexes of servers. A server is in neither set if its
- * snapshot may contain the write. */
-struct last_write {
-    int64_t zxid; /* 0 if the history has no write, or if no disk can belong to another one */
-    member_set having, lacking;
-};
-
-struct last_write disks_find_last_write(struct supervisor *s);
+/* Finds the disks of abandoned histories. Reads no file unless the history may have forked. */
+struct lineage_sides disks_sort(struct supervisor *s);
+/* Returns true if the files of the server lack the last write of the present history for certain. */
+bool disk_lacks_last_write(const struct server *v);
 
 /* --- losses_transcript.c --- */
 
-/* Appends the writes of the present term of an Apache leader, as far as files and answers prove their commit. */
+/* Continues the term of the present leader, whose entries no longer reach the supervisor. */
+void transcript_take_over(struct supervisor *s);
+/* Appends the writes of the present term of such a leader, as far as files and answers prove their commit. */
 void transcript_continue(struct supervisor *s);
-/* Appends the BASE of a new Apache leader. Returns false if there is no new one. After the verdict has found the parent
- * of that entry, transcript_establish() appends the rest of the leader's history. */
+/* Appends the BASE of a new leader that has none. Returns false if there is none. After the verdict has found the
+ * parent of that entry, transcript_establish() appends the rest of the leader's history. */
 bool transcript_begin(struct supervisor *s);
 void transcript_establish(struct supervisor *s);
 
@@ -100,5 +103,8 @@ void transcript_establish(struct supervisor *s);
 
 /* Searches the data folders for the writes of a loss. Returns an element of `losses`, a new reference. */
 json_t *loss_describe(struct supervisor *s, const struct ledger_loss *loss);
+
+/* If no disk has the last write but a copy does, returns a struct status_copy, a new reference. Otherwise NULL. */
+json_t *loss_find_rescue(struct supervisor *s);
 
 #endif

@@ -4,10 +4,13 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/history/losses/loss_text.h"
+#include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/znodes/log_index.h"
+#include "store/start/advice.h"
 
 struct search {
     const struct cluster *cluster;
@@ -67,9 +70,7 @@ static void search_copies(struct search *s, const char *dir)
 /* A replaced leader can still serve for a while, but its history is not that of the ensemble. */
 static const struct server *judged_leader(struct supervisor *s)
 {
-    struct ledger *l = ledger_of(s);
-    const struct ledger_entry *tip = ledger_entry(l, l->verdicts.tip);
-    const struct server *v = tip ? server_by_id(s, tip->server) : NULL;
+    const struct server *v = server_by_id(s, lineage_leader(&s->lineage));
     return v && view_leads(&v->view, NULL) ? v : NULL;
 }
 
@@ -89,4 +90,53 @@ json_t *loss_describe(struct supervisor *s, const struct ledger_loss *loss)
     bytes_free(&search.found.certain);
     bytes_free(&search.found.possible);
     return described;
+}
+
+/* --- a copy that prevents a loss --- */
+
+/* Returns a struct status_copy if the folder has the write and can be restored, else NULL. */
+static json_t *rescue_from(const struct server *v, const char *folder, const struct ledger_entry *write)
+{
+    struct log_index index;
+    log_index_open(&index, folder, folder);
+    bool has_write = index.reader && log_index_find(&index, write->zxid, write->txn) == PRESENCE_YES;
+    char *script = has_write ? restoring_script(v->member->data_dir, v->member->log_dir, folder, index.base) : NULL;
+    log_index_close(&index);
+    if (!script) return NULL;
+
+    char *path = *folder == '/' ? xstrdup(folder) : cluster_path(v->of->cluster, folder);
+    json_t *copy = OBJECT(status_copy, (server, v->member->id), (folder, path), (script, script));
+    free(path);
+    free(script);
+    return copy;
+}
+
+static bool can_lead(const struct server *v)
+{
+    return member_can_lead(v->member) || v->member->standalone;
+}
+
+json_t *loss_find_rescue(struct supervisor *s)
+{
+    const struct ledger_entry *write = lineage_last_write(&s->lineage);
+    json_t *copy = NULL;
+    for (const struct server *v = s->servers; write && !copy && v < s->servers + s->n; v++) {
+        if (!can_lead(v) || member_kind(v->member->engine)->speak) continue;
+
+        struct folder_list list = folder_list(v->member->log_dir);
+        for (size_t i = 0; i < list.n && !copy; i++) {
+            char *folder = xasprintf("%s/%s", v->member->log_dir, list.names[i]);
+            if (is_copy(list.names[i])) copy = rescue_from(v, folder, write);
+            free(folder);
+        }
+        folder_list_free(&list);
+    }
+
+    /* Copies are rare, so the disks are read last. */
+    for (const struct server *v = s->servers; copy && v < s->servers + s->n; v++) {
+        if (!can_lead(v) || disk_lacks_last_write(v)) continue;
+        json_decref(copy);
+        copy = NULL;
+    }
+    return copy;
 }

@@ -1,18 +1,20 @@
 /* Detects that the disk of a stopped server has been emptied or replaced.
  *
  * Only the content decides, because a copy, a query or chmod changes the metadata of a disk that keeps its history. A
- * change of all disks excuses a loss, so a disk counts as unchanged unless its content proves the change. */
+ * change of all disks excuses a loss, so a disk counts as unchanged unless its content proves the change. After a
+ * crash of the supervisor, there is nothing to compare. A disk then counts as changed if it lacks the last write. */
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/history/losses/loss_verdict.h"
+#include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/znodes/log_index.h"
 #include "store/apache/apache_files.h"
 #include "store/server_files.h"
+#include "wire/proto.h"
 
 static struct ledger_disk *disk_of(const struct server *v)
 {
@@ -59,12 +61,30 @@ static bool is_changed(const struct server *v)
     return has_no_log(v->member) || has_other_end(v);
 }
 
-static bool are_others_changed(const struct server *one)
+bool disk_lacks_last_write(const struct server *v)
 {
-    const struct supervisor *s = one->of;
+    const struct ledger_entry *write = lineage_last_write(&v->of->lineage);
+    if (!write) return false;
+
+    struct log_index index;
+    log_index_open(&index, v->member->data_dir, v->member->log_dir);
+    const enum presence presence = log_index_find(&index, write->zxid, write->txn);
+    log_index_close(&index);
+    return presence == PRESENCE_NO;
+}
+
+static enum loss_excuse find_excuse(const struct supervisor *s)
+{
     for (const struct server *v = s->servers; v < s->servers + s->n; v++)
-        if (v != one && v->member->membership == MEMBER_IN && !is_changed(v)) return false;
-    return true;
+        if (v->member->membership == MEMBER_IN && disk_of(v)->state == LEDGER_DISK_IN_USE) return EXCUSE_NONE;
+
+    enum loss_excuse excuse = EXCUSE_CHANGED;
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        if (v->member->membership != MEMBER_IN || is_changed(v)) continue;
+        if (disk_of(v)->state != LEDGER_DISK_UNKNOWN || !disk_lacks_last_write(v)) return EXCUSE_NONE;
+        excuse = EXCUSE_UNPROVEN;
+    }
+    return excuse;
 }
 
 void disks_read_ends(struct supervisor *s)
@@ -85,8 +105,7 @@ void disks_read_ends(struct supervisor *s)
 
 static void note_replaced(const struct server *v)
 {
-    disk_of(v)->replaced_at = ledger_of(v->of)->last;
-    disk_of(v)->awaits_leader = true;
+    lineage_take_replaced(&v->of->lineage, v->member->id);
 }
 
 void losses_server_starts(struct server *v)
@@ -97,23 +116,20 @@ void losses_server_starts(struct server *v)
     /* The new process may truncate the log from which the verdict on an Apache leader is read. */
     if (s->losses->transcript.leader) losses_judge_if_due(s);
 
-    if (is_changed(v)) {
-        if (disk_of(v)->state != LEDGER_DISK_NEW) note_replaced(v);
-        if (are_others_changed(v))
-            ledger_file_append(&s->losses->file, &(struct ledger_entry){.kind = LEDGER_DATA_CHANGED});
-    }
+    const enum ledger_disk_state state = disk_of(v)->state;
+    bool has_changed = is_changed(v);
+    if (has_changed && state != LEDGER_DISK_NEW) note_replaced(v);
+
+    const enum loss_excuse excuse = has_changed || state == LEDGER_DISK_UNKNOWN ? find_excuse(s) : EXCUSE_NONE;
+    struct ledger_entry note = {.kind = LEDGER_DATA_CHANGED, .flags = excuse == EXCUSE_UNPROVEN ? LEDGER_UNPROVEN : 0};
+    if (excuse) ledger_file_append(&s->losses->file, &note);
     disk_of(v)->state = LEDGER_DISK_IN_USE;
 }
 
-void disks_server_serves(const struct server *v)
-{
-    bool has_leader = v->view.role == ROLE_FOLLOWER || v->view.role == ROLE_OBSERVER || view_leads(&v->view, NULL);
-    if (has_leader) disk_of(v)->awaits_leader = false;
-}
-
-void losses_server_exited(struct server *v)
+void losses_server_exited(struct server *v, int64_t applied)
 {
     if (!ledger_of(v->of)) return;
+    lineage_take_exit(&v->of->lineage, v->member->id, applied);
     disk_of(v)->state = LEDGER_DISK_EXITED;
     v->of->losses->is_due = true;
 }
@@ -167,30 +183,41 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
-/* A second history can begin without a lost write, if the first one had only elections and sessions. */
-static bool may_have_two_histories(const struct ledger_verdicts *v)
+static enum presence disk_contains(void *indexes, size_t i, int64_t zxid, uint64_t txn)
 {
-    for (int id = 0; id < LEDGER_SERVERS; id++)
-        if (v->disks[id].replaced_at) return true;
-    return v->lost > 0;
+    return log_index_find((struct log_index *)indexes + i, zxid, txn);
 }
 
-struct last_write disks_find_last_write(struct supervisor *s)
+static struct history_end end_of(const struct log_index *index)
 {
-    struct ledger *ledger = ledger_of(s);
-    if (!ledger || !may_have_two_histories(&ledger->verdicts)) return (struct last_write){0};
-    const struct ledger_entry *write = loss_last_write(ledger);
-    if (!write) return (struct last_write){0};
+    if (index->covered == INT64_MAX) return (struct history_end){.is_unknown = true};
+    const int64_t logged = zxid_epoch(index->last);
+    return (struct history_end){.epoch = index->epoch > logged ? index->epoch : logged, .zxid = index->last};
+}
 
-    struct last_write found = {.zxid = write->zxid};
-    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
-        struct log_index index;
-        log_index_open(&index, v->member->data_dir, v->member->log_dir);
-        const enum presence presence = log_index_find(&index, write->zxid, write->txn);
-        log_index_close(&index);
+struct lineage_sides disks_sort(struct supervisor *s)
+{
+    if (!lineage_may_have_forked(&s->lineage)) return (struct lineage_sides){0};
 
-        if (presence == PRESENCE_YES) found.having |= member_bit((int)server_index(v));
-        if (presence == PRESENCE_NO) found.lacking |= member_bit((int)server_index(v));
+    /* The newest writes of an Apache leader are only in its log. */
+    s->losses->is_due = true;
+    losses_judge(s);
+
+    struct log_index *indexes = xcalloc(s->n, sizeof *indexes);
+    struct lineage_disks disks = {.n = s->n, .arg = indexes, .contains = disk_contains};
+    for (size_t i = 0; i < s->n; i++) {
+        const struct member *m = s->servers[i].member;
+        disks.ids[i] = m->id;
+        if (m->membership != MEMBER_IN) continue;
+
+        log_index_open(&indexes[i], m->data_dir, m->log_dir);
+        disks.ends[i] = end_of(&indexes[i]);
+        if (member_can_lead(m)) disks.voters |= member_bit((int)i);
+        if (is_changed(&s->servers[i])) disks.changed |= member_bit((int)i);
     }
-    return found;
+
+    const struct lineage_sides sides = disks.voters ? lineage_sort(&s->lineage, &disks) : (struct lineage_sides){0};
+    for (size_t i = 0; i < s->n; i++) log_index_close(&indexes[i]);
+    free(indexes);
+    return sides;
 }

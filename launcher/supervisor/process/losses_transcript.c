@@ -1,7 +1,8 @@
-/* Appends the term of an Apache leader to the ledger, because such a leader cannot do that itself.
+/* Appends the term of an Apache leader to the ledger, because such a leader cannot do that itself. The same applies to
+ * zkserver if the file of the ledger has failed.
  *
- * The writes come from the leader's log. A write counts as applied if the leader has reported its zxid or a later one,
- * or if the logs of a quorum contain it. The supervisor reads the logs after each exit and each election, before a
+ * The writes come from the end of its log. A write counts as applied if the leader has reported its zxid or a later
+ * one, or if the logs of a quorum contain it. The supervisor reads the logs after each exit and each election, before a
  * command can delete or truncate them. */
 #include <stdlib.h>
 
@@ -87,6 +88,23 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
     return parent;
 }
 
+void transcript_take_over(struct supervisor *s)
+{
+    struct losses *losses = s->losses;
+    struct server *leader = leader_now(s);
+    if (!leader) return;
+
+    struct ledger *l = ledger_of(s);
+    const struct ledger_entry *tip = ledger_entry(l, l->verdicts.tip);
+    if (!tip) {
+        /* The ledger has lost the term, so transcript_begin() must append it again. */
+        losses->transcript = (struct transcript){0};
+        losses->unjudged[server_index(leader)] = !leader->member_adapter;
+    } else if (tip->server == leader->member->id && !leader->member_adapter) {
+        losses->transcript = (struct transcript){leader, l->verdicts.term, tip->zxid, leader->view.served_us};
+    }
+}
+
 void transcript_continue(struct supervisor *s)
 {
     struct transcript *t = &s->losses->transcript;
@@ -105,7 +123,10 @@ bool transcript_begin(struct supervisor *s)
 {
     struct transcript *t = &s->losses->transcript;
     struct server *leader = leader_now(s);
-    if (!leader || !leader->member_adapter || leader->view.served_us <= t->served_us) return false;
+    if (!leader) return false;
+
+    bool is_new_apache = leader->member_adapter && leader->view.served_us > t->served_us;
+    if (!is_new_apache && s->losses->unjudged[server_index(leader)] <= 0) return false;
 
     struct log_index index;
     log_index_open(&index, leader->member->data_dir, leader->member->log_dir);
@@ -138,4 +159,10 @@ void transcript_establish(struct supervisor *s)
     established.zxid = t->zxid;
     established.epoch = (int32_t)t->leader->view.epoch;
     ledger_file_append(&s->losses->file, &established);
+
+    /* These servers have begun to serve before the ledger had their term. */
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        bool is_recent = v->state == SERVER_UP && v->view.serving && v->view.served_us > t->leader->begun_us;
+        if (is_recent && v->view.epoch == t->leader->view.epoch) lineage_take_serving(&s->lineage, v->member->id, -1);
+    }
 }

@@ -6,13 +6,13 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/history/why/data_choice.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "wire/proto.h"
 
 /* --- sets of servers --- */
 
@@ -93,48 +93,32 @@ static void read_disks(const struct supervisor *s, struct history_end *ends)
     }
 }
 
-static void add_disks(const struct supervisor *s, struct start_scene *scene, const struct history_end *ends)
+static void add_disks(const struct supervisor *s, struct start_scene *scene, const struct history_end *ends,
+                      member_set abandoned)
 {
     memcpy(scene->ends, ends, s->n * sizeof *ends);
+    scene->abandoned = abandoned;
 
-    /* A disk can belong to a history that a later leader has abandoned. So the disks are the evidence of commits only
-     * until the first leader of this supervisor. */
-    scene->acknowledged = s->start_order.applied;
-    for (size_t i = 0; i < s->n && !s->start_order.epoch; i++)
-        if (ends[i].committed > scene->acknowledged) scene->acknowledged = ends[i].committed;
-}
-
-void start_order_take_serving(const struct server *v)
-{
-    struct start_order *order = &v->of->start_order;
-    order->served[server_index(v)].epoch = v->view.epoch;
-    order->served[server_index(v)].at_us = v->view.served_us;
-    if (v->view.role != ROLE_LEADER) return;
-
-    order->epoch = v->view.epoch;
-    order->leader_begun_us = v->begun_us;
-    order->applied = 0;
-}
-
-void start_order_take_applied(struct supervisor *s, int64_t zxid)
-{
-    struct start_order *order = &s->start_order;
-    if (zxid_epoch(zxid) <= order->epoch && zxid > order->applied) order->applied = zxid;
+    int64_t marked = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (!contains(abandoned, i) && ends[i].committed > marked) marked = ends[i].committed;
+    scene->acknowledged = lineage_acknowledged(&s->lineage, marked);
 }
 
 /* --- the deferred servers --- */
 
-static void leave_out(struct server *v, member_set complete)
+/* The reason is followed by the names of `others`. */
+static void leave_out(struct server *v, const char *reason, member_set others)
 {
     struct supervisor *s = v->of;
     const char *ignored;
     if (v->state == SERVER_DEFERRED) server_event(v, SUPERVISE_STOP, &ignored);
     s->start_order.refused |= member_bit((int)server_index(v));
 
-    char *sources = names_text(s, complete);
-    starts_notify_all(s, xasprintf("zoo%d stays %s, because it would complete a quorum without the newer data of %s",
-                                   v->member->id, server_state_name(v->state), sources));
-    free(sources);
+    char *names = names_text(s, others);
+    starts_notify_all(
+        s, xasprintf("zoo%d stays %s, because %s %s", v->member->id, server_state_name(v->state), reason, names));
+    free(names);
 }
 
 static void decide(struct supervisor *s, member_set wanted, enum start_policy policy)
@@ -142,14 +126,18 @@ static void decide(struct supervisor *s, member_set wanted, enum start_policy po
     if (!wanted) return;
 
     struct start_scene scene = scene_of(s, wanted);
-    if (!is_led(s)) add_disks(s, &scene, s->start_order.ends);
+    if (!is_led(s)) add_disks(s, &scene, s->start_order.ends, s->start_order.sides.outranking);
     const struct start_decision decision = start_decide(&scene, wanted, policy);
     s->start_order.resuming &= ~(decision.start | decision.refuse);
 
     for (size_t i = 0; i < s->n; i++) {
         struct server *v = &s->servers[i];
         const char *ignored;
-        if (contains(decision.refuse, i)) leave_out(v, decision.complete);
+        if (contains(decision.contested, i))
+            leave_out(v, "an election could replace acknowledged writes with the abandoned history of",
+                      scene.abandoned);
+        else if (contains(decision.refuse, i))
+            leave_out(v, "it would complete a quorum without the newer data of", decision.complete);
         if (contains(decision.start, i))
             server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_RELEASE, &ignored);
     }
@@ -172,10 +160,31 @@ bool start_order_will_resume(const struct server *v)
 
 /* --- the plan of a command --- */
 
+/* Returns true if all members serve with a leader, so that no disk belongs to another history. */
+static bool is_united(struct supervisor *s)
+{
+    const struct server *leader = leader_now(s);
+    for (size_t i = 0; leader && i < s->n; i++) {
+        const struct server *v = &s->servers[i];
+        bool follows = v->state == SERVER_UP && v->view.serving && links_joined(&s->links, server_index(leader), i);
+        if (v != leader && v->member->membership == MEMBER_IN && !follows) return false;
+    }
+    return leader != NULL;
+}
+
+/* Returns the servers that stay down until the user has chosen a history. */
+static member_set awaiting_choice(const struct supervisor *s, const struct start_plan *plan)
+{
+    return plan->awaits_choice ? plan->start & s->start_order.sides.conflicting : 0;
+}
+
 void start_order_plan(struct supervisor *s, struct start_plan *plan)
 {
     struct start_order *order = &s->start_order;
-    const member_set wanted = plan->start | plan->resume;
+    losses_judge(s);
+    order->sides = is_united(s) ? (struct lineage_sides){0} : disks_sort(s);
+
+    const member_set wanted = (plan->start | plan->resume) & ~awaiting_choice(s, plan);
     struct start_scene scene = scene_of(s, wanted);
     scene.paused &= ~plan->start;
 
@@ -185,7 +194,7 @@ void start_order_plan(struct supervisor *s, struct start_plan *plan)
     memset(order->ends, 0, sizeof order->ends);
     if (may_elect) read_disks(s, order->ends);
 
-    add_disks(s, &scene, order->ends);
+    add_disks(s, &scene, order->ends, order->sides.outranking);
     plan->decision = start_decide(&scene, wanted, plan->policy);
     plan->has_data = (plan->decision.complete & voting) != 0;
 }
@@ -222,6 +231,14 @@ member_set start_order_apply(struct supervisor *s, const struct start_plan *plan
     order->resuming |= plan->resume;
     order->refused &= ~accepted;
     order->keeping = plan->policy == START_KEEP_DATA ? order->keeping | accepted : order->keeping & ~accepted;
+
+    for (size_t i = 0; i < s->n; i++) {
+        if (!contains(awaiting_choice(s, plan), i)) continue;
+        leave_out(&s->servers[i],
+                  "each of two histories has acknowledged writes that the other lacks; the abandoned "
+                  "history is on",
+                  order->sides.conflicting);
+    }
     start_order_end_iteration(s);
     return accepted;
 }
@@ -236,6 +253,7 @@ member_set start_order_run(struct supervisor *s, member_set servers, enum start_
 void start_order_run_equal(struct supervisor *s, member_set servers)
 {
     memset(s->start_order.ends, 0, sizeof s->start_order.ends);
+    s->start_order.sides = (struct lineage_sides){0};
     start_order_apply(s, &(struct start_plan){.start = servers, .policy = START_KEEP_DATA});
 }
 
@@ -243,77 +261,31 @@ void start_order_run_equal(struct supervisor *s, member_set servers)
 
 /* The way back to a leader with all data, from the present state. */
 struct repair {
-    member_set abandoned; /* voters to rebuild first; the other fields describe the state after that */
+    struct lineage_sides sides;
+    member_set abandoned; /* servers to rebuild first; the next fields describe the state after that */
     member_set complete;
     bool is_at_risk;   /* the other voters are a quorum */
     member_set rivals; /* running voters that elect an incomplete leader as soon as they are connected */
     bool can_win;      /* `heal --all` refuses no server, after the rivals have been stopped */
 };
 
-/* Returns the servers that have served in the epoch of the last leader, or in a later one, before the start of that
- * leader. An epoch repeats only after a loss of data, so their history is an earlier one. */
-static member_set of_earlier_history(const struct supervisor *s)
-{
-    const struct start_order *order = &s->start_order;
-    member_set set = 0;
-    for (size_t i = 0; i < s->n && order->epoch; i++) {
-        bool is_earlier = order->served[i].epoch >= order->epoch && order->served[i].at_us < order->leader_begun_us;
-        if (is_earlier) set |= member_bit((int)i);
-    }
-    return set;
-}
-
-static member_set newer_than(const struct supervisor *s, const struct history_end *ends, struct history_end limit)
-{
-    member_set set = 0;
-    for (size_t i = 0; i < s->n; i++)
-        if (history_end_is_newer(ends[i], limit)) set |= member_bit((int)i);
-    return set;
-}
-
-/* Returns the voters of `earlier` that would win an election against all other voters, if one of those has data. */
-static member_set winning_of(const struct supervisor *s, const struct history_end *ends, member_set earlier)
-{
-    struct history_end best = {0};
-    for (size_t i = 0; i < s->n; i++)
-        if (!contains(earlier, i) && history_end_is_newer(ends[i], best)) best = ends[i];
-    return best.zxid ? newer_than(s, ends, best) : 0;
-}
-
-/* Returns the voters of an earlier history that cannot join the leader, or that would replace the last write in an
- * election. If no disk has that write, an election can lose nothing, and the old data should win. */
-static member_set find_abandoned(struct supervisor *s, const struct history_end *ends)
-{
-    /* A leader replaces the data of a server with its own epoch. */
-    const member_set earlier = of_earlier_history(s);
-    if (is_led(s))
-        return earlier & newer_than(s, ends, (struct history_end){.epoch = s->start_order.epoch, .zxid = INT64_MAX});
-
-    /* Only the ledger identifies the last write. */
-    if (!ledger_of(s)) return winning_of(s, ends, earlier);
-
-    const struct last_write write = disks_find_last_write(s);
-    if (!write.zxid) return 0;
-
-    /* Each disk that reaches the place of the write either has it, or belongs to another history. */
-    const struct history_end before = {.epoch = zxid_epoch(write.zxid), .zxid = write.zxid - 1};
-    const member_set reaching = newer_than(s, ends, before), others = write.lacking | (earlier & ~write.having);
-    return reaching & ~others ? reaching & others : 0;
-}
-
 static struct repair find_repair(struct supervisor *s)
 {
     struct repair repair = {.can_win = true};
-    if (s->cluster->attached || (is_led(s) && !of_earlier_history(s))) return repair;
+    if (s->cluster->attached || is_united(s)) return repair;
+
+    /* A leader replaces the data of a server with its own epoch, and may keep no copy of the lost writes. */
+    repair.sides = disks_sort(s);
+    repair.abandoned = repair.sides.with_lost | (is_led(s) ? repair.sides.ahead : repair.sides.outranking);
+    if (is_led(s) && !repair.abandoned) return repair;
 
     struct history_end ends[MEMBERS_MOST] = {{0}};
     read_disks(s, ends);
-    repair.abandoned = find_abandoned(s, ends);
     for (size_t i = 0; i < s->n; i++)
         if (contains(repair.abandoned, i)) ends[i] = (struct history_end){0};
 
     struct start_scene scene = scene_of(s, repair.abandoned);
-    add_disks(s, &scene, ends);
+    add_disks(s, &scene, ends, 0);
     repair.complete = start_decide(&scene, 0, START_KEEP_DATA).complete;
     const member_set incomplete = scene.voters & ~repair.complete, voting = scene.running | scene.loading;
     repair.is_at_risk = !is_led(s) && is_quorum(scene.quorum, incomplete);
@@ -334,28 +306,73 @@ static struct repair find_repair(struct supervisor *s)
     return repair;
 }
 
+/* Returns the id of the server with which the ensemble can return to the lost writes, or NO_SERVER. */
+static int source_of(const struct supervisor *s, const struct lineage_sides *sides)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (contains(sides->source, i)) return s->servers[i].member->id;
+    return NO_SERVER;
+}
+
+static bool has_rescue(struct supervisor *s)
+{
+    json_t *copy = is_led(s) ? NULL : loss_find_rescue(s);
+    bool is_found = copy != NULL;
+    json_decref(copy);
+    return is_found;
+}
+
 json_t *start_order_status(struct supervisor *s)
 {
     const struct repair repair = find_repair(s);
-    if (!repair.is_at_risk && !repair.abandoned) return NULL;
-    return OBJECT(status_newest_data, (servers, ids_json(s, repair.complete)), (rivals, ids_json(s, repair.rivals)),
-                  (abandoned, ids_json(s, repair.abandoned)), (can_win, repair.can_win));
+    json_t *copy = is_led(s) ? NULL : loss_find_rescue(s);
+    if (!repair.is_at_risk && !repair.abandoned && !copy) return NULL;
+
+    json_t *all =
+        OBJECT(status_newest_data, (servers, ids_json(s, repair.complete)), (rivals, ids_json(s, repair.rivals)),
+               (abandoned, ids_json(s, repair.abandoned)), (can_win, repair.can_win));
+    if (repair.sides.source) {
+        bool is_conflict = (repair.sides.source & repair.sides.conflicting) != 0;
+        FIELDS_SET(all, status_newest_data, (source, source_of(s, &repair.sides)), (conflict, is_conflict));
+    }
+    if (copy) FIELD_SET(all, status_newest_data, copy, copy);
+    return all;
+}
+
+void start_order_offer_choice(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    const struct lineage_sides sides = s->start_order.sides;
+    if (!sides.conflicting || !(s->start_order.refused & op_target_set(o))) return;
+
+    json_t *status = cluster_json(s, o->status_id), *abandoned = ids_json(s, sides.with_lost | sides.outranking);
+    const struct cluster_status cluster = cluster_status_of(status);
+    const struct data_choice choice = {&cluster, s->cluster->call, s->zkserver};
+    starts_notify_all(s, choice_keep_text(&choice, abandoned));
+    if (sides.source) starts_notify_all(s, choice_return_text(&choice, source_of(s, &sides)));
+    json_decref(abandoned);
+    json_decref(status);
 }
 
 /* Returns the end of an error message. The caller frees it. */
 static char *advice_for(struct op *o)
 {
     const struct repair repair = find_repair(o->supervisor);
-    bool is_simple = repair.can_win && !repair.rivals && !repair.abandoned;
+    bool is_simple = repair.can_win && !repair.rivals && !repair.abandoned && !has_rescue(o->supervisor);
     if (!is_simple) return xasprintf("find out how to keep the data: %s", op_advise(o, "why"));
     return xasprintf("to bring back all servers in a safe order: %s", op_advise(o, "heal --all"));
+}
+
+bool start_order_needs_why(struct supervisor *s)
+{
+    return (lineage_may_have_forked(&s->lineage) && find_repair(s).abandoned) || has_rescue(s);
 }
 
 char *start_order_advice(struct op *o, const struct server *v)
 {
     struct start_plan plan = {.start = member_bit((int)server_index(v)), .policy = START_KEEP_DATA};
     start_order_plan(o->supervisor, &plan);
-    if (plan.decision.refuse || find_repair(o->supervisor).abandoned) return advice_for(o);
+    if (plan.decision.refuse || start_order_needs_why(o->supervisor)) return advice_for(o);
     return xasprintf("start it: %s", op_advise(o, "restart zoo%d", v->member->id));
 }
 

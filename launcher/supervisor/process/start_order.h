@@ -13,6 +13,7 @@ struct start_plan {
     member_set start;  /* a server that has a process is restarted */
     member_set resume; /* paused servers */
     enum start_policy policy;
+    bool awaits_choice; /* servers stay down if their history conflicts with the present one */
 
     /* The results of start_order_plan(). */
     struct start_decision decision;
@@ -32,6 +33,9 @@ member_set start_order_run(struct supervisor *s, member_set servers, enum start_
 /* Starts servers that have all received the same data, without reading their disks. */
 void start_order_run_equal(struct supervisor *s, member_set servers);
 
+/* Returns true if a disk must be rebuilt or restored before the servers return. `why` has these commands. */
+bool start_order_needs_why(struct supervisor *s);
+
 /* Returns the end of an error message, which suggests how to start this server without a loss. The caller frees it. */
 char *start_order_advice(struct op *o, const struct server *v);
 
@@ -42,15 +46,14 @@ char *start_order_refusal(struct op *o, const struct start_plan *plan);
 /* Returns an error message if the rule has left this server down or paused, else NULL. The caller frees it. */
 char *start_order_failure(struct op *o, const struct server *v);
 
+/* Adds a notice with one command for each history, if a server has stayed down because of a conflict. */
+void start_order_offer_choice(struct op *o);
+
 /* Returns true if the server stays paused until the rule allows it to resume. */
 bool start_order_will_resume(const struct server *v);
 
 /* Returns the field `newest_data` of the status, a new reference. Returns NULL if no start can lose a write. */
 json_t *start_order_status(struct supervisor *s);
-
-/* Record that a server has begun to serve, and the last zxid that a server had applied when it exited. */
-void start_order_take_serving(const struct server *v);
-void start_order_take_applied(struct supervisor *s, int64_t zxid);
 
 /* Decides again about the deferred servers. */
 void start_order_end_iteration(struct supervisor *s);

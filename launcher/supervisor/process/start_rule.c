@@ -19,6 +19,10 @@
  * voters with older data get no quorum while the newest data are still loading. START_ACCEPT_LOSS applies only this
  * part of the rule.
  *
+ * Two histories. The vote of an abandoned history (history/losses/lineage.c) can be the best one, although it lacks
+ * acknowledged writes. So START_KEEP_DATA decides without these voters, and defers them until there is a leader. They
+ * are refused if the others cannot elect one. If one of them already runs, no start may complete a quorum.
+ *
  * The rule cannot foresee everything: servers that already run can elect a leader without any start. */
 #include "launcher/supervisor/process/start_rule.h"
 
@@ -131,10 +135,9 @@ static member_set hold_back(const struct start_scene *scene, member_set sources,
     return held;
 }
 
-struct start_decision start_decide(const struct start_scene *scene, member_set wanted, enum start_policy policy)
+static struct start_decision decide_in_one_history(const struct start_scene *scene, member_set wanted,
+                                                   enum start_policy policy)
 {
-    assert(!(wanted & (scene->running | scene->loading)));
-
     const struct disks all = compare_disks(scene, scene->voters);
     struct start_decision decision = {.complete = complete_voters(scene, &all),
                                       .empty = scene->voters & ~(all.with_data | all.unknown | all.newest),
@@ -158,6 +161,35 @@ struct start_decision start_decide(const struct start_scene *scene, member_set w
     bool is_loading = (present.unknown & ~loaded) || (present.newest && !(present.newest & loaded));
     if (is_loading) decision.defer |= hold_back(scene, present.newest | present.unknown, active, joining);
 
+    decision.start = wanted & ~(decision.defer | decision.refuse);
+    return decision;
+}
+
+struct start_decision start_decide(const struct start_scene *scene, member_set wanted, enum start_policy policy)
+{
+    assert(!(wanted & (scene->running | scene->loading)));
+    if (!scene->abandoned || policy == START_ACCEPT_LOSS) return decide_in_one_history(scene, wanted, policy);
+
+    struct start_scene present = *scene;
+    present.voters &= ~scene->abandoned;
+    struct start_decision decision = decide_in_one_history(&present, wanted & ~scene->abandoned, policy);
+
+    const member_set active = (scene->running | scene->loading) & scene->voters;
+    const member_set joining = (decision.start | decision.defer) & scene->voters;
+    bool completes_quorum = is_quorum(scene->quorum, active | joining) && !is_quorum(scene->quorum, active);
+    if (completes_quorum && scene->running & scene->abandoned) decision.contested = joining;
+
+    /* A loading server may be exiting for its restart. It is then wanted in the next decision. */
+    if (scene->loading & scene->abandoned) decision.defer |= joining;
+
+    const member_set electing = (active | joining) & present.voters & ~decision.contested;
+    if (can_elect(scene, decision.complete, electing))
+        decision.defer |= wanted & scene->abandoned;
+    else
+        decision.contested |= wanted & scene->abandoned;
+
+    decision.refuse |= decision.contested;
+    decision.defer &= ~decision.refuse;
     decision.start = wanted & ~(decision.defer | decision.refuse);
     return decision;
 }

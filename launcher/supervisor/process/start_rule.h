@@ -19,6 +19,7 @@ struct start_scene {
     member_set reaches[MEMBERS_MAX];      /* the servers with which each server exchanges packets */
     struct history_end ends[MEMBERS_MAX]; /* zero-initialised: all servers have equal data */
     int64_t acknowledged;                 /* a zxid that is known to be committed, or 0 */
+    member_set abandoned;                 /* voters of an abandoned history that can win an election */
 };
 
 /* Each wanted server is in exactly one of the first three sets. */
@@ -26,6 +27,7 @@ struct start_decision {
     member_set start;  /* start or resume it now */
     member_set defer;  /* decide again when a server has loaded its data or has exited, or when there is a leader */
     member_set refuse; /* only with START_KEEP_DATA */
+    member_set contested; /* the servers of `refuse` whose start could elect an abandoned history */
 
     member_set complete; /* the voters that have each acknowledged write that any disk has */
     member_set empty;    /* the voters without data, if another voter has data */

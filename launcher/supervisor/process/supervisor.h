@@ -18,8 +18,8 @@
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/common/injected.h"
-#include "launcher/cluster/history_end.h"
 #include "launcher/cluster/network/relay.h"
+#include "launcher/history/losses/lineage.h"
 #include "launcher/system/awake.h"
 
 struct events;
@@ -56,23 +56,7 @@ struct start_order {
     member_set keeping;                    /* the last request for these servers had the policy START_KEEP_DATA */
     member_set resuming;                   /* paused servers that are deferred */
     member_set refused;                    /* the rule has refused the last request for these servers */
-
-    int64_t epoch;           /* of the last leader; 0 before the first one */
-    int64_t leader_begun_us; /* when its process was started */
-    int64_t applied;         /* the highest zxid of the servers that have exited since its election */
-    struct {
-        int64_t epoch, at_us;
-    } served[MEMBERS_MOST]; /* when each server has last begun to serve */
-};
-
-/* The last `up` or `reset`, where a condition without `since:` begins. */
-struct origin {
-    int64_t at_us;
-    bool has_served; /* a server has begun to serve since then */
-    bool is_known;   /* zxid is set */
-    int64_t zxid;    /* exactly the later transactions have higher ones */
-    int64_t epoch;   /* of the last leader that has served */
-    int64_t lost_us; /* when a leader has last lacked committed transactions; 0: never */
+    struct lineage_sides sides;            /* at the last request to start servers */
 };
 
 /* The Kerberos KDC. Zero-initialised: the cluster has none. */
@@ -113,7 +97,7 @@ struct supervisor {
     struct forks forks;
     struct first_leader first_leader;
     struct start_order start_order;
-    struct origin origin;
+    struct lineage lineage;
     struct event *iteration_end, *listener, *sigchld, *sigterm, *sigint, *folder_due;
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
      * (availability.h), and an acknowledged write shows when they are available again. */

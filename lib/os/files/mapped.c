@@ -13,6 +13,7 @@ static size_t page_size;
 static const char *last_message; /* NULL if the process continues */
 static int last_exit_code;
 static _Thread_local volatile sig_atomic_t copies;
+static struct mapped_guard *volatile guards;
 
 bool file_is_mappable(int fd)
 {
@@ -34,6 +35,22 @@ static bool make_page_private(void *page)
     return true;
 }
 
+/* Returns false if no guard covers the address. */
+static bool replace_guarded_page(uint8_t *at)
+{
+    struct mapped_guard *g = guards;
+    while (g && (uintptr_t)at - (uintptr_t)g->begin >= g->size) g = g->next;
+    if (!g) return false;
+
+    uint8_t *page = at - (uintptr_t)at % page_size;
+    if (mmap(page, page_size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED)
+        return false;
+    ssize_t got = pread(g->fd, page, page_size, page - (uint8_t *)g->begin);
+    (void)got; /* the rest of the page contains zeros */
+    g->has_failed = true;
+    return true;
+}
+
 /* Returns whether an access to a mapped page can have caused the signal. On Apple's processors, each SIGBUS has the
  * code BUS_ADRALN. */
 static bool is_page_error(const siginfo_t *info)
@@ -50,6 +67,8 @@ static void on_bus_error(int signo, siginfo_t *info, void *context)
 {
     (void)context;
     if (is_page_error(info)) {
+        if (replace_guarded_page(info->si_addr)) return;
+
         /* If the file was truncated or the disk has failed, this read fails, too, and SIGBUS ends the process. */
         volatile uint8_t *at = info->si_addr;
         uint8_t readable = *at;
@@ -82,4 +101,18 @@ void mapped_exit_when_full(const char *message, int exit_code)
 int mapped_copies(void)
 {
     return copies;
+}
+
+void mapped_guard_begin(struct mapped_guard *g)
+{
+    mapped_copy_when_full();
+    g->next = guards;
+    guards = g;
+}
+
+void mapped_guard_end(struct mapped_guard *g)
+{
+    struct mapped_guard *volatile *link = &guards;
+    while (*link != g) link = &(*link)->next;
+    *link = g->next;
 }

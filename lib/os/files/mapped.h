@@ -2,7 +2,9 @@
 #ifndef FILES_MAPPED_H
 #define FILES_MAPPED_H
 
+#include <signal.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 /* Returns true if processes can share a writable map of the file fd. Folders that a virtual machine shares with its
  * host (vboxsf, 9p, virtiofs) and some FUSE file systems cannot do this, and SQLite's write-ahead log needs it. */
@@ -18,5 +20,19 @@ void mapped_exit_when_full(const char *message, int exit_code);
 void mapped_copy_when_full(void);
 /* Returns how often the calling thread has continued with a private copy. */
 int mapped_copies(void);
+
+/* A map of a whole file that the process can do without. If an access fails for any reason, the process continues with
+ * a private page, which has the content of the file or zeros. */
+struct mapped_guard {
+    void *begin;
+    size_t size;
+    int fd;
+    volatile sig_atomic_t has_failed;
+    struct mapped_guard *next;
+};
+
+/* The caller sets the first three fields. The struct must not move between these calls. One thread uses all guards. */
+void mapped_guard_begin(struct mapped_guard *g);
+void mapped_guard_end(struct mapped_guard *g);
 
 #endif

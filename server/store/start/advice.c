@@ -314,16 +314,12 @@ void advise_on_two_logs(struct bytes *b, const struct folder_survey *s)
     shell_end(c);
 }
 
-void advise_on_restoring(struct bytes *b, const char *data_dir, const char *log_dir, const char *folder,
-                         const struct log_files *log)
-{
-    if (log->base > 0 && !server_files_exist(folder, FILES_SNAPSHOT)) {
-        bytes_printf(b, "It cannot be restored without its snapshot with zxid 0x%" PRIx64, (uint64_t)log->base);
-        return;
-    }
+/* --- copies --- */
 
-    /* The command must work after later runs of the server, which create and purge snapshots. */
-    bytes_printf(b, "To restore it, run this while the server is stopped: ");
+/* The command must work after later runs of the server, which create and purge snapshots. name: of the copied log. */
+static void put_restoring(struct bytes *b, const char *data_dir, const char *log_dir, const char *folder,
+                          const char *name, const struct log_files *log)
+{
     struct shell_command c = shell_begin(b, log_dir);
     if (dir_same(data_dir, log_dir))
         shell_step(c, "mkdir -p " VERSION_2 " && find " VERSION_2 "/");
@@ -332,10 +328,45 @@ void advise_on_restoring(struct bytes *b, const char *data_dir, const char *log_
                    data_dir);
     bytes_printf(b, " -maxdepth 1 \\( -name '" LOG_FILE "*' -o -name " WAL_LINK " -o -name '" SNAPSHOTS
                     "' \\)" MOVE_FOUND);
-    shell_step(c, "cp @/" LOG_LINK " " VERSION_2 "/" LOG_FILE, folder);
+    shell_step(c, "cp @/", folder);
+    bytes_printf(b, "%s " VERSION_2 "/" LOG_FILE, name);
     if (log->base > 0) shell_step(c, "cp @/" SNAPSHOTS " @/" VERSION_2, folder, data_dir);
 
     /* The sqlite3 shell deletes the write-ahead log if the user reads the copy first. */
-    if (log->wal) shell_step(c, FIND("@", LOG_LINK "-wal") " -exec cp {} " VERSION_2 "/" LOG_FILE "-wal \\;", folder);
+    if (log->wal) {
+        shell_step(c, "find @/", folder);
+        bytes_printf(b, " -maxdepth 1 -name '%s-wal' -exec cp {} " VERSION_2 "/" LOG_FILE "-wal \\;", name);
+    }
     shell_end(c);
+}
+
+void advise_on_restoring(struct bytes *b, const char *data_dir, const char *log_dir, const char *folder,
+                         const struct log_files *log)
+{
+    if (log->base > 0 && !server_files_exist(folder, FILES_SNAPSHOT)) {
+        bytes_printf(b, "It cannot be restored without its snapshot with zxid 0x%" PRIx64, (uint64_t)log->base);
+        return;
+    }
+
+    bytes_printf(b, "To restore it, run this while the server is stopped: ");
+    put_restoring(b, data_dir, log_dir, folder, LOG_LINK, log);
+}
+
+char *restoring_script(const char *data_dir, const char *log_dir, const char *folder, int64_t base)
+{
+    if (base > 0 && !server_files_exist(folder, FILES_SNAPSHOT)) return NULL;
+
+    /* `zkserver rebuild` moves version-2 as a whole. */
+    bool is_inner = layout_has_inner_log(folder);
+    const char *name = is_inner ? LOG_FILE : LOG_LINK;
+    char *from = is_inner ? layout_folder(folder) : xstrdup(folder), *wal = xasprintf("%s/%s-wal", from, name);
+    const struct log_files log = {.wal = access(wal, F_OK) == 0 ? wal : NULL, .base = base};
+
+    struct bytes quoted = {0};
+    put_restoring(&quoted, data_dir, log_dir, from, name, &log);
+    char *script = xasprintf("%.*s", (int)quoted.len - 2, (const char *)quoted.data + 1);
+    bytes_free(&quoted);
+    free(wal);
+    free(from);
+    return script;
 }

@@ -25,4 +25,8 @@ void advise_on_lone_wal(struct bytes *b, const struct folder_survey *s);
 void advise_on_restoring(struct bytes *b, const char *data_dir, const char *log_dir, const char *folder,
                          const struct log_files *log);
 
+/* Returns that command alone, without backticks, for a replaced-N or a damaged-N. The caller frees it. base: that of
+ * the copied log. Returns NULL if the folder lacks a necessary snapshot. */
+char *restoring_script(const char *data_dir, const char *log_dir, const char *folder, int64_t base);
+
 #endif

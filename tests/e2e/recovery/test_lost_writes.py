@@ -8,6 +8,7 @@ import sqlite3
 import subprocess
 from pathlib import Path
 
+import advice
 import harness
 import launcher_case
 from ensemble import DEADLINE, program, wait_for
@@ -42,6 +43,20 @@ class Case(launcher_case.Case):
         self.empty(*servers)
         for server in servers:
             shutil.copytree(Path(self.folder, f"backup{server}"), self.data(server))
+
+    def crash(self):
+        os.kill(self.status(self.dir)["supervisor"], signal.SIGKILL)
+        self.pc(self.dir, "down")
+
+    def follow_why(self):
+        advice.follow(self.objects(self.dir, "why")[0], self.env)
+
+    def choose(self, choice, *options):
+        """Runs `up`, which must leave a server down, and then its command for "keep" or "return"."""
+        code, _, err = self.pc(self.dir, "up", *options)
+        self.assertEqual(code, 1, err)
+        done = advice.paste(advice.choices_of(err)[choice], self.env)
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def run_script(self, script):
         Path(self.folder, "faults").write_text(script + "\n")
@@ -163,8 +178,7 @@ class Verdicts(Case):
         self.begin()
         self.do("stop 1")
         self.create("/last")
-        os.kill(self.status(self.dir)["supervisor"], signal.SIGKILL)
-        self.pc(self.dir, "down")
+        self.crash()
         self.empty(2, 3)
         self.assertEqual(self.pc(self.dir, "up")[0], 1)
         self.assert_lost(1, "/last")
@@ -294,7 +308,7 @@ class NewHistories(Case):
         self.create("/after")
         self.do("down")
         self.restore(1, 2, 3)
-        self.do("up")
+        self.assertIn("new history", self.pc(self.dir, "up")[2])
         self.assert_lost(0)
 
         self.do("lose-data all")
@@ -305,12 +319,119 @@ class NewHistories(Case):
         self.do("start all")
         self.assert_lost(0)
 
+    def test_a_restore_after_a_crash_gives_a_warning(self):
+        self.begin()
+        self.do("down")
+        self.back_up(1, 2, 3)
+        self.assertNotIn("new history", self.pc(self.dir, "up")[2])
+        self.create("/after")
+        self.crash()
+        self.restore(1, 2, 3)
+        code, _, err = self.pc(self.dir, "up")
+        self.assertEqual(code, 0, err)
+        self.assertRegex(err, "warning: .*new history")
+        self.assert_lost(0)
+
+    def test_a_disk_that_survives_a_crash_keeps_the_history(self):
+        self.begin()
+        self.crash()
+        self.empty(1, 2)
+        self.do("up --no-start", "restart 1,2")
+        self.assert_lost(2, "/paid", "/later")
+
     def test_import_replaces_the_tree(self):
         self.begin()
         exported = os.path.join(self.folder, "tree.json")
         self.ok(self.dir, "export", exported)
         self.do("lose-data all")
         self.ok(self.dir, "import", exported, "--replace")
+        self.assert_lost(0)
+
+
+class TwoHistories(Case):
+    def fork(self):
+        """Only zoo3 has /paid, and it would win an election. Only the others have /after."""
+        self.begin()
+        self.do("restart all", "kill 3", "lose-data 1,2", "cli create /after")
+
+    def test_the_user_keeps_the_present_history(self):
+        self.fork()
+        self.do("down")
+        self.choose("keep")
+        self.do("cli get /after", "assert serving = 3")
+        self.assert_lost(2, "/paid", "/later")
+        self.assertTrue(self.lost()["losses"][0]["copies"])
+
+    def test_the_user_returns_to_the_abandoned_history(self):
+        self.fork()
+        self.choose("return")
+        self.do("cli get /paid", "assert serving = 3")
+        self.assert_lost(3, "/after")
+        self.assertTrue(self.lost()["losses"][1]["copies"])
+
+    def test_no_start_of_all_servers_loses_a_second_write(self):
+        self.fork()
+        for command in "start all", "heal --all", "restart all":
+            self.do("kill all")
+            self.pc(self.dir, *command.split())
+            self.do("assert znode /after != absent")
+
+    def test_why_restores_the_lost_writes_if_no_write_has_followed(self):
+        self.begin()
+        self.do("kill 3", "lose-data 1,2")
+        self.follow_why()
+        self.do("cli get /later", "assert serving = 3")
+
+    def test_why_restores_a_log_that_a_server_has_saved(self):
+        self.begin(servers="1")
+        self.empty(1)
+        self.do("wait running = 0")
+        self.follow_why()
+        self.do("cli get /later")
+        self.assert_lost(0)
+
+    def test_why_restores_the_data_of_a_rebuilt_server(self):
+        self.begin()
+        self.do("save two", "reset two", "cli create /last", "kill all")
+        subprocess.run([program("zkserver"), "rebuild", "confs/zoo3.cfg"], cwd=self.dir, check=True, capture_output=True)
+        self.empty(1, 2)
+        self.follow_why()
+        self.do("cli get /paid", "cli get /last")
+        self.assert_lost(0)
+
+
+class FailedLedger(Case):
+    def test_no_state_of_the_file_ends_a_process(self):
+        def overwrite():
+            with ledger.open("r+b") as f:
+                f.seek(8)
+                f.write(b"\x7f" * 20000)
+
+        self.begin()
+        ledger = Path(self.dir, "run/ledger")
+        damages = {"empty": lambda: os.truncate(ledger, 0), "header only": lambda: os.truncate(ledger, 16384), "overwritten": overwrite,
+                   "deleted": ledger.unlink}
+        for name, damage in damages.items():
+            with self.subTest(name):
+                damage()
+                self.do("cli create /next", "assert serving = 3", "kill leader")
+                self.assert_lost(0, exact=False)
+                self.do("reset")
+                self.assert_lost(0)
+
+    def test_the_logs_replace_the_file_until_down(self):
+        self.begin()
+        os.truncate(Path(self.dir, "run/ledger"), 0)
+        self.do("status", "cli create /next", "lose-data all", "down", "up")
+        self.assert_lost(3, "/paid", "/later", "/next", exact=False)
+
+    def test_a_limit_for_the_size_of_files(self):
+        """The unit of `ulimit -f` is 512 or 1024 bytes."""
+        self.dir = self.cluster()
+        subprocess.run(["sh", "-c", 'ulimit -f 4000 && exec "$0" -C "$1" up 3 --fast', program("pseudo-cluster"), self.dir],
+                       cwd=self.folder, env=self.env, check=True, capture_output=True, timeout=DEADLINE)
+        self.assert_lost(0, exact=False)
+        self.do("down", "reset", "up")
         self.assert_lost(0)
 
 
@@ -325,3 +446,7 @@ class Apache(Case):
         running = [str(server["id"]) for server in self.status(self.dir)["servers"] if server["pid"]]
         self.do(f"lose-data {','.join(running)} --timeout 150s")
         self.assert_lost(3, "/paid", "/later", "/last")
+
+        self.do("cli create /after", "down")
+        self.choose("return", "--timeout", "150s")
+        self.do("cli get /paid")

@@ -11,6 +11,8 @@
 
 static struct ledger ledger;
 static struct ledger_verdicts *const verdicts = &ledger.verdicts;
+static struct lineage lineage;
+static enum loss_excuse last_excuse;
 static struct ledger_loss last_loss;
 static enum presence answer_of_log;
 static int present_leader;
@@ -50,10 +52,17 @@ static void on_lost(void *arg, const struct ledger_loss *loss)
     last_loss = *loss;
 }
 
+static void on_excused(void *arg, enum loss_excuse excuse)
+{
+    (void)arg;
+    last_excuse = excuse;
+}
+
 /* Returns the number of lost writes. */
 static int64_t judge(void)
 {
-    loss_verdicts_update(&ledger, &(struct loss_context){NULL, log_contains, leads, on_judged, on_lost});
+    loss_verdicts_update(
+        &(struct loss_context){&lineage, false, 1, NULL, log_contains, leads, on_judged, on_lost, on_excused});
     return verdicts->lost;
 }
 
@@ -113,6 +122,8 @@ static const struct leader empty = {.digest = 1};
 static void setup(void)
 {
     memset(&ledger, 0, sizeof ledger);
+    lineage = (struct lineage){.ledger = &ledger};
+    last_excuse = EXCUSE_NONE;
     answer_of_log = PRESENCE_NO;
     next_txn = empty.digest;
 }
@@ -242,10 +253,12 @@ TEST(changed_files_excuse_one_election)
     l = elect(1, l);
     elect(2, empty);
     ck_assert_int_eq(judge(), 2);
+    ck_assert_int_eq(last_excuse, EXCUSE_NONE);
 
     note(LEDGER_DATA_CHANGED);
     elect(3, empty);
     ck_assert_int_eq(judge(), 0);
+    ck_assert_int_eq(last_excuse, EXCUSE_CHANGED);
 }
 
 TEST(an_incomplete_entry_is_read_later)

@@ -204,6 +204,28 @@ TEST(five_voters_of_which_one_may_be_isolated)
     check_all(5, true, 1);
 }
 
+TEST(no_start_lets_an_abandoned_history_vote)
+{
+    int kinds[VOTERS_MOST] = {0};
+    set_voters(3, NULL);
+    do {
+        scene.abandoned = 0;
+        check_kinds(kinds, 0);
+        for (scene.abandoned = 1; wanted && scene.abandoned < scene.voters; scene.abandoned++) {
+            const struct start_decision decision = start_decide(&scene, wanted, START_KEEP_DATA);
+            const member_set active = scene.running | scene.loading;
+            require(decision.start + decision.defer + decision.refuse == wanted);
+            require(!(decision.start & scene.abandoned));
+            if (active & scene.abandoned && !is_quorum(&quorum, active))
+                require(!is_quorum(&quorum, active | decision.start));
+            if (decision.defer) require(scene.loading || decision.start || is_quorum(&quorum, scene.running));
+
+            bool others_suffice = !(active & scene.abandoned) && member_count(wanted & ~scene.abandoned) == 2;
+            if (others_suffice) require(!decision.refuse);
+        }
+    } while (next_kinds(kinds, false));
+}
+
 TEST(a_later_epoch_wins_against_a_longer_log)
 {
     set_voters(3, NULL);
