@@ -151,7 +151,7 @@ class Json(network_case.Case):
                      ("partition", "1", "/", "2,3"), ("heal",), ("isolate", "follower", "--one-way", "in"),
                      ("slow", "1", "--delay", "2ms", "--jitter", "1ms"), ("slow-clients", "1", "--rate", "1MB/s"), ("drop-clients", "1", "--refuse"), ("drop-clients", "2", "--cut"),
                      ("disk", "1", "slow", "1ms"), ("clock", "1", "+1s"), ("certificate", "1", "expired"), ("kill", "leader", "--at", "commit", "--power-loss"),
-                     ("status",), ("heal",), ("stepdown",), ("kill", "follower", "--power-loss"), ("restart", "all"),
+                     ("status",), ("heal",), ("stepdown",), ("snapshot",), ("kill", "follower", "--power-loss"), ("restart", "all"),
                      ("kill", "1", "--at", "uptodate", "--power-loss"), ("status",), ("restart", "1"), ("up",),
                      ("disk", "follower", "full"), ("disk", "all", "ok"), ("wait", "serving"), ("add", "--observer"), ("remove", "4")):
             self.assertTrue(run(*args), args)
