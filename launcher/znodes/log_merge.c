@@ -22,14 +22,20 @@ static void open_own_log(struct merged_log *log)
 {
     const struct source *source = log->source;
     if (is_absent(source->data_dir) && is_absent(source->log_dir)) return;
+    log->reader = reader_open(source->data_dir, source->log_dir, &log->problem);
+}
 
+/* Fixes the state of the log that the merge reads. It ignores the transactions above `horizon`. */
+static void fix_extent(struct merged_log *log, int64_t horizon)
+{
     /* The log records its commits late. The applied zxid is read first, because a later one could belong to a history
      * that has replaced the end of this log. */
-    int64_t applied = applied_read(source->log_dir).sending;
-    log->reader = reader_open(source->data_dir, source->log_dir, &log->problem);
-    if (!log->reader) return;
+    int64_t applied = applied_read(log->source->log_dir).sending;
+    if (reader_is_shared(log->reader) && reader_refresh(log->reader, &log->problem) != 0) return;
+
     log->extent = *reader_extent(log->reader);
-    if (applied > log->extent.committed) log->extent.committed = applied;
+    if (log->extent.committed < applied) log->extent.committed = applied;
+    if (log->extent.last > horizon) log->extent.last = horizon;
 }
 
 static void advance(struct merged_log *log)
@@ -37,7 +43,8 @@ static void advance(struct merged_log *log)
     int found = 0;
     if (log->reader && !log->problem) found = reader_next(log->reader, &log->zxid, &log->record, &log->problem);
     if (log->apache && !log->problem) found = apache_records_next(log->apache, &log->zxid, &log->record, &log->problem);
-    if (found != 1) log->record = SLICE_NULL;
+    bool is_too_new = log->reader && log->zxid > log->extent.last;
+    if (found != 1 || is_too_new) log->record = SLICE_NULL;
     log->is_consumed = false;
 }
 
@@ -76,6 +83,7 @@ static int compare_zxids(const void *a, const void *b)
 void log_merge_open(struct log_merge *m, const struct sources *sources, member_set chosen, bool needs_ends)
 {
     assert(!sources->attached && sources->n <= MEMBERS_MOST);
+    int64_t horizon = 0;
     m->n = 0;
     for (size_t i = 0; i < sources->n; i++) {
         if (!(chosen & member_bit((int)i))) continue;
@@ -88,7 +96,13 @@ void log_merge_open(struct log_merge *m, const struct sources *sources, member_s
             log->problem = xstrdup("the log has the format of Apache ZooKeeper; `log --server all` reads it");
         else
             log->apache = apache_records_open(log->source->log_dir, &log->extent.base, &log->problem);
+        if (log->reader && reader_extent(log->reader)->last > horizon) horizon = reader_extent(log->reader)->last;
     }
+
+    /* While clients write, the log that was opened first would seem to lack the newest transactions of the others. So
+     * each log is read again, up to the highest zxid of the first pass. */
+    for (struct merged_log *log = m->logs; log < m->logs + m->n; log++)
+        if (log->reader) fix_extent(log, horizon);
 }
 
 void log_merge_close(struct log_merge *m)
@@ -141,7 +155,8 @@ void log_merge_ends(struct log_merge *m, size_t count, log_end_fn *fn, void *arg
     size_t n = 0;
     for (struct merged_log *log = m->logs; log < m->logs + m->n; log++) {
         assert(!log->apache);
-        int found = log->reader ? reader_last_zxids(log->reader, wanted + n, count, &log->problem) : 0;
+        if (!log->reader || log->problem) continue;
+        int found = reader_last_zxids(log->reader, log->extent.last, wanted + n, count, &log->problem);
         if (found > 0) n += (size_t)found;
     }
     qsort(wanted, n, sizeof *wanted, compare_zxids);

@@ -314,6 +314,11 @@ const struct store_extent *reader_extent(const struct store_reader *r)
     return &r->extent;
 }
 
+bool reader_is_shared(const struct store_reader *r)
+{
+    return r->shared;
+}
+
 struct to_sink {
     const struct store_sink *sink;
     int64_t committed;
@@ -353,6 +358,9 @@ int reader_seek(struct store_reader *r, int64_t above, char **why)
 {
     end_cursor(r);
     if (!r->db) return 0;
+
+    /* A cursor reads each page once, so the usual cache would only take 2 MB for each log. */
+    if (db_exec(r->db, "PRAGMA cache_size = 16", "read the log", why) != 0) return -1;
     r->cursor = select_records(r, above, INT64_MAX, why);
     return r->cursor ? 0 : -1;
 }
@@ -364,14 +372,15 @@ int reader_next(struct store_reader *r, int64_t *zxid, struct slice *record, cha
     return rc;
 }
 
-int reader_last_zxids(struct store_reader *r, int64_t *zxids, size_t most, char **why)
+int reader_last_zxids(struct store_reader *r, int64_t upto, int64_t *zxids, size_t most, char **why)
 {
     if (!r->db) return 0;
-    const char *sql = "SELECT zxid FROM log WHERE zxid > ?1 ORDER BY zxid DESC LIMIT ?2";
+    const char *sql = "SELECT zxid FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid DESC LIMIT ?3";
     sqlite3_stmt *st = db_prepare(r->db, sql, "read the log", why);
     if (!st) return -1;
     sqlite3_bind_int64(st, 1, r->extent.base);
-    sqlite3_bind_int64(st, 2, (int64_t)most);
+    sqlite3_bind_int64(st, 2, upto);
+    sqlite3_bind_int64(st, 3, (int64_t)most);
 
     int rc, n = 0;
     while ((rc = sqlite3_step(st)) == SQLITE_ROW) zxids[n++] = sqlite3_column_int64(st, 0);

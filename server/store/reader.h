@@ -31,6 +31,8 @@ void reader_rest(struct store_reader *r);
 int reader_refresh(struct store_reader *r, char **why);
 
 const struct store_extent *reader_extent(const struct store_reader *r);
+/* Returns true if a server was using the log when the reader opened it. */
+bool reader_is_shared(const struct store_reader *r);
 
 /* Passes the newest undamaged snapshot up to the zxid `at`, and then the records above it up to `at`, to the sink. The
  * argument `committed` of sink->record is that of the extent. `at` must be between the extent's oldest and last.
@@ -49,7 +51,8 @@ int reader_seek(struct store_reader *r, int64_t above, char **why);
  * -1 with a line in *why. */
 int reader_next(struct store_reader *r, int64_t *zxid, struct slice *record, char **why);
 
-/* Stores the zxids of the last `most` records, newest first. Returns their number, or -1 with a line in *why. */
-int reader_last_zxids(struct store_reader *r, int64_t *zxids, size_t most, char **why);
+/* Stores the zxids of the last `most` records up to a zxid, newest first. Returns their number, or -1 with a line in
+ * *why. */
+int reader_last_zxids(struct store_reader *r, int64_t upto, int64_t *zxids, size_t most, char **why);
 
 #endif

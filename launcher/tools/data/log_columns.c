@@ -124,8 +124,8 @@ struct log_ends_object {
 };
 
 struct log_end_object {
-    int64_t id, epoch;
-    struct hex base, last, snapshot;
+    int64_t id;
+    struct hex last, snapshot;
     const char *problem;
 };
 
@@ -166,7 +166,8 @@ static void add_column(void *arg, const struct merged_txn *txn, bool follows_gap
     ledger_describe(&entry, txn->record);
     txn_put_operation(&text, txn->record, 0);
     json_array_append_new(ends->columns,
-                          OBJECT(log_column_object, (zxid, txn->zxid), (text, beginning_json(bytes_slice(&text))),
+                          OBJECT(log_column_object, (zxid, txn->zxid),
+                                 (text, beginning_json(slice_str(bytes_text(&text)))),
                                  (path, beginning_json(txn_path(txn->record))), (write, entry.kind == LEDGER_WRITE),
                                  (committed, txn->is_committed), (gap, follows_gap), (cells, cells)));
     bytes_free(&text);
@@ -198,9 +199,8 @@ void log_columns_print_ends(struct log_merge *m, size_t count)
     for (const struct merged_log *log = m->logs; log < m->logs + m->n; log++) {
         const struct store_extent *e = &log->extent;
         json_array_append_new(logs,
-                              OBJECT(log_end_object, (id, log->source->id), (epoch, e->current_epoch), (base, e->base),
-                                     (last, e->last), (snapshot, NULL_UNLESS(e->snapshot >= 0, e->snapshot)),
-                                     (problem, log->problem)));
+                              OBJECT(log_end_object, (id, log->source->id), (last, e->last),
+                                     (snapshot, NULL_UNLESS(e->snapshot >= 0, e->snapshot)), (problem, log->problem)));
     }
     json_t *line = OBJECT(log_ends_object, (logs, logs), (columns, ends.columns));
     talk_json(line);

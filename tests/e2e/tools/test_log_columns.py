@@ -1,0 +1,58 @@
+"""Tests `log` with several servers, and the ends of the logs that the page reads."""
+import contextlib
+import os
+import shutil
+import sqlite3
+
+import data_case
+
+
+class Columns(data_case.Case):
+    def after(self, *lines):
+        """Returns a cluster of three servers in which these commands have run."""
+        folder = self.up(3)
+        for line in lines:
+            self.ok(folder, *line.split())
+        return folder
+
+    def signs(self, folder, code=0):
+        """Returns the columns of the table for each path."""
+        status, out, err = self.pc(folder, "log", "--server", "all", "--path", "/")
+        self.assertEqual(status, code, err)
+        return {words[5]: "".join(words[1:4]) for words in map(str.split, out.splitlines()) if words[0].startswith("0x")}
+
+    def ends(self, folder, count):
+        return self.lines(folder, "log", "--server", "all", "--ends", str(count))[0]
+
+    def test_a_server_that_is_behind(self):
+        folder = self.after("cli -server 1 create /all", "stop 1", "cli create /two", "cli create /three")
+        self.assertEqual(self.signs(folder), {"/all": "+++", "/two": "-++", "/three": "-++"})
+        two, = self.lines(folder, "log", "--server", "1,leader", "--path", "/two")
+        self.assertEqual(two["servers"], [self.leader(folder)["id"]])
+        self.assertEqual(self.lines(folder, "log", "--server", "all", "--since", two["zxid"])[0]["path"], "/two")
+        self.assertIn("--follow", self.refused(folder, "log", "--server", "all", "--follow", code=2))
+        self.refused(folder, "log", "--server", "1,4")
+
+        self.assertEqual([(c["path"], c["gap"], c["committed"], c["cells"][0]) for c in self.ends(folder, 2)["columns"]],
+                         [("/all", True, True, "logged"), ("", False, True, "logged"), ("/three", True, True, "missing"), ("", False, True, "missing")])
+
+    def test_two_histories_with_the_same_zxids(self):
+        folder = self.after("cli -server 1 create /old", "stop 1", "lose-data 2,3", "cli create /new")
+        old, new = self.lines(folder, "log", "--server", "all", "--path", "/")
+        self.assertEqual((old["zxid"], old["servers"], new["servers"]), (new["zxid"], [1], [2, 3]))
+        self.assertEqual(self.signs(folder), {"/old": "+!!", "/new": "!++"})
+
+    def test_a_damaged_log_is_unknown_and_a_deleted_one_is_empty(self):
+        folder = self.after("cli -server 1 create /a", "cli -server 1 create /b", "down")
+        with contextlib.closing(sqlite3.connect(os.path.join(folder, "data/zoo1/log.db"))) as db, db:
+            db.execute("update log set sum = 1 where path = '/b'")
+        shutil.rmtree(os.path.join(folder, "data/zoo2/version-2"))
+        self.assertEqual(self.signs(folder, code=1), {"/a": "+-+", "/b": "?-+"})
+        self.assertEqual([t["unreadable"] for t in self.objects(folder, "log", "--server", "all", "--path", "/", code=1)], [[], [1]])
+
+    def test_only_the_terminal_reads_a_log_of_apache(self):
+        folder = self.after("stop 1", "cli create /a")
+        shutil.rmtree(os.path.join(folder, "data/zoo1"))
+        data_case.write_old_log(os.path.join(folder, "data/zoo1"), first=0x200000001)
+        self.assertEqual(self.signs(folder), {"/a": "<++", "/app": "+--", "/app/conf": "+--"})
+        self.assertEqual(self.ends(folder, 1)["columns"][0]["cells"], ["unknown", "logged", "logged"])
