@@ -101,7 +101,7 @@ async function act(predicted) {
     return draw(lesson.title, html("p", { role: "alert" }, error.message), button("Try again", () => begin(shown)));
   }
   results[shown] = predicted === lesson.right ? "right" : "wrong";
-  const mistake = results[shown] === "right" ? [] : [html("p", { class: "warn" }, `Your prediction was: ${lesson.answers[predicted - 1]}`)];
+  const mistake = results[shown] === "right" ? [] : [html("p", { class: "warn" }, `Your prediction was wrong: ${lesson.answers[predicted - 1]}`)];
   const unexpected = told.as_described ? [] : [html("p", { role: "alert" }, "The result of this run differs from the description. The machine may be busy: try the lesson again.")];
   draw(`${results[shown] === "right" ? "You were right" : "Result"}: ${lesson.answers[lesson.right - 1]}`, ...mistake, ...unexpected,
     ...(replay ? [button("Replay what happened", replay)] : []), told.way ? drawCopies(told.way) : drawTable(told.table), html("p", {}, lesson.because), drawSteps(told.steps),

@@ -175,8 +175,9 @@ static void put_result(struct bytes *b, const json_t *lesson, const json_t *resu
     long right = (long)field_number(lesson, "right", 0);
     const json_t *answers = json_object_get(lesson, "answers");
     char prefix[48];
-    snprintf(prefix, sizeof prefix, "%s%ld  ", predicted == right ? "You were right: " : "Result: ", right);
     bytes_u8(b, '\n');
+    if (predicted && predicted != right) bytes_printf(b, "Your prediction (%ld) was wrong.\n", predicted);
+    snprintf(prefix, sizeof prefix, "%s%ld  ", predicted == right ? "You were right: " : "Result: ", right);
     put_item(b, prefix, json_string_value(json_array_get(answers, (size_t)right - 1)));
     bytes_u8(b, '\n');
 
@@ -343,7 +344,7 @@ static int run_learn(const struct command *self, struct globals *g, int argc, ch
 const struct command cmd_learn = {
     .name = "learn",
     .args = "[LESSON | --page]",
-    .summary = "Learn how ZooKeeper elects, commits and recovers, in six lessons.",
+    .summary = "Learn how ZooKeeper elects, commits and recovers, in seven lessons.",
     .help = "Each lesson asks you to predict a result, and then shows the real result on a temporary ensemble. LESSON "
             "is the number of a lesson. Without LESSON, you choose from a menu. Without a terminal, all lessons run "
             "without questions.\n",

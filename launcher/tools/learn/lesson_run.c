@@ -282,11 +282,12 @@ bool lesson_prepare(const json_t *lesson, lesson_heard *heard, void *arg)
 
 /* --- results --- */
 
-/* The last vote of each server for itself, which contains its own data: {"1": {"epoch", "zxid"}}. */
-static json_t *own_votes(void)
+/* Returns the last event of a kind for each server, by its id. Of the votes, it takes only those of a server for itself,
+ * which contain its own data. */
+static json_t *last_events(enum trace_kind kind)
 {
     struct bytes said;
-    json_t *votes = json_object(), *incident, *fact;
+    json_t *events = json_object(), *incident, *fact;
     run_line("--json timeline --last 4", &said);
     size_t at = 0, i;
     while ((incident = json_loadb((const char *)said.data + at, said.len - at, JSON_DISABLE_EOF_CHECK, NULL))) {
@@ -295,8 +296,8 @@ static json_t *own_votes(void)
             int64_t sid = FIELD(fact, any_event, sid);
             char id[24];
             snprintf(id, sizeof id, "%d", (int)sid);
-            if (strcmp(FIELD(fact, any_event, fact), "vote") == 0 && FIELD(fact, TRACE_VOTE, leader) == sid)
-                json_object_set(votes, id, fact);
+            bool is_own = kind != TRACE_VOTE || FIELD(fact, TRACE_VOTE, leader) == sid;
+            if (strcmp(FIELD(fact, any_event, fact), trace_name(kind)) == 0 && is_own) json_object_set(events, id, fact);
         }
         json_decref(incident);
         const char *next = strchr((const char *)said.data + at, '\n');
@@ -304,7 +305,7 @@ static json_t *own_votes(void)
         at = (size_t)(next + 1 - (const char *)said.data);
     }
     bytes_free(&said);
-    return votes;
+    return events;
 }
 
 /* The field `table` in the result of a lesson. */
@@ -316,7 +317,7 @@ struct lesson_table {
 /* Returns a table of what counts in an election, the most important row first. candidates: the ids of two servers. */
 static json_t *table_of_votes(const json_t *candidates)
 {
-    json_t *votes = own_votes(), *head = json_pack("[s]", ""), *epochs = json_pack("[s]", "epoch"),
+    json_t *votes = last_events(TRACE_VOTE), *head = json_pack("[s]", ""), *epochs = json_pack("[s]", "epoch"),
            *zxids = json_pack("[s]", "highest zxid"), *ids = json_pack("[s]", "id");
     json_t *rows[] = {epochs, zxids, ids};
     for (size_t i = 0; i < json_array_size(candidates); i++) {
@@ -348,6 +349,27 @@ static json_t *table_of_writes(json_t *writes)
                   (rows, json_incref(writes)));
 }
 
+/* Returns a table of what each server has read from its disk at its last start. */
+static json_t *table_of_loads(void)
+{
+    json_t *loads = last_events(TRACE_LOADED), *rows = json_array();
+    for (char id[] = "1"; json_object_get(loads, id); id[0]++) {
+        const json_t *loaded = json_object_get(loads, id);
+        json_array_append_new(rows, json_pack("[s+, s, I]", "zoo", id, FIELD_TEXT(loaded, TRACE_LOADED, snapshot),
+                                              (json_int_t)FIELD(loaded, TRACE_LOADED, transactions)));
+    }
+    json_decref(loads);
+    return OBJECT(lesson_table, (head, json_pack("[s, s, s]", "server", "snapshot", "transactions from the log")),
+                  (rows, rows));
+}
+
+static json_t *table_of_result(const struct lesson_run *r)
+{
+    const char *name = field_string(r->lesson, "table");
+    if (strcmp(name, "votes") == 0) return table_of_votes(json_object_get(r->lesson, "candidates"));
+    return strcmp(name, "loads") == 0 ? table_of_loads() : table_of_writes(r->writes);
+}
+
 json_t *lesson_act(const json_t *lesson, bool for_programs, lesson_heard *heard, void *arg)
 {
     struct lesson_run r = {
@@ -359,10 +381,7 @@ json_t *lesson_act(const json_t *lesson, bool for_programs, lesson_heard *heard,
     {
         as_described = run_line(json_string_value(check), NULL) == EXIT_DONE && as_described;
     }
-    bool votes = strcmp(field_string(lesson, "table"), "votes") == 0;
-    json_t *result =
-        OBJECT(lesson_result, (as_described, as_described),
-               (table, votes ? table_of_votes(json_object_get(lesson, "candidates")) : table_of_writes(r.writes)));
+    json_t *result = OBJECT(lesson_result, (as_described, as_described), (table, table_of_result(&r)));
     if (r.way) FIELD_SET(result, lesson_result, way, r.way);
     json_decref(r.writes);
     return result;

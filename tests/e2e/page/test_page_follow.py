@@ -57,6 +57,6 @@ class Following(browser.Browser):
         self.addCleanup(learn.terminate)
         self.address = json.loads(learn.stdout.readline())["address"]
         seen = self.see("lessonMenu")
-        self.assertEqual(len(seen["menu"]), 6)
+        self.assertEqual(len(seen["menu"]), 7)
         self.assertIn("SIGKILL", seen["election"])
         self.assertRegex(" ".join(seen["sentences"]), r"/paid.*quorum.*dies.*ConnectionLoss.*survives")

@@ -43,12 +43,14 @@ class Learn(launcher_case.Case):
     @harness.slow
     def test_each_result_is_that_of_the_text(self):
         told = [json.loads(line) for line in self.ok(None, "--json", "learn").splitlines()]
-        self.assertEqual([(lesson["lesson"], lesson["as_described"]) for lesson in told], [(n, True) for n in range(1, 7)], told)
+        self.assertEqual([(lesson["lesson"], lesson["as_described"]) for lesson in told], [(n, True) for n in range(1, 8)], told)
         for lesson in told:
             self.assertTrue(lesson["steps"])
-        self.assertEqual([lesson["table"].get("decides") for lesson in told], [None, 2, 1, None, None, 1])
-        self.assertEqual([row[1:] for lesson in told for row in lesson["table"]["rows"] if "decides" not in lesson["table"]],
+        self.assertEqual([lesson["table"].get("decides") for lesson in told], [None, 2, 1, None, None, 1, None])
+        self.assertEqual([row[1:] for lesson in told[:6] for row in lesson["table"]["rows"] if "decides" not in lesson["table"]],
                          [["success", "stored"], ["ConnectionLoss", "not there"], ["ConnectionLoss", "not there"], ["ConnectionLoss", "stored"]])
+        self.assertEqual([(name, int(snapshot, 16) > 0, replayed > 0) for name, snapshot, replayed in told[6]["table"]["rows"]],
+                         [(f"zoo{i}", True, True) for i in (1, 2, 3)])
         self.assertEqual(told[4]["way"]["killed_at"], "quorum-acked")
         self.assertTrue(self.nothing_is_left())
 
@@ -61,11 +63,11 @@ class Learn(launcher_case.Case):
         os.write(terminal, b"7\n")
         self.read(terminal, b"(1 to 3): ")
         os.write(terminal, b"2\n")
-        self.assertIn(b"/two-missing", self.read(terminal, b"(Enter: 2, q: quit): "))
+        self.assertRegex(self.read(terminal, b"(Enter: 2, q: quit): "), rb"(?s)/two-missing.* right")
         os.write(terminal, b"5\n")
         self.read(terminal, b"(1 to 3): ")
-        os.write(terminal, b"3\n")
-        self.assertRegex(self.read(terminal, b"(Enter: 6, q: quit): "), rb"(?s) quorum .* crash .* elect ")
+        os.write(terminal, b"1\n")
+        self.assertRegex(self.read(terminal, b"(Enter: 6, q: quit): "), rb"(?s) quorum .* crash .* elect .* wrong")
         os.write(terminal, b"\x03")
         self.assertEqual(os.waitstatus_to_exitcode(*wait_for("the command to end", lambda: self.ended(pid))), -2)
         wait_for("the ensemble to be deleted", self.nothing_is_left)
@@ -94,7 +96,7 @@ class Learn(launcher_case.Case):
     def test_the_number_of_a_lesson(self):
         only = json.loads(self.ok(None, "--json", "learn", "2"))
         self.assertEqual(only["lesson"], 2)
-        for wrong in (["0"], ["7"], ["x"], ["1", "2"]):
+        for wrong in (["0"], ["8"], ["x"], ["1", "2"]):
             self.assertEqual(self.pc(None, "learn", *wrong)[0], 2)
 
     def test_the_page_has_an_ensemble_until_the_command_ends(self):
