@@ -1,21 +1,13 @@
-// The section beside the diagram that explains an election: why its winner was elected, and its steps. During a replay, the step
-// that the diagram shows is marked.
+// The section beside the diagram that explains an election or a recovery: its result, and its steps. During a replay, the step that the
+// diagram shows is marked.
 import { isId } from "./model.js";
-import { at, duration, html, prose, timeOfDay } from "./show.js";
+import { explainRecovery, recoveringIn } from "./recoveries.js";
+import { at, duration, html, nameServers, prose, timeOfDay } from "./show.js";
 
 /** @typedef {{fact: string, sid: number, t: number, says?: string, leader?: number, peer?: number, mode?: string}} Event */
 /** @typedef {{incident: number, t: number, at: string, leader: ?number, epoch: ?number, elections: number, says: string[], facts: Event[],
  *   marks: Object<string, ?number>}} Incident An object of `timeline --json`. */
-/** @typedef {{name: string, us: number, text: string}} Step us: the end of the step, counted from the beginning of the incident. */
-
-const NAMED_MOST = 4; // more servers are counted instead
-
-/** Returns the names of servers as a phrase: "zoo1, zoo2 and zoo4".
- * @param {number[]} ids */
-function nameServers(ids) {
-  const names = [...new Set(ids)].sort((a, b) => a - b).map((id) => `zoo${id}`);
-  return names.length > NAMED_MOST ? `${names.length} servers` : new Intl.ListFormat("en-GB").format(names);
-}
+/** @typedef {import("./recoveries.js").Step} Step */
 
 /** Returns true if an incident has ended with a newly elected leader.
  * @param {Incident} incident */
@@ -45,33 +37,67 @@ function electionSteps({ t, facts, marks, leader, epoch }) {
   ].filter(({ us }) => typeof us === "number");
 }
 
-let drawn = { incident: null, steps: [] };
+/** Returns the sentence about the winner. `timeline` has no reason if the votes do not explain the result.
+ * @param {Incident} incident */
+function describeWinner({ says, leader }) {
+  const reason = says.find((text) => text.startsWith(`zoo${leader} was elected`)) ?? `zoo${leader} was elected`;
+  return `${reason.replace(" was elected: ", " won because ")}.`;
+}
 
-/** @param {Incident} incident
- * @param {Step[]} steps */
-function drawElection(incident, steps) {
-  // `timeline` has no reason if the votes do not explain the result.
-  const reason = incident.says.find((text) => text.startsWith(`zoo${incident.leader} was elected`)) ?? `zoo${incident.leader} was elected`;
-  const drawStep = ({ name, us, text }) => html("li", {}, html("b", {}, name), html("span", { class: "when" }, `+${duration(us)}`), html("p", {}, text));
+/** Returns true if the section can explain this incident.
+ * @param {Incident} incident */
+export const hasSteps = (incident) => hasElection(incident) || recoveringIn(incident).length > 0;
+
+/** Returns the content of the section, or null. If an incident has both an election and a recovery, its replay explains the election.
+ * @param {Incident[]} incidents
+ * @param {boolean} isReplay */
+function explain(incidents, isReplay) {
+  const [incident] = incidents;
+  const isElection = hasElection(incident) && (incident.over || isReplay);
+  if (recoveringIn(incident).length > 0 && !(isElection && isReplay)) {
+    const recovery = explainRecovery(incidents);
+    return { ...recovery, label: "Recovery", reason: isElection ? `${recovery.reason} ${describeWinner(incident)}` : recovery.reason };
+  }
+  return isElection ? { label: "Election", title: `Election of epoch ${incident.epoch}`, reason: describeWinner(incident), steps: electionSteps(incident) } : null;
+}
+
+function drawSteps(incident, { title, reason, steps }) {
+  const drawStep = ({ name, us, text }) => html("li", {}, html("b", {}, name), html("span", { class: "when" }, us === null ? "" : `+${duration(us)}`), html("p", {}, text));
   return [
-    html("h2", {}, `Election of epoch ${incident.epoch} `, html("time", {}, timeOfDay(new Date(incident.at)))),
-    html("p", { class: "reason" }, ...prose(`${reason.replace(" was elected: ", " won because ")}.`)),
+    html("h2", {}, `${title} `, html("time", {}, timeOfDay(new Date(incident.at)))),
+    html("p", { class: "reason" }, ...prose(reason)),
     html("ol", {}, ...steps.map(drawStep)),
   ];
 }
 
-/** Shows the election of an incident, or hides the section if there is none.
- * @param {?Incident} incident
- * @param {?number} replayed The time that a replay has reached, in microseconds since the beginning of the incident; null without a replay. */
-export function showElection(incident, replayed) {
-  const shown = incident && hasElection(incident) ? incident : null;
-  if (shown !== drawn.incident) {
-    drawn = { incident: shown, steps: shown ? electionSteps(shown) : [] };
-    at("election").replaceChildren(...(shown ? drawElection(shown, drawn.steps) : []));
-    document.body.classList.toggle("with-election", Boolean(shown));
+/** Uses the compact form if the steps do not fit into the section, or if the chart needs the space. */
+function fitSteps() {
+  const section = at("election");
+  section.classList.remove("compact");
+  const isBesideChart = document.body.classList.contains("with-chart") && matchMedia("(min-width: 1180px)").matches;
+  section.classList.toggle("compact", isBesideChart || section.scrollHeight > section.clientHeight);
+}
+new ResizeObserver(() => requestAnimationFrame(fitSteps)).observe(at("election"), { box: "border-box" });
+
+let drawn = { incident: undefined, isReplay: false, steps: [] };
+
+/** Shows the election or the recovery of an incident, or hides the section if there is none.
+ * @param {Incident[]} incidents That incident and the later ones, oldest first.
+ * @param {?import("./replay.js").Replay} replay */
+export function showSteps(incidents, replay) {
+  const [incident] = incidents;
+  const isReplay = Boolean(replay);
+  if (incident !== drawn.incident || isReplay !== drawn.isReplay) {
+    const content = incident && explain(incidents, isReplay);
+    drawn = { incident, isReplay, steps: content?.steps ?? [] };
+    at("election").replaceChildren(...(content ? drawSteps(incident, content) : []));
+    at("election").ariaLabel = content?.label ?? "Election";
+    document.body.classList.toggle("with-election", Boolean(content));
+    fitSteps();
   }
 
-  const current = replayed === null ? -1 : drawn.steps.findIndex(({ us }) => us >= replayed);
+  const reached = replay && !replay.hasEnded() ? replay.elapsed() : Infinity;
+  const current = drawn.steps.findIndex(({ us }) => us === null || us >= reached);
   at("election").querySelectorAll("li").forEach((item, i) => {
     item.classList.toggle("current", i === current);
     item.classList.toggle("future", current >= 0 && i > current);

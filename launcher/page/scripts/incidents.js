@@ -1,5 +1,6 @@
 // Past incidents: their phases and their events.
 import { drawEvents, drawLanes, isLeaderless } from "./lanes.js";
+import { drawLossBadge, lossesIn } from "./losses.js";
 import { ask, dateAndTime, duration, html, prose, read, timeOfDay } from "./show.js";
 
 /** The phases of an election, each with its end, as `help timeline` explains them. */
@@ -37,13 +38,14 @@ export function lengthOf(incident, lasts) {
 export function drawIncident(incident, replay, { lasts = false, opened, follow }) {
   const { incident: number } = incident;
   const length = lengthOf(incident, lasts);
+  const losses = lossesIn(incident);
   const sentences = lasts ? [] : incident.says.filter((text) => text.replace(" were ", " ") !== length); // the badge has the length
   const button = html("button", { type: "button", class: "replay", "aria-label": `Replay incident ${number}`, "data-incident": number, onclick: () => replay(incident) }, "Replay");
   return html("li", { id: `i${number}`, class: incident.writes_stopped || lasts ? "stopped" : "" },
     html("div", { class: "line" }, html("a", { href: `#i${number}`, "aria-label": `Incident ${number}` }, String(number)), html("time", { datetime: incident.at, title: incident.at }, timeOf(incident)), html("strong", {}, ...prose(incident.what)),
-      html("span", { class: incident.kind === "boot" ? "length badge" : "length badge bad" }, length), button),
+      drawLossBadge(losses), html("span", { class: lasts ? "length badge bad" : "length badge" }, length), button),
     incident.writes_stopped ? drawPhases(incident) : null,
-    html("ul", { class: "told" }, ...sentences.map((text) => html("li", {}, ...prose(text)))),
+    html("ul", { class: "told" }, ...sentences.map((text) => html("li", { class: losses.some((loss) => loss.text === text) ? "loss" : null }, ...prose(text)))),
     drawWrites(incident, follow),
     drawDetails(incident, opened));
 }

@@ -1,14 +1,16 @@
 // The main module of the page: receives events, and draws the state, the incidents and the status.
-import { giveUp, ofCommand, takeAnswer } from "./actions.js";
+import { giveUp, newAction, ofCommand, takeAnswer } from "./actions.js";
 import { watchPlaces } from "./clicks.js";
 import { beginCommandBar, withCommands } from "./command_bar.js";
-import { hasElection, showElection } from "./election.js";
+import { hasElection, hasSteps, showSteps } from "./election.js";
 import { followTogether } from "./events.js";
 import { beginFollow } from "./follow.js";
 import { beginFrames, requestFrame } from "./frames.js";
 import { beginHeal, isHealthy } from "./heal.js";
 import { drawIncident, lengthOf, readIncidents, saveIncidents } from "./incidents.js";
 import { beginLessons } from "./lessons.js";
+import { LogRows } from "./log_rows.js";
+import { describeLosses, lossesIn } from "./losses.js";
 import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { findPage } from "./rejoin.js";
@@ -27,6 +29,8 @@ const { picture } = stage;
 const panel = new Panel(model, stage);
 const follower = beginFollow(stage);
 const tree = new Tree(model);
+const logs = new LogRows(model);
+const snapshotButton = panel.drawButtons([newAction("Write a snapshot", "snapshot")]);
 let connected = false;
 let due = null; // timer of the next update from the event log
 let dueAt = Infinity; // when it fires
@@ -39,6 +43,7 @@ function hear(line) {
   clock = nearest(clock, line.t - performance.now() * 1000);
   if (takeTraffic(line)) return;
   if (line.fact === "lost-leader") holdDiagram();
+  if (line.fact === "unavailable") logs.yieldToElection();
   take(model, line);
   if (stage.isAutomatic && isNews(line)) stage.stop();
   stage.showCommand(line);
@@ -57,7 +62,7 @@ function tell(line) {
   const quiet = line.fact.startsWith("session-");
   feed = [...feed.slice(-40), line];
   if (!stage.replay && !quiet) stage.caption(line);
-  if (!quiet || AFFECTING.includes(line.fact)) lookAgain(["write", "unavailable"].includes(line.fact) ? 250 : 900);
+  if (!quiet || AFFECTING.includes(line.fact)) lookAgain(["write", "unavailable", "serving", "snapshot"].includes(line.fact) ? 250 : 900);
 }
 
 /** Updates the incidents and the status in at most `ms`. More events do not delay it, so the page stays up to date while there are many. */
@@ -105,6 +110,8 @@ function lose() {
   stopLooking();
   giveUp("the cluster is not running");
   leaveAll(model);
+  logs.showStale("the cluster is not running");
+  tree.showStale();
   heldUntil = 0; // no election will follow
   picture.draw(model);
   showHead();
@@ -145,16 +152,16 @@ function playNewElection([newest]) {
   if (!newest?.over || !hasElection(newest) || newest.incident <= lastPlayed) return;
   lastPlayed = newest.incident;
   heldUntil = 0;
-  if (mayPlay() && !model.stopped) stage.playOnce(newest, [...model.servers.keys()]);
+  if (mayPlay() && !model.stopped && lossesIn(newest).length === 0) stage.playOnce(newest, [...model.servers.keys()]);
 }
 
-/** Explains the election of the replay, or else that of the present leader. */
-function explainElection() {
+/** Explains the incident of the replay, or else the last election or recovery. */
+function explainSteps() {
   const { replay } = stage;
-  if (replay) return showElection(replay.incident, replay.hasEnded() ? null : replay.elapsed());
+  if (replay) return showSteps([replay.incident], replay);
   const isOutage = ({ writes_stopped: stopped, over }) => stopped && !over;
-  const last = recent.find((incident) => hasElection(incident) || isOutage(incident));
-  showElection(last?.over ? last : null, null);
+  const last = recent.findIndex((incident) => hasSteps(incident) || isOutage(incident));
+  showSteps(recent.slice(0, last + 1).reverse(), null);
 }
 
 // --- animation frames ---
@@ -168,7 +175,7 @@ function frame(now, elapsed) {
     picture.fly(now);
   }
   showHead();
-  explainElection();
+  explainSteps();
   return stage.replay ? stage.replay.playing : changed || picture.flights.length > 0;
 }
 
@@ -205,8 +212,12 @@ function showHead() {
   document.body.classList.toggle("attached", Boolean(cluster.attached));
   document.body.classList.toggle("disconnected", !connected);
   at("heal").hidden = Boolean(cluster.attached);
+  if (cluster.attached) snapshotButton.remove();
   at("heal").classList.toggle("primary", connected && !isHealthy(model));
   showConnectString(cluster.connect ?? "");
+  document.body.style.setProperty("--servers", model.servers.size);
+  setText(at("lost"), describeLosses(cluster.lost_writes ? [cluster.lost_writes] : []));
+  at("lost").title = cluster.lost_writes?.losses.at(-1)?.text ?? "";
 
   // The header describes the same moment as the diagram below it.
   const { replay } = stage;
@@ -276,6 +287,7 @@ function showVerdict(incidents) {
   const key = JSON.stringify([incident?.incident, incident?.what, incident?.verdict, effect, length, incident?.facts.length]);
   if (judged === key) return;
   judged = key;
+  at("latest").classList.toggle("with-loss", Boolean(incident) && lossesIn(incident).length > 0);
   at("latest").replaceChildren(...(incident ? drawLatest(incident, effect, length) : [
     html("div", { class: "title" }, html("h2", {}, "Verdict")), html("p", { class: "headline" }, "No fault has affected a client"),
     html("p", { class: "effect" }, "Inject a fault. This box then shows what happened to the requests of your service, and what to change.")]));
@@ -293,9 +305,11 @@ function describeEffect({ verdict, over, outages }) {
 
 function drawLatest(incident, effect, length) {
   const remedy = incident.verdict?.remedy;
+  const discard = incident.writes.some(({ fate }) => fate === "discarded") ? html("span", { class: "discard" }, "write discarded") : null;
+  const loss = describeLosses(lossesIn(incident));
   return [
-    html("div", { class: "title" }, html("h2", {}, "Verdict ", html("time", {}, timeOfDay(new Date(incident.at)))), length ? drawReplayButton(incident) : null),
-    html("p", { class: "headline" }, ...prose(incident.what), " ", length ? html("span", { class: "badge bad" }, length) : null),
+    html("div", { class: "title" }, html("h2", {}, `${loss || "Verdict"} `, html("time", {}, timeOfDay(new Date(incident.at)))), length ? drawReplayButton(incident) : null),
+    html("p", { class: "headline" }, ...prose(incident.what), " ", length ? html("span", { class: "badge" }, length) : null, " ", discard),
     html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session) /.test(text)))),
     remedy ? drawChange(remedy) : "",
   ];
@@ -309,9 +323,10 @@ async function showIncidents() {
     at("pace").hidden = model.cluster.attached || !incidents.some(({ elections, marks }) => elections > 0 && marks.established_us < QUICK_US);
     markIncidents(incidents);
     recent = incidents;
+    logs.takeIncidents(incidents);
     offer(incidents);
     playNewElection(incidents);
-    explainElection();
+    explainSteps();
     showPresent(); // the chart gets the height that the verdict and the election leave
     at("older").hidden = incidents.length <= 4 || at("incidents").classList.contains("all");
     at("incidents").replaceChildren(...incidents.map((incident, i) => drawIncident(incident, play, { lasts: i === 0 && Boolean(model.stopped), opened, follow: (words) => follower.follow(words) })));
@@ -344,7 +359,9 @@ async function showWhy() {
     const causes = listed.map(({ names, text }) => html("li", {}, names ? html("b", {}, `${names}: `) : "", ...prose(text, !names)));
     panel.showStory(listed.map(({ text }) => text));
     const summary = why.well ? html("p", { class: "none" }, "None.") : html("p", {}, ...prose(why.summary, true));
-    at("causes").replaceChildren(causes.length > 0 ? html("ul", {}, ...causes) : summary, ...drawRemedies(why.remedies));
+    // The buttons come first, because a long list would push them out of a low window.
+    const [buttons, ...commands] = drawRemedies(why.remedies);
+    at("causes").replaceChildren(buttons, causes.length > 0 ? html("ul", {}, ...causes) : summary, ...commands);
   } catch (error) {
     if (connected && !(error instanceof Gone)) at("causes").replaceChildren(html("p", {}, error.message));
   }
@@ -382,6 +399,7 @@ async function updateSessions() {
 }
 
 showVerdict([]);
+at("log-legend").after(snapshotButton);
 beginCommandBar(call);
 beginHeal(model, () => (stage.stop(), follower.replay.close()));
 beginTraffic();
@@ -389,6 +407,7 @@ await beginLessons(play, follower.replay); // the title depends on it
 followTogether(listen);
 setInterval(() => (showPresent(), panel.show(), requestFrame()), 200);
 setInterval(watchPlaces, 100);
+setInterval(() => document.hidden || !connected || logs.look(), 200);
 setInterval(() => document.hidden || !connected || (updateSessions(), tree.look()), 1000);
 setInterval(() => document.hidden || !connected || at("causes").matches(":hover, :focus-within") || showWhy(), 10000); // it contains durations
 beginFrames(frame);

@@ -13,6 +13,12 @@ const MARK = 9; // radius of the mark of a cut link
 const BALLOT = -Math.PI / 4; // direction of a server's vote from its centre
 const BOX = 16; // height of the box of a zxid
 
+const BESIDE = 116; // width of a text beside its server
+const EPOCH_LINE = 22; // height of the epoch above a low ring
+
+/** Returns the height that the section needs for a ring with texts above and below its servers, and for the controls of a replay. */
+const heightOfRing = (count) => (count <= 3 ? 450 : 110 * count + 20);
+
 /** Sets the lines of a text, of which the first is at y. */
 function setLines(node, lines, y) {
   node.replaceChildren(...lines.map((line, i) => svg("tspan", { x: 0, y: y + i * LINE }, line)));
@@ -96,16 +102,23 @@ export class Picture {
     const zoom = presenting ? Math.min(1.7, Math.max(1.2, innerHeight / 490)) : 1;
     const width = Math.max(300, place.clientWidth / zoom);
     const lowest = fills ? Math.max(220, place.clientHeight / zoom) : Math.min(width, 400);
-    return { presenting, zoom, width, lowest, few: ids.length <= (width < 340 ? 3 : width < 520 ? 5 : 9) };
+    const fitsRing = ids.length <= (width < 340 ? 3 : width < 520 ? 5 : 9);
+    // The height of the section decides, so that the servers keep their places when a replay begins.
+    const lacksSpace = !fitsRing || place.closest("section")?.clientHeight < heightOfRing(ids.length);
+    const low = fills && !presenting && lacksSpace && width >= 400 && ids.length > 1 && ids.length <= 9;
+    return { presenting, zoom, width, lowest, low, few: fitsRing || low };
   }
 
   /** Computes the positions of the servers in pixels, so that text has the same size on all screens. Few servers form a
    * ring, many form rows. labels: by id, the lines of text of each server. */
-  lay(ids, labels, { presenting, zoom, width, lowest, few }) {
+  lay(ids, labels, { presenting, zoom, width, lowest, low, few }) {
+    this.root.classList.toggle("low", low);
     this.root.classList.toggle("many", !few);
     this.radius = few ? (width < 420 || (width < 520 && ids.length > 3) ? 24 : 32) : 16;
-    const inCorner = !few || presenting || ids.length !== 3; // links cross the middle of other rings
-    const height = few ? this.layRing(ids, labels, width, lowest, presenting) : this.layRows(ids, labels, width);
+    const inCorner = !few || low || presenting || ids.length !== 3; // links cross the middle of other rings
+    let height;
+    if (low) height = this.layLowRing(ids, labels, width, lowest);
+    else height = few ? this.layRing(ids, labels, width, lowest, presenting) : this.layRows(ids, labels, width);
     for (const [id, place] of this.places) place.text = heightOf(labels.get(id));
     this.centre.classList.toggle("corner", inCorner);
     this.centre.setAttribute("transform", inCorner ? "translate(12 26)" : `translate(${this.middle.x} ${this.middle.y})`);
@@ -134,6 +147,26 @@ export class Picture {
     this.middle = { x: width / 2, y: (height - ry * (1 + low) - margins) / 2 + margins / 2 + ry };
     const alone = ids.length === 1;
     this.places = new Map(ids.map((id, i) => [id, { x: this.middle.x + (alone ? 0 : rx * Math.cos(angles[i])), y: this.middle.y + (alone ? 0 : ry * Math.sin(angles[i])), angle: angles[i] }]));
+    return height;
+  }
+
+  /** A ring for a low section. The texts are beside the servers, which have equal vertical distances in each half of the ring. */
+  layLowRing(ids, labels, width, lowest) {
+    this.radius = ids.length > 5 ? 19 : 24;
+    const right = Math.ceil(ids.length / 2);
+    const top = ids.length % 2 ? 0 : EPOCH_LINE; // with an odd number, the left half begins lower
+    const text = Math.max(...ids.map((id) => heightOf(labels.get(id)))) - LINE;
+    const height = Math.max(lowest, top + right * text);
+    const rx = Math.min(width / 2 - BESIDE - this.radius - 14, 0.6 * height);
+    const step = Math.min((height - top) / right, (4.4 * rx) / right);
+    this.middle = { x: width / 2, y: (top + height) / 2 };
+
+    this.places = new Map(ids.map((id, i) => {
+      const side = i < right ? 1 : -1;
+      const steps = side > 0 ? i - (right - 1) / 2 : (ids.length + right - 1) / 2 - i; // below the middle
+      const outwards = Math.sqrt(1 - (steps / (right / 2 - (ids.length % 2 ? 0.4 : 0.3))) ** 2);
+      return [id, { x: this.middle.x + side * rx * outwards, y: this.middle.y + steps * step, angle: 0, side }];
+    }));
     return height;
   }
 
@@ -198,14 +231,15 @@ export class Picture {
   }
 
   drawNode(model, server, node, role, ills) {
-    const { x, y, angle } = this.places.get(server.id);
+    const { x, y, angle, side } = this.places.get(server.id);
     const r = this.radius;
     const inRows = this.root.classList.contains("many");
     const leads = model.leader === server.id;
     const state = !runs(server) ? "dead" : server.state === "paused" ? "paused" : server.serving ? "serving" : "looking";
     node.group.setAttribute("transform", `translate(${x} ${y})`);
     node.group.setAttribute("class", `server ${state}${ills.length > 0 ? " impaired" : ""}${leads ? " leader" : ""}${this.chosen === server.id ? " chosen" : ""}`);
-    const reach = { x: -r, y: hasTextAbove(angle) ? -r - 48 : 0, width: 2 * r, height: r + (inRows ? 16 : 48) };
+    const upright = { x: -r, y: hasTextAbove(angle) ? -r - 48 : 0, width: 2 * r, height: r + (inRows ? 16 : 48) };
+    const reach = side ? { x: Math.min(0, side * (r + BESIDE)), y: -r, width: r + BESIDE, height: 2 * r } : upright;
     for (const [key, value] of Object.entries(reach)) node.reach.setAttribute(key, value);
     node.ring.setAttribute("r", r + 5);
     node.body.setAttribute("r", r);
@@ -227,7 +261,8 @@ export class Picture {
 
     // Text above a server also moves outwards and upwards, away from the link to the next higher server.
     const bottom = top + BOX + (stuck ? LINE : 0);
-    node.label.setAttribute("transform", hasTextAbove(angle) ? `translate(${8 * Math.cos(angle)} ${-bottom - r - 14 - 8 * Math.abs(Math.cos(angle))})` : "");
+    if (side) node.label.setAttribute("transform", `translate(${side * (r + 12 + BESIDE / 2)} ${-(bottom + r + 11) / 2})`);
+    else node.label.setAttribute("transform", hasTextAbove(angle) ? `translate(${8 * Math.cos(angle)} ${-bottom - r - 14 - 8 * Math.abs(Math.cos(angle))})` : "");
 
     node.ballot.classList.toggle("shown", state === "looking" && isId(server.vote));
     node.ballot.setAttribute("transform", `translate(${r * 1.2 * Math.cos(BALLOT)} ${r * 1.2 * Math.sin(BALLOT)})`);
@@ -277,7 +312,7 @@ export class Picture {
     const HALF = WRITE_MOST / 2 + MARK; // half the width of the text of a server, and of a mark
     const isText = ({ x, y }) => servers.some((server) => {
       const outwards = (hasTextAbove(server.angle) ? server.y - y : y - server.y) - this.radius;
-      return Math.abs(x - server.x) < HALF && outwards > 0 && outwards < server.text + MARK;
+      return !server.side && Math.abs(x - server.x) < HALF && outwards > 0 && outwards < server.text + MARK;
     });
     const isCentre = ({ x, y }) => !this.centre.classList.contains("corner") && Math.abs(x - this.middle.x) < 56 + MARK && Math.abs(y - this.middle.y) < 30 + MARK;
     const isCrossed = (place) => servers.some((a, i) => servers.slice(i + 1).some((b) => !(a === from && b === to) && distance(place, a, b) < MARK + 3));
@@ -297,12 +332,12 @@ export class Picture {
       const place = this.places.get(id);
       if (!place) continue;
       // Leaves space for the text of a server, for the crown or the links on the opposite side, and for its vote.
-      const towardsText = (angle) => (hasTextAbove(place.angle) ? -1 : 1) * Math.sin(angle);
+      const towardsText = (angle) => (place.side ? place.side * Math.cos(angle) : (hasTextAbove(place.angle) ? -1 : 1) * Math.sin(angle));
       const isFree = (angle) => towardsText(angle) > -0.86 && towardsText(angle) < 0.62 && Math.cos(angle - BALLOT) < 0.9;
       const angles = Array.from({ length: 20 }, (_, i) => place.angle + (i % 2 ? 1 : -1) * Math.ceil(i / 2) * 0.32).filter(isFree);
       sessions.slice(0, Math.min(SESSIONS_SHOWN, angles.length)).forEach((session, i) => {
         const angle = angles[i];
-        const far = this.radius + 15;
+        const far = this.radius + (place.side ? 10 : 15);
         const choose = () => this.choose({ session });
         const program = model.programs.get(session);
         const owner = program ? ` of ${program}` : "";

@@ -44,6 +44,15 @@ export function duration(us) {
   return s < 3600 ? `${sign}${Math.floor(s / 60)} min ${s % 60} s` : `${sign}${Math.floor(s / 3600)} h ${Math.floor(s / 60) % 60} min`;
 }
 
+const NAMED_MOST = 4; // more servers are counted instead
+
+/** Returns the names of servers as a phrase: "zoo1, zoo2 and zoo4".
+ * @param {number[]} ids */
+export function nameServers(ids) {
+  const names = [...new Set(ids)].sort((a, b) => a - b).map((id) => `zoo${id}`);
+  return names.length > NAMED_MOST ? `${names.length} servers` : new Intl.ListFormat("en-GB").format(names);
+}
+
 /** Returns a sentence as nodes. Commands between backticks are shown as such, and the first letter is a capital, unless it
  * belongs to the name of a server. */
 export const prose = (text, capital = false) =>
@@ -79,7 +88,8 @@ export const ask = (...request) =>
   });
 
 /** Runs a command that reads files and returns its lines of JSON for which keep() returns true, at most `most`. Rejects
- * with its error message. */
+ * with its error message.
+ * @returns {Promise<any[]>} */
 export async function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
   const answer = await ask(`read?${new URLSearchParams({ of, ...more })}`);
   if (!answer.ok) throw new Error((await answer.text()).trim());

@@ -64,7 +64,7 @@ function drawZnode(znode, watchers, open, alone) {
  * click, because that needs a session, which is a write. */
 export class Tree {
   constructor(model) {
-    Object.assign(this, { model, steps: [], newest: null, zxid: null, seen: null, kept: null, busy: false, stale: false, visible: false, due: 0, find: "", rows: ROWS });
+    Object.assign(this, { model, steps: [], newest: null, zxid: null, seen: null, kept: null, shown: null, isServed: false, busy: false, stale: false, visible: false, due: 0, find: "", rows: ROWS });
     this.end = new IntersectionObserver(([entry]) => entry.isIntersecting && this.readMore());
     new IntersectionObserver(([entry]) => ((this.visible = entry.isIntersecting), this.look())).observe(at("data"));
     at("step").addEventListener("input", () => this.go(Number(at("step").value)));
@@ -115,18 +115,23 @@ export class Tree {
     at("step").hidden = attached;
     at("find").hidden = attached && !this.kept;
     if (attached) return;
-    const newest = this.model.servers.get(this.model.leader)?.zxid ?? null;
+    // Two histories can have the same zxid. Without a leader, the files of any server can be the newest.
+    const { servers, leader, stopped, cluster } = this.model;
+    const isServed = servers.has(leader) && !stopped;
+    const newest = JSON.stringify([isServed, (isServed ? [servers.get(leader)] : [...servers.values()]).map(({ pid, zxid }) => [pid, zxid])]);
     const wanted = this.zxid ?? newest;
     const began = performance.now();
-    if (!this.visible || this.busy || wanted === null || wanted === this.seen || began < this.due) return;
+    if (!this.visible || this.busy || !cluster || wanted === this.seen || began < this.due) return;
     this.busy = true;
     this.seen = wanted;
+    this.isServed = isServed;
     this.stale = false;
     try {
       await this.show();
       // The transactions can take longer than the znodes. A search does not wait for them.
       if (!this.zxid && !this.stale && this.newest !== newest) await this.readSteps(newest);
     } catch (error) {
+      this.showStale();
       at("znodes").replaceChildren(html("p", {}, error.message));
     }
     this.busy = false;
@@ -136,15 +141,21 @@ export class Tree {
     if (this.stale) this.again();
   }
 
+  /** States that the znodes are no longer those of the present. The next look() reads them again. */
+  showStale() {
+    this.seen = null;
+    if (this.shown && !this.zxid && !this.kept) setText(at("step-at"), `read at ${this.shown.time}, ${this.shown.zxid}`);
+  }
+
   /** Reads the last transactions: those of the current epoch. If these are few, also reads those of the previous epoch,
    * unless there are too many. */
   async readSteps(newest) {
-    const now = BigInt(newest);
+    const now = BigInt(this.shown.zxid);
     const [epoch, count] = [now >> 32n, now & 0xffffffffn];
     const most = 10 * STEPS;
-    const readSince = (zxid) => read("log", { since: `0x${zxid.toString(16)}` }, { most });
+    const readSince = (zxid) => read("log", { since: `0x${zxid.toString(16)}` }, { most }).catch(() => []); // the log may begin later
     let steps = await readSince(count > STEPS ? now - BigInt(STEPS) : (epoch > 1n ? epoch - 1n : epoch) << 32n);
-    if (steps.length === most) steps = await readSince(epoch << 32n);
+    if (steps.length === most || steps.length === 0) steps = await readSince(epoch << 32n);
     this.newest = newest;
     this.steps = steps.filter((step) => !step.above).slice(-STEPS);
     at("step").max = String(Math.max(0, this.steps.length - 1));
@@ -164,7 +175,9 @@ export class Tree {
     const znodes = kept ? all.filter(({ path }) => isFound(path, find)) : all;
     const step = this.steps[Number(at("step").value)];
     const path = step?.path ?? step?.paths?.[0] ?? "";
-    at("step-at").textContent = this.zxid ? `${this.zxid}: ${step.type} ${path}` : `${kept ? `read at ${kept.time}` : "now"}, ${state.zxid}`;
+    const present = this.isServed ? "now" : `from the disk of ${state.server}, not confirmed by a quorum`;
+    this.shown = { zxid: state.zxid, time: timeOfDay(new Date()) };
+    at("step-at").textContent = this.zxid ? `${this.zxid}: ${step.type} ${path}` : `${kept ? `read at ${kept.time}` : present}, ${state.zxid}`;
     at("step").setAttribute("aria-valuetext", at("step-at").textContent);
     at("newest").hidden = !this.zxid;
     const open = new Map([...at("znodes").querySelectorAll("details[open]")].map((row) => [row.dataset.path, Boolean(row.querySelector("[data-whole]"))]));

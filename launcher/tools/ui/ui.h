@@ -18,7 +18,7 @@
  * names and requests from other pages, and GET requests change nothing.
  *
  * The page is a client like the commands. Its requests go over a socket pair to launcher/supervisor/process/control.c, and it
- * receives the lines of `watch`. Commands outside the event loop read trees, timelines and causes (reader.c). So the
+ * receives the lines of `watch`. Commands outside the event loop read trees, logs and timelines (reader.c). So the
  * page has exactly the abilities of the commands. All tabs share one stream of events (worker.js), and a click does not
  * occupy a connection while its operation runs, because browsers open only six connections to a host.
  *

@@ -151,6 +151,7 @@ const scenes = {
   ...require("./page_design.cjs"),
   ...require("./page_election.cjs"),
   ...require("./page_follow.cjs"),
+  ...require("./page_logs.cjs"),
   ...require("./page_outage.cjs"),
   ...require("./page_reports.cjs"),
 

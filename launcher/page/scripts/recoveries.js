@@ -1,0 +1,138 @@
+// Derives the recoveries of servers from the events of incidents: their steps, and what each server has received and discarded. Pure.
+import { duration, nameServers } from "./show.js";
+
+/** @typedef {{zxid: string, type: string, path?: string, fate?: string}} Write */
+/** @typedef {{fact: string, sid: number, t: number, says?: string, state?: string, leader?: number, mode?: string, zxid?: string,
+ *   transactions?: number, writes?: Write[]}} Event */
+/** @typedef {{t: number, kind: string, elections: number, facts: Event[], writes: Write[]}} Incident An object of `timeline --json`. */
+/** @typedef {{mode: string, zxid: string, transactions: number, discarded: Write[]}} Sync A finished synchronisation.
+ *   zxid: the last transaction that the server had then. discarded: the events list only a limited number. */
+/** @typedef {{name: string, us: ?number, text: string}} Step us: its end since the beginning of the incident; null if it has not ended. */
+
+const WRITES_NAMED = 3;
+const SENTENCES_MOST = 4; // in one step
+
+/** @param {number} n
+ * @param {string} noun */
+const countOf = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
+
+/** Returns the first event of a kind.
+ * @param {Event[]} events
+ * @param {string} kind */
+const firstOf = (events, kind) => events.find(({ fact }) => fact === kind);
+
+/** Returns the first synchronisation in the events of one server, or null.
+ * @param {Event[]} events
+ * @param {Incident[]} incidents
+ * @returns {?Sync} */
+function syncOf(events, incidents) {
+  const { mode, zxid = "0x0", transactions = 0 } = firstOf(events, "synced") ?? {};
+  if (!mode) return null;
+  const { writes = [], mode: cause } = firstOf(events, "truncated") ?? {};
+  if (cause === "TRUNC") return { mode, zxid, transactions, discarded: writes };
+
+  // A snapshot can contain the writes that it removes from the log, so only their fate proves that they are discarded.
+  const gone = incidents.flatMap((incident) => incident.writes).filter(({ fate }) => fate === "discarded");
+  const discarded = writes.filter((write) => gone.some((other) => other.zxid === write.zxid && other.path === write.path));
+  return { mode, zxid, transactions, discarded };
+}
+
+/** Returns the synchronisation of a server with its present leader, or null.
+ * @param {number} id
+ * @param {Incident[]} incidents Newest first. */
+export function lastSync(id, incidents) {
+  const events = [...incidents].reverse().flatMap(({ facts }) => facts.filter(({ sid }) => sid === id));
+  const leaves = events.map(({ fact, state }) => ["started", "exited"].includes(fact) || state === "looking");
+  return syncOf(events.slice(leaves.lastIndexOf(true) + 1), incidents);
+}
+
+/** Returns the paths of the discarded writes, such as "/a, /b, /c and more"; "" if there are none.
+ * @param {Sync} sync */
+export function nameDiscarded({ discarded }) {
+  const names = discarded.slice(0, WRITES_NAMED).map(({ path, type }) => path ?? type);
+  return names.join(", ") + (discarded.length > names.length ? " and more" : "");
+}
+
+/** Returns the predicate of a sentence about a synchronisation.
+ * @param {Sync} sync */
+function describeSync(sync) {
+  const { mode, transactions } = sync;
+  const names = nameDiscarded(sync) || (mode === "TRUNC" ? "the end of the log" : "");
+  const parts = [mode === "SNAP" && "the leader's snapshot", transactions > 0 && countOf(transactions, "transaction")].filter(Boolean);
+  const actions = [names && `discarded ${names}`, parts.length > 0 && `received ${parts.join(" and ")}`].filter(Boolean);
+  return `${actions.join(", and ") || "needed nothing from the leader"} (${mode})`;
+}
+
+/** Returns the ids of the servers that an incident has started. Without a start or an election, returns those that have rejoined.
+ * @param {Incident} incident */
+export function recoveringIn({ kind, facts, elections }) {
+  const isFirstBoot = kind === "boot" && !facts.some(({ fact, zxid }) => fact === "loaded" && zxid !== "0x0");
+  const started = facts.filter(({ fact }) => fact === "started");
+  const events = started.length > 0 || elections > 0 ? started : facts.filter(({ fact }) => fact === "synced");
+  return isFirstBoot ? [] : [...new Set(events.map(({ sid }) => sid))];
+}
+
+/** Returns the events of a server's recovery, which ends when it serves or exits. It can continue in later incidents.
+ * @param {number} id
+ * @param {Incident[]} incidents Oldest first. */
+function eventsOfRecovery(id, incidents) {
+  const [own, ...later] = incidents.map(({ facts }) => facts.filter(({ sid }) => sid === id));
+  const events = [...own.slice(Math.max(0, own.map(({ fact }) => fact).lastIndexOf("started"))), ...later.flat()];
+  const end = events.findIndex(({ fact }) => fact === "serving" || fact === "exited");
+  return end < 0 ? events : events.slice(0, end + 1);
+}
+
+/** Returns one sentence for each different predicate, with the servers to which it applies.
+ * @param {{id: number, text: string}[]} predicates */
+function joinSentences(predicates) {
+  const texts = [...new Set(predicates.map(({ text }) => text))];
+  const sentences = texts.map((text) => `${nameServers(predicates.filter((one) => one.text === text).map(({ id }) => id))} ${text}.`);
+  return [...sentences.slice(0, SENTENCES_MOST), ...(texts.length > SENTENCES_MOST ? ["The incident's details list the other servers."] : [])].join(" ");
+}
+
+/** @type {Record<string, string>} */
+const ROLES = { leading: "leader", following: "follower", observing: "observer" };
+
+/** The steps of a recovery. fact: the event that ends the step. pending: the text until then.
+ * @type {{name: string, fact: string, pending: string, describe: (event: Event, sync: ?Sync) => string}[]} */
+const STEPS = [
+  { name: "Load", fact: "loaded", pending: "A server loads its snapshot, and replays its log.", describe: ({ says }) => says ?? "loaded the data" },
+  { name: "Find the leader", fact: "elected", pending: "This step needs the votes of a quorum.",
+    describe: ({ sid, leader }) => (sid === leader ? "was elected" : `found a quorum that votes for zoo${leader}`) },
+  { name: "Synchronise", fact: "synced", pending: "The leader sends DIFF, TRUNC or SNAP.", describe: (_, sync) => (sync ? describeSync(sync) : "received the leader's history") },
+  { name: "Serve", fact: "serving", pending: "A server accepts writes only after its recovery.",
+    describe: ({ state = "" }) => `left recovery mode${ROLES[state] ? ` as ${ROLES[state]}` : ""}` },
+];
+
+/** Returns the predicate for the result of one server's recovery.
+ * @param {Event[]} events */
+function describeResult(events) {
+  if (firstOf(events, "exited")) return "exited during the recovery";
+  return firstOf(events, "serving") ? "started to serve clients" : "cannot serve clients yet";
+}
+
+/** Explains the recovery that begins in the first incident.
+ * @param {Incident[]} incidents That incident and all later ones, oldest first.
+ * @returns {{title: string, reason: string, steps: Step[]}} */
+export function explainRecovery(incidents) {
+  const [incident] = incidents;
+  const servers = recoveringIn(incident).map((id) => {
+    const events = eventsOfRecovery(id, incidents);
+    return { id, events, sync: syncOf(events, incidents) };
+  });
+
+  const steps = STEPS.map(({ name, fact, pending, describe }) => {
+    const done = servers.flatMap(({ id, events, sync }) => events.filter((event) => event.fact === fact).slice(-1).map((event) => ({ id, t: event.t, text: describe(event, sync) })));
+    return done.length > 0 ? { name, us: Math.max(...done.map(({ t }) => t)) - incident.t, text: joinSentences(done) } : { name, us: null, text: pending };
+  });
+  // A step without an event is omitted if a later one has ended. For example, a leader receives no history.
+  const shown = steps.filter(({ us }, i) => us !== null || steps.slice(i).every((later) => later.us === null));
+
+  const results = servers.map(({ id, events }) => ({ id, text: describeResult(events) }));
+  const discards = servers.flatMap(({ id, sync }) => (sync && nameDiscarded(sync) ? [{ id, text: `discarded ${nameDiscarded(sync)}` }] : []));
+  const names = nameServers(servers.map(({ id }) => id));
+  const isComplete = servers.every(({ events }) => firstOf(events, "serving"));
+  const took = Math.max(...servers.flatMap(({ events }) => events.slice(-1).map(({ t }) => t - events[0].t)));
+  const result = isComplete ? `${names} started to serve clients after ${duration(took)}.` : joinSentences(results);
+  return { title: `Recovery of ${names}`, reason: `${result} ${joinSentences(discards)}`.trim(), steps: shown };
+}

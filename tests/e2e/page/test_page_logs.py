@@ -1,0 +1,87 @@
+"""Tests in a browser that the rows of the logs and the steps explain a recovery. The scenes are in page_logs.cjs."""
+import browser
+import harness
+from ensemble import program, wait_for
+
+MARKUP = "/<i>&lt;"
+
+
+def row(server, part):
+    return f'[data-log="{server}"] {part}'
+
+
+def cells(rows):
+    return [one["cells"] for one in rows]
+
+
+@harness.peers
+class Logs(browser.Browser):
+    def change(self, folder, before, lines, after):
+        seen = self.see("logRows", before, lines, after, program("pseudo-cluster"), "-C", folder)
+        self.assertEqual(seen["markup"], 0)
+        return seen
+
+    def wait_until_logged(self, folder, path, servers):
+        wait_for(f"{path} in the logs", lambda: [t["servers"] for t in self.objects(folder, "log", "--server", "all", "--path", path)] == [servers])
+
+    def with_uncommitted_write(self):
+        """Returns a cluster whose servers are down. All logs have /a, and only that of zoo3 has MARKUP."""
+        folder = self.page(3)
+        self.assertEqual(self.leader(folder)["id"], 3)
+        client = self.kazoo(self.leader(folder)["client"])
+        client.create("/a")
+        self.wait_until_logged(folder, "/a", [1, 2, 3])
+        self.ok(folder, "pause", "1,2")
+        client.create_async(MARKUP)
+        self.wait_until_logged(folder, MARKUP, [3])
+        self.ok(folder, "kill", "all")
+        return folder
+
+    def test_diff(self):
+        folder = self.page(3)
+        for line in ("cli create /a", "snapshot", "kill 3", f"cli create {MARKUP}", "cli set /a 1"):
+            self.ok(folder, *line.split())
+        seen = self.change(folder, row(3, ".missing"), "start 3", row(3, ".received"))
+        whole = ["/a", "S", MARKUP, "set /a"]
+        self.assertEqual(cells(seen["before"]), [whole, whole, ["/a", "S"]])
+        self.assertEqual(cells(seen["after"]), [whole, whole, ["/a", "S", f"{MARKUP} received", "set /a received"]])
+        self.assertRegex("\n".join(seen["steps"]), r"^Load.*zoo3.* snapshot 0x1.*\nFind the leader.*zoo[12].*\nSynchronise.*DIFF.*\nServe.*follower")
+        self.assertEqual((seen["alarms"], seen["redOutages"]), ([], 0))
+
+    def test_trunc(self):
+        """A leader sends TRUNC only if it has no transaction of a later epoch, so the first new leader is killed before it serves."""
+        folder = self.with_uncommitted_write()
+        self.ok(folder, "kill", "next-leader", "--at", "quorum-synced")
+        self.ok(folder, "restart", "1,2")
+        seen = self.change(folder, row(3, ".uncommitted"), "restart 3", row(3, ".discarded"))
+        self.assertEqual(cells(seen["before"]), [["/a"], ["/a"], ["/a", f"{MARKUP} uncommitted"]])
+        self.assertEqual(cells(seen["after"]), [["/a"], ["/a"], ["/a", f"{MARKUP} discarded"]])
+        self.assertRegex(seen["after"][2]["note"], f"^TRUNC .*{MARKUP}")
+
+    def test_snap(self):
+        folder = self.with_uncommitted_write()
+        self.ok(folder, "restart", "1,2")
+        self.ok(folder, "cli", "create", "/b")
+        seen = self.change(folder, row(3, ".uncommitted"), "restart 3", row(3, ".discarded"))
+        self.assertEqual(cells(seen["before"]), [["/a", "/b"], ["/a", "/b"], ["/a", f"{MARKUP} uncommitted"]])
+        self.assertEqual(cells(seen["after"]), [["/a", "/b"], ["/a", "/b"], [f"{MARKUP} discarded", "S"]])
+        self.assertRegex(seen["after"][2]["note"], f"^SNAP .*{MARKUP}")
+
+    def test_lost_write(self):
+        folder = self.page(3)
+        self.ok(folder, "cli", "create", MARKUP)
+        self.wait_until_logged(folder, MARKUP, [1, 2, 3])
+        seen = self.change(folder, row(1, ".change"), "stop 1; lose-data 2,3; cli create /new",
+                           'body:has(.with-loss):has(#log-rows .lost):has([data-log="2"] .change) ' + row(3, ".change:not(.uncommitted)"))
+        self.assertEqual(cells(seen["before"]), [[MARKUP]] * 3)
+        self.assertEqual(cells(seen["after"]), [[f"{MARKUP} lost"], ["/new"], ["/new"]])
+        self.assertEqual(([text.split()[0] for text in seen["alarms"]], seen["redOutages"]), (["1", "1"], 0))
+
+    def test_seven_servers_and_the_start_button_fit_a_laptop(self):
+        self.ok(self.page(7), "kill", "leader")
+        seen = self.see("laptop")
+        self.assertEqual((seen["rows"], seen["unreadable"]), (7, []))
+
+    def test_the_znodes_without_a_quorum_are_not_called_the_present(self):
+        seen = self.see("dataWithoutQuorum", program("pseudo-cluster"), "-C", self.page(3))
+        self.assertEqual(("now" in seen["before"], "now" in seen["after"]), (True, False))
