@@ -14,6 +14,8 @@ struct committed_request {
     int64_t timeout_ms;
     struct json_t *path; /* of a znode, in hexadecimal */
     int64_t offset;      /* of the first byte of its data that the answer contains; without it, none */
+    bool reads_all;      /* further requests will read the rest of the data, so the server keeps a copy */
+    int64_t mzxid;       /* with an offset above 0: that of the first answer, which selects the copy */
     bool waits;          /* for a leader, if there is none */
 };
 

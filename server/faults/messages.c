@@ -43,6 +43,7 @@ void messages_free(struct messages *o)
     bytes_free(&o->early);
     expiries_free(o);
     usage_free(o);
+    znode_copies_free(o);
     term_free(o);
     recorder_end(o);
 }

@@ -43,6 +43,7 @@ struct messages {
     } tickets;                 /* of the last disk operations */
     struct recorder *recorder; /* NULL unless `follow` records a request */
     struct usage *usage;       /* NULL unless the server counts requests */
+    struct znode_copy *copies; /* of the znodes that commands are reading in parts; the newest first */
     struct term *term;         /* NULL unless the server has a ledger */
     struct {
         int64_t id, op;
@@ -94,6 +95,9 @@ struct json_writer *message_answer(struct messages *o, struct slice id);
 /* Answer messages whose sessions are closed; free the messages that wait for this. */
 void expiries_end_iteration(struct messages *o);
 void expiries_free(struct messages *o);
+
+/* Frees o->copies. (committed.c) */
+void znode_copies_free(struct messages *o);
 
 /* Ends the recording for `follow`, if there is one. (follow.c) */
 void recorder_end(struct messages *o);

@@ -36,7 +36,9 @@ static bool begin_committed(struct op *o, const json_t *request)
 {
     json_t *message = OBJECT(committed_request, (cmd, o->name));
     FIELDS_SET(message, committed_request, (path, json_incref(FIELD(request, committed_request, path))),
-               (offset, FIELD_OR(request, committed_request, offset, -1)));
+               (offset, FIELD_OR(request, committed_request, offset, -1)),
+               (reads_all, FIELD(request, committed_request, reads_all)),
+               (mzxid, FIELD(request, committed_request, mzxid)));
     *reading(o) = (struct committed_reading){message, .waits = FIELD(request, committed_request, waits)};
     return true;
 }
