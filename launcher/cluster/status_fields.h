@@ -102,6 +102,12 @@ struct status_client {
     bool cut, refuse;
 };
 
+/* An element of `endings` in the answer to `flush`. */
+struct status_ending {
+    const char *verb;
+    const char *client; /* the one client that the fault follows, or "" */
+};
+
 /* The field `at_step`. */
 struct status_at_step {
     const char *at, *fault, *as;

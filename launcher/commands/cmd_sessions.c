@@ -1,8 +1,6 @@
 /* Implements `pseudo-cluster sessions`. */
-#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,8 +18,8 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/clients/earlier_sessions.h"
 #include "launcher/testing/scenario/assertion.h"
-#include "launcher/testing/scenario/earlier_sessions.h"
 #include "launcher/znodes/history_mark.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
@@ -191,11 +189,6 @@ static const struct usage_item *process_of(const struct request_counts *counts, 
     return NULL;
 }
 
-static bool has_exited(const struct usage_item *process)
-{
-    return process && kill((pid_t)process->number, 0) != 0 && errno == ESRCH;
-}
-
 /* Returns the number of clients' sessions without a connection. With --exact, a client that cannot reconnect because
  * its process has exited is left out. */
 static size_t count_disconnected(const struct sessions *s, const struct request_counts *counts)
@@ -203,7 +196,7 @@ static size_t count_disconnected(const struct sessions *s, const struct request_
     size_t n = 0;
     usage_each(item, &s->disconnected) {
         bool is_own = usage_list_of(&counts->own, item->session).n > 0;
-        if (!is_own && !(needs_all && has_exited(process_of(counts, item->session)))) n++;
+        if (!is_own && !(needs_all && request_counts_has_exited(counts, process_of(counts, item->session)))) n++;
     }
     return n;
 }

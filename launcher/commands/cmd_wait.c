@@ -15,7 +15,9 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/clients/client_wait.h"
 #include "launcher/testing/scenario/assertion.h"
+#include "launcher/testing/scenario/assertion_usage.h"
 #include "os/clock.h"
 
 static long limit_ms = 30000; /* 0: no limit */
@@ -118,19 +120,56 @@ static void print_end(const struct globals *g, const json_t *end)
     printf("leader zoo%" PRId64 ", epoch %" PRId64 "\n", status.leader, status.epoch);
 }
 
-/* --- the states for which the supervisor waits --- */
+/* --- clients --- */
+
+static int wait_for_clients(const struct command *self, struct globals *g, int n_filters, char **filters)
+{
+    struct usage_filter filter = {.accepted = CLIENT_FILTERS};
+    char *why = NULL;
+    for (int i = 0; i < n_filters && !why; i++) why = usage_filter_take(&filter, "clients", filters[i]);
+    if (why) {
+        int exit = command_usage(self, "%s", why);
+        free(why);
+        return exit;
+    }
+
+    struct cluster_handle ensemble;
+    int exit = cluster_handle_open(&ensemble, g);
+    if (exit) return exit;
+    command_interruptible(self, g, ensemble.cluster.call);
+    progress_begin("waiting for the clients that are away");
+    exit = clients_wait(&ensemble, filter.client, limit_ms ? clock_us() + limit_ms * US_PER_MS : INT64_MAX, &why);
+    progress_end();
+    interrupt_release();
+
+    json_t *end = cluster_handle_status(&ensemble);
+    if (g->json) {
+        print_end(g, end);
+    } else {
+        const struct cluster_status status = cluster_status_in(end);
+        print_broken(&status);
+        if (exit == EXIT_DONE) printf("no %sclient is away\n", filter.client.by ? "selected " : "");
+    }
+    json_decref(end);
+    cluster_handle_close(&ensemble);
+    return why ? talk_fail(exit, why) : exit;
+}
+
+/* --- the states that are no conditions --- */
 
 static const struct state_row {
     const char *name, *usage, *help;
     const struct option_row *operands;
+    unsigned filters; /* a set of FILTER_BIT() */
 } state_rows[] = {
-    {"serving", "serving", "all running servers serve, and writes are acknowledged", NULL},
-    {"leader", "leader", "there is a leader that is not the target of a pending `kill --at`", NULL},
+    {"serving", "serving", "all running servers serve, and writes are acknowledged", .operands = NULL},
+    {"leader", "leader", "there is a leader that is not the target of a pending `kill --at`", .operands = NULL},
+    {"clients", "clients [FILTER]", "each client that has lost its connection is back", .filters = CLIENT_FILTERS},
     {"role", "role ID ROLE", "the server is leader, follower, observer, standalone or looking",
-     OPERAND_ROWS(OPERAND("server", PARAM_SERVER),
-                  OPERAND("role", PARAM_CHOICE, .choices = "leader follower observer standalone looking"))},
+     .operands = OPERAND_ROWS(OPERAND("server", PARAM_SERVER),
+                              OPERAND("role", PARAM_CHOICE, .choices = "leader follower observer standalone looking"))},
     {"read-only", "read-only ID", "the server answers only reads (readonlymode.enabled)",
-     OPERAND_ROWS(OPERAND("server", PARAM_SERVER))},
+     .operands = OPERAND_ROWS(OPERAND("server", PARAM_SERVER))},
     {0}};
 
 static void put_states(struct bytes *b)
@@ -147,15 +186,16 @@ struct wait_help {
 /* An element of `states`. */
 struct wait_state_object {
     const char *name, *help;
-    json_t *operands;
+    json_t *operands, *filters;
 };
 
 static void describe_states(json_t *command)
 {
     json_t *states = json_array();
     for (const struct state_row *r = state_rows; r->name; r++)
-        json_array_append_new(
-            states, OBJECT(wait_state_object, (name, r->name), (help, r->help), (operands, options_json(r->operands))));
+        json_array_append_new(states, OBJECT(wait_state_object, (name, r->name), (help, r->help),
+                                             (operands, options_json(r->operands)),
+                                             (filters, filters_json(r->filters, USAGE_END))));
     FIELD_SET(command, wait_help, states, states);
     conditions_describe(command);
 }
@@ -203,6 +243,9 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
 {
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    if (optind < argc && !options.value_is_file && strcmp(argv[optind], "clients") == 0)
+        return wait_for_clients(self, g, argc - optind - 1, argv + optind + 1);
+
     json_t *request = options.value_is_file ? NULL : make_request(argc - optind, argv + optind, limit_ms);
     if (!request) return wait_for_condition(self, g, argc - optind, argv + optind, limit_ms);
     struct cluster_handle ensemble;
@@ -221,14 +264,19 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
 
 const struct command cmd_wait = {
     .name = "wait",
-    .args = "serving | leader | role ID ROLE | read-only ID | CONDITION",
-    .summary = "Wait for the ensemble, a server, or a condition of `assert`.",
+    .args = "serving | leader | clients | role ID ROLE | read-only ID | CONDITION",
+    .summary = "Wait for servers, clients, or a condition of `assert`.",
     .help = "",
     .put_rows = put_states,
     .describe_rows = describe_states,
     .options = option_rows,
-    .notes = "Examples\n"
+    .notes = "A client is away if it has lost its connection in this test without closing its session, and its process "
+             "still exists. It is back when that session, or a new one of its process, has been connected for 200 ms. "
+             "FILTER is client:PID or session:ID. `wait clients` needs zkserver on all servers.\n"
+             "\n"
+             "Examples\n"
              "  pseudo-cluster wait serving\n"
+             "  pseudo-cluster wait clients client:4711\n"
              "  pseudo-cluster wait role 2 follower --timeout 5s\n"
              "  pseudo-cluster wait znode /workers/w1\n"
              "  pseudo-cluster wait children /workers '>=' 3\n"

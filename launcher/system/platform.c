@@ -1,8 +1,10 @@
 /* Fallbacks for systems without a platform file. */
 #include "launcher/system/platform.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -21,6 +23,12 @@ void platform_die_with_parent(pid_t parent)
 bool platform_adopt_orphans(void)
 {
     return false;
+}
+
+bool platform_process_exists(pid_t pid, const char *name)
+{
+    (void)name;
+    return kill(pid, 0) == 0 || errno != ESRCH;
 }
 
 pid_t platform_parent_of(pid_t pid)

@@ -18,6 +18,9 @@ bool platform_adopt_orphans(void);
 /* Returns the parent of a process; 0 if the system does not provide it. */
 pid_t platform_parent_of(pid_t pid);
 
+/* Returns true if the process exists. On Linux, it must be no zombie, and must have this name unless that is NULL. */
+bool platform_process_exists(pid_t pid, const char *name);
+
 /* Returns the number of descendants of a process, and their pids in *pids, which the caller frees. The number is 0 if
  * the system does not provide them. */
 size_t platform_descendants(pid_t root, pid_t **pids);

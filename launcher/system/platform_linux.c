@@ -4,6 +4,7 @@
 #include "launcher/system/platform.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -37,6 +38,26 @@ void platform_die_with_parent(pid_t parent)
 bool platform_adopt_orphans(void)
 {
     return prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
+}
+
+bool platform_process_exists(pid_t pid, const char *name)
+{
+    char line[256], real_name[32] = "", state = 0;
+    int threads = 0;
+    snprintf(line, sizeof line, "/proc/%d/status", (int)pid);
+    FILE *f = fopen(line, "re");
+    if (!f) return kill(pid, 0) == 0 || errno != ESRCH;
+
+    while (fgets(line, sizeof line, f)) {
+        sscanf(line, "Name:\t%31[^\n]", real_name);
+        sscanf(line, "State: %c", &state);
+        sscanf(line, "Threads: %d", &threads);
+    }
+    fclose(f);
+
+    /* The first thread can exit before the others. */
+    bool is_zombie = state == 'Z' && threads <= 1;
+    return !is_zombie && (!name || strcmp(name, real_name) == 0);
 }
 
 pid_t platform_parent_of(pid_t pid)

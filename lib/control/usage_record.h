@@ -19,6 +19,9 @@
 #define USAGE_UNCOUNTED ".uncounted"
 /* The state of the clients when the server answered the last control message "usage". */
 #define USAGE_REPORT ".report"
+/* The whole name of a file that commands write. It has a record USAGE_CONNECTION for each lost connection for which a
+ * condition has waited in vain. Its number is the start of that connection, by the clock of events. */
+#define USAGE_AWAITED "awaited"
 
 enum { USAGE_FORMAT = 2 };
 

@@ -13,7 +13,8 @@
 #include "os/clock.h"
 
 /* Returns the last line of the answer, a new reference; NULL with *why on failure. */
-static json_t *ask(const struct cluster *cluster, const struct committed_query *query, int64_t offset, char **why)
+static json_t *ask(const struct cluster *cluster, const struct committed_query *query, int64_t offset, int64_t mzxid,
+                   char **why)
 {
     struct control control;
     if (control_open(&control, cluster, why) != 0) return NULL;
@@ -26,7 +27,8 @@ static json_t *ask(const struct cluster *cluster, const struct committed_query *
 
     json_t *request = OBJECT(committed_request, (cmd, "committed"), (timeout_ms, left_ms),
                              (path, text_hex_json(query->path)), (waits, query->waits_for_leader));
-    if (query->needs_data) FIELD_SET(request, committed_request, offset, offset);
+    if (query->needs != NEEDS_NO_DATA) FIELD_SET(request, committed_request, offset, offset);
+    if (query->needs == NEEDS_ALL_DATA) FIELDS_SET(request, committed_request, (reads_all, true), (mzxid, mzxid));
     json_t *end = control_run(&control, request, NULL);
     control_close(&control);
     if (!end) *why = xstrdup("the cluster has stopped");
@@ -64,7 +66,7 @@ static bool take_part(struct committed *c, const json_t *end, int64_t *mzxid)
     c->znode.exists = FIELD(answer, committed_answer, exists);
     c->znode.n_children = FIELD(answer, committed_answer, children);
 
-    /* If the znode has changed between two parts, it is read again from the first byte. */
+    /* A new leader has no copy. If its znode has changed, the data are read again from the first byte. */
     bool has_changed = c->znode.data.len > 0 && FIELD(answer, committed_answer, mzxid) != *mzxid;
     const char *part = FIELD(answer, committed_answer, data);
     *mzxid = FIELD(answer, committed_answer, mzxid);
@@ -80,9 +82,14 @@ enum committed_outcome committed_read(struct committed *c, const struct cluster 
 {
     *c = (struct committed){0};
     for (int64_t mzxid = 0;;) {
-        json_t *end = ask(cluster, &query, (int64_t)c->znode.data.len, why);
+        json_t *end = ask(cluster, &query, (int64_t)c->znode.data.len, mzxid, why);
         enum committed_outcome outcome = end ? outcome_of(end, why) : COMMITTED_FAILED;
-        bool is_done = outcome != COMMITTED_READ || take_part(c, end, &mzxid) || !query.needs_data;
+        bool is_done = outcome != COMMITTED_READ || take_part(c, end, &mzxid);
+        if (!is_done && query.needs != NEEDS_ALL_DATA) {
+            c->znode.unread_size = FIELD(FIELD(end, committed_result, answer), committed_answer, size);
+            bytes_clear(&c->znode.data);
+            is_done = true;
+        }
         json_decref(end);
         if (is_done) return outcome;
 

@@ -10,11 +10,18 @@ struct znode_value {
     bool exists;
     int64_t n_children;
     struct bytes data;
+    int64_t unread_size; /* the size of the data if they were not read; else 0 */
+};
+
+enum data_need {
+    NEEDS_NO_DATA,
+    NEEDS_SHORT_DATA, /* only if they fit into the first answer */
+    NEEDS_ALL_DATA
 };
 
 struct committed_query {
     const char *path;
-    bool needs_data;
+    enum data_need needs;
     bool waits_for_leader;
     int64_t until_us; /* by the clock of events */
 };

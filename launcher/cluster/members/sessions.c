@@ -310,6 +310,14 @@ const struct server_listing *sessions_of_leader(const struct sessions *s)
     return NULL;
 }
 
+bool sessions_have_live(const struct sessions *s, int64_t session)
+{
+    const struct usage_list live = usage_list_of(&s->live, session);
+    usage_each(item, &live)
+        if (item->server == s->leader || (item->flags & USAGE_LOCAL)) return true;
+    return false;
+}
+
 bool connection_is_counted(const struct connection *c, const struct request_counts *counts)
 {
     usage_each(gap, &counts->uncounted)

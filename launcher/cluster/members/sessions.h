@@ -69,6 +69,8 @@ struct counts_check sessions_check_counts(const struct cluster *cluster, const s
 char *sessions_problem(const struct sessions *s);
 /* Returns the listing of the leader if it contains the ephemeral znodes; otherwise NULL. */
 const struct server_listing *sessions_of_leader(const struct sessions *s);
+/* Returns true if the leader lists the session, or a server lists it as a local one. */
+bool sessions_have_live(const struct sessions *s, int64_t session);
 /* Returns true if the counts contain all requests of the session of this connection. */
 bool connection_is_counted(const struct connection *c, const struct request_counts *counts);
 

@@ -10,6 +10,7 @@
 
 #include "base/map.h"
 #include "base/xalloc.h"
+#include "launcher/system/platform.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/text.h"
@@ -219,6 +220,16 @@ void request_counts_free(struct request_counts *c)
     usage_list_free(&c->own);
     usage_list_free(&c->withheld);
     usage_list_free(&c->uncounted);
+}
+
+bool request_counts_has_exited(const struct request_counts *c, const struct usage_item *process)
+{
+    if (!process || platform_process_exists((pid_t)process->number, NULL)) return false;
+
+    /* The next item can be the pid inside a sandbox, in which this command may run. Outside, another process has it. */
+    const struct usage_item *inner = process + 1;
+    bool has_inner = inner < c->processes.items + c->processes.n && inner->session == process->session;
+    return !has_inner || !platform_process_exists((pid_t)inner->number, (const char *)inner->text.p);
 }
 
 /* --- marks: a mark is a file with a record USAGE_MARKS for each server, whose id is in `session` --- */

@@ -55,6 +55,9 @@ void request_counts_read(struct request_counts *c, const char *dir);
 /* Does the same without the types, paths and numbers of requests: `requests` has one item for each session. */
 void request_counts_read_clients(struct request_counts *c, const char *dir);
 void request_counts_free(struct request_counts *c);
+/* Returns true if the process of a session has exited. process: the first item of that session in c->processes, or NULL
+ * if there is none. */
+bool request_counts_has_exited(const struct request_counts *c, const struct usage_item *process);
 
 /* Returns NULL if a word can be the name of a mark. Otherwise returns an error message, which the caller frees. */
 char *request_mark_check(const char *name);

@@ -23,7 +23,7 @@ static const struct {
     {"run", "clocks/ confs/ usage/"},
     {"run/clocks", "zoo# kdc wallclock.so"},
     {"run/confs", "zoo#*.cfg zoo#*.cfg.bak zoo#*.cfg.tmp zoo#*.cfg.dynamic*"},
-    {"run/usage", "#*.counts #*.uncounted #*.report #*.report.part *.mark *.mark.#"},
+    {"run/usage", "#*.counts #*.uncounted #*.report #*.report.part *.mark *.mark.# awaited"},
 
     {"saves", "*/"},
     {"saves/*", "save.json snapshot.#.db snapshot.#.db.tmp"},

@@ -575,3 +575,11 @@ int64_t incident_unavailable_us(const struct incident *i, int64_t now_us)
     if (us >= 0 || i->over) return us > 0 ? us : 0;
     return i->unavailable_us + end_us - (i->open_us ? i->open_us : i->at_us);
 }
+
+bool incident_is_fault(const struct incident *incident)
+{
+    static const char *const repairs[] = {"boot", "reset", "start", "resume", "heal"};
+    for (size_t i = 0; i < sizeof repairs / sizeof *repairs; i++)
+        if (strcmp(incident->kind, repairs[i]) == 0) return false;
+    return true;
+}

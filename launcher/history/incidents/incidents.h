@@ -96,4 +96,7 @@ int64_t incident_outage_us(const struct incident *i);
  * there was none. */
 int64_t incident_unavailable_us(const struct incident *i, int64_t now_us);
 
+/* Returns false if the incident is a start or a repair. */
+bool incident_is_fault(const struct incident *incident);
+
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/terminal/fields.h"
@@ -96,6 +97,19 @@ void endings_server_starts(const struct server *v)
         e->target[at] = false;
         if (!memchr(e->target, true, sizeof e->target)) ending_free(e);
     }
+}
+
+json_t *endings_json(struct supervisor *s)
+{
+    json_t *all = json_array();
+    list_each(l, &s->endings) {
+        const struct ending *e = list_entry(l, struct ending, link);
+        bool is_active = false;
+        for (size_t i = 0; i < s->n; i++) is_active |= e->target[i] && lasts(e, &s->servers[i]);
+        if (is_active)
+            json_array_append_new(all, OBJECT(status_ending, (verb, e->fault->verb.name), (client, e->client)));
+    }
+    return all;
 }
 
 void ending_plan(struct op *o, int64_t lasts_ms, const char *client)

@@ -238,6 +238,8 @@ char *op_targets_text(const struct op *o);
 void ending_plan(struct op *o, int64_t lasts_ms, const char *client);
 /* A new process ends the faults of the previous one, so this cancels their reversion. */
 void endings_server_starts(const struct server *v);
+/* Returns a new array with a struct status_ending for each fault of a server that waits for its reversion. */
+json_t *endings_json(struct supervisor *s);
 
 /* --- ops_boot.c --- */
 

@@ -3,7 +3,7 @@
  *
  * Each call ends a period. With --defer, the period is stored under the name of a scope, such as a test class, and its
  * faults stay armed. --scope ends the stored periods of that name together with the current one. The sessions that
- * were opened in a stored period belong to its scope (testing/scenario/earlier_sessions.h).
+ * were opened in a stored period belong to its scope (testing/clients/earlier_sessions.h).
  *
  * Time cannot separate tests that overlap, so a request can name its test ($PSEUDO_CLUSTER_TEST). Such a test has its
  * own period, from its first fault until its own `heal --armed`. No other period includes its faults. */

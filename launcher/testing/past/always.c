@@ -8,7 +8,7 @@
 #include "control/request_trace.h"
 #include "control/znode_owner.h"
 #include "launcher/system/exits.h"
-#include "launcher/testing/scenario/selected_clients.h"
+#include "launcher/testing/clients/selected_clients.h"
 
 struct following {
     const struct always_query *query;

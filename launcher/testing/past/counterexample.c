@@ -84,14 +84,6 @@ static struct process process_of(const struct request_counts *counts, int64_t se
     return (struct process){0};
 }
 
-static bool is_fault(const struct incident *incident)
-{
-    static const char *const repairs[] = {"boot", "reset", "start", "resume", "heal"};
-    for (size_t i = 0; i < sizeof repairs / sizeof *repairs; i++)
-        if (strcmp(incident->kind, repairs[i]) == 0) return false;
-    return true;
-}
-
 /* Finds the last fault since `up` or `reset` that began before the end of the transaction's millisecond. */
 static void find_fault(struct circumstances *c, const struct events_log *log, int64_t time_ms)
 {
@@ -102,7 +94,7 @@ static void find_fault(struct circumstances *c, const struct events_log *log, in
         if (i->run != &log->runs[log->n_runs - 1]) continue;
         if (events_wall_us(i->run, i->at_us) >= (time_ms + 1) * US_PER_MS) break;
         if (strcmp(i->kind, "reset") == 0) last = NULL;
-        if (is_fault(i)) last = i;
+        if (incident_is_fault(i)) last = i;
     }
 
     if (last) {

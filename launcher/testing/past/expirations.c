@@ -12,7 +12,7 @@
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
-#include "launcher/testing/scenario/selected_clients.h"
+#include "launcher/testing/clients/selected_clients.h"
 #include "wire/proto.h"
 
 /* What the event log shows about a session. */
@@ -106,14 +106,6 @@ static void doubt(struct usage_count *count, char *reason, bool is_transient)
     count->doubt = reason;
 }
 
-static bool is_alive(const struct expiry_counting *c, int64_t session)
-{
-    const struct usage_list live = usage_list_of(&c->sessions.live, session);
-    usage_each(item, &live)
-        if (item->server == c->sessions.leader || (item->flags & USAGE_LOCAL)) return true;
-    return false;
-}
-
 /* Returns true if the server that has reported the expiry has led since then, so that it may still commit it. */
 static bool is_pending(const struct expiry_counting *c, const struct event_line *expiry)
 {
@@ -146,14 +138,15 @@ static void count_expiry(struct expiry_counting *c, const struct event_line *exp
     bool may_lack_events = c->log.traffic_pruned_us != 0;
     if (!was_used && (was_withheld || (!fate->was_opened && !may_lack_events))) return;
 
+    bool is_alive = sessions_have_live(&c->sessions, session);
     if (!was_used && !fate->was_opened) {
         doubt(c->count, xasprintf("the first events of the session 0x%" PRIx64 " were deleted", (uint64_t)session),
               false);
-    } else if (!sessions_of_leader(&c->sessions) || (is_alive(c, session) && is_pending(c, expiry))) {
+    } else if (!sessions_of_leader(&c->sessions) || (is_alive && is_pending(c, expiry))) {
         doubt(c->count,
               xasprintf("no leader has confirmed the expiry of the session 0x%" PRIx64 " yet", (uint64_t)session),
               true);
-    } else if (is_alive(c, session)) {
+    } else if (is_alive) {
         return;
     } else if (match == MATCH_MAYBE) {
         doubt(c->count, selected_clients_doubt(session), false);

@@ -22,6 +22,8 @@ struct lock_check {
     struct finding txn;
     struct counterexample write; /* the present transaction, while no violation has been found */
     int64_t n_writes;            /* with or without the lock */
+    bool was_taken;              /* the lock has had an owner since the mark */
+    char *prefixed;              /* the path behind a prefix, if a client has written there; else NULL */
     struct usage_count *count;
     struct counterexample *first;
 };
@@ -34,16 +36,44 @@ static bool belongs_to_lock(const struct lock_check *c, const struct txn_part *o
 }
 
 /* The leader deletes containers and TTL znodes without a session. The end of a session has no path. */
+static bool is_client_write(int64_t session, const struct txn_part *op)
+{
+    return session != 0 && op->type != OP_CHECK && op->path.len > 0;
+}
+
 static bool is_protected_write(const struct lock_check *c, int64_t session, const struct txn_part *op)
 {
-    bool changes_znode = op->type != OP_CHECK && op->path.len > 0;
-    return session != 0 && changes_znode && path_is_within(op->path, c->path) && !belongs_to_lock(c, op);
+    return is_client_write(session, op) && path_is_within(op->path, c->path) && !belongs_to_lock(c, op);
+}
+
+/* Returns the length of the shortest path that is `path` or one of its ancestors, and that ends with `tail`. Returns 0
+ * if there is none. */
+static size_t length_through(struct slice path, struct slice tail)
+{
+    for (int32_t at = 0; at + tail.len <= path.len; at++)
+        if (path.p[at] == '/' && path_is_within(slice_of(path.p + at, (size_t)(path.len - at)), tail))
+            return (size_t)at + (size_t)tail.len;
+    return 0;
+}
+
+/* Detects a write to /app/orders if the condition names /orders, as a client with the chroot /app does. */
+static void find_prefixed(struct lock_check *c, int64_t session, const struct txn_part *op)
+{
+    if (c->n_writes > 0 || c->prefixed || !is_client_write(session, op)) return;
+    size_t len = length_through(op->path, c->path);
+    if (len <= (size_t)c->path.len) return;
+
+    /* The lock for /orders is often /locks/orders. */
+    bool is_part_of_lock = path_is_within(c->lock.path, op->path) || length_through(op->path, c->lock.path) >= len;
+    bool is_lock_below_data = path_is_within(c->lock.path, c->path);
+    if (!is_part_of_lock || is_lock_below_data) c->prefixed = xasprintf("%.*s", (int)len, (const char *)op->path.p);
 }
 
 /* A multi can take or release the lock, so the owner is examined before and after each operation. */
 static void take_owner(struct lock_check *c, int64_t session)
 {
     const struct ephemeral *owner = excerpt_owner(&c->lock);
+    c->was_taken |= owner != NULL;
     c->txn.is_entitled |= owner && owner->session == session;
     c->txn.is_owner_unknown |= !owner && c->lock.znode.n_children > 0;
 }
@@ -63,6 +93,7 @@ static void take_operation(void *check, const struct replayed *txn, const struct
     const struct ephemeral *owner = excerpt_owner(&c->lock);
     take_owner(c, txn->header.session);
     c->txn.is_entitled |= is_fence(c, op);
+    find_prefixed(c, txn->header.session, op);
     if (c->txn.writes || !is_protected_write(c, txn->header.session, op)) return;
 
     c->txn.writes = true;
@@ -99,6 +130,10 @@ static void judge_transaction(void *check, const struct replayed *txn)
     } else if (c->count->least++ == 0) {
         *c->first = c->write;
         c->write = (struct counterexample){0};
+        if (!c->was_taken)
+            c->count->hint = "No client had taken the lock in the checked time. If this write belongs to the setup of "
+                             "the test, begin after it: "
+                             "run `sessions --mark NAME`, and add since:NAME. In a fixture, use mark() or during()";
     }
 }
 
@@ -114,6 +149,14 @@ int unlocked_writes_count(struct usage_count *count, struct counterexample *firs
     excerpt_begin(&c.lock);
     int exit = replay_since_mark(past, &c.lock, &observer, why);
     if (c.n_writes == 0) count->warning = "no client has written to that path, with or without the lock";
+    if (c.n_writes == 0 && c.prefixed) {
+        count->most = INT64_MAX;
+        count->doubt = xasprintf("no client has written to %s, but a client has written to %s. If the client has a "
+                                 "chroot or a namespace, add it to the path and to the lock",
+                                 path, c.prefixed);
+    }
+
+    free(c.prefixed);
     excerpt_free(&c.lock);
     counterexample_free(&c.write);
     return exit;

@@ -1,7 +1,6 @@
 /* Checks conditions, with the event log, the status, a znode, or the transactions since a mark. */
 #include "launcher/testing/scenario/assertion.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,31 +19,12 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/testing/clients/client_wait.h"
 #include "launcher/testing/past/always.h"
 #include "launcher/testing/past/expirations.h"
 #include "launcher/testing/past/unlocked_writes.h"
-#include "launcher/testing/scenario/assertion_usage.h"
-#include "launcher/testing/scenario/assertion_value.h"
+#include "launcher/testing/scenario/condition_private.h"
 #include "os/clock.h"
-#include "os/files/file.h"
-
-struct condition {
-    enum condition_id id;
-    const struct condition_row *kind;
-    struct condition_options options;
-    const char *what, *of; /* borrowed; of: a path or a server, if the kind needs one; else NULL */
-    enum relation relation;
-    const char *text; /* of the value; borrowed; NULL if it was not given */
-    struct value value;
-    struct bytes data; /* VALUE_DATA: the expected bytes */
-    int64_t until_us; /* deadline of condition_check() */
-    struct znode_reader znode;
-    struct usage_filter filter;
-    char **filters; /* borrowed: the words of the filter */
-    int n_filters;
-    bool is_always;
-    const char *last_filter; /* borrowed: since:NAME after the value, or NULL */
-};
 
 /* --- comparison --- */
 
@@ -426,6 +406,23 @@ static bool znode_holds(const struct condition *w, const struct znode_value *zno
     return is_same == (w->relation == RELATION_EQUAL);
 }
 
+static bool compares_data(const struct condition *w)
+{
+    return w->id == CONDITION_ZNODE && w->text && !w->value.is_absent;
+}
+
+/* Returns the hint for a condition `children` that is false only because the parent is absent. The caller frees it. */
+static char *absent_parent_hint(const struct condition *w)
+{
+    struct bytes b = {0};
+    bytes_printf(
+        &b, "`children` is false while %s is absent. Create it first, or count its ephemeral znodes: %sephemerals %s",
+        w->of, w->is_always ? ALWAYS " " : "", w->of);
+    if (w->filter.mark) bytes_printf(&b, " since:%s", w->filter.mark);
+    bytes_printf(&b, " '%s' %s", relation_text(w->relation), w->text);
+    return bytes_text(&b);
+}
+
 static void judge_znode(const struct condition *w, struct assertion *a, const struct znode_value *znode)
 {
     a->holds = znode_holds(w, znode);
@@ -433,8 +430,14 @@ static void judge_znode(const struct condition *w, struct assertion *a, const st
         a->is = xstrdup(VALUE_ABSENT);
         if (a->holds && w->relation == RELATION_OTHER)
             a->warning = "the znode is absent. To check for other data, check first that the znode exists";
+        if (a->holds && path_ends_with_star(w->of))
+            a->warning = "* is a name here, and no wildcard. To check that a znode has no children, use `children`";
+        if (w->id == CONDITION_CHILDREN && relation_holds(w->relation, 0, w->value.number))
+            a->hint = absent_parent_hint(w);
     } else if (w->id == CONDITION_CHILDREN) {
         a->is = xasprintf("%" PRId64, znode->n_children);
+    } else if (znode->unread_size) {
+        a->is = xasprintf("present with %" PRId64 " bytes", znode->unread_size);
     } else {
         a->is = w->options.value_is_file ? short_data_text(data_of(znode)) : data_text(data_of(znode));
         if (!a->holds && w->relation == RELATION_EQUAL) explain_difference(a, expected_data(w), data_of(znode));
@@ -444,8 +447,10 @@ static void judge_znode(const struct condition *w, struct assertion *a, const st
 static int check_znode(struct globals *g, struct condition *w, const struct cluster_status *cluster,
                        struct assertion *a, char **why)
 {
-    const struct znode_value *znode =
-        znode_read(&w->znode, g, cluster, w->of, w->id == CONDITION_ZNODE, w->until_us, why);
+    enum data_need needs = w->id == CONDITION_ZNODE ? NEEDS_SHORT_DATA : NEEDS_NO_DATA;
+    if (compares_data(w)) needs = NEEDS_ALL_DATA;
+
+    const struct znode_value *znode = znode_read(&w->znode, g, cluster, w->of, needs, w->until_us, why);
     if (!znode) return EXIT_FAILED;
     judge_znode(w, a, znode);
     return EXIT_DONE;
@@ -509,6 +514,11 @@ static int check_usage(struct globals *g, struct condition *w, const struct clus
 
 /* --- assertions about the time since a mark --- */
 
+static bool is_about_past(const struct condition *w)
+{
+    return w->is_always || w->id == CONDITION_EXPIRATIONS || w->id == CONDITION_WRITES_WITHOUT_LOCK;
+}
+
 static enum truth judge_observed(const void *condition, const struct observed *value)
 {
     const struct condition *w = condition;
@@ -519,8 +529,7 @@ static enum truth judge_observed(const void *condition, const struct observed *v
 
 static int check_always(struct condition *w, const struct past *past, struct assertion *a, char **why)
 {
-    bool compares_data = w->id == CONDITION_ZNODE && w->text && !w->value.is_absent;
-    if (compares_data && path_is_within(slice_str(w->of), SLICE_OF("/zookeeper"))) {
+    if (compares_data(w) && path_is_within(slice_str(w->of), SLICE_OF("/zookeeper"))) {
         *why = xstrdup("servers change the data below /zookeeper without transactions");
         return explain_unknown(EXIT_FAILED, why);
     }
@@ -531,7 +540,7 @@ static int check_always(struct condition *w, const struct past *past, struct ass
                                       .doubt = "the process of a session is unknown"};
     if (code == EXIT_DONE && w->id == CONDITION_EPHEMERALS) judge_count(w, a, &count);
     if (code == EXIT_DONE && w->id != CONDITION_EPHEMERALS) judge_znode(w, a, &result.value.znode);
-    if (compares_data && w->relation == RELATION_OTHER && result.was_absent)
+    if (compares_data(w) && w->relation == RELATION_OTHER && result.was_absent)
         a->warning = "the znode has been absent. To check that it existed, use `always znode` without a value";
     if (code == EXIT_DONE && !a->holds) {
         a->story = counterexample_story(&result.first, past, &a->violation);
@@ -617,7 +626,7 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
     if (!end) return code;
 
     const struct cluster_status cluster = cluster_status_in(end);
-    if (w->is_always || w->id == CONDITION_EXPIRATIONS || w->id == CONDITION_WRITES_WITHOUT_LOCK)
+    if (is_about_past(w))
         code = check_past(g, w, &cluster, a, why);
     else if (w->kind->subject == SUBJECT_SERVER)
         code = check_server(g, w, &cluster, a, why);
@@ -635,117 +644,39 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
     return code;
 }
 
-/* --- parsing --- */
-
-/* Reads the file that the value names. Returns NULL, or an error message that the caller frees. */
-static char *read_data(struct condition *w)
+/* Returns true if a later transaction can change the result of a true condition about the past. */
+static bool is_provisional(const struct condition *w, const struct assertion *a)
 {
-    enum { DATA_MOST_MB = 64 };
-    if (w->kind->type != VALUE_DATA || !w->text) return xstrdup("--file needs a condition such as: znode /a = FILE");
-
-    int error = file_read(&w->data, w->text, (size_t)DATA_MOST_MB << 20);
-    if (error == EFBIG) return xasprintf("%s is larger than %d MB", w->text, DATA_MOST_MB);
-    return error ? xasprintf("cannot read %s: %s", w->text, strerror(error)) : NULL;
+    return a->holds && is_about_past(w) && (w->is_always || !is_decided(w, a->count, INT64_MAX));
 }
 
-static bool read_value(struct condition *w, char **why)
+/* An election is much shorter than a reconnect, so a test can get here before its service has reacted to a fault. This
+ * waits for the clients, and replaces the result of the check that began at checked_us. */
+static int recheck_with_clients(struct globals *g, struct condition *w, int64_t checked_us, struct assertion *a,
+                                char **why)
 {
-    enum value_type type = w->kind->type;
-    if (!relation_applies(w->relation, type)) {
-        *why = xasprintf("%s can be compared only with = or !=, not with %s", w->what, relation_text(w->relation));
-    } else if (w->options.value_is_file) {
-        *why = read_data(w);
-    } else if (w->text) {
-        *why = value_parse(&w->value, type, w->text);
-        bytes_printf(&w->data, "%s", w->text);
-    } else if (type != VALUE_DATA) {
-        char *text = condition_text(w);
-        *why = xasprintf("%s needs a value, for example: assert %s = %s", w->what, text, value_example(type));
-        free(text);
-    }
-    return !*why;
-}
+    struct cluster_handle ensemble;
+    int code = cluster_handle_locate(&ensemble, g);
+    if (code) return code;
 
-/* Finds the row with this name. Returns false with *why if there is none. */
-static bool read_name(struct condition *w, const char *name, char **why)
-{
-    const char *names[CONDITIONS + 2] = {[CONDITIONS] = ALWAYS};
-    for (w->id = 0; w->id < CONDITIONS; w->id++) {
-        w->kind = &condition_rows[w->id];
-        w->what = names[w->id] = w->kind->name;
-        if (strcmp(w->what, name) == 0) return true;
+    /* Any client can change a znode, but a session expires only because of its own client. */
+    struct pending_verdict verdict = {.checked_us = checked_us, .until_us = w->until_us};
+    if (w->id == CONDITION_EXPIRATIONS) {
+        verdict.selected = w->filter.client;
+        verdict.covers_ended = true;
     }
 
-    const char *near = nearest_word(name, names);
-    *why = near ? xasprintf("unknown condition '%s'; did you mean %s?", name, near)
-                : xasprintf("unknown condition '%s'", name);
-    return false;
-}
-
-static bool is_since(const struct condition *w, const char *word)
-{
-    const char *value;
-    return filter_of_word(w->filter.accepted, word, &value) == FILTER_SINCE;
-}
-
-/* Any other word after the path of `always znode` is the expected data. */
-static bool is_filter(const struct condition *w, const char *word)
-{
-    return w->id == CONDITION_ZNODE ? is_since(w, word) : w->filter.accepted && is_usage_filter(word);
-}
-
-static bool parse_condition(struct condition *w, int argc, char **argv, char **why)
-{
-    w->is_always = argc > 0 && strcmp(argv[0], ALWAYS) == 0;
-    int at = w->is_always ? 1 : 0;
-    if (at == argc) {
-        *why = xstrdup("a condition is missing");
-        return false;
+    char *uncovered = NULL;
+    if (clients_wait_for_verdict(&ensemble, &verdict, &uncovered)) {
+        /* The wait must not use up the time in which the leader can answer. */
+        if (w->until_us < INT64_MAX) w->until_us += clock_us() - checked_us;
+        assertion_free(a);
+        a->text = condition_text(w);
+        code = check(g, w, a, why);
     }
-    if (!read_name(w, argv[at++], why)) return false;
-
-    const struct condition_row *kind = w->kind;
-    if (w->is_always && !kind->can_be_always) {
-        *why = xasprintf("`always` can precede only znode, children and ephemerals, not %s", w->what);
-        return false;
-    }
-    if (kind->subject && at == argc) {
-        *why = xasprintf("%s needs %s", w->what, kind->subject == SUBJECT_ZNODE ? "the path of a znode" : "a server");
-        return false;
-    }
-    if (kind->subject) w->of = argv[at++];
-    if (kind->subject == SUBJECT_ZNODE && (*why = value_check_path(w->of))) return false;
-
-    w->filter.counts = kind->counts;
-    w->filter.accepted = kind->filters | (w->is_always ? FILTER_BIT(FILTER_SINCE) : 0);
-    w->filters = argv + at;
-    for (; at < argc && is_filter(w, argv[at]); w->n_filters++)
-        if ((*why = usage_filter_take(&w->filter, argv[at++]))) return false;
-    if ((kind->filters & FILTER_BIT(FILTER_LOCK)) && !w->filter.lock) {
-        *why = xasprintf("%s needs the path of the lock, for example: assert %s %s", w->what, w->what, kind->example);
-        return false;
-    }
-
-    if (at < argc && relation_parse(argv[at], &w->relation)) {
-        at++;
-        w->text = at < argc ? argv[at] : NULL;
-        if (!w->text) {
-            *why = xasprintf("%s %s needs a value", w->what, relation_text(w->relation));
-            return false;
-        }
-        at++;
-    } else if (at < argc) {
-        w->text = argv[at++];
-    }
-    if (at < argc && is_since(w, argv[at])) {
-        w->last_filter = argv[at++];
-        if ((*why = usage_filter_take(&w->filter, w->last_filter))) return false;
-    }
-    if (at < argc) {
-        *why = xasprintf("unexpected argument '%s'; put a value that contains blanks in quotes", argv[at]);
-        return false;
-    }
-    return read_value(w, why);
+    a->uncovered = uncovered;
+    cluster_handle_close(&ensemble);
+    return code;
 }
 
 /* --- conditions --- */
@@ -756,6 +687,7 @@ void assertion_free(struct assertion *a)
     free(a->is);
     free(a->unknown);
     free(a->hint);
+    free(a->uncovered);
     free(a->expected);
     free(a->actual);
     free(a->story);
@@ -779,7 +711,9 @@ char *assertion_failure(const struct assertion *a)
 
 void assertion_warn(const struct assertion *a)
 {
-    if (a->holds && a->warning) terminal_line(stderr, "pseudo-cluster: warning: %s holds, but %s", a->text, a->warning);
+    const char *const warnings[] = {a->warning, a->uncovered};
+    for (size_t i = 0; a->holds && i < sizeof warnings / sizeof *warnings; i++)
+        if (warnings[i]) terminal_line(stderr, "pseudo-cluster: warning: %s holds, but %s", a->text, warnings[i]);
 }
 
 /* The output of `assert --json`. */
@@ -802,22 +736,6 @@ json_t *assertion_json(const struct assertion *a)
     return line;
 }
 
-struct condition *condition_parse(int argc, char **argv, struct condition_options options, char **why)
-{
-    struct condition *w = xcalloc(1, sizeof *w);
-    w->options = options;
-    if (parse_condition(w, argc, argv, why)) return w;
-    condition_free(w);
-    return NULL;
-}
-
-void condition_free(struct condition *w)
-{
-    znode_reader_close(&w->znode);
-    bytes_free(&w->data);
-    free(w);
-}
-
 char *condition_text(const struct condition *w)
 {
     struct bytes b = {0};
@@ -836,7 +754,10 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
 {
     *a = (struct assertion){.text = condition_text(w)};
     w->until_us = until_us;
+    int64_t checked_us = clock_us();
     int code = check(g, w, a, why);
+    if (code == EXIT_DONE && is_provisional(w, a)) code = recheck_with_clients(g, w, checked_us, a, why);
+
     if (code == EXIT_FAILED && *why) {
         a->is = xstrdup("unknown");
         a->unknown = xstrdup(*why);

@@ -46,6 +46,7 @@ struct assertion {
     char *hint;       /* a likely cause of a false condition and its remedy, or NULL */
     bool is_growing;  /* the value is transient, because an outage has not ended */
     const char *warning;     /* why a true condition may prove less than the test intends, or NULL */
+    char *uncovered;         /* a further warning, about the clients that are away; or NULL */
     char *expected, *actual; /* the parts of long data that differ, or NULL */
     char *story;             /* the sentences about the transaction that has made the condition false, or NULL */
     json_t *violation;       /* the same for --json */
@@ -57,15 +58,15 @@ void assertion_free(struct assertion *a);
 char *assertion_failure(const struct assertion *a);
 /* Returns the actual value and its story for a report, which the caller frees. */
 char *assertion_value_text(const struct assertion *a);
-/* Prints the warning of a true condition to standard error, if it has one. */
+/* Prints the warnings of a true condition to standard error. */
 void assertion_warn(const struct assertion *a);
 /* Returns the object that --json prints, a new reference. */
 json_t *assertion_json(const struct assertion *a);
 
-/* Checks the condition. A znode must be read until until_us, by the clock of events (os/clock.h). Returns EXIT_DONE
- * with the result in *a, or an exit code with *why, which the caller frees; *why is NULL if a message was printed.
- * EXIT_FAILED with *why means that the value is unknown, and a later check can be successful. In each case, the caller
- * calls assertion_free(). */
+/* Checks the condition. A true condition about the past waits for the clients that are away. A znode must be read until
+ * until_us, by the clock of events (os/clock.h). Returns EXIT_DONE with the result in *a, or an exit code with *why,
+ * which the caller frees; *why is NULL if a message was printed. EXIT_FAILED with *why means that the value is unknown,
+ * and a later check can be successful. In each case, the caller calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
 
 /* --- for assertion.c: reads znodes (assertion_znode.c) --- */
@@ -77,12 +78,12 @@ struct znode_reader {
     struct zk_answer answer;
 };
 
-/* Reads a znode as the leader has committed it, and with `data` also its data. Only an attached ensemble and a leader
+/* Reads a znode as the leader has committed it, with the data that are needed. Only an attached ensemble and a leader
  * of Apache ZooKeeper need a client session. cluster: from the response to a status request. The result is valid until
  * the next call. Returns NULL with *why, which the caller frees, if the znode could not be read until until_us
  * (clock_us()). */
 const struct znode_value *znode_read(struct znode_reader *r, const struct globals *g,
-                                     const struct cluster_status *cluster, const char *path, bool data,
+                                     const struct cluster_status *cluster, const char *path, enum data_need needs,
                                      int64_t until_us, char **why);
 void znode_reader_close(struct znode_reader *r);
 

@@ -12,9 +12,9 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/system/exits.h"
+#include "launcher/testing/clients/earlier_sessions.h"
+#include "launcher/testing/clients/selected_clients.h"
 #include "launcher/testing/scenario/condition_rows.h"
-#include "launcher/testing/scenario/earlier_sessions.h"
-#include "launcher/testing/scenario/selected_clients.h"
 #include "wire/proto.h"
 
 /* --- filters --- */
@@ -42,20 +42,13 @@ static char *take_types(struct usage_filter *f, const char *list)
     return why.len ? bytes_text(&why) : NULL;
 }
 
-static char *take_path(struct usage_filter *f, const char *path)
-{
-    f->path = path;
-    if (strcmp(strrchr(path, '/'), "/*") != 0) return value_check_path(path);
-    return xasprintf("'%s' needs no wildcard; a path such as /a includes the descendants of /a", path);
-}
-
 static char *take_client(struct usage_filter *f, struct client_word client)
 {
     int64_t session;
     f->client = client;
     if (client.by == CLIENT_BY_SESSION && !parse_session(client.value, &session))
         return xasprintf("a session id is a number such as 0x100a5c2f3e80000, not '%s'", client.value);
-    if (client.by == CLIENT_BY_OWNER) return value_check_path(client.value);
+    if (client.by == CLIENT_BY_OWNER) return condition_check_path(client.value, false);
     return *client.value ? NULL : xstrdup("client: needs the pid or the name of a process");
 }
 
@@ -69,24 +62,20 @@ static char *repeated(const char *word)
     return xasprintf("'%s' is the second filter of its kind; a condition can have only one", word);
 }
 
-char *usage_filter_take(struct usage_filter *f, const char *word)
+char *usage_filter_take(struct usage_filter *f, const char *what, const char *word)
 {
     const char *value;
     switch (filter_of_word(f->accepted, word, &value)) {
-    case FILTER_PATH: return f->path ? repeated(word) : take_path(f, value);
+    case FILTER_PATH: return f->path ? repeated(word) : condition_check_path(f->path = value, true);
     case FILTER_SESSION:
     case FILTER_OWNER:
     case FILTER_CLIENT: return f->client.by ? repeated(word) : take_client(f, client_word_of(word));
     case FILTER_TYPE: return f->types ? repeated(word) : take_types(f, value);
-    case FILTER_LOCK: return f->lock ? repeated(word) : value_check_path(f->lock = value);
+    case FILTER_LOCK: return f->lock ? repeated(word) : condition_check_path(f->lock = value, true);
     case FILTER_SINCE: return f->mark ? repeated(word) : request_mark_check(f->mark = value);
     case FILTERS: break;
     }
-
-    struct bytes why = {0};
-    bytes_printf(&why, "unknown filter '%s'; this condition accepts ", word);
-    filters_put(&why, f->accepted);
-    return bytes_text(&why);
+    return filter_rejection(what, f->accepted, word);
 }
 
 /* --- the selected clients --- */

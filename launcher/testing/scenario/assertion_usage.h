@@ -21,8 +21,8 @@ struct usage_filter {
 
 /* Returns true if the word has the form of a filter: a path, or NAME:VALUE. */
 bool is_usage_filter(const char *word);
-/* Adds such a word to the filter. Returns NULL, or an error message that the caller frees. */
-char *usage_filter_take(struct usage_filter *f, const char *word);
+/* Adds such a word to the filter of the condition `what`. Returns NULL, or an error message that the caller frees. */
+char *usage_filter_take(struct usage_filter *f, const char *what, const char *word);
 
 /* The result of counting. The true number is from `least` to `most`. */
 struct usage_count {

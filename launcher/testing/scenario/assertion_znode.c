@@ -95,9 +95,10 @@ static bool read_as_client(struct znode_reader *r, const struct globals *g, cons
 }
 
 const struct znode_value *znode_read(struct znode_reader *r, const struct globals *g,
-                                     const struct cluster_status *cluster, const char *path, bool data,
+                                     const struct cluster_status *cluster, const char *path, enum data_need needs,
                                      int64_t until_us, char **why)
 {
+    bool data = needs != NEEDS_NO_DATA;
     free_value(r);
     if (cluster->attached) return read_as_client(r, g, cluster, path, data, until_us, why) ? &r->value : NULL;
 
@@ -106,7 +107,7 @@ const struct znode_value *znode_read(struct znode_reader *r, const struct global
     struct committed now;
     char *reason = NULL;
     enum committed_outcome outcome =
-        committed_read(&now, &located, (struct committed_query){path, data, true, until_us}, &reason);
+        committed_read(&now, &located, (struct committed_query){path, needs, true, until_us}, &reason);
     cluster_free(&located);
     r->value = now.znode;
     if (outcome == COMMITTED_FAILED) *why = xasprintf("cannot read %s: %s", path, reason);

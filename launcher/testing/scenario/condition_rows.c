@@ -3,16 +3,14 @@
 
 #include <string.h>
 
+#include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/members/usage.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/option_fields.h"
 #include "wire/proto.h"
 
-enum {
-    OF_CLIENTS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT),
-    OF_USAGE = OF_CLIENTS | FILTER_BIT(FILTER_PATH) | FILTER_BIT(FILTER_OWNER)
-};
+enum { OF_USAGE = CLIENT_FILTERS | FILTER_BIT(FILTER_PATH) | FILTER_BIT(FILTER_OWNER) };
 
 const struct condition_row condition_rows[CONDITIONS] = {
     [CONDITION_LEADER_CHANGES] = {"leader-changes", "= 1", VALUE_NUMBER,
@@ -47,10 +45,11 @@ const struct condition_row condition_rows[CONDITIONS] = {
     [CONDITION_REQUESTS] = {"requests", "'<' 100", VALUE_NUMBER, .counts = USAGE_REQUESTS,
                             .filters = OF_USAGE | FILTER_BIT(FILTER_TYPE) | FILTER_BIT(FILTER_SINCE),
                             .help = "number of requests since `up` or `reset`"},
-    [CONDITION_EXPIRATIONS] = {"expirations", "= 0", VALUE_NUMBER, .filters = OF_CLIENTS | FILTER_BIT(FILTER_SINCE),
+    [CONDITION_EXPIRATIONS] = {"expirations", "= 0", VALUE_NUMBER, .filters = CLIENT_FILTERS | FILTER_BIT(FILTER_SINCE),
                                .help = "number of sessions of clients that have expired since `up` or `reset`"},
     [CONDITION_WRITES_WITHOUT_LOCK] = {"writes-without-lock", "/a lock:/b = 0", VALUE_NUMBER, SUBJECT_ZNODE,
                                        .filters = FILTER_BIT(FILTER_LOCK) | FILTER_BIT(FILTER_SINCE),
+                                       .has_descendants = true,
                                        .help = "number of writes to a znode and its descendants since `up` or `reset`, "
                                                "by sessions that did not own the lock"},
 };
@@ -113,11 +112,6 @@ bool relation_applies(enum relation r, enum value_type type)
 
 /* --- filters --- */
 
-static bool filter_applies(const struct filter_row *f, const struct condition_row *row)
-{
-    return (row->filters & FILTER_BIT(f->id)) && (f->only == USAGE_END || f->only == row->counts);
-}
-
 enum filter_id filter_of_word(unsigned accepted, const char *word, const char **value)
 {
     *value = word;
@@ -133,13 +127,41 @@ enum filter_id filter_of_word(unsigned accepted, const char *word, const char **
     return FILTERS;
 }
 
-void filters_put(struct bytes *b, unsigned accepted)
+/* Appends the accepted filters: "/PATH, session:ID". */
+static void filters_put(struct bytes *b, unsigned accepted)
 {
     for (const struct filter_row *f = filter_rows; f->name; f++) {
         if (!(accepted & FILTER_BIT(f->id))) continue;
         accepted &= ~FILTER_BIT(f->id);
         bytes_printf(b, "%s%s", f->usage, accepted ? ", " : "");
     }
+}
+
+char *filter_rejection(const char *what, unsigned accepted, const char *word)
+{
+    struct bytes b = {0};
+    const char *value;
+    enum filter_id id = filter_of_word(ALL_FILTERS, word, &value);
+    bytes_printf(&b, "%s filter '%s'; %s accepts %s", id == FILTERS ? "unknown" : "unexpected", word, what,
+                 accepted ? "" : "no filters");
+    filters_put(&b, accepted);
+
+    for (const struct condition_row *r = condition_rows; r < condition_rows + CONDITIONS; r++)
+        if (id == FILTER_SINCE && r->can_be_always && strcmp(r->name, what) == 0)
+            bytes_printf(&b, ". To check the time since the mark, write `" ALWAYS " %s`", what);
+    return bytes_text(&b);
+}
+
+bool path_ends_with_star(const char *path)
+{
+    return strcmp(strrchr(path, '/'), "/*") == 0;
+}
+
+char *condition_check_path(const char *path, bool has_descendants)
+{
+    char *why = value_check_path(path);
+    if (why || !has_descendants || !path_ends_with_star(path)) return why;
+    return xasprintf("'%s' needs no wildcard; a path such as /a includes the descendants of /a", path);
 }
 
 struct filter_type filter_type_at(enum usage_kind counts, size_t index)
@@ -182,11 +204,20 @@ void conditions_put_help(struct bytes *b)
            "then.\n\n"
            "An `import` that restarts the servers counts as a `reset`: it deletes the marks, and the counts begin "
            "at 0. Only `lost-writes` keeps its count after `import --versions` without --replace.\n\n"
-           "Filters precede the relation. `watches`, `ephemerals` and `requests` accept the first four:\n");
+           "A path is the path on the server, so it includes the chroot or namespace of a client.\n\n"
+           "Filters precede the relation:\n");
     for (const struct filter_row *f = filter_rows; f->name; f++) {
         bytes_printf(b, "  %-*s %s", LEFT_WIDTH, f->usage, f->help);
         for (size_t i = 0; f->id == FILTER_TYPE && filter_type_at(f->only, i).name; i++)
             bytes_printf(b, "%s %s", i ? "," : ":", filter_type_at(f->only, i).name);
+        bytes_u8(b, '\n');
+    }
+
+    bytes_printf(b, "\nOnly these conditions accept filters, and `always` adds since:NAME:\n");
+    for (const struct condition_row *r = condition_rows; r < condition_rows + CONDITIONS; r++) {
+        if (!r->filters) continue;
+        bytes_printf(b, "  %-*s ", LEFT_WIDTH, r->name);
+        filters_put(b, r->filters);
         bytes_u8(b, '\n');
     }
 }
@@ -239,6 +270,16 @@ static json_t *filter_json(const struct filter_row *f)
     return filter;
 }
 
+json_t *filters_json(unsigned accepted, enum usage_kind counts)
+{
+    json_t *filters = json_array();
+    for (const struct filter_row *f = filter_rows; f->name; f++) {
+        bool applies = (accepted & FILTER_BIT(f->id)) && (f->only == USAGE_END || f->only == counts);
+        if (applies) json_array_append_new(filters, filter_json(f));
+    }
+    return filters;
+}
+
 /* An element of `conditions` in the output of `help --json`. */
 struct condition_object {
     const char *name, *help;
@@ -248,11 +289,9 @@ struct condition_object {
 
 static json_t *row_json(const struct condition_row *row)
 {
-    json_t *relations = json_array(), *filters = json_array();
+    json_t *relations = json_array(), *filters = filters_json(row->filters, row->counts);
     for (enum relation r = RELATION_EQUAL; r <= RELATION_LEAST; r++)
         if (relation_applies(r, row->type)) json_array_append_new(relations, json_string(relation_text(r)));
-    for (const struct filter_row *f = filter_rows; f->name; f++)
-        if (filter_applies(f, row)) json_array_append_new(filters, filter_json(f));
 
     return OBJECT(condition_object, (name, row->name), (help, row->help), (subject, subject_json(row->subject)),
                   (value, value_json(row->type)), (relations, relations), (filters, filters),

@@ -31,12 +31,20 @@ enum filter_id {
     FILTERS
 };
 #define FILTER_BIT(id) (1u << (id))
+enum { ALL_FILTERS = FILTER_BIT(FILTERS) - 1, CLIENT_FILTERS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT) };
 
 /* Returns the filter that a word such as "type:get" or "/a" begins with, and its value in *value, which points into the
  * word. Returns FILTERS if that filter is not among `accepted`, a set of FILTER_BIT(). */
 enum filter_id filter_of_word(unsigned accepted, const char *word, const char **value);
-/* Appends the accepted filters: "/PATH, session:ID". */
-void filters_put(struct bytes *b, unsigned accepted);
+/* Returns the error message for a word that the condition `what` does not accept as a filter. The caller frees it. */
+char *filter_rejection(const char *what, unsigned accepted, const char *word);
+/* Checks a path in a condition. has_descendants: the condition includes the znodes below it. Returns NULL, or an error
+ * message that the caller frees. */
+char *condition_check_path(const char *path, bool has_descendants);
+/* Returns true if the last name of a valid path is "*". */
+bool path_ends_with_star(const char *path);
+/* Returns a new array that describes the accepted filters for `help --json`. counts: as in struct condition_row. */
+json_t *filters_json(unsigned accepted, enum usage_kind counts);
 
 /* A value of the filter `type`. */
 struct filter_type {
@@ -84,6 +92,7 @@ struct condition_row {
     enum condition_subject subject;
     enum usage_kind counts; /* the items that usage_count() counts for it, or USAGE_END */
     unsigned filters;       /* a set of FILTER_BIT() */
+    bool has_descendants;   /* SUBJECT_ZNODE includes the znodes below it */
     bool can_be_always;     /* the word ALWAYS can precede it, which adds FILTER_SINCE */
     bool is_always_known;   /* the supervisor has the value without the help of a server or a file */
     const char *help;

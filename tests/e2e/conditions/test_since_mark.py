@@ -1,6 +1,7 @@
 """Tests the conditions about the time since a mark: `always`, `expirations` and `writes-without-lock`."""
 import json
 import os
+import shlex
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -66,6 +67,20 @@ class Marks(Case):
             list(pool.map(lambda _: self.mark(), range(200)))
         self.holds("always", "children", "/providers", "=", "0", "since:m")
         self.holds("requests", "/providers", "since:m", "=", "0")
+
+
+class LongData(Case):
+    def test_a_busy_znode_is_read_at_one_moment(self):
+        zk, size = self.start(), 900_000
+        zk.create("/a", b"0" * size)
+        self.assertEqual(self.holds("znode", "/a")["is"], f"present with {size} bytes")
+        with ThreadPoolExecutor(2) as pool:
+            checks = [pool.submit(self.holds, "--timeout", "5s", "znode", "/a", "!=", "x") for _ in range(2)]
+            version = 0
+            while not all(check.done() for check in checks):
+                version = zk.set("/a", b"%d" % (version % 10) * size).version
+        for data in (check.result()["is"].strip("'") for check in checks):
+            self.assertEqual((len(data), len(set(data))), (size, 1))
 
 
 class Always(Case):
@@ -213,9 +228,28 @@ class Always(Case):
             with open(os.path.join(self.folder, name)) as report:
                 self.assertRegex(report.read(), r"0x[0-9a-f]+,.{20,30}:.delete.\\?/a")
 
+    def test_an_absent_parent_gets_a_form_that_works(self):
+        zk = self.start()
+        self.mark()
+        zk.create("/masters")
+        zk.create("/masters/a", flags=wire.EPHEMERAL)
+        err = self.pc(self.at, "assert", "always", "children", "/masters", "<=", "1", "since:m")[2]
+        self.assertEqual(self.holds(*shlex.split(err.rpartition(": ")[2]))["count"], 1)
+
+    def test_each_condition_names_a_filter_that_it_rejects(self):
+        [rows] = [row["conditions"] for row in self.objects(None, "help") if row["name"] == "assert"]
+        for row in rows:
+            subject = [{"znode": "/a", "server": "1"}[row["subject"]["type"]]] if row["subject"] else []
+            accepted = [one["name"] for one in row["filters"]]
+            word = "lock:/b" if "lock" not in accepted and "since" in accepted else "client:1" if "lock" in accepted else "since:m"
+            for rest in [word, "=", "0"], ["=", "0", word]:
+                status, _, err = self.pc(None, "assert", row["name"], *subject, *["lock:/b"] * ("lock" in accepted), *rest)
+                self.assertEqual((status, f"filter '{word}'" in err), (2, True), err)
+
     def test_malformed_conditions(self):
         for words in (["always"], ["always", "watches", "=", "0"], ["always", "always", "znode", "/a"], ["children", "/a", "since:m", "1"],
                       ["always", "children", "/a", "since:m", "1", "since:n"], ["always", "children", "/a", "client:1", "1"],
+                      ["writes-without-lock", "/a/*", "lock:/b", "0"],
                       ["expirations", "/a", "0"], ["writes-without-lock", "/a", "0"], ["writes-without-lock", "/a", "lock:b", "0"]):
             self.assertEqual(self.pc(None, "assert", *words)[0], 2, words)
 
@@ -281,6 +315,25 @@ class WritesWithoutLock(Case):
         zk.set("/orders", b"x")
         self.assertIn("sequential", self.unknown(*NO_STALE_WRITE))
         self.holds("writes-without-lock", "/orders", "lock:/lock/owner", "since:m", "=", "0")
+
+    def test_a_path_behind_a_chroot_is_unknown(self):
+        zk = self.start()
+        condition = "writes-without-lock", "/jobs", "lock:/locks/jobs", "=", "0"
+        for path in "/locks", "/locks/jobs", "/app", "/app/jobs2", "/app/locks", "/app/locks/jobs", "/app/locks/jobs/c":
+            zk.create(path)
+        self.holds(*condition)
+
+        zk.create("/app/jobs")
+        self.mark()
+        zk.create("/app/jobs/1")
+        self.assertIn("/app/jobs.", self.unknown(*condition, "since:m"))
+
+    def test_only_a_write_before_the_first_owner_gets_the_advice_of_a_mark(self):
+        zk = self.start()
+        zk.ok(wire.DELETE, wire.versioned(self.held))
+        zk.set("/orders", b"x")
+        self.assertNotIn("--mark", self.pc(self.at, "assert", *NO_STALE_WRITE)[2])
+        self.assertIn("--mark", self.pc(self.at, "assert", "writes-without-lock", "/orders", "lock:/untaken", "0")[2])
 
     def test_a_path_without_writes_causes_a_warning(self):
         self.start()

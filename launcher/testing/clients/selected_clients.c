@@ -1,5 +1,5 @@
 /* Finds the sessions of a filter among the connections and in the counts of requests. */
-#include "launcher/testing/scenario/selected_clients.h"
+#include "launcher/testing/clients/selected_clients.h"
 
 #include <inttypes.h>
 

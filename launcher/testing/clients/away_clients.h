@@ -1,0 +1,55 @@
+/* The definition of a client that is away.
+ *
+ * A client is away if it has lost its connection in this test without closing its session, and its process still
+ * exists. It is back when that session, or a new one of its process, has been connected for BACK_AFTER_MS. A new
+ * session replaces one ended session. The sessions of the launcher, and those before the last `up` or `reset`, do not
+ * count. */
+#ifndef LAUNCHER_AWAY_CLIENTS_H
+#define LAUNCHER_AWAY_CLIENTS_H
+
+#include "launcher/cluster/members/sessions.h"
+#include "launcher/testing/clients/client_access.h"
+#include "launcher/testing/clients/session_trails.h"
+
+/* A library needs this time to react to a reconnect, for example to register again. */
+enum { BACK_AFTER_MS = 200 };
+
+/* A client, represented by its latest session. Pointers are borrowed from struct away_clients. */
+struct away_client {
+    const struct session_trail *trail;
+    int64_t pid; /* 0: unknown */
+    const char *process;
+    enum {
+        AWAY_DISCONNECTED, /* its session is alive */
+        AWAY_ENDED,        /* its session has ended, and no new one has replaced it */
+        AWAY_RECONNECTED   /* for less than BACK_AFTER_MS */
+    } state;
+    enum client_access access;
+    int64_t lost_us; /* the end of its last connection; 0 if no event has reported it */
+};
+
+/* The clients that are away at one moment. It must not be moved. */
+struct away_clients {
+    struct away_client *all;
+    size_t n;
+    int64_t at_us;        /* that moment, by the clock of events */
+    int64_t last_back_us; /* when the last of the other selected clients was back; 0: none has been away */
+
+    /* The evidence. */
+    json_t *end; /* the answer to `status` */
+    struct cluster_status status;
+    struct sessions sessions;
+    struct request_counts counts;
+    struct session_trails trails;
+};
+
+#define away_each(client, away)                                                                                        \
+    for (const struct away_client *client = (away)->all; (client) && (client) < (away)->all + (away)->n; (client)++)
+
+/* Finds those of the selected clients that are away. Returns false with *why if they are unknown. In each case, the
+ * caller calls away_clients_free(). */
+bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
+                       char **why);
+void away_clients_free(struct away_clients *away);
+
+#endif

@@ -1,0 +1,228 @@
+/* Polls the clients that are away, and describes those that have not returned. */
+#include "launcher/testing/clients/client_wait.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "launcher/history/incidents/incidents.h"
+#include "launcher/system/exits.h"
+#include "launcher/system/text.h"
+#include "launcher/testing/clients/away_clients.h"
+#include "os/clock.h"
+
+enum {
+    VERDICT_WAIT_MS = 3000, /* Apache's Java client needs up to 2 s to reconnect */
+    POLL_PAUSE_MS = 40,     /* each poll makes the servers write their reports */
+    WARNED_MOST = 5         /* the number of clients that a warning names */
+};
+
+/* Leaves at least half of the time to the servers and the clients. */
+static void pause_after(const struct away_clients *away, int64_t until_us)
+{
+    int64_t pause_ms = (clock_us() - away->at_us) / US_PER_MS, left_ms = (until_us - clock_us()) / US_PER_MS + 1;
+    if (pause_ms < POLL_PAUSE_MS) pause_ms = POLL_PAUSE_MS;
+    if (left_ms > 0) poll(NULL, 0, (int)(left_ms < pause_ms ? left_ms : pause_ms));
+}
+
+/* --- messages --- */
+
+/* Returns the last fault that began during the last connection of the client, or NULL. */
+static const struct incident *fault_of(const struct away_client *client, const struct incidents *in,
+                                       const struct events_log *log)
+{
+    for (size_t i = in->n; i-- > 0 && in->all[i].run == &log->runs[log->n_runs - 1];) {
+        const struct incident *incident = &in->all[i];
+        if (incident->at_us < client->trail->connected_us) break;
+        if (incident_is_fault(incident) && (!client->lost_us || incident->at_us <= client->lost_us)) return incident;
+    }
+    return NULL;
+}
+
+static void put_client(struct bytes *b, const struct away_client *client, const struct incident *fault)
+{
+    const struct session_trail *trail = client->trail;
+    bytes_printf(b, "Session 0x%" PRIx64 " of ", (uint64_t)trail->session);
+    if (client->pid)
+        bytes_printf(b, "process %" PRId64 " (%s)", client->pid, client->process);
+    else
+        bytes_printf(b, "an unknown process");
+    if (client->state == AWAY_RECONNECTED) {
+        bytes_printf(b, " has only just reconnected to zoo%" PRId64, trail->server);
+        return;
+    }
+
+    bytes_printf(b, client->state == AWAY_ENDED ? " has ended" : " has not reconnected");
+    if (client->state == AWAY_ENDED && client->pid) bytes_printf(b, ", and no new session has replaced it");
+    if (trail->server != NO_SERVER) bytes_printf(b, ". Its last server was zoo%" PRId64, trail->server);
+    if (fault)
+        bytes_printf(b, ". The fault was: %s", fault->what);
+    else
+        bytes_printf(b, ". No fault began during its connection");
+
+    if (client->access == ACCESS_BLOCKED) bytes_printf(b, ". An active fault keeps it away");
+    if (client->access == ACCESS_BLOCKED_TIMED) bytes_printf(b, ". A fault keeps it away until the end of --for");
+}
+
+/* Appends "2 clients are away", and the sentences about the first `most` of them. */
+static void put_clients(struct bytes *b, const struct away_clients *away, size_t most)
+{
+    struct incidents in;
+    incidents_find(&in, &away->trails.log);
+    bytes_printf(b, "%zu %s away", away->n, away->n == 1 ? "client is" : "clients are");
+    for (size_t i = 0; i < away->n && i < most; i++) {
+        bytes_printf(b, ". ");
+        put_client(b, &away->all[i], fault_of(&away->all[i], &in, &away->trails.log));
+    }
+    bytes_printf(b, ". A client that was closed while it was disconnected looks away until its process exits");
+    incidents_free(&in);
+}
+
+/* --- `wait clients` --- */
+
+/* Returns false with *why if no wait can show that a client is back. */
+static bool can_recognise_returns(const struct away_clients *away, char **why)
+{
+    away_each(client, away)
+    {
+        if (client->state != AWAY_ENDED || client->pid) continue;
+        *why = xasprintf("the session 0x%" PRIx64 " has ended, and its process is unknown. Wait for a znode of that "
+                         "client instead, or select another client with session:ID",
+                         (uint64_t)client->trail->session);
+        return false;
+    }
+    return true;
+}
+
+int clients_wait(struct cluster_handle *ensemble, struct client_word selected, int64_t until_us, char **why)
+{
+    struct away_clients away;
+    char *unknown = NULL;
+    while (away_clients_read(&away, ensemble, selected, &unknown) && can_recognise_returns(&away, &unknown)) {
+        if (away.n == 0 || away.at_us >= until_us) break;
+        pause_after(&away, until_us);
+        away_clients_free(&away);
+    }
+
+    int exit = EXIT_DONE;
+    if (unknown) {
+        *why = xasprintf("cannot wait for the clients, because %s", unknown);
+        exit = EXIT_FAILED;
+    } else if (away.n > 0) {
+        struct bytes b = {0};
+        bytes_printf(&b, "timeout: ");
+        put_clients(&b, &away, away.n);
+        bytes_printf(&b, ". To wait for one client, add client:PID or session:ID");
+        *why = bytes_text(&b);
+        exit = EXIT_TIMEOUT;
+    }
+    free(unknown);
+    away_clients_free(&away);
+    return exit;
+}
+
+/* --- the wait of a condition --- */
+
+/* Removes the clients for which a verdict neither waits nor warns. */
+static void keep_uncovered(struct away_clients *away, const struct pending_verdict *verdict)
+{
+    size_t kept = 0;
+    away_each(client, away)
+    {
+        bool is_covered = client->state == AWAY_ENDED && verdict->covers_ended;
+        if (!is_covered && client->access != ACCESS_BLOCKED) away->all[kept++] = *client;
+    }
+    away->n = kept;
+}
+
+/* Identifies the last connection of a client. */
+static uint64_t connection_key(int64_t session, int64_t connected_us)
+{
+    return hash_u64((uint64_t)session) ^ (uint64_t)connected_us;
+}
+
+/* Adds the connection_key() of each lost connection for which an earlier command has waited in vain. */
+static void read_awaited(struct map *awaited, const char *dir)
+{
+    struct usage_list list = {0};
+    usage_file_read(dir, USAGE_AWAITED, NO_SERVER, (struct usage_list *[USAGE_KINDS]){[USAGE_CONNECTION] = &list});
+    usage_each(item, &list) map_put(awaited, connection_key(item->session, item->number), awaited);
+    usage_list_free(&list);
+}
+
+/* Returns how long a verdict waits for a client. The wait itself must not let the session expire. */
+static int64_t patience_us(const struct away_client *client, const struct map *awaited)
+{
+    const struct session_trail *trail = client->trail;
+    if (client->state == AWAY_RECONNECTED) return (int64_t)VERDICT_WAIT_MS * US_PER_MS;
+    if (client->access != ACCESS_OPEN || map_get(awaited, connection_key(trail->session, trail->connected_us)))
+        return 0;
+
+    int64_t half_ms = trail->timeout_ms / 2;
+    return (half_ms > 0 && half_ms < VERDICT_WAIT_MS ? half_ms : VERDICT_WAIT_MS) * US_PER_MS;
+}
+
+/* Records the lost connections that have had their whole time. After a failure, the next command only waits again. */
+static void write_awaited(const struct away_clients *away, const struct map *awaited, int64_t began_us)
+{
+    char *path = xasprintf("%s/" USAGE_FOLDER "/" USAGE_AWAITED, away->status.dir);
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    free(path);
+    if (fd < 0) return;
+
+    away_each(client, away)
+    {
+        int64_t patience = patience_us(client, awaited);
+        bool was_lost_before = client->state != AWAY_RECONNECTED && client->trail->connected_us < began_us;
+        if (!was_lost_before || patience == 0 || away->at_us < began_us + patience) continue;
+
+        const struct usage_record record = {USAGE_CONNECTION, .session = client->trail->session,
+                                            .number = client->trail->connected_us};
+        if (write(fd, &record, sizeof record) != sizeof record) break;
+    }
+    close(fd);
+}
+
+bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pending_verdict *verdict, char **warning)
+{
+    struct map awaited = {0};
+    read_awaited(&awaited, ensemble->cluster.dir);
+
+    struct away_clients away;
+    char *unknown = NULL;
+    int64_t began_us = clock_us();
+    bool has_waited = false;
+    while (away_clients_read(&away, ensemble, verdict->selected, &unknown)) {
+        keep_uncovered(&away, verdict);
+        int64_t until_us = began_us;
+        away_each(client, &away) if (began_us + patience_us(client, &awaited) > until_us) until_us =
+            began_us + patience_us(client, &awaited);
+        if (until_us > verdict->until_us) until_us = verdict->until_us;
+        if (away.at_us >= until_us) break;
+
+        has_waited = true;
+        pause_after(&away, until_us);
+        away_clients_free(&away);
+    }
+
+    if (unknown) {
+        *warning = xasprintf("it does not cover clients that have yet to reconnect, because %s", unknown);
+    } else if (away.n > 0) {
+        struct bytes b = {0};
+        bytes_printf(&b, "it does not cover each client: ");
+        put_clients(&b, &away, WARNED_MOST);
+        bytes_printf(&b, ". To wait longer, use `wait clients` first");
+        *warning = bytes_text(&b);
+        write_awaited(&away, &awaited, began_us);
+    }
+
+    /* A client can have returned during a long check. */
+    bool is_outdated = has_waited || away.last_back_us > verdict->checked_us;
+    free(unknown);
+    away_clients_free(&away);
+    map_free(&awaited);
+    return is_outdated;
+}
