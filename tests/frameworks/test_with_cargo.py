@@ -11,6 +11,31 @@ let create = || client.create("/job", vec![], Acl::open_unsafe().clone(), Create
 create().or_else(|_| create()).unwrap();
 ensemble.expect().children("/").is_equal_to(2);
 """
+PROVIDERS = """
+#[test] fn provider_faulty() { provide(true) }
+#[test] fn provider_correct() { provide(false) }
+
+fn provide(is_faulty: bool) {
+    let ensemble = Ensemble::start(3);
+    let client = ZooKeeper::connect(&ensemble.hosts(), Duration::from_secs(10), |_| {}).unwrap();
+    client.create("/providers", vec![], Acl::open_unsafe().clone(), CreateMode::Persistent).unwrap();
+    let register = |client: &ZooKeeper| client.create("/providers/a", vec![], Acl::open_unsafe().clone(), CreateMode::Ephemeral);
+    register(&client).unwrap();
+
+    let (sender, states) = std::sync::mpsc::channel();
+    client.add_listener(move |state| drop(sender.send(state).ok()));
+    std::thread::spawn(move || {
+        for _ in states.iter().filter(|state| *state == zookeeper::ZkState::Connected) {
+            if is_faulty {
+                client.delete("/providers/a", None).ok();
+            }
+            register(&client).ok();
+        }
+    });
+    %s
+    ensemble.wait().until_clients_with_pid(std::process::id().into());
+}
+"""
 
 
 @harness.peers
@@ -32,10 +57,14 @@ class Cargo(user_project.Case):
         shared = static + replaced(own, "let ensemble = .*", lock + "let ensemble = &zk; ensemble.reset();").replace("own_form", "shared_form")
         calls = example("rust", "rust,ignore", "Options, conditions and results")
         first_and_calls = f"{first}pub fn calls() {{\nuse pseudo_cluster::typed::*;\n{calls}}}\n"  # calls() is only compiled
+        own += PROVIDERS % user_project.always_example("rust", "rust,ignore")
         cls.write("tests/example.rs", f"{first_and_calls}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
 
     def test_green_and_red(self):
         self.assert_forms(self.shell("cargo test --test example _form_", status=101), r"^---- \w*", sets=2)
+
+    def test_always(self):
+        self.assert_providers(self.shell("cargo test --test example provider_", status=101), r"^---- \w*")
 
     def test_in_parallel(self):
         self.assertIn("ok. 2 passed", self.shell("cargo test --test example -- --test-threads 2 survives"))

@@ -20,6 +20,30 @@ for range [5]int{} {
 }
 ensemble.Expect().Children("/").IsEqualTo(2)
 """
+PROVIDERS = """
+func TestProvider_faulty(t *testing.T)  { provide(t, true) }
+func TestProvider_correct(t *testing.T) { provide(t, false) }
+
+func provide(t *testing.T, isFaulty bool) {
+    ensemble := zktest.Start(t, 3)
+    client, events, _ := zk.Connect(strings.Split(ensemble.Hosts, ","), 10*time.Second)
+    defer client.Close()
+    client.Create("/providers", nil, 0, zk.WorldACL(zk.PermAll))
+    go func() {
+        for event := range events {
+            if event.State == zk.StateHasSession {
+                if isFaulty {
+                    client.Delete("/providers/a", -1)
+                }
+                client.Create("/providers/a", nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
+            }
+        }
+    }()
+    ensemble.Await().Znode("/providers/a").Exists()
+    %s
+    ensemble.Await().UntilClientsWithSession(client.SessionID())
+}
+"""
 
 
 @harness.peers
@@ -40,13 +64,17 @@ class Go(user_project.Case):
         shared = replaced(own, r"zktest\.Start.*", "ensemble.In(t)\nensemble.Reset()")
         shared = re.sub(r"(?ms)^func (\w+)(.*?^})", r't.Run("\1", func\2)', shared)
         shared = f"func TestFormShared(t *testing.T) {{\nensemble := zktest.Start(t, 3)\n{shared}}}\n"
-        cls.write("service_test.go", first + own + shared + parallel + parallel.replace("ParallelN", "ParallelM") + explored)
+        providers = PROVIDERS % user_project.always_example("go", "go")
+        cls.write("service_test.go", first + own + shared + parallel + parallel.replace("ParallelN", "ParallelM") + explored + providers)
 
     def assert_passes(self, flags, tests=1):
         self.assertEqual(self.shell(f"go test -v -count=1 -vet=off {flags}").count("--- PASS"), tests)
 
     def test_green_and_red(self):
         self.assert_forms(self.shell("go test -vet=off -run Form", status=1), r"--- FAIL: \S*", sets=2)
+
+    def test_always(self):
+        self.assert_providers(self.shell("go test -v -vet=off -run Provider", status=1), r"--- FAIL: \S*")
 
     def test_in_parallel(self):
         self.assert_passes("-run Parallel -parallel 2", tests=2)

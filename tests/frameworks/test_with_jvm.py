@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import textwrap
 import zipfile
 from pathlib import Path
 
@@ -59,8 +60,14 @@ fun main() = pseudocluster.Ensemble.start(1).use { zk ->
 def copies(heading="", language="java"):
     """Returns an example as two classes, which would fail on a shared ensemble, and as a class with its green and red forms."""
     text = example("junit5", language, heading)
+    if heading:
+        body = textwrap.indent(example("junit5", "java", "Other frameworks"), "    ")
+        head = "@Test\n  public void survivesItsLeader()" if language == "java" else 'test("survives its leader")'
+        if heading == "Spring":
+            body += "    Assertions.assertEquals(zk.hosts(), hosts);\n"
+        text = replaced(text, r"^ *// the tests\n", f"  {head} {{\n{body}  }}\n")
     test = re.search(r"(?ms)^( +)(@Test|test\().*?^\1}\n", text)[0]
-    arm = ("ZK" if "ZK" in test else "zk") + ".dropReply(new pseudocluster.DropReplyOptions().noWait());"
+    arm = "zk.dropReply(new pseudocluster.DropReplyOptions().noWait());"
     with_forms = text.replace(test, forms(test, "ItsLeader" if language == "java" else "its leader", arm))
     classes = {"FirstTest": text, "SecondTest": text, "FormsTest": with_forms}
     if not heading:
@@ -171,9 +178,11 @@ class Jvm(user_project.Case):
 
     @maven.uses("org.apache.curator:curator-x-discovery:5.9.0", CONSOLE)
     def test_a_registration_that_vanishes(self):
-        """The recipe of the manual fails for ServiceDiscovery, and passes for PersistentNode."""
+        """The example of the README, which the manual repeats, fails for ServiceDiscovery, and passes for PersistentNode."""
         path = self.prepare("")
-        self.write("ProviderTest.java", re.findall(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1])
+        recipe = re.findall(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1]
+        line = user_project.always_example("junit5", "java")
+        self.write("ProviderTest.java", replaced(recipe, re.escape(line), line + "zk.await().untilClientsWithPid(ProcessHandle.current().pid());"))
         run = f"java {path} org.junit.platform.console.ConsoleLauncher execute -c ProviderTest"
         out = self.shell(f"javac {path} ProviderTest.java; {run}", status=1)
         self.assertEqual(re.findall(r"methodName = '(\w+)'", out), ["serviceDiscovery"], out)

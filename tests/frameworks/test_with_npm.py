@@ -32,6 +32,25 @@ async function addJob(hosts) {
 """
 ADDS_JOB = ADD_JOB + "it('adds one job', () => addJob(process.env.ZOOKEEPER_CONNECT))\n"
 
+PROVIDERS = """
+for (const form of ['faulty', 'correct']) test(form, {timeout: 60_000}, async t => {
+    const zk = await ensemble(t)
+    const client = zookeeper.createClient(zk.hosts)
+    const register = done => client.create('/providers/a', zookeeper.CreateMode.EPHEMERAL, done)
+    try {
+        client.connect()
+        await promisify(client.mkdirp.bind(client))('/providers')
+        await promisify(register)()
+        client.on('connected', () => form === 'faulty' ? client.remove('/providers/a', () => register(() => {})) : register(() => {}))
+        %s
+        await zk.wait('clients', {client: process.pid})
+        await zk.wait('clients', {session: client.getSessionId()})
+    } finally {
+        client.close()
+    }
+})
+"""
+
 
 def block_with(text):
     readme = (user_project.TOP / "fixtures/node/README.md").read_text()
@@ -92,6 +111,11 @@ class Npm(user_project.Case):
         out = self.shell(f"pseudo-cluster explore --only 'create /job#:reply lost' -- {command} {name}", status=1)
         self.assertRegex(out, user_project.FINDING)
         self.assertIn("duplicated", out)
+
+    def test_always(self):
+        imports = example("node", "js").partition("\n\n")[0]
+        self.write("always.mjs", imports + PROVIDERS % user_project.always_example("node", "js", "Conditions for a period"))
+        self.assert_providers(self.shell("node --test --test-reporter=tap always.mjs", status=1), "not ok .*")
 
     def test_node_test(self):
         has_option = "--test-concurrency" in self.shell("node --help")

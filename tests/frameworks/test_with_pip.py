@@ -16,6 +16,33 @@ def zookeeper(zookeeper_module):
     zookeeper_module.reset()
     return zookeeper_module
 """
+PROVIDERS = """
+import os
+import pytest
+
+@pytest.mark.parametrize("form", ["faulty", "correct"])
+def test_provider(zookeeper, form):
+    def register():
+        if form == "faulty":
+            client.delete("/providers/a")
+        if not client.exists("/providers/a"):
+            client.create("/providers/a", ephemeral=True)
+
+    def on_state(state):
+        if state == "CONNECTED":
+            client.handler.spawn(register)
+
+    client = KazooClient(zookeeper.hosts)
+    client.start()
+    client.create("/providers/a", ephemeral=True, makepath=True)
+    client.add_listener(on_state)
+    try:
+        check_failover(zookeeper)
+        zookeeper.wait("clients", client=os.getpid())
+        zookeeper.wait("clients", session=client.client_id)
+    finally:
+        client.stop()
+"""
 
 
 @harness.peers
@@ -37,6 +64,10 @@ class Pip(user_project.Case):
         self.write("test_own.py", tests)
         self.write("test_shared.py", tests + SHARED)
         self.assert_forms(self.shell("pytest test_own.py test_shared.py", status=1), r"^(?:FAILED|ERROR) \S*", sets=2)
+
+    def test_always(self):
+        self.write("test_always.py", example("pytest", "python") + example("pytest", "python", "Conditions for a period") + PROVIDERS)
+        self.assert_providers(self.shell("pytest test_always.py::test_provider", status=1), r"^(?:FAILED|ERROR) \S*")
 
     def test_in_parallel(self):
         self.assertIn("2 passed", self.shell("pytest -n 2 test_first.py test_second.py"))

@@ -35,6 +35,11 @@ def forms(test, name, arm):
     return "".join(replaced(text, name, f"{name}_{form}") for form, text in copies.items())
 
 
+def always_example(fixture, language, heading="Options, conditions and results"):
+    """Returns the line of a README that checks `always` during the failure of the leader."""
+    return re.search(r"(?im)^.*always\(.*kill\(.*$", example(fixture, language, heading))[0]
+
+
 class Case(harness.Case):
     """The tests of a class share the project, because its installation takes most of the time."""
 
@@ -80,6 +85,12 @@ class Case(harness.Case):
         self.assertEqual(sorted(found), ["unstruck"] * sets + ["untrue"] * sets, out)
         for text in "leader-changes = 7; it is 1", "(leader) killed with SIGKILL", "never triggered":
             self.assertGreaterEqual(out.count(text), sets, f"{text} is missing in {out}")
+
+    def assert_providers(self, out, failed):
+        """Checks the output of the tests `faulty` and `correct`. The faulty provider replaces its znode after a reconnect."""
+        self.assertEqual(re.findall(failed + "(faulty|correct)", out, re.MULTILINE), ["faulty"], out)
+        self.assertIn("delete /providers/a", out)
+        self.assertNotIn("`wait clients`", out)
 
     @classmethod
     def write(cls, name, text):
