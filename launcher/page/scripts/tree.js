@@ -121,7 +121,11 @@ export class Tree {
     const newest = JSON.stringify([isServed, (isServed ? [servers.get(leader)] : [...servers.values()]).map(({ pid, zxid }) => [pid, zxid])]);
     const wanted = this.zxid ?? newest;
     const began = performance.now();
-    if (!this.visible || this.busy || !cluster || wanted === this.seen || began < this.due) return;
+    if (!cluster || wanted === this.seen) return;
+    const hasTurned = isServed !== this.isServed; // an outage has begun or ended
+    const mustWait = !this.visible || this.busy || (began < this.due && !hasTurned);
+    if (mustWait || hasTurned) this.showStale();
+    if (mustWait) return;
     this.busy = true;
     this.seen = wanted;
     this.isServed = isServed;

@@ -49,7 +49,7 @@ module.exports = {
   async dataWithoutQuorum(page, command, ...rest) {
     await page.locator("#election li").first().waitFor();
     await page.locator("#data").scrollIntoViewIfNeeded();
-    const before = await page.locator("#step-at:not(:empty)").innerText();
+    const before = await page.locator("#step-at", { hasText: "now" }).innerText();
     await page.evaluate(() => scrollTo(0, 0));
     for (const words of [["cli", "create", "/paid"], ["kill", "2,3"]]) execFileSync(command, [...rest, ...words]);
     await page.locator("#latest", { hasText: "no quorum" }).waitFor();
