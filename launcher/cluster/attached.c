@@ -8,7 +8,6 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/view.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"

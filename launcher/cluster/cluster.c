@@ -16,8 +16,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/network/dial.h"
-#include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/plan.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
@@ -197,4 +196,11 @@ char *cluster_connect_string(const struct cluster *c)
         endpoint_put(&b, reachable_host(c->members[i].client_host), c->members[i].client_port);
     }
     return bytes_text(&b);
+}
+
+const struct member *cluster_first(const struct cluster *c)
+{
+    size_t i = 0;
+    while (i + 1 < c->n && c->members[i].membership != MEMBER_IN) i++;
+    return &c->members[i];
 }

@@ -1,5 +1,5 @@
-/* A cluster is a folder with confs/, data/, logs/ and run/. This file locates the folder, describes the servers, and
- * creates and deletes their files.
+/* A cluster is a folder with confs/, data/, logs/ and run/. This file locates the folder and describes the servers.
+ * setup/setup.h creates and deletes their files.
  *
  * The default is the checkout or project folder that contains confs/zoo1.cfg, else a per-user state folder. `-C DIR`
  * and `--name NAME` select another one. Several clusters can run at the same time. */
@@ -37,6 +37,7 @@ struct cluster {
     bool made;   /* the launcher has created the folder */
     int tick_ms; /* tickTime for new configurations; 0: the default */
     int apaches; /* number of servers that run Apache ZooKeeper, the last ones; or ENGINE_ALL */
+    bool has_secure_ports; /* release_has_secure_ports() for its release of Apache ZooKeeper */
     /* Relays for servers that cannot inject network faults themselves; borrowed; NULL: none are created */
     struct relays *relays;
     struct topology topology;
@@ -81,19 +82,8 @@ int cluster_make_dir(struct cluster *c, char **why);
 /* Returns the number of servers in the folder's configuration files; 0 if there are none. */
 size_t cluster_conf_count(const struct cluster *c);
 
-/* Uses the topology of the previous start, unless the command gives options. voters: the number in the command, or 0.
- * engine: the command has the option --engine. Returns the number of servers, including observers, or 0 with *why. */
-size_t cluster_choose(struct cluster *c, size_t voters, bool engine, char **why);
-
-/* Creates folders, configurations, dataDirs and myid files for n servers, and reserves their ports. The current
- * directory must be the cluster's folder. The user's own configurations are never changed. Options go into copies in
- * run/confs/, and another number of servers gets new configurations there. Returns -1 with *why and *exit on
- * failure. */
-int cluster_prepare(struct cluster *c, size_t n, struct ports *ports, char **why, int *exit);
-
-/* Computes the plan of cluster_prepare() without carrying it out. Returns false with *why and *exit on failure. */
-struct plan_outline;
-bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, char **why, int *exit);
+/* Returns the first member that the configurations list. */
+const struct member *cluster_first(const struct cluster *c);
 
 /* Reads the definition of a quorum from the servers' configurations. Returns -1 with *why on failure. */
 int cluster_read_quorum(struct cluster *c, char **why);

@@ -10,6 +10,7 @@
 #include "launcher/cluster/network/detour.h"
 #include "launcher/cluster/setting_map.h"
 #include "launcher/cluster/start_place.h"
+#include "launcher/terminal/failure.h"
 
 /* The source of a member's ports. */
 enum plan_ports {
@@ -73,5 +74,28 @@ struct member {
     bool exact_ports; /* if another program uses one of the ports, the start fails; otherwise free ones are chosen */
     enum plan_conf conf;
 };
+
+void member_free(struct member *m);
+/* Copies a server with its texts. */
+void member_copy(struct member *m, const struct member *from);
+/* Copies what `restart` has changed, to a member without such changes. */
+void member_take_changes(struct member *m, const struct member *from);
+/* Copies tickTime, initLimit, syncLimit and forceSync. */
+void member_take_pace(struct member *m, const struct member *from);
+
+/* Returns the path of the configuration that the user edits for this member. */
+const char *member_source(const struct member *m);
+/* Returns one of the member's paths as a path for the calling process. The caller frees it. */
+char *member_path(const struct member *m, const char *path);
+
+/* Computes the definition of a quorum from the groups and weights of the members. The quorum refers to them by
+ * index. */
+struct quorum;
+void members_quorum(struct quorum *q, const struct member *members, size_t n);
+
+/* Reads a file as the configuration of server id, which starts in this place. Call member_free() in both cases. */
+bool member_read(struct member *m, const char *cfg, int id, const struct start_place *place, struct failure *f);
+/* Does the same for a configuration that start_place_read() has read. */
+bool member_take(struct member *m, struct conf *conf, int id, const struct start_place *place, struct failure *f);
 
 #endif

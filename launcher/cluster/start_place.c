@@ -36,8 +36,7 @@ void start_place_free(struct start_place *p)
 
 /* --- paths --- */
 
-/* Returns a path of the launcher as one of the calling process. The caller frees it. */
-static char *from_base(const struct start_place *p, const char *path)
+char *start_place_from_base(const struct start_place *p, const char *path)
 {
     bool needs_base = *path != '/' && p->base && strcmp(p->base, ".") != 0;
     return needs_base ? xasprintf("%s/%s", p->base, path) : xstrdup(path);
@@ -46,7 +45,7 @@ static char *from_base(const struct start_place *p, const char *path)
 /* Does the same, and returns an absolute path if the file exists. */
 static char *absolute(const struct start_place *p, const char *path)
 {
-    char *whole = from_base(p, path), *real = path_real(whole);
+    char *whole = start_place_from_base(p, path), *real = path_real(whole);
     if (!real) return whole;
 
     free(whole);
@@ -108,7 +107,7 @@ char *start_place_env_file(const struct start_place *p, const char *name)
     if (!p->env_folder) return NULL;
 
     char *inside = strcmp(p->env_folder, ".") == 0 ? xstrdup(name) : xasprintf("%s/%s", p->env_folder, name);
-    char *path = from_base(p, inside);
+    char *path = start_place_from_base(p, inside);
     bool exists = access(path, F_OK) == 0;
     free(path);
     if (exists) return inside;
@@ -150,7 +149,7 @@ static int load(const struct start_place *p, struct conf *conf, const char *path
 {
     struct deployment_env env;
     start_place_variables(p, &env);
-    char *folder = from_base(p, p->folder ? p->folder : ".");
+    char *folder = start_place_from_base(p, p->folder ? p->folder : ".");
 
     const struct conf_process process = {.folder = strcmp(folder, ".") == 0 ? NULL : folder,
                                          .server_flags = deployment_env_get(&env, CONF_SERVER_FLAGS),
@@ -188,7 +187,7 @@ bool start_place_enter(const struct start_place *p)
     deployment_env_free(&env);
     if (!p->folder) return true;
 
-    char *folder = from_base(p, p->folder);
+    char *folder = start_place_from_base(p, p->folder);
     bool ok = chdir(folder) == 0;
     free(folder);
     return ok;

@@ -26,6 +26,8 @@ void start_place_free(struct start_place *p);
 
 /* --- paths; the caller frees each result --- */
 
+/* Converts a path that is relative to `base` to one for the calling process. */
+char *start_place_from_base(const struct start_place *p, const char *path);
 /* Converts a path in the server's configuration to one for the launcher, which is relative to `base` or absolute. */
 char *start_place_resolve(const struct start_place *p, const char *path);
 /* Does the opposite: returns the path by which the server reaches a file of the launcher. */

@@ -37,7 +37,7 @@ struct topology {
     bool sasl;      /* clients can authenticate with SASL DIGEST-MD5 */
     bool kerberos;  /* clients can authenticate with Kerberos, and the cluster has a KDC */
     bool hostnames; /* clients connect to host names (network/hostnames.h) */
-    bool imports;   /* the user's servers run on a converted copy of Apache ZooKeeper's data (setup/owner_data.h) */
+    bool imports;   /* the user's servers run on a converted copy of Apache ZooKeeper's data (setup/plan/import.c) */
     int apaches;    /* cluster.apaches of the start */
     char *release;  /* version of Apache ZooKeeper; NULL: the installed one */
     /* After `add`, `remove` or a `restart` with a change, these are the members, with id, role, engine, group, weight

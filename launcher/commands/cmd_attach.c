@@ -12,7 +12,7 @@
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/members/roster.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/text.h"

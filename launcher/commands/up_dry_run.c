@@ -3,7 +3,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cli/table.h"
-#include "launcher/cluster/setup/plan_outline.h"
+#include "launcher/cluster/setup/plan/plan.h"
+#include "launcher/cluster/setup/setup.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/terminal/talk.h"
 
@@ -93,8 +94,8 @@ int up_dry_run(const struct globals *g, const struct up *up)
     if (exit) return exit;
 
     struct plan_outline plan;
-    char *why = NULL;
-    if (!cluster_plan(boot->cluster, n, &plan, &why, &exit)) return talk_fail(exit, why);
+    struct failure f = failure_new();
+    if (!cluster_plan(boot->cluster, n, &plan, &f)) return talk_failure(&f);
 
     if (g->json)
         print_json(&plan, up->fields);

@@ -7,8 +7,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
-#include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/read/conf_choice.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
@@ -17,43 +16,47 @@
 
 /* --- up FOLDER --- */
 
-/* Returns why the operands contain no member. The caller frees the text. */
-static char *no_member_text(const struct conf_search *found, const char *operand)
+/* Fails with the reason why the operands contain no member. */
+static bool refuse_operand(const struct conf_search *found, const char *operand, struct failure *f)
 {
-    if (found->n == 0) return xasprintf("%s contains no configuration (*.cfg); name the files of the servers", operand);
+    if (found->n == 0)
+        return failure_set(f, EXIT_FAILED, "%s contains no configuration (*.cfg); name the files of the servers",
+                           operand);
 
     /* A file that cannot be read has a more precise cause. */
     const char *path = found->items[0].path;
     struct member m;
-    char *problem = NULL;
-    if (member_read(&m, path, 1, &(struct start_place){0}, &problem) == 0)
-        problem = xasprintf(
+    if (member_read(&m, path, 1, &(struct start_place){0}, f))
+        failure_set(
+            f, EXIT_FAILED,
             "%s is %s, and no other file describes an ensemble; to run a standalone server, give `up` only its file",
             path, found->items[0].kind == FOUND_SAMPLE ? "a sample" : "standalone (it has no server.N lines)");
     member_free(&m);
-    return problem;
+    return false;
 }
 
-/* Collects the files of the operands. Returns NULL, or an error message that the caller frees. */
-static char *search(struct conf_search *found, char **operands, int n)
+/* Collects the files of the operands. */
+static bool search(struct conf_search *found, char **operands, int n, struct failure *f)
 {
     struct stat st = {0};
     for (int i = 0; i < n; i++) {
         if (stat(operands[i], &st) != 0 || access(operands[i], R_OK) != 0)
-            return xasprintf("cannot read %s: %s", operands[i], strerror(errno));
+            return failure_set(f, EXIT_FAILED, "cannot read %s: %s", operands[i], strerror(errno));
 
         if (S_ISDIR(st.st_mode))
             conf_search_add_folder(found, operands[i]);
         else if (S_ISREG(st.st_mode))
             conf_search_add_file(found, operands[i]);
         else
-            return xasprintf("%s is not a regular file, but a server reads its file at each start", operands[i]);
+            return failure_set(f, EXIT_FAILED, "%s is not a regular file, but a server reads its file at each start",
+                               operands[i]);
     }
 
     bool is_single_file = n == 1 && S_ISREG(st.st_mode);
     bool lists_servers = found->n_members > 0;
     for (size_t i = 0; i < found->n; i++) lists_servers |= found->items[i].kind == FOUND_TEMPLATE;
-    return lists_servers || is_single_file ? NULL : no_member_text(found, operands[0]);
+    if (lists_servers || is_single_file) return true;
+    return refuse_operand(found, operands[0], f);
 }
 
 static void report_unused(struct cluster *c, const struct conf_search *found, const struct conf_files *files)
@@ -92,11 +95,12 @@ static int take_operands(struct up *up)
     struct cluster *c = up->boot.cluster;
     struct conf_files *files = &up->files;
     struct conf_search found = {0};
-    char *why = search(&found, up->paths, up->n_paths);
-    bool ok = !why && conf_choose(files, &found, c, &why);
+    struct failure f = failure_new();
+    bool ok = search(&found, up->paths, up->n_paths, &f);
+    if (ok) ok = conf_choose(files, &found, c, &f);
     if (ok) report_unused(c, &found, files);
     conf_search_free(&found);
-    if (!ok) return talk_fail(EXIT_FAILED, why);
+    if (!ok) return talk_failure(&f);
 
     if (are_usual(c, files)) conf_files_free(files);
     files->operands = up->paths;
@@ -114,7 +118,7 @@ static int take_operands(struct up *up)
 static void take_folders_of_confs(struct up *up)
 {
     struct cluster *c = up->boot.cluster;
-    char *previous = cluster_restart_words(c), *why = NULL;
+    char *previous = cluster_restart_words(c);
     bool is_first = !previous && up->boot.n == 0 && cluster_has_users_conf(c, 1);
     free(previous);
     if (!is_first) return;
@@ -122,14 +126,15 @@ static void take_folders_of_confs(struct up *up)
     struct conf_search found = {0};
     char *confs = cluster_path(c, OWN_CONFS);
     conf_search_add_folder(&found, confs);
+    struct failure ignored = failure_new();
     bool has_folders = false;
-    if (found.n_members && conf_choose(&up->files, &found, c, &why))
+    if (found.n_members && conf_choose(&up->files, &found, c, &ignored))
         for (size_t i = 0; i < up->files.n; i++) has_folders |= up->files.folders[i] != NULL;
     if (has_folders) c->files = &up->files;
 
     conf_search_free(&found);
     free(confs);
-    free(why);
+    failure_clear(&ignored);
 }
 
 int up_take_files(struct up *up)

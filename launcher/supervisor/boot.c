@@ -12,6 +12,7 @@
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/setup.h"
 #include "launcher/supervisor/process/supervisor.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
@@ -43,12 +44,13 @@ int boot_choose_servers(const struct boot *b, size_t *n)
     if (b->engine && !engine_parse(b->engine, &cluster->apaches, &release, &why)) return talk_fail(EXIT_USAGE, why);
 
     /* The release of --engine replaces the one of the last start. */
-    *n = cluster_choose(cluster, b->n, b->engine != NULL, &why);
+    struct failure f = failure_new();
+    bool is_chosen = cluster_choose(cluster, b->n, b->engine != NULL, n, &f);
     if (b->engine) {
         free(topology->release);
         topology->release = release;
     }
-    if (why) return talk_fail(EXIT_USAGE, why);
+    if (!is_chosen) return talk_failure(&f);
 
     /* A single voter runs standalone, so an observer could not connect to it. */
     size_t voters = *n - (size_t)topology->observers;

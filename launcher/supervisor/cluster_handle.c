@@ -11,7 +11,6 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/running.h"
 #include "launcher/cluster/security/security.h"
-#include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/supervisor/boot.h"
 #include "launcher/system/plain_path.h"

@@ -48,3 +48,9 @@ void talk_print(struct bytes *text)
     fflush(stdout);
     bytes_free(text);
 }
+
+int talk_failure(struct failure *f)
+{
+    char *message = failure_take_message(f);
+    return talk_fail(f->exit, message);
+}

@@ -6,9 +6,12 @@
 
 #include "base/bytes.h"
 #include "launcher/system/exits.h"
+#include "launcher/terminal/failure.h"
 
 /* Prints an error message to standard error, "pseudo-cluster: ...". Frees why and returns code. */
 int talk_fail(int code, char *why);
+/* Does the same for a failure, whose text and advice it frees. */
+int talk_failure(struct failure *f);
 
 /* Prints the notice about the start of servers in the last line of a response, and removes it from the line. */
 void talk_notice(json_t *end);

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/own_files.h"
+#include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
@@ -469,7 +469,9 @@ bool save_exists(const struct cluster *c, const char *name)
 static bool delete_save_files(const struct cluster *c, const char *path)
 {
     char *inside = xasprintf(SAVES "%s", strrchr(path, '/'));
-    bool ok = unlink(path) == 0 || own_files_delete(c->dir, inside, NULL) == 0; /* a save can be a link */
+    struct failure f = failure_new();
+    bool ok = unlink(path) == 0 || clean_folder(c->dir, inside, &f); /* a save can be a link */
+    failure_clear(&f);
     free(inside);
     return ok;
 }

@@ -13,6 +13,8 @@ pure="lib/base lib/wire lib/control server/tree server/zab server/request"
 common="lib/os lib/secure server/conf server/store"
 running_server="server/net server/admin server/runtime server/faults server/cli"
 launcher="system terminal logs cluster znodes history supervisor cli testing twin page tools commands"
+# The folders of launcher/cluster/setup, in the same order.
+stages="records read plan write clean"
 
 main() {
     expect_quiet "includes stay in their layer or below" check_includes "$src"
@@ -24,6 +26,9 @@ main() {
     expect_quiet "every file of the pure layers is built" cat "$tmp/not-built"
     expect_quiet "the pure layers call nothing that has effects" check_calls "$tmp/objects"
     expect_quiet "the pure layers keep no state of their own" check_state "$tmp/objects"
+    expect_quiet "the stage that reads changes no file" check_reading $(objects_of launcher/cluster/setup/read)
+    expect_quiet "the plan calls only pure functions" check_plan $(objects_of launcher/cluster/setup/plan launcher/cluster/setup/conf_text.c)
+    expect_quiet "the stages report a failure as one value" check_failures "$src"
     expect_quiet "external names are unique across the archives" check_names $archives
     expect_quiet "the server links without server/faults" check_left_out $(objects_of server/runtime) libadmin.a libnet.a libstore.a libcore.a libconf.a
     plant_includes
@@ -37,7 +42,7 @@ main() {
 
 check_includes() {
     (cd "$1" && find lib server client launcher -name '*.[ch]' -print | sort) |
-        awk -v top="$1" -v pure="$pure" -v common="$common" -v running="$running_server" -v launcher="$launcher" '
+        awk -v top="$1" -v pure="$pure" -v common="$common" -v running="$running_server" -v launcher="$launcher" -v stages="$stages" '
         function add_layers(prefix, names,    name, i, n) {
             n = split(names, name, " ")
             for (i = 1; i <= n; i++) rank[prefix name[i]] = ++layers
@@ -49,6 +54,7 @@ check_includes() {
             LAST_SERVER = add_layers("", running)
             add_layers("", "client")
             add_layers("launcher/", launcher " main.c")
+            add_layers("launcher/cluster/setup/", stages " setup.h")
         }
         # Returns the first n parts of the path.
         function head_of(path, n,    part, i, head) {
@@ -88,6 +94,8 @@ check_includes() {
                 complain("tools never include each other: \"" name "\"")
             else if (from ~ /^launcher\/(tools|twin|page|testing)$/ && target ~ /^launcher\/supervisor\/.*\//)
                 complain("the parts of the supervisor are private; use cluster_handle.h instead of \"" name "\"")
+            else if (head_of(file, 4) in rank && head_of(target, 4) in rank && rank[head_of(target, 4)] > rank[head_of(file, 4)])
+                complain("\"" name "\" belongs to a later stage of up")
             else if (from == "server/net" && to == "server/store") complain("net and store never include each other: \"" name "\"")
         }
         function judge_system(name) {
@@ -116,6 +124,39 @@ check_includes() {
         }'
 }
 
+# Prints each call in these objects that changes a file.
+check_reading() {
+    "${NM:-nm}" -A -P --undefined-only "$@" | awk '
+        $2 ~ /^_*(f?open|write|mkdir|rmdir|unlink|rename|symlink|made_(open|note.*|expect|renew)|layout_open|store_take_over)(64)?$/ ||
+        $2 ~ /_(write|replace|remove|delete|move|store|make|create|drop_lists)$/ && $2 !~ /json_/ { print $1 " calls " $2 }'
+}
+
+# Prints each call in these objects that has effects. Outside the pure layers, they may call only the functions that are listed here.
+# One of them reads: start_place_path() resolves the folder of the cluster for a server that runs outside it.
+check_plan() {
+    printf '%s\n' "$@" >"$tmp/plan-objects"
+    check_calls "$tmp/plan-objects"
+    {
+        "${NM:-nm}" -A -P --defined-only --extern-only $archives | sed 's/^/project /'
+        "${NM:-nm}" -A -P --defined-only --extern-only libwire.a libcore.a "$@" | sed 's/^/pure /'
+        "${NM:-nm}" -A -P --undefined-only "$@" | sed 's/^/call /'
+    } | awk '
+        BEGIN {
+            listed = "^_?((advice|failure|fields?|setting|vote_list|disk_has)_.*|.*_free|word_json|text_line|engine_name" \
+                "|cluster_(add_notice|first|path)|member_(copy|source|take_changes|take_pace)|members_quorum|history_end_is_newer" \
+                "|site_(id|has_conf|is_users|first_users)|conf_(files_place|folder|is_in_copies|option_find)|client_port_key" \
+                "|topology_(adapt|drop_members|exceeds_port|fits|has_groups|reconfigures|sets|vote)|security_(covers_quorum|fits|takes)" \
+                "|address_is_wildcard|reachable_host|hostnames_first_address|relays_port|start_place_path)$"
+        }
+        $1 != "call" { kind[$3] = $1 }
+        $1 == "call" && kind[$3] == "project" && $3 !~ listed { print $2 " calls " $3 }'
+}
+
+# Prints each parameter in the four stages that is a part of launcher/terminal/failure.h.
+check_failures() {
+    (cd "$1/launcher/cluster/setup" && grep -rnE --include='*.[ch]' 'char \*\*why|int \*exit' setup.h read plan write clean) || :
+}
+
 # Differences between kinds of members belong in launcher/cluster/members/kind.h.
 check_kinds() {
     (cd "$1" && grep -rn --include='*.[ch]' 'ENGINE_[A-Z]' launcher/supervisor launcher/tools/torture) || :
@@ -135,10 +176,10 @@ check_raw_calls() {
 }
 
 # A file that the user names is written with launcher/system/output_file.h, and the data of a server are deleted with
-# launcher/cluster/setup/data_folder.h. The other files in these lists write or delete only what the launcher has named itself.
+# launcher/cluster/setup/write/write.h. The other files in these lists write or delete only what the launcher has named itself.
 check_user_files() {
     banned_except "$1" 'fopen\(.*, "[wa]|freopen\(|[^_a-z]creat\(|O_TRUNC|json_dump_file\(|[^_a-z]rename(at)?\(|file_replace\(' \
-        'output_file|wallclock_steps|attached|made|running|topology|start_record|member_files|release|security|ops_name|sandbox_linux|test_report|phases|apache|saves|usage|history_mark'
+        'output_file|wallclock_steps|attached|made|running|topology|start_record|release|security|ops_name|sandbox_linux|test_report|phases|apache|saves|usage|history_mark'
     banned_except "$1" 'remove_tree(_leaving)?\(' 'running|release|cluster_handle|supervisor|original_data'
 }
 
@@ -290,7 +331,8 @@ plant_includes() {
     plant launcher/tools/explore/planted.h '#include "launcher/supervisor/ops/ops.h"'
     plant launcher/tools/ui/ui.c '#include "launcher/tools/explore/planted.h"'
     plant launcher/supervisor/process/supervisor.c '#include "launcher/tools/explore/planted.h"'
-    plant launcher/cluster/setup/confs.c '#include "net/planted.h"'
+    plant launcher/cluster/setup/plan/ports.c '#include "launcher/cluster/setup/write/write.h"'
+    plant launcher/cluster/setup/write/confs.c '#include "net/planted.h"'
     plant client/zk.c '#include "launcher/commands/planted.h"'
     plant lib/base/buf.c '#include "net/planted.h"'
     plant server/net/planted.c '#include "store/planted.h"'
@@ -316,6 +358,10 @@ plant_includes() {
     expect_found 'zk.c:.*includes "launcher/commands/planted.h"'
     expect_found 'trace_event.c:.*<sqlite3.h>'
     expect_found 'store/clock.c:.*<event2/event.h>'
+    expect_found 'plan/ports.c:.*later stage'
+    plant launcher/cluster/setup/plan/plan.h 'int planted(char **why);'
+    look check_failures "$tmp"
+    expect_found 'plan.h:.*planted'
     look check_kinds "$tmp"
     expect_found 'ops.c:.*ENGINE_APACHE'
     plant launcher/tools/data/cmd_export.c 'FILE *f = fopen(file, "w");'
@@ -337,6 +383,10 @@ plant_purpose() {
 }
 
 plant_symbols() {
+    look check_plan launcher/cluster/setup/read/survey.o
+    expect_found 'calls _*server_files_exist'
+    look check_reading launcher/cluster/setup/write/data.o
+    expect_found 'calls _*file_write'
     look check_names libwire.a libwire.a
     expect_found '^xrealloc libwire'
     echo 'int faults_open(void); int planted(void); int planted(void) { return faults_open(); }' >"$tmp/needs.c"

@@ -12,7 +12,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/network/relay.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"

@@ -8,13 +8,15 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "launcher/cluster/apache/apache_conf.h"
 #include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/network/relay.h"
 #include "launcher/cluster/security/security.h"
-#include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/plan_apply.h"
+#include "launcher/cluster/setup/conf_text.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
+#include "launcher/cluster/setup/write/write.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 
@@ -153,7 +155,8 @@ static bool use_copy(const struct cluster *c, struct member *m, char **why)
     return true;
 }
 
-static bool change_settings(const struct cluster *c, struct member *m, const struct setting_map *sets, char **why)
+static bool change_settings(const struct cluster *c, struct member *m, const struct setting_map *sets,
+                            struct failure *f)
 {
     bool had_certificate = security_covers_quorum(&c->topology, m);
     setting_map_merge(&m->changes, sets);
@@ -166,15 +169,15 @@ static bool change_settings(const struct cluster *c, struct member *m, const str
         bool is_in_file = topology_sets(&c->topology, s->key) || setting_map_find(&m->changes, s->key);
         if (!is_in_file) setting_map_set(&changes, s->key, s->value, s->origin, s->reason);
     }
-    bool ok = !stores.n || security_issue(m, CERTIFICATE_FOR_SERVERS, CERTIFICATE_RENEWED, why);
+    bool ok = !stores.n || security_issue(m, CERTIFICATE_FOR_SERVERS, CERTIFICATE_RENEWED, &f->text);
 
     setting_map_merge(&changes, sets);
-    ok = ok && change_file(m->cfg, m->cfg, &changes, why);
+    ok = ok && change_file(m->cfg, m->cfg, &changes, &f->text);
     if (ok) start_record_changed(c, m, &changes);
-    ok = ok && (!m->run_cfg || change_file(m->run_cfg, m->run_cfg, &changes, why));
+    ok = ok && (!m->run_cfg || change_file(m->run_cfg, m->run_cfg, &changes, &f->text));
     setting_map_free(&stores);
     setting_map_free(&changes);
-    return ok && member_read_back(m, why);
+    return ok && member_read_back(m, f);
 }
 
 /* --- the engine --- */
@@ -190,14 +193,18 @@ static void end_relay(struct cluster *c, size_t at, struct ports *ports)
     m->run_cfg = NULL;
 }
 
-static bool change_engine(struct cluster *c, size_t at, enum engine engine, struct ports *ports, char **why)
+static bool change_engine(struct cluster *c, size_t at, enum engine engine, struct ports *ports, struct failure *f)
 {
     struct member *m = &c->members[at];
-    if (!member_move_data_aside(m, why)) return false;
+    if (!member_move_data_aside(m, f)) return false;
     start_record_emptied(c, m->id);
     if (m->run_cfg) end_relay(c, at, ports);
     m->engine = engine;
-    return plan_apply_engine(c, at, ports, why);
+
+    if (!reserve_for_apache(c, at, c->n, ports, f)) return false;
+    if (!write_conf(c, at, f)) return false;
+    if (!write_folders(m, f)) return false;
+    return apache_confs(c, ports, &f->text) == 0;
 }
 
 /* --- the address --- */
@@ -242,16 +249,17 @@ static bool change_address(struct cluster *c, size_t at, struct ports *ports, ch
 }
 
 bool member_change_apply(struct cluster *c, size_t at, const struct member_change *change, struct ports *ports,
-                         char **why)
+                         struct failure *f)
 {
     struct member *m = &c->members[at];
-    if (change->moves && !change_address(c, at, ports, why)) return false;
+    if (change->moves && !change_address(c, at, ports, &f->text)) return false;
     if (!change->settings.n && !change->has_engine) return true;
-    if (!use_copy(c, m, why)) return false;
-    if (member_change_empties(m, change) && !change_engine(c, at, change->engine, ports, why)) return false;
+    if (!use_copy(c, m, &f->text)) return false;
+    if (member_change_empties(m, change) && !change_engine(c, at, change->engine, ports, f)) return false;
     if (change->has_engine) {
         free(m->home);
         m->home = change->home ? xstrdup(change->home) : NULL;
     }
-    return (!change->settings.n || change_settings(c, m, &change->settings, why)) && membership_store_changes(c, why);
+    return (!change->settings.n || change_settings(c, m, &change->settings, f)) &&
+           membership_store_changes(c, &f->text);
 }

@@ -34,8 +34,8 @@ bool member_change_empties(const struct member *m, const struct member_change *c
 void member_change_add_undo(struct setting_map *undo, const struct member *m, const struct member_change *change);
 
 /* Changes the files, ports and relays of a member without a process. The current directory must be the cluster's
- * folder. Returns false with *why on failure. */
+ * folder. */
 bool member_change_apply(struct cluster *c, size_t at, const struct member_change *change, struct ports *ports,
-                         char **why);
+                         struct failure *f);
 
 #endif

@@ -9,7 +9,7 @@
 #include "conf/conf.h"
 #include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/network/dial.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/plan/plan.h"
 #include "wire/membership.h"
 
 /* --- changes by the servers --- */

@@ -1,17 +1,14 @@
 /* Compares the files of a member with its record, and describes the differences. */
-#include "launcher/cluster/changes/start_report.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "conf/client_port.h"
-#include "launcher/cluster/setup/plan.h"
+#include "launcher/cluster/changes/restart.h"
+#include "launcher/cluster/setup/conf_text.h"
+#include "launcher/cluster/setup/plan/plan.h"
 #include "launcher/cluster/setup/records/start_record.h"
-#include "launcher/cluster/setup/settings.h"
-#include "launcher/cluster/setup/start_check.h"
-#include "launcher/terminal/advice.h"
 #include "os/files/text.h"
 #include "store/apache/apache_files.h"
 #include "wire/properties.h"
@@ -35,11 +32,11 @@ static json_t *effective_settings(const struct cluster *c, const struct member *
     if (!m->own) return json_incref(now);
 
     struct bytes text = {0};
-    char *unreadable = NULL;
-    conf_put(&text, c, (size_t)(m - c->members), &unreadable);
+    char *users_text = conf_text(m->own);
+    conf_put(&text, c, (size_t)(m - c->members), users_text);
     json_t *settings = settings_parse(bytes_slice(&text));
     text_free(&text);
-    free(unreadable);
+    free(users_text);
 
     /* A restart takes the port from the source before it writes the copy. */
     json_object_set(settings, "clientPort", json_object_get(now, "clientPort"));
@@ -85,9 +82,9 @@ static void put_list(struct bytes *b, const struct cluster *c, const struct memb
     /* Different lists are no error here, because a rolling change edits one file after the other. */
     struct site site;
     site_read(&site, c, ".");
-    char *problem = site_problem(&site, site.listed);
-    if (problem) bytes_printf(b, "warning: %s\n", problem);
-    free(problem);
+    struct failure f = failure_new();
+    if (!plan_check_ensemble(&site, site.listed, &f)) bytes_printf(b, "warning: %s\n", f.text);
+    failure_clear(&f);
     site_free(&site);
 }
 
@@ -102,7 +99,7 @@ static void put_former_owner(struct bytes *b, const struct cluster *c, const str
 {
     for (int id = 0; id < SERVER_IDS; id++) {
         const char *folder = start_record_of(c, id)->data_dir;
-        if (id != m->id && folder && cluster_same_folder(c, folder, m->data_dir))
+        if (id != m->id && folder && member_same_folder(m, folder, m->data_dir))
             bytes_printf(b, "warning: the dataDir of zoo%d, %s, was last used by zoo%d\n", m->id, m->data_dir, id);
     }
 }
@@ -112,8 +109,8 @@ static void put_folders(struct bytes *b, const struct cluster *c, const struct m
     const struct start_record *r = start_record_of(c, m->id);
     if (!r->data_dir || !r->log_dir) return;
 
-    bool same_data = cluster_same_folder(c, r->data_dir, m->data_dir);
-    bool same_log = cluster_same_folder(c, r->log_dir, m->log_dir);
+    bool same_data = member_same_folder(m, r->data_dir, m->data_dir);
+    bool same_log = member_same_folder(m, r->log_dir, m->log_dir);
     if (!same_data && has_data(r->data_dir, r->data_dir))
         bytes_printf(b, "warning: zoo%d does not use its data in %s, because its dataDir is now %s\n", m->id,
                      r->data_dir, m->data_dir);
@@ -192,8 +189,9 @@ void start_report_pending(struct bytes *b, const struct cluster *c, const struct
     json_t *before = start_record_settings(c, m);
     if (!before || (m->conf == PLAN_CONF_WRITE && access(m->cfg, F_OK) != 0)) return;
 
-    char *problem = start_check_files(c, m);
-    if (problem) {
+    struct failure f = failure_new();
+    if (!member_check_files(c, m, &f)) {
+        char *problem = failure_take_message(&f);
         bytes_printf(b, "warning: zoo%d still runs, but could not restart with its changed files: %s\n", m->id,
                      problem);
         free(problem);

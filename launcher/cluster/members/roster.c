@@ -7,7 +7,6 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
 #include "os/files/text.h"
 #include "os/names/address.h"
 

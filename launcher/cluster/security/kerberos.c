@@ -12,7 +12,6 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/plain_path.h"
 #include "launcher/system/program.h"

@@ -16,7 +16,6 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cluster/network/hostnames.h"
-#include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"

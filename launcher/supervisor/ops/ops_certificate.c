@@ -4,7 +4,6 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/supervisor/ops/certificates.h"

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/data_folder.h"
-#include "launcher/cluster/setup/plan_apply.h"
+#include "launcher/cluster/setup/clean/clean.h"
+#include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/write/write.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
 #include "launcher/supervisor/process/losses.h"
@@ -31,7 +31,7 @@ static bool begin(struct op *o, const json_t *request)
     targets_each(v, o) {
         if (member_has_managed_data(v->member)) continue;
         const struct member *m = v->member;
-        const char *outside = data_folder_is_managed(m->data_dir) ? m->log_dir : m->data_dir;
+        const char *outside = made_manages(".", m->data_dir) ? m->log_dir : m->data_dir;
         char *why = xasprintf(
             "zoo%d has data in %s, but this command deletes data only inside the cluster's folder, or in a folder "
             "that pseudo-cluster has created behind a link in it; instead, stop the server, move its data away "
@@ -59,10 +59,13 @@ static bool start_empty(struct op *o)
 {
     targets_each(v, o) {
         losses_before_deletion(v);
-        bool is_deleted = member_drop_data(o->supervisor->cluster, v->member, &o->error);
+        struct failure f = failure_new();
+        bool is_deleted = member_drop_data(o->supervisor->cluster, v->member, &f);
         losses_after_deletion(v);
-        if (!is_deleted) return false;
-        if (member_make(v->member, &o->error) != 0) return false;
+        if (is_deleted && write_folders(v->member, &f)) continue;
+
+        o->error = failure_take_message(&f);
+        return false;
     }
     start_order_run(o->supervisor, op_target_set(o), START_ACCEPT_LOSS);
     return true;

@@ -7,7 +7,6 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/changes/member_change.h"
-#include "launcher/cluster/setup/confs.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/outage.h"
@@ -204,7 +203,11 @@ static bool step_start(struct op *o)
         if (!(stopped & member_bit((int)i))) continue;
         unfinished_read(&s->servers[i]); /* before its data may be moved */
         member_change_add_undo(&s->servers[i].undo, s->servers[i].member, &rolling(o)->change);
-        if (!member_change_apply(s->cluster, i, &rolling(o)->change, &s->ports, &o->error)) return false;
+        struct failure f = failure_new();
+        if (!member_change_apply(s->cluster, i, &rolling(o)->change, &s->ports, &f)) {
+            o->error = failure_take_message(&f);
+            return false;
+        }
         relays_start(&s->relays, s->base, &s->links);
     }
 

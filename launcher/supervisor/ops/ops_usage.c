@@ -7,7 +7,7 @@
 #include "control/committed_fields.h"
 #include "control/usage_record.h"
 #include "launcher/cluster/control_message.h"
-#include "launcher/cluster/setup/own_files.h"
+#include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/terminal/fields.h"
@@ -22,7 +22,9 @@ static bool can_count(const struct server *v)
 void usage_clear(struct supervisor *s)
 {
     lineage_begin(&s->lineage, clock_us());
-    own_files_delete(".", USAGE_FOLDER, NULL);
+    struct failure ignored = failure_new();
+    clean_folder(".", USAGE_FOLDER, &ignored);
+    failure_clear(&ignored);
 }
 
 /* The control message that makes a server count requests. */

@@ -13,10 +13,10 @@
 
 #include "base/xalloc.h"
 #include "control/exit_code.h"
-#include "launcher/cluster/changes/member_start.h"
+#include "launcher/cluster/changes/restart.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
-#include "launcher/cluster/setup/start_check.h"
+#include "launcher/cluster/setup/write/write.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
@@ -339,7 +339,9 @@ enum obstacle server_obstacle(const struct server *v)
 
     /* If two members share a folder, its lock belongs to the healthy one, which must not be stopped. */
     bool is_locked = member_folder_user(m) != 0;
-    char *conflict = is_locked ? start_check_edits(v->of->cluster, m) : NULL;
+    struct failure f = failure_new();
+    if (is_locked) member_check_edits(v->of->cluster, m, &f);
+    char *conflict = failure_take_message(&f);
     bool has_conflict = conflict != NULL;
     free(conflict);
     if (is_locked && !has_conflict) return OBSTACLE_LOCKED;

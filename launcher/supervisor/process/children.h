@@ -43,7 +43,7 @@ struct server {
     bool stale;              /* its process was started with a previous list of members */
     int64_t members_version; /* version of its list of members, as last reported; from its files until then */
 
-    json_t *tried_settings; /* of its source at the last attempt to start it (setup/settings.h); NULL before */
+    json_t *tried_settings; /* of its source at the last attempt to start it (setup/conf_text.h); NULL before */
     bool has_bad_source;    /* member_reload() has failed for tried_settings */
 };
 

@@ -6,10 +6,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/changes/member_start.h"
-#include "launcher/cluster/changes/start_report.h"
+#include "launcher/cluster/changes/restart.h"
+#include "launcher/cluster/setup/read/read.h"
 #include "launcher/cluster/setup/records/start_record.h"
-#include "launcher/cluster/setup/settings.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
@@ -95,18 +94,18 @@ char *start_prepare(struct server *v)
     if (s->cluster->attached) return NULL;
 
     /* Before the first start, the plan has checked and written the files. */
-    char *why = NULL;
+    struct failure f = failure_new();
     bool is_planned = !v->tried_settings;
     if (!is_planned) {
         bool is_edited = v->has_bad_source || start_is_edited(v);
-        v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), is_edited, &s->ports, &why);
-        if (!why) member_restore_folders(m, &why);
+        v->has_bad_source = !member_reload(s->cluster, (size_t)(v - s->servers), is_edited, &s->ports, &f);
+        if (!v->has_bad_source) member_restore_folders(m, &f);
     }
 
     json_t *generated = is_planned && m->conf == PLAN_CONF_WRITE ? start_record_settings(s->cluster, m) : NULL;
     json_decref(v->tried_settings);
     v->tried_settings = generated ? json_copy(generated) : settings_read(m);
-    if (why) return why;
+    if (f.text) return failure_take_message(&f);
 
     struct bytes notice = {0};
     start_report_changes(&notice, s->cluster, m, v->tried_settings, is_planned);

@@ -12,7 +12,7 @@
 #include "base/xalloc.h"
 #include "control/weak.h"
 #include "launcher/cluster/network/hostnames.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/supervisor/ops/ops_members.h"

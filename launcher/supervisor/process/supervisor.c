@@ -16,6 +16,7 @@
 #include "launcher/cluster/control_socket.h"
 #include "launcher/cluster/running.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/setup.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
@@ -299,19 +300,19 @@ __attribute__((noreturn)) static void supervise(const struct supervisor_options 
 {
     struct supervisor *s = supervisor_new(o);
     char *why = NULL;
-    int exit_code = EXIT_FAILED;
+    struct failure f = failure_new();
     detach(fd);
     name_channel();
     if (enter_folder(s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
     /* The fork server loads while the configurations are written. */
     if (!s->cluster->attached) forks_begin(s, o->n);
     if (take_folder(s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
-    if (cluster_prepare(s->cluster, o->n, &s->ports, &why, &exit_code) != 0 ||
-        save_finish_reset(s->cluster, &why) != 0) {
+    if (!cluster_prepare(s->cluster, o->n, &s->ports, &f)) {
         leave_folder(s);
-        fail(OWNER_FD, exit_code, why);
+        why = failure_take_message(&f);
+        fail(OWNER_FD, f.exit, why);
     }
-    if (!kdc_prepare(s, &why)) {
+    if (save_finish_reset(s->cluster, &why) != 0 || !kdc_prepare(s, &why)) {
         leave_folder(s);
         fail(OWNER_FD, EXIT_FAILED, why);
     }

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"

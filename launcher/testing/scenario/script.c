@@ -10,7 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"

@@ -9,7 +9,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/setup/read/working_folder.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/twin/read/original_read.h"
 #include "launcher/znodes/replace.h"
 #include "os/files/file.h"

@@ -1,6 +1,4 @@
 /* Finds the id of the server for each of the user's files, and checks that they are an ensemble on this machine. */
-#include "launcher/cluster/setup/read/conf_choice.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -8,8 +6,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/read/working_folder.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 #include "store/dir.h"
 
 #define TWIN_ADVICE "`up --like FILE` starts a local copy of the ensemble"
@@ -48,43 +45,47 @@ static char *stored_path(const struct cluster *c, const char *path)
     return stored;
 }
 
-/* --- checks of one file; each returns a problem that the caller frees, or NULL --- */
+/* --- checks of one file --- */
 
-static char *path_problem(const struct cluster *c, const struct member_file *f)
+static bool check_paths(const struct cluster *c, const struct member_file *file, struct failure *f)
 {
-    const struct conf *conf = &f->conf;
-    char *stored = stored_path(c, conf->path), *problem = NULL;
+    const struct conf *conf = &file->conf;
+    char *stored = stored_path(c, conf->path);
+    bool ok = true;
 
     /* If nothing shows where the owner starts the server, it runs in the cluster's folder. */
     bool is_relative = *conf->data_dir != '/' || *conf->data_log_dir != '/';
-    bool runs_elsewhere = !f->place.folder && *stored == '/' && !dir_same(c->dir, ".");
+    bool runs_elsewhere = !file->place.folder && *stored == '/' && !dir_same(c->dir, ".");
 
-    if (strpbrk(stored, "\n\r") || (f->place.folder && strpbrk(f->place.folder, "\n\r")))
-        problem = xasprintf("%s: the path contains a line break; rename the file or its folder", conf->path);
+    if (strpbrk(stored, "\n\r") || (file->place.folder && strpbrk(file->place.folder, "\n\r")))
+        ok = failure_set(f, EXIT_FAILED, "%s: the path contains a line break; rename the file or its folder",
+                         conf->path);
     else if (conf_is_in_copies(stored))
-        problem =
-            xasprintf("%s: `up` overwrites the files in " COPIED_CONFS "/; copy them to another folder", conf->path);
+        ok = failure_set(f, EXIT_FAILED,
+                         "%s: `up` overwrites the files in " COPIED_CONFS "/; copy them to another folder", conf->path);
     else if (is_relative && runs_elsewhere)
-        problem = xasprintf("%s: a relative dataDir or dataLogDir would be in the cluster's folder, %s; leave out -C "
-                            "and --name, or use absolute paths",
-                            conf->path, c->dir);
+        ok = failure_set(f, EXIT_FAILED,
+                         "%s: a relative dataDir or dataLogDir would be in the cluster's folder, %s; leave out -C "
+                         "and --name, or use absolute paths",
+                         conf->path, c->dir);
     free(stored);
-    return problem;
+    return ok;
 }
 
 /* A server with the address of another machine in its list would try to join the ensemble there. */
-static char *server_problem(const struct conf *conf, const struct membership_server *s)
+static bool check_server(const struct conf *conf, const struct membership_server *s, struct failure *f)
 {
     if (s->sid < 0 || s->sid > SERVER_ID_MOST)
-        return xasprintf("%s:%d: server.%" PRId64 ": pseudo-cluster needs ids from 0 to %d; " TWIN_ADVICE, conf->list,
-                         s->line, s->sid, SERVER_ID_MOST);
+        return failure_set(f, EXIT_FAILED,
+                           "%s:%d: server.%" PRId64 ": pseudo-cluster needs ids from 0 to %d; " TWIN_ADVICE, conf->list,
+                           s->line, s->sid, SERVER_ID_MOST);
 
     struct ports ports = {0};
     int error = ports_reserve(&ports, s->host, 0) ? 0 : errno;
     ports_release(&ports);
-    if (error != ENOENT && error != EADDRNOTAVAIL) return NULL;
-    return xasprintf("%s:%d: server.%" PRId64 ": %s is %s; " TWIN_ADVICE, conf->list, s->line, s->sid, s->host,
-                     error == ENOENT ? "an unknown host name" : "not an address of this machine");
+    if (error != ENOENT && error != EADDRNOTAVAIL) return true;
+    return failure_set(f, EXIT_FAILED, "%s:%d: server.%" PRId64 ": %s is %s; " TWIN_ADVICE, conf->list, s->line, s->sid,
+                       s->host, error == ENOENT ? "an unknown host name" : "not an address of this machine");
 }
 
 /* --- reading --- */
@@ -103,11 +104,11 @@ static struct start_place find_place(const struct conf_choice *w, const struct f
     return working_folder_find(&q);
 }
 
-static void member_file_free(struct member_file *f)
+static void member_file_free(struct member_file *file)
 {
-    conf_free(&f->conf);
-    start_place_free(&f->place);
-    *f = (struct member_file){0};
+    conf_free(&file->conf);
+    start_place_free(&file->place);
+    *file = (struct member_file){0};
 }
 
 /* Reads the files that list servers. An invalid one only gets its problem, because it may be a template that no server
@@ -118,43 +119,46 @@ static void read_files(struct conf_choice *w)
     for (struct found_conf *found = w->found->items; found < w->found->items + w->found->n; found++) {
         if (found->kind != FOUND_MEMBER && found->kind != FOUND_TEMPLATE && w->found->n > 1) continue;
 
-        struct member_file *f = &w->files[w->n];
-        f->id = NO_SERVER;
+        struct member_file *file = &w->files[w->n];
+        file->id = NO_SERVER;
         const struct start_place place = find_place(w, found, &former);
-        start_place_read(&place, &f->conf, found->path, &found->problem);
-        f->place = place;
-        for (size_t k = 0; k < f->conf.membership.n_servers && !found->problem; k++)
-            found->problem = server_problem(&f->conf, &f->conf.membership.servers[k]);
-        if (!found->problem) found->problem = path_problem(w->cluster, f);
+        struct failure f = failure_new();
+        bool ok = start_place_read(&place, &file->conf, found->path, &f.text) == 0;
+        file->place = place;
+        for (size_t k = 0; ok && k < file->conf.membership.n_servers; k++)
+            ok = check_server(&file->conf, &file->conf.membership.servers[k], &f);
+        if (ok) ok = check_paths(w->cluster, file, &f);
 
-        if (found->problem)
-            member_file_free(f);
+        found->problem = failure_take_message(&f);
+        if (!ok)
+            member_file_free(file);
         else
             w->n++;
     }
     conf_files_free(&former);
 }
 
-/* Returns the problem of the invalid file that most probably belongs to this server, or NULL. The caller frees it. */
-static char *invalid_file_problem(const struct conf_search *found, int id)
+/* Fails if a file is invalid. Reports the one that most probably belongs to this server. */
+static bool check_all_valid(const struct conf_search *found, int id, struct failure *f)
 {
     const struct found_conf *best = NULL;
     int most = -1;
-    for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
-        int evidence = 2 * (conf_last_number(f->path) == id) + (f->kind == FOUND_MEMBER);
-        if (!f->problem || evidence <= most) continue;
-        best = f;
+    for (const struct found_conf *file = found->items; file < found->items + found->n; file++) {
+        int evidence = 2 * (conf_last_number(file->path) == id) + (file->kind == FOUND_MEMBER);
+        if (!file->problem || evidence <= most) continue;
+        best = file;
         most = evidence;
     }
-    return best ? xstrdup(best->problem) : NULL;
+    if (!best) return true;
+    return failure_set(f, EXIT_FAILED, "%s", best->problem);
 }
 
 /* --- ids --- */
 
 /* Returns NO_SERVER if the file is missing or invalid. The plan reports an invalid one. */
-static long read_myid(const struct cluster *c, const struct member_file *f)
+static long read_myid(const struct cluster *c, const struct member_file *file)
 {
-    char *inside = start_place_resolve(&f->place, f->conf.data_dir), *folder = cluster_path(c, inside);
+    char *inside = start_place_resolve(&file->place, file->conf.data_dir), *folder = cluster_path(c, inside);
     char *path = xasprintf("%s/myid", folder), *text = conf_text(path), *end = NULL;
     long id = strtol(text, &end, 10);
     if (end == text) id = NO_SERVER;
@@ -167,10 +171,10 @@ static long read_myid(const struct cluster *c, const struct member_file *f)
 }
 
 /* Returns the id according to this source, or NO_SERVER if the source gives no id that the file lists. */
-static int id_from(const struct cluster *c, const struct member_file *f, enum id_source source)
+static int id_from(const struct cluster *c, const struct member_file *file, enum id_source source)
 {
-    const struct conf *conf = &f->conf;
-    const long ids[ID_SOURCES] = {[ID_MYID] = read_myid(c, f),
+    const struct conf *conf = &file->conf;
+    const long ids[ID_SOURCES] = {[ID_MYID] = read_myid(c, file),
                                   [ID_FILE_NAME] = conf_last_number(file_name(conf->path)),
                                   [ID_DATA_DIR] = conf_last_number(conf->data_dir),
                                   [ID_FOLDER] = conf_last_number(conf->path)};
@@ -182,102 +186,106 @@ static int id_from(const struct cluster *c, const struct member_file *f, enum id
 }
 
 /* Gives an id to each further file for which this source has one. */
-static char *assign_ids(struct conf_choice *w, enum id_source source)
+static bool assign_ids(struct conf_choice *w, enum id_source source, struct failure *f)
 {
     bool is_new[SERVER_IDS] = {false};
-    for (struct member_file *f = w->files; f < w->files + w->n; f++) {
-        if (f->id != NO_SERVER || f->conf.core.standalone) continue;
-        int id = id_from(w->cluster, f, source);
+    for (struct member_file *file = w->files; file < w->files + w->n; file++) {
+        if (file->id != NO_SERVER || file->conf.core.standalone) continue;
+        int id = id_from(w->cluster, file, source);
         if (id == NO_SERVER) continue;
         if (is_new[id])
-            return xasprintf("%s and %s both describe server.%d, according to %s; give each server its own dataDir and "
-                             "myid, or name only the files of the servers",
-                             w->by_id[id]->path, f->conf.path, id,
-                             source == ID_MYID ? "the file myid in their dataDirs" : "their paths");
+            return failure_set(
+                f, EXIT_FAILED,
+                "%s and %s both describe server.%d, according to %s; give each server its own dataDir and "
+                "myid, or name only the files of the servers",
+                w->by_id[id]->path, file->conf.path, id,
+                source == ID_MYID ? "the file myid in their dataDirs" : "their paths");
 
         /* A template from which the user has copied the other files loses to the stronger evidence of a copy. */
         if (w->by_id[id]) continue;
-        f->id = id;
-        w->by_id[id] = &f->conf;
+        file->id = id;
+        w->by_id[id] = &file->conf;
         is_new[id] = true;
     }
-    return NULL;
+    return true;
 }
 
-/* Returns why no file describes a server that `conf` lists. */
-static char *missing_text(const struct conf_choice *w, const struct conf *conf, int id)
+/* Fails with the reason why no file describes a server that `conf` lists. */
+static bool refuse_missing(const struct conf_choice *w, const struct conf *conf, int id, struct failure *f)
 {
     for (size_t i = 0; i < w->found->n; i++) {
-        const struct found_conf *f = &w->found->items[i];
-        if (f->kind != FOUND_STANDALONE || conf_last_number(f->path) != id) continue;
+        const struct found_conf *file = &w->found->items[i];
+        if (file->kind != FOUND_STANDALONE || conf_last_number(file->path) != id) continue;
 
         struct conf other;
-        char *problem = NULL;
-        if (conf_read(&other, f->path, &problem) == 0)
-            problem = xasprintf("%s lists server.%d, but no file describes that server: %s has no server.N lines",
-                                conf->path, id, f->path);
+        if (conf_read(&other, file->path, &f->text) == 0)
+            failure_set(f, EXIT_FAILED,
+                        "%s lists server.%d, but no file describes that server: %s has no server.N lines", conf->path,
+                        id, file->path);
         conf_free(&other);
-        return problem;
+        return false;
     }
 
-    char *invalid = invalid_file_problem(w->found, id);
-    if (invalid) return invalid;
+    if (!check_all_valid(w->found, id, f)) return false;
 
-    for (const struct member_file *f = w->files; f < w->files + w->n; f++)
-        if (f->id == NO_SERVER && !f->conf.core.standalone)
-            return xasprintf("%s: the id of this server is unknown, and server.%d has no file; each server needs its "
-                             "own file, and its id in %s/myid",
-                             f->conf.path, id, f->conf.data_dir);
-    return xasprintf(
+    for (const struct member_file *file = w->files; file < w->files + w->n; file++)
+        if (file->id == NO_SERVER && !file->conf.core.standalone)
+            return failure_set(f, EXIT_FAILED,
+                               "%s: the id of this server is unknown, and server.%d has no file; each server needs its "
+                               "own file, and its id in %s/myid",
+                               file->conf.path, id, file->conf.data_dir);
+    return failure_set(
+        f, EXIT_FAILED,
         "%s lists server.%d, but no file describes that server; give `up` one file for each server. " TWIN_ADVICE,
         conf->path, id);
 }
 
 /* Checks that each server in the list has a file. A list with a version can contain the changes of `add` and
  * `remove`, which the plan completes, unless an invalid file can be the missing one. */
-static char *list_problem(const struct conf_choice *w, const struct conf *conf)
+static bool check_list(const struct conf_choice *w, const struct conf *conf, struct failure *f)
 {
     const struct membership *list = &conf->membership;
-    char *problem = NULL;
-    for (size_t i = 0; i < list->n_servers && !problem; i++) {
+    for (size_t i = 0; i < list->n_servers; i++) {
         int id = (int)list->servers[i].sid;
-        if (!w->by_id[id]) problem = list->version ? invalid_file_problem(w->found, id) : missing_text(w, conf, id);
+        if (w->by_id[id]) continue;
+        if (!list->version) return refuse_missing(w, conf, id, f);
+        if (!check_all_valid(w->found, id, f)) return false;
     }
-    return problem;
+    return true;
 }
 
 /* Returns the id of a server without others. */
-static int single_id(const struct cluster *c, const struct member_file *f)
+static int single_id(const struct cluster *c, const struct member_file *file)
 {
-    const struct conf *conf = &f->conf;
+    const struct conf *conf = &file->conf;
     if (conf->membership.n_servers == 1) return (int)conf->membership.servers[0].sid;
-    long id = read_myid(c, f);
+    long id = read_myid(c, file);
     return id >= 0 && id <= SERVER_ID_MOST ? (int)id : 1;
 }
 
-static char *choose_ids(struct conf_choice *w)
+static bool choose_ids(struct conf_choice *w, struct failure *f)
 {
     const struct conf *first = &w->files[0].conf;
     if (w->n == 1 && first->membership.n_servers <= 1) {
         w->files[0].id = single_id(w->cluster, &w->files[0]);
         w->by_id[w->files[0].id] = first;
-        return NULL;
+        return true;
     }
 
-    char *problem = NULL;
-    for (enum id_source source = 0; source < ID_SOURCES && !problem; source++) problem = assign_ids(w, source);
+    for (enum id_source source = 0; source < ID_SOURCES; source++)
+        if (!assign_ids(w, source, f)) return false;
 
     size_t n = 0;
-    for (int id = 0; id < SERVER_IDS && !problem; id++) {
+    for (int id = 0; id < SERVER_IDS; id++) {
         if (!w->by_id[id]) continue;
+        if (!check_list(w, w->by_id[id], f)) return false;
         n++;
-        problem = list_problem(w, w->by_id[id]);
     }
-    if (problem) return problem;
 
-    if (n > MEMBERS_MOST) return xasprintf("%zu servers are too many; the limit is %d", n, MEMBERS_MOST);
+    if (n > MEMBERS_MOST)
+        return failure_set(f, EXIT_FAILED, "%zu servers are too many; the limit is %d", n, MEMBERS_MOST);
     int lowest = first->membership.n_servers ? (int)first->membership.servers[0].sid : 1;
-    return n > 0 ? NULL : missing_text(w, first, lowest);
+    return n > 0 || refuse_missing(w, first, lowest, f);
 }
 
 /* --- the chosen files --- */
@@ -290,30 +298,32 @@ static const struct member_file *file_of(const struct conf_choice *w, const stru
 }
 
 /* If some servers have their own working folder, the cluster's folder is no safe guess for another one. */
-static char *folders_problem(const struct conf_choice *w)
+static bool check_folders(const struct conf_choice *w, struct failure *f)
 {
     const struct member_file *placed = NULL, *unplaced = NULL;
-    for (const struct member_file *f = w->files; f < w->files + w->n; f++) {
-        if (f->id == NO_SERVER || *f->conf.data_dir == '/') continue;
-        if (f->place.folder && !placed) placed = f;
-        if (!f->place.folder && !working_folder_has_myid(&f->place, &f->conf) && !unplaced) unplaced = f;
+    for (const struct member_file *file = w->files; file < w->files + w->n; file++) {
+        if (file->id == NO_SERVER || *file->conf.data_dir == '/') continue;
+        if (file->place.folder && !placed) placed = file;
+        if (!file->place.folder && !working_folder_has_myid(&file->place, &file->conf) && !unplaced) unplaced = file;
     }
-    if (!placed || !unplaced) return NULL;
+    if (!placed || !unplaced) return true;
 
-    return xasprintf("%s runs in %s, as its relative dataDir shows, but no folder contains %s/myid of %s; create that "
-                     "file in the folder in which you start the server",
-                     placed->conf.path, placed->place.folder, unplaced->conf.data_dir, unplaced->conf.path);
+    return failure_set(
+        f, EXIT_FAILED,
+        "%s runs in %s, as its relative dataDir shows, but no folder contains %s/myid of %s; create that "
+        "file in the folder in which you start the server",
+        placed->conf.path, placed->place.folder, unplaced->conf.data_dir, unplaced->conf.path);
 }
 
-bool conf_choose(struct conf_files *files, struct conf_search *found, const struct cluster *c, char **why)
+bool conf_choose(struct conf_files *files, struct conf_search *found, const struct cluster *c, struct failure *f)
 {
     struct conf_choice w = {.cluster = c, .found = found, .files = xcalloc(found->n, sizeof *w.files)};
     read_files(&w);
-    *why = w.n ? choose_ids(&w) : invalid_file_problem(found, 1);
-    if (!*why) *why = folders_problem(&w);
+    bool ok = w.n ? choose_ids(&w, f) : check_all_valid(found, 1, f);
+    if (ok) ok = check_folders(&w, f);
 
     *files = (struct conf_files){0};
-    for (int id = 0; !*why && id < SERVER_IDS; id++) {
+    for (int id = 0; ok && id < SERVER_IDS; id++) {
         if (!w.by_id[id]) continue;
         files->ids[files->n] = id;
         const char *folder = file_of(&w, w.by_id[id])->place.folder;
@@ -323,5 +333,5 @@ bool conf_choose(struct conf_files *files, struct conf_search *found, const stru
 
     for (size_t i = 0; i < w.n; i++) member_file_free(&w.files[i]);
     free(w.files);
-    return !*why;
+    return ok;
 }

@@ -10,9 +10,8 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/records/conf_files.h"
-#include "launcher/cluster/setup/settings.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 

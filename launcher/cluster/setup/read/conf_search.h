@@ -3,8 +3,9 @@
 #ifndef LAUNCHER_CONF_SEARCH_H
 #define LAUNCHER_CONF_SEARCH_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "launcher/cluster/setup/records/conf_files.h"
+
+/* --- the files (conf_search.c) --- */
 
 enum found_kind {
     FOUND_MEMBER,     /* it lists servers */
@@ -41,5 +42,39 @@ void conf_search_free(struct conf_search *s);
 bool conf_search_is_usual_folder(const char *name);
 /* Returns the last number in a text, such as 2 for conf/zoo2.cfg. Returns -1 if there is none. */
 long conf_last_number(const char *text);
+
+/* --- the server of each file (conf_choice.c) --- */
+
+/* Chooses one file and the working folder for each server, and checks that the servers can run on this machine. `found`
+ * must contain a file that lists servers, or only the file of a standalone server. Its invalid files get their
+ * `problem`, which is an error only if a server needs the file.
+ *
+ * A failure names a file and the cause. The plan compares the files with each other later. Call
+ * conf_files_free() in both cases. */
+bool conf_choose(struct conf_files *files, struct conf_search *found, const struct cluster *c, struct failure *f);
+
+/* --- the folder in which the owner starts a server (working_folder.c) ---
+ *
+ * No file states this folder, but the relative paths of the configuration lead to existing files only from there. */
+
+/* The question about one file. All members are borrowed. */
+struct folder_question {
+    const char *base;                /* the cluster's folder, as an absolute path */
+    const struct conf_search *found; /* all files of the ensemble */
+    const struct found_conf *file;   /* one of them */
+    const char *former;              /* the working folder at the previous start, like start_place.folder; or NULL */
+    bool has_generated_data;         /* generated configurations have used the folders data/zooN in `base` */
+};
+
+/* Returns the place of the file's server, which the caller frees. Its working folder is `base`, unless the files show
+ * another one. */
+struct start_place working_folder_find(const struct folder_question *q);
+
+/* Returns true if the dataDir of this configuration contains a file myid. */
+bool working_folder_has_myid(const struct start_place *p, const struct conf *conf);
+
+/* Returns the path of an existing folder without symbolic links: relative to `base` if it is inside, so that `base` can
+ * be moved, or else absolute. The result for `base` itself is ".". The caller frees it. */
+char *working_folder_name(const char *base, const char *folder);
 
 #endif

@@ -1,13 +1,11 @@
 /* Tries the folders in which people start a server, and chooses the one with the strongest evidence. */
-#include "launcher/cluster/setup/read/working_folder.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/system/inside.h"
 #include "os/files/real_path.h"
 #include "store/dir.h"

@@ -3,11 +3,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "os/files/text.h"
 #include "store/dir.h"
+#include "store/server_files.h"
 
 #define FORMAT_BY_POSITION  "format 1"
 #define FORMAT_WITH_IDS     "format 2"
@@ -228,4 +230,61 @@ bool cluster_has_users_conf(const struct cluster *c, int id)
 bool conf_is_in_copies(const char *path)
 {
     return strncmp(path, COPIED_CONFS "/", strlen(COPIED_CONFS "/")) == 0;
+}
+
+/* --- one configuration --- */
+
+char *conf_text(const char *path)
+{
+    struct bytes text;
+    bool is_read = text_read(&text, path, "zoo.cfg", NULL) == 0;
+    char *copy = xstrdup(is_read ? (const char *)text.data + text.head : "");
+    text_free(&text);
+    return copy;
+}
+
+bool conf_exists(const char *dir, int id, bool *ours)
+{
+    char *path = xasprintf("%s/zoo%d.cfg", dir, id);
+    struct bytes text;
+    bool read = text_read(&text, path, "zoo.cfg", NULL) == 0, there = read || access(path, R_OK) == 0;
+    if (there) *ours = read && strncmp((const char *)text.data + text.head, CONF_MARK, strlen(CONF_MARK)) == 0;
+    text_free(&text);
+    free(path);
+    return there;
+}
+
+char *conf_folder(const char *cfg)
+{
+    return strchr(cfg, '/') ? dir_parent(cfg) : xstrdup(".");
+}
+
+/* A server writes a backup of its configuration only with reconfigEnabled=true. */
+static bool is_servers_backup(const char *path)
+{
+    char *text = conf_text(path);
+    bool is = strstr(text, "reconfigEnabled") != NULL;
+    free(text);
+    return is;
+}
+
+void conf_drop_lists(const char *cfg)
+{
+    const char *slash = strrchr(cfg, '/');
+    char *dir = conf_folder(cfg);
+    char *prefix = xasprintf("%s.", slash ? slash + 1 : cfg);
+
+    struct folder_list files = folder_list(dir);
+    for (size_t i = 0; i < files.n; i++) {
+        if (strncmp(files.names[i], prefix, strlen(prefix)) != 0) continue;
+        const char *rest = files.names[i] + strlen(prefix);
+        char *path = xasprintf("%s/%s", dir, files.names[i]);
+        bool is_list = file_name_matches("dynamic.#", rest) || strncmp(rest, "dynamic.next", 12) == 0 ||
+                       file_name_matches("dynamic.#.tmp", rest);
+        if (is_list || (strcmp(rest, "bak") == 0 && is_servers_backup(path))) unlink(path);
+        free(path);
+    }
+    folder_list_free(&files);
+    free(dir);
+    free(prefix);
 }

@@ -9,6 +9,12 @@
 #define OWN_CONFS    "confs"
 #define COPIED_CONFS "run/confs"
 
+/* This file contains the folder of the current configurations and their number: "confs 3". */
+#define MEMBERS_NOTE "run/members"
+/* First line of each configuration that the launcher has written. A file without this line belongs to the user and is
+ * never overwritten. */
+#define CONF_MARK "# Written by pseudo-cluster, which writes it anew; remove this line to keep it as you edit it."
+
 /* If the ids are 1 to N, the first line is "format 1", and each further line is the path for the next id. Otherwise the
  * first line is "format 2", and each further line is an id, a blank and a path. */
 #define CONF_FILES_NOTE "run/conf-files"
@@ -35,6 +41,8 @@ bool conf_files_are_new(const struct cluster *c);
 /* Stores the files of this command. The current directory must be the cluster's folder. Returns false with *why on
  * failure. */
 bool conf_files_store(const struct cluster *c, char **why);
+/* Does the same for MEMBERS_NOTE (last_start.c). */
+bool members_note_store(const char *dir, size_t n, char **why);
 
 /* Returns the id of the server at this position, from 0. The ids of the files come first, and the next higher numbers
  * follow. Without files, the ids begin at 1. The result can exceed SERVER_ID_MOST. */
@@ -62,5 +70,14 @@ char *cluster_own_conf(const struct cluster *c, int id);
 bool cluster_has_users_conf(const struct cluster *c, int id);
 /* Returns true if this path of a member's configuration is in COPIED_CONFS. */
 bool conf_is_in_copies(const char *path);
+
+/* Returns the text of a configuration, which the caller frees; "" if it cannot be read. */
+char *conf_text(const char *path);
+/* Returns the folder of a configuration, or "." if its path has none. The caller frees it. */
+char *conf_folder(const char *cfg);
+/* Deletes the lists of members that a server has written next to its configuration. */
+void conf_drop_lists(const char *cfg);
+/* Returns true if <dir>/zoo<id>.cfg exists. *ours: the launcher has written it. */
+bool conf_exists(const char *dir, int id, bool *ours);
 
 #endif

@@ -1,21 +1,20 @@
 /* Writes and reads the record of created files, and converts that of format 1. */
 #include "launcher/cluster/setup/records/made.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
 #include "base/xalloc.h"
 #include "launcher/system/birth.h"
 #include "launcher/system/inside.h"
 #include "os/files/file.h"
 #include "os/files/folder.h"
+#include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "store/dir.h"
 #include "store/server_files.h"
@@ -317,7 +316,7 @@ static bool is_generated_data_dir(const struct reading *r, const char *name)
 }
 
 /* Returns false if the user may have put other data into a recorded data folder. Its myid is the evidence, because
- * servers replace all other files. A dataLogDir has no myid, and shares the fate of its dataDir (clean.c). */
+ * servers replace all other files. A dataLogDir has no myid, and shares the fate of its dataDir (deletion_rule.c). */
 static bool has_own_data(const struct reading *r, const char *name)
 {
     char *myid = xasprintf("%s/myid", name), *path = path_of(r->dir, name);
@@ -405,4 +404,60 @@ bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, 
 bool made_is_folder(const struct made_entry *e)
 {
     return e->kind == MADE_FOLDER || e->kind == MADE_DATA || e->kind == MADE_FILLED;
+}
+
+static bool is_data_inside(const char *base, const char *path)
+{
+    char *inner = xasprintf("%s/" VERSION_2, path);
+    char *folder = path_inside(base, path), *data = path_inside(base, inner);
+    bool is_inside = folder && data;
+    free(data);
+    free(folder);
+    free(inner);
+    return is_inside;
+}
+
+bool made_manages(const char *dir, const char *path)
+{
+    if (is_data_inside(dir, path)) return true;
+
+    struct made_record record = made_read(dir);
+    char *folder = path_of(dir, path);
+    bool is_managed = made_is(&record, dir, MADE_DATA, path) && is_data_inside(folder, ".");
+    free(folder);
+    made_free(&record);
+    return is_managed;
+}
+
+bool member_has_managed_data(const struct member *m)
+{
+    return made_manages(m->place.base, m->data_dir) && made_manages(m->place.base, m->log_dir);
+}
+
+/* --- creating --- */
+
+static void note_folder(const char *path)
+{
+    made_note(".", MADE_FOLDER, path);
+}
+
+bool folder_make(const char *path, char **why)
+{
+    char *failed = NULL;
+    if (folder_create_noting(path, note_folder, &failed) == 0) return true;
+
+    if (errno == ENOTDIR)
+        *why = xasprintf("%s is a file where a folder is needed; move it away", failed);
+    else
+        *why = xasprintf("cannot create the folder %s: %s; %s", failed, strerror(errno), file_remedy(errno));
+    free(failed);
+    return false;
+}
+
+bool file_write(const char *path, const struct bytes *text, char **why)
+{
+    made_expect(".", path);
+    bool ok = file_replace(path, text->data, text->len, 0666);
+    if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
+    return ok;
 }

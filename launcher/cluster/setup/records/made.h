@@ -14,12 +14,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "launcher/cluster/member.h"
+
 #define MADE_LIST "run/made"
 
 enum made_kind {
     MADE_FOLDER,  /* a folder, but not its content */
     MADE_DATA,    /* a folder, and the files that a server writes in it (store/server_files.h), except for myid */
-    MADE_FILLED,  /* a folder, and the files that own_files.h lists for it */
+    MADE_FILLED,  /* a folder, and the files that clean/deletion_rule.c lists for it */
     MADE_FILE,    /* a file that is replaced when it is rewritten, so its entry has the identity of its folder */
     MADE_ONCE,    /* a file that is never rewritten: myid */
     MADE_BY_USER, /* run/, or a file in it, that existed before the record */
@@ -62,5 +64,16 @@ struct made_entry *made_find(const struct made_record *r, const char *dir, const
 /* Returns true if the record has this kind for the path. */
 bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, const char *path);
 bool made_is_folder(const struct made_entry *e);
+
+/* Returns true if commands may delete or move the data in this folder: it is inside `dir`, or the launcher has created
+ * it. Returns false if version-2 is a link to another place outside. */
+bool made_manages(const char *dir, const char *path);
+/* Returns true if that applies to both folders of the member, because a log is useless without its snapshots. */
+bool member_has_managed_data(const struct member *m);
+
+/* These create a folder with its parents, or replace a file atomically, and record what is new. The current directory
+ * must be the cluster's folder. They return false with *why on failure. */
+bool folder_make(const char *path, char **why);
+bool file_write(const char *path, const struct bytes *text, char **why);
 
 #endif

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/settings.h"
+#include "launcher/cluster/setup/conf_text.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 
@@ -47,11 +47,6 @@ static bool describes(const struct start_record *r, const struct member *m)
 static void update_file(const struct cluster *c, int id)
 {
     if (start_record_of(c, id)->stored) start_record_store(c, id);
-}
-
-const char *member_source(const struct member *m)
-{
-    return m->own ? m->own : m->cfg;
 }
 
 void start_records_new(struct cluster *c)
@@ -163,13 +158,8 @@ void start_record_changed(const struct cluster *c, const struct member *m, const
 
 void start_record_emptied(const struct cluster *c, int id)
 {
-    /* Only a supervisor has the records in memory. */
-    struct cluster holder = {.dir = c->dir, .records = c->records};
-    if (!c->records) start_records_new(&holder);
-
-    struct start_record *r = start_record_of(&holder, id);
+    struct start_record *r = start_record_of(c, id);
     set_text(&r->data_dir, "");
     set_text(&r->log_dir, "");
-    update_file(&holder, id);
-    if (!c->records) start_records_free(&holder);
+    update_file(c, id);
 }

@@ -1,11 +1,11 @@
 /* The folders and settings with which each server last started. `up` and `restart` compare the files with this record
- * (start_report.h). The file run/zooID.started keeps it while the cluster is down. */
+ * (changes/restart.h). The file run/zooID.started keeps it while the cluster is down. */
 #ifndef LAUNCHER_START_RECORD_H
 #define LAUNCHER_START_RECORD_H
 
 #include "launcher/cluster/cluster.h"
 
-/* A field is NULL if it is unknown. The settings are those of settings.h. */
+/* A field is NULL if it is unknown. The settings are those of conf_text.h. */
 struct start_record {
     char *data_dir, *log_dir; /* the folders that must contain the server's data */
     char *source;             /* the path of the file that the next two fields describe: member_source() */
@@ -14,9 +14,6 @@ struct start_record {
     json_t *stored;           /* the content of the record's file */
     bool is_loaded;
 };
-
-/* Returns the path of the configuration that the user edits for this member. */
-const char *member_source(const struct member *m);
 
 /* Creates and frees c->records. */
 void start_records_new(struct cluster *c);

@@ -13,12 +13,11 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/changes/membership.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/network/ports.h"
 #include "launcher/cluster/setup/clean/clean.h"
-#include "launcher/cluster/setup/confs.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/setup.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
@@ -159,14 +158,15 @@ TEST(confs_are_written_and_kept_and_taken_away)
 {
     struct cluster c = here();
     struct ports ports = {0};
-    int exit;
+    struct failure failure = failure_new();
     put_file("mine", "stays\n");
-    ck_assert_int_eq(cluster_prepare(&c, 3, &ports, &why, &exit), 0);
+    ck_assert(cluster_prepare(&c, 3, &ports, &failure));
     ck_assert_uint_eq(c.n, 3);
     uint16_t first = c.members[0].client_port;
     for (int id = 1; id <= 3; id++) {
         struct member m;
-        ck_assert_msg(member_read(&m, c.members[id - 1].cfg, id, &c.members[id - 1].place, &why) == 0, "%s", why);
+        ck_assert_msg(member_read(&m, c.members[id - 1].cfg, id, &c.members[id - 1].place, &failure), "%s",
+                      failure.text);
         ck_assert_uint_eq(m.client_port, c.members[id - 1].client_port);
         ck_assert_uint_eq(m.quorum_port, c.members[id - 1].quorum_port);
         ck_assert_uint_eq(m.election_port, c.members[id - 1].election_port);
@@ -187,23 +187,23 @@ TEST(confs_are_written_and_kept_and_taken_away)
     /* The same ports are used again while they are free. Otherwise other ports are chosen. Fewer servers can be
      * requested. */
     c = here();
-    ck_assert_int_eq(cluster_prepare(&c, 3, &ports, &why, &exit), 0);
+    ck_assert(cluster_prepare(&c, 3, &ports, &failure));
     ck_assert_uint_eq(c.members[0].client_port, first);
     struct cluster second = here();
     struct ports more = {0};
-    ck_assert_int_eq(cluster_prepare(&second, 3, &more, &why, &exit), 0);
+    ck_assert(cluster_prepare(&second, 3, &more, &failure));
     ck_assert_uint_ne(second.members[0].client_port, first);
     ports_release(&more);
     cluster_free(&second);
     second = here();
-    ck_assert_int_eq(cluster_prepare(&second, 1, &more, &why, &exit), 0);
+    ck_assert(cluster_prepare(&second, 1, &more, &failure));
     ck_assert(second.members[0].standalone && second.members[0].quorum_port == 0);
     ck_assert_int_eq(access("confs/zoo2.cfg", F_OK), -1);
     ports_release(&more);
     cluster_free(&second);
     ports_release(&ports);
 
-    ck_assert_msg(cluster_clean(&c, &(struct clean_report){0}, &why), "%s", why);
+    ck_assert_msg(cluster_clean(&c, &(struct clean_report){0}, &failure), "%s", failure.text);
     ck_assert_int_eq(access("data", F_OK), -1);
     ck_assert_int_eq(access("confs", F_OK), -1);
     ck_assert_int_eq(access("run", F_OK), -1);
@@ -222,8 +222,8 @@ TEST(somebodys_confs_are_used_or_left_alone)
     put_file("confs/zoo1.cfg", text);
     struct cluster c = here();
     struct ports ports = {0};
-    int exit;
-    ck_assert_msg(cluster_prepare(&c, 1, &ports, &why, &exit) == 0, "%s", why);
+    struct failure failure = failure_new();
+    ck_assert_msg(cluster_prepare(&c, 1, &ports, &failure), "%s", failure.text);
     ck_assert_uint_eq(c.members[0].client_port, port);
     ck_assert_str_eq(c.members[0].data_dir, "data/own");
     ck_assert_int_eq(c.members[0].tick_ms, 500);
@@ -232,12 +232,13 @@ TEST(somebodys_confs_are_used_or_left_alone)
      * its owner. */
     struct cluster second = here();
     struct ports more = {0};
-    ck_assert_int_eq(cluster_prepare(&second, 1, &more, &why, &exit), -1);
-    ck_assert_int_eq(exit, EXIT_PORT_BUSY);
+    ck_assert(!cluster_prepare(&second, 1, &more, &failure));
+    ck_assert_int_eq(failure.exit, EXIT_PORT_BUSY);
     char number[8];
     snprintf(number, sizeof number, "%u", port);
-    ck_assert_ptr_nonnull(strstr(why, number));
-    ck_assert_ptr_nonnull(strstr(why, "confs/zoo1.cfg"));
+    ck_assert_ptr_nonnull(strstr(failure.text, number));
+    ck_assert_ptr_nonnull(strstr(failure.text, "confs/zoo1.cfg"));
+    failure_clear(&failure);
     cluster_free(&second);
     cluster_free(&c);
     ports_release(&ports);
@@ -258,9 +259,10 @@ TEST(anothers_data_is_not_touched)
     put_file("data/zoo1/myid", "7\n");
     struct cluster c = here();
     struct ports ports = {0};
-    int exit;
-    ck_assert_int_eq(cluster_prepare(&c, 1, &ports, &why, &exit), -1);
-    ck_assert_ptr_nonnull(strstr(why, "data/zoo1/myid"));
+    struct failure failure = failure_new();
+    ck_assert(!cluster_prepare(&c, 1, &ports, &failure));
+    ck_assert_ptr_nonnull(strstr(failure.text, "data/zoo1/myid"));
+    failure_clear(&failure);
     ports_release(&ports);
     cluster_free(&c);
 }
@@ -272,7 +274,8 @@ TEST(the_list_of_what_was_made_cannot_lead_outside)
     char list[256];
     snprintf(list, sizeof list, "../%s/victim\n%s/victim\n.\n\nvictim/../victim\n", strrchr(folder, '/') + 1, folder);
     put_file(MADE_LIST, list);
-    ck_assert(cluster_clean(&c, &(struct clean_report){0}, &why));
+    struct failure failure = failure_new();
+    ck_assert(cluster_clean(&c, &(struct clean_report){0}, &failure));
     ck_assert_int_eq(access("victim", F_OK), 0);
     cluster_free(&c);
 }

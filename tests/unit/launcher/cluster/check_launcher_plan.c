@@ -4,33 +4,26 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/confs.h"
-#include "launcher/cluster/setup/plan.h"
-#include "launcher/cluster/setup/plan_outline.h"
+#include "launcher/cluster/setup/plan/plan.h"
 #include "tests/lib/golden.h"
 #include "tests/lib/unit.h"
 
-static struct site site;
 static struct cluster c;
 static struct plan p;
-static char *why;
-static int code;
+static struct failure f;
 
 static void set_up(void)
 {
-    site = (struct site){0};
     c = (struct cluster){.dir = xstrdup("/zoo"), .name = xstrdup("zoo"), .call = xstrdup("pseudo-cluster")};
-    p = (struct plan){.site = &site, .client_host = ""};
-    why = NULL;
-    code = 0;
+    p = (struct plan){.site = {.client_host = xstrdup("")}};
+    f = failure_new();
 }
 
 static void tear_down(void)
 {
     plan_free(&p);
     cluster_free(&c);
-    site_free(&site);
-    free(why);
+    failure_clear(&f);
 }
 
 /* Adds a configuration to the folder. The ports are base + id, + 100 and + 200. */
@@ -54,8 +47,8 @@ static void put_conf(struct member *in, const char *dir, int id, bool ours, int 
 
 static void put_confs(int n, bool ours)
 {
-    for (int id = 1; id <= n; id++) put_conf(site.own, OWN_CONFS, id, ours, 5000);
-    site.listed = (size_t)n;
+    for (int id = 1; id <= n; id++) put_conf(p.site.own, OWN_CONFS, id, ours, 5000);
+    p.site.listed = (size_t)n;
 }
 
 /* Compares the plan with the expected text, one line for each server, file and setting. */
@@ -89,7 +82,7 @@ static void ck_plan(const char *name)
 
 static void plans(size_t n)
 {
-    ck_assert_msg(plan_cluster(&p, &c, n, &why, &code), "%s", why);
+    ck_assert_msg(plan_members(&p, &c, n, &f), "%s", f.text);
     ck_assert_uint_eq(c.n, n);
 }
 
@@ -167,9 +160,9 @@ TEST(another_number_than_the_user_has_configured)
 TEST(a_broken_configuration_is_not_replaced)
 {
     put_confs(1, false);
-    site.own[1].problem = xstrdup("confs/zoo1.cfg:3: broken");
-    ck_assert(!plan_cluster(&p, &c, 3, &why, &code));
-    ck_assert_str_eq(why, site.own[1].problem);
+    p.site.own[1].problem = xstrdup("confs/zoo1.cfg:3: broken");
+    ck_assert(!plan_members(&p, &c, 3, &f));
+    ck_assert_str_eq(f.text, p.site.own[1].problem);
 }
 
 static void list_members(int n, const int *ids)
@@ -197,8 +190,7 @@ TEST(a_newcomer)
 {
     put_confs(3, false);
     plans(3);
-    p = (struct plan){.site = &site, .client_host = ""};
-    ck_assert(plan_newcomer(&p, &c, &(struct member){.weight = 1}, &why));
+    ck_assert(plan_newcomer(&p, &c, &(struct member){.weight = 1}, &f));
     ck_assert_uint_eq(p.first, 3);
     ck_assert_int_eq(c.members[3].id, 4);
     ck_assert_int_eq(c.members[3].tick_ms, 500);
@@ -207,7 +199,7 @@ TEST(a_newcomer)
     ck_plan("a newcomer");
     ck_assert_str_eq(c.members[0].own, "confs/zoo1.cfg");
     c.members[3].id = MEMBERS_MOST;
-    ck_assert(!plan_newcomer(&p, &c, &(struct member){.weight = 1}, &why));
+    ck_assert(!plan_newcomer(&p, &c, &(struct member){.weight = 1}, &f));
 }
 
 TEST(options_or_the_previous_ones)
@@ -232,13 +224,14 @@ TEST(options_or_the_previous_ones)
         {.users = 3, .members = 4, .engine = true, .n = 3},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct topology t = {.said = rows[i].said, .observers = rows[i].observers};
+        c.topology = (struct topology){.said = rows[i].said, .observers = rows[i].observers};
         struct topology former = {.observers = rows[i].former_observers, .n_members = rows[i].members};
         former.members = xcalloc(rows[i].members + 1, sizeof *former.members);
-        struct plan_request request = {rows[i].voters, rows[i].engine, rows[i].users, rows[i].configured};
-        size_t n = plan_choose(&t, &former, &request, &why);
+        struct plan_request request = {rows[i].voters, rows[i].engine, rows[i].users, rows[i].configured, 0, ""};
+        size_t n = 0;
+        ck_assert(plan_options(&c, &former, &request, &n, &f));
         ck_assert_msg(n == rows[i].n, "row %zu: %zu", i, n);
-        topology_free(&t);
+        topology_free(&c.topology);
     }
 }
 

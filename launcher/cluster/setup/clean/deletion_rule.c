@@ -1,0 +1,146 @@
+/* Decides what a command may delete. Each doubt keeps the file.
+ *
+ * `down --clean` deletes the entries of the record (records/made.h), unless the user has adopted them. `remove` and
+ * `lose-data` name their server, so they need less evidence: member_has_managed_data(). */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/setup/clean/clean_private.h"
+#include "store/dir.h"
+#include "store/server_files.h"
+
+const struct made_entry run_entry = {MADE_FOLDER, "run"};
+
+/* --- the entries of the record --- */
+
+/* A log is useless without its snapshots, so a member keeps both folders or none. */
+static void pair_folders(struct cleaning *w, const struct member *m)
+{
+    struct made_entry *data = made_find(&w->record, w->last.dir, m->data_dir);
+    struct made_entry *log = made_find(&w->record, w->last.dir, m->log_dir);
+    bool has_own_data = data && data->kind == MADE_DATA;
+
+    /* A record of format 1 does not distinguish a dataLogDir from other folders. */
+    if (has_own_data && log && log->kind == MADE_FILLED) log->kind = MADE_DATA;
+
+    bool has_own_log = log && log->kind == MADE_DATA;
+    char *data_path = cluster_path(&w->last, m->data_dir), *log_path = cluster_path(&w->last, m->log_dir);
+    if (has_own_data && !has_own_log && access(log_path, F_OK) == 0) data->kind = MADE_FOLDER;
+    if (has_own_log && !has_own_data && access(data_path, F_OK) == 0) log->kind = MADE_FOLDER;
+    free(data_path);
+    free(log_path);
+}
+
+/* Returns true for a configuration that the user has taken over by removing its first line, and for its folder. */
+static bool is_taken_over(const struct cluster *c, const char *name)
+{
+    bool is_folder = strcmp(name, OWN_CONFS) == 0;
+    if (!is_folder && !file_name_matches(OWN_CONFS "/zoo#.cfg", name)) return false;
+
+    bool ours = true;
+    char *confs = cluster_path(c, OWN_CONFS);
+    if (!is_folder) conf_exists(confs, (int)strtol(name + strlen(OWN_CONFS "/zoo"), NULL, 10), &ours);
+    for (int id = 0; is_folder && ours && id < SERVER_IDS; id++) conf_exists(confs, id, &ours);
+    free(confs);
+    return !ours;
+}
+
+/* Returns true for the myid of data that remain. */
+static bool is_needed_myid(const struct cleaning *w, const char *name)
+{
+    if (strcmp(name, "myid") != 0 && !file_name_matches("*/myid", name)) return false;
+
+    char *path = cluster_path(&w->last, name), *folder = dir_parent(path);
+    bool remain = !made_is(&w->record, w->last.dir, MADE_DATA, folder);
+    bool is_needed = remain && server_files_exist(folder, FILES_DATA | FILES_APACHE | FILES_FOLDER);
+    free(folder);
+    free(path);
+    return is_needed;
+}
+
+/* Returns true if a recorded file has become part of the user's ensemble. */
+static bool is_adopted(const struct cleaning *w, const struct made_entry *e)
+{
+    for (size_t i = 0; i < w->files.n; i++)
+        if (made_find(&w->record, w->last.dir, w->files.paths[i]) == e) return true;
+
+    /* A list of members is deleted with its configuration, or stays with it. */
+    bool is_list = file_name_matches("*.dynamic.#", e->name);
+    return is_list || is_taken_over(&w->last, e->name) || is_needed_myid(w, e->name);
+}
+
+void cleaning_choose(struct cleaning *w)
+{
+    for (size_t i = 0; i < w->last.n; i++)
+        if (w->last.members[i].data_dir) pair_folders(w, &w->last.members[i]);
+
+    w->targets = xcalloc(w->record.n + 1, sizeof *w->targets);
+    for (size_t i = 0; i < w->record.n; i++) {
+        const struct made_entry *e = &w->record.entries[i];
+        if (e->kind == MADE_BY_USER || strcmp(e->name, run_entry.name) == 0 || is_adopted(w, e)) continue;
+        w->targets[w->n++] = (struct target){e, cluster_path(&w->last, e->name)};
+    }
+
+    /* The record is deleted last, so that an interrupted command can be repeated. */
+    if (w->record.exists) w->targets[w->n++] = (struct target){&run_entry, cluster_path(&w->last, run_entry.name)};
+}
+
+/* --- files that have no entry --- */
+
+/* The names of the files that the launcher and its children write in run/, in a save and in security/kdc/. They apply
+ * only in a folder that the record permits. The rows for logs/, saves/ and security/ serve records of format 1, which
+ * lack these files.
+ *
+ * The patterns are those of file_name_matches(), separated by blanks. A final '/' marks a folder. */
+static const struct {
+    const char *folder, *names;
+} launcher_files[] = {
+    {"logs", "zoo#.log supervisor.log traffic.log kdc.log"},
+
+    {"run", "supervisor.pid up.lock control.sock pids owner made members topology.json attached.json zoo#.started"},
+    {"run", "events.db events.db-wal events.db-shm events.db-journal hosts headless ui.json relayed"},
+    {"run", "conf-files ledger working-folders reset reset.db replaced.json requests requests.# output service"},
+    {"run", "failures report.html report.jsonl scenario.sh verbs.sh test.json why.txt"},
+    {"run", "clocks/ confs/ usage/"},
+    {"run/clocks", "zoo# kdc wallclock.so"},
+    {"run/confs", "zoo#*.cfg zoo#*.cfg.bak zoo#*.cfg.tmp zoo#*.cfg.dynamic*"},
+    {"run/usage", "#*.counts #*.uncounted #*.report #*.report.part *.mark *.mark.# awaited"},
+
+    {"saves", "*/"},
+    {"saves/*", "save.json snapshot.#.db snapshot.#.db.tmp"},
+
+    {"security", "ca.pem ca.key ca.p12 ca.jks ca.crl ca.crl.pem crl.url"},
+    {"security", "client.pem client.crt client.key client.p12 client.jks"},
+    {"security", "zoo#.pem zoo#.p12 zoo#.jks zoo#-quorum.pem zoo#-quorum.p12 zoo#-quorum.jks"},
+    {"security", "zoo#*-fault.pem zoo#*-fault.p12 zoo#*-fault.jks"},
+    {"security", "jaas.conf client-jaas.conf kerberos-jaas.conf client-kerberos-jaas.conf krb5.conf"},
+    {"security", "service.keytab quorum.keytab client.keytab client.ccache kdc/"},
+    {"security/kdc", "kdc.conf setup.log stash acl principal principal.ok principal.kadm5 principal.kadm5.lock"},
+};
+
+/* An interrupted write leaves NAME.new. */
+static bool is_among(const char *patterns, const char *name)
+{
+    bool is = false;
+    while (*patterns && !is) {
+        int len = (int)strcspn(patterns, " ");
+        char *pattern = xasprintf("%.*s", len, patterns), *draft = xasprintf("%s.new", pattern);
+        is = file_name_matches(pattern, name) || file_name_matches(draft, name);
+        free(pattern);
+        free(draft);
+        patterns += len + strspn(patterns + len, " ");
+    }
+    return is;
+}
+
+bool is_launcher_file(const char *folder, const char *name, bool is_folder)
+{
+    bool is = false;
+    char *marked = xasprintf("%s%s", name, is_folder ? "/" : "");
+    for (size_t i = 0; i < sizeof launcher_files / sizeof *launcher_files && !is; i++)
+        is = file_name_matches(launcher_files[i].folder, folder) && is_among(launcher_files[i].names, marked);
+    free(marked);
+    return is;
+}

@@ -1,0 +1,195 @@
+/* Reports what the plan takes over from the previous start and from the user's files, and what it leaves out. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/setup/conf_text.h"
+#include "launcher/cluster/setup/plan/plan.h"
+#include "os/files/text.h"
+
+/* A twin can have dozens of settings. */
+enum { OPTIONS_SHOWN = 8 };
+
+/* --- options --- */
+
+/* Options are the keys of a JSON object. Each value is the text that follows the option's name. */
+static void add_flag(json_t *options, const char *name)
+{
+    json_object_set_new(options, name, json_string(""));
+}
+
+/* Takes ownership of the value. Does nothing if it is NULL. */
+static void add_option(json_t *options, const char *name, char *value)
+{
+    if (value) json_object_set_new(options, name, json_sprintf(" %s", value));
+    free(value);
+}
+
+/* Adds the option that gives this setting. The value of --set is left out, because it can be a password. */
+static void add_setting(json_t *options, const struct setting *s)
+{
+    static const struct {
+        const char *key, *value, *option;
+    } known[] = {{"forceSync", "no", "--fast"},
+                 {"reconfigEnabled", "true", "--reconfig"},
+                 {"4lw.commands.whitelist", "srvr," SESSION_WORDS, "--production"}};
+    const char *key = setting_plain_key(s->key);
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        if (strcmp(key, known[i].key) != 0 || strcmp(s->value, known[i].value) != 0) continue;
+        add_flag(options, known[i].option);
+        return;
+    }
+
+    char *name = xasprintf("--set %s", key);
+    add_flag(options, name);
+    free(name);
+}
+
+static bool has_restart_changes(const struct topology *t)
+{
+    for (size_t i = 0; i < t->n_members; i++)
+        if (t->members[i].changes.n) return true;
+    return false;
+}
+
+/* Returns the options of a topology, as a new reference. If the plan keeps only the ids of the previous voters,
+ * the other properties of the members are listed separately. */
+static json_t *options_of(const struct topology *t, const struct topology *planned)
+{
+    json_t *o = json_object();
+    bool only_ids = planned->keeps_only_ids, has_list = t->n_members && !only_ids;
+    bool observers_are_listed = has_list && planned->n_members;
+    if (t->observers && !observers_are_listed) add_option(o, "--observers", xasprintf("%ld", t->observers));
+    if (t->first_port) add_option(o, "--port", xasprintf("%ld", t->first_port));
+    if (t->port_base == PORTS_AUTO) add_option(o, "--ports", xstrdup("auto"));
+    if (t->port_base > 0) add_option(o, "--ports", xasprintf("%ld", t->port_base));
+    if (t->tick_ms) add_option(o, "--tick", xasprintf("%ldms", t->tick_ms));
+    add_option(o, "--groups", vote_list_groups_text(&t->groups));
+    add_option(o, "--weights", vote_list_weights_text(&t->weights));
+    if (t->listen) add_option(o, "--listen", xstrdup(t->listen));
+    if (t->hostnames) add_flag(o, "--hostnames");
+    if (t->tls) json_object_set_new(o, "--tls", json_string(t->tls == TLS_MODE_REQUIRED ? "=required" : ""));
+    if (t->imports) add_flag(o, "--import");
+    if (t->sasl) add_flag(o, "--sasl");
+    if (t->kerberos) add_flag(o, "--kerberos");
+    if (t->apaches) add_option(o, "--engine", xstrdup("apache"));
+
+    if (has_list) add_flag(o, "the changes of `add`, `remove` and `restart`");
+    if (only_ids && has_restart_changes(t)) add_flag(o, "the changes of `restart`");
+    for (size_t i = 0; i < t->settings.n; i++) add_setting(o, &t->settings.items[i]);
+    return o;
+}
+
+static void begin_clause(struct bytes *b, const char *words)
+{
+    bytes_printf(b, "%s%s", b->len ? "; " : "", words);
+}
+
+/* Appends a clause with the previous options that are among the present ones, or with those that are not. Returns their
+ * number. */
+static size_t put_options(struct bytes *b, const char *words, json_t *previous, const json_t *present, bool among)
+{
+    size_t n = 0;
+    settings_each_key(name, previous) {
+        bool is_present = json_object_get(present, name) != NULL;
+        if (is_present != among || n++ >= OPTIONS_SHOWN) continue;
+        if (n == 1) begin_clause(b, words);
+        bytes_printf(b, "%s%s%s", n > 1 ? ", " : "", name, json_string_value(json_object_get(previous, name)));
+    }
+    if (n > OPTIONS_SHOWN) bytes_printf(b, " and %zu more", n - OPTIONS_SHOWN);
+    return n;
+}
+
+/* --- confs/ --- */
+
+/* Adds the keys that the user has set in the member's source, and that have another value in the plan. */
+static void add_unused(json_t *keys, const struct cluster *c, size_t at, const struct member_facts *facts)
+{
+    if (json_object_size(facts->settings) == 0) return;
+
+    struct bytes text = {0};
+    conf_put(&text, c, at, facts->users_text);
+    json_t *planned = settings_parse(bytes_slice(&text));
+    json_t *edited = settings_edited(facts->generated, facts->settings, PART_SETTINGS);
+    settings_each_key(key, edited)
+        if (!settings_agree(facts->settings, planned, key)) json_object_set_new(keys, key, json_true());
+
+    text_free(&text);
+    json_decref(planned);
+    json_decref(edited);
+}
+
+/* Frees the keys. */
+static void put_keys(struct bytes *b, const char *words, json_t *keys)
+{
+    if (json_object_size(keys)) begin_clause(b, words);
+    settings_put_keys(b, keys);
+    json_decref(keys);
+}
+
+static void put_confs(struct bytes *b, const struct cluster *c, const struct plan *p)
+{
+    json_t *overridden = json_object(), *overwritten = json_object();
+    bool takes_users = false, are_rewritten = false;
+    for (size_t i = 0; i < c->n; i++) {
+        const struct member *m = &c->members[i];
+        takes_users |= m->conf != PLAN_CONF_WRITE;
+        are_rewritten |= plan_lets_rewrite(m);
+        add_unused(m->own ? overridden : overwritten, c, i, &p->survey.members[i]);
+    }
+
+    const char *name = p->site.name;
+    char *override = xasprintf("the options override these settings in %s: ", name);
+    if (!takes_users && site_is_users(&p->site, site_id(&p->site, 0))) {
+        begin_clause(b, name);
+        bytes_printf(b, " is not used, because it describes %zu server%s", p->site.listed, plural(p->site.listed));
+    }
+    if (are_rewritten)
+        begin_clause(b,
+                     "with reconfigEnabled=true, the servers rewrite your configurations, and keep the server.N lines "
+                     "in dynamic files beside them");
+    put_keys(b, override, overridden);
+    put_keys(b, "your edits of generated files are overwritten (remove the first line of a file to keep them): ",
+             overwritten);
+    free(override);
+}
+
+/* --- working folders and variables --- */
+
+static void add_working_folders(struct cluster *c)
+{
+    struct bytes b = {0};
+    for (const struct member *m = c->members; m < c->members + c->n; m++)
+        if (m->place.folder)
+            bytes_printf(&b, "%szoo%d in %s", b.len ? ", " : "the relative paths show where the servers run: ", m->id,
+                         m->place.folder);
+    if (b.len) cluster_add_notice(c, bytes_text(&b));
+}
+
+static void add_env_files(struct cluster *c, const struct survey *s)
+{
+    for (struct slice rest = bytes_slice(&s->env_problems), line; text_line(&rest, &line);)
+        cluster_add_notice(c, xasprintf("warning: %.*s", SLICE_ARG(line)));
+
+    struct slice files = bytes_slice(&s->env_files);
+    if (files.len > 0) cluster_add_notice(c, xasprintf("the servers get the variables of %.*s", SLICE_ARG(files)));
+}
+
+void plan_add_notices(const struct plan *p, struct cluster *c)
+{
+    json_t *previous = options_of(&p->survey.previous.topology, &c->topology);
+    json_t *present = options_of(&c->topology, &c->topology);
+
+    struct bytes b = {0};
+    if (c->topology.keeps_only_ids) begin_clause(&b, "the voters are those that `add` and `remove` have left");
+    size_t kept = c->topology.said ? 0 : put_options(&b, "kept from the previous `up`: ", previous, present, true);
+    put_options(&b, "dropped from the previous `up`: ", previous, present, false);
+    put_confs(&b, c, p);
+    if (kept) bytes_printf(&b, "; `up --defaults` starts without the kept options");
+    if (b.len) cluster_add_notice(c, bytes_text(&b));
+    json_decref(previous);
+    json_decref(present);
+
+    add_working_folders(c);
+    add_env_files(c, &p->survey);
+}
