@@ -209,6 +209,11 @@ void assignments_read(struct slice text, const struct assignments_scope *scope)
     char *copy = xmalloc((size_t)text.len + 1);
     if (text.len > 0) memcpy(copy, text.p, (size_t)text.len);
     copy[text.len] = '\0';
+
+    /* A lone CR ends a line, as an editor shows it. */
+    for (char *cr = copy; (cr = strchr(cr, '\r')); cr++)
+        if (cr[1] != '\n' && cr[1] != '\r') *cr = '\n';
+
     size_t expanded = 0;
     struct script s = {.at = copy, .end = copy + text.len, .line = 1, .scope = scope, .expanded = &expanded};
     for (int depth = 0; s.at < s.end;) {

@@ -161,17 +161,51 @@ static void skipped(void *arg, int line, struct slice text)
     bytes_u8(problems, '\n');
 }
 
+/* Returns true for a character that looks like a space or is invisible, but does not separate words. */
+static bool is_false_space(uint32_t c)
+{
+    return c == 0xa0 || (c >= 0x2000 && c <= 0x200d) || c == 0x202f || c == 0x205f || c == 0x2060 || c == 0x3000 ||
+           c == 0xfeff;
+}
+
+/* Reports the first such character of each line outside a comment. Text from a web page often contains them. */
+static void report_false_spaces(const struct env_file *file, struct slice text)
+{
+    int line = 1;
+    bool is_done = false;
+    for (const uint8_t *p = text.p, *end = p + text.len; p < end; p++) {
+        if (*p == '\n' || (*p == '\r' && p[1] != '\n')) {
+            line++;
+            is_done = false;
+        }
+        is_done |= *p == '#' && (p == text.p || p[-1] <= ' ');
+
+        size_t n = utf8_sequence(p, (size_t)(end - p));
+        uint32_t c = n ? utf8_code_point(p, n) : *p; /* an invalid byte is taken for Latin-1 */
+        if (n > 1) p += n - 1;
+        if (is_done || !is_false_space(c)) continue;
+
+        bytes_printf(&file->env->problems,
+                     "%s:%d: a no-break space or a similar character (U+%04X) does not separate flags, so a flag "
+                     "beside it can be lost; replace it with an ordinary space\n",
+                     file->path, line, (unsigned)c);
+        is_done = true;
+    }
+}
+
 static void read_file(struct deployment_env *e, const char *folder, const char *name)
 {
     struct env_file file = {e, xasprintf("%s/%s", folder, name)};
     struct bytes text = {0};
     char *why = NULL;
     if (access(file.path, F_OK) == 0) {
-        if (text_read(&text, file.path, name, &why) == 0)
+        if (text_read(&text, file.path, name, &why) == 0) {
+            report_false_spaces(&file, bytes_slice(&text));
             assignments_read(bytes_slice(&text),
                              &(struct assignments_scope){get_variable, set_variable, skipped, &file});
-        else
+        } else {
             bytes_printf(&e->problems, "%s\n", why);
+        }
     }
 
     text_free(&text);

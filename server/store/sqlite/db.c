@@ -2,6 +2,7 @@
 #include "store/sqlite/db.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,6 +32,22 @@ sqlite3 *db_open(const char *path, int flags, char **why)
     return db_open_by(disk_vfs(), path, flags, why);
 }
 
+/* SQLite reports a path above its limit like a missing permission. Replaces *why in that case. */
+static void explain_long_path(const char *vfs_name, const char *path, char **why)
+{
+    char full[2 * PATH_MAX] = "";
+    sqlite3_vfs *vfs = sqlite3_vfs_find(vfs_name);
+    if (!vfs) return;
+    vfs->xFullPathname(vfs, path, sizeof full - 1, full);
+
+    size_t most = (size_t)vfs->mxPathname - strlen("-journal");
+    if (strlen(full) > most)
+        fail_with(why,
+                  "the path of a database is too long for SQLite (%zu bytes, the limit is %zu); use a folder with a "
+                  "shorter absolute path for %s",
+                  strlen(full), most, path);
+}
+
 sqlite3 *db_open_by(const char *vfs, const char *path, int flags, char **why)
 {
     enum { BUSY_MS = 10 * 1000 }; /* wait for the write lock of another process */
@@ -43,6 +60,7 @@ sqlite3 *db_open_by(const char *vfs, const char *path, int flags, char **why)
     free(plain);
     if (rc != SQLITE_OK) {
         db_error(db, rc, path, "open", why);
+        if ((rc & 0xff) == SQLITE_CANTOPEN) explain_long_path(vfs, path, why);
         sqlite3_close(db);
         return NULL;
     }
