@@ -230,6 +230,7 @@ static int start(const struct globals *g, const struct up *up)
     int exit = boot_cluster(&up->boot, &control, &end);
     if (exit) return exit;
 
+    if (op_outcome_in(end) == OUTCOME_ALREADY_UP) up_print_notices(up->boot.cluster);
     talk_notice(end);
     if (FIELD(end, result_line, cluster)) report(g, up, end);
     older_programs_warn(up->boot.cluster, end);
@@ -250,7 +251,7 @@ static int run_up(const struct command *self, struct globals *g, int argc, char 
     exit = plan(up, &cluster, self, g);
     if (exit == EXIT_DONE) {
         exit = up->is_dry ? up_dry_run(g, up) : start(g, up);
-        if (!up->has_source) up_suggest_files(&cluster);
+        if (!up->has_source) up_suggest_files(&cluster, g);
     }
 
     conf_files_free(&up->files);

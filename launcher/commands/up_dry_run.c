@@ -97,6 +97,7 @@ int up_dry_run(const struct globals *g, const struct up *up)
     struct failure f = failure_new();
     if (!cluster_plan(boot->cluster, n, &plan, &f)) return talk_failure(&f);
 
+    up_print_notices(boot->cluster);
     if (g->json)
         print_json(&plan, up->fields);
     else

@@ -12,6 +12,7 @@
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/talk.h"
+#include "os/files/text.h"
 #include "store/dir.h"
 
 /* --- up FOLDER --- */
@@ -59,8 +60,22 @@ static bool search(struct conf_search *found, char **operands, int n, struct fai
     return refuse_operand(found, operands[0], f);
 }
 
-static void report_unused(struct cluster *c, const struct conf_search *found, const struct conf_files *files)
+static bool is_operand(const struct up *up, const char *path)
 {
+    for (int i = 0; i < up->n_paths; i++)
+        if (strcmp(up->paths[i], path) == 0) return true;
+    return false;
+}
+
+/* Reports the files that belong to no server. A folder may contain samples and other files without a report. */
+static void report_unused(const struct up *up, const struct conf_search *found)
+{
+    static const char *const reasons[] = {[FOUND_MEMBER] = "each server has another file",
+                                          [FOUND_TEMPLATE] = "it has no dataDir",
+                                          [FOUND_STANDALONE] = "it has no server.N lines",
+                                          [FOUND_SAMPLE] = "it has the name of a sample"};
+    struct cluster *c = up->boot.cluster;
+    const struct conf_files *files = &up->files;
     for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
         bool is_used = false;
         for (size_t i = 0; i < files->n && !is_used; i++) {
@@ -70,8 +85,8 @@ static void report_unused(struct cluster *c, const struct conf_search *found, co
         }
         if (f->problem)
             cluster_add_notice(c, xasprintf("%s is not used, and no server needs it: %s", f->path, f->problem));
-        else if (f->kind == FOUND_MEMBER && !is_used)
-            cluster_add_notice(c, xasprintf("%s is not used, because each server has another file", f->path));
+        else if (!is_used && (f->kind == FOUND_MEMBER || is_operand(up, f->path)))
+            cluster_add_notice(c, xasprintf("%s is not used, because %s", f->path, reasons[f->kind]));
     }
 }
 
@@ -98,7 +113,7 @@ static int take_operands(struct up *up)
     struct failure f = failure_new();
     bool ok = search(&found, up->paths, up->n_paths, &f);
     if (ok) ok = conf_choose(files, &found, c, &f);
-    if (ok) report_unused(c, &found, files);
+    if (ok) report_unused(up, &found);
     conf_search_free(&found);
     if (!ok) return talk_failure(&f);
 
@@ -145,6 +160,13 @@ int up_take_files(struct up *up)
     return EXIT_DONE;
 }
 
+void up_print_notices(const struct cluster *c)
+{
+    if (!c->notice) return;
+    for (struct slice rest = slice_str(c->notice), line; text_line(&rest, &line);)
+        terminal_line(stderr, "pseudo-cluster up: %.*s", SLICE_ARG(line));
+}
+
 /* --- a plain `up` --- */
 
 static const char *first_member(const struct conf_search *found)
@@ -167,8 +189,12 @@ static char *common_folder(const struct conf_search *found)
     return len > 0 && *first != '-' ? xasprintf("%.*s", (int)len, first) : xstrdup(".");
 }
 
-void up_suggest_files(const struct cluster *c)
+void up_suggest_files(const struct cluster *c, const struct globals *g)
 {
+    /* A user who selects a cluster elsewhere does not expect it to run the files of this folder. */
+    const char *variable = getenv("PSEUDO_CLUSTER_DIR");
+    bool is_selected = g->name || g->dir || (variable && *variable);
+    if (is_selected && !dir_same(c->dir, ".")) return;
     if (c->files || cluster_has_users_conf(c, cluster_id_at(c, 0))) return;
 
     struct conf_search found = {.is_for_hint = true};

@@ -26,7 +26,10 @@ int up_take_files(struct up *up);
 int up_take_twin(struct up *up, struct twin_setup *twin, const struct command *self, const struct globals *g);
 
 /* Prints the command that runs the configurations in the current folder, if the cluster uses generated ones. */
-void up_suggest_files(const struct cluster *c);
+void up_suggest_files(const struct cluster *c, const struct globals *g);
+
+/* Prints cluster.notice. A supervisor that this command launches sends these lines itself. */
+void up_print_notices(const struct cluster *c);
 
 /* Prints the plan without carrying it out. Returns an exit code. */
 int up_dry_run(const struct globals *g, const struct up *up);

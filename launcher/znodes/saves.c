@@ -588,7 +588,10 @@ char *save_mismatch(const struct cluster *c)
                              "--apache` work only if all servers run zkserver",
                              m->id);
     }
-    return NULL;
+
+    struct failure f = failure_new();
+    cluster_check_replaceable(c, &f);
+    return failure_take_message(&f);
 }
 
 char *save_refusal(const struct cluster *c, const char *name)

@@ -196,6 +196,12 @@ static void end_relay(struct cluster *c, size_t at, struct ports *ports)
 static bool change_engine(struct cluster *c, size_t at, enum engine engine, struct ports *ports, struct failure *f)
 {
     struct member *m = &c->members[at];
+    struct disk d = disk_locate(m);
+    disk_read_aside(&d, m);
+    bool has_room = plan_check_aside(m, &d, f);
+    disk_free(&d);
+    if (!has_room) return false;
+
     if (!member_move_data_aside(m, f)) return false;
     start_record_emptied(c, m->id);
     if (m->run_cfg) end_relay(c, at, ports);

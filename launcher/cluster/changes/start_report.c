@@ -111,6 +111,10 @@ static void put_folders(struct bytes *b, const struct cluster *c, const struct m
 
     bool same_data = member_same_folder(m, r->data_dir, m->data_dir);
     bool same_log = member_same_folder(m, r->log_dir, m->log_dir);
+    /* The plan reports the folders that --import has copied. */
+    bool is_imported = c->topology.imports && m->own && !store_has_own(r->data_dir, r->log_dir);
+    if (!same_data && is_imported) return;
+
     if (!same_data && has_data(r->data_dir, r->data_dir))
         bytes_printf(b, "warning: zoo%d does not use its data in %s, because its dataDir is now %s\n", m->id,
                      r->data_dir, m->data_dir);
@@ -183,6 +187,13 @@ void start_report_pending(struct bytes *b, const struct cluster *c, const struct
         char *name = cluster_confs_name(c);
         bytes_printf(b, "%s is not used; the servers run with the files in " COPIED_CONFS "/\n", name);
         free(name);
+    }
+
+    if (m == cluster_first(c)) {
+        struct site site;
+        site_read(&site, c, ".");
+        if (c->files || site.files.n) plan_put_omitted(b, &site, c);
+        site_free(&site);
     }
 
     /* A restart writes a deleted file again if the launcher has generated it. */

@@ -51,7 +51,8 @@ const struct command cmd_reset = {
              "  pseudo-cluster reset                     # an empty tree\n"
              "  pseudo-cluster reset before-test\n"
              "\n"
-             "Exit codes: 0 the ensemble serves, 1 failed, 2 usage, 4 there is no such saved state, 5 timeout.\n",
+             "Exit codes: 0 the ensemble serves, 1 failed, 2 usage, 4 there is no such saved state or the data cannot "
+             "be replaced, 5 timeout.\n",
     .operands = 1,
     .left = "the reset may have left servers down; start them, and repeat the reset",
     .undo = "up",

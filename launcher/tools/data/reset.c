@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/view.h"
+#include "launcher/system/inside.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
@@ -86,18 +87,38 @@ static void put_what(struct bytes *b, const char *name)
     bytes_printf(b, *name ? "%s" : "the empty state", name);
 }
 
+/* Returns the data folders that are outside the cluster's folder, as a new array. */
+static json_t *outside_folders(struct cluster *c)
+{
+    char *unknown = NULL;
+    if (!c->n) cluster_read_members(c, &unknown);
+    free(unknown);
+
+    json_t *folders = json_array();
+    for (size_t i = 0; i < c->n && c->members[i].data_dir; i++) {
+        char *data = path_resolved(c->dir, c->members[i].data_dir), *log = path_resolved(c->dir, c->members[i].log_dir);
+        if (data && *data == '/') json_array_append_new(folders, word_json(data));
+        if (log && *log == '/' && (!data || strcmp(data, log) != 0)) json_array_append_new(folders, word_json(log));
+        free(data);
+        free(log);
+    }
+    return folders;
+}
+
 /* The output of --json. */
 struct reset_result {
     const char *name;
     bool running;
     int64_t took_us, leader, epoch;
     const char *connect;
+    json_t *outside;
 };
 
 int reset_print(const struct globals *g, const struct reset *r)
 {
     const struct cluster_status cluster = cluster_status_in(r->end);
     struct bytes b = {0};
+    json_t *outside = outside_folders(r->cluster);
     if (g->json) {
         json_t *line = OBJECT(reset_result, (name, r->name), (running, r->end != NULL));
         if (r->end) {
@@ -106,6 +127,7 @@ int reset_print(const struct globals *g, const struct reset *r)
             FIELD_SET(line, reset_result, epoch, cluster.epoch);
             FIELD_SET(line, reset_result, connect, cluster.connect);
         }
+        FIELD_SET(line, reset_result, outside, outside);
         talk_json(line);
         json_decref(line);
         return EXIT_DONE;
@@ -120,6 +142,11 @@ int reset_print(const struct globals *g, const struct reset *r)
     } else {
         advice_put_line(&b, "; the cluster is down", advice_new(r->cluster->call, "up"));
     }
+
+    for (size_t i = 0; i < json_array_size(outside); i++)
+        bytes_printf(&b, "replaced the data in %s, outside the cluster's folder\n",
+                     json_string_value(json_array_get(outside, i)));
+    json_decref(outside);
     talk_print(&b);
     return EXIT_DONE;
 }

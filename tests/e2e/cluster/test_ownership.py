@@ -2,6 +2,7 @@
 import os
 import pathlib
 import shutil
+import subprocess
 
 from ownership_case import Case
 
@@ -42,6 +43,41 @@ class Data(Case):
 
         self.do("up 1", "down", "up 3", "down --clean")
         self.assertEqual((os.listdir(disk), os.listdir(self.c)), ([], ["data"]))
+
+    def test_a_copy_does_not_reset_the_original(self):
+        self.do(self.configure(data_dir=f"{self.c}/d{{}}"), "cli create /a", "down")
+        copy = self.cluster("copy")
+        shutil.copytree(self.c, copy, dirs_exist_ok=True)
+        for words in ["down"], ["up"], ["down", "--clean"], ["up", copy + "/conf"]:
+            self.assertNotIn("rm -r", self.ok(copy, *words))
+            self.assertEqual(self.pc(copy, "reset")[0], 1 if "--clean" in words else 4)
+        self.ok(copy, "down")
+        self.do("up", "cli get /a", "reset")
+
+    def test_reset_names_folders_outside(self):
+        outside = str(self.c.parent / "outside")
+        self.assertIn(outside, self.do(self.configure(data_dir=outside), "reset"))
+        self.assertEqual(self.objects(str(self.c), "reset")[-1]["outside"], [outside])
+
+    def test_a_generated_data_dir_stays_ours_after_it_was_emptied(self):
+        self.need_birth_times()
+        for change in "rm -r ./*; echo 1 >myid", "echo 1 >myid", "rm myid":
+            self.do("up 1 --fast", "stop 1")
+            subprocess.run(change, shell=True, cwd=self.c / "data/zoo1", check=True)
+            self.pc(str(self.c), "start", "1")
+            self.assertTrue(self.has_data("data/zoo1"))
+            self.clean()
+            self.assertEqual(self.paths(), set(), change)
+
+    def test_the_suggested_command_deletes_only_the_kept_data(self):
+        self.write("d1/myid", "1")
+        self.write("d1/notes")
+        up = self.configure(settings="dataLogDir=my log\n")
+        self.do(up, "cli create /old")
+        (command,) = self.clean()["commands"]
+        subprocess.run(command, check=True, cwd=self.folder)
+        self.assertNotIn("old", self.do(up, "cli ls /"))
+        self.assertLessEqual({"d1/myid", "d1/notes"}, self.paths())
 
     def test_emptied_servers_are_named(self):
         for i in (1, 2, 3):

@@ -185,6 +185,87 @@ class Data(Case):
         self.assertEqual(self.contents(), before)
         self.assertFalse((self.here / "data").exists())
 
+    def apache_ensemble(self):
+        """Writes Apache's data to z1, z2 and z3. Returns the running cluster from which they come."""
+        other = self.up(1)
+        self.ok(other, "cli", "create", "/mine", "x")
+        self.layout("conf/zoo{}.cfg", "z{}", "z{}/myid")
+        for i in IDS:
+            self.ok(other, "export", "--apache", f"z{i}")
+        return other
+
+    def export_again(self, other, *ids):
+        self.ok(other, "cli", "set", "/mine", "newer")
+        for i in ids:
+            shutil.rmtree(self.here / f"z{i}/version-2")
+            self.ok(other, "export", "--apache", f"z{i}")
+
+    def notices(self, *words):
+        status, _, err = self.pc(None, *words)
+        self.assertEqual(status, 0, err)
+        return err
+
+    def test_members_without_a_log_do_not_outvote_newer_data(self):
+        self.export_again(self.apache_ensemble(), 1)
+        for log in self.here.glob("z[23]/version-2/log.*"):
+            log.unlink()
+        self.write("z2/version-2/currentEpoch", "9")
+        self.write("conf/zoo3.cfg", (self.here / "conf/zoo3.cfg").read_text() + "dataLogDir=gone\n")
+
+        for option in "--dry-run", "--fast":
+            self.assertFalse((self.here / "data").exists())
+            self.assertRegex(self.notices("up", "conf", "--import", option), "warning: zoo2 .*\n.*warning: zoo3 .*gone")
+        self.assertEqual(self.ok(None, "cli", "-server", "3", "get", "/mine"), "newer\n")
+
+    def test_damage_is_refused_before_the_first_conversion(self):
+        self.apache_ensemble()
+        for snapshot in self.here.glob("z3/version-2/snapshot.*"):
+            snapshot.write_text("damaged")
+        for option in "--dry-run", "--fast":
+            self.assertIn("z3/version-2/snapshot", self.refusal("up", "conf", "--import", option))
+        self.assertFalse((self.here / "data").exists())
+
+    def test_an_earlier_copy_is_neither_replaced_nor_mixed(self):
+        other = self.apache_ensemble()
+        (self.here / "conf").rename(self.here / "confs")
+        self.assertNotIn("without", self.notices("up", "--import"))
+        self.ok(None, "down")
+        self.export_again(other, *IDS)
+        shutil.rmtree(self.here / "data/zoo3.imported")
+
+        notices = self.notices("up", "--import")
+        self.assertEqual(self.ok(None, "cli", "-server", "3", "get", "/mine"), "x\n")
+        advice.follow(notices, self.env, self.folder)
+        self.assertEqual(self.ok(None, "cli", "get", "/mine"), "newer\n")
+
+    def test_each_named_file_is_started_or_reported(self):
+        self.layout("conf/zoo{}.cfg", "d{}")
+        single = f"initLimit=5\nsyncLimit=5\ndataDir=d4\nclientPort={ports.take()}\n"
+        self.write("conf/zoo4.cfg", f"{single}{self.list}server.4=127.0.0.1:{ports.take()}:{ports.take()}:observer\n")
+        self.write("conf/single.cfg", single)
+        for options in ["--dry-run"], [], []:
+            notices = self.notices("up", *map(str, self.here.glob("conf/*")), *options)
+            self.assertRegex(notices, "(?s)single.cfg is not used.*zoo4.cfg is not started")
+
+    def test_a_named_cluster_gets_no_hint(self):
+        self.layout("conf/zoo{}.cfg", "d{}")
+        self.assertIn("up conf", self.notices("up", "--dry-run"))
+        self.assertEqual(self.notices("--name", "x", "up", "--dry-run"), "")
+
+    def test_java_env_with_unusual_characters(self):
+        self.layout("conf/zoo{}.cfg", "d{}")
+        self.write("conf/java.env", "# flags\rJVMFLAGS=-Dzookeeper.maxClientCnxns=many\r")
+        self.assertIn("maxClientCnxns", self.refusal("up", "conf", "--dry-run"))
+        for encoding in "utf-8", "latin-1":
+            (self.here / "conf/java.env").write_text("# a\xa0b\nJVMFLAGS='-Xmx1g\xa0-Dzookeeper.snapCount=7'\n", encoding)
+            notices = self.notices("up", "conf", "--dry-run")
+            self.assertRegex(notices, "java.env:2: .*00A0")
+            self.assertNotIn("java.env:1", notices)
+
+    def test_a_path_that_is_too_long_for_sqlite(self):
+        self.layout("conf/zoo{}.cfg", "a" * 250 + "/" + "b" * 250 + "/{}")
+        self.assertIn("too long", self.refusal("up", "conf"))
+
     def test_import_without_data_of_apache(self):
         self.layout("conf/zoo{}.cfg", "d{}")
         self.assertIn("--import", self.refusal("up", "conf", "--import"))

@@ -12,11 +12,12 @@
 
 /* --- down --clean --- */
 
-/* Arrays to which cluster_clean() appends. Each one may be NULL. */
+/* The results to which cluster_clean() appends. Each one may be NULL. */
 struct clean_report {
-    json_t *deleted; /* the outermost paths in which files were deleted */
-    json_t *kept;    /* the configurations, data and other files that remain */
-    json_t *notes;   /* sentences for the user */
+    json_t *deleted;        /* the outermost paths in which files were deleted */
+    json_t *kept;           /* the configurations, data and other files that remain */
+    json_t *notes;          /* sentences for the user */
+    struct advice *removal; /* the command that deletes the kept data that a later `up` would serve */
 };
 
 /* Deletes the files that the launcher has recorded as its own, and nothing else. Fails if a supervisor has started in
@@ -29,6 +30,11 @@ bool clean_folder(const char *dir, const char *folder, struct failure *f);
 
 /* Returns a warning if only some servers of the user's files have data, and otherwise NULL. The caller frees it. */
 char *empty_servers_warning(const struct cluster *c);
+
+/* --- reset --- */
+
+/* Fails if the cluster's folder is a copy, and a member still has its data in the original. */
+bool cluster_check_replaceable(const struct cluster *c, struct failure *f);
 
 /* --- one member that is not running; the current directory must be the cluster's folder --- */
 

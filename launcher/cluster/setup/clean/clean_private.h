@@ -17,8 +17,9 @@ struct cleaning {
     struct made_record record;
     struct target *targets;
     size_t n;
-    char *warning;      /* empty_servers_warning() after the deletion of the data */
-    json_t *kept_paths; /* its keys are the resolved paths that the report lists as kept */
+    struct failure in_original; /* the result of check_not_in_original() */
+    char *warning;              /* empty_servers_warning() after the deletion of the data */
+    json_t *kept_paths;         /* its keys are the resolved paths that the report lists as kept */
 };
 
 #define cleaning_each(t, w) for (const struct target *t = (w)->targets; t < (w)->targets + (w)->n; t++)
@@ -30,6 +31,9 @@ extern const struct made_entry run_entry;
 void cleaning_choose(struct cleaning *w);
 /* Returns true if the launcher writes a file or folder with this name in `folder`, such as "run/usage". */
 bool is_launcher_file(const char *folder, const char *name, bool is_folder);
+
+/* Fails if a member has its data in a folder from which the record was copied. */
+bool check_not_in_original(const struct made_record *record, const struct cluster *c, struct failure *f);
 
 /* Returns the outermost files and folders that will be cleaned, as a new array. The saves are listed by name. */
 json_t *cleaning_list_targets(const struct cleaning *w);

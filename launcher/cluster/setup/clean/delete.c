@@ -209,6 +209,12 @@ static void note_remaining(const struct cleaning *w)
         made_note_again(w->last.dir, &(struct made_entry){e->kind == MADE_DATA ? MADE_DATA : MADE_FOLDER, e->name});
     }
 
+    /* The configurations still lead into the original, which a later `reset` must not empty. */
+    if (w->in_original.text) {
+        made_open(w->last.dir);
+        made_note_origins(w->last.dir, &w->record);
+    }
+
     /* These folders have no entry, so the next record would list them as the user's. */
     static const char *const in_run[] = {"run/clocks", "run/usage"};
     for (size_t i = 0; w->record.exists && i < sizeof in_run / sizeof *in_run; i++) {
@@ -226,6 +232,7 @@ static void cleaning_free(struct cleaning *w)
     cleaning_each(t, w) free(t->path);
     free(w->targets);
     free(w->warning);
+    failure_clear(&w->in_original);
     json_decref(w->kept_paths);
     made_free(&w->record);
     conf_files_free(&w->files);
@@ -266,6 +273,7 @@ bool cluster_clean(const struct cluster *c, const struct clean_report *report, s
     cluster_read_members(&w.last, &unknown);
     free(unknown);
     cleaning_choose(&w);
+    check_not_in_original(&w.record, &w.last, &w.in_original);
     json_t *targets = cleaning_list_targets(&w);
 
     struct data_locks locks = {0};

@@ -1,13 +1,15 @@
 /* Decides what a command may delete. Each doubt keeps the file.
  *
  * `down --clean` deletes the entries of the record (records/made.h), unless the user has adopted them. `remove` and
- * `lose-data` name their server, so they need less evidence: member_has_managed_data(). */
+ * `lose-data` name their server, so they need less evidence: member_has_managed_data(). `reset` replaces
+ * the data in any dataDir, except in the cluster's folder from which this one was copied. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/clean/clean_private.h"
+#include "launcher/system/inside.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 
@@ -143,4 +145,67 @@ bool is_launcher_file(const char *folder, const char *name, bool is_folder)
         is = file_name_matches(launcher_files[i].folder, folder) && is_among(launcher_files[i].names, marked);
     free(marked);
     return is;
+}
+
+/* --- the original of a copied cluster --- */
+
+/* Returns the nearest origin of the record above an absolute path, or NULL. Takes ownership of the path. */
+static char *origin_above(const struct made_record *record, const char *dir, char *path)
+{
+    for (char *slash; (slash = strrchr(path, '/')) && slash > path;) {
+        *slash = '\0';
+        if (dir_same(path, dir)) break;
+        if (made_comes_from(record, path)) return path;
+    }
+    free(path);
+    return NULL;
+}
+
+/* Returns the origin of the record that contains this data folder, or NULL. The caller frees it. */
+static char *original_of_data(const struct made_record *record, const char *dir, const char *folder)
+{
+    char *data = xasprintf("%s/" VERSION_2, folder), *resolved = path_resolved(dir, data);
+    bool is_outside = resolved && *resolved == '/';
+    char *original = is_outside ? origin_above(record, dir, xstrdup(resolved)) : NULL;
+
+    /* The original can have its data behind a link. */
+    bool is_plain_absolute = *data == '/' && !strstr(data, "/../");
+    if (is_outside && !original && is_plain_absolute) original = origin_above(record, dir, xstrdup(data));
+    free(resolved);
+    free(data);
+    return original;
+}
+
+static bool check_folder(const struct made_record *record, const struct cluster *c, const struct member *m,
+                         const char *folder, struct failure *f)
+{
+    char *original = original_of_data(record, c->dir, folder);
+    if (!original) return true;
+
+    failure_set(
+        f, EXIT_REFUSED,
+        "zoo%d has its data in %s, which belongs to %s. This cluster was copied or moved from there, so it deletes no "
+        "data there; change dataDir and dataLogDir in your configurations to folders of this cluster",
+        m->id, folder, original);
+    free(original);
+    return false;
+}
+
+bool check_not_in_original(const struct made_record *record, const struct cluster *c, struct failure *f)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        const struct member *m = &c->members[i];
+        if (!m->data_dir || m->membership == MEMBER_GONE) continue;
+        if (!check_folder(record, c, m, m->data_dir, f)) return false;
+        if (!check_folder(record, c, m, m->log_dir, f)) return false;
+    }
+    return true;
+}
+
+bool cluster_check_replaceable(const struct cluster *c, struct failure *f)
+{
+    struct made_record record = made_read(c->dir);
+    bool ok = check_not_in_original(&record, c, f);
+    made_free(&record);
+    return ok;
 }

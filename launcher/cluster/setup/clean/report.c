@@ -1,6 +1,7 @@
 /* Lists the files that `down --clean` deletes and keeps. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -9,6 +10,7 @@
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/system/inside.h"
 #include "launcher/terminal/event_line.h"
+#include "store/dir.h"
 #include "store/server_files.h"
 
 static void add_once(json_t *names, const char *name)
@@ -113,9 +115,12 @@ void cleaning_report_edits(struct cleaning *w, json_t *notes)
 
 /* --- kept files --- */
 
-static bool has_data(const char *path)
+static bool has_data(const struct cleaning *w, const char *name)
 {
-    return server_files_exist(path, FILES_DATA | FILES_APACHE);
+    char *path = cluster_path(&w->last, name);
+    bool has = server_files_exist(path, FILES_DATA | FILES_APACHE);
+    free(path);
+    return has;
 }
 
 /* Lists a path unless it is listed in another spelling. */
@@ -143,12 +148,11 @@ static bool add_remains(const struct cleaning *w, const struct target *folder, j
     bool keeps_data = false;
     struct folder_list files = folder_list(folder->path);
     for (size_t i = 0; i < files.n; i++) {
-        char *name = xasprintf("%s/%s", folder->entry->name, files.names[i]), *path = cluster_path(&w->last, name);
+        char *name = xasprintf("%s/%s", folder->entry->name, files.names[i]);
         if (!is_target(w, name)) {
             add_kept(w, name, kept);
-            keeps_data |= has_data(path);
+            keeps_data |= has_data(w, name);
         }
-        free(path);
         free(name);
     }
     folder_list_free(&files);
@@ -158,8 +162,7 @@ static bool add_remains(const struct cleaning *w, const struct target *folder, j
 /* Lists the files of a member that remain. Returns true if it has data. */
 static bool add_member(const struct cleaning *w, const struct member *m, json_t *kept)
 {
-    char *data = cluster_path(&w->last, m->data_dir), *log = cluster_path(&w->last, m->log_dir);
-    bool keeps_data = has_data(data) || has_data(log);
+    bool keeps_data = has_data(w, m->data_dir) || has_data(w, m->log_dir);
     if (keeps_data) {
         add_if_kept(w, m->data_dir, kept);
         add_if_kept(w, m->log_dir, kept);
@@ -169,8 +172,6 @@ static bool add_member(const struct cleaning *w, const struct member *m, json_t 
     if (access(messages, F_OK) == 0) add_kept(w, m->log, kept);
 
     free(messages);
-    free(data);
-    free(log);
     return keeps_data;
 }
 
@@ -186,7 +187,7 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
     if (!is_target(w, "saves")) add_if_kept(w, "saves", kept);
 
     cleaning_each(t, w) {
-        if (has_data(t->path)) {
+        if (has_data(w, t->path)) {
             add_kept(w, t->entry->name, kept);
             keeps_data = true;
         } else if (strcmp(t->entry->name, OWN_CONFS) != 0) {
@@ -199,6 +200,63 @@ static void list_kept(const struct cleaning *w, const struct clean_report *repor
                                 "myid is yours, was replaced or copied, or is outside the cluster's folder");
 }
 
+/* --- the command that deletes kept data --- */
+
+static bool is_usual_data_dir(const char *name)
+{
+    return file_name_matches("data/zoo#", name) || file_name_matches("data/zoo#.imported", name);
+}
+
+static void add_to_removal(const struct cleaning *w, const char *name, struct advice *removal)
+{
+    bool is_short = dir_same(w->last.dir, ".") && *name != '-';
+    char *path = is_short ? xstrdup(name) : cluster_path(&w->last, name);
+    if (!removal->commands) *removal = advice_new("rm", "-r");
+    advice_add(removal, "%s", path);
+    free(path);
+}
+
+/* Adds the data in a folder, but no other file of the user. A folder with the launcher's name for a dataDir is added as
+ * a whole if possible, so that the next `up` creates and records it. */
+static void advise_folder(const struct cleaning *w, const char *name, struct advice *removal)
+{
+    struct stat st;
+    char *path = cluster_path(&w->last, name);
+    struct folder_list files = folder_list(path);
+    bool is_whole = is_usual_data_dir(name) && lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    for (size_t i = 0; i < files.n; i++) is_whole &= server_file_kind(files.names[i]) != 0;
+    if (is_whole) add_to_removal(w, name, removal);
+
+    for (size_t i = 0; i < files.n && !is_whole; i++) {
+        char *file = xasprintf("%s/%s", name, files.names[i]);
+        if (server_file_kind(files.names[i]) & (FILES_DATA | FILES_FOLDER)) add_to_removal(w, file, removal);
+        free(file);
+    }
+    folder_list_free(&files);
+    free(path);
+}
+
+/* Returns true if a later `up` would serve the data in this kept folder. */
+static bool is_served(const struct cleaning *w, const char *name)
+{
+    bool is = is_usual_data_dir(name) && has_data(w, name);
+    for (size_t i = 0; i < w->last.n && !is; i++) {
+        const struct member *m = &w->last.members[i];
+        if (!m->data_dir) continue;
+        bool is_its = member_same_folder(m, name, m->data_dir) || member_same_folder(m, name, m->log_dir);
+        is = is_its && (has_data(w, m->data_dir) || has_data(w, m->log_dir));
+    }
+    return is;
+}
+
+static void advise_removal(const struct cleaning *w, const json_t *kept, struct advice *removal)
+{
+    for (size_t i = 0; i < json_array_size(kept); i++) {
+        const char *name = json_string_value(json_array_get(kept, i));
+        if (is_served(w, name)) advise_folder(w, name, removal);
+    }
+}
+
 void cleaning_report(const struct cleaning *w, const json_t *targets, const struct clean_report *report)
 {
     for (size_t i = 0; i < json_array_size(targets); i++) {
@@ -206,5 +264,10 @@ void cleaning_report(const struct cleaning *w, const json_t *targets, const stru
         if (was_cleaned(w, json_string_value(name))) json_array_append(report->deleted, name);
     }
     list_kept(w, report);
+
+    if (w->in_original.text)
+        add_once(report->notes, w->in_original.text);
+    else if (report->removal)
+        advise_removal(w, report->kept, report->removal);
     if (w->warning) add_once(report->notes, w->warning);
 }

@@ -7,6 +7,7 @@
  * newest history, which is the server that the previous voters would elect. Their own files move to DIR.previous. */
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
@@ -139,6 +140,24 @@ static member_set choose_receivers(const struct survey *s, const struct cluster 
     return is_quorum(&q, behind) ? returning | (behind & q.voters) : returning;
 }
 
+bool plan_check_aside(const struct member *m, const struct disk *d, struct failure *f)
+{
+    bool is_data = d->data.aside != ASIDE_USABLE;
+    enum aside_state state = is_data ? d->data.aside : d->log.aside;
+    if (state == ASIDE_USABLE) return true;
+
+    char *previous = data_folder_previous(is_data ? m->data_dir : m->log_dir);
+    if (state == ASIDE_HAS_USERS_DATA)
+        failure_set(f, EXIT_FAILED,
+                    "%s is needed for the server's old data, but contains data that pseudo-cluster has not put there; "
+                    "move that folder away",
+                    previous);
+    else
+        failure_set(f, EXIT_FAILED, "%s leads out of the cluster's folder; move it away", previous);
+    free(previous);
+    return false;
+}
+
 bool plan_handover(struct plan *p, const struct cluster *c, struct failure *f)
 {
     assert(p->needs_handover);
@@ -163,6 +182,7 @@ bool plan_handover(struct plan *p, const struct cluster *c, struct failure *f)
                                "the set of voters has changed, and zoo%d may be missing acknowledged writes that are "
                                "stored on zoo%d. Move the data out of %s, so that `up` can copy the newer data from %s",
                                m->id, donor->id, m->data_dir, donor->data_dir);
+        if (!plan_check_aside(m, d, f)) return false;
 
         p->origins[i] = DATA_HANDOVER;
         p->donor = donor;

@@ -154,6 +154,46 @@ static void put_confs(struct bytes *b, const struct cluster *c, const struct pla
     free(override);
 }
 
+static bool is_member(const struct cluster *c, int id)
+{
+    for (size_t i = 0; i < c->n; i++)
+        if (c->members[i].id == id && c->members[i].membership != MEMBER_GONE) return true;
+    return false;
+}
+
+void plan_put_omitted(struct bytes *b, const struct site *s, const struct cluster *c)
+{
+    /* Another notice reports a cluster that uses none of the user's files. */
+    size_t used = 0;
+    while (used < c->n && (c->members[used].conf == PLAN_CONF_WRITE || c->members[used].membership != MEMBER_IN))
+        used++;
+    if (used == c->n) return;
+
+    int first = c->members[used].id;
+    for (int id = 0; id < SERVER_IDS; id++) {
+        if (!site_is_users(s, id) || is_member(c, id)) continue;
+
+        bytes_printf(b, "warning: %s is not started, because ", s->paths[id]);
+        if (!membership_find(&s->lists[first], id))
+            bytes_printf(b, "%s does not list server.%d; to start it, add that line to the lists of all servers\n",
+                         s->paths[first], id);
+        else
+            bytes_printf(b,
+                         "zoo%d is not among the members that `add` and `remove` have left; `up --defaults` starts a "
+                         "stopped cluster with your own servers\n",
+                         id);
+    }
+}
+
+static void add_omitted(const struct plan *p, struct cluster *c)
+{
+    struct bytes b = {0};
+    plan_put_omitted(&b, &p->site, c);
+    for (struct slice rest = bytes_slice(&b), line; text_line(&rest, &line);)
+        cluster_add_notice(c, xasprintf("%.*s", SLICE_ARG(line)));
+    bytes_free(&b);
+}
+
 /* --- working folders and variables --- */
 
 static void add_working_folders(struct cluster *c)
@@ -190,6 +230,8 @@ void plan_add_notices(const struct plan *p, struct cluster *c)
     json_decref(previous);
     json_decref(present);
 
+    /* A further file in confs/ can be a spare one for `add`, unless the user has named it. */
+    if (c->files || p->site.files.n) add_omitted(p, c);
     add_working_folders(c);
     add_env_files(c, &p->survey);
 }

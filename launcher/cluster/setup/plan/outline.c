@@ -45,6 +45,14 @@ static const char *conf_reason(const struct member *m)
     return conf_reasons[m->conf].reason;
 }
 
+static const struct {
+    const char *action, *reason;
+} data_reasons[] = {
+    [DATA_IMPORT] = {"write", "a converted copy of Apache ZooKeeper's data"},
+    [DATA_EARLIER_IMPORT] = {"keep", "the copy of an earlier import is never replaced"},
+    [DATA_HANDOVER] = {"write", "a copy of the newest data, because the voters have changed"},
+};
+
 static void add_files(struct plan_outline *o, const struct plan *p, const struct cluster *c)
 {
     static const char unfinished[] = "an earlier `remove` of this server was not completed";
@@ -53,6 +61,12 @@ static void add_files(struct plan_outline *o, const struct plan *p, const struct
 
     for (const struct member *m = c->members; m < c->members + c->n; m++)
         if (m->cfg) add_file(o, m->cfg, conf_reasons[m->conf].action, conf_reason(m));
+
+    for (size_t i = 0; i < c->n; i++) {
+        enum data_origin origin = p->origins[i];
+        if (origin != DATA_IN_PLACE)
+            add_file(o, c->members[i].data_dir, data_reasons[origin].action, data_reasons[origin].reason);
+    }
 
     for (int id = 0; id < SERVER_IDS; id++) {
         if (!plan_drops_conf(p, c, id)) continue;

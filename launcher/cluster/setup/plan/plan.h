@@ -128,10 +128,15 @@ void plan_previous_data(struct plan *p, struct cluster *c);
 /* Chooses the donor, and the members that get its data. Needs survey_read_histories(). */
 bool plan_handover(struct plan *p, const struct cluster *c, struct failure *f);
 
+/* Fails if a move of the member's data to DIR.previous could replace data of the user. Needs disk_read_aside(). */
+bool plan_check_aside(const struct member *m, const struct disk *d, struct failure *f);
+
 /* --- the plan for the user (notices.c, outline.c) --- */
 
 /* Reports the options that are kept or dropped, and the user's files and settings that are not used. */
 void plan_add_notices(const struct plan *p, struct cluster *c);
+/* Appends a line for each configuration of the user whose server is no member, with the reason. */
+void plan_put_omitted(struct bytes *b, const struct site *s, const struct cluster *c);
 
 struct outline_file {
     char *path;

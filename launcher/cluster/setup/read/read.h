@@ -43,12 +43,16 @@ json_t *settings_read(const struct member *m);
 
 /* --- the data (survey.c) --- */
 
+/* The state of DIR.previous, which receives the data of DIR before they are replaced. */
+enum aside_state { ASIDE_USABLE, ASIDE_HAS_USERS_DATA, ASIDE_LEADS_OUTSIDE };
+
 /* A dataDir or a dataLogDir, which need not exist. */
 struct disk_folder {
     char *name;             /* is the same for each spelling of the path */
     uint64_t device, inode; /* 0 if it does not exist */
     bool has_data;          /* it contains a log or a snapshot of any engine */
     char *moved_to;         /* the folder that contains its data after a rename of the project; or NULL */
+    enum aside_state aside;
 };
 
 enum myid_state { MYID_MISSING, MYID_MATCHES, MYID_DIFFERS, MYID_INVALID, MYID_UNREADABLE };
@@ -71,11 +75,15 @@ struct disk disk_read(const struct member *m);
 struct disk disk_locate(const struct member *m);
 /* Sets `moved_to` of both folders. */
 void disk_find_moved(struct disk *d, const struct cluster *c, const struct member *m);
+/* Sets `aside` of both folders. */
+void disk_read_aside(struct disk *d, const struct member *m);
 void disk_free(struct disk *d);
 
 bool disk_has_data(const struct disk *d);
 /* Returns true if the folder is the dataDir or the dataLogDir of this disk. */
 bool disk_has_folder(const struct disk *d, const struct disk_folder *folder);
+/* Returns "DIR.previous", which the caller frees. DIR may end with "/" or "/.". */
+char *data_folder_previous(const char *path);
 /* Returns true if two paths of a member lead to one folder. */
 bool member_same_folder(const struct member *m, const char *a, const char *b);
 

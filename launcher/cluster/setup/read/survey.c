@@ -62,6 +62,38 @@ bool member_same_folder(const struct member *m, const char *a, const char *b)
     return same;
 }
 
+/* --- the place for replaced data --- */
+
+char *data_folder_previous(const char *path)
+{
+    int len = (int)strlen(path);
+    while (len > 1 && (path[len - 1] == '/' || strncmp(path + len - 2, "/.", 2) == 0)) len--;
+    return len == 1 && *path == '.' ? xstrdup("dataDir.previous") : xasprintf("%.*s.previous", len, path);
+}
+
+static enum aside_state read_aside(const struct made_record *record, const struct member *m, const char *folder)
+{
+    struct stat st;
+    const char *dir = m->place.base;
+    char *previous = data_folder_previous(folder), *path = member_path(m, previous);
+    bool is_missing = lstat(path, &st) != 0 && errno == ENOENT;
+    bool is_inside = (is_missing && made_covers(dir, previous)) || made_manages(dir, previous);
+    bool is_users = !made_find(record, dir, previous) && server_files_exist(path, FILES_DATA | FILES_APACHE);
+    free(previous);
+    free(path);
+
+    if (is_users) return ASIDE_HAS_USERS_DATA;
+    return is_inside ? ASIDE_USABLE : ASIDE_LEADS_OUTSIDE;
+}
+
+void disk_read_aside(struct disk *d, const struct member *m)
+{
+    struct made_record record = made_read(m->place.base);
+    d->data.aside = read_aside(&record, m, m->data_dir);
+    if (!disk_folder_equal(&d->data, &d->log)) d->log.aside = read_aside(&record, m, m->log_dir);
+    made_free(&record);
+}
+
 /* --- a renamed project --- */
 
 static bool has_data(const char *folder)
@@ -209,7 +241,7 @@ static void skip_remark(void *arg, const char *text)
     (void)text;
 }
 
-static void read_apache_data(struct import_source *source, const char *data_dir, const char *log_dir)
+static void read_apache_data(struct import_source *source, const char *data_dir, const char *log_dir, bool needs_epochs)
 {
     source->has_log_dir = access(log_dir, F_OK) == 0 || errno != ENOENT;
     const struct apache_reading how = {.data_dir = data_dir,
@@ -218,6 +250,11 @@ static void read_apache_data(struct import_source *source, const char *data_dir,
                                        .remark = skip_remark};
     struct apache_state state;
     if (apache_dir_read(&state, &how, &source->damage) != 0) return;
+
+    if (needs_epochs && state.unreadable_epoch)
+        source->damage = xasprintf(
+            "%s/version-2/%s cannot be read or contains no epoch; make it readable, or restore it from a backup",
+            data_dir, state.unreadable_epoch);
 
     /* The empty snapshot of a first start needs no log, but all later writes would be in one. */
     source->lacks_log = state.unlogged || state.last == 0;
@@ -245,7 +282,7 @@ void survey_read_imports(struct survey *s, const struct cluster *c, const struct
         source->is_converted = server_files_exist(copy, FILES_SNAPSHOT);
         source->has_own = store_has_own(data, log);
         source->has_apache = store_has_apache(data, log);
-        if (source->has_apache) read_apache_data(source, data, log);
+        if (source->has_apache) read_apache_data(source, data, log, !m->standalone);
         free(copy);
         free(data);
         free(log);
@@ -313,14 +350,18 @@ static void read_history(struct disk *d, const struct member *m)
 {
     const struct member whole = {.data_dir = member_path(m, m->data_dir), .log_dir = member_path(m, m->log_dir)};
     d->end = history_end_read(&whole);
-    d->is_managed = member_has_managed_data(m);
     free(whole.data_dir);
     free(whole.log_dir);
 }
 
 void survey_read_histories(struct survey *s, const struct cluster *c)
 {
-    for (size_t i = 0; i < c->n; i++) read_history(&s->members[i].disk, &c->members[i]);
+    for (size_t i = 0; i < c->n; i++) {
+        struct disk *d = &s->members[i].disk;
+        read_history(d, &c->members[i]);
+        d->is_managed = member_has_managed_data(&c->members[i]);
+        if (disk_has_data(d)) disk_read_aside(d, &c->members[i]);
+    }
     for (size_t i = 0; i < s->previous.n; i++) read_history(&s->previous_disks[i], &s->previous.members[i]);
 }
 

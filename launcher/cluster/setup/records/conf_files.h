@@ -68,6 +68,8 @@ char *cluster_confs_name(const struct cluster *c);
 char *cluster_own_conf(const struct cluster *c, int id);
 /* Returns true if the server has a configuration that the user has written or has given to `up`. */
 bool cluster_has_users_conf(const struct cluster *c, int id);
+/* Returns true if the server's configuration of the last start in this folder is a generated one (last_start.c). */
+bool conf_was_generated(const char *dir, int id);
 /* Returns true if this path of a member's configuration is in COPIED_CONFS. */
 bool conf_is_in_copies(const char *path);
 

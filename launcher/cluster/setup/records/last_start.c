@@ -121,6 +121,21 @@ static char *last_conf(const struct cluster *c, const char *dir, int id, bool ha
     return xasprintf("%s/" COPIED_CONFS "/zoo%d.cfg", c->dir, id);
 }
 
+bool conf_was_generated(const char *dir, int id)
+{
+    char confs[32] = OWN_CONFS;
+    const struct cluster c = {.dir = xstrdup(dir)};
+    read_note(&c, confs);
+    bool uses_users = strcmp(confs, COPIED_CONFS) != 0 && cluster_has_users_conf(&c, id);
+
+    char *path = last_conf(&c, confs, id, true), *text = conf_text(path);
+    bool has_mark = strncmp(text, CONF_MARK, strlen(CONF_MARK)) == 0;
+    free(text);
+    free(path);
+    free(c.dir);
+    return has_mark && !uses_users;
+}
+
 int cluster_read_members(struct cluster *c, char **why)
 {
     if (attached_load(c)) return 0;

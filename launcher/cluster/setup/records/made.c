@@ -10,10 +10,11 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/system/birth.h"
 #include "launcher/system/inside.h"
 #include "os/files/file.h"
-#include "os/files/folder.h"
+#include "os/files/real_path.h"
 #include "os/files/remedy.h"
 #include "os/files/text.h"
 #include "store/dir.h"
@@ -22,7 +23,8 @@
 #define LINE_PREFIX "/2 "
 
 /* This line has the identity of run/. If that identity has changed, the cluster's folder is a copy. */
-#define HOME_PREFIX LINE_PREFIX "home "
+#define HOME_PREFIX   LINE_PREFIX "home "
+#define ORIGIN_PREFIX LINE_PREFIX "origin "
 
 static const char *const kind_names[MADE_KINDS] = {
     [MADE_FOLDER] = "folder", [MADE_DATA] = "data", [MADE_FILLED] = "filled",
@@ -81,7 +83,16 @@ static void put_line(struct bytes *b, const char *dir, enum made_kind kind, cons
 
 static void put_home(struct bytes *b, const char *dir)
 {
-    bytes_printf(b, HOME_PREFIX "%" PRId64 "\n", identity_of(dir, MADE_FOLDER, "run"));
+    char *real = path_real(dir);
+    const char *path = real && !strchr(real, '\n') ? real : "";
+    bytes_printf(b, HOME_PREFIX "%" PRId64 " %s\n", identity_of(dir, MADE_FOLDER, "run"), path);
+    free(real);
+}
+
+static void put_origins(struct bytes *b, const struct made_record *r)
+{
+    for (size_t i = 0; i < r->n_origins; i++)
+        bytes_printf(b, ORIGIN_PREFIX "%" PRId64 " %s\n", r->origins[i].identity, r->origins[i].path);
 }
 
 /* Frees the lines. One write() keeps them whole if several commands append at the same time. */
@@ -153,6 +164,13 @@ void made_note_again(const char *dir, const struct made_entry *e)
     append(dir, &line);
 }
 
+void made_note_origins(const char *dir, const struct made_record *earlier)
+{
+    struct bytes lines = {0};
+    put_origins(&lines, earlier);
+    append(dir, &lines);
+}
+
 void made_note(const char *dir, enum made_kind kind, const char *path)
 {
     bool may_be_outside = (kind == MADE_FOLDER || kind == MADE_DATA || kind == MADE_ONCE) && made_covers(dir, path);
@@ -172,7 +190,9 @@ struct reading {
     const char *dir;
     json_t *lines; /* by name, the last line: [kind, identity, modified], or null for a line of format 1 */
     size_t n_lines;
-    bool has_home, is_copy;
+    bool is_at_home, is_copy;
+    struct made_origin *origins;
+    size_t n_origins;
     int64_t written_ns; /* when format 1 was last written in this folder; 0 if that is unknown */
 };
 
@@ -183,11 +203,30 @@ static void take_line_of_format_1(struct reading *r, char *name)
     json_object_set_new_nocheck(r->lines, name, json_null());
 }
 
+/* Takes "IDENTITY PATH". The home line of an earlier release has no path. */
+static void take_place(struct reading *r, const char *text, bool is_home)
+{
+    char *path;
+    int64_t identity = strtoll(text, &path, 10);
+    if (*path) path++;
+
+    bool is_here = *path && dir_same(path, r->dir);
+    if (is_home) {
+        r->is_copy = identity != identity_of(r->dir, MADE_FOLDER, "run");
+        r->is_at_home = is_here && !r->is_copy;
+    }
+    bool is_elsewhere = *path ? !is_here : r->is_copy || !is_home;
+    if (!is_elsewhere) return;
+
+    r->origins = xrealloc(r->origins, (r->n_origins + 1) * sizeof *r->origins);
+    r->origins[r->n_origins++] = (struct made_origin){identity, xstrdup(path)};
+}
+
 static void take_line(struct reading *r, char *line)
 {
-    if (strncmp(line, HOME_PREFIX, strlen(HOME_PREFIX)) == 0) {
-        r->has_home = true;
-        r->is_copy = strtoll(line + strlen(HOME_PREFIX), NULL, 10) != identity_of(r->dir, MADE_FOLDER, "run");
+    bool is_home = strncmp(line, HOME_PREFIX, strlen(HOME_PREFIX)) == 0;
+    if (is_home || strncmp(line, ORIGIN_PREFIX, strlen(ORIGIN_PREFIX)) == 0) {
+        take_place(r, line + strlen(is_home ? HOME_PREFIX : ORIGIN_PREFIX), is_home);
         return;
     }
 
@@ -337,14 +376,54 @@ static bool has_own_data(const struct reading *r, const char *name)
     return is_own;
 }
 
+/* A user replaces a disk by emptying the dataDir and writing myid again. If the launcher has generated the
+ * configuration, and the birth time proves that it has created the folder, the new myid replaces the recorded one.
+ * Returns true if a line has changed. */
+static bool adopt_myid(struct reading *r, const char *folder, int id)
+{
+    char *myid = xasprintf("%s/myid", folder), *path = path_of(r->dir, folder);
+    const json_t *line = json_object_get(r->lines, myid);
+    bool is_changed = line ? valid_kind(r, myid, line) != MADE_ONCE : exists(r->dir, myid);
+    bool is_same_folder =
+        is_changed && valid_kind(r, folder, json_object_get(r->lines, folder)) == MADE_DATA && birth_ns(path) != 0;
+    bool adopts = is_same_folder && conf_was_generated(r->dir, id);
+
+    if (adopts && exists(r->dir, myid)) {
+        json_int_t identity = identity_of(r->dir, MADE_ONCE, myid), modified = modified_of(r->dir, myid);
+        json_object_set_new_nocheck(r->lines, myid, json_pack("[iII]", MADE_ONCE, identity, modified));
+    } else if (adopts) {
+        json_object_del(r->lines, myid);
+    }
+    free(myid);
+    free(path);
+    return adopts;
+}
+
+/* Calls adopt_myid() for each recorded folder data/zooN. `data` can be a link. */
+static bool adopt_generated_folders(struct reading *r)
+{
+    bool has_adopted = false;
+    char *data = r->is_copy ? NULL : path_resolved(r->dir, "data");
+    for (int id = 0; data && id < SERVER_IDS; id++) {
+        char *folder = xasprintf("%s/zoo%d", data, id);
+        if (json_is_array(json_object_get(r->lines, folder))) has_adopted |= adopt_myid(r, folder, id);
+        free(folder);
+    }
+    free(data);
+    return has_adopted;
+}
+
 struct made_record made_read(const char *dir)
 {
     struct reading r = {.dir = dir, .lines = json_object()};
     read_lines(&r);
+    bool has_adopted = adopt_generated_folders(&r);
 
     struct made_record record = {.entries = xcalloc(json_object_size(r.lines) + 1, sizeof *record.entries),
                                  .exists = has_cluster_files(dir),
-                                 .is_outdated = !r.has_home || r.is_copy};
+                                 .is_outdated = !r.is_at_home || has_adopted,
+                                 .origins = r.origins,
+                                 .n_origins = r.n_origins};
     for (void *at = json_object_iter(r.lines); at; at = json_object_iter_next(r.lines, at)) {
         const char *name = json_object_iter_key(at);
         const json_t *line = json_object_iter_value(at);
@@ -366,6 +445,8 @@ void made_free(struct made_record *r)
 {
     for (size_t i = 0; i < r->n; i++) free(r->entries[i].name);
     free(r->entries);
+    for (size_t i = 0; i < r->n_origins; i++) free(r->origins[i].path);
+    free(r->origins);
     *r = (struct made_record){0};
 }
 
@@ -375,6 +456,7 @@ void made_renew(const char *dir)
     if (r.is_outdated) {
         struct bytes lines = {0};
         put_home(&lines, dir);
+        put_origins(&lines, &r);
         for (size_t i = 0; i < r.n; i++) put_line(&lines, dir, r.entries[i].kind, r.entries[i].name);
 
         char *path = xasprintf("%s/" MADE_LIST, dir);
@@ -404,6 +486,14 @@ bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, 
 bool made_is_folder(const struct made_entry *e)
 {
     return e->kind == MADE_FOLDER || e->kind == MADE_DATA || e->kind == MADE_FILLED;
+}
+
+bool made_comes_from(const struct made_record *r, const char *folder)
+{
+    int64_t identity = exists(folder, MADE_LIST) ? identity_of(folder, MADE_FOLDER, "run") : 0;
+    for (size_t i = 0; i < r->n_origins; i++)
+        if (dir_same(r->origins[i].path, folder) || (identity && identity == r->origins[i].identity)) return true;
+    return false;
 }
 
 static bool is_data_inside(const char *base, const char *path)

@@ -6,6 +6,9 @@
  * the modification time, which `cp -a` preserves. Format 1 has only a NAME in each line, and its readers skip lines
  * that begin with a slash.
  *
+ * The line "/2 home IDENTITY PATH" has the identity of run/ and the path of the cluster's folder. In a copy or after a
+ * move, it becomes a line "/2 origin IDENTITY PATH". Readers skip a KIND that they do not support.
+ *
  * In all functions, `dir` is the cluster's folder, and a relative `path` begins there. Failures are not reported,
  * because their only result is that `down --clean` keeps a file and lists it. */
 #ifndef LAUNCHER_MADE_H
@@ -33,9 +36,17 @@ struct made_entry {
     char *name;
 };
 
+/* Another folder, from which the record was copied or moved. */
+struct made_origin {
+    int64_t identity; /* of its run/ */
+    char *path;       /* "" if it is unknown */
+};
+
 struct made_record {
     struct made_entry *entries; /* in the order of their creation */
     size_t n;
+    struct made_origin *origins;
+    size_t n_origins;
     bool exists;      /* run/ belongs to a cluster */
     bool is_outdated; /* the file has further lines, lines of format 1, or the identities of another folder */
 };
@@ -52,6 +63,8 @@ void made_note(const char *dir, enum made_kind kind, const char *path);
 void made_note_again(const char *dir, const struct made_entry *e);
 /* Records a file that the caller or its child is about to create. Does nothing if the file exists. */
 void made_expect(const char *dir, const char *path);
+/* Gives the origins of an earlier record to a new one. */
+void made_note_origins(const char *dir, const struct made_record *earlier);
 /* Rewrites an outdated record. The caller must hold the lock of the supervisor. */
 void made_renew(const char *dir);
 
@@ -64,6 +77,8 @@ struct made_entry *made_find(const struct made_record *r, const char *dir, const
 /* Returns true if the record has this kind for the path. */
 bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, const char *path);
 bool made_is_folder(const struct made_entry *e);
+/* Returns true if the record was copied or moved from the cluster in this folder. */
+bool made_comes_from(const struct made_record *r, const char *folder);
 
 /* Returns true if commands may delete or move the data in this folder: it is inside `dir`, or the launcher has created
  * it. Returns false if version-2 is a link to another place outside. */

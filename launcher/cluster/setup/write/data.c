@@ -116,40 +116,16 @@ bool data_folders_empty(const char *data_dir, const char *log_dir, struct failur
     return ok;
 }
 
-/* Returns "DIR.previous", which the caller frees. DIR may end with "/" or "/.". */
-static char *previous_folder(const char *path)
-{
-    int len = (int)strlen(path);
-    while (len > 1 && (path[len - 1] == '/' || strncmp(path + len - 2, "/.", 2) == 0)) len--;
-    return len == 1 && *path == '.' ? xstrdup("dataDir.previous") : xasprintf("%.*s.previous", len, path);
-}
-
-/* Fails if a move into this folder could replace data of the user. */
-static bool check_previous(const struct made_record *record, const char *previous, struct failure *f)
-{
-    if (!made_find(record, ".", previous) && server_files_exist(previous, FILES_DATA | FILES_APACHE))
-        return failure_set(f, EXIT_FAILED,
-                           "%s is needed for the server's old data, but contains data that pseudo-cluster has not put "
-                           "there; move that folder away",
-                           previous);
-
-    struct stat st;
-    bool is_missing = lstat(previous, &st) != 0 && errno == ENOENT;
-    if ((is_missing && made_covers(".", previous)) || made_manages(".", previous)) return true;
-    return failure_set(f, EXIT_FAILED, "%s leads out of the cluster's folder; move it away", previous);
-}
-
 bool member_move_data_aside(const struct member *m, struct failure *f)
 {
     const char *folders[] = {m->data_dir, m->log_dir};
-    char *previous[] = {previous_folder(m->data_dir), previous_folder(m->log_dir)};
+    char *previous[] = {data_folder_previous(m->data_dir), data_folder_previous(m->log_dir)};
     const bool is_new[] = {access(previous[0], F_OK) != 0, access(previous[1], F_OK) != 0};
     size_t n = dir_same(m->data_dir, m->log_dir) ? 1 : 2;
 
     bool ok = true;
     struct data_locks locks = {0};
     struct made_record record = made_read(".");
-    for (size_t i = 0; i < n && ok; i++) ok = check_previous(&record, previous[i], f);
     for (size_t i = 0; i < n && ok; i++) ok = data_locks_take(&locks, folders[i], f);
 
     size_t moved = 0;
@@ -328,7 +304,7 @@ static void report_handover(struct cluster *c, const struct plan *p)
     for (size_t i = 0; i < c->n; i++) {
         if (p->origins[i] != DATA_HANDOVER) continue;
         ids[n++] = c->members[i].id;
-        char *previous = previous_folder(c->members[i].data_dir);
+        char *previous = data_folder_previous(c->members[i].data_dir);
         if (disk_has_data(&p->survey.members[i].disk))
             bytes_printf(&aside, "%s%s", aside.len ? ", " : "; the replaced data are in ", previous);
         free(previous);

@@ -37,7 +37,8 @@ long member_folder_user(const struct member *m);
 
 /* Deletes the files of a server in both folders. The folders and their myid stay. */
 bool data_folders_empty(const char *data_dir, const char *log_dir, struct failure *f);
-/* Moves the files of a member to DIR.previous, where they replace those of an earlier move. */
+/* Moves the files of a member to DIR.previous, where they replace those of an earlier move. Call plan_check_aside()
+ * first. */
 bool member_move_data_aside(const struct member *m, struct failure *f);
 /* Creates the member's folders and its myid, if they are missing. */
 bool write_folders(const struct member *m, struct failure *f);
