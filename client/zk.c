@@ -125,6 +125,13 @@ void zk_abandon(struct zk *zk)
     zk_free(zk);
 }
 
+void zk_reconnect(struct zk *zk, int pause)
+{
+    if (zk->conn != CONN_READY) return;
+    conn_drop(zk, ZK_PROBLEM_CONNECTION, "the client has closed the connection");
+    zk->retry_at += pause;
+}
+
 void zk_step(struct zk *zk, int wait)
 {
     zk_iterate(zk, NULL);

@@ -83,6 +83,9 @@ struct zk *zk_open(const struct zk_config *config, const char **why);
 void zk_close(struct zk *zk, int wait);
 /* Frees the client without closing the session, which the server keeps until it times out. */
 void zk_abandon(struct zk *zk);
+/* Closes the connection if there is one, so that the session moves to the next server after `pause` ms. Not for
+ * callbacks. */
+void zk_reconnect(struct zk *zk, int pause);
 
 /* Runs one loop iteration: waits at most `wait` ms (-1: no limit) for the network or a deadline, and runs callbacks. A
  * callback may submit requests but must not close the client. */

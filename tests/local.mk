@@ -26,8 +26,17 @@ check_% corpus_%: AM_LDFLAGS += $(FAST_LINKER)
 # The simulator. It links only with the pure layers, so the linker verifies that they make no system calls.
 TEST_HELPERS += sim
 EXTRA_LIBRARIES += libsim.a
-libsim_a_SOURCES = $(tests_sim) launcher/tools/torture/verdict/history.c launcher/tools/torture/verdict/verdict.c launcher/tools/torture/verdict/verdict_lines.c \
-	launcher/tools/torture/verdict/verdict_order.c launcher/tools/torture/verdict/verdict_reads.c launcher/tools/torture/verdict/verdict_time.c
+libsim_a_SOURCES = $(tests_sim) \
+	launcher/tools/torture/verdict/expected.c \
+	launcher/tools/torture/verdict/history.c \
+	launcher/tools/torture/verdict/spans.c \
+	launcher/tools/torture/verdict/verdict.c \
+	launcher/tools/torture/verdict/verdict_lines.c \
+	launcher/tools/torture/verdict/verdict_order.c \
+	launcher/tools/torture/verdict/verdict_replay.c \
+	launcher/tools/torture/verdict/verdict_time.c \
+	launcher/tools/torture/verdict/verdict_watches.c \
+	launcher/tools/torture/verdict/verdict_znode.c
 sim_SOURCES = tests/sim/main.c
 sim_LDADD = libsim.a libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
 

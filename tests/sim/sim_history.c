@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/tools/torture/verdict/verdict.h"
+#include "launcher/tools/torture/verdict/verdict_rules.h"
 #include "tests/sim/sim_check.h"
 #include "tests/sim/sim_client.h"
 #include "tests/sim/sim_history.h"
@@ -32,6 +32,7 @@ void history_begin(struct world *w)
 
     client_history_init(h, "", 0);
     h->old_leaders = true; /* a fault can leave one at any time */
+    h->has_all_fields = h->has_acls = true;
     h->limits = (struct history_limits){
         .report_us = tick,
         .detect_us = (p->sync_limit + 2) * tick,
@@ -61,7 +62,7 @@ void history_judge(struct world *w)
         struct bytes proof = {0};
         verdict_put(&proof, &v, h);
         trace_line(w, "world", "the clients' history breaks a rule:\n%.*s", SLICE_ARG(bytes_slice(&proof)));
-        violation(w, v.list[0].rule, "%s", v.list[0].text);
+        violation(w, rule_name(v.list[0].rule), "%s", v.list[0].text);
         bytes_free(&proof);
     }
 
@@ -189,61 +190,27 @@ static void take_result(struct history_part *p, int32_t type, struct cursor *bod
 static int32_t take_results(struct history_op *o, struct cursor *body)
 {
     struct multi_header h;
+    int32_t err = 0;
     for (size_t i = 0; i < o->n_parts && multi_header_get(body, &h) && !h.done; i++) {
-        if (h.type == OP_ERROR && cursor_i32(body) != 0) return h.err;
+        if (h.type == OP_ERROR) o->parts[i].err = cursor_i32(body);
+        if (err == 0) err = o->parts[i].err;
         if (h.type != OP_ERROR) take_result(&o->parts[i], h.type, body);
     }
-    return 0;
-}
-
-/* The checker needs the Stat of a created znode. Clients get it from create2, which the simulated ones rarely use. */
-static void add_stats(struct sim_client *c, const struct sim_request *op, struct history_op *o)
-{
-    const struct ledger_entry *e = check_find(c->world, c->session, op->xid);
-    for (size_t i = 0; e && i < o->n_parts; i++) {
-        struct history_part *p = &o->parts[i];
-        const struct path_state *made = p->made ? model_at(check_model(c->world), slice_str(p->made), e->zxid) : NULL;
-        if (!made || p->has_stat) continue;
-        p->stat = made->stat;
-        p->has_stat = true;
-    }
-}
-
-/* Returns an error that the checker accepts at any time in place of those that it cannot judge: errors because of ACLs
- * and limits, and the result of a closeSession. */
-static int32_t recorded_error(const struct sim_request *op, int32_t err)
-{
-    bool known = err == ZK_NO_NODE || err == ZK_NODE_EXISTS || err == ZK_BAD_VERSION || err == ZK_NOT_EMPTY;
-    if (op->type == OP_CLOSE_SESSION || (err != 0 && (!known || op->type == OP_SET_ACL))) return ZK_SESSION_MOVED;
     return err;
 }
 
-/* A server that may reject setWatches sends the missed events only after later replies. */
-static void record_watch(struct sim_client *c, const struct sim_request *op, int32_t err)
+/* Returns an error that the checker accepts at any time in place of those that it cannot judge: errors because of ACLs
+ * and limits. */
+static int32_t recorded_error(const struct sim_request *op, int32_t err)
 {
-    struct client_history *h = history_of(c);
-    bool is_absent = op->type == OP_EXISTS && err == ZK_NO_NODE;
-    if ((err != 0 && !is_absent) || c->world->plan.requests.op_wait_ms > 0) return;
-
-    enum history_watch_kind kind = is_absent ? HISTORY_WATCH_EXIST : HISTORY_WATCH_DATA;
-    if (op->type == OP_GET_CHILDREN || op->type == OP_GET_CHILDREN2) kind = HISTORY_WATCH_CHILD;
-    size_t at = history_watch_add(h, op->recorded, kind);
-    h->watches[at].armed = h->ops[op->recorded].ended;
+    return err != 0 && (!error_is_of_znode(err) || op->type == OP_SET_ACL) ? ZK_NO_AUTH : err;
 }
 
+/* An event without a recorded watch can belong to a persistent one. sim_watch.c checks these. */
 void record_event(struct sim_client *c, const struct watcher_event *e)
 {
     struct client_history *h = history_of(c);
-    for (size_t i = 0; h && i < h->n_watches; i++) {
-        struct history_watch *w = &h->watches[i];
-        const struct history_op *o = &h->ops[w->op];
-        if (w->fired || o->session != c->recorded || !slice_equal(e->path, slice_str(o->parts[0].path))) continue;
-
-        bool of_children = e->type == EVENT_CHILDREN_CHANGED;
-        if (e->type != EVENT_DELETED && of_children != (w->kind == HISTORY_WATCH_CHILD)) continue;
-        w->fired = history_tick(h);
-        w->event = e->type;
-    }
+    if (h) history_event_add(h, c->recorded, e->type, e->path, -1);
 }
 
 void record_reply(struct sim_client *c, const struct sim_request *op, const struct reply_header *h, struct cursor body)
@@ -256,11 +223,10 @@ void record_reply(struct sim_client *c, const struct sim_request *op, const stru
         err = take_results(o, &body);
     else if (err == 0)
         take_result(&o->parts[0], op->type, &body);
-    if (err == 0) add_stats(c, op, o);
     if (err == 0 && rules_sequential(&op->subs[0])) may_vanish(c, op->type, o->parts[0].made);
 
     /* Only a global session can own an ephemeral znode. */
-    bool owns = err == 0 && o->parts[0].has_stat && o->parts[0].stat.ephemeral_owner == c->session;
+    bool owns = err == 0 && part_is_ephemeral(&o->parts[0]);
     if (owns) history->sessions[c->recorded].is_local = false;
 
     /* A server rejects these requests by itself. */
@@ -270,5 +236,7 @@ void record_reply(struct sim_client *c, const struct sim_request *op, const stru
 
     err = recorded_error(op, err);
     history_answer(history, op->recorded, err == 0 ? HISTORY_OK : HISTORY_FAILED, err, h->zxid, c->world->now);
-    if (op->watch) record_watch(c, op, err);
+
+    /* A server that may reject setWatches sends the missed events only after later replies. */
+    if (op->watch && c->world->plan.requests.op_wait_ms <= 0) history_watch_add(history, op->recorded);
 }

@@ -125,7 +125,8 @@ static void end_frames(struct end *e)
         long n = end_next_frame(e, p, e->arrived, &skip);
         if (n == 0) return;
         if (n < 0) {
-            violation(e->world, RULE_PROTOCOL, "on a %s link to zoo%" PRId64, link_kind_name(e->kind), s ? s->sid : 0);
+            violation(e->world, rule_name(RULE_PROTOCOL), "on a %s link to zoo%" PRId64, link_kind_name(e->kind),
+                      s ? s->sid : 0);
             return;
         }
         struct slice frame = slice_of(p + skip, (size_t)n - skip);

@@ -190,7 +190,7 @@ void members_judge(struct sim_client *c, int32_t xid, const struct sub *s, int32
     bool known = err == 0 || err == ZK_RECONFIG_IN_PROGRESS || err == ZK_NEW_CONFIG_NO_QUORUM ||
                  (err == ZK_MARSHALLING_ERROR && voterless) || err == ZK_BAD_ARGUMENTS || err == ZK_SESSION_EXPIRED ||
                  err == ZK_SESSION_MOVED;
-    if (!known) violation(c->world, RULE_ERRORS, "the operator's xid %d got %s", xid, zk_error_name(err));
+    if (!known) violation(c->world, rule_name(RULE_ERRORS), "the operator's xid %d got %s", xid, zk_error_name(err));
 }
 
 /* --- the current members --- */

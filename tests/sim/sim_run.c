@@ -77,7 +77,7 @@ static void expect_agreement(struct world *w)
 
 static void expect_service(struct world *w)
 {
-    run_until(w, all_serve, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, all_serve, patience(w), rule_name(RULE_SERVES_AGAIN));
     run_until(w, all_connected, patience(w), "clients of a healed ensemble have sessions");
     uint64_t before = w->acknowledged;
     int64_t from = w->now;

@@ -163,11 +163,11 @@ static void start_ensemble(struct search *s, enum trace_mode trace)
     for (int i = 0; i < c->voters + c->observers; i++) server_boot(&w->servers[i]);
     world_run(w, COMMIT_US);
     for (int i = 0; i < w->n_servers; i++) server_boot(&w->servers[i]);
-    run_until(w, all_serve, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, all_serve, patience(w), rule_name(RULE_SERVES_AGAIN));
 
     w->clients[0]->scripted = true;
     sim_client_connect(w->clients[0], &w->servers[c->voters - 1]);
-    run_until(w, clients_are_ready, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, clients_are_ready, patience(w), rule_name(RULE_SERVES_AGAIN));
 }
 
 /* Lets the late member find the leader again, and holds back its first packet until links_wake(). */
@@ -285,7 +285,7 @@ static void run_recovery(struct search *s)
     if (survivors_must_lead(s)) run_until(w, leader_commits, patience(w), "a majority of each configuration commits");
 
     for (int i = 0; i < s->n_servers && !w->violation; i++) server_boot(&w->servers[i]);
-    run_until(w, check_is_idle, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, check_is_idle, patience(w), rule_name(RULE_SERVES_AGAIN));
     if (!w->violation) check_trees(w);
 }
 

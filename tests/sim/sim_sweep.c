@@ -124,7 +124,7 @@ static void judge(struct sweep *sw)
     cuts_heal(w);
     world_run(w, w->now + MS(300));
     for (int i = 0; i < w->n_servers && !w->violation; i++) server_boot(&w->servers[i]);
-    run_until(w, is_settled, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, is_settled, patience(w), rule_name(RULE_SERVES_AGAIN));
     if (!w->violation && check_is_idle(w)) check_trees(w);
     sw->totals->schedules++;
     /* docs/storage.md: a server with former data can win an election after its restart. */

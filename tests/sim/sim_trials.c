@@ -113,7 +113,7 @@ static void promotion(struct world *w)
     server_kill(leader);
     run_until(w, has_leader, patience(w), "quorums of the former and of the next voters find a leader");
     server_boot(leader);
-    run_until(w, all_serve, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, all_serve, patience(w), rule_name(RULE_SERVES_AGAIN));
 }
 
 /* --- a member has what the others lost --- */
@@ -219,7 +219,7 @@ void trials(struct world *w)
     if (!p->changes && !loses && !bare) return;
     w->calm = false;
     if (bare) bare_quorum(w);
-    run_until(w, all_serve, patience(w), RULE_SERVES_AGAIN);
+    run_until(w, all_serve, patience(w), rule_name(RULE_SERVES_AGAIN));
     if (p->changes) promotion(w);
     if (loses) old_member(w, dice == 1);
     w->hush_until = 0;

@@ -86,7 +86,7 @@ void watches_saw(struct sim_client *c, int64_t zxid)
     }
     const struct model_change *missed = next_news(c, zxid);
     if (missed)
-        violation(c->world, RULE_WATCH_BEFORE_READ,
+        violation(c->world, rule_name(RULE_WATCH_BEFORE_READ),
                   "client%d got a reply as of 0x%" PRIx64 ", and did not hear of 0x%" PRIx64 ": event %d at %s",
                   c->index + 1, (uint64_t)zxid, (uint64_t)missed->zxid, missed->event, missed->path);
 }
@@ -96,7 +96,8 @@ void watches_told(struct sim_client *c, const struct watcher_event *e)
     struct sim_watches *w = &c->watches;
     if (w->unarmed) {
         if (w->n_told == WATCHES_MAX) {
-            violation(c->world, RULE_WATCH_NEEDS_CHANGE, "client%d hears of more than it watches", c->index + 1);
+            violation(c->world, rule_name(RULE_WATCH_NEEDS_CHANGE), "client%d hears of more than it watches",
+                      c->index + 1);
             return;
         }
         w->told[w->n_told].event = e->type;
@@ -105,8 +106,8 @@ void watches_told(struct sim_client *c, const struct watcher_event *e)
     }
     const struct model_change *due = next_news(c, INT64_MAX);
     if (!due)
-        violation(c->world, RULE_WATCH_NEEDS_CHANGE, "client%d: event %d at %.*s, and none is due", c->index + 1,
-                  e->type, SLICE_ARG(e->path));
+        violation(c->world, rule_name(RULE_WATCH_NEEDS_CHANGE), "client%d: event %d at %.*s, and none is due",
+                  c->index + 1, e->type, SLICE_ARG(e->path));
     else if ((int32_t)due->event != e->type || !slice_equal(e->path, slice_str(due->path)))
         violation(c->world, "changes are announced in their order",
                   "client%d: event %d at %.*s, where %d at %s is due (0x%" PRIx64 ")", c->index + 1, e->type,
@@ -181,8 +182,8 @@ void watches_armed(struct sim_client *c, int64_t zxid)
         }
     }
     if (told < w->n_told)
-        violation(c->world, RULE_WATCH_NEEDS_CHANGE, "client%d: setWatches told of %d, not %d", c->index + 1, w->n_told,
-                  told);
+        violation(c->world, rule_name(RULE_WATCH_NEEDS_CHANGE), "client%d: setWatches told of %d, not %d", c->index + 1,
+                  w->n_told, told);
     for (int i = 0; i < w->n; i++)
         if (catches_up(c, &w->all[i], zxid) == 0) w->all[kept++] = w->all[i];
     w->n = kept;

@@ -14,6 +14,7 @@
 #include "control/weak.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/capacity.h"
@@ -120,6 +121,7 @@ struct torture {
     int members[MEMBERS_MOST];
     size_t n;
     bool old_leaders; /* a server has the weak guarantee `old-leader` */
+    uint64_t apache_servers;
     struct history_limits limits;
     struct round round; /* the last round */
     struct tally tally;
@@ -197,6 +199,7 @@ static int read_member_list(struct torture *t)
         t->members[t->n] = (int)server->id;
         t->hosts[t->n++] = xstrdup(server->client);
         t->old_leaders |= has_name(server->weak, weak_behaviours[WEAK_OLD_LEADER].name);
+        if (member_kind(engine_named(server->engine))->is_jvm) t->apache_servers |= history_server_bit((int)server->id);
     }
     int voters = (int)cluster.voters;
     bool is_healthy = cluster.running >= voters && json_array_size(cluster.faults) == 0;
@@ -211,6 +214,7 @@ static int read_member_list(struct torture *t)
 
     /* The history lacks the faults from before the run, so any further one may cost the quorum. */
     if (!is_healthy) t->limits.tolerated = 0;
+    t->limits.has_earlier_faults = !is_healthy;
     if (t->o->lasting && t->limits.tolerated == 0)
         return talk_fail(EXIT_FAILED,
                          xstrdup("--lasting needs at least 3 voters, and all must be running. The cluster must have no "
@@ -285,6 +289,7 @@ static void run_rounds(struct torture *t)
                              .guest = o->here,
                              .limits = t->limits,
                              .old_leaders = t->old_leaders,
+                             .apache_servers = t->apache_servers,
                              .before = t->g->json ? NULL : &t->tally,
                              .interrupts = &interrupts};
     if (!t->g->json)

@@ -281,6 +281,7 @@ static void take_status(struct random_faults *f, struct active *a, const json_t 
     const struct cluster_status cluster = cluster_status_in(end);
     a->phase = PHASE_NONE;
     note_crash(f, &cluster);
+    if (cluster.leader > 0) history_leader_add(f->history, (struct history_leader){cluster.epoch, (int)cluster.leader});
     if (!f->healing && cluster.n > 0) begin(f, a, &cluster);
 }
 

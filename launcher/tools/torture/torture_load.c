@@ -8,18 +8,28 @@
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/workload/clients.h"
+#include "launcher/tools/torture/torture_record.h"
 #include "os/clock.h"
 
 enum {
     REGISTERS = 10,        /* number of znodes that all clients write and none deletes */
     NODES = 30,            /* number of paths that are created, written and deleted continuously */
+    PARENTS = 6,           /* number of these paths that can have a child */
     EPHEMERALS = 4,        /* number of ephemeral znodes for each client */
     OUTSTANDING = 4,       /* maximum number of pending operations of a client */
     OWN_QUEUED = 12,       /* maximum number of sequential znodes of a client that it has not deleted yet */
     SESSION_LASTS = 700,   /* average number of operations in a session */
+    MOVE_EVERY = 50,       /* average number of operations between two reconnects before the first fault */
+    MOVE_PAUSE_MS = 80,    /* before half of these, so that the client misses events */
     CLOSE_WITHIN_MS = 300, /* of each session at the end */
     PATH_MOST = 160,
 };
+
+/* The parents of those paths, of the sequential znodes, of the ephemeral znodes, and of the lock's queue. */
+static const char *const folders[] = {"n", "q", "e", "l"};
+enum { FOLDERS = sizeof folders / sizeof *folders };
+
+enum lock_phase { LOCK_IDLE, LOCK_ASKING, LOCK_QUEUED, LOCK_BEHIND, LOCK_HELD };
 
 struct torture_client {
     struct torture_load *of;
@@ -30,18 +40,17 @@ struct torture_client {
     char *queued[OWN_QUEUED]; /* sequential znodes that this client created, oldest first */
     size_t n_queued;
     int32_t versions[REGISTERS]; /* versions that this client read last; -1 if unknown */
+    bool is_closing;             /* it has sent closeSession */
+    bool is_moving;              /* it reconnects as soon as its requests are answered */
+    enum lock_phase lock;
+    char ticket[PATH_MOST], predecessor[PATH_MOST]; /* its znode in the queue of the lock, and the previous one */
 };
 
-/* Argument of callbacks: an operation, and its watch if there is one. */
+/* The argument of on_answer(). */
 struct pending_op {
     struct torture_client *worker;
-    size_t op, watch;
-    bool watched;
-};
-struct armed {
-    struct armed *next;
-    struct torture_load *of;
-    size_t watch;
+    size_t op;
+    bool watched, is_for_lock;
 };
 
 struct torture_load {
@@ -50,7 +59,6 @@ struct torture_load {
     struct clients *clients;
     struct torture_client *workers;
     size_t n;
-    struct armed *armed;
     size_t setting_up; /* number of initial znodes that have not been created yet */
 };
 
@@ -61,19 +69,6 @@ static struct zk *zk_of(const struct torture_client *w)
     return clients_zk(w->of->clients, (size_t)w->index - 1);
 }
 
-void load_record_connect(struct client_history *h, size_t session, const struct zk *zk, int server, int64_t sent_us)
-{
-    struct history_session *s = &h->sessions[session];
-    bool is_new = s->n_connected == 0;
-    if (is_new) {
-        s->timeout_us = zk_timeout(zk) * INT64_C(1000);
-        s->is_local = true; /* until it owns an ephemeral znode */
-    }
-    history_session_connected(h, session, zk_session_id(zk));
-    enum contact_kind kind = is_new ? CONTACT_NEW_SESSION : CONTACT_RECONNECT;
-    history_contact_add(h, (struct history_contact){session, server, kind, true, sent_us, clock_us()});
-}
-
 static int server_at(const struct load_options *o, const char *address)
 {
     for (size_t i = 0; i < o->servers; i++)
@@ -81,67 +76,42 @@ static int server_at(const struct load_options *o, const char *address)
     return 0;
 }
 
+static void on_event(void *arg, const struct watcher_event *e)
+{
+    struct torture_client *w = arg;
+    load_record_event(w->of->history, w->session, e, zk_event_zxid(zk_of(w)));
+}
+
 static void on_state(void *arg, size_t i, enum zk_state state)
 {
     struct torture_load *l = arg;
     struct torture_client *w = &l->workers[i];
-    struct client_history *h = l->history;
-    struct history_session *s = &h->sessions[w->session];
     if (state == ZK_STATE_CONNECTED) {
         w->server = server_at(&l->options, zk_server(zk_of(w)));
-        load_record_connect(h, w->session, zk_of(w), w->server, w->searches_us);
+        load_record_connect(l->history, w->session, zk_of(w), w->server, w->searches_us);
+        zk_observe_events(zk_of(w), on_event, w);
     }
     if (state == ZK_STATE_CONNECTING) w->searches_us = clock_us();
-    enum zk_problem_kind kind = zk_problem_kind(zk_of(w));
-    if ((kind == ZK_PROBLEM_PROTOCOL || kind == ZK_PROBLEM_ORDER) && !s->complaint)
-        s->complaint = xstrdup(zk_problem(zk_of(w)));
+    load_record_problem(l->history, w->session, zk_of(w));
 }
 
-static void take_stat(struct history_part *part, const struct zk_reply *r)
+/* Takes the next step of the lock recipe from a reply. */
+static void follow_lock(struct torture_client *w, const struct history_op *op)
 {
-    part->has_stat = true;
-    part->stat = r->stat;
-}
-
-static void take_names(struct history_part *part, struct vector names)
-{
-    if (names.count <= 0) return;
-    struct cursor at = vector_elements(names);
-    part->names = xcalloc((size_t)names.count, sizeof *part->names);
-    for (int32_t i = 0; i < names.count; i++) {
-        struct slice name;
-        jute_get_string(&at, &name);
-        part->names[part->n_names++] = xasprintf("%.*s", SLICE_ARG(name));
+    const struct history_part *part = &op->parts[0];
+    if (part->type == OP_CREATE) {
+        snprintf(w->ticket, sizeof w->ticket, "%s", part->made ? part->made : "");
+        w->lock = strchr(w->ticket, '/') ? LOCK_QUEUED : LOCK_IDLE;
+        return;
     }
-}
 
-static void take_part(struct history_part *part, const struct zk_reply *r)
-{
-    if (part->type == OP_CREATE && r->path.len > 0) part->made = xasprintf("%.*s", SLICE_ARG(r->path));
-    bool stat = part->type == OP_SET_DATA || part->type == OP_GET_DATA || part->type == OP_EXISTS ||
-                part->type == OP_GET_CHILDREN2 || r->op == OP_CREATE2;
-    if (stat) take_stat(part, r);
-    if (part->type == OP_GET_DATA && r->data.len >= 0) part->value = xasprintf("%.*s", SLICE_ARG(r->data));
-    if (part->type == OP_GET_CHILDREN2) take_names(part, r->names);
-}
-
-/* Returns the first error of a multi's parts; 0 if all were executed. Stores the results only in the latter case. */
-static int32_t take_multi(struct history_op *op, const struct zk_reply *r)
-{
-    struct cursor at = zk_multi_results(r);
-    struct zk_reply part;
-    size_t i = 0;
-    for (; zk_multi_next(&at, &part); i++) {
-        if (part.op == OP_ERROR && part.err != 0) return part.err;
-        if (i < op->n_parts) take_part(&op->parts[i], &part);
-    }
-    return part.err ? part.err : i == op->n_parts ? 0 : ZK_MARSHALLING_ERROR;
-}
-
-static enum history_outcome outcome_of(int32_t err)
-{
-    if (err == ZK_OK) return HISTORY_OK;
-    return err == ZK_CONNECTION_LOSS || err == ZK_OPERATION_TIMEOUT ? HISTORY_UNKNOWN : HISTORY_FAILED;
+    w->lock = LOCK_QUEUED;
+    if (op->outcome != HISTORY_OK) return;
+    const char *own = strrchr(w->ticket, '/') + 1, *before = "";
+    for (size_t i = 0; i < part->n_names; i++)
+        if (strcmp(part->names[i], own) < 0 && strcmp(part->names[i], before) > 0) before = part->names[i];
+    snprintf(w->predecessor, sizeof w->predecessor, "%s/%s", part->path, before);
+    w->lock = *before ? LOCK_BEHIND : LOCK_HELD;
 }
 
 /* Stores results that the client needs for later requests. */
@@ -156,27 +126,6 @@ static void remember(struct torture_client *w, const struct history_op *op)
     if (r < REGISTERS) w->versions[r] = part->stat.version;
 }
 
-int32_t load_record_reply(struct client_history *h, size_t op, const struct zk_reply *r, int server)
-{
-    struct history_op *o = &h->ops[op];
-    struct history_session *s = &h->sessions[o->session];
-    int32_t err = r->err;
-    if (err == ZK_OK && o->multi)
-        err = take_multi(o, r);
-    else if (err == ZK_OK)
-        take_part(&o->parts[0], r);
-    history_answer(h, op, outcome_of(err), err, r->zxid, clock_us());
-    if (err != ZK_OK) return err;
-
-    /* The reply is also evidence for the rules of time. */
-    int32_t type = o->parts[0].type;
-    bool writes = type == OP_CREATE || type == OP_SET_DATA || type == OP_DELETE;
-    enum contact_kind kind = writes ? CONTACT_WRITE : CONTACT_READ;
-    history_contact_add(h, (struct history_contact){o->session, server, kind, true, o->begun_us, o->ended_us});
-    if (o->parts[0].has_stat && o->parts[0].stat.ephemeral_owner == s->id) s->is_local = false;
-    return err;
-}
-
 static void on_answer(void *arg, const struct zk_reply *r)
 {
     struct pending_op *p = arg;
@@ -184,24 +133,23 @@ static void on_answer(void *arg, const struct zk_reply *r)
     struct client_history *h = w->of->history;
     struct history_op *op = &h->ops[p->op];
     int32_t err = load_record_reply(h, p->op, r, w->server);
-    bool absent = p->watched && op->parts[0].type == OP_EXISTS && err == ZK_NO_NODE;
-    if (p->watched && (err == ZK_OK || absent)) h->watches[p->watch].armed = op->ended;
-    if (absent) h->watches[p->watch].kind = HISTORY_WATCH_EXIST;
-    if (err == ZK_OK && !op->multi) remember(w, op);
+    if (p->watched) history_watch_add(h, p->op);
+    if (p->is_for_lock) follow_lock(w, op);
+    if (op->parts[0].type == OP_CLOSE_SESSION)
+        clients_renew(w->of->clients, (size_t)w->index - 1);
+    else if (err == ZK_OK && !op->multi)
+        remember(w, op);
     if (w->of->setting_up > 0 && err == ZK_OK && --w->of->setting_up == 0) clients_run(w->of->clients, true);
     clients_answered(w->of->clients, (size_t)w->index - 1);
     free(p);
 }
 
+/* on_event() records all events. This watcher only makes the client library set its watches again after a reconnect. */
 static void on_watch(void *arg, int32_t type, const char *path)
 {
+    (void)arg;
+    (void)type;
     (void)path;
-    const struct armed *a = arg;
-    struct client_history *h = a->of->history;
-    struct history_watch *w = &h->watches[a->watch];
-    if (w->fired) return;
-    w->fired = history_tick(h);
-    w->event = type;
 }
 
 /* --- requests --- */
@@ -233,24 +181,13 @@ static struct history_part *part_new(struct pending_op *p, int32_t type, const c
     return history_part_add(h, p->op, type, path, writes ? value : NULL);
 }
 
-static const struct zk_watcher *watcher_new(struct pending_op *p, enum history_watch_kind kind, struct zk_watcher *to)
-{
-    struct torture_load *l = p->worker->of;
-    p->watched = true;
-    p->watch = history_watch_add(l->history, p->op, kind);
-    struct armed *a = xcalloc(1, sizeof *a);
-    *a = (struct armed){.next = l->armed, .of = l, .watch = p->watch};
-    l->armed = a;
-    *to = (struct zk_watcher){on_watch, a};
-    return to;
-}
-
-static void ask_create(struct torture_client *w, const char *path, int32_t mode)
+static struct pending_op *ask_create(struct torture_client *w, const char *path, int32_t mode)
 {
     struct pending_op *p = op_new(w, false);
     struct history_part *part = part_new(p, OP_CREATE, path);
     part->mode = mode;
     zk_create(zk_of(w), path, slice_str(part->value), load_open_acl(), mode, 0, on_answer, p);
+    return p;
 }
 
 static void ask_set(struct torture_client *w, const char *path, int32_t version)
@@ -261,35 +198,29 @@ static void ask_set(struct torture_client *w, const char *path, int32_t version)
     zk_set(zk_of(w), path, slice_str(part->value), version, on_answer, p);
 }
 
-static void ask_delete(struct torture_client *w, const char *path)
+static void ask_delete(struct torture_client *w, const char *path, int32_t version)
 {
     struct pending_op *p = op_new(w, false);
-    part_new(p, OP_DELETE, path);
-    zk_delete(zk_of(w), path, -1, on_answer, p);
+    part_new(p, OP_DELETE, path)->version = version;
+    zk_delete(zk_of(w), path, version, on_answer, p);
 }
 
-static void ask_get(struct torture_client *w, const char *path, bool watch)
+/* type: OP_GET_DATA, OP_EXISTS or OP_GET_CHILDREN2. */
+static struct pending_op *ask_read(struct torture_client *w, int32_t type, const char *path, bool watch)
 {
+    static const struct zk_watcher watcher = {on_watch, NULL};
+    const struct zk_watcher *to = watch ? &watcher : NULL;
     struct pending_op *p = op_new(w, false);
-    struct zk_watcher to;
-    part_new(p, OP_GET_DATA, path);
-    zk_get(zk_of(w), path, watch ? watcher_new(p, HISTORY_WATCH_DATA, &to) : NULL, on_answer, p);
-}
+    p->watched = watch;
+    part_new(p, type, path);
 
-static void ask_exists(struct torture_client *w, const char *path, bool watch)
-{
-    struct pending_op *p = op_new(w, false);
-    struct zk_watcher to;
-    part_new(p, OP_EXISTS, path);
-    zk_exists(zk_of(w), path, watch ? watcher_new(p, HISTORY_WATCH_DATA, &to) : NULL, on_answer, p);
-}
-
-static void ask_children(struct torture_client *w, const char *path, bool watch)
-{
-    struct pending_op *p = op_new(w, false);
-    struct zk_watcher to;
-    part_new(p, OP_GET_CHILDREN2, path);
-    zk_children(zk_of(w), path, watch ? watcher_new(p, HISTORY_WATCH_CHILD, &to) : NULL, on_answer, p);
+    if (type == OP_GET_DATA)
+        zk_get(zk_of(w), path, to, on_answer, p);
+    else if (type == OP_EXISTS)
+        zk_exists(zk_of(w), path, to, on_answer, p);
+    else
+        zk_children(zk_of(w), path, to, on_answer, p);
+    return p;
 }
 
 static void ask_sync(struct torture_client *w)
@@ -318,34 +249,56 @@ static const char *any_register(struct torture_client *w, char *path)
     return below(w, path, "r%llu", chance(w, REGISTERS), 0);
 }
 
+/* Some of these znodes have a child, so that a create can lack its parent and a delete can find a child. */
 static const char *any_node(struct torture_client *w, char *path)
 {
+    if (chance(w, 8) == 0) return below(w, path, "n/%llu/c", chance(w, PARENTS), 0);
     return below(w, path, "n/%llu", chance(w, NODES), 0);
 }
 
-/* Sends a multi that writes two registers and creates, deletes, checks or writes a third znode. */
+/* Returns an expected version for any_node(). These znodes are young, so it can be too low, correct or too high. */
+static int32_t any_version(struct torture_client *w)
+{
+    return chance(w, 3) ? -1 : (int32_t)chance(w, 3);
+}
+
+static int32_t any_read(struct torture_client *w)
+{
+    static const int32_t types[] = {OP_GET_DATA, OP_GET_DATA, OP_EXISTS, OP_EXISTS, OP_GET_CHILDREN2};
+    return types[chance(w, sizeof types / sizeof *types)];
+}
+
+/* Sends a multi whose parts write registers, or create, delete, check or write other znodes. Each part can fail, and
+ * can depend on an earlier one. */
 static void ask_multi(struct torture_client *w)
 {
-    char path[3][PATH_MOST];
-    uint64_t first = chance(w, REGISTERS), second = (first + 1 + chance(w, REGISTERS - 1)) % REGISTERS;
-    below(w, path[0], "r%llu", first, 0);
-    below(w, path[1], "r%llu", second, 0);
-    any_node(w, path[2]);
-    static const int32_t lasts[] = {OP_CREATE, OP_DELETE, OP_CHECK, OP_SET_DATA};
-    int32_t types[3] = {OP_SET_DATA, OP_SET_DATA, lasts[chance(w, 4)]};
+    enum { PARTS = 3 };
+    static const int32_t types[] = {OP_CREATE, OP_DELETE, OP_CHECK, OP_SET_DATA};
     struct pending_op *p = op_new(w, true);
-    struct zk_op ops[3];
-    for (int i = 0; i < 3; i++) part_new(p, types[i], path[i]);
-    for (int i = 0; i < 3; i++) {
-        const char *value = w->of->history->ops[p->op].parts[i].value;
-        ops[i] = (struct zk_op){.type = types[i],
-                                .path = path[i],
-                                .data = value ? slice_str(value) : SLICE_NULL,
+    struct zk_op ops[PARTS];
+    char path[PATH_MOST], node[PATH_MOST];
+
+    for (int i = 0; i < PARTS; i++) {
+        if (i == 0 || chance(w, 3) == 0) any_node(w, node);
+        uint64_t x = chance(w, 100);
+        struct history_part *part;
+        if (x < 55) {
+            part = part_new(p, OP_SET_DATA, any_register(w, path));
+        } else if (x < 58) {
+            part = part_new(p, OP_CREATE, below(w, path, "e/m-", 0, 0));
+            part->mode = MODE_EPHEMERAL_SEQUENTIAL;
+        } else {
+            part = part_new(p, types[chance(w, sizeof types / sizeof *types)], node);
+            if (part->type != OP_CREATE) part->version = any_version(w);
+        }
+        ops[i] = (struct zk_op){.type = part->type,
+                                .path = part->path,
+                                .data = part->value ? slice_str(part->value) : SLICE_NULL,
                                 .acl = load_open_acl(),
-                                .mode = MODE_PERSISTENT,
-                                .version = -1};
+                                .mode = part->mode,
+                                .version = part->version};
     }
-    zk_multi(zk_of(w), ops, 3, on_answer, p);
+    zk_multi(zk_of(w), ops, PARTS, on_answer, p);
 }
 
 static void act_on_queue(struct torture_client *w, bool make)
@@ -354,7 +307,7 @@ static void act_on_queue(struct torture_client *w, bool make)
     if (make && w->n_queued + clients_pending(w->of->clients, (size_t)w->index - 1) < OWN_QUEUED) {
         ask_create(w, below(w, path, "q/s-", 0, 0), MODE_PERSISTENT_SEQUENTIAL);
     } else if (w->n_queued > 0) {
-        ask_delete(w, w->queued[0]);
+        ask_delete(w, w->queued[0], -1);
         free(w->queued[0]);
         memmove(w->queued, w->queued + 1, --w->n_queued * sizeof *w->queued);
     }
@@ -367,65 +320,90 @@ static void act_on_register(struct torture_client *w, bool conditional)
     ask_set(w, below(w, path, "r%llu", r, 0), conditional ? w->versions[r] : -1);
 }
 
-static void act_on_ephemeral(struct torture_client *w, bool make)
+/* A client writes its own ephemeral znodes, and watches those of any client. */
+static void act_on_ephemeral(struct torture_client *w)
 {
-    char path[PATH_MOST];
-    below(w, path, "e/%llu-%llu", (uint64_t)w->index, chance(w, EPHEMERALS));
-    if (make)
-        ask_create(w, path, chance(w, 4) ? MODE_EPHEMERAL : MODE_EPHEMERAL_SEQUENTIAL);
+    char own[PATH_MOST], path[PATH_MOST];
+    uint64_t number = chance(w, EPHEMERALS), x = chance(w, 20);
+    below(w, own, "e/%llu-%llu", (uint64_t)w->index, number);
+    if (x < 10)
+        ask_create(w, own, chance(w, 4) ? MODE_EPHEMERAL : MODE_EPHEMERAL_SEQUENTIAL);
+    else if (x < 14)
+        ask_delete(w, own, -1);
+    else if (x < 15)
+        ask_set(w, own, -1);
+    else if (x < 16) /* must fail */
+        ask_create(w, below(w, path, "e/%llu-%llu/c", (uint64_t)w->index, number), MODE_PERSISTENT);
     else
-        ask_delete(w, path);
+        ask_read(w, any_read(w), below(w, path, "e/%llu-%llu", 1 + chance(w, w->of->n), number), true);
 }
 
-static void act_on_children(struct torture_client *w)
+/* Follows ZooKeeper's lock recipe. A waiting client also lists the queue again, which reveals a missing event. */
+static void act_on_lock(struct torture_client *w)
 {
-    static const char *const folders[] = {"n", "q", "e"};
     char path[PATH_MOST];
-    ask_children(w, below(w, path, folders[chance(w, 3)], 0, 0), chance(w, 2) == 0);
+    switch (w->lock) {
+    case LOCK_IDLE:
+        ask_create(w, below(w, path, "l/lock-", 0, 0), MODE_EPHEMERAL_SEQUENTIAL)->is_for_lock = true;
+        w->lock = LOCK_ASKING;
+        break;
+    case LOCK_QUEUED:
+        ask_read(w, OP_GET_CHILDREN2, below(w, path, "l", 0, 0), false)->is_for_lock = true;
+        w->lock = LOCK_ASKING;
+        break;
+    case LOCK_BEHIND:
+        ask_read(w, chance(w, 2) ? OP_EXISTS : OP_GET_DATA, w->predecessor, true);
+        w->lock = LOCK_QUEUED;
+        break;
+    case LOCK_HELD:
+        ask_delete(w, w->ticket, -1);
+        w->lock = LOCK_IDLE;
+        break;
+    case LOCK_ASKING: break;
+    }
 }
 
 static void act_at_random(struct torture_client *w)
 {
     char path[PATH_MOST];
     uint64_t x = chance(w, 100);
-    if (x < 18)
-        ask_get(w, any_register(w, path), chance(w, 5) == 0);
-    else if (x < 36)
+    if (x < 14)
+        ask_read(w, OP_GET_DATA, any_register(w, path), chance(w, 5) == 0);
+    else if (x < 28)
         act_on_register(w, chance(w, 3) == 0);
-    else if (x < 47)
+    else if (x < 37)
         ask_create(w, any_node(w, path), MODE_PERSISTENT);
-    else if (x < 52)
-        ask_set(w, any_node(w, path), -1);
-    else if (x < 60)
-        ask_delete(w, any_node(w, path));
-    else if (x < 71)
-        act_on_queue(w, x < 66);
-    else if (x < 78)
-        act_on_ephemeral(w, x < 76);
-    else if (x < 86)
+    else if (x < 42)
+        ask_set(w, any_node(w, path), any_version(w));
+    else if (x < 50)
+        ask_delete(w, any_node(w, path), any_version(w));
+    else if (x < 59)
+        act_on_queue(w, x < 55);
+    else if (x < 68)
+        act_on_ephemeral(w);
+    else if (x < 73)
+        act_on_lock(w);
+    else if (x < 83)
         ask_multi(w);
-    else if (x < 90) {
+    else if (x < 87) {
         ask_sync(w);
-        ask_get(w, any_register(w, path), false);
-    } else if (x < 94)
-        act_on_children(w);
-    else if (x < 97)
-        ask_get(w, any_node(w, path), chance(w, 2) == 0);
+        ask_read(w, OP_GET_DATA, any_register(w, path), false);
+    } else if (x < 91)
+        ask_read(w, OP_GET_CHILDREN2, below(w, path, folders[chance(w, FOLDERS)], 0, 0), chance(w, 2) == 0);
     else
-        ask_exists(w, any_node(w, path), chance(w, 2) == 0);
+        ask_read(w, any_read(w), any_node(w, path), chance(w, 2) == 0);
 }
 
 /* --- sessions --- */
 
 static void set_up(struct torture_load *l)
 {
-    static const char *const folders[] = {"n", "q", "e"};
     struct torture_client *w = &l->workers[0];
     char path[PATH_MOST];
     ask_create(w, l->history->root, MODE_PERSISTENT);
-    for (size_t i = 0; i < 3; i++) ask_create(w, below(w, path, folders[i], 0, 0), MODE_PERSISTENT);
+    for (size_t i = 0; i < FOLDERS; i++) ask_create(w, below(w, path, folders[i], 0, 0), MODE_PERSISTENT);
     for (uint64_t i = 0; i < REGISTERS; i++) ask_create(w, below(w, path, "r%llu", i, 0), MODE_PERSISTENT);
-    l->setting_up = 4 + REGISTERS;
+    l->setting_up = 1 + FOLDERS + REGISTERS;
 }
 
 static void begin_session(void *arg, size_t i)
@@ -433,35 +411,79 @@ static void begin_session(void *arg, size_t i)
     struct torture_load *l = arg;
     l->workers[i].session = history_session_add(l->history, l->workers[i].index);
     l->workers[i].searches_us = clock_us();
+    l->workers[i].is_closing = l->workers[i].is_moving = false;
+    l->workers[i].lock = LOCK_IDLE;
 }
 
-/* A session that has not expired is closed or abandoned at random. */
+/* act() has already sent the close, if the session gets one. */
 static bool end_session(void *arg, size_t i, bool expired)
 {
     struct torture_load *l = arg;
     struct torture_client *w = &l->workers[i];
-    bool closes = !expired && chance(w, 2);
-    history_session_end(l->history, w->session,
-                        expired  ? HISTORY_EXPIRED
-                        : closes ? HISTORY_CLOSED
-                                 : HISTORY_ABANDONED,
-                        clock_us());
-    return closes;
+    enum history_end end = w->is_closing ? HISTORY_CLOSED : HISTORY_ABANDONED;
+    history_session_end(l->history, w->session, expired ? HISTORY_EXPIRED : end, clock_us());
+    return false;
+}
+
+/* Watches a change of its own, and then reconnects. This tests setWatches at its limit: the change usually has the
+ * last zxid that the client has received. */
+static void begin_move(struct torture_client *w)
+{
+    char path[PATH_MOST];
+    if (chance(w, 2)) {
+        ask_set(w, any_register(w, path), -1);
+        ask_read(w, OP_GET_DATA, path, true);
+    } else {
+        act_on_queue(w, w->n_queued == 0);
+        ask_read(w, OP_GET_CHILDREN2, below(w, path, "q", 0, 0), true);
+    }
+    w->is_moving = true;
 }
 
 static void act(void *arg, size_t i)
 {
     struct torture_load *l = arg;
     struct torture_client *w = &l->workers[i];
+    if (w->is_moving && clients_pending(l->clients, i) == 0) {
+        w->is_moving = false;
+        zk_reconnect(zk_of(w), chance(w, 2) ? MOVE_PAUSE_MS : 0);
+    }
+    if (w->is_closing || w->is_moving) return;
+
+    /* A move to a faulty server would look like an outage, and a local session cannot move. */
+    const struct client_history *h = l->history;
+    bool may_move = h->n_faults == 0 && !h->limits.has_earlier_faults && !h->sessions[w->session].is_local;
+    if (may_move && chance(w, MOVE_EVERY) == 0) {
+        begin_move(w);
+        return;
+    }
+
     act_at_random(w);
-    if (chance(w, SESSION_LASTS) == 0 && zk_state(zk_of(w)) == ZK_STATE_CONNECTED) clients_renew(l->clients, i);
+    if (chance(w, SESSION_LASTS) != 0 || zk_state(zk_of(w)) != ZK_STATE_CONNECTED) return;
+
+    /* The session is closed or abandoned at random. */
+    w->is_closing = chance(w, 2);
+    if (w->is_closing) {
+        struct pending_op *p = op_new(w, false);
+        part_new(p, OP_CLOSE_SESSION, "");
+        zk_close_session(zk_of(w), on_answer, p);
+    } else {
+        clients_renew(l->clients, i);
+    }
+}
+
+size_t load_ask_exists(struct torture_load *l, const char *path)
+{
+    for (size_t i = 0; i < l->n; i++)
+        if (!l->workers[i].is_closing) return ask_read(&l->workers[i], OP_EXISTS, path, true)->op;
+    return SIZE_MAX;
 }
 
 void load_last_words(struct torture_load *l)
 {
     for (size_t i = 0; i < l->n; i++) {
         ask_sync(&l->workers[i]);
-        ask_get(&l->workers[i], l->history->root, false);
+        ask_read(&l->workers[i], OP_GET_DATA, l->history->root, false);
     }
 }
 
@@ -501,10 +523,6 @@ void load_free(struct torture_load *l)
     for (size_t i = 0; i < l->n; i++) {
         struct torture_client *w = &l->workers[i];
         for (size_t k = 0; k < w->n_queued; k++) free(w->queued[k]);
-    }
-    for (struct armed *a = l->armed, *next; a; a = next) {
-        next = a->next;
-        free(a);
     }
     free(l->workers);
     free(l);

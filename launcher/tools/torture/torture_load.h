@@ -1,4 +1,4 @@
-/* The workload of a torture run: several clients that write, read and set watches concurrently. All requests and
+/* The workload of a torture run: several clients that write, read, set watches and compete for a lock. All requests and
  * responses are recorded, and finally the tree of each server. Single-threaded; the caller polls. */
 #ifndef LAUNCHER_TORTURE_LOAD_H
 #define LAUNCHER_TORTURE_LOAD_H
@@ -8,8 +8,7 @@
 #include "launcher/tools/torture/verdict/history.h"
 
 struct torture_load;
-struct zk;
-struct zk_reply;
+struct tls_context;
 
 struct load_options {
     struct client_history *history; /* borrowed; its root is the first znode to be created */
@@ -47,10 +46,8 @@ void load_last_words(struct torture_load *l);
 /* Returns true if all sessions are connected. */
 bool load_connected(const struct torture_load *l);
 
-/* Records that a session has connected to the server with this id. The request was not sent before sent_us. */
-void load_record_connect(struct client_history *h, size_t session, const struct zk *zk, int server, int64_t sent_us);
-/* Records the reply of this server to an operation. Returns its error; for a multi, the first error of its parts. */
-int32_t load_record_reply(struct client_history *h, size_t op, const struct zk_reply *r, int server);
+/* Makes a client send `exists` with a watch. Returns the index of the operation, or SIZE_MAX if no client can send. */
+size_t load_ask_exists(struct torture_load *l, const char *path);
 
 /* Returns the ACL world:anyone:cdrwa. */
 struct vector load_open_acl(void);

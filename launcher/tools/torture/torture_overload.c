@@ -7,6 +7,7 @@
 #include "base/xalloc.h"
 #include "launcher/testing/workload/clients.h"
 #include "launcher/tools/torture/torture_probe.h"
+#include "launcher/tools/torture/torture_record.h"
 #include "os/clock.h"
 
 enum {

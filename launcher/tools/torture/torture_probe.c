@@ -6,26 +6,48 @@
 
 #include "base/xalloc.h"
 #include "client/zk.h"
+#include "launcher/tools/torture/torture_record.h"
 #include "os/clock.h"
 
-enum { RETRY_US = 200 * 1000, WAIT_MOST_MS = 1000 };
+enum { RETRY_US = 200 * 1000, FOLLOW_US = 100 * 1000, SYNC_US = 100 * 1000, WAIT_MOST_MS = 1000 };
 
-/* The phases of one session, in their order. A probe without a client waits for due_us. */
-enum probe_phase { PROBE_IDLE, PROBE_OPENING, PROBE_CREATING, PROBE_SILENT, PROBE_ASKING, PROBE_AWAY, PROBE_RETURNING };
+/* The phases of one session, in their order. A probe without a client waits for due_us. A probe that only syncs goes
+ * from OPENING to SYNCING, and stays there. */
+enum probe_phase {
+    PROBE_IDLE,
+    PROBE_OPENING,
+    PROBE_CREATING,
+    PROBE_SILENT,
+    PROBE_ASKING,
+    PROBE_AWAY,
+    PROBE_RETURNING,
+    PROBE_SYNCING,
+};
+
+/* The first session of a probe, which it abandons as soon as the session owns a znode. */
+struct orphan {
+    enum { ORPHAN_DONE, ORPHAN_WANTED, ORPHAN_FOLLOWED } phase;
+    size_t create, read; /* indexes of operations; read is the last one on the znode */
+    int64_t due_us;      /* of the next read */
+};
 
 struct probe {
     struct probes *of;
     size_t server; /* index in the options */
+    bool only_syncs;
     enum probe_phase phase;
     struct zk *zk;      /* NULL in the phases IDLE and AWAY */
     size_t session, op; /* indexes in the history */
     int64_t sent_us;    /* of the last request */
-    int64_t due_us;     /* the end of the phases IDLE, SILENT and AWAY; otherwise INT64_MAX */
+    int64_t due_us;     /* the end of the phases IDLE, SILENT and AWAY, or the next sync; otherwise INT64_MAX */
+    struct orphan orphan;
 };
 
 struct probes {
     struct load_options o;
-    struct probe *all;
+    struct torture_load *load; /* reads the znodes of abandoned sessions */
+    struct probe *all;         /* one for each server, and then one for each server that only syncs */
+    size_t n;
 };
 
 /* --- connections --- */
@@ -86,7 +108,7 @@ static void on_reply(void *arg, const struct zk_reply *reply)
     load_record_reply(p->of->o.history, p->op, reply, p->of->o.members[p->server]);
 }
 
-/* Creates the ephemeral znode of the session, or reads it. */
+/* Creates the ephemeral znode of the session, reads it, or sends a sync. */
 static void ask(struct probe *p, enum probe_phase phase)
 {
     struct client_history *h = p->of->o.history;
@@ -98,6 +120,9 @@ static void ask(struct probe *p, enum probe_phase phase)
     if (phase == PROBE_CREATING) {
         history_part_add(h, p->op, OP_CREATE, path, path)->mode = MODE_EPHEMERAL;
         zk_create(p->zk, path, slice_str(path), load_open_acl(), MODE_EPHEMERAL, 0, on_reply, p);
+    } else if (phase == PROBE_SYNCING) {
+        history_part_add(h, p->op, OP_SYNC, h->root, NULL);
+        zk_sync(p->zk, h->root, on_reply, p);
     } else {
         history_part_add(h, p->op, OP_EXISTS, path, NULL);
         zk_exists(p->zk, path, NULL, on_reply, p);
@@ -111,6 +136,7 @@ static void ask(struct probe *p, enum probe_phase phase)
 static void fail(struct probe *p)
 {
     bool has_expired = zk_state(p->zk) == ZK_STATE_EXPIRED;
+    if (p->phase > PROBE_OPENING) load_record_problem(p->of->o.history, p->session, p->zk);
     if (p->phase == PROBE_OPENING) add_contact(p, CONTACT_NEW_SESSION, false);
     if (p->phase == PROBE_CREATING) add_contact(p, CONTACT_WRITE, false);
     if (p->phase == PROBE_RETURNING && !has_expired) add_contact(p, CONTACT_RECONNECT, false);
@@ -135,9 +161,20 @@ static void advance(struct probe *p)
         if (!is_connected) break;
         p->session = history_session_add(h, (int)(p->of->o.clients + 1 + p->server));
         load_record_connect(h, p->session, p->zk, p->of->o.members[p->server], p->sent_us);
-        ask(p, PROBE_CREATING);
+        ask(p, p->only_syncs ? PROBE_SYNCING : PROBE_CREATING);
+        break;
+    case PROBE_SYNCING:
+        if (is_due)
+            ask(p, PROBE_SYNCING);
+        else if (h->ops[p->op].ended)
+            p->due_us = p->sent_us + SYNC_US;
         break;
     case PROBE_CREATING:
+        if (p->orphan.phase == ORPHAN_WANTED && h->ops[p->op].outcome == HISTORY_OK) {
+            p->orphan = (struct orphan){ORPHAN_FOLLOWED, p->op, p->op, clock_us() + FOLLOW_US};
+            end_session(p, HISTORY_ABANDONED);
+            break;
+        }
         /* The silence ends before the client library sends a ping, after a third of the timeout. */
         if (h->ops[p->op].ended) enter(p, PROBE_SILENT, p->sent_us + h->sessions[p->session].timeout_us * 3 / 10);
         break;
@@ -160,32 +197,66 @@ static void advance(struct probe *p)
     }
 }
 
+/* Reads the znode of the abandoned session until it is deleted, or until a reply proves that it has stayed too long. */
+static void follow_orphan(struct probe *p)
+{
+    const struct client_history *h = p->of->o.history;
+    struct orphan *o = &p->orphan;
+    if (o->phase != ORPHAN_FOLLOWED || clock_us() < o->due_us) return;
+    o->due_us = clock_us() + FOLLOW_US;
+
+    const struct history_op *create = &h->ops[o->create], *read = &h->ops[o->read];
+    const struct history_session *s = &h->sessions[create->session];
+    bool is_deleted = read->err == ZK_NO_NODE && read->zxid >= create->zxid;
+    bool is_overdue = read->outcome == HISTORY_OK && read->begun_us > s->ended_us + s->timeout_us + h->limits.expire_us;
+    if (is_deleted || is_overdue) {
+        o->phase = ORPHAN_DONE;
+    } else if (read->ended) {
+        size_t next = load_ask_exists(p->of->load, create->parts[0].path);
+        if (next != SIZE_MAX) o->read = next;
+    }
+}
+
 /* --- public functions --- */
 
 struct probes *probes_new(const struct load_options *o)
 {
     struct probes *p = xcalloc(1, sizeof *p);
-    *p = (struct probes){*o, xcalloc(o->servers, sizeof *p->all)};
-    for (size_t i = 0; i < o->servers; i++) p->all[i] = (struct probe){.of = p, .server = i};
+    *p = (struct probes){*o, NULL, xcalloc(2 * o->servers, sizeof *p->all), 2 * o->servers};
+    for (size_t i = 0; i < p->n; i++)
+        p->all[i] = (struct probe){.of = p, .server = i % o->servers, .only_syncs = i >= o->servers};
     return p;
+}
+
+void probes_abandon_sessions(struct probes *p, struct torture_load *load)
+{
+    p->load = load;
+    for (size_t i = 0; i < p->o.servers; i++) p->all[i].orphan.phase = ORPHAN_WANTED;
+}
+
+bool probes_await_expiry(const struct probes *p)
+{
+    for (size_t i = 0; i < p->o.servers; i++)
+        if (p->all[i].orphan.phase == ORPHAN_FOLLOWED) return true;
+    return false;
 }
 
 void probes_free(struct probes *p)
 {
-    for (size_t i = 0; i < p->o.servers; i++) end_session(&p->all[i], HISTORY_ABANDONED);
+    for (size_t i = 0; i < p->n; i++) end_session(&p->all[i], HISTORY_ABANDONED);
     free(p->all);
     free(p);
 }
 
 size_t probes_fds(const struct probes *p)
 {
-    return p->o.servers * ZK_FDS;
+    return p->n * ZK_FDS;
 }
 
 int probes_polls(const struct probes *p, struct pollfd *fds)
 {
-    int64_t now_us = clock_us(), wait_ms = WAIT_MOST_MS;
-    for (size_t i = 0; i < p->o.servers; i++) {
+    int64_t now_us = clock_us(), wait_ms = probes_await_expiry(p) ? FOLLOW_US / 1000 : WAIT_MOST_MS;
+    for (size_t i = 0; i < p->n; i++) {
         const struct probe *one = &p->all[i];
         for (size_t k = 0; k < ZK_FDS; k++) fds[i * ZK_FDS + k] = (struct pollfd){.fd = -1};
         if (one->zk) zk_pollfds(one->zk, &fds[i * ZK_FDS]);
@@ -200,9 +271,10 @@ int probes_polls(const struct probes *p, struct pollfd *fds)
 
 void probes_iterate(struct probes *p, const struct pollfd *fds)
 {
-    for (size_t i = 0; i < p->o.servers; i++) {
+    for (size_t i = 0; i < p->n; i++) {
         if (p->all[i].zk) zk_iterate(p->all[i].zk, &fds[i * ZK_FDS]);
         advance(&p->all[i]);
+        follow_orphan(&p->all[i]);
     }
 }
 

@@ -2,6 +2,9 @@
  * servers themselves. A probe stays with one server, so each failed attempt is evidence about that server. It also
  * uses up its session timeout: it is silent, sends one request, disconnects, and returns shortly before the timeout.
  *
+ * A second probe for each server only sends syncs. A client of the load rarely tests the sync of a server that lags,
+ * because its sync waits behind its own writes.
+ *
  * Single-threaded; the caller polls. */
 #ifndef LAUNCHER_TORTURE_PROBE_H
 #define LAUNCHER_TORTURE_PROBE_H
@@ -11,8 +14,13 @@
 
 struct probes;
 
-/* Creates a probe for each server. The load must have started. The pointers in the options stay borrowed. */
+/* Creates the probes. The load must have started. The pointers in the options stay borrowed. */
 struct probes *probes_new(const struct load_options *o);
+/* Makes each probe abandon its next session at once. A client of the load then watches and reads the session's
+ * ephemeral znode. load is borrowed. */
+void probes_abandon_sessions(struct probes *p, struct torture_load *load);
+/* Returns true while one of these znodes exists and is not overdue. */
+bool probes_await_expiry(const struct probes *p);
 /* Abandons the sessions, and frees the probes. */
 void probes_free(struct probes *p);
 

@@ -50,8 +50,7 @@ static void count_outages(struct tally *t, const struct client_history *h, int64
     int64_t last = began_us;
     for (size_t i = 0; i < h->n_answers; i++) {
         const struct history_op *o = &h->ops[h->answers[i]];
-        int32_t type = o->parts[0].type;
-        bool write = o->outcome == HISTORY_OK && (type == OP_CREATE || type == OP_SET_DATA || type == OP_DELETE);
+        bool write = o->outcome == HISTORY_OK && history_is_write(o);
         if (!write || o->ended_us < began_us) continue;
         if (o->ended_us - last >= OUTAGE_US) {
             t->outages = xrealloc(t->outages, (t->n_outages + 1) * sizeof *t->outages);
@@ -94,6 +93,22 @@ static void put_outages(struct bytes *b, const struct tally *t)
     bytes_printf(b, " (an outage is 200 ms or more with no acknowledged write)\n");
 }
 
+static void put_rules(struct bytes *b, const struct torture_report *r)
+{
+    int tested = 0;
+    for (enum rule rule = 0; rule < RULE_COUNT; rule++) tested += r->tally->occasions[rule] > 0;
+    bytes_printf(b, "  rules       %d of %d tested\n", tested, RULE_COUNT);
+
+    const char *label = "not tested";
+    for (enum rule rule = 0; tested > 0 && rule < RULE_COUNT; rule++) {
+        if (r->tally->occasions[rule] > 0) continue;
+        bool has_option = rule == RULE_MAJORITY_SERVES && !r->file;
+        bytes_printf(b, "  %-11s %s%s\n", label, rule_name(rule),
+                     has_option ? " (needs --lasting and a long round, such as --seconds 60)" : "");
+        label = "";
+    }
+}
+
 static json_t *faults_json(const struct tally *t)
 {
     json_t *out = json_object();
@@ -120,7 +135,12 @@ void tally_add(struct tally *t, const struct client_history *h, const struct ver
     t->watches += verdict->watches;
     t->trees = h->n_trees;
     t->deposed_syncs += verdict->deposed_syncs;
+    t->early_syncs += verdict->early_syncs;
     t->violations += verdict->count;
+    for (enum rule rule = 0; rule < RULE_COUNT; rule++) {
+        t->occasions[rule] += verdict->occasions[rule];
+        t->violations_of[rule] += verdict->violations[rule];
+    }
 }
 
 size_t tally_faults(const struct tally *t)
@@ -162,15 +182,23 @@ void report_put(struct bytes *b, const struct torture_report *r)
 {
     const struct tally *t = r->tally;
     put_headline(b, r);
-    bytes_printf(b, "  operations  %zu in %zu sessions: %zu acknowledged, %zu rejected, %zu with unknown result\n",
-                 t->operations, t->sessions, t->acknowledged, t->refused, t->unknown);
+    bytes_printf(
+        b, "  operations  %zu in %zu sessions: %zu acknowledged, %zu rejected, %zu with unknown result (%.1f%%)\n",
+        t->operations, t->sessions, t->acknowledged, t->refused, t->unknown,
+        t->operations ? 100.0 * (double)t->unknown / (double)t->operations : 0.0);
     put_faults(b, t);
     put_outages(b, t);
     bytes_printf(b, "  checked     %zu writes, %zu reads, %zu watches, the trees of %zu servers\n", t->writes, t->reads,
                  t->watches, t->trees);
+    put_rules(b, r);
     if (t->deposed_syncs)
         bytes_printf(b, "  note        %zu `sync` requests were answered by a leader that had already been replaced\n",
                      t->deposed_syncs);
+    if (t->early_syncs)
+        bytes_printf(b,
+                     "  note        Apache's leader answered %zu `sync` request%s before it had applied all "
+                     "acknowledged writes\n",
+                     t->early_syncs, plural(t->early_syncs));
     if (t->violations)
         put_violations(b, r);
     else if (r->verdict)
@@ -188,8 +216,9 @@ struct torture_line {
     json_t *faults, *outages, *judged;
     const char *verdict, *why;
     json_t *violations;
-    int64_t deposed_syncs;
+    int64_t deposed_syncs, early_syncs;
     const char *file, *kept;
+    json_t *rules;
 };
 
 /* Its field `outages`. */
@@ -206,6 +235,21 @@ struct torture_judged {
 struct torture_violation {
     const char *rule, *text;
 };
+
+/* An element of its `rules`. */
+struct torture_rule {
+    const char *rule;
+    int64_t occasions, violations;
+};
+
+static json_t *rules_json(const struct tally *t)
+{
+    json_t *list = json_array();
+    for (enum rule r = 0; r < RULE_COUNT; r++)
+        json_array_append_new(list, OBJECT(torture_rule, (rule, rule_name(r)), (occasions, t->occasions[r]),
+                                           (violations, t->violations_of[r])));
+    return list;
+}
 
 json_t *report_json(const struct torture_report *r)
 {
@@ -227,10 +271,13 @@ json_t *report_json(const struct torture_report *r)
     if (!v) FIELD_SET(out, torture_line, why, r->no_verdict);
     json_t *list = json_array();
     for (size_t i = 0; v && i < v->kept; i++)
-        json_array_append_new(list, OBJECT(torture_violation, (rule, v->list[i].rule), (text, v->list[i].text)));
+        json_array_append_new(list,
+                              OBJECT(torture_violation, (rule, rule_name(v->list[i].rule)), (text, v->list[i].text)));
     FIELD_SET(out, torture_line, violations, list);
     FIELD_SET(out, torture_line, deposed_syncs, t->deposed_syncs);
     if (r->file) FIELD_SET(out, torture_line, file, r->file);
     if (r->kept) FIELD_SET(out, torture_line, kept, r->kept);
+    FIELD_SET(out, torture_line, early_syncs, t->early_syncs);
+    FIELD_SET(out, torture_line, rules, rules_json(t));
     return out;
 }

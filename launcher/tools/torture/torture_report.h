@@ -20,7 +20,8 @@ struct tally {
     size_t n_outages;
     int64_t faulty_us;                    /* total time with fault injection */
     size_t writes, reads, watches, trees; /* numbers of checked elements; trees: from the last reading of each round */
-    size_t deposed_syncs, violations;
+    size_t deposed_syncs, early_syncs, violations;
+    size_t occasions[RULE_COUNT], violations_of[RULE_COUNT]; /* see struct verdict */
 };
 
 /* Adds the results of a round. verdict is NULL if the round could not be checked. */

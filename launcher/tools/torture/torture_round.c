@@ -19,10 +19,12 @@
 enum {
     SESSION_MS = 4000,
     CALM_S = 2,
+    EXPIRE_WITHIN_S = 15,
+    CLOCK_STEP_US = 100 * 1000, /* a larger change of the time of day prevents the check of timestamps */
     START_WITHIN_S = 30,
     HEAL_WITHIN_S = 60,
     SETTLE_WITHIN_S = 30,
-    FDS_MOST = 512,
+    FDS_MOST = 1024, /* 100 clients, and the probes and slow readers of 64 servers */
 };
 
 /* The state of a running round. */
@@ -62,6 +64,11 @@ static bool has_started(const struct running_round *t)
 static bool has_read_slowly(const struct running_round *t)
 {
     return overload_has_read(t->overload);
+}
+
+static bool has_seen_expiry(const struct running_round *t)
+{
+    return !probes_await_expiry(t->probes);
 }
 
 static bool is_false(const struct running_round *t)
@@ -181,6 +188,11 @@ static void end_overload(struct running_round *t)
     t->overload = NULL;
 }
 
+static int64_t wall_offset_us(void)
+{
+    return clock_read_us(CLOCK_REALTIME) - clock_us();
+}
+
 /* Runs all phases before the check. Returns NULL, or the reason why the round cannot be checked. */
 static const char *inject_faults(struct running_round *t)
 {
@@ -205,7 +217,12 @@ static const char *inject_faults(struct running_round *t)
     /* A request near a fault guarantees no timeout, so the probes send their first ones before the faults. That is of
      * no use in a round that ends before they return. */
     t->probes = probes_new(&load);
-    if (c->seconds * 1000 >= SESSION_MS) go_on(t, is_false, CALM_S);
+    if (c->seconds * 1000 >= SESSION_MS) {
+        /* Each election restarts the timeouts, so only this phase shows when an abandoned session ends. */
+        if (c->limits.expire_us && !c->limits.has_earlier_faults) probes_abandon_sessions(t->probes, t->load);
+        go_on(t, is_false, CALM_S);
+        go_on(t, has_seen_expiry, EXPIRE_WITHIN_S);
+    }
     if (t->overload) go_on(t, has_read_slowly, START_WITHIN_S);
 
     t->faults = faults_new(c->cluster, c->faults, c->seed, &t->r->history);
@@ -237,6 +254,9 @@ static void judge(struct running_round *t, const char *stuck)
     struct verdict *v = &t->r->verdict;
     if (stuck) history_trees_begin(&t->r->history, NULL, 0);
     verdict_give(v, &t->r->history);
+    for (size_t i = 0; i < t->r->history.n_faults; i++)
+        v->occasions[RULE_SERVES_AGAIN] += !t->r->history.faults[i].refused;
+    v->occasions[RULE_NO_CRASH] += t->c->n;
     if (stuck) verdict_add(v, RULE_SERVES_AGAIN, none, "%s", stuck);
     if (crash) verdict_add(v, RULE_NO_CRASH, none, "%s", crash);
     if (t->silent_server)
@@ -254,8 +274,14 @@ void round_run(struct round *r, const struct round_config *c)
     client_history_init(&r->history, root, since_us);
     free(root);
     r->history.old_leaders = c->old_leaders;
+    r->history.apache_servers = c->apache_servers;
     r->history.limits = c->limits;
+    r->history.limits.timeout_us = c->guest ? 0 : SESSION_MS * INT64_C(1000);
+    r->history.has_all_fields = true;
+
+    int64_t offset_us = wall_offset_us();
     const char *stuck = inject_faults(&t);
+    if (llabs(wall_offset_us() - offset_us) < CLOCK_STEP_US) r->history.wall_offset_us = offset_us;
     end_overload(&t);
     if (!stuck || (t.faults && !*c->interrupts && !faults_broken(t.faults))) {
         judge(&t, stuck);

@@ -31,6 +31,7 @@ struct round_config {
     bool guest;
     struct history_limits limits;
     bool old_leaders;           /* see struct client_history */
+    uint64_t apache_servers;    /* likewise */
     const struct tally *before; /* results of the previous rounds, for the progress line; NULL: no progress line */
     /* Number of interrupts: the first one ends the fault injection, the second one the round */
     volatile sig_atomic_t *interrupts;

@@ -1,5 +1,6 @@
 """Tests that `torture` checks the promises of time (docs/promises.md) on real servers."""
 import json
+import os
 
 import harness
 import launcher_case
@@ -10,6 +11,25 @@ class Options(launcher_case.Case):
     def test_lasting_faults_need_a_minority_and_faults_of_one_server(self):
         for wrong, code in (("--faults stepdown", 2), ("--recovery", 2), ("-n 1", 1)):
             self.assertEqual(self.pc(None, "torture", "--lasting", *wrong.split())[0], code, wrong)
+
+
+class Evidence(launcher_case.Case):
+    def test_rules_that_a_history_cannot_violate_are_named(self):
+        path = os.path.join(self.folder, "history.jsonl")
+        lines = [{"history": 1, "root": "/t"}, {"connected": 0, "id": 7},
+                 {"ask": 0, "session": 0, "op": "create", "path": "/t", "value": "a"},
+                 {"answer": 0, "result": "ok", "stat": [3, 3, 9, 9, 0, 0, 0, 0, 1, 0, 3]},
+                 {"ask": 1, "session": 0, "op": "set", "path": "/t", "value": "b"}, {"answer": 1, "result": "unknown"}, {"end": True}]
+        with open(path, "w") as f:
+            f.writelines(json.dumps(line) + "\n" for line in lines)
+
+        result = self.objects(None, "torture", "--judge", path)[-1]
+        occasions = {rule["rule"]: rule["occasions"] for rule in result["rules"]}
+        self.assertEqual((result["verdict"], [n for rule, n in occasions.items() if "Stat" in rule]), ("clean", [1]))
+        self.assertEqual({n for rule, n in occasions.items() if "watch" in rule or "conditional" in rule}, {0})
+        summary = self.pc(None, "torture", "--judge", path)[1]
+        self.assertEqual([rule for rule in occasions if rule in summary], [rule for rule, n in occasions.items() if n == 0])
+        self.assertIn("50.0%", summary)
 
 
 @harness.slow

@@ -5,8 +5,45 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/tools/torture/verdict/spans.h"
+
+/* --- questions --- */
+
+bool history_covers(const struct client_history *h, const char *path)
+{
+    size_t len = strlen(h->root);
+    return strncmp(path, h->root, len) == 0 && (path[len] == '/' || path[len] == '\0');
+}
+
+bool history_is_write(const struct history_op *o)
+{
+    int32_t type = o->parts[0].type;
+    return o->multi || type == OP_CREATE || type == OP_SET_DATA || type == OP_DELETE;
+}
+
+bool history_is_answered(const struct history_op *o)
+{
+    return (o->outcome == HISTORY_OK || o->outcome == HISTORY_FAILED) && o->zxid > 0;
+}
+
+bool history_reconnected(const struct history_session *s, int64_t from, int64_t to)
+{
+    const struct sorted ticks = {s->connected, s->n_connected};
+    return sorted_upto(&ticks, to - 1) > sorted_upto(&ticks, from);
+}
 
 /* --- printing --- */
+
+const char *history_event_name(int32_t event)
+{
+    switch (event) {
+    case EVENT_CREATED: return "NodeCreated";
+    case EVENT_DELETED: return "NodeDeleted";
+    case EVENT_DATA_CHANGED: return "NodeDataChanged";
+    case EVENT_CHILDREN_CHANGED: return "NodeChildrenChanged";
+    default: return "of an unknown type";
+    }
+}
 
 static void stat_put(struct bytes *b, const struct zk_stat *s)
 {
@@ -24,6 +61,7 @@ static void part_put(struct bytes *b, const struct history_op *o, const struct h
     if (p->version >= 0) bytes_printf(b, " if version %d", p->version);
     if (p->value) bytes_printf(b, " '%s'", p->value);
     if (p->made && strcmp(p->made, p->path) != 0) bytes_printf(b, " made %s", p->made);
+    if (p->err) bytes_printf(b, " %s", zk_error_name(p->err));
     if (p->has_stat) stat_put(b, &p->stat);
     if (p->n_names) bytes_printf(b, " %zu children:", p->n_names);
     for (size_t i = 0; i < p->n_names; i++) bytes_printf(b, " %s", p->names[i]);
@@ -46,6 +84,7 @@ void history_op_put(struct bytes *b, const struct client_history *h, size_t op)
     bytes_printf(b, " -> %s", outcomes[o->outcome]);
     if (o->err) bytes_printf(b, " %s", zk_error_name(o->err));
     if (o->zxid) bytes_printf(b, " with zxid 0x%" PRIx64, (uint64_t)o->zxid);
+    if (o->server && o->zxid) bytes_printf(b, " from zoo%d", o->server);
     if (o->ended) bytes_printf(b, " at %.6f", seconds(h, o->ended_us));
     bytes_printf(b, " (%" PRId64 "-%" PRId64 ")\n", o->begun, o->ended);
 }
@@ -106,13 +145,6 @@ void history_put(struct bytes *b, const struct client_history *h)
 
 /* --- memory --- */
 
-static void *grow(void *list, size_t n, size_t *room, size_t size)
-{
-    if (n < *room) return list;
-    *room = *room ? *room * 2 : 64;
-    return xrealloc(list, *room * size);
-}
-
 static void part_free(struct history_part *p)
 {
     for (size_t i = 0; i < p->n_names; i++) free(p->names[i]);
@@ -151,10 +183,14 @@ void client_history_free(struct client_history *h)
     }
     for (size_t i = 0; i < h->n_sessions; i++) {
         free(h->sessions[i].connected);
+        free(h->sessions[i].watching);
         free(h->sessions[i].complaint);
     }
     for (size_t i = 0; i < h->n_faults; i++) free(h->faults[i].target);
     for (size_t i = 0; i < h->n_trees; i++) tree_free(&h->trees[i]);
+    for (size_t i = 0; i < h->n_strays; i++) free(h->strays[i].path);
+    free(h->strays);
+    free(h->leaders);
     free(h->ops);
     free(h->answers);
     free(h->contacts);
@@ -180,17 +216,66 @@ size_t history_session_add(struct client_history *h, int client)
 
 size_t history_op_add(struct client_history *h, size_t session, bool multi, int64_t now_us)
 {
-    h->ops = grow(h->ops, h->n_ops, &h->ops_room, sizeof *h->ops);
+    h->ops = room_for_next(h->ops, h->n_ops, sizeof *h->ops);
     h->ops[h->n_ops] =
         (struct history_op){.session = session, .begun = history_tick(h), .begun_us = now_us, .multi = multi};
     return h->n_ops++;
 }
 
-size_t history_watch_add(struct client_history *h, size_t op, enum history_watch_kind kind)
+void history_watch_add(struct client_history *h, size_t op)
 {
-    h->watches = grow(h->watches, h->n_watches, &h->watches_room, sizeof *h->watches);
-    h->watches[h->n_watches] = (struct history_watch){.op = op, .kind = kind};
-    return h->n_watches++;
+    const struct history_op *o = &h->ops[op];
+    int32_t type = o->parts[0].type;
+    bool is_absent = type == OP_EXISTS && o->err == ZK_NO_NODE;
+    if (o->outcome != HISTORY_OK && !is_absent) return;
+
+    struct history_session *s = &h->sessions[o->session];
+    s->watching = room_for_next(s->watching, s->n_watching, sizeof *s->watching);
+    s->watching[s->n_watching++] = h->n_watches;
+
+    enum history_watch_kind kind = is_absent ? HISTORY_WATCH_EXIST : HISTORY_WATCH_DATA;
+    if (type == OP_GET_CHILDREN || type == OP_GET_CHILDREN2) kind = HISTORY_WATCH_CHILD;
+    h->watches = room_for_next(h->watches, h->n_watches, sizeof *h->watches);
+    h->watches[h->n_watches++] = (struct history_watch){.op = op, .kind = kind, .armed = o->ended};
+}
+
+bool history_event_add(struct client_history *h, size_t session, int32_t event, struct slice path, int64_t zxid)
+{
+    struct history_session *s = &h->sessions[session];
+    int64_t tick = history_tick(h);
+    bool has_matched = false;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < s->n_watching; i++) {
+        struct history_watch *w = &h->watches[s->watching[i]];
+        bool of_children = w->kind == HISTORY_WATCH_CHILD;
+        bool fits = event == EVENT_DELETED || (!w->fired && of_children == (event == EVENT_CHILDREN_CHANGED));
+        bool matches = fits && slice_equal(path, slice_str(h->ops[w->op].parts[0].path));
+        bool fires = matches && !w->fired;
+        if (fires) *w = (struct history_watch){w->op, w->kind, w->armed, tick, event, zxid};
+        has_matched |= matches;
+
+        /* setWatches reports a deletion once for the data watch, and once more for the child watch. */
+        bool may_repeat = fires && of_children && event == EVENT_DELETED && history_reconnected(s, w->armed, tick);
+        if (!matches || may_repeat) s->watching[kept++] = s->watching[i];
+    }
+    s->n_watching = kept;
+    return has_matched;
+}
+
+void history_stray_add(struct client_history *h, size_t session, int32_t event, struct slice path)
+{
+    h->strays = room_for_next(h->strays, h->n_strays, sizeof *h->strays);
+    h->strays[h->n_strays++] = (struct history_stray){session, h->clock, event, xasprintf("%.*s", SLICE_ARG(path))};
+}
+
+void history_complain(struct client_history *h, size_t session, const char *format, ...)
+{
+    if (h->sessions[session].complaint) return;
+    va_list ap;
+    va_start(ap, format);
+    h->sessions[session].complaint = xvasprintf(format, ap);
+    va_end(ap);
 }
 
 size_t history_fault_add(struct client_history *h, const char *kind, const char *target, bool deposes, int64_t now_us)
@@ -224,13 +309,21 @@ void history_answer(struct client_history *h, size_t op, enum history_outcome ou
     o->outcome = outcome;
     o->err = err;
     o->zxid = zxid;
-    h->answers = grow(h->answers, h->n_answers, &h->answers_room, sizeof *h->answers);
+    h->answers = room_for_next(h->answers, h->n_answers, sizeof *h->answers);
     h->answers[h->n_answers++] = op;
+}
+
+void history_leader_add(struct client_history *h, struct history_leader leader)
+{
+    const struct history_leader *last = h->n_leaders ? &h->leaders[h->n_leaders - 1] : NULL;
+    if (last && last->epoch == leader.epoch && last->server == leader.server) return;
+    h->leaders = room_for_next(h->leaders, h->n_leaders, sizeof *h->leaders);
+    h->leaders[h->n_leaders++] = leader;
 }
 
 void history_contact_add(struct client_history *h, struct history_contact contact)
 {
-    h->contacts = grow(h->contacts, h->n_contacts, &h->contacts_room, sizeof *h->contacts);
+    h->contacts = room_for_next(h->contacts, h->n_contacts, sizeof *h->contacts);
     h->contacts[h->n_contacts++] = contact;
 }
 
@@ -270,7 +363,7 @@ void history_trees_begin(struct client_history *h, const int *members, size_t n)
 
 void history_znode_add(struct history_tree *t, const char *path, struct slice value, const struct zk_stat *stat)
 {
-    t->znodes = grow(t->znodes, t->n, &t->room, sizeof *t->znodes);
+    t->znodes = room_for_next(t->znodes, t->n, sizeof *t->znodes);
     char *text = slice_is_null(value) ? NULL : xasprintf("%.*s", SLICE_ARG(value));
     t->znodes[t->n++] = (struct history_znode){xstrdup(path), text, *stat};
 }

@@ -24,12 +24,13 @@ enum history_outcome {
 
 /* One request; a multi has several parts. The history owns all texts. */
 struct history_part {
-    int32_t type; /* OP_CREATE, OP_SET_DATA, OP_DELETE, OP_CHECK, OP_GET_DATA, OP_EXISTS, OP_GET_CHILDREN2 or OP_SYNC */
+    int32_t type; /* an enum opcode; OP_CREATE for each kind of create */
     char *path;   /* path in the request; for a sequential create, without its number */
     int32_t mode; /* create: an enum create_mode */
     int32_t version;
     char *value;         /* the written value, which is unique in the history; or the value read, NULL until then */
-    char *made;          /* create: the path of the created znode; NULL until the response */
+    char *made;          /* create, sync: the path in the response; NULL until then */
+    int32_t err;         /* its own result in a rejected multi */
     bool has_stat;       /* the response contained stat */
     struct zk_stat stat; /* of the znode at path */
     char **names;        /* names of the children in the response */
@@ -42,6 +43,7 @@ struct history_op {
     enum history_outcome outcome;
     int32_t err;  /* enum zk_error; for a multi, the first error of its parts */
     int64_t zxid; /* zxid in the response: the state that it reflects; 0 if no server answered */
+    int server;   /* id of the server that has answered; 0 if unknown */
     bool multi;
     struct history_part *parts;
     size_t n_parts;
@@ -57,7 +59,10 @@ struct history_session {
     int64_t begun, ended; /* ended: the client learned that the session has ended, or closed or abandoned it */
     int64_t *connected;   /* sequence number of each connection to a server */
     size_t n_connected;
+    size_t *watching; /* indexes of the watches that can still receive an event */
+    size_t n_watching;
     char *complaint;    /* protocol error that the client library found in a response; or NULL */
+    bool is_misordered; /* the complaint is that a reply has overtaken another one */
     int64_t timeout_us; /* as the server has granted it; 0 if unknown */
     int64_t ended_us;
     bool is_local; /* it may exist only on its server (localSessionsEnabled) */
@@ -80,9 +85,18 @@ enum history_watch_kind { HISTORY_WATCH_DATA, HISTORY_WATCH_EXIST, HISTORY_WATCH
 struct history_watch {
     size_t op;
     enum history_watch_kind kind;
-    int64_t armed; /* sequence number; 0 if the server did not set it */
+    int64_t armed; /* sequence number of the reply; 0 if the watch must not be checked */
     int64_t fired; /* sequence number; 0 if it has not fired */
     int32_t event;
+    int64_t zxid; /* in the event; not positive if the server has sent none */
+};
+
+/* A watch event for which the session had no watch. */
+struct history_stray {
+    size_t session;
+    int64_t tick;
+    int32_t event;
+    char *path;
 };
 
 struct history_fault {
@@ -94,6 +108,12 @@ struct history_fault {
     uint64_t servers;           /* a history_server_bit() for each server that it affects */
     int64_t expires;            /* the id of a session that it ends; or 0 */
     bool hastens_time;          /* the clock of a server may jump or run too fast */
+};
+
+/* A leader that the supervisor has reported. A short epoch can lack one. */
+struct history_leader {
+    int64_t epoch;
+    int server;
 };
 
 #define HISTORY_ALL_SERVERS UINT64_MAX
@@ -111,6 +131,8 @@ struct history_limits {
     int64_t recover_us; /* until healthy servers serve again */
     int64_t drift_ppm;  /* the error of a server's clock rate without a fault */
     int tolerated;      /* the number of servers that may have a fault while the other servers must serve */
+    bool has_earlier_faults; /* the ensemble has faults that the history lacks */
+    int64_t timeout_us;      /* the session timeout that each server must grant; 0 if unknown */
 };
 
 /* A znode of a server at the end of the run. Trees are sorted by path. */
@@ -121,7 +143,7 @@ struct history_znode {
 struct history_tree {
     int member;
     struct history_znode *znodes;
-    size_t n, room;
+    size_t n;
     int64_t begun; /* sequence number when reading it began */
 };
 
@@ -129,15 +151,17 @@ struct client_history {
     int64_t zero_us, clock; /* clock: the last sequence number */
     char *root;             /* the workload writes only below this path */
     struct history_op *ops;
-    size_t n_ops, ops_room;
+    size_t n_ops;
     size_t *answers; /* indexes of operations in the order of their responses */
-    size_t n_answers, answers_room;
+    size_t n_answers;
     struct history_session *sessions;
     size_t n_sessions;
     struct history_watch *watches;
-    size_t n_watches, watches_room;
+    size_t n_watches;
+    struct history_stray *strays;
+    size_t n_strays;
     struct history_contact *contacts; /* in the order of their ends */
-    size_t n_contacts, contacts_room;
+    size_t n_contacts;
     struct history_limits limits;
     struct history_fault *faults;
     size_t n_faults;
@@ -145,6 +169,13 @@ struct client_history {
     size_t n_trees;
     /* A former leader may answer syncs for up to a tick after any fault (`old-leader` in weak-guarantees.md). */
     bool old_leaders;
+    uint64_t apache_servers; /* a history_server_bit() for each server that runs Apache ZooKeeper */
+    struct history_leader *leaders;
+    size_t n_leaders;
+    /* The operations have the expected versions, the real data and the zxid of their own reply. A file lacks these. */
+    bool has_all_fields;
+    bool has_acls;          /* ACLs change without a record, and any request may fail with NoAuth */
+    int64_t wall_offset_us; /* the time of day minus the monotonic time; 0 if it is unknown or has changed */
 };
 
 void client_history_init(struct client_history *h, const char *root, int64_t zero_us);
@@ -154,7 +185,6 @@ int64_t history_tick(struct client_history *h);
 /* Each returns the index of the added element. */
 size_t history_session_add(struct client_history *h, int client);
 size_t history_op_add(struct client_history *h, size_t session, bool multi, int64_t now_us);
-size_t history_watch_add(struct client_history *h, size_t op, enum history_watch_kind kind);
 /* The fault affects all servers until the caller changes that. */
 size_t history_fault_add(struct client_history *h, const char *kind, const char *target, bool deposes, int64_t now_us);
 
@@ -165,6 +195,15 @@ struct history_part *history_part_add(struct client_history *h, size_t op, int32
 /* Records the response to an operation. */
 void history_answer(struct client_history *h, size_t op, enum history_outcome outcome, int32_t err, int64_t zxid,
                     int64_t now_us);
+/* Records the watch that an answered read has requested, unless the error prevents it. */
+void history_watch_add(struct client_history *h, size_t op);
+/* Fires the session's watches that match an event. Returns false if there is none. */
+bool history_event_add(struct client_history *h, size_t session, int32_t event, struct slice path, int64_t zxid);
+void history_stray_add(struct client_history *h, size_t session, int32_t event, struct slice path);
+/* Records a protocol error, unless the session already has one. */
+void history_complain(struct client_history *h, size_t session, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void history_leader_add(struct client_history *h, struct history_leader leader);
 void history_contact_add(struct client_history *h, struct history_contact contact);
 void history_session_connected(struct client_history *h, size_t session, int64_t id);
 /* Returns the session with this id, or NULL if the id is 0 or unknown. */
@@ -176,6 +215,16 @@ void history_znode_add(struct history_tree *t, const char *path, struct slice va
 /* Sorts the trees by path, as the checker requires. */
 void history_trees_end(struct client_history *h);
 
+/* Returns whether the path is the root of the workload or lies below it. */
+bool history_covers(const struct client_history *h, const char *path);
+bool history_is_write(const struct history_op *o);
+/* Returns whether a server has answered the operation with a zxid. */
+bool history_is_answered(const struct history_op *o);
+/* Returns whether the session has connected between two sequence numbers. */
+bool history_reconnected(const struct history_session *s, int64_t from, int64_t to);
+
+/* Returns the name of a type of watch event, such as "NodeDeleted". */
+const char *history_event_name(int32_t event);
 /* Append one line: an operation, or a znode of a tree. */
 void history_op_put(struct bytes *b, const struct client_history *h, size_t op);
 void history_znode_put(struct bytes *b, const struct history_tree *t, const struct history_znode *z);

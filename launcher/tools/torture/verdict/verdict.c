@@ -9,16 +9,23 @@
 #include "base/xalloc.h"
 #include "launcher/tools/torture/verdict/verdict_rules.h"
 
+const char *rule_name(enum rule rule)
+{
+#define X(rule, name) name,
+    static const char *const names[] = {CONSISTENCY_RULES(X)};
+#undef X
+    return names[rule];
+}
+
 void verdict_give(struct verdict *v, const struct client_history *h)
 {
     struct lines *l = lines_new(h, v);
     judge_sessions(v, h, l);
     judge_writes(v, h, l);
-    judge_reads(v, h, l);
-    judge_watches(v, h, l);
+    judge_replay(l);
+    judge_watches(l);
     verdict_trees(v, h);
-    judge_ends(v, h, l);
-    judge_times(v, h);
+    judge_times(l);
     lines_free(l);
 }
 
@@ -29,11 +36,19 @@ void verdict_free(struct verdict *v)
     *v = (struct verdict){0};
 }
 
-void verdict_add(struct verdict *v, const char *rule, const size_t *ops, const char *format, ...)
+bool verdict_fails(struct verdict *v, enum rule rule, bool is_satisfied)
+{
+    v->occasions[rule]++;
+    return !is_satisfied;
+}
+
+void verdict_add(struct verdict *v, enum rule rule, const size_t *ops, const char *format, ...)
 {
     v->count++;
-    if (v->kept == VIOLATIONS_KEPT) return;
-    if (!v->list) v->list = xcalloc(VIOLATIONS_KEPT, sizeof *v->list);
+    v->violations[rule]++;
+    if (v->occasions[rule] < v->violations[rule]) v->occasions[rule] = v->violations[rule];
+    if (v->kept >= VIOLATIONS_KEPT && v->violations[rule] > 1) return;
+    if (!v->list) v->list = xcalloc(VIOLATIONS_KEPT + RULE_COUNT, sizeof *v->list);
     struct violation *one = &v->list[v->kept++];
     char text[400];
     va_list ap;
@@ -64,7 +79,7 @@ void verdict_put(struct bytes *b, const struct verdict *v, const struct client_h
 {
     for (size_t i = 0; i < v->kept; i++) {
         const struct violation *one = &v->list[i];
-        bytes_printf(b, "VIOLATED: %s: %s\n", one->rule, one->text);
+        bytes_printf(b, "VIOLATED: %s: %s\n", rule_name(one->rule), one->text);
         for (size_t k = 0; k < one->n_ops; k++) history_op_put(b, h, one->ops[k]);
         put_tree_lines(b, h, one->text);
     }
@@ -84,7 +99,7 @@ static bool stat_equal(const struct zk_stat *a, const struct zk_stat *b)
 static void compare_trees(struct verdict *v, const struct history_tree *a, const struct history_tree *b)
 {
     static const size_t none[] = {SIZE_MAX};
-    const char *rule = RULE_SAME_TREE;
+    enum rule rule = RULE_SAME_TREE;
     for (size_t i = 0, k = 0; i < a->n || k < b->n;) {
         const struct history_znode *x = i < a->n ? &a->znodes[i] : NULL, *y = k < b->n ? &b->znodes[k] : NULL;
         int order = !x ? 1 : !y ? -1 : strcmp(x->path, y->path);
@@ -93,6 +108,7 @@ static void compare_trees(struct verdict *v, const struct history_tree *a, const
         bool alike = order || (stat_equal(&x->stat, &y->stat) && !x->value == !y->value &&
                                (!x->value || strcmp(x->value, y->value) == 0));
         if (!alike) verdict_add(v, rule, none, "%s differs between zoo%d and zoo%d", x->path, a->member, b->member);
+        v->occasions[rule]++;
         i += order <= 0;
         k += order >= 0;
     }

@@ -1,4 +1,4 @@
-/* Rules for the order of responses within a session, for writes, and for watches. */
+/* Rules for the order and the form of responses, and for the order of writes. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,25 +7,6 @@
 #include "launcher/tools/torture/verdict/verdict_rules.h"
 
 /* --- sessions --- */
-
-static bool answered(const struct history_op *o)
-{
-    return (o->outcome == HISTORY_OK || o->outcome == HISTORY_FAILED) && o->zxid > 0;
-}
-
-static bool op_is_write(const struct history_op *o)
-{
-    int32_t type = o->parts[0].type;
-    return o->multi || type == OP_CREATE || type == OP_SET_DATA || type == OP_DELETE;
-}
-
-static bool reconnected(const struct history_session *s, int64_t from, int64_t to)
-{
-    for (size_t i = 0; i < s->n_connected; i++) {
-        if (s->connected[i] > from && s->connected[i] < to) return true;
-    }
-    return false;
-}
 
 static bool may_depose(const struct client_history *h)
 {
@@ -36,26 +17,88 @@ static bool may_depose(const struct client_history *h)
     return false;
 }
 
+static bool may_be_apache_leader(const struct client_history *h, int server, int64_t epoch)
+{
+    if (!(h->apache_servers & history_server_bit(server))) return false;
+    bool has_other = false;
+    for (size_t i = 0; i < h->n_leaders; i++) {
+        if (h->leaders[i].epoch != epoch) continue;
+        if (h->leaders[i].server == server) return true;
+        has_other = true;
+    }
+    return !has_other;
+}
+
 static void judge_sync(struct verdict *v, const struct client_history *h, const struct lines *l, size_t op)
 {
     const struct history_op *o = &h->ops[op];
     int64_t floor = lines_floor(l, o->begun);
-    if (o->outcome != HISTORY_OK || o->zxid >= floor) return;
+    if (o->outcome != HISTORY_OK || !verdict_fails(v, RULE_SYNC_CATCHES_UP, o->zxid >= floor)) return;
     /* A leader that was paused while the others elected a new one answers syncs until it detects this, because
      * ZooKeeper's sync does not need a quorum. */
     if (zxid_epoch(o->zxid) < zxid_epoch(floor) && may_depose(h)) {
         v->deposed_syncs++;
         return;
     }
-    size_t proof = op;
-    for (size_t i = h->n_answers; i-- > 0;) {
-        const struct history_op *other = &h->ops[h->answers[i]];
-        if (other->ended < o->begun && other->zxid == floor) proof = h->answers[i];
+    /* Apache's leader answers a sync like a read, even if commits wait in its queue. Source: LeaderZooKeeperServer.java
+     * creates its CommitProcessor without matchSyncs (3.10.0). */
+    if (zxid_epoch(o->zxid) == zxid_epoch(floor) && may_be_apache_leader(h, o->server, zxid_epoch(floor))) {
+        v->early_syncs++;
+        return;
     }
+    size_t proof = h->answers[sorted_upto(&l->floors, floor - 1)];
     verdict_add(v, RULE_SYNC_CATCHES_UP, (size_t[]){proof, op, SIZE_MAX},
                 "a client had seen zxid 0x%" PRIx64
                 " before the sync began, but the sync returned the older zxid 0x%" PRIx64,
                 (uint64_t)floor, (uint64_t)o->zxid);
+}
+
+/* Returns whether a fault has taken the session over in order to end it. */
+static bool is_taken_over(const struct client_history *h, const struct history_session *s)
+{
+    for (size_t i = 0; i < h->n_faults; i++)
+        if (h->faults[i].expires == s->id) return true;
+    return false;
+}
+
+/* Returns whether the error can have a cause. The replay checks errors that depend on the znodes. */
+static bool may_fail(const struct client_history *h, const struct lines *l, const struct history_op *o)
+{
+    const struct history_session *s = &h->sessions[o->session];
+    int32_t type = o->parts[0].type;
+    switch (o->err) {
+    case ZK_SESSION_EXPIRED: return !h->has_all_fields || o->zxid <= 0 || l->lifetimes[o->session].written < o->zxid;
+    case ZK_SESSION_MOVED:
+        return !h->has_all_fields || history_reconnected(s, s->n_connected ? s->connected[0] : 0, o->ended) ||
+               is_taken_over(h, s);
+    case ZK_NO_AUTH: return h->has_acls;
+    case ZK_NO_NODE: return type != OP_SYNC && type != OP_CLOSE_SESSION;
+    default: return history_is_write(o) && error_is_of_znode(o->err);
+    }
+}
+
+/* Checks the fields of a reply that do not depend on the znodes. */
+static void judge_form(struct verdict *v, const struct client_history *h, const struct lines *l, size_t op)
+{
+    const struct history_op *o = &h->ops[op];
+    const size_t proof[] = {op, NO_OP};
+    if (o->outcome == HISTORY_FAILED && verdict_fails(v, RULE_ERRORS, may_fail(h, l, o)))
+        verdict_add(v, RULE_ERRORS, proof, "the error %d (%s) has no cause", o->err, zk_error_name(o->err));
+    if (!h->has_all_fields || !history_is_answered(o)) return;
+
+    v->occasions[RULE_PROTOCOL]++;
+    bool has_failed = false;
+    for (const struct history_part *p = o->parts; p < o->parts + o->n_parts; p++) {
+        if (p->made && !part_fits(p, p->made))
+            verdict_add(v, RULE_PROTOCOL, proof, "the reply for %s has the path '%s'", p->path, p->made);
+        if (has_failed && p->err != ZK_RUNTIME_INCONSISTENCY)
+            verdict_add(v, RULE_ERRORS, proof,
+                        "a part after the rejected part of a multi has the result %s, expected %s",
+                        zk_error_name(p->err), zk_error_name(ZK_RUNTIME_INCONSISTENCY));
+        has_failed |= error_is_of_znode(p->err);
+    }
+    if (o->multi && error_is_of_znode(o->err) && !has_failed)
+        verdict_add(v, RULE_PROTOCOL, proof, "the reply to a rejected multi lacks the results of its parts");
 }
 
 void judge_sessions(struct verdict *v, const struct client_history *h, const struct lines *l)
@@ -64,23 +107,33 @@ void judge_sessions(struct verdict *v, const struct client_history *h, const str
     for (size_t i = 0; i < h->n_answers; i++) {
         size_t op = h->answers[i], s = h->ops[op].session;
         const struct history_op *o = &h->ops[op];
-        if (!answered(o)) continue;
-        if (last[s] && last[s] - 1 > op)
+        judge_form(v, h, l, op);
+        bool must_have_zxid = h->has_all_fields && (o->outcome == HISTORY_OK || error_is_of_znode(o->err));
+        if (!history_is_answered(o) && !must_have_zxid) continue;
+
+        bool overlaps = last[s] && h->ops[last[s] - 1].ended > o->begun;
+        if (overlaps && verdict_fails(v, RULE_REPLY_ORDER, last[s] - 1 < op))
             verdict_add(v, RULE_REPLY_ORDER, (size_t[]){last[s] - 1, op, SIZE_MAX},
                         "two requests on the same connection were answered in reverse order");
         last[s] = op + 1;
+
         const struct history_op *before = highest[s] ? &h->ops[highest[s] - 1] : NULL;
-        if (before && before->zxid > o->zxid)
-            verdict_add(v, op_is_write(before) ? RULE_OWN_WRITES : RULE_SESSION_TIME,
-                        (size_t[]){highest[s] - 1, op, SIZE_MAX}, "0x%" PRIx64 " after 0x%" PRIx64, (uint64_t)o->zxid,
-                        (uint64_t)before->zxid);
+        enum rule rule = before && history_is_write(before) ? RULE_OWN_WRITES : RULE_SESSION_TIME;
+        if (before && verdict_fails(v, rule, before->zxid <= o->zxid))
+            verdict_add(v, rule, (size_t[]){highest[s] - 1, op, SIZE_MAX}, "0x%" PRIx64 " after 0x%" PRIx64,
+                        (uint64_t)o->zxid, (uint64_t)before->zxid);
         if (!before || before->zxid <= o->zxid) highest[s] = op + 1;
         if (o->parts[0].type == OP_SYNC) judge_sync(v, h, l, op);
     }
-    for (size_t s = 0; s < h->n_sessions; s++) {
+
+    for (size_t i = 0; i < h->n_sessions; i++) {
         static const size_t none[] = {SIZE_MAX};
-        if (h->sessions[s].complaint)
-            verdict_add(v, RULE_PROTOCOL, none, "c%d: %s", h->sessions[s].client, h->sessions[s].complaint);
+        const struct history_session *s = &h->sessions[i];
+        if (s->complaint)
+            verdict_add(v, s->is_misordered ? RULE_REPLY_ORDER : RULE_PROTOCOL, none, "c%d: %s", s->client,
+                        s->complaint);
+        if (h->has_all_fields && s->id && lines_session(l, s->id) != s)
+            verdict_add(v, RULE_PROTOCOL, none, "two sessions have the id 0x%" PRIx64, (uint64_t)s->id);
     }
     free(last);
     free(highest);
@@ -107,23 +160,23 @@ static void judge_zxids(struct verdict *v, const struct client_history *h, const
     for (size_t i = 0; i < h->n_ops; i++) {
         const struct history_op *o = &h->ops[i];
         int64_t exact = l->exact[i];
-        if (!exact || !op_is_write(o)) continue;
-        v->writes++;
+        if (!exact) continue;
+        v->writes += o->outcome != HISTORY_FAILED;
         all[n++] = (struct dated){exact, i};
         int64_t floor = lines_floor(l, o->begun);
-        if (exact <= floor)
+        if (floor > 0 && verdict_fails(v, RULE_REAL_TIME_ORDER, exact > floor))
             verdict_add(v, RULE_REAL_TIME_ORDER, (size_t[]){i, SIZE_MAX},
                         "the write has zxid 0x%" PRIx64 ", but a client had seen zxid 0x%" PRIx64
                         " before the write was sent",
                         (uint64_t)exact, (uint64_t)floor);
-        if (o->outcome == HISTORY_OK && o->zxid < exact)
+        if (o->outcome == HISTORY_OK && o->zxid > 0 && o->zxid < exact)
             verdict_add(v, RULE_OWN_WRITES, (size_t[]){i, SIZE_MAX},
                         "the write has zxid 0x%" PRIx64 ", but its reply has the older zxid 0x%" PRIx64,
                         (uint64_t)exact, (uint64_t)o->zxid);
     }
     if (n) qsort(all, n, sizeof *all, by_zxid);
     for (size_t i = 1; i < n; i++) {
-        if (all[i].zxid == all[i - 1].zxid)
+        if (verdict_fails(v, RULE_OWN_ZXID, all[i].zxid != all[i - 1].zxid))
             verdict_add(v, RULE_OWN_ZXID, (size_t[]){all[i - 1].op, all[i].op, SIZE_MAX}, "0x%" PRIx64,
                         (uint64_t)all[i].zxid);
     }
@@ -137,12 +190,13 @@ static void judge_send_order(struct verdict *v, const struct client_history *h, 
     size_t *last = xcalloc(h->n_sessions + 1, sizeof *last); /* for each session: 1 + the index of its last write */
     for (size_t i = 0; i < h->n_ops; i++) {
         const struct history_op *o = &h->ops[i];
-        if (!l->exact[i] || !op_is_write(o)) continue;
+        if (!l->exact[i]) continue;
         size_t before = last[o->session];
         last[o->session] = i + 1;
 
-        if (before-- == 0 || !answered(o) || l->exact[before] <= l->exact[i]) continue;
-        if (reconnected(&h->sessions[o->session], h->ops[before].begun, o->ended)) continue;
+        if (before-- == 0 || !history_is_answered(o)) continue;
+        if (history_reconnected(&h->sessions[o->session], h->ops[before].begun, o->ended)) continue;
+        if (!verdict_fails(v, RULE_SEND_ORDER, l->exact[before] <= l->exact[i])) continue;
         verdict_add(v, RULE_SEND_ORDER, (size_t[]){before, i, SIZE_MAX},
                     "a write has zxid 0x%" PRIx64 ", but a write that was sent later has the lower zxid 0x%" PRIx64,
                     (uint64_t)l->exact[before], (uint64_t)l->exact[i]);
@@ -150,199 +204,8 @@ static void judge_send_order(struct verdict *v, const struct client_history *h, 
     free(last);
 }
 
-/* Returns whether the znode may have been deleted and created again between two zxids. */
-static bool may_be_new(const struct line *line, int64_t after, int64_t until)
-{
-    size_t n = line_upto(line, until);
-    for (size_t i = line_upto(line, after); i < n; i++) {
-        if (line->writes[i].part->type == OP_CREATE) return true;
-    }
-    return line->open_creates > 0;
-}
-
-/* Checks that sequential znodes with the same parent have increasing numbers. A new parent begins again with 0. */
-static void judge_sequence(struct verdict *v, const struct line *parent)
-{
-    struct dated *all = xcalloc(parent->n_children + 1, sizeof *all);
-    size_t n = 0;
-    for (size_t i = 0; i < parent->n_children; i++) {
-        const struct line *c = parent->children[i];
-        if (c->n_writes && part_is_sequential(c->writes[0].part)) all[n++] = (struct dated){c->writes[0].zxid, i};
-    }
-    if (n) qsort(all, n, sizeof *all, by_zxid);
-    long before = -1;
-    for (size_t i = 0; i < n; i++) {
-        const struct line *c = parent->children[all[i].op];
-        long number = strtol(c->path + strlen(c->path) - 10, NULL, 10);
-        if (number <= before && !may_be_new(parent, all[i - 1].zxid, all[i].zxid))
-            verdict_add(v, RULE_SEQUENTIAL_NUMBERS,
-                        (size_t[]){parent->children[all[i - 1].op]->writes[0].op, c->writes[0].op, SIZE_MAX},
-                        "the sequential number of %s is not higher than that of a sibling created earlier", c->path);
-        before = number;
-    }
-    free(all);
-}
-
-static bool may_fail_with(const struct history_op *o, int32_t err)
-{
-    int32_t type = o->parts[0].type;
-    if (err == ZK_SESSION_EXPIRED || err == ZK_SESSION_MOVED) return true;
-    if (o->multi) return err == ZK_NO_NODE || err == ZK_NODE_EXISTS || err == ZK_BAD_VERSION || err == ZK_NOT_EMPTY;
-    switch (type) {
-    case OP_CREATE: return err == ZK_NO_NODE || err == ZK_NODE_EXISTS;
-    case OP_SET_DATA: return err == ZK_NO_NODE || err == ZK_BAD_VERSION;
-    case OP_DELETE: return err == ZK_NO_NODE || err == ZK_BAD_VERSION || err == ZK_NOT_EMPTY;
-    case OP_SYNC: return false;
-    default: return err == ZK_NO_NODE;
-    }
-}
-
-static void judge_refusal(struct verdict *v, const struct client_history *h, const struct lines *l, size_t op)
-{
-    const struct history_op *o = &h->ops[op];
-    const struct history_part *p = &o->parts[0];
-    if (!may_fail_with(o, o->err)) {
-        verdict_add(v, RULE_ERRORS, (size_t[]){op, SIZE_MAX}, "%s", zk_error_name(o->err));
-        return;
-    }
-    if (o->multi) return;
-    const struct line *line = lines_find(l, p->path);
-    int64_t high = o->zxid ? o->zxid : INT64_MAX; /* some client libraries do not provide the zxid */
-    bool write = p->type == OP_SET_DATA || p->type == OP_DELETE;
-    if (write && o->err == ZK_NO_NODE && line) judge_absent(v, l, line, lines_floor(l, o->begun), high, o->ended, op);
-    if (p->type == OP_CREATE && o->err == ZK_NO_NODE && line && line->parent)
-        judge_absent(v, l, line->parent, lines_floor(l, o->begun), high, o->ended, op);
-    bool found_itself = p->type == OP_CREATE && !part_is_sequential(p) && o->err == ZK_NODE_EXISTS;
-    if (found_itself && (!line || !line->n_writes) && !lines_open_create(l, p->path))
-        verdict_add(v, RULE_DONE_ONCE, (size_t[]){op, SIZE_MAX},
-                    "a create of %s failed with NodeExists, but no other client had created that znode", p->path);
-}
-
 void judge_writes(struct verdict *v, const struct client_history *h, const struct lines *l)
 {
     judge_zxids(v, h, l);
     judge_send_order(v, h, l);
-    size_t at = 0;
-    for (const struct map_slot *s; (s = map_next(&l->by_path, &at));) {
-        for (const struct line *line = s->value; line; line = line->next) {
-            if (line->n_children) judge_sequence(v, line);
-        }
-    }
-    for (size_t i = 0; i < h->n_ops; i++) {
-        if (h->ops[i].outcome == HISTORY_FAILED) judge_refusal(v, h, l, i);
-    }
-}
-
-/* --- watches --- */
-
-/* Changes of a znode after a zxid. first: the zxid of the first certain change, INT64_MAX if there is none. any: there
- * may have been a change. */
-struct first_change {
-    int64_t first;
-    size_t op;
-    bool any, gone;
-};
-
-static bool session_ended(const struct client_history *h, const struct known_write *k)
-{
-    return part_is_ephemeral(k->part) && h->sessions[h->ops[k->op].session].end != HISTORY_LIVES;
-}
-
-static void find_change(const struct client_history *h, const struct line *line, int64_t since, bool births,
-                        bool writes, struct first_change *c)
-{
-    for (size_t i = line_upto(line, since); i < line->n_writes; i++) {
-        bool birth = line->writes[i].part->type == OP_CREATE;
-        c->any = true;
-        if ((birth ? !births : !writes) || line->writes[i].zxid >= c->first) continue;
-        c->first = line->writes[i].zxid;
-        c->op = line->writes[i].op;
-    }
-    for (size_t i = 0; i < line->n_writes; i++) c->any |= session_ended(h, &line->writes[i]);
-    for (size_t i = 0; i < line->n_removals; i++) {
-        const struct removal *r = &line->removals[i];
-        c->any |= r->until > since;
-        c->gone |= r->until > since;
-        if (!r->sure || r->after < since || r->until >= c->first) continue;
-        c->first = r->until;
-        c->op = r->op;
-    }
-    c->any |= line->open_creates || line->open_sets;
-}
-
-/* Returns the first response in the session that arrived after the watch was set and reflects this zxid or a later
- * one. */
-static size_t first_answer(const struct client_history *h, size_t session, int64_t armed, int64_t zxid)
-{
-    size_t low = 0, high = h->n_answers;
-    int64_t over = h->sessions[session].ended;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (h->ops[h->answers[middle]].ended <= armed)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    for (size_t i = low; i < h->n_answers; i++) {
-        const struct history_op *o = &h->ops[h->answers[i]];
-        if (over && o->ended > over) break;
-        if (o->session == session && answered(o) && o->zxid >= zxid) return h->answers[i];
-    }
-    return SIZE_MAX;
-}
-
-/* Returns whether an ephemeral znode that was created after the zxid `since` may have been deleted with its session up
- * to the zxid `until`. No request records such a deletion. */
-static bool may_end_with_session(const struct lines *l, const struct line *line, int64_t since, int64_t until)
-{
-    size_t n = line_upto(line, until);
-    for (size_t i = line_upto(line, since); i < n; i++) {
-        const struct known_write *k = &line->writes[i];
-        if (session_ended(l->h, k) && l->alive[l->h->ops[k->op].session] < until) return true;
-    }
-    return false;
-}
-
-static void judge_watch(struct verdict *v, const struct client_history *h, const struct lines *l,
-                        const struct history_watch *w)
-{
-    const struct history_op *o = &h->ops[w->op];
-    const char *path = o->parts[0].path;
-    const struct line *line = lines_find(l, path);
-    struct first_change c = {.first = INT64_MAX, .op = SIZE_MAX};
-    if (!line) return;
-    v->watches++;
-    if (w->kind == HISTORY_WATCH_CHILD) {
-        for (size_t i = 0; i < line->n_children; i++) find_change(h, line->children[i], o->zxid, true, false, &c);
-        c.any |= line->open_sequential > 0;
-        /* The deletion of the znode itself triggers the watch. After a reconnect, a new znode looks like other
-         * children. */
-        bool may_be_own = w->event == EVENT_DELETED || reconnected(&h->sessions[o->session], w->armed, w->fired);
-        if (may_be_own) find_change(h, line, o->zxid, false, false, &c);
-    } else {
-        find_change(h, line, o->zxid, true, w->kind == HISTORY_WATCH_DATA, &c);
-        c.any |= lines_open_create(l, path);
-    }
-    if (w->fired && !c.any)
-        verdict_add(v, RULE_WATCH_NEEDS_CHANGE, (size_t[]){w->op, SIZE_MAX},
-                    "%s did not change, but a watch event of type %d arrived", path, w->event);
-    size_t seen = c.first == INT64_MAX ? SIZE_MAX : first_answer(h, o->session, w->armed, c.first);
-    if (seen == SIZE_MAX || (w->fired && w->fired < h->ops[seen].ended)) return;
-    /* A znode that was created and deleted while the client was disconnected causes no event, because setWatches checks
-     * only whether it exists. */
-    bool gone = c.gone || may_end_with_session(l, line, o->zxid, h->ops[seen].zxid);
-    bool missed =
-        w->kind == HISTORY_WATCH_EXIST && gone && reconnected(&h->sessions[o->session], w->armed, h->ops[seen].ended);
-    if (!missed)
-        verdict_add(v, RULE_WATCH_BEFORE_READ, (size_t[]){w->op, c.op, seen, SIZE_MAX},
-                    "%s changed at 0x%" PRIx64 ", %s", path, (uint64_t)c.first,
-                    w->fired ? "but the client saw the change in a reply before the watch event arrived"
-                             : "but no watch event arrived");
-}
-
-void judge_watches(struct verdict *v, const struct client_history *h, const struct lines *l)
-{
-    for (size_t i = 0; i < h->n_watches; i++) {
-        if (h->watches[i].armed) judge_watch(v, h, l, &h->watches[i]);
-    }
 }

@@ -32,24 +32,25 @@ static const char good[] =
                   "{\"ask\": 3, \"session\": 0, \"op\": \"create\", \"path\": \"/t/e\", \"value\": \"e\", \"mode\": "
                   "\"ephemeral\"}\n"
                   "{\"answer\": 3, \"result\": \"ok\", \"zxid\": 3, \"stat\": " STAT(
-                      3, 3, 0,
-                      77) "}\n"
-                          "{\"answer\": 2, \"result\": \"unknown\"}\n"
-                          "{\"connected\": 1, \"id\": 78}\n"
-                          "{\"ask\": 4, \"session\": 1, \"op\": \"get\", \"path\": \"/t\"}\n"
-                          "{\"answer\": 4, \"result\": \"ok\", \"zxid\": 4, \"value\": \"b\", \"stat\": " STAT(
-                              1, 4, 1,
-                              0) "}\n"
-                                 "{\"ask\": 5, \"session\": 1, \"op\": \"delete\", \"path\": \"/t/x\"}\n"
-                                 "{\"answer\": 5, \"result\": \"NONODE\"}\n"
-                                 "{\"ask\": 6, \"session\": 1, \"op\": \"delete\", \"path\": \"/t/s-0000000000\"}\n"
-                                 "{\"answer\": 6, \"result\": \"ok\"}\n"
-                                 "{\"ended\": 0, \"how\": \"closed\"}\n"
-                                 "{\"tree\": 1, \"path\": \"/t\", \"value\": \"b\", \"stat\": " STAT(
-                                     1, 4, 1, 0) "}\n"
-                                                 "{\"tree\": 2, \"path\": \"/t\", \"value\": \"b\", \"stat\": " STAT(
-                                                     1, 4, 1, 0) "}\n"
-                                                                 "{\"end\": true}\n";
+                      3, 3, 0, 77) "}\n"
+                                   "{\"answer\": 2, \"result\": \"unknown\"}\n"
+                                   "{\"connected\": 1, \"id\": 78}\n"
+                                   "{\"ask\": 4, \"session\": 1, \"op\": \"get\", \"path\": \"/t\"}\n"
+                                   "{\"answer\": 4, \"result\": \"ok\", \"zxid\": 4, \"value\": \"b\", \"stat\": "
+                                   "[1,4,1,1,1,2,0,0,1,2,3]"
+                                   "}\n"
+                                   "{\"ask\": 5, \"session\": 1, \"op\": \"delete\", \"path\": \"/t/x\"}\n"
+                                   "{\"answer\": 5, \"result\": \"NONODE\"}\n"
+                                   "{\"ask\": 6, \"session\": 1, \"op\": \"delete\", \"path\": \"/t/s-0000000000\"}\n"
+                                   "{\"answer\": 6, \"result\": \"ok\"}\n"
+                                   "{\"ended\": 0, \"how\": \"closed\"}\n"
+                                   "{\"tree\": 1, \"path\": \"/t\", \"value\": \"b\", \"stat\": "
+                                   "[1,4,1,1,1,4,0,0,1,0,7]"
+                                   "}\n"
+                                   "{\"tree\": 2, \"path\": \"/t\", \"value\": \"b\", \"stat\": "
+                                   "[1,4,1,1,1,4,0,0,1,0,7]"
+                                   "}\n"
+                                   "{\"end\": true}\n";
 
 static char path[] = "/tmp/check_history_read.XXXXXX";
 

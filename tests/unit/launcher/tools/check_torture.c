@@ -79,7 +79,8 @@ static size_t create_ephemeral(size_t session, const char *path, const char *val
 
 static size_t create_sequential(size_t session, const char *value, const char *path, int zxid)
 {
-    size_t op = ask(session, OP_CREATE, "/t/q/s-", value);
+    size_t op = ask(session, OP_CREATE, path, value);
+    *strchr(part_of(op)->path, '0') = '\0';
     part_of(op)->mode = MODE_PERSISTENT_SEQUENTIAL;
     return made(op, path, zxid);
 }
@@ -105,30 +106,45 @@ static size_t get(size_t session, const char *path, const char *value, struct zk
 
 static size_t get_nothing(size_t session, const char *path, int zxid)
 {
-    return answer(ask(session, OP_GET_DATA, path, NULL), ZK_NO_NODE, at(zxid));
+    return answer(ask(session, OP_EXISTS, path, NULL), ZK_NO_NODE, at(zxid));
+}
+
+/* Adds the acknowledged creates and deletes of the znode's children to its Stat. */
+static struct zk_stat with_children(const char *path, struct zk_stat stat)
+{
+    for (const struct history_op *o = h.ops; o < h.ops + h.n_ops; o++) {
+        for (const struct history_part *p = o->parts; o->outcome == HISTORY_OK && p < o->parts + o->n_parts; p++) {
+            size_t len = (size_t)(strrchr(p->path, '/') - p->path);
+            bool is_child = len == strlen(path) && strncmp(p->path, path, len) == 0;
+            if (!is_child || (p->type != OP_CREATE && p->type != OP_DELETE)) continue;
+            stat.num_children += p->type == OP_CREATE ? 1 : -1;
+            stat.cversion++;
+            stat.pzxid = o->zxid;
+        }
+    }
+    return stat;
 }
 
 static size_t list(size_t session, const char *path, int born, const char *name, int zxid)
 {
     size_t op = ask(session, OP_GET_CHILDREN2, path, NULL);
     struct history_part *p = part_of(op);
-    show(op, stat_of(born, born, 0, 0));
+    show(op, with_children(path, stat_of(born, born, 0, 0)));
     p->names = xcalloc(1, sizeof *p->names);
     if (name) p->names[p->n_names++] = xstrdup(name);
     return answer(op, 0, at(zxid));
 }
 
-static size_t watch(size_t op, enum history_watch_kind kind)
+static size_t watch(size_t op)
 {
-    size_t w = history_watch_add(&h, op, kind);
-    h.watches[w].armed = h.ops[op].ended;
-    return w;
+    history_watch_add(&h, op);
+    return h.n_watches - 1;
 }
 
 static void fire(size_t w)
 {
     h.watches[w].fired = history_tick(&h);
-    h.watches[w].event = EVENT_DATA_CHANGED;
+    h.watches[w].event = h.watches[w].kind == HISTORY_WATCH_EXIST ? EVENT_CREATED : EVENT_DATA_CHANGED;
 }
 
 static void trees(void)
@@ -138,6 +154,7 @@ static void trees(void)
 
 static void znode_on(int tree, const char *path, const char *value, struct zk_stat stat)
 {
+    stat = with_children(path, stat);
     history_znode_add(&h.trees[tree], path, slice_str(value), &stat);
 }
 
@@ -187,21 +204,21 @@ static void judge(void)
 static void expect_clean(void)
 {
     judge();
-    ck_assert_msg(v.count == 0, "%s: %s", v.kept ? v.list[0].rule : "-", v.kept ? v.list[0].text : "-");
+    ck_assert_msg(v.count == 0, "%s: %s", v.kept ? rule_name(v.list[0].rule) : "-", v.kept ? v.list[0].text : "-");
 }
 
 /* A violation of this rule must be found, and the printed text must contain its name. */
-static void expect(const char *rule)
+static void expect(enum rule rule)
 {
     judge();
     bool found = false;
-    for (size_t i = 0; i < v.kept; i++) found |= strcmp(v.list[i].rule, rule) == 0;
-    ck_assert_msg(found, "'%s' was not found out; %zu were, the first: %s", rule, v.count,
-                  v.kept ? v.list[0].rule : "-");
+    for (size_t i = 0; i < v.kept; i++) found |= v.list[i].rule == rule;
+    ck_assert_msg(found, "'%s' was not found out; %zu were, the first: %s", rule_name(rule), v.count,
+                  v.kept ? rule_name(v.list[0].rule) : "-");
     struct bytes text = {0};
     verdict_put(&text, &v, &h);
     bytes_u8(&text, 0);
-    ck_assert_ptr_nonnull(strstr((char *)text.data, rule));
+    ck_assert_ptr_nonnull(strstr((char *)text.data, rule_name(rule)));
     bytes_free(&text);
 }
 
@@ -211,9 +228,9 @@ CASE("verdict", set_up, tear_down)
 
 TEST(what_keeps_the_rules_is_clean)
 {
-    size_t w = watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3), HISTORY_WATCH_DATA);
-    fire(w);
+    size_t w = watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3));
     set(a, "/t/r", "second", 3, 1, 4);
+    fire(w);
     get(b, "/t/r", "second", stat_of(3, 4, 1, 0), 4);
     create_sequential(a, "q1", "/t/q/s-0000000000", 5);
     list(a, "/t/q", 2, "s-0000000000", 5);
@@ -232,7 +249,7 @@ TEST(what_keeps_the_rules_is_clean)
     znode("/t/e", "here", stat_of(7, 7, 0, 0xa));
     expect_clean();
     ck_assert_uint_eq(v.watches, 1);
-    ck_assert_uint_eq(v.writes, 8);
+    ck_assert_uint_eq(v.writes, 9);
 }
 
 TEST(what_was_never_answered_may_have_happened_or_not)
@@ -246,6 +263,22 @@ TEST(what_was_never_answered_may_have_happened_or_not)
     znode("/t/q", "queue", stat_of(2, 2, 0, 0));
     znode("/t/r", "perhaps", stat_of(3, 9, 1, 0));
     znode("/t/n", "maybe", stat_of(10, 10, 0, 0));
+    for (size_t i = 0; i < h.n_trees; i++) {
+        struct zk_stat *root = &h.trees[i].znodes[0].stat;
+        root->pzxid = at(10);
+        root->cversion = root->num_children = 3;
+    }
+    expect_clean();
+}
+
+TEST(a_client_library_may_lack_the_zxids_of_replies)
+{
+    create(a, "/t/n", "here", 4);
+    remove_znode(b, "/t/n", 5);
+    create(a, "/t/n", "again", 6);
+    frame_trees();
+    znode("/t/n", "again", stat_of(6, 6, 0, 0));
+    for (size_t i = 0; i < h.n_ops; i++) h.ops[i].zxid = 0;
     expect_clean();
 }
 
@@ -283,11 +316,12 @@ TEST_LOOP(only_a_write_of_an_earlier_connection_may_be_overtaken, 0, 2)
 
 TEST(a_child_watch_fires_when_its_znode_is_deleted)
 {
-    size_t w = watch(list(a, "/t/q", 2, NULL, 3), HISTORY_WATCH_CHILD);
+    size_t w = watch(list(a, "/t/q", 2, NULL, 3));
     fire(w);
     h.watches[w].event = EVENT_DELETED;
     expect(RULE_WATCH_NEEDS_CHANGE);
     remove_znode(b, "/t/q", 4);
+    h.watches[w].fired = history_tick(&h);
     expect_clean();
 }
 
@@ -349,7 +383,10 @@ TEST(a_sequential_znode_whose_create_was_not_answered)
     answer(seen, 0, at(4));
     answer(ask(b, OP_CREATE, "/t/q/s-0000000000", "mine"), ZK_NODE_EXISTS, at(5));
     remove_znode(a, "/t/q/s-0000000000", 6);
-    frame_trees();
+    trees();
+    znode("/t", "root", stat_of(1, 1, 0, 0));
+    znode("/t/q", "queue", (struct zk_stat){.czxid = at(2), .mzxid = at(2), .cversion = 1, .num_children = 1});
+    znode("/t/r", "first", stat_of(3, 3, 0, 0));
     expect_clean();
     seen = ask(b, OP_EXISTS, "/t/q/t-0000000000", NULL);
     show(seen, stat_of(4, 4, 0, 0));
@@ -508,6 +545,22 @@ TEST(a_sync_that_lags)
     expect(RULE_SYNC_CATCHES_UP);
 }
 
+TEST(only_the_leader_of_apache_may_answer_a_sync_early)
+{
+    set(a, "/t/r", "second", 3, 1, 4);
+    size_t sync = answer(ask(b, OP_SYNC, "/t", NULL), 0, at(3));
+    h.ops[sync].server = 2;
+    history_leader_add(&h, (struct history_leader){1, 2});
+    expect(RULE_SYNC_CATCHES_UP);
+
+    h.apache_servers = HISTORY_ALL_SERVERS;
+    expect_clean();
+    ck_assert_uint_eq(v.early_syncs, 1);
+
+    h.ops[sync].server = 1;
+    expect(RULE_SYNC_CATCHES_UP);
+}
+
 TEST(a_sync_of_a_replaced_leader)
 {
     set(a, "/t/r", "second", 3, 1, 4);
@@ -641,7 +694,7 @@ TEST(an_ephemeral_of_another)
 
 TEST(a_watch_that_is_silent)
 {
-    watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3), HISTORY_WATCH_DATA);
+    watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3));
     set(a, "/t/r", "second", 3, 1, 4);
     get(b, "/t/r", "second", stat_of(3, 4, 1, 0), 4);
     expect(RULE_WATCH_BEFORE_READ);
@@ -649,7 +702,7 @@ TEST(a_watch_that_is_silent)
 
 TEST(a_watch_that_is_late)
 {
-    size_t w = watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3), HISTORY_WATCH_DATA);
+    size_t w = watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3));
     set(a, "/t/r", "second", 3, 1, 4);
     get(b, "/t/r", "second", stat_of(3, 4, 1, 0), 4);
     fire(w);
@@ -658,7 +711,7 @@ TEST(a_watch_that_is_late)
 
 TEST(a_child_watch_that_is_silent)
 {
-    watch(list(b, "/t/q", 2, NULL, 3), HISTORY_WATCH_CHILD);
+    watch(list(b, "/t/q", 2, NULL, 3));
     create_sequential(a, "q1", "/t/q/s-0000000000", 4);
     get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 4);
     expect(RULE_WATCH_BEFORE_READ);
@@ -666,7 +719,7 @@ TEST(a_child_watch_that_is_silent)
 
 TEST(a_watch_may_miss_what_came_and_went_between_servers)
 {
-    watch(get_nothing(b, "/t/n", 3), HISTORY_WATCH_EXIST);
+    watch(get_nothing(b, "/t/n", 3));
     create(a, "/t/n", "short", 4);
     remove_znode(a, "/t/n", 5);
     size_t session = b;
@@ -681,7 +734,7 @@ TEST(a_watch_may_miss_what_came_and_went_between_servers)
 
 TEST(a_watch_may_miss_an_ephemeral_znode_whose_session_ended)
 {
-    watch(get_nothing(b, "/t/n", 3), HISTORY_WATCH_EXIST);
+    watch(get_nothing(b, "/t/n", 3));
     create_ephemeral(a, "/t/n", "short", 4);
     size_t last_of_owner = get(a, "/t/r", "first", stat_of(3, 3, 0, 0), 4);
     history_session_connected(&h, b, 0xb);
@@ -701,7 +754,7 @@ TEST(an_unanswered_sequential_create_may_fire_a_watch)
     const char *path = "/t/q/s-0000000000";
     create(a, path, "plain", 4);
     remove_znode(a, path, 5);
-    fire(watch(get_nothing(b, path, 5), HISTORY_WATCH_EXIST));
+    fire(watch(get_nothing(b, path, 5)));
     expect(RULE_WATCH_NEEDS_CHANGE);
 
     size_t op = ask(a, OP_CREATE, "/t/q/s-", "numbered");
@@ -712,7 +765,7 @@ TEST(an_unanswered_sequential_create_may_fire_a_watch)
 
 TEST(an_event_for_nothing)
 {
-    fire(watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3), HISTORY_WATCH_DATA));
+    fire(watch(get(b, "/t/r", "first", stat_of(3, 3, 0, 0), 3)));
     expect(RULE_WATCH_NEEDS_CHANGE);
 }
 

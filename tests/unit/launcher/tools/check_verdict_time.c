@@ -3,7 +3,7 @@
 #include "launcher/tools/torture/verdict/verdict.h"
 #include "tests/lib/unit.h"
 
-enum { TIMEOUT = 6000, REPORT = 100, DETECT = 700, EXPIRE = 300, RECOVER = 3000, ID = 0xa };
+enum { TIMEOUT = 6000, REPORT = 100, DETECT = 700, EXPIRE = 300, RECOVER = 3000, ID = 0xa, NONE = RULE_COUNT };
 
 static struct client_history h;
 
@@ -33,15 +33,24 @@ static size_t request(size_t session, int32_t type, const char *value, int at, i
     return op;
 }
 
-/* Returns the only violated rule, or "". */
-static const char *violated(void)
+/* Returns the only violated rule, or NONE. */
+static int violated(void)
 {
     struct verdict v = {0};
     verdict_give(&v, &h);
     ck_assert_uint_le(v.count, 1);
-    const char *rule = v.count ? v.list[0].rule : "";
+    int rule = v.count ? (int)v.list[0].rule : NONE;
     verdict_free(&v);
     return rule;
+}
+
+static size_t occasions(enum rule rule)
+{
+    struct verdict v = {0};
+    verdict_give(&v, &h);
+    size_t n = v.occasions[rule];
+    verdict_free(&v);
+    return n;
 }
 
 static void setup(void)
@@ -70,7 +79,7 @@ TEST_LOOP(the_timeout_begins_with_each_answered_request, 0, 2)
     contact(CONTACT_READ, 1, true, 2000);
     contact(CONTACT_READ, 1, false, 3000);
     expires(2000 + TIMEOUT - _i);
-    ck_assert_str_eq(violated(), _i ? RULE_SESSION_LASTS : "");
+    ck_assert_int_eq(violated(), _i ? RULE_SESSION_LASTS : NONE);
 }
 
 TEST_LOOP(a_fault_near_a_request_voids_it_and_other_faults_do_not, 0, 4)
@@ -79,16 +88,16 @@ TEST_LOOP(a_fault_near_a_request_voids_it_and_other_faults_do_not, 0, 4)
     contact(CONTACT_READ, 1, true, 2000);
     fault(2, at[_i], at[_i]);
     expires(TIMEOUT + 1000);
-    ck_assert_str_eq(violated(), _i == 0 || _i == 3 ? RULE_SESSION_LASTS : "");
+    ck_assert_int_eq(violated(), _i == 0 || _i == 3 ? RULE_SESSION_LASTS : NONE);
 }
 
 TEST(a_request_at_the_end_of_the_timeout_counts_after_a_later_reply)
 {
     contact(CONTACT_READ, 1, true, TIMEOUT - REPORT / 2);
     expires(TIMEOUT + 2000);
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
     contact(CONTACT_READ, 1, true, TIMEOUT + 1000);
-    ck_assert_str_eq(violated(), RULE_SESSION_LASTS);
+    ck_assert_int_eq(violated(), RULE_SESSION_LASTS);
 }
 
 TEST_LOOP(a_session_can_end_early_for_a_reason, 0, 5)
@@ -96,14 +105,14 @@ TEST_LOOP(a_session_can_end_early_for_a_reason, 0, 5)
     request(0, OP_SYNC, NULL, 1, 1);
     struct history_fault *f = fault(2, 1000, 2000);
     expires(2000);
-    ck_assert_str_eq(violated(), RULE_SESSION_LASTS);
+    ck_assert_int_eq(violated(), RULE_SESSION_LASTS);
 
     if (_i == 0) f->expires = ID;
     if (_i == 1) f->hastens_time = true;
     if (_i == 2) h.sessions[0].is_local = true;
     if (_i == 3) request(0, OP_CLOSE_SESSION, NULL, 100, 0);
     if (_i == 4) h.ops[0].zxid = 0; /* nothing keeps the client from a former leader */
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
 }
 
 CASE("a session ends", setup, teardown)
@@ -125,11 +134,50 @@ TEST(an_ephemeral_is_deleted_in_time_unless_a_fault_restarts_the_timeout)
     history_session_end(&h, 0, HISTORY_ABANDONED, us(1000));
 
     shows_ephemeral(request(reader, OP_EXISTS, NULL, 1000 + TIMEOUT + EXPIRE - 10, 1));
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
     shows_ephemeral(request(reader, OP_EXISTS, NULL, 1000 + TIMEOUT + EXPIRE + 10, 1));
-    ck_assert_str_eq(violated(), RULE_SESSION_ENDS);
+    ck_assert_int_eq(violated(), RULE_SESSION_ENDS);
     fault(1, 2000, 2001);
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
+}
+
+TEST(an_election_without_a_fault_restarts_the_timeout)
+{
+    size_t reader = history_session_add(&h, 2);
+    shows_ephemeral(request(0, OP_CREATE, "value", 10, 1));
+    history_session_end(&h, 0, HISTORY_ABANDONED, us(1000));
+
+    shows_ephemeral(request(reader, OP_EXISTS, NULL, 2 * TIMEOUT, zxid_make(2, 1)));
+    ck_assert_int_eq(violated(), NONE);
+    shows_ephemeral(request(reader, OP_EXISTS, NULL, 4 * TIMEOUT, zxid_make(2, 1)));
+    ck_assert_int_eq(violated(), RULE_SESSION_ENDS);
+}
+
+TEST_LOOP(a_deleted_ephemeral_shows_when_its_session_has_ended, 0, 2)
+{
+    shows_ephemeral(request(0, OP_CREATE, "value", 10, 1));
+    history_session_end(&h, 0, HISTORY_ABANDONED, us(20));
+    ck_assert_uint_eq(occasions(RULE_SESSION_ENDS), 0);
+
+    size_t read = request(history_session_add(&h, 2), OP_EXISTS, NULL, TIMEOUT - 10 * _i, 2);
+    h.ops[read].outcome = HISTORY_FAILED;
+    h.ops[read].err = ZK_NO_NODE;
+    ck_assert_int_eq(violated(), _i ? RULE_SESSION_LASTS : NONE);
+    ck_assert_uint_eq(occasions(RULE_SESSION_ENDS), 1);
+}
+
+CASE("timestamps", setup, teardown)
+
+TEST_LOOP(a_write_before_the_first_fault_has_the_time_of_day, 0, 3)
+{
+    h.wall_offset_us = us(50000);
+    shows_ephemeral(request(0, OP_CREATE, "value", 10, 1));
+    struct zk_stat *stat = &h.ops[0].parts->stat;
+    stat->ctime = stat->mtime = 50010 + 3000 * (_i - 1);
+    ck_assert_int_eq(violated(), _i == 1 ? NONE : RULE_TIMESTAMPS);
+
+    fault(1, 1, 2);
+    ck_assert_uint_eq(occasions(RULE_TIMESTAMPS), 0);
 }
 
 CASE("service", setup, teardown)
@@ -143,23 +191,32 @@ TEST(a_minority_with_faults_does_not_excuse_an_outage)
 {
     fault(3, 0, 0);
     is_refused(1, 2 * RECOVER);
-    ck_assert_str_eq(violated(), RULE_MAJORITY_SERVES);
+    ck_assert_int_eq(violated(), RULE_MAJORITY_SERVES);
     fault(2, RECOVER, RECOVER + 1);
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
+}
+
+TEST(only_a_long_period_tests_the_majority)
+{
+    fault(3, 0, 0);
+    contact(CONTACT_WRITE, 1, true, RECOVER);
+    ck_assert_uint_eq(occasions(RULE_MAJORITY_SERVES), 0);
+    contact(CONTACT_WRITE, 1, true, 2 * RECOVER);
+    ck_assert_uint_gt(occasions(RULE_MAJORITY_SERVES), 0);
 }
 
 TEST(a_faulty_server_may_refuse_its_clients)
 {
     fault(3, 0, 0);
     is_refused(3, 2 * RECOVER);
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
 }
 
 TEST(a_pause_of_the_clients_is_no_outage)
 {
     is_refused(1, RECOVER);
     contact(CONTACT_WRITE, 1, true, 10 * RECOVER);
-    ck_assert_str_eq(violated(), "");
+    ck_assert_int_eq(violated(), NONE);
 }
 
 TEST(each_server_serves_after_the_faults)
@@ -169,7 +226,7 @@ TEST(each_server_serves_after_the_faults)
         contact(CONTACT_WRITE, 1, true, at);
         contact(CONTACT_NEW_SESSION, 3, false, at);
     }
-    ck_assert_str_eq(violated(), RULE_SERVES_AGAIN);
+    ck_assert_int_eq(violated(), RULE_SERVES_AGAIN);
 }
 
 UNIT("rules of time")
