@@ -11,20 +11,22 @@
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 
-/* Reads and plans. The members are planned first, because they determine which data folders must be read. */
+/* The stages that read and plan. */
 static bool make_plan(struct plan *p, struct cluster *c, size_t n, const char *at, struct failure *f)
 {
+    /* The configurations and the options determine the members. */
     c->has_secure_ports = release_has_secure_ports(c->topology.release);
     start_records_new(c);
     site_read(&p->site, c, at);
     if (!plan_members(p, c, n, f)) return false;
 
+    /* The members determine which data folders matter. */
     survey_read(&p->survey, c, &p->leaving);
-    if (!plan_check_members(p, c, f)) return false;
-    if (!confs_verify(c, p, f)) return false;
-
     survey_read_previous(&p->survey, c);
     survey_read_imports(&p->survey, c, &p->site);
+
+    if (!plan_check_members(p, c, f)) return false;
+    if (!confs_verify(c, p, f)) return false;
     plan_add_notices(p, c);
     plan_previous_data(p, c);
     return plan_import(p, c, f);
@@ -34,7 +36,7 @@ static bool make_plan(struct plan *p, struct cluster *c, size_t n, const char *a
 static bool prepare_attached(struct cluster *c, struct failure *f)
 {
     start_records_new(c);
-    made_renew(".");
+    made_renew(".", NULL, 0);
     for (size_t i = 0; i < c->n; i++) c->members[i].ports = PLAN_PORTS_THEIRS;
     members_quorum(&c->quorum, c->members, c->n);
 
@@ -60,7 +62,7 @@ bool cluster_prepare(struct cluster *c, size_t n, struct ports *ports, struct fa
     }
 
     /* The data change while the files still describe the previous members, so a crash only repeats these steps. */
-    made_renew(".");
+    made_renew(".", c->members, c->n);
     if (!clean_leaving(c, &plan, f)) goto out;
     if (!write_imports(c, &plan, f)) goto out;
     if (!write_handover(c, &plan, f)) goto out;

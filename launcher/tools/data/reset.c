@@ -127,7 +127,8 @@ int reset_print(const struct globals *g, const struct reset *r)
             FIELD_SET(line, reset_result, epoch, cluster.epoch);
             FIELD_SET(line, reset_result, connect, cluster.connect);
         }
-        FIELD_SET(line, reset_result, outside, outside);
+        if (json_array_size(outside)) FIELD_SET(line, reset_result, outside, json_incref(outside));
+        json_decref(outside);
         talk_json(line);
         json_decref(line);
         return EXIT_DONE;

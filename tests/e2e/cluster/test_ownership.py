@@ -69,6 +69,12 @@ class Data(Case):
             self.clean()
             self.assertEqual(self.paths(), set(), change)
 
+    def test_a_generated_data_dir_that_the_user_takes_over(self):
+        self.do("up 1 --fast", "down")
+        self.write("data/zoo1/myid", "1")
+        self.do(self.configure(data_dir="data/zoo{}"), "down --clean")
+        self.assertTrue(self.has_data("data/zoo1"))
+
     def test_the_suggested_command_deletes_only_the_kept_data(self):
         self.write("d1/myid", "1")
         self.write("d1/notes")

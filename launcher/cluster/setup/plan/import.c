@@ -72,9 +72,10 @@ static void report_earlier_copy(const struct plan *p, struct cluster *c)
     bytes_free(&folders);
 }
 
-/* Returns the index of the voter with the highest zxid. Of equal voters, one with a log wins. */
-static size_t find_newest(const struct plan *p, const struct cluster *c, size_t newest)
+/* Returns the index with the highest zxid among the voters and the member `at`. A voter with a log wins a tie. */
+static size_t find_newest(const struct plan *p, const struct cluster *c, size_t at)
 {
+    size_t newest = at;
     for (size_t i = 0; i < c->n; i++) {
         const struct import_source *its = &p->survey.members[i].import, *best = &p->survey.members[newest].import;
         if (!its->has_apache || c->members[i].observer) continue;
@@ -99,8 +100,7 @@ static void plan_without_log(struct plan *p, struct cluster *c, size_t at)
         bytes_printf(&b, "zoo%d has the transactions up to zxid 0x%" PRIx64, c->members[newest].id,
                      (uint64_t)best->zxid);
 
-    /* Its epoch can be newer than its data. It would then win the election, and the others would truncate their logs.
-     */
+    /* With a newer epoch, it would win the election, and the other members would truncate their logs. */
     if (own->zxid < best->zxid) {
         p->origins[at] = DATA_IN_PLACE;
         bytes_printf(&b, ". zoo%d gets its data from the leader", id);

@@ -1,5 +1,5 @@
-/* The first stage of `up` collects the facts from which the plan is computed. It changes no file. It does not fail,
- * because a file that cannot be read is one more fact.
+/* The first stage of `up` collects the facts from which the plan is computed. It changes no file. Only conf_choose()
+ * can fail. Elsewhere, a file that cannot be read is one more fact.
  *
  *   conf_search.h   the files that the operands of `up FOLDER` mean
  *   site.c          the configurations

@@ -190,6 +190,8 @@ struct reading {
     const char *dir;
     json_t *lines; /* by name, the last line: [kind, identity, modified], or null for a line of format 1 */
     size_t n_lines;
+    const struct member *planned; /* the argument of made_renew() */
+    size_t n_planned;
     bool is_at_home, is_copy;
     struct made_origin *origins;
     size_t n_origins;
@@ -376,6 +378,17 @@ static bool has_own_data(const struct reading *r, const char *name)
     return is_own;
 }
 
+static bool is_planned_for_users_conf(const struct reading *r, const char *path)
+{
+    bool is = false;
+    for (size_t i = 0; i < r->n_planned && !is; i++) {
+        char *data = path_of(r->dir, r->planned[i].data_dir);
+        is = r->planned[i].conf != PLAN_CONF_WRITE && dir_same(data, path);
+        free(data);
+    }
+    return is;
+}
+
 /* A user replaces a disk by emptying the dataDir and writing myid again. If the launcher has generated the
  * configuration, and the birth time proves that it has created the folder, the new myid replaces the recorded one.
  * Returns true if a line has changed. */
@@ -386,7 +399,7 @@ static bool adopt_myid(struct reading *r, const char *folder, int id)
     bool is_changed = line ? valid_kind(r, myid, line) != MADE_ONCE : exists(r->dir, myid);
     bool is_same_folder =
         is_changed && valid_kind(r, folder, json_object_get(r->lines, folder)) == MADE_DATA && birth_ns(path) != 0;
-    bool adopts = is_same_folder && conf_was_generated(r->dir, id);
+    bool adopts = is_same_folder && conf_was_generated(r->dir, id) && !is_planned_for_users_conf(r, path);
 
     if (adopts && exists(r->dir, myid)) {
         json_int_t identity = identity_of(r->dir, MADE_ONCE, myid), modified = modified_of(r->dir, myid);
@@ -413,9 +426,9 @@ static bool adopt_generated_folders(struct reading *r)
     return has_adopted;
 }
 
-struct made_record made_read(const char *dir)
+static struct made_record read_record(const char *dir, const struct member *planned, size_t n)
 {
-    struct reading r = {.dir = dir, .lines = json_object()};
+    struct reading r = {.dir = dir, .lines = json_object(), .planned = planned, .n_planned = n};
     read_lines(&r);
     bool has_adopted = adopt_generated_folders(&r);
 
@@ -441,6 +454,11 @@ struct made_record made_read(const char *dir)
     return record;
 }
 
+struct made_record made_read(const char *dir)
+{
+    return read_record(dir, NULL, 0);
+}
+
 void made_free(struct made_record *r)
 {
     for (size_t i = 0; i < r->n; i++) free(r->entries[i].name);
@@ -450,9 +468,9 @@ void made_free(struct made_record *r)
     *r = (struct made_record){0};
 }
 
-void made_renew(const char *dir)
+void made_renew(const char *dir, const struct member *planned, size_t n)
 {
-    struct made_record r = made_read(dir);
+    struct made_record r = read_record(dir, planned, n);
     if (r.is_outdated) {
         struct bytes lines = {0};
         put_home(&lines, dir);

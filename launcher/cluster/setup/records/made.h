@@ -65,8 +65,9 @@ void made_note_again(const char *dir, const struct made_entry *e);
 void made_expect(const char *dir, const char *path);
 /* Gives the origins of an earlier record to a new one. */
 void made_note_origins(const char *dir, const struct made_record *earlier);
-/* Rewrites an outdated record. The caller must hold the lock of the supervisor. */
-void made_renew(const char *dir);
+/* Rewrites an outdated record. The caller must hold the lock of the supervisor. planned: the n members that are about
+ * to start. */
+void made_renew(const char *dir, const struct member *planned, size_t n);
 
 /* Returns the entries whose file or folder still exists. A data folder that may contain the user's data has the kind
  * MADE_FOLDER. Call made_free() afterwards. */
