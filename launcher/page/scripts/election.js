@@ -61,8 +61,8 @@ function explain(incidents, isReplay) {
   return isElection ? { label: "Election", title: `Election of epoch ${incident.epoch}`, reason: describeWinner(incident), steps: electionSteps(incident) } : null;
 }
 
-function drawSteps(incident, { title, reason, steps }) {
-  const drawStep = ({ name, us, text }) => html("li", {}, html("b", {}, name), html("span", { class: "when" }, us === null ? "" : `+${duration(us)}`), html("p", {}, text));
+function drawSteps(incident, { title, reason, steps, since = 0 }) {
+  const drawStep = ({ name, us, text }) => html("li", {}, html("b", {}, name), html("span", { class: "when" }, us === null ? "" : `+${duration(us - since)}`), html("p", {}, text));
   return [
     html("h2", {}, `${title} `, html("time", {}, timeOfDay(new Date(incident.at)))),
     html("p", { class: "reason" }, ...prose(reason)),

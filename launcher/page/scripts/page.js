@@ -305,7 +305,8 @@ function describeEffect({ verdict, over, outages }) {
 
 function drawLatest(incident, effect, length) {
   const remedy = incident.verdict?.remedy;
-  const discard = incident.writes.some(({ fate }) => fate === "discarded") ? html("span", { class: "discard" }, "write discarded") : null;
+  const isDiscarded = incident.writes.length > 0 && incident.writes.every(({ fate }) => fate === "discarded");
+  const discard = isDiscarded ? html("span", { class: "discard" }, "write discarded") : null;
   const loss = describeLosses(lossesIn(incident));
   return [
     html("div", { class: "title" }, html("h2", {}, `${loss || "Verdict"} `, html("time", {}, timeOfDay(new Date(incident.at)))), length ? drawReplayButton(incident) : null),

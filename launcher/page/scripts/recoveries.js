@@ -113,7 +113,7 @@ function describeResult(events) {
 
 /** Explains the recovery that begins in the first incident.
  * @param {Incident[]} incidents That incident and all later ones, oldest first.
- * @returns {{title: string, reason: string, steps: Step[]}} */
+ * @returns {{title: string, reason: string, steps: Step[], since: number}} since: the beginning of the recovery, counted like a step. */
 export function explainRecovery(incidents) {
   const [incident] = incidents;
   const servers = recoveringIn(incident).map((id) => {
@@ -132,7 +132,8 @@ export function explainRecovery(incidents) {
   const discards = servers.flatMap(({ id, sync }) => (sync && nameDiscarded(sync) ? [{ id, text: `discarded ${nameDiscarded(sync)}` }] : []));
   const names = nameServers(servers.map(({ id }) => id));
   const isComplete = servers.every(({ events }) => firstOf(events, "serving"));
-  const took = Math.max(...servers.flatMap(({ events }) => events.slice(-1).map(({ t }) => t - events[0].t)));
+  const since = Math.min(...servers.map(({ events }) => events[0].t)) - incident.t;
+  const took = (steps.at(-1)?.us ?? since) - since;
   const result = isComplete ? `${names} started to serve clients after ${duration(took)}.` : joinSentences(results);
-  return { title: `Recovery of ${names}`, reason: `${result} ${joinSentences(discards)}`.trim(), steps: shown };
+  return { title: `Recovery of ${names}`, reason: `${result} ${joinSentences(discards)}`.trim(), steps: shown, since };
 }

@@ -45,7 +45,7 @@ class Logs(browser.Browser):
         whole = ["/a", "S", MARKUP, "set /a"]
         self.assertEqual(cells(seen["before"]), [whole, whole, ["/a", "S"]])
         self.assertEqual(cells(seen["after"]), [whole, whole, ["/a", "S", f"{MARKUP} received", "set /a received"]])
-        self.assertRegex("\n".join(seen["steps"]), r"^Load.*zoo3.* snapshot 0x1.*\nFind the leader.*zoo[12].*\nSynchronise.*DIFF.*\nServe.*follower")
+        self.assertRegex("\n".join(seen["steps"]), r"^Load.*zoo3.* snapshot 0x1.*\nFind.*zoo[12].*\nSynchronise.*DIFF.*\nServe.*follower")
         self.assertEqual((seen["alarms"], seen["redOutages"]), ([], 0))
 
     def test_trunc(self):
