@@ -44,7 +44,7 @@ static bool has_client(const struct away_search *s, const struct session_trail *
     if (trail->connected_us < away->sessions.origin_us) return false;
     if (trail->is_resumed) return true;
 
-    /* A client can give up its attempt before it receives the session, for example while the server is paused. */
+    /* A client can abandon its attempt before it receives the session, for example while the server is paused. */
     bool has_left_at_once =
         trail->has_socket_end && trail->disconnected_us - trail->opened_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
     if (has_left_at_once && !map_get(&s->records, (uint64_t)trail->session)) return false;
@@ -118,7 +118,7 @@ static int by_time(const void *a, const void *b)
 }
 
 /* Lets each session replace one ended session of its process that had lost its connection before. It replaces the
- * latest one, because the client of an older one has probably been given up. */
+ * latest one, because the client of an older one has probably been closed. */
 static void find_replacements(struct away_search *s)
 {
     struct session_loss *losses = xcalloc(s->n + 1, sizeof *losses);

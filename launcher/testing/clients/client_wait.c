@@ -34,9 +34,9 @@ static void pause_after(const struct away_clients *away, int64_t until_us)
 static const struct incident *fault_of(const struct away_client *client, const struct incidents *in,
                                        const struct events_log *log)
 {
-    for (size_t i = in->n; i-- > 0 && in->all[i].run == &log->runs[log->n_runs - 1];) {
+    for (size_t i = in->n; i-- > 0;) {
         const struct incident *incident = &in->all[i];
-        if (incident->at_us < client->trail->connected_us) break;
+        if (incident->run != &log->runs[log->n_runs - 1] || incident->at_us < client->trail->connected_us) break;
         if (incident_is_fault(incident) && (!client->lost_us || incident->at_us <= client->lost_us)) return incident;
     }
     return NULL;

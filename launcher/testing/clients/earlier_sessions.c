@@ -18,7 +18,7 @@ static bool may_be_replaced(const struct session_trails *trails, const struct se
 static void remove_by_trails(struct sessions *s, const struct request_counts *counts, struct session_trails *trails)
 {
     /* Each session after this time may replace one of a shared setup. Its process does not decide that, because `reset`
-     * deletes the records of processes. A client can give up its session before the leader expires it. */
+     * deletes the records of processes. A client can abandon its session before the leader expires it. */
     int64_t replacements_us = INT64_MAX;
     for (size_t i = 0; i < trails->n; i++) {
         const struct session_trail *trail = trails->all[i];

@@ -38,8 +38,9 @@ static void take_session_event(struct session_trails *t, const struct event_line
 static void take_server_stops(struct session_trails *t)
 {
     struct map next_stop = {0}; /* server -> event */
-    for (size_t i = t->log.n_events; i-- > 0 && t->log.events[i].run + 1 == t->log.n_runs;) {
+    for (size_t i = t->log.n_events; i-- > 0;) {
         struct event_line *event = &t->log.events[i];
+        if (event->run + 1 != t->log.n_runs) break;
         if (event->kind == TRACE_EXITED || event->kind == TRACE_NOT_SERVING)
             map_put(&next_stop, (uint64_t)event->sid, event);
         if (event->kind != TRACE_SESSION_OPENED && event->kind != TRACE_SESSION_RESUMED) continue;

@@ -106,13 +106,16 @@ static bool parse_condition(struct condition *w, int argc, char **argv, char **w
         return false;
     }
     if (kind->subject) w->of = argv[at++];
-    if (kind->subject == SUBJECT_ZNODE && (*why = condition_check_path(w->of, kind->has_descendants))) return false;
+    if (kind->subject == SUBJECT_ZNODE) *why = condition_check_path(w->of, kind->has_descendants);
+    if (*why) return false;
 
     w->filter.counts = kind->counts;
     w->filter.accepted = kind->filters | (w->is_always ? FILTER_BIT(FILTER_SINCE) : 0);
     w->filters = argv + at;
-    for (; at < argc && is_filter(w, argc, argv, at); w->n_filters++)
-        if ((*why = usage_filter_take(&w->filter, w->what, argv[at++]))) return false;
+    for (; at < argc && is_filter(w, argc, argv, at); w->n_filters++) {
+        *why = usage_filter_take(&w->filter, w->what, argv[at++]);
+        if (*why) return false;
+    }
     if ((kind->filters & FILTER_BIT(FILTER_LOCK)) && !w->filter.lock) {
         *why = xasprintf("%s needs the path of the lock, for example: assert %s %s", w->what, w->what, kind->example);
         return false;
@@ -129,8 +132,8 @@ static bool parse_condition(struct condition *w, int argc, char **argv, char **w
     } else if (at < argc) {
         w->text = argv[at++];
     }
-    if ((*why = take_last_words(w, argc - at, argv + at))) return false;
-    return read_value(w, why);
+    *why = take_last_words(w, argc - at, argv + at);
+    return !*why && read_value(w, why);
 }
 
 struct condition *condition_parse(int argc, char **argv, struct condition_options options, char **why)
