@@ -169,7 +169,11 @@ static bool has_returned(const struct lineage *h, int64_t zxid, uint64_t txn)
 static enum ledger_standing standing_of(const struct lineage *h, const struct lineage_disks *disks, size_t i)
 {
     if (disks->changed & member_bit((int)i)) return LEDGER_UNSEEN;
-    return h->ledger->verdicts.disks[slot_of(disks->ids[i])].standing;
+
+    /* A damaged file can contain any value. */
+    const uint8_t stored = h->ledger->verdicts.disks[slot_of(disks->ids[i])].standing;
+    if (stored == LEDGER_CURRENT) return LEDGER_CURRENT;
+    return stored == LEDGER_EARLIER ? LEDGER_EARLIER : LEDGER_UNSEEN;
 }
 
 /* write: one of the present history. */

@@ -1,4 +1,4 @@
-/* The commands with which the user chooses the data of an ensemble. None of them deletes data. Pure. */
+/* The commands with which the user chooses the data of an ensemble. No command deletes data. Pure. */
 #ifndef LAUNCHER_DATA_CHOICE_H
 #define LAUNCHER_DATA_CHOICE_H
 

@@ -22,7 +22,7 @@ struct transcript {
 
 struct losses {
     struct ledger_file file;
-    bool is_due;             /* a server has begun or ceased to serve since the last verdict */
+    bool is_due; /* a server has begun or ceased to serve since the last verdict */
     /* By index: the number of times that the server has reported that it leads, minus that of its judged terms. */
     int64_t unjudged[MEMBERS_MOST];
     struct transcript transcript;

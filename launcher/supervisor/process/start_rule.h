@@ -24,9 +24,9 @@ struct start_scene {
 
 /* Each wanted server is in exactly one of the first three sets. */
 struct start_decision {
-    member_set start;  /* start or resume it now */
-    member_set defer;  /* decide again when a server has loaded its data or has exited, or when there is a leader */
-    member_set refuse; /* only with START_KEEP_DATA */
+    member_set start;     /* start or resume it now */
+    member_set defer;     /* decide again when a server has loaded its data or has exited, or when there is a leader */
+    member_set refuse;    /* only with START_KEEP_DATA */
     member_set contested; /* the servers of `refuse` whose start could elect an abandoned history */
 
     member_set complete; /* the voters that have each acknowledged write that any disk has */
