@@ -245,7 +245,7 @@ class Data(Case):
         self.write("conf/single.cfg", single)
         for options in ["--dry-run"], [], []:
             notices = self.notices("up", *map(str, self.here.glob("conf/*")), *options)
-            self.assertRegex(notices, "(?s)single.cfg is not used.*zoo4.cfg is not started")
+            self.assertRegex(notices, "(?s)single.cfg.*zoo4.cfg.*server.4")
 
     def test_a_named_cluster_gets_no_hint(self):
         self.layout("conf/zoo{}.cfg", "d{}")
