@@ -341,7 +341,8 @@ void plan_lists(struct plan *p, struct cluster *c)
     p->first = c->n;
     for (size_t i = 0; i < c->n; i++) {
         struct member *m = &c->members[i];
-        m->conf = m->membership != MEMBER_IN ? PLAN_CONF_KEEP : m->own ? PLAN_CONF_COPY : PLAN_CONF_WRITE;
+        m->conf = m->own ? PLAN_CONF_COPY : PLAN_CONF_WRITE;
+        if (m->membership != MEMBER_IN) m->conf = PLAN_CONF_KEEP;
 
         /* The user may have taken over a generated file in OWN_CONFS by removing its first line. */
         bool is_taken_over = site_is_users(&p->site, m->id) && !conf_is_in_copies(m->cfg);

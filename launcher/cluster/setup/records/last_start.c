@@ -39,7 +39,9 @@ size_t cluster_conf_count(const struct cluster *c)
     struct start_place place = cluster_start_place(c, c->dir, id, path);
     bool ok = start_place_read(&place, &conf, path, NULL) == 0;
     start_place_free(&place);
-    size_t n = ok ? (conf.membership.n_servers ? conf.membership.n_servers : 1) : 0;
+
+    size_t n = 0;
+    if (ok) n = conf.membership.n_servers ? conf.membership.n_servers : 1;
     conf_free(&conf);
     free(path);
     return n;

@@ -202,7 +202,7 @@ static bool lists_the_same(const struct conf *conf, const struct membership *for
     char *text = membership_text(former), *now = membership_text(&conf->membership);
     conf_put_list(conf, slice_str(text), false, &old);
     conf_put_list(conf, slice_str(now), false, list);
-    bool same = slice_equal(bytes_slice(&old), bytes_slice(list));
+    bool same = strcmp(bytes_text(&old), bytes_text(list)) == 0;
     free(text);
     free(now);
     bytes_free(&old);
