@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
@@ -250,6 +251,16 @@ static int check_versions(const struct file_import *job, char **why)
     return EXIT_REFUSED;
 }
 
+/* Returns an exit code, with *why if --replace would delete the znodes of the cluster from which this one was copied.
+ */
+static int check_own_data(const struct file_import *job, char **why)
+{
+    struct failure f = failure_new();
+    if (job->im.mode != IMPORT_REPLACE || cluster_check_replaceable(&job->ensemble.cluster, &f)) return 0;
+    *why = failure_take_message(&f);
+    return EXIT_REFUSED;
+}
+
 static void put_versions(struct bytes *b, const struct versions_result *v)
 {
     bytes_printf(b, "the servers have restarted with the counters of %zu znode%s", v->n, plural(v->n));
@@ -306,6 +317,7 @@ static int import_file(struct file_import *job)
     bool whole_state = false;
     progress_begin("importing %s", job->file);
     exit = import_rules_read(&job->rules, &job->ensemble.cluster, job->auths, job->n_auths, &why);
+    if (!exit) exit = check_own_data(job, &why);
     if (!exit) exit = import_rules_check(&job->rules, &job->f, &why);
     if (!exit && job->has_versions) exit = check_versions(job, &why);
     if (!exit && job->has_versions) exit = import_with_versions(job, connect, &why);

@@ -51,6 +51,9 @@ class Data(Case):
         for words in ["down"], ["up"], ["down", "--clean"], ["up", copy + "/conf"]:
             self.assertNotIn("rm -r", self.ok(copy, *words))
             self.assertEqual(self.pc(copy, "reset")[0], 1 if "--clean" in words else 4)
+        self.write("new.json", '{"/new": ""}')
+        self.assertEqual(self.pc(copy, "import", str(self.c / "new.json"), "--replace")[0], 4)
+        self.assertEqual(self.pc(copy, "lose-data", "1")[0], 4)
         self.ok(copy, "down")
         self.do("up", "cli get /a", "reset")
 
