@@ -117,6 +117,14 @@ static int by_time(const void *a, const void *b)
     return (x->at_us > y->at_us) - (x->at_us < y->at_us);
 }
 
+/* Returns true if the client has closed the session before it could count as back. */
+static bool was_closed_early(const struct client_session *one)
+{
+    const struct session_trail *trail = one->client.trail;
+    int64_t ended_us = trail->closed_us ? trail->closed_us : trail->disconnected_us;
+    return one->is_closed && ended_us - trail->opened_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
+}
+
 /* Lets each session replace one ended session of its process that had lost its connection before. It replaces the
  * latest one, because the client of an older one has probably been closed. */
 static void find_replacements(struct away_search *s)
@@ -135,6 +143,7 @@ static void find_replacements(struct away_search *s)
         for (; loss < losses + n_losses && loss->at_us < opened_us; loss++)
             loss->session->lost_before = map_put(&latest, (uint64_t)loss->session->client.pid, loss->session);
 
+        if (was_closed_early(one)) continue;
         struct client_session *old = opened_us ? map_del(&latest, (uint64_t)one->client.pid) : NULL;
         if (!old) continue;
         assert(!old->is_replaced);

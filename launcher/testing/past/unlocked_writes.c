@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/map.h"
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/system/exits.h"
@@ -23,6 +24,7 @@ struct lock_check {
     struct counterexample write; /* the present transaction, while no violation has been found */
     int64_t n_writes;            /* with or without the lock */
     bool was_taken;              /* the lock has had an owner since the mark */
+    struct map owners;           /* the sessions that have owned the lock before the first write */
     char *prefixed;              /* the path behind a prefix, if a client has written there; else NULL */
     struct usage_count *count;
     struct counterexample *first;
@@ -63,6 +65,10 @@ static void find_prefixed(struct lock_check *c, int64_t session, const struct tx
     size_t len = length_through(op->path, c->path);
     if (len <= (size_t)c->path.len) return;
 
+    /* A client with that chroot could not have taken a lock outside it. */
+    struct slice prefix = slice_of(op->path.p, len - (size_t)c->path.len);
+    if (map_get(&c->owners, (uint64_t)session) && !path_is_within(c->lock.path, prefix)) return;
+
     /* The lock for /orders is often /locks/orders. */
     bool is_part_of_lock = path_is_within(c->lock.path, op->path) || length_through(op->path, c->lock.path) >= len;
     bool is_lock_below_data = path_is_within(c->lock.path, c->path);
@@ -74,6 +80,7 @@ static void take_owner(struct lock_check *c, int64_t session)
 {
     const struct ephemeral *owner = excerpt_owner(&c->lock);
     c->was_taken |= owner != NULL;
+    if (owner && c->n_writes == 0) map_put(&c->owners, (uint64_t)owner->session, c);
     c->txn.is_entitled |= owner && owner->session == session;
     c->txn.is_owner_unknown |= !owner && c->lock.znode.n_children > 0;
 }
@@ -157,6 +164,7 @@ int unlocked_writes_count(struct usage_count *count, struct counterexample *firs
     }
 
     free(c.prefixed);
+    map_free(&c.owners);
     excerpt_free(&c.lock);
     counterexample_free(&c.write);
     return exit;

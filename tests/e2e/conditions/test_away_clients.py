@@ -5,6 +5,7 @@ import re
 import signal
 import subprocess
 import sys
+import time
 
 import harness
 import launcher_case
@@ -86,6 +87,23 @@ class WaitClients(Case):
         self.assert_away([other])
         self.reconnect(other)
         self.assertEqual(self.objects(self.at, "wait", "clients")[0]["running"], 2)
+
+    @needs.LINUX.required
+    def test_a_brief_session_replaces_none(self):
+        def has_had_brief_session():
+            expired.append(self.start() if not expired else self.client())
+            self.await_process(expired[-1].session.id, os.getpid())
+            self.do("expire --all")
+            began = time.monotonic()
+            brief = self.client()
+            self.await_process(brief.session.id, os.getpid())
+            brief.close_session()
+            return time.monotonic() - began < 0.2
+
+        # On a busy machine, a session can last long enough to count.
+        expired = []
+        wait_for("a brief session", has_had_brief_session)
+        self.assert_away(expired[-1:], f"session:{expired[-1].session.id:#x}")
 
     @needs.LINUX.required
     def test_a_new_session_replaces_one_ended_session(self):

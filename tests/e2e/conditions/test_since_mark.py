@@ -328,6 +328,14 @@ class WritesWithoutLock(Case):
         zk.create("/app/jobs/1")
         self.assertIn("/app/jobs.", self.unknown(*condition, "since:m"))
 
+    def test_the_owner_of_a_lock_has_no_chroot_that_excludes_the_lock(self):
+        zk = self.start()
+        zk.create("/metrics")
+        zk.create("/metrics/lock", flags=wire.EPHEMERAL)
+        zk.create("/metrics/jobs")
+        self.holds("writes-without-lock", "/jobs", "lock:/lock", "=", "0")
+        self.unknown("writes-without-lock", "/jobs", "lock:/metrics/lock", "=", "0")
+
     def test_only_a_write_before_the_first_owner_gets_the_advice_of_a_mark(self):
         zk = self.start()
         zk.ok(wire.DELETE, wire.versioned(self.held))
