@@ -57,6 +57,12 @@ class Data(Case):
         self.ok(copy, "down")
         self.do("up", "cli get /a", "reset")
 
+    def test_a_moved_cluster_does_not_recreate_its_former_folder(self):
+        self.do(self.configure(data_dir=f"{self.c}/d{{}}"), "down")
+        moved = self.cluster("moved")
+        self.c.rename(moved)
+        self.assertEqual((self.pc(moved, "reset")[0], self.c.exists()), (4, False))
+
     def test_reset_names_folders_outside(self):
         outside = str(self.c.parent / "outside")
         self.assertIn(outside, self.do(self.configure(data_dir=outside), "reset"))

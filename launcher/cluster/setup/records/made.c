@@ -509,8 +509,11 @@ bool made_is_folder(const struct made_entry *e)
 bool made_comes_from(const struct made_record *r, const char *folder)
 {
     int64_t identity = exists(folder, MADE_LIST) ? identity_of(folder, MADE_FOLDER, "run") : 0;
-    for (size_t i = 0; i < r->n_origins; i++)
-        if (dir_same(r->origins[i].path, folder) || (identity && identity == r->origins[i].identity)) return true;
+    for (size_t i = 0; i < r->n_origins; i++) {
+        /* The former folder of a moved cluster may not exist. */
+        bool has_path = strcmp(r->origins[i].path, folder) == 0 || dir_same(r->origins[i].path, folder);
+        if (has_path || (identity && identity == r->origins[i].identity)) return true;
+    }
     return false;
 }
 
