@@ -13,6 +13,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cli/older_programs.h"
 #include "launcher/cli/table.h"
+#include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/view.h"
 #include "launcher/commands/up_private.h"
 #include "launcher/system/text.h"
@@ -160,7 +161,7 @@ static int plan(struct up *up, struct cluster *cluster, const struct command *se
 /* --- report --- */
 
 /* Appends a line if the command has started servers that had data. */
-static void put_recovered(struct bytes *b, const json_t *end)
+static void put_recovered(struct bytes *b, const json_t *end, const struct cluster_status *status)
 {
     const json_t *ids = FIELD(end, result_line, recovered);
     size_t n = json_array_size(ids);
@@ -170,7 +171,11 @@ static void put_recovered(struct bytes *b, const json_t *end)
         bytes_printf(b, "zoo%d recovered its", (int)json_integer_value(json_array_get(ids, 0)));
     else
         bytes_printf(b, "%zu servers recovered their", n);
-    bytes_printf(b, " data from disk, up to zxid %s\n", FIELD_TEXT(end, result_line, recovered_zxid));
+    bytes_printf(b, " data from disk, up to zxid %s", FIELD_TEXT(end, result_line, recovered_zxid));
+
+    bool has_apache = false;
+    servers_each(server, status) has_apache |= member_kind(engine_named(server->engine))->is_jvm;
+    bytes_printf(b, "%s\n", has_apache ? " (Apache's are not counted)" : "");
 }
 
 static void put_headline(struct bytes *b, const struct globals *g, const json_t *end,
@@ -188,7 +193,7 @@ static void put_headline(struct bytes *b, const struct globals *g, const json_t 
     if (status->n > 1) bytes_printf(b, ", leader zoo%" PRId64 ", epoch %" PRId64, status->leader, status->epoch);
     relaxed_put(b, status);
     bytes_u8(b, '\n');
-    put_recovered(b, end);
+    put_recovered(b, end, status);
     bytes_u8(b, '\n');
 }
 
