@@ -158,6 +158,14 @@ static size_t servers_in_state(const json_t *end, enum server_state state, int i
     return n;
 }
 
+static bool is_copy_at_risk(const json_t *end)
+{
+    const json_t *servers = FIELD(end, result_line, servers);
+    for (size_t i = 0; i < json_array_size(servers); i++)
+        if (FIELD(json_array_get(servers, i), result_server, has_lost_writes)) return true;
+    return false;
+}
+
 /* Appends the servers that are in the state, if any, and the command line of the verb for them. */
 static void put_still(struct bytes *b, const json_t *end, enum server_state state, const char *verb, const char *call)
 {
@@ -167,6 +175,12 @@ static void put_still(struct bytes *b, const json_t *end, enum server_state stat
 
     put_server_names(b, ids, n);
     bytes_printf(b, " %s still %s\n", n == 1 ? "is" : "are", server_state_name(state));
+
+    /* The next synchronisation can delete the last copy of a lost write. */
+    if (is_copy_at_risk(end)) {
+        advice_put_line(b, "find out how to keep the data", advice_new(call, "why"));
+        return;
+    }
 
     struct bytes target = {0};
     for (size_t i = 0; i < n; i++) bytes_printf(&target, "%s%d", i ? "," : "", ids[i]);

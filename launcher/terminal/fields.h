@@ -191,6 +191,7 @@ struct result_line {
 struct result_server {
     int64_t id;
     const char *role, *state;
+    bool has_lost_writes;
 };
 
 #endif

@@ -172,15 +172,17 @@ enum op_outcome op_outcome_after(const struct op *o, enum op_impact impact)
     abort();
 }
 
-static json_t *brief_servers(const struct supervisor *s)
+static json_t *brief_servers(struct supervisor *s)
 {
+    member_set with_lost = disks_sort(s).with_lost;
     json_t *all = json_array();
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (v->member->membership == MEMBER_GONE) continue;
         const char *role = role_name(v->state == SERVER_UP ? v->view.role : ROLE_NONE);
-        json_array_append_new(
-            all, OBJECT(result_server, (id, v->member->id), (role, role), (state, server_state_name(v->state))));
+        json_t *row = OBJECT(result_server, (id, v->member->id), (role, role), (state, server_state_name(v->state)));
+        if (with_lost & member_bit((int)i)) FIELD_SET(row, result_server, has_lost_writes, true);
+        json_array_append_new(all, row);
     }
     return all;
 }

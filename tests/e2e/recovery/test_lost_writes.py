@@ -74,6 +74,14 @@ class Case(launcher_case.Case):
 
 
 class Reports(Case):
+    def test_no_hint_suggests_a_start_that_deletes_the_last_copy(self):
+        self.begin()
+        self.do("stop 1", "cli create /last", "kill 3")
+        self.pc(self.dir, "lose-data", "2")
+        self.assertNotRegex(self.ok(self.dir, "restart", "1"), r"start 3\n")
+        self.assertEqual([s["id"] for s in self.done(self.dir, "start", "2")["servers"] if s.get("has_lost_writes")], [3])
+        self.assertRegex(self.pc(self.dir, "add")[2], r" why\n")
+
     def test_disks_that_were_empty_at_the_exit_begin_no_new_history(self):
         self.begin()
         self.do("stop 1")
