@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "disk_model.h"
 #include "faults/disk/disk.h"
 #include "os/files/folder.h"
 #include "store/faults.h"
 #include "store/reader.h"
 #include "store/store.h"
+#include "tests/lib/disk_model.h"
 #include "tests/lib/unit.h"
 
 enum { DEADLINE_MS = 60 * 1000, CHECK_SECONDS = 120, ROW = 2000, PAGE = 4096 };

@@ -14,11 +14,11 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
-#include "disk_model.h"
 #include "faults/disk/power.h"
 #include "store/dir.h"
 #include "store/sqlite/db.h"
 #include "store/store.h"
+#include "tests/lib/disk_model.h"
 
 enum {
     POINTS = 300,

@@ -25,8 +25,8 @@
 
 #include "base/bytes.h"
 #include "base/xalloc.h"
-#include "disk_model.h"
 #include "store/store.h"
+#include "tests/lib/disk_model.h"
 #include "wire/proto.h"
 #include "wire/snap_stream.h"
 #include "wire/txn_records.h"
