@@ -75,11 +75,10 @@ void why_restore(struct why *w, const struct why_scene *s)
     }
 
     const int64_t source = FIELD(s->cluster->newest_data, status_newest_data, source);
-    why_add(
-        w, "newest-data", source, 0,
-        xstrdup("its disk contains the lost writes, and no other disk has a later write. The fix gives its data to all "
-                "servers, and moves their data to folders named damaged-N. If it joins the others instead, it can "
-                "delete the last copy of the lost writes"));
+    why_add(w, "newest-data", source, 0,
+            xstrdup("its disk contains lost writes, and no other disk has a later write. The fix gives its data to all "
+                    "servers, and moves their data to folders named damaged-N. If it joins the others instead, it can "
+                    "delete the last copy of the lost writes"));
     why_suggest(w, s, choice_return(&choice, source));
 }
 

@@ -155,7 +155,11 @@ void losses_judge(struct supervisor *s)
     if (is_due || has_import) transcript_continue(s);
     loss_verdicts_update(&context);
 
-    if (has_left_file) transcript_take_over(s);
+    if (has_left_file) {
+        starts_notify_all(s, xstrdup("warning: " LEDGER_PATH " is damaged or incomplete. Until `reset`, a lost write "
+                                     "can remain undetected, and a start can delete its last copy"));
+        transcript_take_over(s);
+    }
     if (losses->file.is_shared && lacks_term(s)) leave_file(s);
     if (transcript_begin(s)) {
         loss_verdicts_update(&context);

@@ -43,6 +43,7 @@ static void search_in(struct search *s, const char *data_dir, const char *log_di
         bytes_printf(places, "in ");
         put_word(places, folder);
     }
+    if (is_certain && last == PRESENCE_NO) bytes_printf(places, " (without the last write)");
     if (is_certain) json_array_append_new(s->found.folders, word_json(folder));
     s->found.is_complete |= last == PRESENCE_YES;
     s->found.has_returned |= last == PRESENCE_YES && v && v == s->leader;

@@ -74,6 +74,16 @@ class Case(launcher_case.Case):
 
 
 class Reports(Case):
+    def test_a_damaged_ledger_causes_a_warning(self):
+        self.begin()
+        os.truncate(Path(self.dir, "run/ledger"), 0)
+        self.assertIn("run/ledger", self.pc(self.dir, "restart", "1")[2])
+
+    def test_a_partial_copy_is_marked_beside_a_whole_one(self):
+        self.begin(servers="5")
+        self.do("stop 1", "stop 2", "cli create /a", "start 2", "stop 4", "cli create /b", "stop 5", "lose-data 2,3", "restart 1")
+        self.assertRegex(self.lost()["losses"][-1]["text"], r"zoo4 \(without.*zoo5$")
+
     def test_no_hint_suggests_a_start_that_deletes_the_last_copy(self):
         self.begin()
         self.do("stop 1", "cli create /last", "kill 3")
