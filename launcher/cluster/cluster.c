@@ -80,13 +80,20 @@ static bool contains(const char *folder, const char *inside)
     return exists;
 }
 
+static bool is_cluster_folder(const char *folder)
+{
+    if (contains(folder, OWN_CONFS "/zoo1.cfg") || contains(folder, CONF_FILES_NOTE)) return true;
+
+    /* `remove zoo1` deletes a generated zoo1.cfg. */
+    return contains(folder, MEMBERS_NOTE) && contains(folder, TOPOLOGY_NOTE);
+}
+
 static char *find_upwards(void)
 {
     char at[PATH_MAX];
     if (!getcwd(at, PATH_MAX)) return NULL;
     for (;;) {
-        bool found = contains(at, OWN_CONFS "/zoo1.cfg") || contains(at, CONF_FILES_NOTE);
-        if (found) return xstrdup(*at ? at : "/");
+        if (is_cluster_folder(at)) return xstrdup(*at ? at : "/");
         char *slash = strrchr(at, '/');
         if (!slash || !*at) return NULL;
         *slash = '\0';

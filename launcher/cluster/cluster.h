@@ -62,7 +62,7 @@ struct cluster {
 /* Environment variable for commands that another command starts: the command line prefix for suggested commands. */
 #define CALL_VARIABLE "PSEUDO_CLUSTER_CALL"
 
-/* Finds the folder: -C, --name, $PSEUDO_CLUSTER_DIR, the nearest parent folder with confs/zoo1.cfg or CONF_FILES_NOTE,
+/* Finds the folder: -C, --name, $PSEUDO_CLUSTER_DIR, the nearest parent folder with confs/zoo1.cfg or a start's notes,
  * or `default` in the user's state folder. It may not exist yet. Returns -1 with *why on failure, which the caller
  * frees. */
 int cluster_locate(struct cluster *c, const struct globals *g, char **why);

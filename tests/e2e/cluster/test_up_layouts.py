@@ -247,6 +247,14 @@ class Data(Case):
             notices = self.notices("up", *map(str, self.here.glob("conf/*")), *options)
             self.assertRegex(notices, "(?s)single.cfg.*zoo4.cfg.*server.4")
 
+    def test_the_folder_selects_its_cluster_without_zoo1(self):
+        self.ok(".", "up", "3", "--fast")
+        self.ok(None, "remove", "zoo1")
+        self.ok(None, "cli", "ls", "/")
+        self.ok(None, "down")
+        self.ok(None, "down", "--clean")
+        self.assertFalse((self.here / "data").exists())
+
     def test_a_named_cluster_gets_no_hint(self):
         self.layout("conf/zoo{}.cfg", "d{}")
         self.assertIn("up conf", self.notices("up", "--dry-run"))
