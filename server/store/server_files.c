@@ -143,6 +143,12 @@ unsigned server_file_kind(const char *name)
     return known ? known->kind : 0;
 }
 
+unsigned server_inner_file_kind(const char *name)
+{
+    const struct known_name *known = look_up(IN_VERSION_2, name);
+    return known ? known->kind : 0;
+}
+
 /* --- searching --- */
 
 static bool has_marker_text(const char *path)

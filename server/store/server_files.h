@@ -44,6 +44,8 @@ bool file_name_matches(const char *pattern, const char *name);
 
 /* Returns the kind of a name in dataDir or dataLogDir itself, or 0 for a file of the user. */
 unsigned server_file_kind(const char *name);
+/* Does the same for a name in version-2. */
+unsigned server_inner_file_kind(const char *name);
 
 /* After a failed sync of a data file, the fault `disk` writes a file with the same name and this ending. */
 #define DROPPED_ENDING ".dropped"

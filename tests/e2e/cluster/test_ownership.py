@@ -94,6 +94,18 @@ class Data(Case):
         self.assertNotIn("old", self.do(up, "cli ls /"))
         self.assertLessEqual({"d1/myid", "d1/notes"}, self.paths())
 
+    def test_the_suggested_command_keeps_other_files_in_version_2(self):
+        self.write("data/zoo1/myid", "1")
+        up = self.configure(data_dir="data/zoo{}")
+        for name in "notes.txt", "README", "log.1":
+            self.do(up, "cli create /old", "down")
+            self.write(f"data/zoo1/version-2/{name}")
+            result = self.clean()
+            subprocess.run(result["commands"][0], check=True, cwd=self.folder)
+            self.assertEqual(os.listdir(self.c / "data/zoo1/version-2"), [name])
+            self.assertEqual("Apache" in result["notes"][-1], name == "log.1")
+            (self.c / "data/zoo1/version-2" / name).unlink()
+
     def test_emptied_servers_are_named(self):
         for i in (1, 2, 3):
             self.write(f"d{i}/myid", f"{i}")

@@ -216,22 +216,39 @@ static void add_to_removal(const struct cleaning *w, const char *name, struct ad
     free(path);
 }
 
-/* Adds the data in a folder, but no other file of the user. A folder with the launcher's name for a dataDir is added as
- * a whole if possible, so that the next `up` creates and records it. */
+static bool is_inner_data(const char *name)
+{
+    return (server_inner_file_kind(name) & (FILES_DATA | FILES_SCRATCH | FILES_DRAFT)) != 0;
+}
+
+/* Adds zkserver's data in a folder, but no file of Apache ZooKeeper or of the user. A folder with the launcher's name
+ * for a dataDir is added as a whole if possible, so that the next `up` creates and records it. */
 static void advise_folder(const struct cleaning *w, const char *name, struct advice *removal)
 {
     struct stat st;
-    char *path = cluster_path(&w->last, name);
-    struct folder_list files = folder_list(path);
-    bool is_whole = is_usual_data_dir(name) && lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    char *path = cluster_path(&w->last, name), *inner_path = xasprintf("%s/" VERSION_2, path);
+    struct folder_list files = folder_list(path), inner = folder_list(inner_path);
+    bool is_inner_whole = true;
+    for (size_t i = 0; i < inner.n; i++) is_inner_whole &= is_inner_data(inner.names[i]);
+
+    bool is_whole = is_inner_whole && is_usual_data_dir(name) && lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
     for (size_t i = 0; i < files.n; i++) is_whole &= server_file_kind(files.names[i]) != 0;
     if (is_whole) add_to_removal(w, name, removal);
 
+    unsigned kinds = is_inner_whole ? FILES_DATA | FILES_FOLDER : FILES_DATA;
     for (size_t i = 0; i < files.n && !is_whole; i++) {
         char *file = xasprintf("%s/%s", name, files.names[i]);
-        if (server_file_kind(files.names[i]) & (FILES_DATA | FILES_FOLDER)) add_to_removal(w, file, removal);
+        if (server_file_kind(files.names[i]) & kinds) add_to_removal(w, file, removal);
         free(file);
     }
+    for (size_t i = 0; i < inner.n && !is_inner_whole; i++) {
+        char *file = xasprintf("%s/" VERSION_2 "/%s", name, inner.names[i]);
+        if (is_inner_data(inner.names[i])) add_to_removal(w, file, removal);
+        free(file);
+    }
+
+    folder_list_free(&inner);
+    free(inner_path);
     folder_list_free(&files);
     free(path);
 }
@@ -249,11 +266,19 @@ static bool is_served(const struct cleaning *w, const char *name)
     return is;
 }
 
-static void advise_removal(const struct cleaning *w, const json_t *kept, struct advice *removal)
+static void advise_removal(const struct cleaning *w, const struct clean_report *report)
 {
-    for (size_t i = 0; i < json_array_size(kept); i++) {
-        const char *name = json_string_value(json_array_get(kept, i));
-        if (is_served(w, name)) advise_folder(w, name, removal);
+    for (size_t i = 0; i < json_array_size(report->kept); i++) {
+        const char *name = json_string_value(json_array_get(report->kept, i));
+        if (!is_served(w, name)) continue;
+        advise_folder(w, name, report->removal);
+
+        char *path = cluster_path(&w->last, name);
+        if (server_files_exist(path, FILES_APACHE))
+            add_once(report->notes,
+                     "the files of Apache ZooKeeper in version-2 stay, because they may be your originals. With "
+                     "--engine apache, `up` serves them until you delete them");
+        free(path);
     }
 }
 
@@ -268,6 +293,6 @@ void cleaning_report(const struct cleaning *w, const json_t *targets, const stru
     if (w->in_original.text)
         add_once(report->notes, w->in_original.text);
     else if (report->removal)
-        advise_removal(w, report->kept, report->removal);
+        advise_removal(w, report);
     if (w->warning) add_once(report->notes, w->warning);
 }
