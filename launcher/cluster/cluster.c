@@ -115,6 +115,7 @@ static int locate(struct cluster *c, const struct globals *g, bool is_here, char
         c->dir = absolute(g->dir ? g->dir : from_env);
     } else {
         c->dir = is_here ? absolute(".") : find_upwards();
+        c->is_elsewhere = !c->dir || !dir_same(c->dir, ".");
         if (!c->dir) return locate_named(c, g, "default", why);
         c->fixed = true;
     }

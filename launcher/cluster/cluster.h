@@ -37,6 +37,7 @@ struct cluster {
     bool made;   /* the launcher has created the folder */
     int tick_ms; /* tickTime for new configurations; 0: the default */
     int apaches; /* number of servers that run Apache ZooKeeper, the last ones; or ENGINE_ALL */
+    bool is_elsewhere;     /* `call` selects it by default, but `up FOLDER` would select the current folder */
     bool has_secure_ports; /* release_has_secure_ports() for its release of Apache ZooKeeper */
     /* Relays for servers that cannot inject network faults themselves; borrowed; NULL: none are created */
     struct relays *relays;

@@ -238,6 +238,19 @@ class Data(Case):
         advice.follow(notices, self.env, self.folder)
         self.assertEqual(self.ok(None, "cli", "get", "/mine"), "newer\n")
 
+    def test_the_next_import_keeps_the_folder_and_the_options(self):
+        self.apache_ensemble()
+        self.ok(None, "up", "conf", "--import", "--tick", "300ms", "--set", "snapCount=7654321")
+        self.ok(None, "down")
+        project = self.here
+        self.enter(project / "conf")
+
+        notices = self.notices("up")
+        self.assertIn("--set snapCount\n", notices)
+        advice.follow(notices, self.env, self.folder)
+        self.assertIn("tickTime=300", (project / "run/confs/zoo1.cfg").read_text())
+        self.assertFalse((self.here / "run").exists())
+
     def test_each_named_file_is_started_or_reported(self):
         self.layout("conf/zoo{}.cfg", "d{}")
         single = f"initLimit=5\nsyncLimit=5\ndataDir=d4\nclientPort={ports.take()}\n"

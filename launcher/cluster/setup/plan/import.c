@@ -21,17 +21,17 @@ void plan_import_folders(const struct cluster *c, struct member *m)
     m->log_dir = xstrdup(m->data_dir);
 }
 
-/* Adds the arguments with which `up` imports the same files. */
-static void add_import_arguments(struct advice *up, const struct plan *p, const struct cluster *c)
+/* Adds the arguments with which `up` runs the same files in the same cluster. */
+static void add_files(struct advice *up, const struct plan *p, const struct cluster *c)
 {
     const struct conf_files *files = &p->site.files;
+    if (c->is_elsewhere && files->n) advice_add(up, "-C %s", c->dir);
     for (int i = 0; i < files->n_operands; i++) advice_add(up, "%s", files->operands[i]);
     for (size_t i = 0; i < files->n && files->n_operands == 0; i++) {
         char *path = cluster_path(c, files->paths[i]);
         advice_add(up, "%s", path);
         free(path);
     }
-    advice_add(up, "--import");
 }
 
 bool plan_check_import_needed(const struct plan *p, const struct cluster *c, struct failure *f)
@@ -43,7 +43,8 @@ bool plan_check_import_needed(const struct plan *p, const struct cluster *c, str
         if (!is_unreadable || m->conf == PLAN_CONF_WRITE) continue;
 
         struct advice import = advice_new(c->call, "up");
-        add_import_arguments(&import, p, c);
+        add_files(&import, p, c);
+        advice_add(&import, "--import");
         failure_set(f, EXIT_FAILED,
                     "%s contains data of Apache ZooKeeper, which zkserver cannot use directly. To run Apache ZooKeeper "
                     "on these folders, add --engine apache. To run zkserver on a converted copy, and leave Apache's "
@@ -64,11 +65,16 @@ static void report_earlier_copy(const struct plan *p, struct cluster *c)
 
     struct advice anew = advice_new(c->call, "down --clean");
     advice_then(&anew, c->call, "up");
-    add_import_arguments(&anew, p, c);
+    add_files(&anew, p, c);
+    struct bytes omitted = {0};
+    plan_repeat_options(&anew, &omitted, &c->topology);
+
     char *text = xasprintf("the servers continue with the copy of an earlier import (%s), without later changes in "
                            "Apache ZooKeeper's folders. To delete the copy, its writes and the saves, and import again",
                            bytes_text(&folders));
     cluster_add_notice(c, advice_after(text, anew));
+    if (omitted.len) cluster_add_notice(c, xasprintf("that command does not repeat %s", bytes_text(&omitted)));
+    bytes_free(&omitted);
     bytes_free(&folders);
 }
 

@@ -80,6 +80,22 @@ static json_t *options_of(const struct topology *t, const struct topology *plann
     return o;
 }
 
+void plan_repeat_options(struct advice *up, struct bytes *omitted, const struct topology *t)
+{
+    json_t *options = options_of(t, t);
+    settings_each_key(name, options) {
+        const char *value = settings_get(options, name);
+        if (strchr(name, ' '))
+            bytes_printf(omitted, "%s%s", omitted->len ? ", " : "", name);
+        else if (*value == ' ')
+            advice_add(up, "%s %s", name, value + 1);
+        else
+            advice_add(up, "%s%s", name, value);
+    }
+    if (t->port_step) advice_add(up, "--port-step %ld", t->port_step);
+    json_decref(options);
+}
+
 static void begin_clause(struct bytes *b, const char *words)
 {
     bytes_printf(b, "%s%s", b->len ? "; " : "", words);

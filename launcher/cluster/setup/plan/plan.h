@@ -135,6 +135,9 @@ bool plan_check_aside(const struct member *m, const struct disk *d, struct failu
 
 /* Reports the options that are kept or dropped, and the user's files and settings that are not used. */
 void plan_add_notices(const struct plan *p, struct cluster *c);
+/* Adds the options of a topology to a suggested `up`. Lists in `omitted` what the user must repeat, such as each --set,
+ * whose value can be a password. */
+void plan_repeat_options(struct advice *up, struct bytes *omitted, const struct topology *t);
 /* Appends a line for each configuration of the user whose server is no member, with the reason. */
 void plan_put_omitted(struct bytes *b, const struct site *s, const struct cluster *c);
 
