@@ -251,6 +251,12 @@ class Data(Case):
         self.assertIn("tickTime=300", (project / "run/confs/zoo1.cfg").read_text())
         self.assertFalse((self.here / "run").exists())
 
+    def test_a_named_import_restarts_without_a_warning(self):
+        self.apache_ensemble()
+        self.addCleanup(self.pc, None, "--name", "n", "down")
+        for words in ["up", "conf", "--import"], ["cli", "create", "/new"], ["down"], ["up"], ["cli", "get", "/new"]:
+            self.assertNotRegex(self.notices("--name", "n", *words), "changed|warning")
+
     def test_each_named_file_is_started_or_reported(self):
         self.layout("conf/zoo{}.cfg", "d{}")
         single = f"initLimit=5\nsyncLimit=5\ndataDir=d4\nclientPort={ports.take()}\n"

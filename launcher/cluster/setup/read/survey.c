@@ -334,6 +334,18 @@ void survey_read(struct survey *s, const struct cluster *c, const struct member 
     s->leaving_has_moved |= r->log_dir && !member_same_folder(leaving, r->log_dir, leaving->log_dir);
 }
 
+/* The configuration of a server that runs outside the cluster's folder has an absolute path to its imported copy. This
+ * function restores the relative path, which the plan uses. */
+static void shorten_imported(char **folder, const struct member *m)
+{
+    char *relative = xasprintf("data/zoo%d.imported", m->id);
+    if (member_same_folder(m, *folder, relative)) {
+        free(*folder);
+        *folder = xstrdup(relative);
+    }
+    free(relative);
+}
+
 void survey_read_previous(struct survey *s, const struct cluster *c)
 {
     /* The members are unknown at the first start, and after the user has deleted the configurations. */
@@ -343,6 +355,11 @@ void survey_read_previous(struct survey *s, const struct cluster *c)
     free(unknown);
 
     topology_load(&s->previous.topology, c->dir);
+    for (size_t i = 0; i < s->previous.n && c->topology.imports; i++) {
+        struct member *m = &s->previous.members[i];
+        shorten_imported(&m->data_dir, m);
+        shorten_imported(&m->log_dir, m);
+    }
     for (size_t i = 0; i < s->previous.n; i++) s->previous_disks[i] = disk_read(&s->previous.members[i]);
 }
 
