@@ -30,7 +30,7 @@ const panel = new Panel(model, stage);
 const follower = beginFollow(stage);
 const tree = new Tree(model);
 const logs = new LogRows(model);
-const snapshotButton = panel.drawButtons([newAction("Write a snapshot", "snapshot")]);
+let snapshotWords = null; // the command line of the button "Write a snapshot", or null without the button
 let connected = false;
 let due = null; // timer of the next update from the event log
 let dueAt = Infinity; // when it fires
@@ -201,6 +201,24 @@ function showConnectString(text) {
   at("connect-string").replaceChildren(...text.split(/(?<=,)/).flatMap((address) => [address, html("wbr", {})]));
 }
 
+/** Returns the command line for a snapshot, or null if no server can write one. `snapshot` rejects servers that do not run zkserver.
+ * @returns {?string} */
+function snapshotCommand() {
+  if (model.cluster.attached) return null;
+  const own = [...model.servers.values()].filter(({ engine }) => engine === "zkserver");
+  if (own.length === model.servers.size) return "snapshot";
+  const ids = own.filter(({ serving }) => serving).map(({ id }) => id);
+  return ids.length > 0 ? `snapshot ${ids.join(",")}` : null;
+}
+
+function showSnapshotButton() {
+  const words = snapshotCommand();
+  if (words === snapshotWords) return;
+  snapshotWords = words;
+  at("logs").querySelector(".buttons")?.remove();
+  if (words) at("log-legend").after(panel.drawButtons([newAction("Write a snapshot", words)]));
+}
+
 function showHead() {
   const cluster = model.cluster;
   if (!cluster) return setText(at("writes"), "Connecting …", "");
@@ -212,7 +230,7 @@ function showHead() {
   document.body.classList.toggle("attached", Boolean(cluster.attached));
   document.body.classList.toggle("disconnected", !connected);
   at("heal").hidden = Boolean(cluster.attached);
-  if (cluster.attached) snapshotButton.remove();
+  showSnapshotButton();
   at("heal").classList.toggle("primary", connected && !isHealthy(model));
   showConnectString(cluster.connect ?? "");
   document.body.style.setProperty("--servers", model.servers.size);
@@ -400,7 +418,6 @@ async function updateSessions() {
 }
 
 showVerdict([]);
-at("log-legend").after(snapshotButton);
 beginCommandBar(call);
 beginHeal(model, () => (stage.stop(), follower.replay.close()));
 beginTraffic();

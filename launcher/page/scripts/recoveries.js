@@ -1,9 +1,9 @@
 // Derives the recoveries of servers from the events of incidents: their steps, and what each server has received and discarded. Pure.
 import { duration, nameServers } from "./show.js";
 
-/** @typedef {{zxid: string, type: string, path?: string, fate?: string}} Write */
+/** @typedef {{zxid: string, type: string, path?: string, fate?: string, lost?: boolean}} Write lost: it was acknowledged, and the leader lacks it. */
 /** @typedef {{fact: string, sid: number, t: number, says?: string, state?: string, leader?: number, mode?: string, zxid?: string,
- *   transactions?: number, writes?: Write[]}} Event */
+ *   epoch?: number, transactions?: number, writes?: Write[]}} Event */
 /** @typedef {{t: number, kind: string, elections: number, facts: Event[], writes: Write[]}} Incident An object of `timeline --json`. */
 /** @typedef {{mode: string, zxid: string, transactions: number, discarded: Write[]}} Sync A finished synchronisation.
  *   zxid: the last transaction that the server had then. discarded: the events list only a limited number. */
@@ -31,9 +31,9 @@ function syncOf(events, incidents) {
   const { writes = [], mode: cause } = firstOf(events, "truncated") ?? {};
   if (cause === "TRUNC") return { mode, zxid, transactions, discarded: writes };
 
-  // A snapshot can contain the writes that it removes from the log, so only their fate proves that they are discarded.
+  // A snapshot can contain the writes that it removes from the log, so only their loss or their fate proves that they are discarded.
   const gone = incidents.flatMap((incident) => incident.writes).filter(({ fate }) => fate === "discarded");
-  const discarded = writes.filter((write) => gone.some((other) => other.zxid === write.zxid && other.path === write.path));
+  const discarded = writes.filter((write) => write.lost || gone.some((other) => other.zxid === write.zxid && other.path === write.path));
   return { mode, zxid, transactions, discarded };
 }
 
@@ -93,6 +93,13 @@ function joinSentences(predicates) {
 /** @type {Record<string, string>} */
 const ROLES = { leading: "leader", following: "follower", observing: "observer" };
 
+/** Returns the predicate for the event `serving`. Only a standalone server can lead in epoch 0.
+ * @param {Event} event */
+function describeServing({ state = "", epoch }) {
+  const role = state === "leading" && epoch === 0 ? "a standalone server" : ROLES[state];
+  return role ? `left recovery mode as ${role}` : "left recovery mode";
+}
+
 /** The steps of a recovery. fact: the event that ends the step. pending: the text until then.
  * @type {{name: string, fact: string, pending: string, describe: (event: Event, sync: ?Sync) => string}[]} */
 const STEPS = [
@@ -100,8 +107,7 @@ const STEPS = [
   { name: "Find the leader", fact: "elected", pending: "This step needs the votes of a quorum.",
     describe: ({ sid, leader }) => (sid === leader ? "was elected" : `found a quorum that votes for zoo${leader}`) },
   { name: "Synchronise", fact: "synced", pending: "The leader sends DIFF, TRUNC or SNAP.", describe: (_, sync) => (sync ? describeSync(sync) : "received the leader's history") },
-  { name: "Serve", fact: "serving", pending: "A server accepts writes only after its recovery.",
-    describe: ({ state = "" }) => `left recovery mode${ROLES[state] ? ` as ${ROLES[state]}` : ""}` },
+  { name: "Serve", fact: "serving", pending: "A server accepts writes only after its recovery.", describe: describeServing },
 ];
 
 /** Returns the predicate for the result of one server's recovery.

@@ -39,10 +39,19 @@ module.exports = {
   async laptop(page) {
     await page.emulateMedia({ reducedMotion: "reduce" });
     await page.setViewportSize(LAPTOP);
-    const parts = ["#logs tbody th", ".server .name", ".server .what", ".write text", "#election.compact li", "#causes button"];
+    const parts = ["#logs tbody th", ".server .name", ".server .what", ".write text", "#election.compact li", "#causes button", "#connect-string", "#traffic-switch"];
     for (const part of parts) await page.locator(part).first().waitFor();
     await page.waitForFunction(() => Math.abs(document.getElementById("picture").viewBox.baseVal.width - document.getElementById("view").clientWidth) < 1);
-    return { rows: await page.locator(parts[0]).count(), unreadable: await page.evaluate(unreadable, parts.join()) };
+    return { rows: await page.locator(parts[0]).count(), unreadable: await page.evaluate(unreadable, parts.join()),
+      isConnectStringCut: await page.locator("#connect-string").evaluate((node) => node.scrollHeight > node.clientHeight) };
+  },
+
+  /** Presses the button "Write a snapshot", and waits for the snapshots of zoo1 and zoo2. Returns the command line of the button. */
+  async snapshotButton(page) {
+    const button = page.getByRole("button", { name: "Write a snapshot" });
+    await button.press("Enter");
+    for (const id of [1, 2]) await page.locator(`[data-log="${id}"] .snapshot:not([title$=" 0x0"])`).waitFor();
+    return { words: await button.getAttribute("data-words") };
   },
 
   /** Returns the label of the znodes with a quorum, and after a write and the loss of the quorum while they were out of view. */

@@ -77,10 +77,32 @@ class Logs(browser.Browser):
         self.assertEqual(cells(seen["after"]), [[f"{MARKUP} lost"], ["/new"], ["/new"]])
         self.assertEqual(([text.split()[0] for text in seen["alarms"]], seen["redOutages"]), (["1", "1"], 0))
 
+    def test_snap_discards_an_acknowledged_write(self):
+        folder = self.page(3)
+        self.ok(folder, "cli", "create", MARKUP)
+        self.wait_until_logged(folder, MARKUP, [1, 2, 3])
+        for line in ("kill 1", "lose-data 2,3", "cli create /new"):
+            self.ok(folder, *line.split())
+        seen = self.change(folder, row(1, ".lost"), "restart 1", row(1, ".discarded"))
+        self.assertIn(f"{MARKUP} discarded", seen["after"][0]["cells"])
+        self.assertRegex(seen["after"][0]["note"], f"^SNAP discarded {MARKUP}")
+        self.assertRegex("\n".join(seen["steps"]), f"Synchronise.*zoo1 discarded {MARKUP}.*SNAP")
+
+    def test_a_standalone_server_is_not_called_leader(self):
+        seen = self.change(self.page(1), row(1, "th"), "restart 1", '#election li:has-text("left recovery mode")')
+        self.assertIn("standalone", seen["steps"][-1])
+
+    def test_the_snapshot_button_omits_apache(self):
+        self.need_apache()
+        folder = self.cluster("c")
+        self.ok(folder, "up", "3", "--engine", "apache:1")
+        self.open(folder)
+        self.assertEqual(self.see("snapshotButton")["words"], "snapshot 1,2")
+
     def test_seven_servers_and_the_start_button_fit_a_laptop(self):
         self.ok(self.page(7), "kill", "leader")
         seen = self.see("laptop")
-        self.assertEqual((seen["rows"], seen["unreadable"]), (7, []))
+        self.assertEqual((seen["rows"], seen["unreadable"], seen["isConnectStringCut"]), (7, [], False))
 
     def test_the_znodes_without_a_quorum_are_not_called_the_present(self):
         seen = self.see("dataWithoutQuorum", program("pseudo-cluster"), "-C", self.page(3))
