@@ -135,8 +135,11 @@ struct mismatch expected_compare(struct expected *e, const struct zk_stat *stat,
     }
 
     for (size_t i = 0; i < STAT_FIELD_COUNT; i++) {
-        e->fields[i] = range_of(values[i]);
-        e->seen[i] = values[i];
+        if (!found.name)
+            e->fields[i] = range_of(values[i]);
+        else if (i == found.field || !range_contains(e->fields[i], values[i]))
+            e->fields[i] = expected_any().fields[i];
+        e->seen[i] = found.name ? 0 : values[i];
     }
     return found;
 }

@@ -76,7 +76,8 @@ struct mismatch {
     struct range allowed; /* contains the value if that is the zxid of another write */
 };
 
-/* Returns the first mismatch, and then adopts the Stat. gaps: the zxids that no known write has. */
+/* Returns the first mismatch, and makes the contradicted fields unknown. Adopts a Stat without a mismatch.
+ * gaps: the zxids that no known write has. */
 struct mismatch expected_compare(struct expected *e, const struct zk_stat *stat, const struct spans *gaps);
 
 #endif

@@ -16,13 +16,20 @@ struct writer {
 
 /* --- zxids in replies --- */
 
+static bool writes_value(const struct history_part *p)
+{
+    return p->type == OP_CREATE || p->type == OP_SET_DATA;
+}
+
 static void find_floors(struct lines *l)
 {
     const struct client_history *h = l->h;
     int64_t most = 0;
     for (size_t i = 0; i < h->n_answers; i++) {
         const struct history_op *o = &h->ops[h->answers[i]];
-        most = higher_of(most, o->zxid);
+        const struct history_part *p = o->parts;
+        l->has_zxids |= o->zxid > 0;
+        most = higher_of(most, o->zxid == 0 && p->has_stat && writes_value(p) ? p->stat.mzxid : o->zxid);
         sorted_add(&l->answer_ticks, o->ended);
         sorted_add(&l->floors, most);
     }
@@ -49,11 +56,6 @@ static void find_lifetimes(struct lines *l)
             life->alive = higher_of(life->alive, o->zxid);
         }
     }
-}
-
-static bool writes_value(const struct history_part *p)
-{
-    return p->type == OP_CREATE || p->type == OP_SET_DATA;
 }
 
 /* Returns the zxid of a write according to its reply, or 0. */
@@ -232,6 +234,37 @@ static struct line *line_of(struct lines *l, const char *path, size_t len)
     return line;
 }
 
+/* --- replies without a zxid --- */
+
+/* Returns a zxid that the server had applied when it sent the reply, or 0. */
+static int64_t proven_zxid(const struct lines *l, size_t op)
+{
+    const struct history_op *o = &l->h->ops[op];
+    const struct history_part *p = o->parts;
+    if (o->outcome != HISTORY_OK) return 0;
+    if (p->has_stat) return higher_of(p->stat.mzxid, p->stat.pzxid);
+    return history_is_write(o) ? lower_of(lines_span(l, op).after, INT64_MAX - 1) + 1 : 0;
+}
+
+/* A reply is at least as new as its own Stat, and as each reply that its session had received before the request. */
+static void find_least_zxids(struct lines *l)
+{
+    const struct client_history *h = l->h;
+    int64_t *seen = xcalloc(h->n_sessions + 1, sizeof *seen);
+    l->least = xcalloc(h->n_ops + 1, sizeof *l->least);
+    for (size_t i = 0, next = 0; i < h->n_answers; i++) {
+        size_t op = h->answers[i];
+        const struct history_op *o = &h->ops[op];
+        for (; next < h->n_ops && h->ops[next].begun < o->ended; next++) l->least[next] = seen[h->ops[next].session];
+
+        /* A zxid above the ceiling is wrong, and must not affect the later replies. */
+        int64_t proven = proven_zxid(l, op), ceiling = lines_ceiling(l, o->ended);
+        l->least[op] = lower_of(higher_of(l->least[op], proven), ceiling);
+        if (proven <= ceiling) seen[o->session] = higher_of(seen[o->session], proven);
+    }
+    free(seen);
+}
+
 /* --- public functions --- */
 
 struct lines *lines_new(const struct client_history *h, struct verdict *v)
@@ -247,6 +280,7 @@ struct lines *lines_new(const struct client_history *h, struct verdict *v)
     take_observed_reads(l);
 
     find_ceilings(l);
+    find_least_zxids(l);
     find_gaps(l);
     fill_lines(l);
     return l;
@@ -273,6 +307,7 @@ void lines_free(struct lines *l)
     free(l->all);
     free(l->writers);
     free(l->exact);
+    free(l->least);
     free(l->answer_ticks.at);
     free(l->floors.at);
     free(l->request_ticks.at);

@@ -82,7 +82,8 @@ static void judge_form(struct verdict *v, const struct client_history *h, const 
 {
     const struct history_op *o = &h->ops[op];
     const size_t proof[] = {op, NO_OP};
-    if (o->outcome == HISTORY_FAILED && verdict_fails(v, RULE_ERRORS, may_fail(h, l, o)))
+    v->occasions[RULE_ERRORS] += o->outcome == HISTORY_FAILED && !error_is_of_znode(o->err);
+    if (o->outcome == HISTORY_FAILED && !may_fail(h, l, o))
         verdict_add(v, RULE_ERRORS, proof, "the error %d (%s) has no cause", o->err, zk_error_name(o->err));
     if (!h->has_all_fields || !history_is_answered(o)) return;
 

@@ -74,13 +74,13 @@ static size_t list_preconditions(const struct lines *l, const struct attempt *a,
 }
 
 /* Returns the rule that a reply violates if it contradicts a condition whose value is certain. */
-static enum rule precondition_rule(const struct attempt *a, const struct precondition *c)
+static enum rule precondition_rule(const struct lines *l, const struct attempt *a, const struct precondition *c)
 {
     if (c->err == ZK_BAD_VERSION) return RULE_EXPECTED_VERSION;
     if (c->err != ZK_NO_NODE && c->err != ZK_NODE_EXISTS) return RULE_ERRORS;
 
     bool exists = c->may_be_true == (c->err == ZK_NO_NODE);
-    if (c->of->presence == (exists ? PRESENT : DELETED_WITH_SESSION)) return line_presence_rule(c->of);
+    if (c->of->presence == (exists ? PRESENT : DELETED_WITH_SESSION)) return line_presence_rule(l, c->of);
 
     bool finds_itself = c->err == ZK_NODE_EXISTS && c->of->presence == NEVER_CREATED;
     return !exists && (finds_itself || a->part->type == OP_DELETE) ? RULE_DONE_ONCE : RULE_ERRORS;
@@ -96,7 +96,7 @@ static bool judge_result(struct lines *l, const struct attempt *a, int32_t err)
     for (const struct precondition *c = list; c < list + n; c++) {
         bool is_true = c->err != err;
         if (c->of && c->may_be_true != c->may_be_false) {
-            enum rule rule = precondition_rule(a, c);
+            enum rule rule = precondition_rule(l, a, c);
             if (verdict_fails(l->v, rule, is_true == c->may_be_true)) {
                 line_violates(l, c->of, rule, a->op, "%s, but a %s%s returned %s", is_true ? c->if_false : c->if_true,
                               request, c->of == a->line ? "" : " of a child", result);
@@ -258,12 +258,25 @@ static void judge_children(struct lines *l, struct line *parent, size_t op)
     }
 }
 
+/* Returns the zxid at which a read is replayed. A znode has not changed between the highest zxid in its Stat and the
+ * reply, so the Stat must be correct at the lowest zxid that the reply can have. An absence can lie anywhere up to the
+ * highest one. */
+static int64_t read_zxid(const struct lines *l, size_t op)
+{
+    const struct history_op *o = &l->h->ops[op];
+    if (o->zxid > 0) return o->zxid;
+    return o->outcome == HISTORY_OK ? l->least[op] : lines_ceiling(l, o->ended);
+}
+
 static void replay_read(struct lines *l, size_t op)
 {
     const struct history_op *o = &l->h->ops[op];
     const struct history_part *p = o->parts;
-    struct line *line = line_as_of(l, p->path, o->zxid);
-    line_observe(l, line, o->outcome == HISTORY_OK, op);
+    struct line *line = line_as_of(l, p->path, read_zxid(l, op));
+    if (o->zxid > 0 || o->outcome == HISTORY_OK)
+        line_observe(l, line, o->outcome == HISTORY_OK, op);
+    else
+        line_observe_absence_since(l, line, l->least[op], op);
     if (o->outcome != HISTORY_OK) {
         l->v->reads++;
         return;
@@ -327,8 +340,9 @@ static struct replay_step step_of(const struct lines *l, size_t op)
 
     int32_t type = o->parts[0].type;
     bool reads = type == OP_GET_DATA || type == OP_EXISTS || type == OP_GET_CHILDREN || type == OP_GET_CHILDREN2;
-    bool shows_znode = reads && o->zxid > 0 && (is_ok || o->err == ZK_NO_NODE);
-    return (struct replay_step){o->zxid, shows_znode ? REPLAY_READ : REPLAY_NONE, op};
+    bool has_place = o->zxid > 0 || (reads && !l->h->has_all_fields && history_covers(l->h, o->parts[0].path));
+    bool shows_znode = reads && has_place && (is_ok || o->err == ZK_NO_NODE);
+    return (struct replay_step){read_zxid(l, op), shows_znode ? REPLAY_READ : REPLAY_NONE, op};
 }
 
 static int in_replay_order(const void *a, const void *b)

@@ -73,6 +73,8 @@ struct lines {
     struct map by_path, by_value, by_session_id;
     struct writer *writers;
     int64_t *exact; /* zxid of each write, even of a rejected one; 0 if unknown */
+    int64_t *least; /* for each reply without a zxid: the lowest zxid that it can have */
+    bool has_zxids; /* at least one reply has a zxid */
     struct spans gaps;
     struct sorted answer_ticks, floors;    /* for each response: the highest zxid that any client had received */
     struct sorted request_ticks, ceilings; /* for each request: the highest zxid that can have been committed */
@@ -114,9 +116,11 @@ bool error_is_of_znode(int32_t err);
 /* Moves the line forward to a zxid, and allows for each undated change on the way. */
 void line_advance(struct lines *l, struct line *line, int64_t zxid);
 /* Returns the rule that a reply violates if it contradicts the presence or absence of the znode. */
-enum rule line_presence_rule(const struct line *line);
+enum rule line_presence_rule(const struct lines *l, const struct line *line);
 /* Checks that the znode can exist, or can be absent, as the reply to op shows. op is NO_OP for a tree at the end. */
 void line_observe(struct lines *l, struct line *line, bool exists, size_t op);
+/* Checks that the znode can have been absent at this zxid or later, as the reply to op shows. */
+void line_observe_absence_since(struct lines *l, const struct line *line, int64_t zxid, size_t op);
 /* Adopts the presence or absence without a check. */
 void line_adopt(struct lines *l, struct line *line, bool exists, size_t op);
 /* Checks the Stat of a znode that exists. value: its data; NULL if the reply has none. */

@@ -1,5 +1,6 @@
 /* Follows one znode through the replay: updates its model, compares replies with it, and records its changes for the
- * rules of watches. After a violation, the model adopts the reply, so that later replies do not repeat the report. */
+ * rules of watches. After a wrong reply, the model allows both that reply and the expected state. So a lasting error
+ * is reported once, and a later correct reply is not reported. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -193,10 +194,16 @@ void line_adopt(struct lines *l, struct line *line, bool exists, size_t op)
     set_presence(line, presence, spans_trim(&l->gaps, (struct span){line->sure_zxid, line->zxid}), op);
 }
 
-enum rule line_presence_rule(const struct line *line)
+/* Returns the rule that a read violates if it returns the state of another zxid. */
+static enum rule read_rule(const struct lines *l)
+{
+    return l->has_zxids ? RULE_READ_AT_ZXID : RULE_READ_WAS_WRITTEN;
+}
+
+enum rule line_presence_rule(const struct lines *l, const struct line *line)
 {
     switch (line->presence) {
-    case NEVER_CREATED: return line->creates ? RULE_READ_AT_ZXID : RULE_READ_WAS_WRITTEN;
+    case NEVER_CREATED: return line->creates ? read_rule(l) : RULE_READ_WAS_WRITTEN;
     case PRESENT: return range_contains(line->znode.fields[STAT_OWNER], 0) ? RULE_NOTHING_LOST : RULE_EPHEMERALS;
     case DELETED: return RULE_DELETED_STAYS_AWAY;
     default: return RULE_EPHEMERALS;
@@ -212,21 +219,31 @@ void line_observe(struct lines *l, struct line *line, bool exists, size_t op)
         [DELETED_WITH_SESSION] = "still exists after its session has ended",
     };
     if (line->znode.may_exist != line->znode.may_be_absent) {
-        enum rule rule = line_presence_rule(line);
+        enum rule rule = line_presence_rule(l, line);
         const char *session = rule == RULE_EPHEMERALS && !exists ? ", and its session is still open" : "";
-        if (verdict_fails(l->v, rule, exists == line->znode.may_exist))
+        if (verdict_fails(l->v, rule, exists == line->znode.may_exist)) {
             line_violates(l, line, rule, op, "%s%s", contradictions[line->presence], session);
+            if (exists) line->znode = expected_any();
+            line->znode.may_be_absent = line->has_undated_delete = true;
+            return;
+        }
     }
     line_adopt(l, line, exists, op);
 }
 
-static enum rule mismatch_rule(struct mismatch m, int64_t zxid)
+void line_observe_absence_since(struct lines *l, const struct line *line, int64_t zxid, size_t op)
+{
+    if (line->znode.may_be_absent || line->absent_until >= zxid) return;
+    line_violates(l, line, line_presence_rule(l, line), op, "is missing, but no client deleted it");
+}
+
+static enum rule mismatch_rule(const struct lines *l, struct mismatch m, int64_t zxid)
 {
     if (m.field == STAT_VERSION) return RULE_VERSIONS;
     if (m.field == STAT_OWNER) return RULE_EPHEMERALS;
     if (m.field != STAT_CZXID && m.field != STAT_MZXID) return RULE_STAT;
     if (m.value < m.allowed.least) return RULE_NOTHING_LOST;
-    return m.value > zxid ? RULE_READ_AT_ZXID : RULE_READ_WAS_WRITTEN;
+    return m.value > zxid ? read_rule(l) : RULE_READ_WAS_WRITTEN;
 }
 
 static void put_field(struct bytes *b, const char *before, enum stat_field field, int64_t value)
@@ -241,7 +258,12 @@ static void report_mismatch(const struct lines *l, const struct line *line, stru
 {
     struct bytes text = {0};
     put_field(&text, m.name, m.field, m.value);
-    if (range_contains(m.allowed, m.value))
+
+    /* The requests do not determine these fields, so either of two different replies can be the wrong one. */
+    bool is_free = m.field == STAT_CTIME || m.field == STAT_MTIME || (m.field == STAT_LENGTH && !l->h->has_all_fields);
+    if (is_free)
+        put_field(&text, ", but the same write was also reported with", m.field, m.allowed.least);
+    else if (range_contains(m.allowed, m.value))
         bytes_printf(&text, ", but the write with this zxid did not change it");
     else if (m.allowed.least == m.allowed.most)
         put_field(&text, ", expected", m.field, m.allowed.least);
@@ -250,7 +272,8 @@ static void report_mismatch(const struct lines *l, const struct line *line, stru
     else
         put_field(&text, ", expected at most", m.field, m.allowed.most);
 
-    line_violates(l, line, mismatch_rule(m, higher_of(line->zxid, line->value_zxid)), op, "has %s", bytes_text(&text));
+    line_violates(l, line, mismatch_rule(l, m, higher_of(line->zxid, line->value_zxid)), op, "has %s",
+                  bytes_text(&text));
     bytes_free(&text);
 }
 
@@ -277,6 +300,6 @@ void line_observe_stat(struct lines *l, struct line *line, const struct zk_stat 
     l->v->occasions[RULE_REFUSED_HAS_NO_EFFECT] += line->has_rejected_value;
     line->has_rejected_value = false;
     bool is_known = line->value && stat->mzxid == line->value_zxid;
-    if (is_known && verdict_fails(l->v, RULE_READ_AT_ZXID, strcmp(value, line->value) == 0))
-        line_violates(l, line, RULE_READ_AT_ZXID, op, "has the data '%s', expected '%s'", value, line->value);
+    if (is_known && verdict_fails(l->v, read_rule(l), strcmp(value, line->value) == 0))
+        line_violates(l, line, read_rule(l), op, "has the data '%s', expected '%s'", value, line->value);
 }

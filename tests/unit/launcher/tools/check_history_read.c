@@ -135,6 +135,85 @@ TEST(violations_are_found)
     }
 }
 
+#define OLD_DATA "'result':'ok','value':'old','stat':[3,3,1,1,0,0,0,0,3,0,3]"
+#define NEW_DATA "'result':'ok','value':'new','stat':[3,4,1,2,1,0,0,0,3,0,3]"
+#define NO_NODE  "'result':'NONODE'"
+#define GET(op, session, reply)                                                                                        \
+    "{'ask':" #op ",'session':" #session ",'op':'get','path':'/t'}\n{'answer':" #op "," reply "}\n"
+
+/* Checks the lines after a create and a set of session 0, whose replies have no zxid. The lines use single quotes. The
+ * caller frees the verdict. */
+static struct verdict judge_after_set(const char *lines)
+{
+    char *text = xasprintf("{'history':1,'root':'/t'}\n{'connected':0,'id':77}\n{'connected':1,'id':78}\n"
+                           "{'ask':0,'session':0,'op':'create','path':'/t','value':'old'}\n"
+                           "{'answer':0," OLD_DATA "}\n"
+                           "{'ask':1,'session':0,'op':'set','path':'/t','value':'new'}\n"
+                           "{'answer':1," NEW_DATA "}\n%s{'end':true}\n",
+                           lines);
+    for (char *p = text; *p; p++)
+        if (*p == '\'') *p = '"';
+    write_file(text, strlen(text));
+    free(text);
+
+    struct client_history h;
+    struct verdict v = {0};
+    char *why = NULL;
+    ck_assert_msg(history_read(&h, path, &why), "%s", why);
+    verdict_give(&v, &h);
+    client_history_free(&h);
+    return v;
+}
+
+static void assert_one_violation(const char *lines, enum rule rule, const char *text)
+{
+    struct verdict v = judge_after_set(lines);
+    ck_assert_msg(v.count == 1, "%zu violations: %s", v.count, lines);
+    ck_assert_int_eq(v.list[0].rule, rule);
+    ck_assert_msg(strstr(v.list[0].text, text), "%s", v.list[0].text);
+    verdict_free(&v);
+}
+
+TEST(impossible_reads_without_zxids_are_found)
+{
+    assert_one_violation(GET(2, 0, OLD_DATA), RULE_NOTHING_LOST, "mzxid 0x3");
+    assert_one_violation(GET(2, 1, NEW_DATA) GET(3, 1, OLD_DATA), RULE_NOTHING_LOST, "mzxid 0x3");
+    assert_one_violation(GET(2, 0, NO_NODE), RULE_NOTHING_LOST, "missing");
+    assert_one_violation(GET(2, 1, "'result':'ok','value':'new','stat':[3,4,1,2,9,0,0,0,3,0,3]"), RULE_VERSIONS,
+                         "version 9");
+}
+
+TEST(possible_reads_without_zxids_are_clean_and_no_evidence_about_zxids)
+{
+    static const char *const cases[] = {
+        GET(2, 1, NO_NODE) GET(3, 1, OLD_DATA) GET(4, 1, NEW_DATA),
+        "{'ask':2,'session':1,'op':'delete','path':'/t'}\n" GET(3, 0, NO_NODE),
+        "{'ask':2,'session':1,'op':'get','path':'/t'}\n" GET(3, 1, NEW_DATA) "{'answer':2," OLD_DATA "}\n",
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct verdict v = judge_after_set(cases[i]);
+        ck_assert_msg(v.count == 0, "%s", cases[i]);
+        ck_assert_uint_eq(v.occasions[RULE_READ_AT_ZXID], 0);
+        verdict_free(&v);
+    }
+}
+
+TEST(an_error_that_cannot_be_checked_is_no_evidence)
+{
+    struct verdict before = judge_after_set(""), after = judge_after_set(GET(2, 1, NO_NODE));
+    ck_assert_mem_eq(before.occasions, after.occasions, sizeof before.occasions);
+    verdict_free(&before);
+    verdict_free(&after);
+}
+
+TEST(a_correct_reply_after_a_wrong_one_is_no_violation)
+{
+    assert_one_violation(GET(2, 0, "'zxid':4," OLD_DATA) GET(3, 0, NEW_DATA), RULE_NOTHING_LOST, "mzxid 0x3");
+    assert_one_violation(GET(2, 0, "'zxid':4," NO_NODE) GET(3, 0, NEW_DATA), RULE_NOTHING_LOST, "missing");
+    assert_one_violation(GET(2, 0, "'result':'ok','value':'new','stat':[3,4,1,2,1,0,0,0,999,0,3]") GET(3, 0, NEW_DATA),
+                         RULE_STAT, "dataLength 999, but the same write was also reported with 3");
+}
+
 TEST(what_is_malformed_is_refused_with_its_line)
 {
     static const struct {
