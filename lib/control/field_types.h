@@ -25,17 +25,17 @@ struct hex {
 };
 
 /* The types of the members for the types in a row of events or requests. */
-#define MEMBER_OF_NUMBER    int64_t
-#define MEMBER_OF_HEX       struct hex
-#define MEMBER_OF_FLAG      bool
-#define MEMBER_OF_JSON      struct json_t *
-#define MEMBER_OF_TEXT      const char *
-#define MEMBER_OF_STATE     const char *
+#define MEMBER_OF_NUMBER       int64_t
+#define MEMBER_OF_HEX          struct hex
+#define MEMBER_OF_FLAG         bool
+#define MEMBER_OF_JSON         struct json_t *
+#define MEMBER_OF_TEXT         const char *
+#define MEMBER_OF_STATE        const char *
 #define MEMBER_OF_ZXID_OR_NULL struct hex
-#define MEMBER_OF_SYNC_MODE const char *
-#define MEMBER_OF_REASON    const char *
-#define MEMBER_OF_LINK      const char *
-#define MEMBER_OF_WEAK      const char *
+#define MEMBER_OF_SYNC_MODE    const char *
+#define MEMBER_OF_REASON       const char *
+#define MEMBER_OF_LINK         const char *
+#define MEMBER_OF_WEAK         const char *
 
 enum { FITS_NUMBER = 1, FITS_FLAG = 2, FITS_TEXT = 4, FITS_SLICE = 8, FITS_JSON = 16 };
 
