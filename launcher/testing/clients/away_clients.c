@@ -72,7 +72,7 @@ static struct client_key key_of(const struct away_client *client)
 static struct client_session session_of(const struct away_search *s, const struct session_trail *trail)
 {
     const struct connection *connection = map_get(&s->connections, (uint64_t)trail->session);
-    struct client_session one = {.client = {trail}, .record = map_get(&s->records, (uint64_t)trail->session)};
+    struct client_session one = {.client = {.trail = trail}, .record = map_get(&s->records, (uint64_t)trail->session)};
     struct away_client *client = &one.client;
     one.is_selected = selected_clients_match(&s->selected, trail->session) != MATCH_NO;
     if (one.record) {
