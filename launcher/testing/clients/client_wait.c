@@ -56,7 +56,8 @@ static void put_client(struct bytes *b, const struct away_client *client, const 
     }
 
     bytes_printf(b, client->state == AWAY_ENDED ? " has ended" : " has not reconnected");
-    if (client->state == AWAY_ENDED && client->pid) bytes_printf(b, ", and no new session has replaced it");
+    if (client->state == AWAY_ENDED && client->pid)
+        bytes_printf(b, ", and no new session of at least %d ms has replaced it", BACK_AFTER_MS);
     if (trail->server != NO_SERVER) bytes_printf(b, ". Its last server was zoo%" PRId64, trail->server);
     if (fault)
         bytes_printf(b, ". The fault was: %s", fault->what);
@@ -86,8 +87,7 @@ static void put_clients(struct bytes *b, const struct away_clients *away, size_t
 /* Returns false with *why if no wait can show that a client is back. */
 static bool can_recognise_returns(const struct away_clients *away, char **why)
 {
-    away_each(client, away)
-    {
+    away_each(client, away) {
         if (client->state != AWAY_ENDED || client->pid) continue;
         *why = xasprintf("the session 0x%" PRIx64 " has ended, and its process is unknown. Wait for a znode of that "
                          "client instead, or select another client with session:ID",
@@ -130,8 +130,7 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
 static void keep_uncovered(struct away_clients *away, const struct pending_verdict *verdict)
 {
     size_t kept = 0;
-    away_each(client, away)
-    {
+    away_each(client, away) {
         bool is_covered = client->state == AWAY_ENDED && verdict->covers_ended;
         if (!is_covered && client->access != ACCESS_BLOCKED) away->all[kept++] = *client;
     }
@@ -173,8 +172,7 @@ static void write_awaited(const struct away_clients *away, const struct map *awa
     free(path);
     if (fd < 0) return;
 
-    away_each(client, away)
-    {
+    away_each(client, away) {
         int64_t patience = patience_us(client, awaited);
         bool was_lost_before = client->state != AWAY_RECONNECTED && client->trail->connected_us < began_us;
         if (!was_lost_before || patience == 0 || away->at_us < began_us + patience) continue;
@@ -198,8 +196,10 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
     while (away_clients_read(&away, ensemble, verdict->selected, &unknown)) {
         keep_uncovered(&away, verdict);
         int64_t until_us = began_us;
-        away_each(client, &away) if (began_us + patience_us(client, &awaited) > until_us) until_us =
-            began_us + patience_us(client, &awaited);
+        away_each(client, &away) {
+            int64_t limit_us = began_us + patience_us(client, &awaited);
+            if (limit_us > until_us) until_us = limit_us;
+        }
         if (until_us > verdict->until_us) until_us = verdict->until_us;
         if (away.at_us >= until_us) break;
 
