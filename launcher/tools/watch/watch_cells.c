@@ -284,7 +284,7 @@ static void put_timeline(const struct watch_model *m, struct cells *c, int row, 
     put_all(c, row, 1, STYLE_DIM, " TIMELINE ");
     struct watch_line *lines = NULL;
     size_t n = watch_lines(m, room > 0 ? (size_t)room : 0, &lines);
-    if (n == 0) put_all(c, row + 1, 1, STYLE_DIM, "no events yet; press ? to list the keys");
+    if (n == 0) put_all(c, row + 1, 1, STYLE_DIM, "no incident yet; press ? to list the keys");
 
     /* The newest events that fit completely are shown. The last one is shown even if it does not fit. */
     size_t oldest = n;

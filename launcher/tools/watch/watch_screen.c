@@ -1,5 +1,5 @@
 /* Draws the screen of `watch` with ncurses and handles keys. Without ncurses, `watch` prints lines. */
-#include "launcher/history/events/events.h"
+#include "launcher/history/incidents/incidents.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/outcome.h"
 #include "launcher/tools/watch/watch.h"
@@ -299,6 +299,21 @@ static void take_keys(struct screen *s)
     }
 }
 
+/* Returns the index of the first event of this run that the screen shows. A successful start is left out, because it
+ * would look like an outage. */
+static size_t first_shown(const struct events_log *log)
+{
+    struct incidents in;
+    incidents_find(&in, log);
+    size_t first = log->n_events;
+    for (size_t i = in.n; i-- > 0 && in.all[i].run == &log->runs[log->n_runs - 1];) {
+        bool is_successful_start = strcmp(in.all[i].kind, "boot") == 0 && in.all[i].over;
+        if (!is_successful_start) first = in.all[i].first;
+    }
+    incidents_free(&in);
+    return log->n_events - first > WATCH_FACTS ? log->n_events - WATCH_FACTS : first;
+}
+
 /* Fills the timeline with the last events of this run before until_us. The supervisor sends the later ones. */
 static void take_past(struct screen *s, int64_t until_us)
 {
@@ -313,9 +328,9 @@ static void take_past(struct screen *s, int64_t until_us)
     struct events_log log;
     char *path = cluster_path(&s->ensemble->cluster, EVENTS_PATH);
     if (!why && events_read(&log, path, false, 0, &why)) {
-        for (size_t i = log.n_events > WATCH_FACTS ? log.n_events - WATCH_FACTS : 0; i < log.n_events; i++) {
+        for (size_t i = first_shown(&log); i < log.n_events; i++) {
             const struct event_line *event = &log.events[i];
-            if (event->run + 1 == log.n_runs && event->at_us < until_us) watch_model_take(&s->model, event->line);
+            if (event->at_us < until_us) watch_model_take(&s->model, event->line);
         }
         events_log_free(&log);
     } else {

@@ -115,7 +115,7 @@ class Screen(Case):
                 self.assertIn(s["name"], screen)
                 self.assertIn(str(s["pid"]), screen)
                 t.see(r" %s " % s["zxid"])
-            self.assertEqual(len(re.findall("serving", screen.partition("TIMELINE")[0])), n)
+            self.assertEqual(len(re.findall("serving", screen)), n)
             self.assertRegex(screen, self.FAULTLESS)
             self.assertRegex(lines[-1], r"\bk .* r .* q ")
             t.keys("q")
