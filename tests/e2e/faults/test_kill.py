@@ -14,8 +14,8 @@ class Kill(Case):
 
         killed, elected = result["facts"]["killed"], result["facts"]["elected"]
         self.assertFalse(alive(killed["pid"]))
-        self.assertNotEqual(elected["sid"], killed["sid"])
-        self.assertEqual(self.leader(folder)["id"], elected["sid"])
+        self.assertNotEqual(elected["leader"], killed["sid"])
+        self.assertEqual(self.leader(folder)["id"], elected["leader"])
         self.assertEqual(result["outcome"], "write")  # the new leader has acknowledged a write
         self.assertEqual(self.ok(folder, "cli", "get", "/paid"), "100\n")
 
