@@ -23,7 +23,7 @@ list_all() {
             files[folder] = files[folder] " " $0
         } END { for (folder in files) print folder " =" files[folder] }' | sort
     echo "UI_PAGES =" launcher/page/*.html launcher/page/*.json launcher/page/*.svg launcher/page/styles/*.css launcher/page/scripts/*.js launcher/page/scripts/reports/*.js
-    echo "PAGES =" docs/*.md docs/apache/*.md docs/pictures/*.png docs/pictures/*.svg
+    echo "PAGES =" docs/*.md docs/*/*.md docs/pictures/*.png docs/pictures/*.svg
     find tests/unit -name 'check_*.c' | sort | while read -r test; do
         name=${test##*/}
         name=${name%.c}

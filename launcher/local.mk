@@ -31,8 +31,8 @@ launcher/supervisor/ops/list.c: launcher/local.mk
 	    echo 'const struct op_type *const op_tables[] = {' && printf '    %s_ops,\n' $(OPS) && echo '    NULL};'; } >$@.part && mv $@.part $@
 
 # The files of the page are embedded in the program.
-launcher/page/pages.c: $(UI_PAGES) launcher/page/embed docs/glossary.md
-	$(AM_V_GEN)$(MKDIR_P) $(@D) && (cd $(srcdir) && $(SHELL) launcher/page/embed docs/glossary.md $(UI_PAGES)) >$@.part && mv $@.part $@
+launcher/page/pages.c: $(UI_PAGES) launcher/page/embed docs/reference/glossary.md
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && (cd $(srcdir) && $(SHELL) launcher/page/embed docs/reference/glossary.md $(UI_PAGES)) >$@.part && mv $@.part $@
 
 # A library that is preloaded into Apache ZooKeeper, but never into the project's own processes, so it is built without
 # sanitizers. It is not linked to a libc, so that it works with any build of Java.

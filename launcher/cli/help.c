@@ -11,7 +11,7 @@ const struct option_row command_global_options[] = {
     OPT_SHOWN("C", "DIR", "use the cluster in this folder"),
     OPT_SHOWN("name", "NAME",
               "use the cluster with this name. Named clusters are stored in your state folder (see below)"),
-    OPT_SHOWN("json", NULL, "print one JSON object per line; docs/json.md lists the fields"),
+    OPT_SHOWN("json", NULL, "print one JSON object per line; docs/reference/json.md lists the fields"),
     OPT_SHOWN("help", NULL, "print this help"),
     {0}};
 

@@ -24,7 +24,7 @@ enum outage_cause {
     OUTAGE_CAUSES
 };
 
-/* Returns "no-leader", "no-quorum", "disk", "no-clients" or "unanswered"; "" for OUTAGE_NONE. docs/events.md lists
+/* Returns "no-leader", "no-quorum", "disk", "no-clients" or "unanswered"; "" for OUTAGE_NONE. docs/reference/events.md lists
  * them. */
 const char *outage_cause_name(enum outage_cause cause);
 /* Returns OUTAGE_NONE if there is no such cause. */

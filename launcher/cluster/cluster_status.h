@@ -1,5 +1,5 @@
 /* The status of a running cluster, decoded from the object that the supervisor sends and `status --json` prints.
- * docs/json.md describes its fields. Pure.
+ * docs/reference/json.md describes its fields. Pure.
  *
  * Texts and arrays are borrowed from that object, so nothing has to be freed. A text that is missing is "", an array is
  * NULL, a leader is NO_SERVER, and another number is 0 unless its comment says otherwise. */

@@ -1,4 +1,4 @@
-/* The fields of the objects in `status --json` (launcher/terminal/fields.h). docs/json.md describes them. */
+/* The fields of the objects in `status --json` (launcher/terminal/fields.h). docs/reference/json.md describes them. */
 #ifndef LAUNCHER_STATUS_FIELDS_H
 #define LAUNCHER_STATUS_FIELDS_H
 

@@ -155,7 +155,7 @@ const struct command cmd_status = {
         "  pseudo-cluster status follower    # only the first follower\n"
         "\n"
         "With --json, each server has the statistics " STATUS_NUMBERS(
-            HELP) "and the other fields of docs/json.md.\n"
+            HELP) "and the other fields of docs/reference/json.md.\n"
                   "\n"
                   "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such target.\n",
     .operands = OPERANDS_MANY,

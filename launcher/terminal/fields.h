@@ -160,7 +160,7 @@ struct progress_line {
     int64_t since_us;
 };
 
-/* The last line. docs/json.md describes the fields that users see. */
+/* The last line. docs/reference/json.md describes the fields that users see. */
 struct result_line {
     const char *end, *error, *outcome, *note;
     const char *notice; /* of the first start of a cluster */

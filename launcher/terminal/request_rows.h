@@ -1,5 +1,5 @@
 /* The requests to the supervisor, one row each. The launcher's access to the fields (fields.h) comes from these rows.
- * tests/repo/check_fields.py checks that they declare each field of the table of requests in docs/json.md.
+ * tests/repo/check_fields.py checks that they declare each field of the table of requests in docs/reference/json.md.
  *
  *   REQUEST(tag, the values of `cmd` that have these fields, fields)
  *

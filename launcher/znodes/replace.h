@@ -1,7 +1,7 @@
 /* Replaces the whole tree of an ensemble by the znodes of a file. Clients see either the old tree or the new one.
  *
  * A small tree is replaced by one transaction. A larger one becomes a new state, which all servers load at the same
- * time, as in a reset (saves.h). docs/import.md describes what clients see in each case. */
+ * time, as in a reset (saves.h). docs/reference/import.md describes what clients see in each case. */
 #ifndef LAUNCHER_REPLACE_H
 #define LAUNCHER_REPLACE_H
 

@@ -9,7 +9,7 @@
  * owner, and reads the counters in stat only for --versions.
  *
  * `import` also reads what people write by hand: a list of such znodes, an object of paths and data, and a folder of
- * files. docs/import.md describes these forms. Their missing parents are created. */
+ * files. docs/reference/import.md describes these forms. Their missing parents are created. */
 #ifndef LAUNCHER_ZNODE_FILE_H
 #define LAUNCHER_ZNODE_FILE_H
 

@@ -13,7 +13,7 @@
 
 /* Each row: identifier, name in `guarantees`, whether `guarantees=apache` includes it, the experience of a client, the
  * class or ticket of Apache ZooKeeper, and the bugs that it reveals. A behaviour that appears without a fault is not
- * included. docs/weak-guarantees.md is generated from this table and the remedies in
+ * included. docs/reference/weak-guarantees.md is generated from this table and the remedies in
  * launcher/history/requests/client_cause.c. */
 #define WEAK_BEHAVIOURS(W)                                                                                             \
     W(OLD_WRITE, "old-write", true,                                                                                    \

@@ -6,7 +6,7 @@
  *
  * layout.h has their places. Comments call the log by the name that users open, which is a link to log.sqlite.
  *
- * docs/storage.md describes the tables. The sqlite3 shell can read them while the server runs.
+ * docs/reference/storage.md describes the tables. The sqlite3 shell can read them while the server runs.
  *
  * With WAL mode and synchronous=FULL, acknowledged transactions are never lost. With `forceSync=no`, only checkpoints
  * and snapshots are fsynced (storage.md, Without syncs).

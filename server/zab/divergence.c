@@ -1,6 +1,6 @@
 /* Members whose data differ from those of the leader. There are two causes: a majority has lost its data, so that one
  * zxid can identify two transactions, or a leader has omitted transactions from a DIFF (ZOOKEEPER-4925). Such a member
- * must neither win an election nor serve clients. See docs/storage.md, "Members whose data differ".
+ * must neither win an election nor serve clients. See docs/reference/storage.md, "Members whose data differ".
  *
  * An ensemble that has lost nothing must never be affected. Therefore only evidence changes the state of the data, and
  * never the passing of time. A leader with an older epoch than the local data is no evidence, because it may have been

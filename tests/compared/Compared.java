@@ -1,4 +1,4 @@
-// Runs Curator's TestingCluster as docs/compared.md describes it; tests/compared/others.py starts this program and
+// Runs Curator's TestingCluster as docs/reference/compared.md describes it; tests/compared/others.py starts this program and
 // reads its output.
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

@@ -1,4 +1,4 @@
-"""Tests the statements of docs/compared.md about pseudo-cluster: its column, and the faults of Toxiproxy. The other columns are in
+"""Tests the statements of docs/reference/compared.md about pseudo-cluster: its column, and the faults of Toxiproxy. The other columns are in
 tests/compared/others.py."""
 import glob
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the statements of docs/compared.md about the other launchers. To be started by hand: tests/compared/others.py [Curator | Kazoo |
+"""Tests the statements of docs/reference/compared.md about the other launchers. To be started by hand: tests/compared/others.py [Curator | Kazoo |
 ZkServer | Toxiproxy | Docker]...
 
 Each test runs the launcher or inspects its API. Maven and Go download Curator's curator-test and Toxiproxy into the user's caches;

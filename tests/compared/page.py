@@ -1,4 +1,4 @@
-"""Reads the tables of docs/compared.md, and compares each cell with the test that proves it."""
+"""Reads the tables of docs/reference/compared.md, and compares each cell with the test that proves it."""
 from __future__ import annotations
 
 import contextlib
@@ -12,7 +12,7 @@ from typing import TypeVar
 
 sys.dont_write_bytecode = True
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PAGE = os.path.join(TOP, "docs", "compared.md")
+PAGE = os.path.join(TOP, "docs", "reference", "compared.md")
 NOTES = os.path.join(TOP, "tests", "compared", "README.md")
 
 Test = TypeVar("Test", bound=Callable[..., object])

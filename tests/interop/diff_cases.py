@@ -14,7 +14,7 @@ PATHS = ("/", "", "a", "/a/", "//", "/a//b", "/a/.", "/a/..", "/a/...", "/.a", "
 
 def case(name, *steps, servers=(1, 3), new=False, **options):
     """Adds a sequence. Steps without the number of a connection belong to connection 0. If new, it is only for Apache from 3.10 on: up to
-    3.9, docs/differences.md lists the difference."""
+    3.9, docs/reference/differences.md lists the difference."""
     steps = [[0, *s] if isinstance(s[0], str) else list(s) for s in steps]
     CASES.append(Case(name, steps, servers, {k.replace("__", "."): v for k, v in options.items()} or None, new))
 

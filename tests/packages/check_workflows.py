@@ -39,7 +39,7 @@ class Workflows(unittest.TestCase):
                 self.run_tool("check-jsonschema", "pip install check-jsonschema", "--builtin-schema", f"vendor.{schema}", file)
 
     def test_the_workflow_in_the_manual(self):
-        page = (TOP / "docs" / "explore-ci.md").read_text(encoding="utf-8")
+        page = (TOP / "docs" / "tools" / "explore-ci.md").read_text(encoding="utf-8")
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
             file.write(re.search(r"```yaml\n(.*?)```", page, re.DOTALL)[1])
             file.flush()

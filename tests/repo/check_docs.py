@@ -10,7 +10,7 @@ from pathlib import Path
 CITED = re.compile(r"(?<![\w./-])((?:[\w.-]+/)*[\w-]+\.md)(?!\w)(?:#[\w-]+)?(?:\)?,? (?:§|section )?(\d+)(?![\w.]))?")
 SOURCES = {".c", ".h", ".md", ".py", ".sh", ".mk"}
 # Apache's references may be cited by the name of the page only.
-PLACES = ("", "docs", "docs/apache")
+PLACES = ("", "docs", "docs/tools", "docs/reference", "docs/apache")
 FOLDERS = ("lib", "server", "client", "launcher", "fixtures", "tests", "docs")
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the declared fields of events and requests.
 
-The tables of docs/events.md and the placeholders of sentence.c match the rows of trace_rows.h, request_rows.h declares each field that a
+The tables of docs/reference/events.md and the placeholders of sentence.c match the rows of trace_rows.h, request_rows.h declares each field that a
 verb sends, and the compiler rejects a wrong key or type.
 
 UPDATE=1 writes the tables anew, between the lines "NAME: generated" and "NAME: end".
@@ -147,7 +147,7 @@ def check_compiler() -> list[str]:
 
 
 def main() -> int:
-    checks = [check_page("docs/events.md", event_tables()), check_requests(), check_sentences(), check_compiler()]
+    checks = [check_page("docs/reference/events.md", event_tables()), check_requests(), check_sentences(), check_compiler()]
     for problems in checks:
         for problem in problems:
             print(problem)

@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 MANUAL = "docs/pseudo-cluster.1"
-PERFORMANCE = "docs/performance.md"
+PERFORMANCE = "docs/reference/performance.md"
 
 # For each figure, its places: (file, pattern). The group of the pattern is the value. Each run of white space in a file counts as one space.
 FIGURES = {
@@ -28,29 +28,29 @@ FIGURES = {
     ],
     "reference release": [
         ("tests/support/releases.py", r'REFERENCE = "(3\.\d+)'),
-        ("docs/differences.md", r"reference is a running Apache ZooKeeper (3\.\d+)"),
+        ("docs/reference/differences.md", r"reference is a running Apache ZooKeeper (3\.\d+)"),
         ("docs/apache/protocol.md", r"reference is a running Apache ZooKeeper (3\.\d+)"),
         ("docs/zoo.cfg.5", r"of Apache ZooKeeper (3\.\d+) or earlier"),
         (MANUAL, r"3\.4 to (3\.\d+)"),
     ],
     "version": [("configure.ac", r"AC_INIT\(\[pseudo-cluster\], \[([\d.]+)\]"), ("docs/install.md", r"(?:cluster|zkserver)[-:](\d+\.\d+\.\d+)")],
-    "format of log.db": [("server/store/store_private.h", r"LOG_FORMAT = (\d+)"), ("docs/storage.md", r"\| `format` \| (\d+)")],
-    "format of events.db": [("launcher/history/events/events.h", r"EVENTS_VERSION = (\d+)"), ("docs/events.md", r"user_version` is (\d+)")],
-    "events in the log": [("launcher/history/events/events.h", r"EVENTS(?:_TRAFFIC)?_KEPT = (\d+)"), ("docs/events.md", r"last (\d+) events")],
+    "format of log.db": [("server/store/store_private.h", r"LOG_FORMAT = (\d+)"), ("docs/reference/storage.md", r"\| `format` \| (\d+)")],
+    "format of events.db": [("launcher/history/events/events.h", r"EVENTS_VERSION = (\d+)"), ("docs/reference/events.md", r"user_version` is (\d+)")],
+    "events in the log": [("launcher/history/events/events.h", r"EVENTS(?:_TRAFFIC)?_KEPT = (\d+)"), ("docs/reference/events.md", r"last (\d+) events")],
     "znodes of one atomic import": [
         ("launcher/znodes/replace.c", r"ONCE_OPS = (\d+)"),
-        ("docs/import.md", r"at most (\d+) znodes in total"),
+        ("docs/reference/import.md", r"at most (\d+) znodes in total"),
         (MANUAL, r"more than (\d+) znodes"),
     ],
-    "znodes of one multi": [("launcher/znodes/writer.c", r"BATCH_OPS = (\d+)"), ("docs/import.md", r"up to (\d+) znodes per")],
+    "znodes of one multi": [("launcher/znodes/writer.c", r"BATCH_OPS = (\d+)"), ("docs/reference/import.md", r"up to (\d+) znodes per")],
     "maxClientCnxns": [("docs/zoo.cfg.5", r"maxClientCnxns = (\d+)"), ("docs/troubleshooting.md", r"accepts (\d+) connections")],
     "password of the key stores": [
         ("launcher/cluster/security/security.h", r'STORE_PASSWORD "(\w+)"'),
-        ("docs/secure-clients.md", r"`.jks` files is `(\w+)`"),
+        ("docs/reference/secure-clients.md", r"`.jks` files is `(\w+)`"),
     ],
     "Kerberos realm": [
         ("launcher/cluster/security/kerberos.h", r'KERBEROS_REALM "([A-Z.-]+)"'),
-        ("docs/secure-clients.md", r"client@([A-Z.-]*[A-Z])"),
+        ("docs/reference/secure-clients.md", r"client@([A-Z.-]*[A-Z])"),
         (MANUAL, r"client@([A-Z.-]*[A-Z])"),
     ],
 }

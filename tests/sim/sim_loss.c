@@ -97,7 +97,7 @@ static bool has_no_candidate(const struct sim_server *s)
     return true;
 }
 
-/* Follows docs/storage.md: a member whose data differ is restarted if nobody has its log. */
+/* Follows docs/reference/storage.md: a member whose data differ is restarted if nobody has its log. */
 static void restart_stranded(struct world *w)
 {
     for (struct sim_server *s = w->servers; s < w->servers + w->n_servers; s++) {

@@ -127,7 +127,7 @@ static void judge(struct sweep *sw)
     run_until(w, is_settled, patience(w), rule_name(RULE_SERVES_AGAIN));
     if (!w->violation && check_is_idle(w)) check_trees(w);
     sw->totals->schedules++;
-    /* docs/storage.md: a server with former data can win an election after its restart. */
+    /* docs/reference/storage.md: a server with former data can win an election after its restart. */
     if (w->violation && strncmp(w->violation, RULE_MAJORITY_KEEPS, strlen(RULE_MAJORITY_KEEPS)) != 0)
         report(sw, w->violation);
 }

@@ -45,7 +45,7 @@ logging.getLogger("kazoo").propagate = False
 
 class Connection(kazoo.protocol.connection.ConnectionHandler):
     """Continues to count the requests after a reconnect. kazoo begins again at 1, and may then get the reply to an earlier write
-    (wrong-reply in docs/weak-guarantees.md)."""
+    (wrong-reply in docs/reference/weak-guarantees.md)."""
 
     number = 0
 

@@ -2,7 +2,7 @@
 
 There are two kinds of writers: KazooWriter, a thread with kazoo's client, and CWriter, a process with the Apache C client (cload).
 Both do the same operations below one root. check() writes their records and the final content of a server as a history
-(docs/history.md), which `pseudo-cluster torture --judge` checks."""
+(docs/tools/history.md), which `pseudo-cluster torture --judge` checks."""
 import collections
 import json
 import subprocess

@@ -1,5 +1,5 @@
 /* The event log of a cluster, run/events.db. The supervisor writes it; commands that explain events read it.
- * docs/events.md documents the tables.
+ * docs/reference/events.md documents the tables.
  *
  * A separate thread writes the events, and opens the file only after the first ones have been in the queue for a short
  * time. So the start of a cluster does not wait for it; only events_flush() waits. The file is not synced: if the
@@ -77,7 +77,7 @@ struct events_outage {
     enum outage_cause cause;    /* OUTAGE_NONE if it is not recorded */
 };
 
-/* The results of the clients of a `traffic` process in an interval. docs/events.md describes the fields. Times are in
+/* The results of the clients of a `traffic` process in an interval. docs/reference/events.md describes the fields. Times are in
  * microseconds, by the clock of events. */
 struct events_sample {
     size_t run;                        /* index of the run in the log */

@@ -1,4 +1,4 @@
-/* The tables of events.db, and the migration of earlier versions. docs/events.md documents the tables. */
+/* The tables of events.db, and the migration of earlier versions. docs/reference/events.md documents the tables. */
 #ifndef LAUNCHER_EVENTS_SCHEMA_H
 #define LAUNCHER_EVENTS_SCHEMA_H
 

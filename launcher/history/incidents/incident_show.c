@@ -437,7 +437,7 @@ static json_t *before_json(const struct incident *i, const struct events_log *lo
                   (cut, cut ? json_incref((json_t *)cut) : json_array()));
 }
 
-/* An incident in the output of --json. docs/json.md describes its fields. */
+/* An incident in the output of --json. docs/reference/json.md describes its fields. */
 struct incident_object {
     json_t *steps;
     int64_t incident;

@@ -15,7 +15,7 @@ void incidents_table(struct bytes *b, const struct incident *all, size_t n);
  * for suggested commands. */
 void incident_text(struct bytes *b, const struct incident *i, const struct events_log *log, const char *call);
 
-/* Returns an incident with its events; a new reference. docs/json.md documents the fields. */
+/* Returns an incident with its events; a new reference. docs/reference/json.md documents the fields. */
 json_t *incident_json(const struct incident *i, const struct events_log *log, const char *call);
 
 /* Append a local time, "16:38:14.431144"; put_date() adds the date before it. */

@@ -21,7 +21,7 @@ static char *missed_reason(const struct waiting_fault *f, bool is_covered)
 {
     static const char *const remedies[] = {
         [WAITS_FOR_RECOVERY] =
-            "Change the test so that an election or a synchronisation reaches this step (docs/recovery.md)",
+            "Change the test so that an election or a synchronisation reaches this step (docs/reference/recovery.md)",
         [WAITS_FOR_WRITE] = "Send a write from a client after the fault is set up",
         [WAITS_FOR_REQUEST] = "Set up the fault earlier, or check that its options match the intended request or event",
         [WAITS_FOR_DISK] = "Send a write from a client after the fault is set up"};

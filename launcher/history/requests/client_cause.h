@@ -1,5 +1,5 @@
 /* The causes of the defects that a fault reveals in a client of ZooKeeper, each with its remedy. `explore`, `why`, the
- * reports and docs/weak-guarantees.md take their texts from this table. Pure. */
+ * reports and docs/reference/weak-guarantees.md take their texts from this table. Pure. */
 #ifndef LAUNCHER_CLIENT_CAUSE_H
 #define LAUNCHER_CLIENT_CAUSE_H
 

@@ -16,7 +16,7 @@
 
 /* A cause. It owns all texts except the code. */
 struct why_cause {
-    const char *code;             /* "killed", "paused", "cut", ...; docs/json.md lists them */
+    const char *code;             /* "killed", "paused", "cut", ...; docs/reference/json.md lists them */
     int64_t server;               /* the affected server; NO_SERVER: the whole ensemble */
     int64_t since_us;             /* by the clock of events; 0: unknown */
     const struct events_run *run; /* the run to which since_us belongs; NULL: the last one */

@@ -1,6 +1,6 @@
 /* Explains an event log that carries its own conclusions, because its events are derived from log files. An event with
  * the field `finding` is a cause with its advice and its lines, and the last event of a session has the verdict. This
- * file only arranges them. docs/events.md lists the fields. */
+ * file only arranges them. docs/reference/events.md lists the fields. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

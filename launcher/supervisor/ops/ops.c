@@ -2,7 +2,7 @@
  *
  *   {"cmd":"kill","target":"leader","timeout_ms":30000}
  *
- * Requests of verbs have the fields that docs/json.md lists. The others are:
+ * Requests of verbs have the fields that docs/reference/json.md lists. The others are:
  *
  *   up (n), attach (to, probe), status, down, flush, ui, watch (every_ms, sessions, samples), wait (for; id, role)
  *   reset (name, epoch, unseen), traffic (start, stop)

@@ -120,7 +120,7 @@ const struct command cmd_export = {
     .args = "FILE.json [PATH] [--auth CRED] | --apache DIR",
     .summary = "Export all znodes to JSON or to Apache ZooKeeper's data files.",
     .help = "Reads the files of a local server directly, so ACLs do not restrict the export. PATH selects a subtree. "
-            "FILE.json can be - for standard output. docs/import.md describes the formats.\n",
+            "FILE.json can be - for standard output. docs/reference/import.md describes the formats.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster export all.json\n"

@@ -200,7 +200,7 @@ const struct command cmd_follow = {
              "  pseudo-cluster follow --kill-at quorum-acked set /paid 200\n"
              "  pseudo-cluster follow --path /orders     # the next write of your service\n"
              "\n"
-             "--json prints one object; docs/follow.md lists its fields.\n"
+             "--json prints one object; docs/tools/follow.md lists its fields.\n"
              "\n"
              "Exit codes: 0 the steps are shown, even if the request has failed, 1 failed, 2 usage, 3 the cluster is "
              "not running, 4 there is no such server or write, 5 timeout.\n",

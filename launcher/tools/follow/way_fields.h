@@ -1,4 +1,4 @@
-/* The fields of the JSON objects of `follow`, for FIELD(). docs/follow.md describes those of the result. */
+/* The fields of the JSON objects of `follow`, for FIELD(). docs/tools/follow.md describes those of the result. */
 #ifndef LAUNCHER_WAY_FIELDS_H
 #define LAUNCHER_WAY_FIELDS_H
 

@@ -477,11 +477,11 @@ const struct command cmd_torture = {
     .help = "Starts a temporary ensemble, and injects faults while clients write, read and set watches. Afterwards, "
             "`torture` checks the recorded requests and replies, and the znodes of all servers. It looks for lost or "
             "repeated writes, wrong reads, zxids or events out of order, sessions that end too early or too late, and "
-            "outages. docs/promises.md describes each check.\n"
+            "outages. docs/reference/promises.md describes each check.\n"
             "\n"
             "With --recovery, `torture` makes a server fail at one step of a recovery (an election or a "
             "synchronisation). Afterwards every server must start, serve clients, and have all acknowledged writes. "
-            "docs/recovery.md lists the kinds of recovery and their steps.\n",
+            "docs/reference/recovery.md lists the kinds of recovery and their steps.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster torture --seconds 5m\n"

@@ -3,7 +3,7 @@
  * Each server also has a slow reader. It asks for more data than the server buffers, and then receives slowly for
  * longer than its session timeout, while it sends a small request twice a second. Then it reconnects and closes its
  * session. Until the first fault, the history counts each of its small requests as served, because back pressure must
- * not hide a client (docs/promises.md). A fault may close the connection without the reader detecting that.
+ * not hide a client (docs/reference/promises.md). A fault may close the connection without the reader detecting that.
  *
  * Single-threaded; the caller polls. */
 #ifndef LAUNCHER_TORTURE_OVERLOAD_H

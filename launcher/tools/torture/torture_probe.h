@@ -1,4 +1,4 @@
-/* Clients that test the promises of time (docs/promises.md). The clients of the load are never idle, and select their
+/* Clients that test the promises of time (docs/reference/promises.md). The clients of the load are never idle, and select their
  * servers themselves. A probe stays with one server, so each failed attempt is evidence about that server. It also
  * uses up its session timeout: it is silent, sends one request, disconnects, and returns shortly before the timeout.
  *

@@ -20,7 +20,7 @@ static struct {
 
 static const struct option_row option_rows[] = {
     OPT_FLAG("lines", &given.lines, "print one line per event, even on a terminal"),
-    OPT_SHOWN("json", NULL, "print every kind of event; docs/events.md lists them"),
+    OPT_SHOWN("json", NULL, "print every kind of event; docs/reference/events.md lists them"),
     {0}};
 
 struct seen_leaders {

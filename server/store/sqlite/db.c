@@ -15,7 +15,7 @@
 const struct disk_faults *disk_faults;
 
 static const char *damaged = "the file is damaged: restore it from a backup, or rebuild this server from the other "
-                             "members (docs/storage.md, Rebuilding a member)";
+                             "members (docs/reference/storage.md, Rebuilding a member)";
 
 void store_suggest_fix(const char *text)
 {

@@ -174,7 +174,7 @@ class TheCheckItself(harness.Case):
         self.assertEqual(self.complaints("a", "3", "t1", "t2"), [])
 
     def test_the_example_of_the_documentation(self):
-        with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "history.md")) as f:
+        with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "tools", "history.md")) as f:
             lines = f.read().split("```")[1].strip().splitlines()
         self.assertEqual(judge(json.loads(line) for line in lines), [])
 

@@ -1,4 +1,4 @@
-"""Tests that clients experience each behaviour of docs/weak-guarantees.md, on zkserver and on Apache ZooKeeper.
+"""Tests that clients experience each behaviour of docs/reference/weak-guarantees.md, on zkserver and on Apache ZooKeeper.
 
 Each test repeats an attempt until it has seen the behaviour once. With RATES=1, it makes all attempts, and prints how many have seen it."""
 import concurrent.futures

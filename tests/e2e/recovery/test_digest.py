@@ -32,7 +32,7 @@ def digest(c):
 
 
 def record_sum(zxid, record):
-    """Computes the checksum that docs/storage.md describes."""
+    """Computes the checksum that docs/reference/storage.md describes."""
     total = 0xcbf29ce484222325
     for piece in (struct.pack(">q", zxid), record):
         whole = len(piece) // 8 * 8

@@ -168,8 +168,8 @@ class FailingDisk(DiskCase):
 
 class DamagedFiles(DiskCase):
     def documented_commands(self):
-        """Returns the steps for rebuilding a member from docs/storage.md."""
-        with open(os.path.join(os.path.dirname(__file__), "..", "..", "..", "docs", "storage.md")) as f:
+        """Returns the steps for rebuilding a member from docs/reference/storage.md."""
+        with open(os.path.join(os.path.dirname(__file__), "..", "..", "..", "docs", "reference", "storage.md")) as f:
             block = next(b for b in f.read().split("```")[1::2] if "zkserver rebuild" in b)
         commands = [line[2:].split() for line in block.splitlines() if line.startswith("$ ")]
         self.assertEqual([c[:2] for c in commands], [["zkserver", verb] for verb in ("stop", "rebuild", "start")])
@@ -206,7 +206,7 @@ class DamagedFiles(DiskCase):
 
     @harness.slow
     def test_a_damaged_record_is_named_and_the_member_rebuilt(self):
-        """Rebuilds a member with the commands in docs/storage.md."""
+        """Rebuilds a member with the commands in docs/reference/storage.md."""
         ens = self.ensemble(3).start()
         m = ens.followers()[0]
         root = self.fill(m, 50)
@@ -217,7 +217,7 @@ class DamagedFiles(DiskCase):
         db.commit()
         db.close()
         line = self.refused(m)
-        self.assertRegex(line, r"log\.sqlite\b.*\b0x%x\b.*docs/storage\.md" % zxid)
+        self.assertRegex(line, r"log\.sqlite\b.*\b0x%x\b.*docs/reference/storage\.md" % zxid)
         for command in self.documented_commands():
             status, out, err = self.zkserver(*[m.cfg if word == "zoo.cfg" else word for word in command])
             self.assertEqual(status, 0, out + err)

@@ -1,4 +1,4 @@
-"""Tests the limit for the unsent output of one client (docs/promises.md)."""
+"""Tests the limit for the unsent output of one client (docs/reference/promises.md)."""
 
 import harness
 import launcher_case

@@ -29,7 +29,7 @@ from transcript_player import TOP
 
 PORTS = ("2181", "2182", "2183", "2184", "2666", "2667", "2668", "3666", "3667", "3668", "2888", "3888")
 PROGRAMS = (".py", ".sh", ".java", ".js", ".go", ".c")
-SLOW_PAGES = ("docs/explore", "docs/testing-your-service", "docs/guide")  # they run `explore` or many commands
+SLOW_PAGES = ("docs/tools/explore", "docs/testing-your-service", "docs/guide")  # they run `explore` or many commands
 HOME = "/home/me"  # the path that the pages show for the folder
 TIME = r"\b\d+(?:\.\d+)? (?:us|ms|s|min|h)\b"
 RENEW = os.environ.get("UPDATE") == "times"
@@ -172,7 +172,7 @@ def play_page(path):
     return lambda self: self.play_file(path, read_page, write_page)
 
 
-for pattern in ("*.md", "docs/*.md", "fixtures/*.md", "fixtures/*/*.md"):
+for pattern in ("*.md", "docs/*.md", "docs/*/*.md", "fixtures/*.md", "fixtures/*/*.md"):
     for file in sorted(glob.glob(os.path.join(TOP, pattern))):
         with open(file, encoding="utf-8") as page:
             if any(sign for sign, _, _ in read_page(page.read())):

@@ -1,4 +1,4 @@
-"""Tests every command with --json: it must print one object per line with the fields that docs/json.md lists. An end-to-end test must use
+"""Tests every command with --json: it must print one object per line with the fields that docs/reference/json.md lists. An end-to-end test must use
 every command and option of the help."""
 import json
 import os
@@ -12,8 +12,8 @@ import harness
 import network_case
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-DOCS = os.path.join(HERE, "..", "..", "..", "docs")
-# Commands that print no objects, as docs/json.md says.
+DOCS = os.path.join(HERE, "..", "..", "..", "docs", "reference")
+# Commands that print no objects, as docs/reference/json.md says.
 SCRIPTS = {"cli", "completion", "every", "run"}
 
 
@@ -22,7 +22,7 @@ def quoted(text):
 
 
 class Docs:
-    """The fields according to docs/json.md and docs/events.md."""
+    """The fields according to docs/reference/json.md and docs/reference/events.md."""
 
     def __init__(self):
         with open(os.path.join(DOCS, "json.md")) as f, open(os.path.join(DOCS, "events.md")) as g:

@@ -1,4 +1,4 @@
-"""Tests that `torture` reports a seeded bug for each promise of docs/promises.md, under the rule of that promise."""
+"""Tests that `torture` reports a seeded bug for each promise of docs/reference/promises.md, under the rule of that promise."""
 import harness
 import launcher_case
 from ensemble import seeded_program

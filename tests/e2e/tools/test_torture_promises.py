@@ -1,4 +1,4 @@
-"""Tests that `torture` checks the promises of time (docs/promises.md) on real servers."""
+"""Tests that `torture` checks the promises of time (docs/reference/promises.md) on real servers."""
 import json
 import os
 

@@ -164,7 +164,7 @@ const char *plan_role_name(const struct member *m);
 /* Returns the source of the member's ports, in words. */
 const char *plan_ports_reason(const struct member *m);
 
-/* Returns the object of `up --dry-run --json` (docs/json.md), as a new reference. */
+/* Returns the object of `up --dry-run --json` (docs/reference/json.md), as a new reference. */
 json_t *plan_outline_json(const struct plan_outline *o);
 
 #endif

@@ -17,7 +17,7 @@ struct question {
 void answer_text(struct bytes *b, const struct story *s, const struct events_log *log, const struct question *q);
 /* Appends a table of the sessions that have ended, unless there is none. */
 void answer_sessions(struct bytes *b, const struct story *s, const struct events_log *log);
-/* Returns the whole answer as an object; a new reference. docs/postmortem.md lists its fields. */
+/* Returns the whole answer as an object; a new reference. docs/tools/postmortem.md lists its fields. */
 json_t *answer_json(const struct story *s, const struct events_log *log);
 /* Appends a web page with the answer, a picture and a replay. The events must contain the quoted lines. */
 void answer_page(struct bytes *b, const struct story *s, const struct events_log *log, const struct question *q);

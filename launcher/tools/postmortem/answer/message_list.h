@@ -1,4 +1,4 @@
-/* Presents the groups of warnings and errors with their meanings. docs/postmortem.md lists the fields. Pure. */
+/* Presents the groups of warnings and errors with their meanings. docs/tools/postmortem.md lists the fields. Pure. */
 #ifndef LAUNCHER_MESSAGE_LIST_H
 #define LAUNCHER_MESSAGE_LIST_H
 

@@ -1,5 +1,5 @@
 /* Turns a story into events. An event that is a conclusion, or lacks fields of its kind, has its sentence in the field
- * `inferred`. docs/events.md lists the other fields. */
+ * `inferred`. docs/reference/events.md lists the other fields. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>

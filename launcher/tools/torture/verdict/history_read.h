@@ -1,4 +1,4 @@
-/* Reads a history that another program has recorded, so that the checker of `torture` can verify it. docs/history.md
+/* Reads a history that another program has recorded, so that the checker of `torture` can verify it. docs/tools/history.md
  * describes the format. */
 #ifndef LAUNCHER_HISTORY_READ_H
 #define LAUNCHER_HISTORY_READ_H

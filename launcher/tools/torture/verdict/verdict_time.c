@@ -1,5 +1,5 @@
 /* Rules that depend on time: the lifetime of sessions, and the service during and after faults. They use only the
- * contacts of the clients, the injected faults and the configured limits. docs/promises.md states them. */
+ * contacts of the clients, the injected faults and the configured limits. docs/reference/promises.md states them. */
 #include <inttypes.h>
 #include <stdlib.h>
 

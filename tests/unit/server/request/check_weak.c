@@ -108,7 +108,7 @@ static void put_table(struct bytes *b, const char *title, bool which)
 /* The tables of the page must match the table of the code. `make update` rewrites them. */
 TEST(the_page_has_the_table)
 {
-    static const char path[] = CONFS_DIR "/../docs/weak-guarantees.md", mark[] = "<!-- from lib/control/weak.h: -->\n";
+    static const char path[] = CONFS_DIR "/../docs/reference/weak-guarantees.md", mark[] = "<!-- from lib/control/weak.h: -->\n";
     struct bytes table = {0}, text = {0};
     put_table(&table, "Behaviours under faults", true);
     put_table(&table, "Behaviours that appear at any time", false);
@@ -129,7 +129,7 @@ TEST(the_page_has_the_table)
         fclose(f);
     } else {
         ck_assert_msg(strcmp(begin, (char *)table.data) == 0,
-                      "docs/weak-guarantees.md differs from the tables of the code; run `make update`");
+                      "docs/reference/weak-guarantees.md differs from the tables of the code; run `make update`");
     }
     bytes_free(&table);
     bytes_free(&text);

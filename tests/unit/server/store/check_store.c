@@ -841,7 +841,7 @@ TEST_LOOP(a_damaged_row_is_named, 0, 6)
     ck_assert_uint_eq(loaded.n, 699);
     assert_error_has("log.sqlite");
     assert_error_has("table log, zxid 0x2bc");
-    assert_error_has("docs/storage.md");
+    assert_error_has("docs/reference/storage.md");
 }
 
 /* A log without checksums, like those of older servers. */
