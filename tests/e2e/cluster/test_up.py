@@ -249,6 +249,8 @@ class BesideConfs(Case):
         folder = self.checkout()
         self.ok(folder, "up", "--engine", "apache:1", "--tick", "500ms", "--timeout", "120s")
         self.ok(folder, "down")
+        plan = json.loads(self.ok(folder, "--json", "up", "3", "--dry-run"))
+        self.assertEqual([server["engine"] for server in plan["servers"]], ["zkserver", "zkserver", "apache"])
         self.ok(folder, "up", "--timeout", "120s")
         self.assertEqual((self.servers(folder)["zoo3"]["engine"], self.settings(folder, "zoo3")["tickTime"]), ("apache", "500"))
 

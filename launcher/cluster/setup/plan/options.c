@@ -66,7 +66,7 @@ bool plan_options(struct cluster *c, struct topology *former, const struct plan_
     bool has_options = options->said || r->has_engine, had_changes = former->n_members > 0;
 
     /* The other engine could not read the data. After a change of members, each member has its own engine. */
-    if (r->voters == 0 && !has_options && !had_changes) c->apaches = former->apaches;
+    if (!has_options && !had_changes) c->apaches = former->apaches;
     options->apaches = former->apaches = c->apaches;
 
     /* The changes of `add`, `remove` and `restart` stay, unless the command requests something else. */
