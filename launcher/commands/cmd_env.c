@@ -117,8 +117,8 @@ const struct command cmd_env = {
     .args = "[--shell sh | fish | --client LANGUAGE]",
     .summary = "Print the connection settings for a client, as shell variables or code.",
     .help = "Sets ZOOKEEPER_CONNECT, ZK_HOSTS, ZOOKEEPER_HOSTS and PSEUDO_CLUSTER_DIR. After `up` with --tls, --sasl "
-            "or --kerberos, the output also sets the variables that docs/reference/secure-clients.md describes. The output "
-            "unsets variables that were set for another cluster.\n"
+            "or --kerberos, the output also sets the variables that docs/reference/secure-clients.md describes. The "
+            "output unsets variables that were set for another cluster.\n"
             "\n"
             "After `up --hostnames`, the connect string contains host names. LD_PRELOAD and GODEBUG let programs "
             "resolve these names. ZOOKEEPER_ADDRESSES contains the current IP addresses. ZOOKEEPER_HEADLESS is a "

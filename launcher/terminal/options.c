@@ -67,6 +67,8 @@ void options_put_help(struct bytes *b, const struct option_row *rows)
         const char *preset = r->choices ? strchr(r->choices, ':') : NULL;
         if (preset && preset[1])
             bytes_printf(b, "  %-*s   %s (default: %s)\n", width, name, r->help, preset + 1);
+        else if (r->type == PARAM_TIME && !r->bare_is_seconds)
+            bytes_printf(b, "  %-*s   %s. A number without a unit means milliseconds\n", width, name, r->help);
         else if (*r->name)
             bytes_printf(b, "  %-*s   %s\n", width, name, r->help);
         else

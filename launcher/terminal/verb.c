@@ -50,7 +50,8 @@ static void fill_rows(const struct verb *v, struct option_row *r, const char *ti
                                               .value = "TIME",
                                               .bare_is_seconds = true,
                                               .key_is_ms = true,
-                                              .help = "revert the fault after this time, such as 500ms, 5s or 2m"};
+                                              .help = "revert the fault after this time, such as 500ms, 5s or 2m. A "
+                                                      "number without a unit means seconds"};
     static const struct option_row no_wait = {
         "no-wait", "no_wait", PARAM_FLAG,
         .help = "return when the fault has begun, and do not wait for the reaction of the ensemble"};

@@ -39,7 +39,8 @@ static void suggest_fix(const struct conf *c)
             ? xstrdup("the data is damaged: restore it from a backup")
             : xasprintf(
                   "the data is damaged: restore it from a backup, or run `%s`. That command moves the data aside, so "
-                  "that the next start copies all data from the other servers (docs/reference/storage.md, Rebuilding a member)",
+                  "that the next start copies all data from the other servers (docs/reference/storage.md, Rebuilding a "
+                  "member)",
                   command);
     store_suggest_fix(text);
     free(command);

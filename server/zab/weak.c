@@ -1,5 +1,5 @@
-/* The weak guarantees of Apache ZooKeeper that server/zab reproduces on request (docs/reference/weak-guarantees.md). They change
- * what clients experience. They do not change votes, epochs, logs or commits. */
+/* The weak guarantees of Apache ZooKeeper that server/zab reproduces on request (docs/reference/weak-guarantees.md).
+ * They change what clients experience. They do not change votes, epochs, logs or commits. */
 #include "zab/zab_private.h"
 
 /* --- WEAK_OLD_LEADER --- */

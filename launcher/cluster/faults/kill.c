@@ -108,8 +108,8 @@ const struct fault fault_kill = {
                  "\n"
                  "If --at names a step of a recovery, TARGET can be any server, even one that is down or runs Apache "
                  "ZooKeeper. The targets next-leader and next-follower select the first server that reaches the step "
-                 "in that role. `heal` cancels the pending kill. See docs/reference/recovery.md. The steps of a recovery are "
-                 "listed below (a learner is a follower or an observer).\n" RECOVERY_STEPS(STEP_HELP),
+                 "in that role. `heal` cancels the pending kill. See docs/reference/recovery.md. The steps of a "
+                 "recovery are listed below (a learner is a follower or an observer).\n" RECOVERY_STEPS(STEP_HELP),
          .examples = "kill leader                   # shows the election\n"
                      "kill -9 1 2                   # the same as `kill 1,2`\n"
                      "kill leader --outage 10s      # no leader for 10 seconds\n"

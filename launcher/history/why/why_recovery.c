@@ -1,5 +1,5 @@
-/* Explains what a fault during a recovery has left behind: known defects of Apache ZooKeeper, which docs/reference/recovery.md
- * lists, and the step at which a server has failed. */
+/* Explains what a fault during a recovery has left behind: known defects of Apache ZooKeeper, which
+ * docs/reference/recovery.md lists, and the step at which a server has failed. */
 #include <inttypes.h>
 #include <string.h>
 

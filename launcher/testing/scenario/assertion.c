@@ -296,7 +296,8 @@ static int check_lost_writes(struct condition *w, const struct cluster_status *c
 {
     int64_t least = cluster->lost.count;
     if (!cluster->lost.is_exact && !is_decided(w, least, INT64_MAX)) {
-        const char *reason = "the files and answers of the servers do not prove it (docs/reference/storage.md, \"Lost writes\")";
+        const char *reason =
+            "the files and answers of the servers do not prove it (docs/reference/storage.md, \"Lost writes\")";
         if (cluster->lost.is_pending)
             reason = "a disk has been emptied or replaced, and no leader has been elected since";
         if (!cluster->lost.losses) reason = "an older release has started the cluster";

@@ -510,8 +510,8 @@ const struct command cmd_import = {
     .help =
         "FILE.json (- for standard input) contains the output of `export`, a list of znodes in the same format, or an "
         "object that maps paths to data. In a FOLDER, each file is a znode. If any znode is invalid, nothing is "
-        "imported. Without --merge or --replace, nothing is imported if a znode already exists. docs/reference/import.md "
-        "has the details.\n",
+        "imported. Without --merge or --replace, nothing is imported if a znode already exists. "
+        "docs/reference/import.md has the details.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster import all.json --merge\n"

@@ -108,7 +108,8 @@ static void put_table(struct bytes *b, const char *title, bool which)
 /* The tables of the page must match the table of the code. `make update` rewrites them. */
 TEST(the_page_has_the_table)
 {
-    static const char path[] = CONFS_DIR "/../docs/reference/weak-guarantees.md", mark[] = "<!-- from lib/control/weak.h: -->\n";
+    static const char path[] = CONFS_DIR "/../docs/reference/weak-guarantees.md";
+    static const char mark[] = "<!-- from lib/control/weak.h: -->\n";
     struct bytes table = {0}, text = {0};
     put_table(&table, "Behaviours under faults", true);
     put_table(&table, "Behaviours that appear at any time", false);
