@@ -1,4 +1,4 @@
-"""Follows the section "In C" of docs/testing-your-service.md: Check and Apache's C client, with Automake and CTest."""
+"""Follows the section "In C" of docs/reference/recipes.md: Check and Apache's C client, with Automake and CTest."""
 
 import os
 import re
@@ -11,7 +11,7 @@ import user_project
 from ensemble import program
 from user_project import TOP, replaced
 
-SECTION = (TOP / "docs/testing-your-service.md").read_text(encoding="utf-8").partition("\n## In C\n")[2]
+SECTION = (TOP / "docs/reference/recipes.md").read_text(encoding="utf-8").partition("\n## In C\n")[2]
 CONFIGURE = """
 AC_INIT([service], [1])
 AM_INIT_AUTOMAKE([foreign no-dependencies])

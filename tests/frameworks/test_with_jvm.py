@@ -110,7 +110,7 @@ class Jvm(user_project.Case):
     def test_maven(self):
         self.write_tests()
         self.write_pom(replaced(example("junit5", "xml"), "curator-framework", "curator-recipes"))
-        recipe = re.search(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1]
+        recipe = re.search(r"(?s)```java\n(.*?)```", (TOP / "docs/reference/recipes.md").read_text())[1]
         self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
 
         passed = "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0\n"
@@ -180,7 +180,7 @@ class Jvm(user_project.Case):
     def test_a_registration_that_vanishes(self):
         """The example of the README, which the manual repeats, fails for ServiceDiscovery, and passes for PersistentNode."""
         path = self.prepare("")
-        recipe = re.findall(r"(?s)```java\n(.*?)```", (TOP / "docs/testing-your-service.md").read_text())[1]
+        recipe = re.findall(r"(?s)```java\n(.*?)```", (TOP / "docs/reference/recipes.md").read_text())[1]
         line = user_project.always_example("junit5", "java")
         self.write("ProviderTest.java", replaced(recipe, re.escape(line), line + "zk.await().untilClientsWithPid(ProcessHandle.current().pid());"))
         run = f"java {path} org.junit.platform.console.ConsoleLauncher execute -c ProviderTest"

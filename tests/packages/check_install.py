@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import os
-import re
 import shutil
 import subprocess
 import tempfile
@@ -15,6 +14,7 @@ import machine
 machine.enter()
 
 import harness
+from page_links import dead_links, links
 
 PREFIX = "/opt/ensembles"
 PROGRAMS = [PREFIX + "/bin/" + name for name in ("pseudo-cluster", "zkserver", "zkcli")]
@@ -49,12 +49,9 @@ class Install(harness.Case):
 
     def test_each_link_of_the_installed_manual_has_a_target(self) -> None:
         machine.make("install", "DESTDIR=" + self.root, "prefix=" + PREFIX)
-        links = []
-        for page in Path(self.root).rglob("*.md"):
-            text = re.sub(r"(?s)```.*?```|`[^`\n]*`", "x", page.read_text(encoding="utf-8"))
-            links += [page.parent / link for link in re.findall(r"\]\(([^)#:\s]+)(?:#[^)]*)?\)", text)]
-        self.assertGreater(len(links), 100)
-        self.assertEqual([link for link in links if not link.exists()], [])
+        pages = list(Path(self.root).rglob("*.md"))
+        self.assertGreater(sum(len(links(page)) for page in pages), 100)
+        self.assertEqual(dead_links(pages), [])
 
     def test_libraries_with_the_lgpl_are_shared_or_have_their_notices(self) -> None:
         machine.make("install", "DESTDIR=" + self.root, "prefix=" + PREFIX)

@@ -12,7 +12,12 @@ PERFORMANCE = "docs/reference/performance.md"
 
 # For each figure, its places: (file, pattern). The group of the pattern is the value. Each run of white space in a file counts as one space.
 FIGURES = {
-    "time of up 3": [(PERFORMANCE, r"`up 3` takes (\d+) ms"), ("README.md", r"`up 3` takes (\d+) ms")],
+    "time of the quick tests": [
+        ("README.md", r"take (\d+) minutes"),
+        ("CONTRIBUTING.md", r"quick tests \((\d+) minutes"),
+        ("tests/README.md", r"each command and fault \| (\d+) minutes"),
+        ("bootstrap", r"quick tests, in about (\d+) minutes"),
+    ],
     "up 3 with Apache ZooKeeper": [(PERFORMANCE, r"(\d+) times as long"), ("README.md", r"(\d+) times as long")],
     "electionWait of --pace apache": [
         ("launcher/cluster/topology.c", r"ELECTION_MS = (\d+)"),

@@ -138,7 +138,7 @@ class Hostnames(hostnames_case.Case):
     def test_the_manual_turns_off_the_caches_of_java(self):
         if not shutil.which("javac"):
             self.skipTest("there is no JDK")
-        with open(os.path.join(os.path.dirname(__file__), "..", "..", "..", "docs", "testing-your-service.md")) as f:
+        with open(os.path.join(os.path.dirname(__file__), "..", "..", "..", "docs", "reference", "recipes.md")) as f:
             manual = f.read()
         for name, text in ("Lookup.java", JAVA), ("no-cache", "\n".join(re.findall(r"`(networkaddress\S*)`", manual))):
             with open(os.path.join(self.folder, name), "w") as f:

@@ -29,7 +29,9 @@ from transcript_player import TOP
 
 PORTS = ("2181", "2182", "2183", "2184", "2666", "2667", "2668", "3666", "3667", "3668", "2888", "3888")
 PROGRAMS = (".py", ".sh", ".java", ".js", ".go", ".c")
-SLOW_PAGES = ("docs/tools/explore", "docs/testing-your-service", "docs/guide")  # they run `explore` or many commands
+# The slow pages run `explore` or many commands.
+SLOW_PAGES = ("docs/tools/explore", "docs/testing-your-service", "docs/guide", "docs/reference/recipes")
+APACHE_PAGES = ("docs/everyday",)
 HOME = "/home/me"  # the path that the pages show for the folder
 TIME = r"\b\d+(?:\.\d+)? (?:us|ms|s|min|h)\b"
 RENEW = os.environ.get("UPDATE") == "times"
@@ -38,6 +40,7 @@ SOURCE = re.compile(r"\b(from|of) zoo\d+")  # the server whose files are read ca
 WINNER = re.compile(r"(zoo\d+) +(?:elected by|leads epoch) ")  # the masks of a timeline hide all names, but the pages explain this one
 # On a busy machine, a client pauses more often. Each pause gets faults, which `explore` either tries or lists as left out.
 RUNS = re.compile(r"\d+ faults in \d+(?= runs, about)|(?<=Left out by --faults \()\d+\): killed; session expired; [^;]+(?=; and more)")
+PURGED = re.compile(r"\d+(?= log records)")  # the supervisor repeats its test write on a busy machine
 BOOTSTRAP = '#!/bin/sh\nexec ./pseudo-cluster "$@"\n'  # stands for `./bootstrap up 3`
 
 
@@ -56,7 +59,7 @@ def cut(lines, expected):
     gap = expected.index("...")
     masks = [line_mask(line) for line in lines]
     try:
-        end = masks.index(line_mask(expected[gap - 1])) + 1
+        end = masks.index(line_mask(expected[gap - 1])) + 1 if gap else 0
         begin = masks.index(line_mask(expected[gap + 1]), end) if expected[gap + 1:] else len(lines)
     except ValueError:
         return lines
@@ -81,6 +84,15 @@ def with_numbers_of(old, new):
     return KEPT.sub(lambda m: numbers.pop(0), new) if len(numbers) == len(KEPT.findall(new)) else new
 
 
+def consecutive_ports(count):
+    """Reserves ports without a gap, because `up --port` also uses the ports after the given one."""
+    taken = [ports.take()]
+    while len(taken) < count:
+        port = ports.take()
+        taken = taken + [port] if port == taken[-1] + 1 else [port]
+    return taken
+
+
 class Docs(transcript_player.Player):
     def prepare(self):
         """Creates links to the programs as in a checkout after the build. `bootstrap` has nothing to install or build."""
@@ -89,7 +101,7 @@ class Docs(transcript_player.Player):
             os.symlink(program(name), os.path.join(self.place, name))
         os.symlink(os.path.join(TOP, "docs"), os.path.join(self.place, "docs"))
         os.symlink(os.path.join(TOP, "examples"), os.path.join(self.place, "examples"))
-        self.free_ports = {port: str(ports.take()) for port in PORTS}
+        self.free_ports = dict(zip(PORTS, map(str, consecutive_ports(len(PORTS)))))
         self.save("data/README", pathlib.Path(TOP, "data/README").read_text(encoding="utf-8"))
         for conf in pathlib.Path(TOP, "confs").glob("zoo?.cfg"):
             self.save("confs/" + conf.name, conf.read_text())
@@ -134,8 +146,10 @@ class Docs(transcript_player.Player):
     def test_the_readme_is_short(self):
         self.assertLessEqual(len(pathlib.Path(TOP, "README.md").read_text(encoding="utf-8").split()), 750)
 
-    def test_the_guide_takes_half_an_hour(self):
-        self.assertLessEqual(len(pathlib.Path(TOP, "docs/guide.md").read_text(encoding="utf-8").split()), 6000)
+    def test_the_front_takes_an_hour(self):
+        words = {page.name: len(page.read_text(encoding="utf-8").split()) for page in pathlib.Path(TOP, "docs").glob("*.md")}
+        self.assertLessEqual(words["guide.md"], 4000)
+        self.assertLessEqual(sum(words.values()) - words["design.md"], 11000)
 
     def with_free_ports(self, text):
         return re.sub(r"\b(%s)\b" % "|".join(PORTS), lambda m: self.free_ports[m[0]], text)
@@ -163,13 +177,17 @@ class Docs(transcript_player.Player):
     def comparable(self, command, lines):
         """Masks values that differ between runs."""
         text = re.sub(r"\b\d+\.\d+s\b", "TIME", "\n".join(self.masked(command, "\n".join(lines))))
-        text = RUNS.sub("N", SOURCE.sub(r"\1 zooN", text))
+        text = PURGED.sub("N", RUNS.sub("N", SOURCE.sub(r"\1 zooN", text)))
         winners = WINNER.findall("\n".join(lines))
         return transcript_player.without_order(re.sub(r"\b(PORT\d?|PID|\d{4,})\b", "N", text).split("\n")) + winners
 
 
-def play_page(path):
-    return lambda self: self.play_file(path, read_page, write_page)
+def play_page(path, needs_apache):
+    def test(self):
+        if needs_apache:
+            self.need_apache()
+        self.play_file(path, read_page, write_page)
+    return harness.peers(test) if needs_apache else test
 
 
 for pattern in ("*.md", "docs/*.md", "docs/*/*.md", "fixtures/*.md", "fixtures/*/*.md"):
@@ -177,5 +195,5 @@ for pattern in ("*.md", "docs/*.md", "docs/*/*.md", "fixtures/*.md", "fixtures/*
         with open(file, encoding="utf-8") as page:
             if any(sign for sign, _, _ in read_page(page.read())):
                 name = os.path.relpath(file, TOP)[:-3]
-                test = play_page(file)
+                test = play_page(file, name in APACHE_PAGES)
                 setattr(Docs, "test_" + re.sub(r"\W", "_", name), harness.slow(test) if name in SLOW_PAGES else test)
