@@ -198,7 +198,7 @@ class BesideConfs(Case):
     def test_each_page_starts_its_cluster_in_the_checkout(self):
         folder = self.checkout()
         pages = "".join(read(path) for path in [os.path.join(ROOT, "README.md"), *glob.glob(os.path.join(ROOT, "docs", "**", "*.md"), recursive=True)])
-        commands = {line.strip() for line in re.findall(r"(?:pseudo-cluster |`)(up [-\d][^`#&|;>\n]*)", pages)}
+        commands = {line.strip().replace("@RELEASE", "") for line in re.findall(r"(?:pseudo-cluster |`)(up [-\d][^`#&|;>\n]*)", pages)}
         complete = [c for c in commands if "--like" not in c and not c.endswith("--engine")]
         self.assertGreater(len(complete), 10)
         for command in complete:

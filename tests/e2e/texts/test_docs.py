@@ -97,6 +97,7 @@ class Docs(transcript_player.Player):
     def prepare(self):
         """Creates links to the programs as in a checkout after the build. `bootstrap` has nothing to install or build."""
         self.shell_env["PSEUDO_CLUSTER_DIR"] = self.place
+        self.shell_env.pop("JOBS", None)  # it is meant for tests/run, but the workers of the pages also read it
         for name in ("pseudo-cluster", "zkserver", "zkcli"):
             os.symlink(program(name), os.path.join(self.place, name))
         os.symlink(os.path.join(TOP, "docs"), os.path.join(self.place, "docs"))

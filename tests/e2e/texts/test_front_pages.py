@@ -11,7 +11,8 @@ from pathlib import Path
 import harness
 import launcher_case
 import needs
-from ensemble import wait_for
+from ensemble import DEADLINE, wait_for
+from kazoo.retry import KazooRetry
 from page_links import anchors, dead_links, links
 from transcript_player import TOP
 
@@ -44,7 +45,8 @@ class Links(launcher_case.Case):
         self.assertEqual(tasks - set(links(DOCS / "README.md")), set())
 
     def test_each_generated_example_has_a_page(self) -> None:
-        text = "".join(page.read_text(encoding="utf-8") for page in (Path(TOP, "README.md"), *DOCS.rglob("*.md")))
+        pages = [Path(TOP, "README.md"), *DOCS.rglob("*.md"), *Path(TOP).glob("fixtures/*/README.md")]
+        text = "".join(page.read_text(encoding="utf-8") for page in pages)
         examples = {file.name for file in Path(TOP, "examples").glob("[a-z]*.*")}
         self.assertEqual(examples - set(re.findall(r"<!-- file: (\S+)", text)), {"conftest.py", "order.py"})
 
@@ -84,6 +86,7 @@ class Tables(launcher_case.Case):
                 self.ok(folder, "down")
 
     def inject_and_end(self, folder: str, words: list[str], end: str) -> None:
+        retry = KazooRetry(max_tries=-1, delay=0.02, backoff=1, deadline=DEADLINE)
         needs_hit = end == "after one hit"
         client = self.kazoo(self.status(folder)["connect"]) if needs_hit or "--owner" in words else None
         if client:
@@ -95,13 +98,13 @@ class Tables(launcher_case.Case):
         if end != "by itself":
             self.assertFalse(self.is_whole(folder), words)
         if client and needs_hit:
-            client.retry(client.set, "/orders/a", b"1")
+            retry(client.set, "/orders/a", b"1")
         elif end != "by itself":
             self.ok(folder, *end.strip("`").split())
         wait_for("the end of " + shlex.join(words), lambda: self.is_whole(folder))
 
         if client:
-            client.retry(client.delete, "/locks", recursive=True)
+            retry(client.delete, "/locks", recursive=True)
             harness.end_kazoo(client)
 
     def is_whole(self, folder: str) -> bool:
