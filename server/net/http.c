@@ -247,15 +247,6 @@ static void accept_failed(struct evconnlistener *listener, void *arg)
     if (h) accept_pause(h, strerror(e), socket_accept_remedy(e));
 }
 
-/* evhttp limits the headers and the body. It does not limit the line with the size of a chunk, or the input that
- * arrives while it sends an answer. */
-static void limit_input(struct evbuffer *input, const struct evbuffer_cb_info *info, void *connection)
-{
-    enum { INPUT_MAX = 2 * (HEADERS_MAX + BODY_MAX) };
-    if (info->n_added > 0 && evbuffer_get_length(input) > INPUT_MAX)
-        bufferevent_trigger_event(connection, BEV_EVENT_READING | BEV_EVENT_EOF, BEV_TRIG_DEFER_CALLBACKS);
-}
-
 /* Called for each connection that evhttp has accepted. */
 static struct bufferevent *new_connection(struct event_base *base, void *arg)
 {
@@ -264,8 +255,7 @@ static struct bufferevent *new_connection(struct event_base *base, void *arg)
 
     struct bufferevent *connection = h->config.tls.context ? http_tls_connection(base, &h->config.tls)
                                                            : bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
-    if (connection && h->config.posted_max == 0)
-        evbuffer_add_cb(bufferevent_get_input(connection), limit_input, connection);
+    if (connection) http_limit_input(connection);
     return connection;
 }
 

@@ -39,7 +39,7 @@ struct http_tls {
 struct http_config {
     struct loop *loop;   /* borrowed */
     int32_t idle_ms;     /* timeout for idle connections */
-    int64_t posted_max;  /* largest size of a POST body in bytes; 0: a small default, and all input is limited */
+    int64_t posted_max;  /* largest size of a POST body in bytes; 0: a small default */
     struct http_tls tls; /* context is NULL without TLS */
     void *arg;
     http_request_fn *asked, *posted; /* posted is NULL if POST is not supported */
@@ -68,6 +68,11 @@ struct slice http_posted(const struct http_request *q);
 void http_add_header(struct http_request *q, const char *name, const char *value);
 /* Finds a key in a query string and appends its decoded value. Returns false if the key is missing. */
 bool http_query_get(const char *query, const char *key, struct bytes *value);
+
+/* --- for http.c: the limit of the input (http_input.c) --- */
+
+/* Lets evhttp close a new connection as soon as its unparsed input is too long. A body has only evhttp's own limit. */
+void http_limit_input(struct bufferevent *connection);
 
 /* --- for http.c: a libevent filter for TLS (http_tls.c) --- */
 

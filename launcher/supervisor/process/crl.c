@@ -13,8 +13,9 @@
 #include <unistd.h>
 
 #include "launcher/supervisor/ops/certificates.h"
+#include "launcher/system/http_server.h"
 
-enum { HEADERS_MOST = 16 << 10, BACKLOG = 64 };
+enum { BACKLOG = 64 };
 
 void certificates_revoke(struct supervisor *s)
 {
@@ -69,13 +70,12 @@ void crl_serve(struct supervisor *s)
     if (!s->cluster->list_port) return;
     certificates_revoke(s);
     int fd = listen_on(s->cluster->list_port);
-    struct evhttp *server = fd >= 0 ? evhttp_new(s->base) : NULL;
+    struct evhttp *server = fd >= 0 ? http_server_new(s->base) : NULL;
     if (!server || evhttp_accept_socket(server, fd) != 0) {
         fprintf(stderr, "cannot serve the certificate revocation list on port %u: %s\n", s->cluster->list_port,
                 strerror(errno));
         return;
     }
-    evhttp_set_max_headers_size(server, HEADERS_MOST);
     evhttp_set_max_body_size(server, 0);
     evhttp_set_allowed_methods(server, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD);
     evhttp_set_gencb(server, asked, NULL);

@@ -41,7 +41,6 @@ static void count_free(void *p)
 /* --- a server that answers on demand --- */
 
 enum { POSTED_MAX = 1 << 20 };
-static int64_t posted_max = POSTED_MAX;
 static struct tls_context *tls; /* NULL: without HTTPS */
 
 static struct {
@@ -88,7 +87,7 @@ static void begin(void)
     it.at = found.list[0];
     const struct http_config config = {.loop = it.loop,
                                        .idle_ms = 10000,
-                                       .posted_max = posted_max,
+                                       .posted_max = POSTED_MAX,
                                        .tls = {tls, false},
                                        .asked = on_asked,
                                        .posted = on_asked,
@@ -229,34 +228,75 @@ TEST(nothing_gathers)
 
 CASE("limits", NULL, NULL)
 
-/* evhttp has no limit for the line with the size of a chunk. The client writes until the server closes the
- * connection, so the result does not depend on timing. */
-TEST_LOOP(endless_input_closes_the_connection, 0, 2)
-{
-    enum { PIECE = 4096, PIECES = 2048 };
-    static const char chunked[] = "POST /later HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
-    char piece[PIECE];
-    memset(piece, '0', sizeof piece);
-    posted_max = 0;
-    tls = _i == 0 ? NULL : make_tls();
-    begin();
-    int fd = client("GET /now HTTP/1.1\r\nHost: x\r\n\r\n"), sent = 0;
-    ck_assert_int_eq(write(fd, chunked, strlen(chunked)), (ssize_t)strlen(chunked));
+#define POST    "POST /later HTTP/1.1\r\nHost: x\r\n"
+#define CHUNKED "Transfer-Encoding: chunked\r\n"
 
-    while (sent < PIECES) {
-        ssize_t n = send(fd, piece, sizeof piece, MSG_DONTWAIT);
-        if (n < 0 && errno != EAGAIN) break;
-        sent += n > 0;
+/* Sends a text and then n digits. Returns false if the server has closed the connection. */
+static bool send_digits(int fd, const char *text, size_t n)
+{
+    char piece[4096];
+    memset(piece, '0', sizeof piece);
+    ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
+    while (n > 0) {
+        ssize_t sent = send(fd, piece, n < sizeof piece ? n : sizeof piece, MSG_DONTWAIT);
+        if (sent < 0 && errno != EAGAIN) return false;
+        if (sent > 0) n -= (size_t)sent;
         iterate(2);
     }
-    ck_assert_int_lt(sent, PIECES);
+    return true;
+}
 
-    close(fd);
+/* evhttp has no limit for the input after these texts. Some of them announce a body that evhttp does not wait for. */
+static const char *const unlimited[] = {
+    POST CHUNKED "\r\n",
+    POST CHUNKED "\r\n1\r\nx\r\n",
+    POST "Content-Length: 99999999\r\n" CHUNKED "\r\n",
+    POST CHUNKED "Content-Length: 99999999\r\n\r\n",
+    POST CHUNKED "\r\n9\r\n\r\nfffffff\r\n",
+};
+enum { UNLIMITED = sizeof unlimited / sizeof *unlimited };
+
+/* The client writes until the server closes the connection, so the result does not depend on timing. */
+TEST_LOOP(endless_input_closes_the_connection, 0, 2)
+{
+    tls = _i == 0 ? NULL : make_tls();
+    begin();
+    for (size_t i = 0; i < UNLIMITED; i++) {
+        int fd = client("GET /now HTTP/1.1\r\nHost: x\r\n\r\n");
+        ck_assert_msg(!send_digits(fd, unlimited[i], 8 << 20), "the connection is open after %s", unlimited[i]);
+        close(fd);
+    }
     close(client("GET /now HTTP/1.1\r\nHost: x\r\n\r\n"));
     end();
     tls_context_free(tls);
     tls = NULL;
-    posted_max = POSTED_MAX;
+}
+
+static void answer_largest_body(void)
+{
+    while (!it.waits) loop_iterate(it.loop, true);
+    ck_assert_uint_eq(http_posted(it.waits).len, POSTED_MAX);
+    answer(10);
+}
+
+/* The bodies have the same bytes as an endless line. */
+TEST_LOOP(a_body_has_its_own_limit, 0, 2)
+{
+    tls = _i == 0 ? NULL : make_tls();
+    begin();
+    int fd = client("GET /now HTTP/1.1\r\nHost: x\r\n\r\n");
+    ck_assert(send_digits(fd, POST CHUNKED "\r\n80000\r\n", POSTED_MAX / 2));
+    ck_assert(send_digits(fd, "\r\n80000\r\n", POSTED_MAX / 2));
+    ck_assert(send_digits(fd, "\r\n0\r\n\r\n", 0));
+    answer_largest_body();
+    ck_assert(send_digits(fd, POST "Expect: 100-continue\r\ncontent-length: 1048576\r\n\r\n", POSTED_MAX));
+    answer_largest_body();
+    ck_assert(!send_digits(fd, POST CHUNKED "\r\n", 8 << 20));
+
+    close(fd);
+    end();
+    tls_context_free(tls);
+    tls = NULL;
 }
 
 int main(void)
