@@ -5,6 +5,7 @@
 
 #include <event2/event.h>
 #include <jansson.h>
+#include <sys/types.h>
 
 /* An extension's access to the supervisor. It is a client like the commands. All pointers are borrowed. */
 struct extension_host {
@@ -22,11 +23,15 @@ struct extension {
     void (*begin)(const struct extension_host *host);
     /* Returns the line for the command, a new reference; NULL with *why on failure, which the caller frees. */
     json_t *(*answer)(const struct extension_host *host, const json_t *request, char **why);
+    /* Called for each child of the supervisor that has exited. wait_status is from waitpid(). */
+    void (*reap)(pid_t pid, int wait_status);
     /* Called before the supervisor exits, even if `begin` was not called. */
     void (*end)(void);
 };
 
 /* Registers the extension of all supervisors that this process starts. */
 void extension_register(const struct extension *e);
+/* Calls `reap` of the registered extension, if there is one. */
+void extension_reap(pid_t pid, int wait_status);
 
 #endif

@@ -1,6 +1,6 @@
 // The buttons that run `follow`, and the result of a write in which the leader dies.
 import { showOutcome, withCommands } from "./command_bar.js";
-import { ask, at, html, prose } from "./show.js";
+import { at, html, prose, runTool } from "./show.js";
 import { WayReplay } from "./way_replay.js";
 
 /** @typedef {import("./way_diagram.js").Way} Way */
@@ -30,13 +30,7 @@ const wordsOf = (line) => (line.match(/"[^"]*"|'[^']*'|\S+/g) ?? []).map((word) 
 /** Runs `follow` with these arguments. Rejects with its error message.
  * @param {string[]} words
  * @returns {Promise<Way>} */
-async function runFollow(words) {
-  const answer = await ask("follow", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ words }) });
-  const lines = (await answer.text()).trim().split("\n");
-  const way = lines.find((text) => text.startsWith("{"));
-  if (!way) throw new Error(lines[0].replace(/^pseudo-cluster( follow)?: /, "") || "The command ended without a result.");
-  return JSON.parse(way);
-}
+const runFollow = (words) => runTool("follow", { words });
 
 /** Returns the arguments that repeat a write and kill the leader. A znode can be created only once, so it gets a sequence number.
  * @param {string[]} words

@@ -1,7 +1,7 @@
 // Past incidents: their phases and their events.
 import { drawEvents, drawLanes, isLeaderless } from "./lanes.js";
 import { drawLossBadge, lossesIn } from "./losses.js";
-import { ask, dateAndTime, duration, html, prose, read, timeOfDay } from "./show.js";
+import { ask, dateAndTime, duration, html, prose, read, throwIfFailure, timeOfDay } from "./show.js";
 
 /** The phases of an election, each with its end, as `help timeline` explains them. */
 const PHASES = {
@@ -18,6 +18,7 @@ export const readIncidents = async () => (await read("timeline", { last: SHOWN }
  * beside the file, and this address controls the ensemble. */
 export async function saveIncidents(name) {
   const text = await (await ask("report")).text();
+  throwIfFailure(text.trimEnd().split("\n").at(-1));
   if (!text.startsWith("<!doctype")) throw new Error(text.trim());
   const href = URL.createObjectURL(new Blob([text], { type: "text/html" }));
   html("a", { href, download: `${name}-incidents.html` }).click();

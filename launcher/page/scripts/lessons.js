@@ -1,21 +1,9 @@
 // The lessons of `learn`: a situation, a prediction, and the result on the live ensemble.
 import { drawCopies } from "./follow.js";
 import { readIncidents } from "./incidents.js";
-import { ask, at, html } from "./show.js";
+import { ask, at, html, runTool } from "./show.js";
 
-const post = (body) => ask("learn", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
-
-/** Returns the first line of JSON of the response. Rejects with the command's error message. */
-async function request(body) {
-  const answer = await post(body);
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  let text = "";
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    text += part.value;
-    if (answer.ok && text.startsWith("{") && text.includes("\n")) return JSON.parse(text.split("\n")[0]);
-  }
-  throw new Error(text.trim() || "The command ended without a result.");
-}
+const request = (body) => runTool("learn", body);
 
 /** Opens the lessons in a new tab, on an ensemble of their own. The tab is opened by the click itself, because browsers
  * block later ones. */

@@ -87,24 +87,46 @@ export const ask = (...request) =>
     throw new Gone("the cluster is not running");
   });
 
+/** Throws the error message of a command if this line reports its failure (launcher/tools/ui/relay.c). */
+export function throwIfFailure(line) {
+  if (line.startsWith('{"end":"failed"')) throw new Error(JSON.parse(line).error.trim().replace(/^pseudo-cluster( [\w-]+)?: /gm, ""));
+}
+
+/** Yields the objects that a command prints, in batches. Rejects with its error message after the last batch.
+ * @param {Response} answer */
+async function* batchesOf(answer) {
+  if (!answer.ok) throw new Error((await answer.text()).trim());
+  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  try {
+    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+      const lines = (rest + part.value).split("\n");
+      rest = lines.pop();
+      yield lines.filter(Boolean).map((line) => JSON.parse(line)).filter(({ end }) => end !== "failed");
+      throwIfFailure(lines.at(-1) ?? "");
+    }
+  } finally {
+    reader.cancel().catch(() => {}); // the connection may be closed
+  }
+}
+
 /** Runs a command that reads files and returns its lines of JSON for which keep() returns true, at most `most`. Rejects
  * with its error message.
  * @returns {Promise<any[]>} */
 export async function read(of, more = {}, { most = Infinity, keep = () => true } = {}) {
-  const answer = await ask(`read?${new URLSearchParams({ of, ...more })}`);
-  if (!answer.ok) throw new Error((await answer.text()).trim());
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  const [kept, told] = [[], []];
-  let rest = "";
-  for (let part = await reader.read(); !part.done && kept.length < most; part = await reader.read()) {
-    const lines = (rest + part.value).split("\n");
-    rest = lines.pop();
-    told.push(...lines.filter((line) => line && !line.startsWith("{")));
-    kept.push(...lines.filter((line) => line.startsWith("{")).map((line) => JSON.parse(line)).filter(keep));
+  const kept = [];
+  for await (const batch of batchesOf(await ask(`read?${new URLSearchParams({ of, ...more })}`))) {
+    kept.push(...batch.filter(keep));
+    if (kept.length >= most) break;
   }
-  reader.cancel();
-  if (told.length > 0) throw new Error(told.join("\n"));
   return kept.slice(0, most);
+}
+
+/** Starts `follow` or `learn`, and returns its first line of JSON. The command keeps running. Rejects with its error message. */
+export async function runTool(name, body) {
+  const batches = batchesOf(await ask(name, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }));
+  for (let batch = await batches.next(); !batch.done; batch = await batches.next()) if (batch.value.length > 0) return batch.value[0];
+  throw new Error("The command ended without a result.");
 }
 
 /** Returns the response of a server's AdminServer, or null if there is none. Session ids are converted to strings,

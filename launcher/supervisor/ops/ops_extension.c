@@ -64,6 +64,11 @@ void extension_begin(struct supervisor *s)
     if (extension) extension->begin(&host);
 }
 
+void extension_reap(pid_t pid, int wait_status)
+{
+    if (extension) extension->reap(pid, wait_status);
+}
+
 void extension_end(void)
 {
     if (extension) extension->end();

@@ -17,6 +17,7 @@
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/setup/write/write.h"
+#include "launcher/supervisor/extension.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
@@ -370,5 +371,6 @@ void children_reap(struct supervisor *s)
             if (s->servers[i].pid == pid) ended(&s->servers[i], status);
         }
         kdc_reap(s, pid, status);
+        extension_reap(pid, status);
     }
 }

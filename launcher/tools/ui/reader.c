@@ -42,7 +42,8 @@ static bool fits(const struct ui_reading *r, const char *value)
     return r->made_of ? *value && value[strspn(value, r->made_of)] == '\0' : *value == '/';
 }
 
-int reader_start(const struct evkeyvalq *query, const char *dir, const char *call, char **why)
+int reader_start(struct ui_command *started, const struct evkeyvalq *query, const char *dir, const char *call,
+                 char **why)
 {
     const char *of = evhttp_find_header(query, "of");
     const char *words[WORDS_MOST] = {"pseudo-cluster", "-C", dir, "--json", of};
@@ -61,7 +62,7 @@ int reader_start(const struct evkeyvalq *query, const char *dir, const char *cal
         if (r->option) words[n++] = r->option;
         words[n++] = value;
     }
-    if (known) return reader_run((char **)words, call, why);
+    if (known) return reader_run(started, (char **)words, call, why);
     *why = xstrdup("the parameter `of` must be tree, log, timeline, why or sessions");
     return -1;
 }
@@ -71,32 +72,43 @@ static void set_call(const void *call)
     setenv(CALL_VARIABLE, call, 1);
 }
 
-int reader_run(char **words, const char *call, char **why)
+int reader_run(struct ui_command *started, char **words, const char *call, char **why)
 {
-    int ends[2];
-    if (!spawn_pipe(ends, why)) return -1;
+    int out[2], err[2];
+    if (!spawn_pipe(out, why)) return -1;
+    if (!spawn_pipe(err, why)) {
+        close(out[0]);
+        close(out[1]);
+        return -1;
+    }
+
     char *program = platform_own_program();
     const struct spawn reader = {.argv = words,
                                  .program = program,
-                                 .out = ends[1],
-                                 .err = ends[1],
+                                 .out = out[1],
+                                 .err = err[1],
                                  .ignores_none = true,
                                  .prepare = set_call,
                                  .arg = call};
-    pid_t pid = spawn(&reader, why);
+    *started = (struct ui_command){spawn(&reader, why), out[0], err[0]};
     free(program);
-    close(ends[1]);
-    if (pid < 0) close(ends[0]);
-    return pid < 0 ? -1 : ends[0];
+    close(out[1]);
+    close(err[1]);
+    if (started->pid >= 0) return 0;
+
+    close(out[0]);
+    close(err[0]);
+    return -1;
 }
 
-int reader_start_lesson(const json_t *request, const char *dir, const char *call, char **why)
+int reader_start_lesson(struct ui_command *started, const json_t *request, const char *dir, const char *call,
+                        char **why)
 {
     char number[24];
     const char *part = field_string(request, "part");
     if (json_is_true(json_object_get(request, "open"))) {
         const char *words[] = {"pseudo-cluster", "--json", "learn", "--page", NULL};
-        return reader_run((char **)words, call, why);
+        return reader_run(started, (char **)words, call, why);
     }
     if (strcmp(part, "prepare") != 0 && strcmp(part, "act") != 0) {
         *why = xstrdup("the request body must contain either the field `open`, or the fields `lesson` and `part`; "
@@ -105,7 +117,7 @@ int reader_start_lesson(const json_t *request, const char *dir, const char *call
     }
     snprintf(number, sizeof number, "%d", (int)field_number(request, "lesson", 0));
     const char *words[] = {"pseudo-cluster", "-C", dir, "--json", "learn", number, "--part", part, NULL};
-    return reader_run((char **)words, call, why);
+    return reader_run(started, (char **)words, call, why);
 }
 
 /* Returns whether the page may pass this argument to `follow`. */
@@ -118,7 +130,8 @@ static bool is_follow_argument(const char *word)
     return word && *word != '-';
 }
 
-int reader_start_follow(const json_t *request, const char *dir, const char *call, char **why)
+int reader_start_follow(struct ui_command *started, const json_t *request, const char *dir, const char *call,
+                        char **why)
 {
     enum { FIRST = 5, ARGUMENTS_MOST = 20 };
     const char *words[FIRST + ARGUMENTS_MOST + 1] = {"pseudo-cluster", "-C", dir, "--json", "follow"};
@@ -130,5 +143,5 @@ int reader_start_follow(const json_t *request, const char *dir, const char *call
         const char *word = words[FIRST + i] = json_string_value(json_array_get(arguments, i));
         if (!is_follow_argument(word)) return fail_with(why, "the page does not offer '%s'", word ? word : "");
     }
-    return reader_run((char **)words, call, why);
+    return reader_run(started, (char **)words, call, why);
 }

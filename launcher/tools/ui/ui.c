@@ -20,11 +20,12 @@
 #include "base/xalloc.h"
 #include "launcher/page/lessons.h"
 #include "launcher/page/pages.h"
+#include "launcher/system/http_server.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/tools/ui/ui_private.h"
 
-enum { TOKEN_BYTES = 16, HEADERS_MOST = 16 << 10, BODY_MOST = 64 << 10, VISITS_MOST = 64, HOST_MOST = 32 };
+enum { TOKEN_BYTES = 16, VISITS_MOST = 64, HOST_MOST = 32 };
 
 struct ui {
     struct extension_host host;
@@ -144,19 +145,20 @@ static void answer_read(struct ui *ui, struct evhttp_request *req)
     const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(req));
     struct evkeyvalq asked_for = {0};
     char *why = NULL;
-    int fd = -1;
+    struct ui_command command = {0};
+    int result = -1;
     if (!query || evhttp_parse_query_str(query, &asked_for) != 0)
         why = xstrdup("the query is missing or invalid; it needs the parameter `of`");
     else
-        fd = reader_start(&asked_for, ui->host.dir, ui->call, &why);
+        result = reader_start(&command, &asked_for, ui->host.dir, ui->call, &why);
     evhttp_clear_headers(&asked_for);
-    if (fd < 0) {
+    if (result != 0) {
         answer_text(req, HTTP_BADREQUEST, "Bad Request", why);
         free(why);
         return;
     }
     evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Type", "application/x-ndjson");
-    visit_begin(ui->host.base, req, VISIT_READ, fd, NULL, &ui->visits);
+    ui_relay_begin(ui->host.base, req, command, &ui->visits);
 }
 
 /* Answers with the file of `timeline --html`. */
@@ -164,14 +166,15 @@ static void answer_report(struct ui *ui, struct evhttp_request *req)
 {
     const char *words[] = {"pseudo-cluster", "-C", ui->host.dir, "timeline", "--html", "-", NULL};
     char *why = NULL;
-    int fd = reader_run((char **)words, ui->call, &why);
-    if (fd < 0) {
+    struct ui_command command;
+    int result = reader_run(&command, (char **)words, ui->call, &why);
+    if (result != 0) {
         answer_text(req, HTTP_SERVUNAVAIL, "Service Unavailable", why);
         free(why);
         return;
     }
     evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Type", "text/plain; charset=utf-8");
-    visit_begin(ui->host.base, req, VISIT_READ, fd, NULL, &ui->visits);
+    ui_relay_begin(ui->host.base, req, command, &ui->visits);
 }
 
 /* Answers with the response of a server's AdminServer. name: server id and command, such as "3/connections". */
@@ -274,19 +277,21 @@ static void answer_lessons(struct ui *ui, struct evhttp_request *req)
 
 /* Answers with the output of the command that the body describes: reader_start_lesson() or reader_start_follow(). */
 static void answer_tool(struct ui *ui, struct evhttp_request *req,
-                        int (*start)(const json_t *request, const char *dir, const char *call, char **why))
+                        int (*start)(struct ui_command *started, const json_t *request, const char *dir,
+                                     const char *call, char **why))
 {
     json_t *body = body_of(req);
     char *why = NULL;
-    int fd = start(body, ui->host.dir, ui->call, &why);
+    struct ui_command command;
+    int result = start(&command, body, ui->host.dir, ui->call, &why);
     json_decref(body);
-    if (fd < 0) {
+    if (result != 0) {
         answer_text(req, HTTP_BADREQUEST, "Bad Request", why);
         free(why);
         return;
     }
     evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Type", "application/x-ndjson");
-    visit_begin(ui->host.base, req, VISIT_READ, fd, NULL, &ui->visits);
+    ui_relay_begin(ui->host.base, req, command, &ui->visits);
 }
 
 /* Executes a verb. The body is {"words": "isolate 2 --one-way in"}; only verbs that the page offers are allowed. */
@@ -400,7 +405,8 @@ static struct ui *ui_open(const struct extension_host *host, char **why)
     struct ui *ui = xcalloc(1, sizeof *ui);
     ui->host = *host;
     list_init(&ui->visits.streams);
-    ui->server = evhttp_new(host->base);
+    list_init(&ui->visits.relays);
+    ui->server = http_server_new(host->base);
     bool known = rejoin_read(&ui->rejoin, host->dir);
     int port = ui->server ? listen_on_loopback(ui, ui->rejoin.port) : 0;
     if (port == 0 && ui->server && known) port = listen_on_loopback(ui, 0);
@@ -419,8 +425,6 @@ static struct ui *ui_open(const struct extension_host *host, char **why)
     snprintf(ui->hosts[0], HOST_MOST, "127.0.0.1:%d", port);
     snprintf(ui->hosts[1], HOST_MOST, "localhost:%d", port);
     ui->address = xasprintf("http://%s/%s/", ui->hosts[0], ui->token);
-    evhttp_set_max_headers_size(ui->server, HEADERS_MOST);
-    evhttp_set_max_body_size(ui->server, BODY_MOST);
     evhttp_set_allowed_methods(ui->server, UINT16_MAX);
     evhttp_set_gencb(ui->server, asked, ui);
     return ui;
@@ -496,9 +500,14 @@ static json_t *answer_address(const struct extension_host *host, const json_t *r
     return answer;
 }
 
+static void serve_reap(pid_t pid, int wait_status)
+{
+    if (served) ui_relay_reap(&served->visits, pid, wait_status);
+}
+
 static void serve_end(void)
 {
     if (served) ui_end_redirect(served);
 }
 
-const struct extension ui_extension = {"ui", serve_again, answer_address, serve_end};
+const struct extension ui_extension = {"ui", serve_again, answer_address, serve_reap, serve_end};

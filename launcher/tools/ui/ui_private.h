@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "base/list.h"
 
@@ -19,19 +20,33 @@ enum visit_kind {
     /* The same, but the browser immediately gets 202, and the line is sent as an event to all streams:
      * {"fact":"answer","ticket":...} */
     VISIT_LATER,
-    VISIT_READ, /* the response consists of all data until the end */
 };
 
 /* The pending requests of the page. */
 struct visits {
     size_t n;
     struct list streams; /* the visits of type VISIT_EVENTS */
+    struct list relays;  /* the requests that a command answers */
 };
 
 /* Answers req with the data from fd; takes ownership of fd. ask: a request that is written to fd first, or NULL; the
  * reference is stolen. For VISIT_LATER, it contains the ticket. */
 void visit_begin(struct event_base *base, struct evhttp_request *req, enum visit_kind kind, int fd, json_t *ask,
                  struct visits *all);
+
+/* --- requests whose response is the output of a command (relay.c) --- */
+
+/* A running command, and the descriptors of its standard output and its standard error. */
+struct ui_command {
+    pid_t pid;
+    int out, err;
+};
+
+/* Answers req with the standard output of a command, and takes ownership of its descriptors. If the command fails, the
+ * last line is {"end":"failed","exit":...,"error":...}, with the end of its standard error. */
+void ui_relay_begin(struct event_base *base, struct evhttp_request *req, struct ui_command command, struct visits *all);
+/* Handles the exit of a command. Other processes are ignored. */
+void ui_relay_reap(struct visits *all, pid_t pid, int wait_status);
 
 /* --- tabs that find the page again after `down` and `up` (rejoin.c) --- */
 
@@ -61,21 +76,24 @@ json_t *rejoin_answer(const struct rejoin *r, const char *nonce, const char *tok
  *   of=timeline [last=20] [samples=3m]
  *   of=why [about=zoo3 or a session]
  *
- * Returns a descriptor with its output and error messages; -1 with *why on failure, which the caller frees. call: the
+ * Returns 0 and sets *started; -1 with *why on failure, which the caller frees. call: the
  * command line prefix for suggested commands. */
-int reader_start(const struct evkeyvalq *query, const char *dir, const char *call, char **why);
+int reader_start(struct ui_command *started, const struct evkeyvalq *query, const char *dir, const char *call,
+                 char **why);
 
-/* Starts this program with a command line, terminated by NULL. Returns a descriptor with its output as above. */
-int reader_run(char **words, const char *call, char **why);
+/* Starts this program with a command line, terminated by NULL. Returns as reader_start() does. */
+int reader_run(struct ui_command *started, char **words, const char *call, char **why);
 
 /* Carries out a request of the page: {"open": true} creates an ensemble for lessons with a page of its own, and
- * {"lesson": 2, "part": "prepare" or "act"} runs a part of a lesson on this cluster. Returns a descriptor with the
- * output of the command; -1 with *why on failure, which the caller frees. */
-int reader_start_lesson(const json_t *request, const char *dir, const char *call, char **why);
+ * {"lesson": 2, "part": "prepare" or "act"} runs a part of a lesson on this cluster. Returns as reader_start()
+ * does. */
+int reader_start_lesson(struct ui_command *started, const json_t *request, const char *dir, const char *call,
+                        char **why);
 
 /* Runs `follow` with the arguments in {"words": [...]}. Options that select another cluster are refused. Returns as
  * reader_start_lesson() does. */
-int reader_start_follow(const json_t *request, const char *dir, const char *call, char **why);
+int reader_start_follow(struct ui_command *started, const json_t *request, const char *dir, const char *call,
+                        char **why);
 
 /* --- requests to a server's AdminServer (admin.c) --- */
 

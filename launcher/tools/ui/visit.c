@@ -10,9 +10,8 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
-/* BACKLOG_MOST: a browser is disconnected if more data than this are waiting for it. PIECE: maximum size of a read.
- * Both in bytes. */
-enum { BACKLOG_MOST = 4 << 20, PIECE = 64 << 10 };
+/* A browser is disconnected if more bytes than this are waiting for it. */
+enum { BACKLOG_MOST = 4 << 20 };
 enum { ACCEPTED = 202 }; /* HTTP status; libevent does not define it */
 
 struct visit {
@@ -108,29 +107,9 @@ static void on_lines(struct bufferevent *wire, void *arg)
     }
 }
 
-/* --- bytes --- */
-
-static void on_passed(struct evhttp_connection *c, void *arg)
-{
-    (void)c;
-    struct visit *v = arg;
-    bufferevent_enable(v->wire, EV_READ);
-}
-
-/* Forwards a piece of data. The next one is read when this one has been sent. */
-static void on_bytes(struct bufferevent *wire, void *arg)
-{
-    struct visit *v = arg;
-    struct evbuffer *out = evbuffer_new();
-    bufferevent_disable(wire, EV_READ);
-    bufferevent_read_buffer(wire, out);
-    evhttp_send_reply_chunk_with_cb(v->req, out, on_passed, v);
-    evbuffer_free(out);
-}
-
 /* --- end --- */
 
-/* The supervisor or the command has closed the connection. */
+/* The supervisor has closed the connection. */
 static void on_end(struct bufferevent *wire, short what, void *arg)
 {
     (void)wire;
@@ -190,7 +169,7 @@ void visit_begin(struct event_base *base, struct evhttp_request *req, enum visit
     if (kind == VISIT_LATER) v->ticket = xstrdup(field_string(ask, "ticket"));
     evutil_make_socket_nonblocking(fd);
     v->wire = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
-    bufferevent_setcb(v->wire, kind == VISIT_READ ? on_bytes : on_lines, NULL, on_end, v);
+    bufferevent_setcb(v->wire, on_lines, NULL, on_end, v);
     if (ask) {
         char *text = json_dumps(ask, JSON_COMPACT);
         bufferevent_write(v->wire, text, strlen(text));
@@ -199,6 +178,5 @@ void visit_begin(struct event_base *base, struct evhttp_request *req, enum visit
         json_decref(ask);
     }
     begin_answer(v);
-    bufferevent_setwatermark(v->wire, EV_READ, 0, kind == VISIT_READ ? PIECE : 0);
     bufferevent_enable(v->wire, EV_READ | EV_WRITE);
 }

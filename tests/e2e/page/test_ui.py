@@ -5,6 +5,8 @@ import json
 import os
 import re
 import socket
+import struct
+import urllib.parse
 
 import harness
 import needs
@@ -100,6 +102,17 @@ class Guards(Case):
         self.assertEqual(self.ask("traffic", **headers)[0], 405)
         self.assertEqual(self.objects(folder, "sessions"), [])
 
+    def test_each_http_server_closes_a_connection_with_an_endless_line(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--tls")
+        self.open(folder)
+        with open(os.path.join(folder, "security", "crl.url")) as f:
+            urls = [self.address, f.read().strip(), self.status(folder)["servers"][0]["admin"]]
+        for url in map(urllib.parse.urlsplit, urls):
+            with self.subTest(url.path), socket.create_connection(("127.0.0.1", url.port), timeout=DEADLINE) as s, self.assertRaises(ConnectionError):
+                s.sendall(b"POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n" + b"0" * (16 << 20))
+        self.assertEqual(self.ask()[0], 200)
+
     def test_no_script_but_its_own_files(self):
         self.page()
         status, headers, text = self.ask()
@@ -151,9 +164,28 @@ class Requests(Case):
         self.assertEqual(boot["kind"], "boot")
         self.assertTrue(any(fact["fact"] == "write" and fact.get("says") for fact in boot["facts"]))
         self.assertTrue(json.loads(self.ask("read?of=why")[2])["well"])
-        self.assertIn("/nope", self.ask("read?of=tree&path=/nope")[2])
+        failure = json.loads(self.ask("read?of=tree&path=/nope")[2])
+        self.assertEqual((failure["end"], failure["exit"], "/nope" in failure["error"]), ("failed", 4, True))
         for query in ("", "?of=down", "?of=tree&path=--help", "?of=tree&server=/etc", "?of=why&about=--help", "?of=timeline&last=x"):
             self.assertEqual(self.ask("read" + query)[0], 400, query)
+
+    def test_a_warning_is_no_part_of_an_answer(self):
+        """`sessions` warns about a session that has outlived its client."""
+        folder = self.page()
+        address = self.status(folder)["connect"]
+        with socket.create_connection(address.split(":"), timeout=DEADLINE) as s:
+            s.sendall(struct.pack(">iiqiqi16sb", 45, 0, 0, 30000, 0, 16, b"", 0))
+            self.assertTrue(s.recv(100))
+        successor = self.kazoo(address)
+        wait_for("a warning", lambda: self.pc(folder, "--json", "sessions")[2])
+        rows = [json.loads(line) for line in self.ask("read?of=sessions")[2].splitlines()]
+        self.assertEqual([int(row["session"], 16) for row in rows], [successor.client_id[0]])
+
+    def test_a_tool_reports_its_failure_as_json(self):
+        self.page()
+        for route, body in (("follow", {"words": ["nonsense"]}), ("learn", {"lesson": 99, "part": "act"})):
+            failure = json.loads(self.ask(route, "POST", json.dumps(body), Origin="http://" + self.host, Content_Type="application/json")[2])
+            self.assertEqual((failure["end"], failure["exit"]), ("failed", 2), failure)
 
     def test_events_tell_what_watch_tells_in_words(self):
         folder = self.page(3)
