@@ -5,7 +5,7 @@
 /** @typedef {{zxid: string, text: string, path: string, write: boolean, committed: boolean, gap: boolean, cells: string[]}} Txn
  *   cells: for each log, "logged", "missing", "before", "other" or "unknown". markSyncs() adds "received", "discarded" and "none".
  *   gap: the transactions directly before this one were not read. */
-/** @typedef {{width: number, txn?: Txn, isGap?: boolean, snapshots?: Log[]}} Column A transaction, or the space between two. */
+/** @typedef {{width: number, txn?: Txn, isGap?: boolean, snapshots?: Log[]}} Column A transaction, omitted transactions, or snapshots. */
 
 // Widths in pixels.
 const [SESSION_WIDTH, BETWEEN_WIDTH, LETTER_WIDTH, CELL_PADDING] = [14, 22, 6.7, 14];
@@ -28,7 +28,7 @@ export function labelOf({ text, path, write }) {
   return (VERBS[text.split(" ")[0]] ?? "") + short.join("");
 }
 
-/** Returns the transactions with marks for the last synchronisation of each log. A discarded write that no log contains is inserted.
+/** Returns the transactions with marks for the last synchronisation of each log. A discarded transaction that no log contains is inserted.
  * @param {Txn[]} read
  * @param {(?Sync)[]} syncs In the order of the logs. */
 export function markSyncs(read, syncs) {
@@ -50,13 +50,41 @@ export function markSyncs(read, syncs) {
       let txn = txns.find((other) => other.zxid === zxid && other.path === path);
       if (!txn) {
         const next = txns.findIndex((other) => BigInt(other.zxid) > BigInt(zxid));
-        txn = { zxid, text: `${type} ${path}`, path, write: true, committed: false, gap: txns[next]?.gap ?? false, cells: syncs.map(() => "none") };
+        txn = { zxid, text: `${type} ${path}`, path, write: path !== "", committed: false, gap: txns[next]?.gap ?? false, cells: syncs.map(() => "none") };
         txns.splice(next < 0 ? txns.length : next, 0, txn);
       }
       if (!isLogged(txn.cells[row])) txn.cells[row] = "discarded";
     }
   });
   return txns;
+}
+
+/** Returns the columns that follow a transaction: the snapshots, and a gap wherever transactions are omitted. Snapshots in the middle of
+ * omitted transactions share one column.
+ * @param {Log[]} logs
+ * @param {bigint} from The zxid of that transaction; -1 before the first one.
+ * @param {?bigint} to The zxid of the next transaction that is shown, or null.
+ * @param {boolean} isGap A log has transactions between the two.
+ * @returns {Column[]} */
+function columnsBetween(logs, from, to, isGap) {
+  /** @type {(matches: (zxid: bigint) => boolean) => Column[]} */
+  const snapshotsAt = (matches) => {
+    const snapshots = logs.filter(({ snapshot }) => snapshot !== null && (to === null || BigInt(snapshot) < to) && matches(BigInt(snapshot)));
+    return snapshots.length > 0 ? [{ width: BETWEEN_WIDTH, snapshots }] : [];
+  };
+  /** @param {boolean} isOmitted */
+  const gapIf = (isOmitted) => (isOmitted ? [{ width: BETWEEN_WIDTH, isGap: true }] : []);
+
+  const first = snapshotsAt((zxid) => zxid === from);
+  const middle = snapshotsAt((zxid) => zxid > from && zxid + 1n !== to);
+  const last = snapshotsAt((zxid) => zxid > from && zxid + 1n === to);
+  if (middle.length + last.length === 0) return [...first, ...gapIf(isGap)];
+
+  // A snapshot proves a transaction that no log may have, unless its zxid is the beginning of an epoch.
+  const hasOwnTxn = snapshotsAt((zxid) => zxid > from && BigInt.asUintN(32, zxid) > 0n).length > 0;
+  const endsEarly = to !== null && BigInt.asUintN(32, to) > 1n;
+  const isGapBefore = from < 0n ? isGap && middle.length === 0 : isGap || hasOwnTxn;
+  return [...first, ...gapIf(isGapBefore), ...middle, ...gapIf(middle.length > 0 && (isGap || endsEarly)), ...last];
 }
 
 /** Returns the columns for the chosen transactions, with the snapshots and the gaps between them.
@@ -66,23 +94,14 @@ export function markSyncs(read, syncs) {
 function columnsOf(logs, txns, chosen) {
   /** @type {Column[]} */
   const columns = [];
-  let unplaced = logs.filter(({ snapshot }) => snapshot !== null);
-  /** Adds a column for a gap, or for the snapshots that come before a zxid. Without a zxid, it takes all remaining ones.
-   * @type {(isGap: boolean, limit?: bigint) => void} */
-  const addBetween = (isGap, limit) => {
-    const snapshots = unplaced.filter(({ snapshot }) => limit === undefined || BigInt(snapshot ?? 0) < limit);
-    unplaced = unplaced.filter((log) => !snapshots.includes(log));
-    if (isGap || snapshots.length > 0) columns.push({ width: BETWEEN_WIDTH * (Number(isGap) + Number(snapshots.length > 0)), isGap, snapshots });
-  };
-
+  let previous = -1n;
   txns.forEach((txn, i) => {
     if (!chosen.has(txn)) return;
-    addBetween(txn.gap || (i > 0 && !chosen.has(txns[i - 1])), BigInt(txn.zxid));
+    columns.push(...columnsBetween(logs, previous, BigInt(txn.zxid), txn.gap || (i > 0 && !chosen.has(txns[i - 1]))));
     columns.push({ txn, width: txn.write ? Math.ceil(labelOf(txn).length * LETTER_WIDTH) + CELL_PADDING : SESSION_WIDTH });
-    if (txns[i + 1]?.zxid !== txn.zxid) addBetween(false, BigInt(txn.zxid) + 1n);
+    previous = BigInt(txn.zxid);
   });
-  addBetween(false);
-  return columns;
+  return [...columns, ...columnsBetween(logs, previous, null, false)];
 }
 
 /** @param {Column[]} columns */
