@@ -237,7 +237,7 @@ class CWriter(CProcess):
 
 def history(tree, root, records):
     """Yields the lines of a history with all records, and with the content of one server below root."""
-    yield {"history": 1, "root": root}
+    yield {"history": 1, "root": root, "complete": True}
     for n, _ in enumerate(records):
         yield {"connected": n, "id": n + 1}  # ephemerals are not recorded, so the ids of other sessions are not needed
     events = []

@@ -73,6 +73,14 @@ struct expected expected_any(void)
     return e;
 }
 
+struct expected expected_unknown(int64_t zxid)
+{
+    struct expected e = expected_any();
+    e.may_be_absent = true;
+    e.fields[STAT_CZXID].most = e.fields[STAT_MZXID].most = e.fields[STAT_PZXID].most = zxid;
+    return e;
+}
+
 void expected_apply(struct expected *e, enum change_kind kind, int64_t zxid, int64_t owner, struct range length)
 {
     change(e, kind, 1, range_of(zxid), range_of(owner), length);
@@ -89,6 +97,17 @@ void expected_allow(struct expected *e, enum change_kind kind, int64_t n, struct
     }
     e->may_exist |= other.may_exist;
     e->may_be_absent |= other.may_be_absent;
+}
+
+void expected_allow_children(struct expected *e, int64_t zxid, int64_t staying)
+{
+    struct range *f = e->fields;
+    if (!e->may_exist || !range_contains(f[STAT_OWNER], 0)) return;
+
+    f[STAT_PZXID].most = higher_of(f[STAT_PZXID].most, zxid);
+    f[STAT_CHILDREN] = (struct range){lower_of(f[STAT_CHILDREN].least, staying), INT32_MAX};
+    f[STAT_CVERSION].most = INT32_MAX;
+    f[STAT_SEQUENCE].most = UINT32_MAX;
 }
 
 /* --- replies --- */

@@ -62,11 +62,16 @@ struct expected {
 
 /* Returns a znode that exists and can have any Stat. */
 struct expected expected_any(void);
+/* Returns a znode that can be absent, or the result of any writes up to this zxid. */
+struct expected expected_unknown(int64_t zxid);
 
 /* Applies a change with a known zxid. owner: the ephemeralOwner for a create. length: of the written data. */
 void expected_apply(struct expected *e, enum change_kind kind, int64_t zxid, int64_t owner, struct range length);
 /* Includes the states after up to n changes of this kind within the span. owner: for a create. */
 void expected_allow(struct expected *e, enum change_kind kind, int64_t n, struct span span, struct range owner);
+/* Includes the states after any creates and deletes of children up to this zxid. staying: the number of children that
+ * are certainly not deleted. */
+void expected_allow_children(struct expected *e, int64_t zxid, int64_t staying);
 
 /* A field of a Stat that the model does not allow. */
 struct mismatch {

@@ -174,6 +174,8 @@ struct client_history {
     size_t n_leaders;
     /* The operations have the expected versions, the real data and the zxid of their own reply. A file lacks these. */
     bool has_all_fields;
+    /* Writes may be missing, such as those of a library's lock. `enum coverage` lists the ones that may not. */
+    bool is_partial;
     bool has_acls;          /* ACLs change without a record, and any request may fail with NoAuth */
     int64_t wall_offset_us; /* the time of day minus the monotonic time; 0 if it is unknown or has changed */
 };

@@ -121,7 +121,7 @@ static int choice(struct history_reader *r, const char *key, const char *const *
 
 static bool take_header(struct history_reader *r)
 {
-    static const char *const keys[] = {"history", "root", NULL};
+    static const char *const keys[] = {"history", "root", "complete", NULL};
     int64_t version;
     if (!json_object_get(r->line, "history"))
         return wrong(r, "the first line must be {\"history\": %d, \"root\": PATH}", FORMAT);
@@ -131,7 +131,11 @@ static bool take_header(struct history_reader *r)
                      FORMAT, version);
     const char *root = path_of(r, "root");
     if (!root) return false;
+    const json_t *complete = json_object_get(r->line, "complete");
+    if (complete && !json_is_boolean(complete)) return wrong(r, "'complete' must be true or false");
+
     client_history_init(r->h, strcmp(root, "/") == 0 ? "" : root, 0);
+    r->h->is_partial = !json_is_true(complete);
     r->begun = true;
     return true;
 }

@@ -95,10 +95,20 @@ static void list_writers(struct lines *l)
     }
 }
 
+bool lines_has_writer(const struct lines *l, const char *path, const char *value)
+{
+    const struct writer *w = map_get(&l->by_value, value_key(value));
+    return w && part_fits(w->part, path) && strcmp(w->part->value, value) == 0;
+}
+
 /* Processes a value that was read at a path. Finds the operation that wrote it, stores the zxid of that write, and
  * reports a violation if no operation can have written the value there. */
 static void sight(struct lines *l, const char *path, const char *value, const struct zk_stat *stat, size_t op)
 {
+    /* Only the replay can determine whether a partial history must contain the write. */
+    bool has_writer = lines_has_writer(l, path, value);
+    if (!has_writer && l->h->is_partial) return;
+
     struct verdict *v = l->v;
     struct writer *w = map_get(&l->by_value, value_key(value));
     const struct history_op *o = w ? &l->h->ops[w->op] : NULL;
@@ -106,7 +116,7 @@ static void sight(struct lines *l, const char *path, const char *value, const st
     v->occasions[RULE_READ_WAS_WRITTEN]++;
     v->occasions[RULE_DONE_ONCE]++;
 
-    if (!w || !part_fits(w->part, path) || strcmp(w->part->value, value) != 0) {
+    if (!has_writer) {
         verdict_add(v, RULE_READ_WAS_WRITTEN, proofs, "%s has the data '%s', which no client wrote", path, value);
     } else if (o->outcome == HISTORY_FAILED) {
         verdict_add(v, RULE_REFUSED_HAS_NO_EFFECT, proofs, "%s has '%s'", path, value);
@@ -223,6 +233,8 @@ static struct line *line_of(struct lines *l, const char *path, size_t len)
     struct line *line = xmalloc(sizeof *line);
     *line = (struct line){
         .path = xasprintf("%.*s", (int)len, path), .znode.may_be_absent = true, .present_until = -1, .op = NO_OP};
+    line->coverage = l->h->is_partial ? COVERS_NOTHING : COVERS_ALL;
+    if (l->h->is_partial) line->znode = expected_unknown(0);
     line->next = map_put(&l->by_path, key, line);
     l->all = room_for_next(l->all, l->n, sizeof *l->all);
     l->all[l->n++] = line;

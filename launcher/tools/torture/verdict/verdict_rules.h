@@ -24,6 +24,13 @@ struct proven_changes {
 
 enum presence { NEVER_CREATED, PRESENT, DELETED, DELETED_WITH_SESSION };
 
+/* The writes to a path that a history contains from some zxid on. A partial history begins with COVERS_NOTHING. */
+enum coverage {
+    COVERS_NOTHING,
+    COVERS_UPDATES, /* after a set of a persistent znode: its further sets, and its delete */
+    COVERS_ALL,     /* after a create */
+};
+
 /* The history of one path. */
 struct line {
     struct line *next;   /* next line with the same hash */
@@ -52,6 +59,9 @@ struct line {
     struct line *children, *sibling;     /* a list that includes each PRESENT child */
     bool is_linked;                      /* in that list of its parent */
     size_t stamp;                        /* identifies the last list of children, or tree, that contained it */
+    enum coverage coverage;
+    int64_t covered_zxid;   /* at which COVERS_ALL has begun */
+    int64_t dated_children; /* the dated creates of children minus their dated deletes */
 
     /* The results of the replay, for the watches. */
     struct spans possible[CHANGE_KINDS];
@@ -99,6 +109,8 @@ struct span lines_span(const struct lines *l, size_t op);
 const char *lines_target(const struct lines *l, const struct history_part *p);
 /* Returns whether the zxid of a write is known. Unless the write was rejected, all its paths must be known. */
 bool lines_is_dated(const struct lines *l, size_t op);
+/* Returns whether a request has this value for this path. */
+bool lines_has_writer(const struct lines *l, const char *path, const char *value);
 /* Returns the session with this id, or NULL. */
 const struct history_session *lines_session(const struct lines *l, int64_t id);
 

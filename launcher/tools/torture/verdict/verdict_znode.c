@@ -69,6 +69,20 @@ void part_apply(const struct lines *l, size_t op, const struct history_part *p, 
     if (parent && kind != CHANGE_SET) expected_apply(parent, change_of_parent(kind), l->exact[op], 0, RANGE_ANY);
 }
 
+/* Updates the coverage after a write that has happened within the span. */
+static void cover(struct line *line, enum change_kind kind, struct span span)
+{
+    if (kind == CHANGE_SET && line->coverage == COVERS_NOTHING) line->coverage = COVERS_UPDATES;
+    if (kind == CHANGE_CREATE && line->coverage != COVERS_ALL) {
+        line->coverage = COVERS_ALL;
+        line->covered_zxid = span.until;
+    }
+
+    /* The totals must not expect a create for this delete. */
+    bool may_lack_create = line->coverage != COVERS_ALL || span.after < line->covered_zxid;
+    if (kind == CHANGE_DELETE && may_lack_create) line->sure_deletes--;
+}
+
 void line_write(struct lines *l, struct line *line, size_t op, const struct history_part *p)
 {
     enum change_kind kind = part_change(p);
@@ -80,18 +94,22 @@ void line_write(struct lines *l, struct line *line, size_t op, const struct hist
     line->dated_sets = kind == CHANGE_SET ? line->dated_sets + 1 : 0;
 
     struct span span = lines_span(l, op);
+    cover(line, kind, span);
     spans_add(&line->possible[kind], span);
     if (kind == CHANGE_SET) {
         prove(&line->for_data, span, op);
         return;
     }
     set_presence(line, kind == CHANGE_CREATE ? PRESENT : DELETED, span, op);
-    if (line->parent) spans_add(&line->parent->possible[change_of_parent(kind)], span);
+    if (!line->parent) return;
+    spans_add(&line->parent->possible[change_of_parent(kind)], span);
+    line->parent->dated_children += kind == CHANGE_CREATE ? 1 : -1;
 }
 
 void line_delete_undated(struct lines *l, struct line *line, size_t op)
 {
     struct span span = lines_span(l, op);
+    cover(line, CHANGE_DELETE, span);
     prove_presence(line, false, span, op);
 
     /* The znode can still exist only if it was created after the delete was sent. */
@@ -129,6 +147,7 @@ static void allow_requests(struct line *line, enum change_kind kind, struct span
     line->has_undated_delete |= kind == CHANGE_DELETE;
 
     /* An undated setData fits into many gaps, but happens at most once. */
+    if (line->coverage != COVERS_ALL) return;
     struct range *version = &line->znode.fields[STAT_VERSION];
     int64_t all_sets = line->dated_sets + (int64_t)line->undated[CHANGE_SET].afters.n;
     version->most = higher_of(version->least, lower_of(version->most, all_sets));
@@ -145,6 +164,20 @@ static void allow_changes(const struct lines *l, struct line *line, struct span 
     if (owner) gap.after = higher_of(gap.after, owner->alive);
     line->znode.may_be_absent |= gap.after < gap.until;
     spans_add(&line->possible[CHANGE_DELETE], gap);
+}
+
+/* Allows for the writes in a gap that a partial history may lack. */
+static void allow_unrecorded(struct line *line, struct span gap)
+{
+    bool persists = !line->znode.may_be_absent && range_is(line->znode.fields[STAT_OWNER], 0);
+    if (line->coverage == COVERS_UPDATES && !persists) line->coverage = COVERS_NOTHING;
+    if (line->coverage == COVERS_NOTHING) {
+        line->znode = expected_unknown(gap.until);
+        return;
+    }
+
+    int64_t staying = line->dated_children - (int64_t)line->undated[CHANGE_REMOVE_CHILD].afters.n;
+    expected_allow_children(&line->znode, gap.until, higher_of(staying, 0));
 }
 
 void line_advance(struct lines *l, struct line *line, int64_t zxid)
@@ -166,6 +199,7 @@ void line_advance(struct lines *l, struct line *line, int64_t zxid)
     size_t creates = line->possible[CHANGE_CREATE].afters.n;
     allow_requests(line, CHANGE_CREATE, gap);
     if (line->possible[CHANGE_CREATE].afters.n > creates) allow_changes(l, line, gap);
+    if (l->h->is_partial && gap.after < gap.until) allow_unrecorded(line, gap);
 
     if (line->znode.may_exist) line->present_until = zxid;
     if (line->znode.may_be_absent) line->absent_until = zxid;
@@ -279,6 +313,15 @@ static void report_mismatch(const struct lines *l, const struct line *line, stru
 
 void line_observe_stat(struct lines *l, struct line *line, const struct zk_stat *stat, const char *value, size_t op)
 {
+    if (l->h->is_partial) {
+        /* No request has created "/" and "/zookeeper", and their Stats have other rules. */
+        if (stat->czxid == 0 && line->coverage != COVERS_ALL) return;
+
+        bool needs_writer = line->coverage != COVERS_NOTHING && value && *value;
+        if (needs_writer && !lines_has_writer(l, line->path, value))
+            line_violates(l, line, RULE_READ_WAS_WRITTEN, op, "has the data '%s', which no client wrote", value);
+    }
+
     int64_t known_mzxid = line->znode.fields[STAT_MZXID].least, known_pzxid = line->znode.fields[STAT_PZXID].least;
     struct mismatch m = expected_compare(&line->znode, stat, &l->gaps);
     l->v->reads++;

@@ -142,15 +142,15 @@ TEST(violations_are_found)
     "{'ask':" #op ",'session':" #session ",'op':'get','path':'/t'}\n{'answer':" #op "," reply "}\n"
 
 /* Checks the lines after a create and a set of session 0, whose replies have no zxid. The lines use single quotes. The
- * caller frees the verdict. */
-static struct verdict judge_after_set(const char *lines)
+ * caller frees the verdict. header: further fields of the first line. */
+static struct verdict judge_with_header(const char *header, const char *lines)
 {
-    char *text = xasprintf("{'history':1,'root':'/t'}\n{'connected':0,'id':77}\n{'connected':1,'id':78}\n"
+    char *text = xasprintf("{'history':1,'root':'/t'%s}\n{'connected':0,'id':77}\n{'connected':1,'id':78}\n"
                            "{'ask':0,'session':0,'op':'create','path':'/t','value':'old'}\n"
                            "{'answer':0," OLD_DATA "}\n"
                            "{'ask':1,'session':0,'op':'set','path':'/t','value':'new'}\n"
                            "{'answer':1," NEW_DATA "}\n%s{'end':true}\n",
-                           lines);
+                           header, lines);
     for (char *p = text; *p; p++)
         if (*p == '\'') *p = '"';
     write_file(text, strlen(text));
@@ -163,6 +163,11 @@ static struct verdict judge_after_set(const char *lines)
     verdict_give(&v, &h);
     client_history_free(&h);
     return v;
+}
+
+static struct verdict judge_after_set(const char *lines)
+{
+    return judge_with_header("", lines);
 }
 
 static void assert_one_violation(const char *lines, enum rule rule, const char *text)
@@ -214,6 +219,54 @@ TEST(a_correct_reply_after_a_wrong_one_is_no_violation)
                          RULE_STAT, "dataLength 999, but the same write was also reported with 3");
 }
 
+#define ASK(n, op, path, rest, reply)                                                                                  \
+    "{'ask':" #n ",'session':0,'op':'" op "','path':'" path "'" rest "}\n{'answer':" #n "," reply "}\n"
+#define READ(n, path, value, stat)      ASK(n, "get", path, "", "'result':'ok','value':'" value "','stat':" stat)
+#define WRITE(n, op, path, value, stat) ASK(n, op, path, ",'value':'" value "'", "'result':'ok','stat':" stat)
+#define DELETE(n, path, result)         ASK(n, "delete", path, "", "'result':'" result "'")
+#define TREE(path, value, stat)         "{'tree':1,'path':'" path "','value':'" value "','stat':" stat "}\n"
+
+TEST(only_a_complete_history_must_contain_the_writes_of_a_library)
+{
+    static const char *const cases[] = {
+        /* A lock is taken and released. */
+        READ(2, "/t", "new", "[3,4,1,2,1,1,0,0,3,1,5]") READ(3, "/t", "new", "[3,4,1,2,1,2,0,0,3,0,6]"),
+        /* The test reads the lock. Its release is not the end of the session. */
+        WRITE(2, "create", "/t/a", "a", STAT(5, 5, 0, 0)) READ(3, "/t/lock", "me", STAT(6, 6, 0, 77))
+            ASK(4, "get", "/t/lock", "", "'zxid':7," NO_NODE) READ(5, "/t/lock", "me", STAT(8, 8, 0, 77)),
+        /* The lock's folder remains. */
+        TREE("/t", "new", "[3,4,1,2,1,1,0,0,3,1,5]") TREE("/t/locks", "", STAT(5, 5, 0, 0)),
+        /* The library has created and updated a znode, which the test then uses. */
+        ASK(2, "create", "/t/a", ",'value':'a'", "'result':'NODEEXISTS'"),
+        WRITE(2, "set", "/t/a", "a", STAT(5, 9, 4, 0)) ASK(3, "set", "/t/a", ",'value':'b'", "'result':'unknown'")
+            WRITE(4, "set", "/t/a", "c", STAT(5, 11, 6, 0)),
+        DELETE(2, "/t/a", "ok") WRITE(3, "create", "/t/a", "a", STAT(7, 7, 0, 0)) DELETE(4, "/t/a", "ok")
+            TREE("/t", "new", "[3,4,1,2,1,4,0,0,3,0,8]"),
+        ASK(2, "exists", "/", "", "'result':'ok','zxid':4,'stat':[0,0,0,0,0,0,0,0,0,2,3]"),
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct verdict partial = judge_after_set(cases[i]), complete = judge_with_header(",'complete':true", cases[i]);
+        ck_assert_msg(partial.count == 0, "%zu: %s", i, partial.count ? partial.list[0].text : "");
+        ck_assert_msg(complete.count > 0, "%zu", i);
+        verdict_free(&partial);
+        verdict_free(&complete);
+    }
+}
+
+TEST(a_library_does_not_explain_the_loss_of_a_recorded_write)
+{
+    assert_one_violation(WRITE(2, "set", "/t/a", "a", STAT(5, 6, 1, 0)) WRITE(3, "set", "/t/a", "b", STAT(5, 9, 2, 0))
+                             READ(4, "/t/a", "a", STAT(5, 6, 1, 0)),
+                         RULE_NOTHING_LOST, "mzxid 0x6");
+    assert_one_violation(WRITE(2, "set", "/t/a", "a", STAT(5, 6, 1, 0)) ASK(3, "get", "/t/a", "", "'zxid':9," NO_NODE),
+                         RULE_NOTHING_LOST, "missing");
+    assert_one_violation(WRITE(2, "create", "/t/a", "a", STAT(5, 5, 0, 0))
+                             READ(3, "/t", "new", "[3,4,1,2,1,2,0,0,3,0,9]"),
+                         RULE_STAT, "numChildren 0");
+    assert_one_violation(ASK(2, "set", "/t", ",'value':'b'", "'result':'unknown'") READ(3, "/t", "x", STAT(3, 5, 2, 0)),
+                         RULE_READ_WAS_WRITTEN, "no client wrote");
+}
+
 TEST(what_is_malformed_is_refused_with_its_line)
 {
     static const struct {
@@ -222,6 +275,7 @@ TEST(what_is_malformed_is_refused_with_its_line)
     } cases[] = {
         {"{\"history\": 1", "{\"history\": 2", 1},
         {"\"root\": \"/t\"}", "\"root\": \"t\"}", 1},
+        {"\"root\": \"/t\"}", "\"root\": \"/t\", \"complete\": 1}", 1},
         {"{\"connected\": 1", "{\"connected\": 3", 3},
         {"\"op\": \"create\"", "\"op\": \"creat\"", 4},
         {"\"value\": \"r\"}", "\"valve\": \"r\"}", 4},
