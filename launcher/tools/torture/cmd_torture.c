@@ -481,7 +481,7 @@ const struct command cmd_torture = {
             "\n"
             "With --recovery, `torture` makes a server fail at one step of a recovery (an election or a "
             "synchronisation). Afterwards every server must start, serve clients, and have all acknowledged writes. "
-            "docs/reference/recovery.md lists the kinds of recovery and their steps.\n",
+            "docs/tools/torture.md lists the kinds of recovery.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster torture --seconds 5m\n"

@@ -53,7 +53,8 @@ struct trees *trees_begin(struct client_history *h, const char *top, const char 
     for (size_t i = 0; i < n; i++) {
         struct tree_reader *r = &t->readers[i];
         const char *why;
-        struct zk *zk = zk_open(&(struct zk_config){.hosts = hosts[i], .tls = tls, .timeout = timeout_ms}, &why);
+        struct zk *zk =
+            zk_open(&(struct zk_config){.hosts = hosts[i], .tls = tls, .timeout = timeout_ms, .own = true}, &why);
         *r = (struct tree_reader){.of = t, .syncing = zk != NULL, .failed = !zk};
         r->walk = (struct zk_walk){
             .zk = zk, .requests = WALK_CHILDREN | WALK_DATA, .at_once = SIZE_MAX, .on_reply = on_znode, .arg = r};

@@ -188,6 +188,30 @@ class Whole(Case):
         self.assert_finds("lost-session", "--only", "follower kill", "--jobs", "4")
 
 
+@harness.slow
+class Stalled(Case):
+    def stall(self, command, code):
+        """Runs trials on servers that elect no leader during a pause if their tick is short. They run the shell command first."""
+        server = Path(self.folder, "server")
+        server.write_text(f"""#!/bin/sh
+grep -qx tickTime=50 confs/zoo1.cfg || exec {shlex.quote(program("zkserver"))} "$@"
+{command}
+exec {shlex.quote(seeded_program("waits-for-all", "zkserver"))} "$@"
+""")
+        server.chmod(0o755)
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
+        return self.torture("--only", "DIFF leader elected pause", code=code)
+
+    def test_a_trial_that_fails_only_with_the_short_tick_is_repeated(self):
+        [cell], summary = self.stall(":", code=0)
+        self.assertEqual((summary["passed"], summary["repeated"]), (1, 1))
+        self.assertTrue(cell["repeated_after"])
+
+    def test_a_repetition_hides_no_loss(self):
+        [cell], summary = self.stall("mkdir -p data/zoo1/damaged-1", code=1)
+        self.assertEqual((cell["violation"], summary["repeated"]), ("data-replaced", 0))
+
+
 @harness.peers
 class Apache(Case):
     def test_the_steps_of_a_leader_and_of_a_log_are_found(self):

@@ -14,7 +14,8 @@ enum { REPLY_WITHIN_MS = 10 * 1000 }; /* for the requests that block */
 
 /* --- connections --- */
 
-/* session: an existing session to resume, or 0. */
+/* session: an existing session to resume, or 0. It is a session of the launcher, because the search for the process of
+ * another client would take most of a server's time on a busy machine. */
 static struct zk *connect_to(const struct rig *r, const struct rig_server *v, int64_t session)
 {
     const char *why, *colon = strrchr(v->address, ':');
@@ -23,6 +24,7 @@ static struct zk *connect_to(const struct rig *r, const struct rig_server *v, in
                                                 .port = (uint16_t)atoi(colon + 1),
                                                 .session = session,
                                                 .timeout = RIG_SESSION_MS,
+                                                .own = true,
                                                 .tls = cluster_tls(&r->ensemble.cluster)},
                             &why);
     free(host);

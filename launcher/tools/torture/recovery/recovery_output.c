@@ -22,7 +22,7 @@
 
 /* The fields of a trial in the output of --json. */
 struct trial_object {
-    const char *fact, *cell, *kind, *result, *violation, *text, *detail, *again, *kept;
+    const char *fact, *cell, *kind, *result, *violation, *text, *detail, *again, *kept, *repeated_after;
     int64_t acknowledged, took_us, slowest_recovery_us;
     json_t *faults;
 };
@@ -38,7 +38,7 @@ static const struct {
 struct recovery_output {
     const struct recovery_options *o;
     json_t **cells; /* the results by the index of the cell; NULL if it was not tried */
-    size_t counts[TRIAL_RESULTS], n_done;
+    size_t counts[TRIAL_RESULTS], n_done, n_repeated;
     const json_t *slowest; /* the cell with the longest recovery, or NULL */
     json_t *findings; /* the set of failures that have been printed */
     int64_t began_us, shown_us;
@@ -69,6 +69,14 @@ static void put_finding(struct bytes *b, const struct cell *c, const struct tria
     bytes_printf(b, "%s", t->problem.text);
 }
 
+char *trial_failure_text(const struct cell *c, const struct trial *t)
+{
+    struct bytes b = {0};
+    put_finding(&b, c, t);
+    bytes_printf(&b, " (%s)", t->problem.detail);
+    return bytes_text(&b);
+}
+
 /* An element of `faults` in a trial. */
 struct trap_object {
     const char *role, *step, *fault;
@@ -97,6 +105,7 @@ json_t *trial_json(const struct cell *c, const struct trial *t, int64_t took_us,
                          (detail, failed ? t->problem.detail : ""), (acknowledged, t->acknowledged), (took_us, took_us),
                          (kept, kept));
     if (t->slowest_us > 0) FIELD_SET(all, trial_object, slowest_recovery_us, t->slowest_us);
+    if (t->stall) FIELD_SET(all, trial_object, repeated_after, t->stall);
     bytes_free(&name);
     bytes_free(&text);
     return all;
@@ -209,6 +218,7 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
     out->cells[index] = cell;
     out->counts[result]++;
     out->n_done++;
+    out->n_repeated += *FIELD(cell, trial_object, repeated_after) != '\0';
     if (FIELD(cell, trial_object, slowest_recovery_us) > FIELD(out->slowest, trial_object, slowest_recovery_us))
         out->slowest = cell;
     bool is_news = result == TRIAL_FAILED && is_new_finding(out, cell);
@@ -222,6 +232,11 @@ void output_add(struct recovery_output *out, size_t index, json_t *cell)
         progress_hide();
         print_finding(cell);
     }
+}
+
+bool output_has_failure(const struct recovery_output *out)
+{
+    return out->counts[TRIAL_FAILED] > 0;
 }
 
 struct recovery_output *output_new(const struct recovery_options *o)
@@ -331,6 +346,7 @@ static void put_counts(struct bytes *b, const struct recovery_output *out)
     put_duration(b, clock_us() - out->began_us);
     bytes_printf(b, ": %zu passed, %zu failed", out->counts[TRIAL_PASSED], out->counts[TRIAL_FAILED]);
     if (out->counts[TRIAL_NOT_REACHED]) bytes_printf(b, ", %zu not reached", out->counts[TRIAL_NOT_REACHED]);
+    if (out->n_repeated) bytes_printf(b, "; %zu repeated alone", out->n_repeated);
     if (untried) bytes_printf(b, "; %zu not tried", untried);
 }
 
@@ -347,6 +363,17 @@ static void put_misses(struct bytes *b, const struct recovery_output *out)
     }
 }
 
+static void put_repetitions(struct bytes *b, const struct recovery_output *out)
+{
+    for (size_t i = 0; i < out->o->cells.n; i++) {
+        const char *stall = FIELD(out->cells[i], trial_object, repeated_after);
+        if (!*stall) continue;
+        char *line = xasprintf("repeated alone: %s: %s", FIELD(out->cells[i], trial_object, cell), stall);
+        put_wrapped(b, line, 0, 2);
+        free(line);
+    }
+}
+
 static void print_summary(const struct recovery_output *out)
 {
     struct bytes b = {0};
@@ -359,6 +386,7 @@ static void print_summary(const struct recovery_output *out)
     for (int i = 0; i < faults.n; i++) bytes_printf(&b, "%s %s", i ? "," : "", step_fault_name(faults.all[i]));
     bytes_printf(&b, ".\n. passed   X failed   - step not reached   ? not tried\n\n");
     put_misses(&b, out);
+    put_repetitions(&b, out);
     if (out->slowest) {
         bytes_printf(&b, "slowest recovery: ");
         put_duration(&b, FIELD(out->slowest, trial_object, slowest_recovery_us));
@@ -372,7 +400,7 @@ static void print_summary(const struct recovery_output *out)
 /* The last line of --json. */
 struct recovery_summary_line {
     const char *fact, *engine, *slowest_cell;
-    int64_t servers, seed, passed, failed, not_reached, untried;
+    int64_t servers, seed, passed, failed, not_reached, untried, repeated;
     int64_t took_us, slowest_recovery_us;
 };
 
@@ -383,7 +411,7 @@ static void print_summary_json(const struct recovery_output *out)
         OBJECT(recovery_summary_line, (fact, "recovery-summary"), (engine, o->rig.engine ? o->rig.engine : "zkserver"),
                (servers, o->rig.voters), (seed, o->seed), (passed, out->counts[TRIAL_PASSED]),
                (failed, out->counts[TRIAL_FAILED]), (not_reached, out->counts[TRIAL_NOT_REACHED]),
-               (untried, o->cells.n - out->n_done), (took_us, clock_us() - out->began_us));
+               (untried, o->cells.n - out->n_done), (repeated, out->n_repeated), (took_us, clock_us() - out->began_us));
     if (out->slowest)
         FIELDS_SET(all, recovery_summary_line, (slowest_cell, FIELD(out->slowest, trial_object, cell)),
                    (slowest_recovery_us, FIELD(out->slowest, trial_object, slowest_recovery_us)));

@@ -56,6 +56,11 @@ bool rig_has_recovered(const struct rig *r)
     return rig_leader(r) != 0;
 }
 
+bool rig_has_short_tick(const struct rig *r)
+{
+    return r->tick_us < JVM_TICK_MS * INT64_C(1000);
+}
+
 int rig_crashed(const struct rig *r)
 {
     for (int id = 1; id <= r->n; id++)

@@ -96,6 +96,8 @@ int rig_crashed(const struct rig *r);
 bool rig_runs(const struct rig *r, int id);
 /* Returns true if there is a leader, and each such server serves. */
 bool rig_has_recovered(const struct rig *r);
+/* Returns true if the timeouts are shorter than with `is_patient`, so that a busy machine can cause them. */
+bool rig_has_short_tick(const struct rig *r);
 /* Returns true if the server runs, is neither paused nor isolated, and serves. */
 bool rig_serves(const struct rig *r, int id);
 

@@ -27,7 +27,9 @@ enum {
     WORKERS_MOST = 64, /* the limit of --jobs */
 };
 
-/* --- a worker: it reads the index of a cell, and answers with a line of JSON --- */
+/* --- a worker: it reads the index of a cell, and answers with a line of JSON ---
+ *
+ * Before that, it may send an empty line to request a turn in which no other trial runs. The reply is a bool. */
 
 static bool has_step_since(const struct incident *i, const struct events_log *log, int64_t since_us)
 {
@@ -65,24 +67,65 @@ struct trial_incidents {
     json_t *incidents;
 };
 
-/* Returns the result of a cell, a new reference; NULL if the ensemble does not start. */
-static json_t *try_cell(struct rig *r, const struct recovery_options *o, const struct cell *c)
+/* Runs a trial until its fault has struck. *is_patient: the trial has its own ensemble, with longer timeouts; it
+ * becomes true if the trial needs one. Returns false, with an empty trial, if the ensemble does not start. */
+static bool attempt_cell(struct trial *t, struct rig *r, const struct recovery_options *o, const struct cell *c,
+                         bool *is_patient)
 {
     enum rig_shape shape = trial_shape(c);
-    int64_t began_us = clock_us();
-    struct trial t = {.result = TRIAL_NOT_REACHED};
-    bool is_alone = false; /* the trial has its own ensemble, with longer timeouts */
-    for (int attempt = 0; attempt < (c->second.step ? 1 : ATTEMPTS) && t.result == TRIAL_NOT_REACHED; attempt++) {
-        trial_free(&t);
-        is_alone = !o->rig.has_jvm && (attempt > 0 || trial_needs_new_ensemble(c));
-        if (is_alone || r->shape != shape || r->trials >= TRIALS_MOST) rig_close(r, false);
-        if (r->n == 0 && rig_open(r, &o->rig, shape, is_alone) != 0) return NULL;
-        trial_run(&t, r, c);
+    for (int attempt = 0; attempt < (c->second.step ? 1 : ATTEMPTS); attempt++) {
+        trial_free(t);
+        *t = (struct trial){0};
+        *is_patient |= !o->rig.has_jvm && (attempt > 0 || trial_needs_new_ensemble(c));
+        if (*is_patient || r->shape != shape || r->trials >= TRIALS_MOST) rig_close(r, false);
+        if (r->n == 0 && rig_open(r, &o->rig, shape, *is_patient) != 0) return false;
+
+        trial_run(t, r, c);
+        if (t->result != TRIAL_NOT_REACHED) break;
     }
+    return true;
+}
+
+/* Waits until no other trial runs. Returns false if the parent refuses that. */
+static bool await_turn(struct rig *r, int fd)
+{
+    if (write(fd, "\n", 1) != 1) return false;
+
+    /* The events of the servers must still be read. */
+    struct pollfd parent = {.fd = fd, .events = POLLIN};
+    r->is_quiet = true;
+    while (poll(&parent, 1, 0) == 0 && rig_pass(r, r->tick_us)) continue;
+    r->is_quiet = false;
+
+    bool is_granted = false;
+    return read(fd, &is_granted, sizeof is_granted) == sizeof is_granted && is_granted;
+}
+
+/* Returns the result of a cell, a new reference; NULL if the ensemble does not start. fd: leads to the parent. */
+static json_t *try_cell(struct rig *r, const struct recovery_options *o, const struct cell *c, int fd)
+{
+    int64_t began_us = clock_us();
+    struct trial t = {0};
+    bool is_patient = false;
+    if (!attempt_cell(&t, r, o, c, &is_patient)) return NULL;
+
+    /* Servers that get too little processor time miss their pings, and elect again and again. Their data are checked
+     * before the repetition, which must not hide a loss. */
+    bool may_be_starved = t.result == TRIAL_FAILED && t.problem.kind == VIOLATED_SERVICE && rig_has_short_tick(r);
+    if (may_be_starved && await_turn(r, fd) && trial_has_only_stalled(&t, r, c)) {
+        char *stall = trial_failure_text(c, &t);
+        is_patient = true;
+        if (!attempt_cell(&t, r, o, c, &is_patient)) {
+            free(stall);
+            return NULL;
+        }
+        t.stall = stall;
+    }
+
     bool keeps = o->keep && t.result == TRIAL_FAILED;
     json_t *result = trial_json(c, &t, clock_us() - began_us, keeps ? r->ensemble.cluster.dir : NULL);
     if (o->html && t.result != TRIAL_UNTRIED) FIELD_SET(result, trial_incidents, incidents, incidents_of(r, &t));
-    if (is_alone || t.result == TRIAL_FAILED) rig_close(r, keeps);
+    if (is_patient || t.result == TRIAL_FAILED) rig_close(r, keeps);
     trial_free(&t);
     return result;
 }
@@ -92,7 +135,7 @@ __attribute__((noreturn)) static void work(const struct recovery_options *o, int
     struct rig rig = {0};
     bool goes_on = true;
     for (size_t index; goes_on && read(fd, &index, sizeof index) == sizeof index;) {
-        json_t *result = try_cell(&rig, o, &o->cells.all[index]);
+        json_t *result = try_cell(&rig, o, &o->cells.all[index], fd);
         char *line = result ? json_dumps(result, JSON_COMPACT) : NULL;
         goes_on = line && dprintf(fd, "%s\n", line) > 0 && !*o->rig.interrupts;
         free(line);
@@ -104,7 +147,10 @@ __attribute__((noreturn)) static void work(const struct recovery_options *o, int
 
 /* --- the parent --- */
 
+enum worker_state { WORKER_IDLE, WORKER_RUNNING, WORKER_AWAITS_TURN, WORKER_HAS_TURN, WORKER_DISMISSED };
+
 struct worker {
+    enum worker_state state;
     pid_t pid;
     int fd; /* -1 after it has no more work */
     size_t cell;
@@ -127,6 +173,7 @@ static void dismiss(struct pool *p, struct worker *w)
 {
     close(w->fd);
     w->fd = -1;
+    w->state = WORKER_DISMISSED;
     p->busy--;
 }
 
@@ -138,6 +185,7 @@ static bool has_work(const struct pool *p)
 static void assign(struct pool *p, struct worker *w)
 {
     bool goes_on = has_work(p);
+    w->state = WORKER_RUNNING;
     if (goes_on) w->cell = p->next++;
     if (!goes_on || write(w->fd, &w->cell, sizeof w->cell) != sizeof w->cell) dismiss(p, w);
 }
@@ -166,6 +214,39 @@ static void start_worker(struct pool *p)
     assign(p, &p->workers[p->n++]);
 }
 
+/* Returns the first worker in this state, or NULL. */
+static struct worker *worker_in(struct pool *p, enum worker_state state)
+{
+    for (size_t i = 0; i < p->n; i++)
+        if (p->workers[i].state == state) return &p->workers[i];
+    return NULL;
+}
+
+static void answer_turn(struct pool *p, struct worker *w, bool is_granted)
+{
+    w->state = is_granted ? WORKER_HAS_TURN : WORKER_RUNNING;
+    if (write(w->fd, &is_granted, sizeof is_granted) != sizeof is_granted) {
+        p->is_broken |= !*p->o->rig.interrupts;
+        dismiss(p, w);
+    }
+}
+
+/* Grants the next turn, or assigns cells if no worker needs a turn. */
+static void schedule(struct pool *p)
+{
+    /* After a failure, no repetition can change the verdict. Those of a defective server would take hours. */
+    bool grants = !output_has_failure(p->output);
+    for (struct worker *w; (w = worker_in(p, WORKER_AWAITS_TURN));) {
+        if (grants && (worker_in(p, WORKER_RUNNING) || worker_in(p, WORKER_HAS_TURN))) return;
+        answer_turn(p, w, grants);
+    }
+    if (worker_in(p, WORKER_HAS_TURN) || !worker_in(p, WORKER_IDLE)) return;
+
+    for (struct worker *w; (w = worker_in(p, WORKER_IDLE));) assign(p, w);
+    /* The first worker runs alone until now, so that a problem with the start is reported only once. */
+    while (p->n < p->wanted && has_work(p)) start_worker(p);
+}
+
 static void receive(struct pool *p, struct worker *w)
 {
     enum { PIECE = 1 << 16 };
@@ -178,11 +259,11 @@ static void receive(struct pool *p, struct worker *w)
     }
     bytes_grew(&w->in, (size_t)got);
     if (w->in.data[w->in.len - 1] != '\n') return;
-    output_add(p->output, w->cell, json_loadb((const char *)w->in.data, w->in.len, 0, NULL));
+
+    w->state = w->in.len == 1 ? WORKER_AWAITS_TURN : WORKER_IDLE;
+    if (w->state == WORKER_IDLE)
+        output_add(p->output, w->cell, json_loadb((const char *)w->in.data, w->in.len, 0, NULL));
     bytes_clear(&w->in);
-    assign(p, w);
-    /* The first worker runs alone until now, so that a problem with the start is reported only once. */
-    while (p->n < p->wanted && has_work(p)) start_worker(p);
 }
 
 static void collect(struct pool *p)
@@ -199,6 +280,7 @@ static void collect(struct pool *p)
         for (size_t i = 0; i<n && * p->stops> 1; i++) kill(p->workers[i].pid, SIGKILL);
         for (size_t i = 0; i < n && ready > 0; i++)
             if (fds[i].revents) receive(p, &p->workers[i]);
+        schedule(p);
         output_progress(p->output);
     }
 }

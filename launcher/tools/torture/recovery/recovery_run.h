@@ -1,4 +1,4 @@
-/* Tries a fault at each step of each kind of recovery, for `torture --recovery`. docs/reference/recovery.md describes it.
+/* Tries a fault at each step of each kind of recovery, for `torture --recovery`. docs/tools/torture.md describes it.
  *
  *   recovery_cell.h     the combinations, which are called cells
  *   recovery_trial.h    the schedule of one cell

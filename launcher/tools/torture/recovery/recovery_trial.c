@@ -478,6 +478,15 @@ bool trial_needs_new_ensemble(const struct cell *c)
     return c->kind == KIND_DIFFERS || c->kind == KIND_LARGE || c->kind == KIND_BUSY;
 }
 
+static void check_ensemble(struct violation *v, struct rig *r, const struct cell *c, bool is_restored)
+{
+    /* If all servers serve, wrong data can be the reason why writes fail. */
+    if (is_restored || all_serve(r)) check_data(v, r, is_restored);
+    if (!is_restored && v->kind == VIOLATED_NONE) check_servers(v, r);
+    rig_settle(r); /* a status completes the verdict on lost writes */
+    if (v->kind == VIOLATED_NONE) check_disks(v, r, c->kind == KIND_DIFFERS);
+}
+
 void trial_run(struct trial *result, struct rig *r, const struct cell *c)
 {
     struct running_trial t = {.result = result, .rig = r, .cell = c};
@@ -487,11 +496,7 @@ void trial_run(struct trial *result, struct rig *r, const struct cell *c)
     bool as_planned =
         rig_wait(r, running_ones_serve, 0) && rig_write(r) && kinds[c->kind].prepare(&t) && recover(&t) && swap(&t);
     bool is_restored = (as_planned || result->missed) && restore(r);
-    /* If all servers serve, wrong data can be the reason why writes fail. */
-    if (is_restored || all_serve(r)) check_data(&result->problem, r, is_restored);
-    if (!is_restored && result->problem.kind == VIOLATED_NONE) check_servers(&result->problem, r);
-    rig_settle(r); /* a status completes the verdict on lost writes */
-    if (result->problem.kind == VIOLATED_NONE) check_disks(&result->problem, r, c->kind == KIND_DIFFERS);
+    check_ensemble(&result->problem, r, c, is_restored);
     result->acknowledged = r->acknowledged;
     result->slowest_us = r->slowest_us;
     result->result = *r->o->interrupts                       ? TRIAL_UNTRIED
@@ -500,8 +505,25 @@ void trial_run(struct trial *result, struct rig *r, const struct cell *c)
                                                              : TRIAL_PASSED;
 }
 
+bool trial_has_only_stalled(struct trial *t, struct rig *r, const struct cell *c)
+{
+    struct violation later = {0};
+    check_ensemble(&later, r, c, restore(r));
+    if (later.kind == VIOLATED_NONE) return true;
+
+    if (*r->o->interrupts) t->result = TRIAL_UNTRIED;
+    if (later.kind == VIOLATED_SERVICE) {
+        violation_free(&later);
+    } else {
+        violation_free(&t->problem);
+        t->problem = later;
+    }
+    return false;
+}
+
 void trial_free(struct trial *t)
 {
     violation_free(&t->problem);
     free(t->missed);
+    free(t->stall);
 }

@@ -35,6 +35,7 @@ struct trial {
     int64_t recovery_us;      /* when the fault was set, by the clock of events */
     int64_t slowest_us;       /* the longest recovery that has completed, or 0 */
     size_t acknowledged;      /* number of writes */
+    char *stall;              /* why a first attempt was repeated, or NULL */
 };
 
 enum rig_shape trial_shape(const struct cell *c);
@@ -42,6 +43,9 @@ enum rig_shape trial_shape(const struct cell *c);
 bool trial_needs_new_ensemble(const struct cell *c);
 /* Afterwards all servers serve again if the result is TRIAL_PASSED or TRIAL_NOT_REACHED. */
 void trial_run(struct trial *t, struct rig *r, const struct cell *c);
+/* Ends all faults after a trial with VIOLATED_SERVICE, and checks the data. Returns true if the servers then serve, and
+ * have lost nothing. Another violation replaces that of the trial. */
+bool trial_has_only_stalled(struct trial *t, struct rig *r, const struct cell *c);
 void trial_free(struct trial *t);
 
 #endif
