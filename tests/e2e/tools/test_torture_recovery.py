@@ -190,7 +190,7 @@ class Whole(Case):
 
 @harness.slow
 class Stalled(Case):
-    def stall(self, command, code):
+    def stall(self, command, only, code):
         """Runs trials on servers that elect no leader during a pause if their tick is short. They run the shell command first."""
         server = Path(self.folder, "server")
         server.write_text(f"""#!/bin/sh
@@ -200,15 +200,16 @@ exec {shlex.quote(seeded_program("waits-for-all", "zkserver"))} "$@"
 """)
         server.chmod(0o755)
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
-        return self.torture("--only", "DIFF leader elected pause", code=code)
+        return self.torture("--only", only, "--jobs", "3", code=code)
 
     def test_a_trial_that_fails_only_with_the_short_tick_is_repeated(self):
-        [cell], summary = self.stall(":", code=0)
-        self.assertEqual((summary["passed"], summary["repeated"]), (1, 1))
-        self.assertTrue(cell["repeated_after"])
+        cells, summary = self.stall(":", "DIFF leader elected epoch-accepted kill pause", code=0)
+        repeated = [c["faults"][0]["fault"] for c in cells if "repeated_after" in c]
+        self.assertEqual((summary["passed"], summary["repeated"]), (4, len(repeated)))
+        self.assertIn("pause", repeated)
 
     def test_a_repetition_hides_no_loss(self):
-        [cell], summary = self.stall("mkdir -p data/zoo1/damaged-1", code=1)
+        [cell], summary = self.stall("mkdir -p data/zoo1/damaged-1", "DIFF leader elected pause", code=1)
         self.assertEqual((cell["violation"], summary["repeated"]), ("data-replaced", 0))
 
 
