@@ -49,7 +49,7 @@ class Case(launcher_case.Case):
 
     def fast(self, *options):
         folder = self.cluster()
-        self.ok(folder, "up", "3", "--fast", "--tick", "200ms", *options)
+        self.ok(folder, "up", "3", "--fast", "--tick", "200ms", "--set", "syncLimit=50", "--set", "initLimit=50", *options)
         return folder
 
     def states(self, folder):

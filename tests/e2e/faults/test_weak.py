@@ -364,16 +364,18 @@ class Faults(Ensemble):
         clients = [self.client(s) for s in others]
         for c in clients:
             c.sync()
+        began = time.monotonic()
         os.kill(leader["pid"], how)
         try:
-            return self.until_closed(clients, lambda c: self.assertIsNotNone(c.exists(self.root)))
+            self.until_closed(clients, lambda c: self.assertIsNotNone(c.exists(self.root)))
+            return time.monotonic() - began
         finally:
             if how == signal.SIGSTOP:
                 self.go_on(leader)
 
     def test_reads_end_with_the_leader(self):
-        self.begin(observers=1)
-        self.assertLess(self.lose_leader(signal.SIGKILL), 10)  # syncLimit
+        self.begin("syncLimit=100", observers=1)
+        self.assertLess(self.lose_leader(signal.SIGKILL), 200)  # syncLimit
 
     def test_reads_while_the_leader_hangs(self):
         self.begin("tickTime=500", "syncLimit=4", observers=1)

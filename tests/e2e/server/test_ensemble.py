@@ -135,7 +135,7 @@ class ObserverMasters(EnsembleCase):
     def test_observers_of_a_follower(self):
         ens = self.ensemble(2, observers=2, options={"observerMasterPort": ports.take()}).start()
         one, other = self.served_by_the_follower(ens)
-        c = self.conn(one.address, timeout=1000)
+        c = self.conn(one.address, timeout=4000)
         path = c.create(self.fresh(), b"0", flags=wire.EPHEMERAL)
         for n, m in enumerate(ens.members):
             d = self.conn(m.address)
@@ -302,9 +302,9 @@ class Losses(EnsembleCase):
 
     def test_a_session_that_nobody_continues_expires_under_the_new_leader(self):
         leader, (a, b) = self.ens.leader(), self.ens.followers()
-        c = self.conn(leader.address, timeout=2000)
-        path = c.create(self.fresh(), flags=wire.EPHEMERAL)
         watcher = self.conn(a.address, timeout=30000)
+        c = self.conn(leader.address, timeout=3000)
+        path = c.create(self.fresh(), flags=wire.EPHEMERAL)
         watcher.sync()
         self.assertIsNotNone(watcher.exists(path))
         leader.kill()

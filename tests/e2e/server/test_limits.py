@@ -32,12 +32,15 @@ class Limits(harness.Case):
 
     def test_turns_are_measured_and_forgotten(self):
         m = self.ensemble(1).start()[1]
+        c = self.conn(m.address)
+        for _ in range(200):  # more turns than the timers cause on a slow machine
+            c.ping()
         first = limits.metrics(m)
         self.assertGreater(int(first["loop_turns"]), 0)
         self.assertGreater(int(first["loop_turn_max_us"]), 0)
         self.assertGreater(int(first["loop_turn_max_cpu_us"]), 0)
         m.word("srst")
-        self.assertLess(int(limits.metrics(m)["loop_turns"]), int(first["loop_turns"]) + 3)
+        self.assertLess(int(limits.metrics(m)["loop_turns"]), int(first["loop_turns"]))
 
     @harness.slow
     def test_a_new_client_is_served_during_a_steady_backlog_of_writes(self):

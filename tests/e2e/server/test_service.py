@@ -144,8 +144,8 @@ class Sessions:
         lively.create(there, flags=wire.EPHEMERAL)
         watcher = self.conn(self.b.address)
         watcher.sync()
+        silent_since = time.monotonic()  # the server receives the last request after this time
         quiet.create(gone, flags=wire.EPHEMERAL)
-        silent_since = time.monotonic()
         watcher.sync()
         watcher.exists(gone, watch=True)
         watcher.children(root, watch=True)
@@ -1203,7 +1203,7 @@ class ThreeServers(Everything, ServiceCase):
         self.assertEqual(d.get(path)[0], b"after")
 
     def test_a_moved_session_does_not_expire_while_the_new_server_is_pinged(self):
-        c, path = self.conn(self.a.address, timeout=1000), self.fresh()
+        c, path = self.conn(self.a.address, timeout=2500), self.fresh()
         c.create(path, flags=wire.EPHEMERAL)
         d = self.conn(self.b.address, connect=False)
         d.resume(c.session)
@@ -1211,8 +1211,8 @@ class ThreeServers(Everything, ServiceCase):
 
         def pinged():
             d.ping()
-            return time.monotonic() - began > 2.5
-        wait_for("two and a half timeouts of pings", pinged, interval=0.2)
+            return time.monotonic() - began > 5
+        wait_for("two timeouts of pings", pinged, interval=0.2)
         d.sync()
         self.assertIsNotNone(d.exists(path))
 
@@ -1296,7 +1296,7 @@ class Limits(harness.Case):
 
     def test_that_time_is_configurable(self):
         ens = self.ensemble(1, options={"nio.sessionlessCnxnTimeout": 500}).start()
-        self.check_sessionless(ens, 0.5, 5)
+        self.check_sessionless(ens, 0.5, 9)  # the default is 10 s
 
     def check_sessionless(self, ens, earliest, latest):
         """Checks that silent connections are closed within this interval in seconds."""

@@ -20,13 +20,14 @@ NODES = 150000
 
 
 class Stop(harness.Case):
-    def stops(self, m, what):
-        """Sends SIGTERM. Returns the exit status and the time until the process ended."""
+    def stops(self, m, what, how=signal.SIGTERM):
+        """Sends the signal, and checks the exit. The quick ring must pass on any machine, so only the others check its time."""
         began = time.monotonic()
-        status = m.stop()
+        status = m.end(how)
         took = time.monotonic() - began
         self.assertEqual(status, 0, "%s ended with %r" % (what, status))
-        self.assertLess(took, within(), "%s took %.3f s" % (what, took))
+        if harness.ring(self) != "quick":
+            self.assertLess(took, within(), "%s took %.3f s" % (what, took))
         self.assertFalse(os.path.exists(os.path.join(m.folder, "zookeeper_server.pid")), "the pid file was left")
 
     def fill(self, m, nodes, size=100):
@@ -148,7 +149,7 @@ class Stop(harness.Case):
         m.wait_serving()
         c = self.conn(m.address)
         c.get("/a")
-        ours.sendall(b'{"cmd":"disk","id":1,"mode":"slow","ms":20000}\n')
+        ours.sendall(b'{"cmd":"disk","id":1,"mode":"slow","ms":60000}\n')
         said = b""
         while b'"answer"' not in said:
             said += ours.recv(1 << 16)
@@ -160,6 +161,10 @@ class Stop(harness.Case):
 
     def test_sigint_does_the_same(self):
         ens = self.ensemble(1, engines=["ours"]).start()
-        began = time.monotonic()
-        self.assertEqual(ens[1].end(signal.SIGINT), 0)
-        self.assertLess(time.monotonic() - began, within())
+        self.stops(ens[1], "an idle server", signal.SIGINT)
+
+    @harness.slow
+    def test_the_times_of_the_quick_tests(self):
+        self.test_during_an_election()
+        self.test_while_a_sync_takes_longer_than_a_second()
+        self.test_sigint_does_the_same()

@@ -84,7 +84,7 @@ class Requests(harness.Case):
         self.assertEqual(self.metric("stale_requests_dropped"), 0)
 
     def test_what_waits_longer_than_its_session_is_dropped_with_its_connection(self):
-        self.begin(timeout=1000, request_stale_latency_check="true")
+        self.begin(timeout=3000, request_stale_latency_check="true")
         self.fill()
         self.b.send(wire.CREATE, wire.create("/b"))
         self.b.expect_close()

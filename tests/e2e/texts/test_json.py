@@ -136,7 +136,7 @@ class Json(network_case.Case):
             self.assertTrue(run(*args), args)
         run("torture", "--here", "--seconds", "1", "--clients", "2")
         self.objects(None, "torture", "--recovery", "--only", "DIFF voted kill")
-        run("traffic", "--for", "300ms")
+        run("traffic", "--for", "2s")
         self.assertEqual(len(self.objects(None, "learn", "2")), 1)
         self.assertGreater(len(self.objects(None, "explore", "--faults", "request-lost", "--", ensemble.program("zkcli"), "create", "/a")), 1)
         self.assertTrue(self.objects(None, "postmortem", os.path.join(DOCS, "outage", "zk1.log")))

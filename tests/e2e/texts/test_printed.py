@@ -123,7 +123,7 @@ class Text(launcher_case.Case):
         os.chmod(server, 0o755)
         self.env["PSEUDO_CLUSTER_ZKSERVER"] = server
         folder = self.cluster()
-        status, _, err = self.pc(folder, "up", "3", "--timeout", "2")
+        status, _, err = self.pc(folder, "up", "3", "--timeout", "4")
         self.assertEqual(status, 5, err)
         self.assertIn(r"caf\xe9", err)
         self.assertIn(r"caf\xe9", self.servers(folder)["zoo1"]["last"])

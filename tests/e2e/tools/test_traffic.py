@@ -123,7 +123,7 @@ class Traffic(data_case.Case):
         folder = self.up(3)
         self.ok(folder, "kill", "1")
         self.ok(folder, "kill", "2")
-        samples, summary = self.traffic(folder, "--for", "1s", "--session-timeout", "4s", code=1)
+        samples, summary = self.traffic(folder, "--for", "2s", "--session-timeout", "4s", code=1)
         self.assertEqual((summary["operations"], summary["median_us"]), (0, None))
         self.assertGreater(samples[-1]["waiting_us"], samples[1]["waiting_us"])
         self.assertFalse(summary["client_outage"]["over"])
@@ -163,7 +163,7 @@ class Traffic(data_case.Case):
         def run(*args):
             return subprocess.run([program("pseudo-cluster"), "run"] + list(args), env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                   text=True, timeout=DEADLINE)
-        script = '%s kill leader >&2 && %s traffic --for 300ms --json' % ((shlex.quote(program("pseudo-cluster")),) * 2)
+        script = '%s kill leader >&2 && %s traffic --for 2s --json' % ((shlex.quote(program("pseudo-cluster")),) * 2)
         done = run("--traffic", "rate=200,sessions=3", "--", "sh", "-c", script)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(json.loads(done.stdout.splitlines()[-1])["fact"], "traffic")

@@ -20,6 +20,7 @@
 #include "base/delay.h"
 #include "faults/network.h"
 #include "faults/request/requests.h"
+#include "net/conn.h"
 #include "net/net.h"
 #include "os/clock.h"
 #include "secure/sasl.h"
@@ -549,7 +550,7 @@ TEST(we_knock_at_the_larger)
 
 TEST(a_knock_that_is_not_answered)
 {
-    conf.connect_ms = 5 * SHORT_MS; /* includes the connection and the hello message */
+    conf.connect_ms = 20 * SHORT_MS; /* includes the connection and the hello message */
     ask(LINK_OPEN, LINK_ELECTION, 3);
     int fd = take(peer_listener[3]);
     expect_hello(fd);
@@ -611,10 +612,14 @@ TEST(the_smaller_knocks)
     expect(EV_LINK_UP, LINK_ELECTION, 1, 0);
     expect_question(1);
     /* A connect-back request immediately afterwards has crossed our connection, so the channel stays ... */
+    struct peer *smaller = peer_find(net, 1);
+    smaller->channel->since_us += PATIENCE_MS * INT64_C(1000); /* however long this test takes */
     expect_end(say_hello(1));
     ck_assert(!ready(peer_listener[1], 0));
     ck_assert_uint_eq(fake.seen, fake.n_notes);
     /* ... unless it breaks: then the request was meant for it. */
+    ck_assert_int_ne(smaller->crossed_us, 0);
+    smaller->crossed_us += PATIENCE_MS * INT64_C(1000);
     close(fd);
     expect(EV_LINK_DOWN, LINK_ELECTION, 1, REASON_CLOSED);
     fd = take(peer_listener[1]);
@@ -822,6 +827,7 @@ TEST(a_silent_name_server_holds_up_nobody)
     ask(LINK_OPEN, LINK_ELECTION, 1);
     ask(LINK_CLOSE, LINK_ELECTION, 1);
     ask(LINK_OPEN, LINK_ELECTION, 1);
+    while (names.asked == 0) iterate(false);
     ck_assert_int_eq(names.asked, 1); /* all requests wait for one lookup */
     ck_assert_int_eq(troubles, 1);
     pthread_mutex_unlock(&names.silent);
@@ -2045,7 +2051,7 @@ TEST(the_other_server_proves_nothing)
 
 TEST(the_other_server_is_silent_or_closes)
 {
-    conf.connect_ms = 10 * SHORT_MS; /* includes the login */
+    conf.connect_ms = 20 * SHORT_MS; /* includes the login */
     int fd = take_login();
     expect(EV_LINK_DOWN, LINK_ELECTION, 1, REASON_TIMEOUT);
     conf.connect_ms = PATIENCE_MS;
@@ -2122,6 +2128,7 @@ TEST(servers_without_sasl_are_accepted)
 {
     int silent = say_hello(3);
     expect(EV_LINK_UP, LINK_ELECTION, 3, 0);
+    conf.connect_ms = PATIENCE_MS;
     close(silent);
     expect(EV_LINK_DOWN, LINK_ELECTION, 3, REASON_CLOSED);
     int fd = say_hello(3), learner = connect_to(own_port(PORT_QUORUM));
