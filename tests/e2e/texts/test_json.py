@@ -139,7 +139,7 @@ class Json(network_case.Case):
         run("traffic", "--for", "2s")
         self.assertEqual(len(self.objects(None, "learn", "2")), 1)
         self.assertGreater(len(self.objects(None, "explore", "--faults", "request-lost", "--", ensemble.program("zkcli"), "create", "/a")), 1)
-        self.assertTrue(self.objects(None, "postmortem", os.path.join(DOCS, "outage", "zk1.log")))
+        self.assertTrue(self.objects(None, "postmortem", os.path.join(DOCS, "..", "outage", "zk1.log")))
         self.attached(self.status(folder)["connect"])
         self.examples(run)
         self.watched(folder)
