@@ -27,6 +27,7 @@
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
 #include "os/process/platform.h"
+#include "os/process/socket_owner.h"
 
 void platform_die_with_parent(pid_t parent)
 {
@@ -179,6 +180,7 @@ enum { TCP_STATE_ESTABLISHED = 1, TCP_STATE_LISTEN = 10 };
 struct tcp_socket {
     unsigned long inode;
     uint16_t port, remote_port;
+    uid_t user;
 };
 
 /* Sorted by inode. */
@@ -204,12 +206,12 @@ static void read_table(struct tcp_sockets *s, const char *path, unsigned wanted)
     FILE *f = fopen(path, "re");
     char line[512];
     while (f && fgets(line, sizeof line, f)) {
-        unsigned local, remote, state;
+        unsigned local, remote, state, user;
         unsigned long inode;
-        int fields = sscanf(line, " %*d: %*[0-9A-F]:%x %*[0-9A-F]:%x %x %*s %*s %*s %*s %*s %lu", &local, &remote,
-                            &state, &inode);
-        if (fields == 4 && state == wanted)
-            add_socket(s, (struct tcp_socket){inode, (uint16_t)local, (uint16_t)remote});
+        int fields = sscanf(line, " %*d: %*[0-9A-F]:%x %*[0-9A-F]:%x %x %*s %*s %*s %u %*s %lu", &local, &remote,
+                            &state, &user, &inode);
+        if (fields == 5 && state == wanted)
+            add_socket(s, (struct tcp_socket){inode, (uint16_t)local, (uint16_t)remote, user});
     }
     if (f) fclose(f);
 }
@@ -234,7 +236,8 @@ static bool ask_for_family(struct tcp_sockets *s, int netlink, uint8_t family, u
             if (h->nlmsg_type != SOCK_DIAG_BY_FAMILY) return false;
 
             const struct inet_diag_msg *m = payload;
-            add_socket(s, (struct tcp_socket){m->idiag_inode, ntohs(m->id.idiag_sport), ntohs(m->id.idiag_dport)});
+            add_socket(s, (struct tcp_socket){m->idiag_inode, ntohs(m->id.idiag_sport), ntohs(m->id.idiag_dport),
+                                              m->idiag_uid});
             at += NLMSG_ALIGN(h->nlmsg_len);
         }
     }
@@ -290,23 +293,15 @@ static struct tcp_client *client_of(const struct tcp_socket *s, struct tcp_clien
     return bsearch(&key, all, n, sizeof *all, by_ports);
 }
 
-static bool descends_from(pid_t pid, pid_t ancestor)
+/* Returns an answered query for each socket. The caller frees the array. */
+static struct socket_query *find_owners(const struct tcp_sockets *s)
 {
-    enum { DEPTH_MOST = 64 };
-    for (int depth = 0; pid > 0 && pid != ancestor && depth < DEPTH_MOST; depth++) pid = platform_parent_of(pid);
-    return pid == ancestor;
-}
-
-static void name_client(struct tcp_client *c, pid_t pid)
-{
-    char path[64];
-    if (c->pid && !descends_from(c->pid, pid)) return;
-    snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
-    FILE *f = fopen(path, "re");
-    if (!f || !fgets(c->name, sizeof c->name, f)) *c->name = '\0';
-    if (f) fclose(f);
-    c->name[strcspn(c->name, "\n")] = '\0';
-    c->pid = pid;
+    struct socket_search *search = socket_search_new();
+    struct socket_query *queries = xcalloc(s->n + 1, sizeof *queries);
+    for (size_t i = 0; i < s->n; i++) socket_search_add(search, &queries[i], s->list[i].inode, s->list[i].user);
+    socket_search_run(search, INT64_MAX);
+    socket_search_free(search);
+    return queries;
 }
 
 void platform_name_clients_of(pid_t member, struct tcp_client *all, size_t n)
@@ -319,18 +314,14 @@ void platform_name_clients_of(pid_t member, struct tcp_client *all, size_t n)
         if (client_of(&s.list[i], all, n)) s.list[kept++] = s.list[i];
     s.n = kept;
 
-    struct folder_list proc = s.n > 0 ? folder_list("/proc") : (struct folder_list){0};
-    for (size_t i = 0; i < proc.n; i++) {
-        pid_t pid = (pid_t)strtol(proc.names[i], NULL, 10);
-        if (pid <= 0) continue;
-        unsigned long *inodes;
-        for (size_t k = platform_socket_inodes(pid, &inodes); k-- > 0;) {
-            const struct tcp_socket *one = socket_with(&s, inodes[k]);
-            if (one) name_client(client_of(one, all, n), pid);
-        }
-        free(inodes);
+    struct socket_query *queries = find_owners(&s);
+    for (size_t i = 0; i < s.n; i++) {
+        struct tcp_client *client = client_of(&s.list[i], all, n);
+        if (client->pid) continue;
+        client->pid = queries[i].owner.pid;
+        snprintf(client->name, sizeof client->name, "%s", queries[i].owner.name);
     }
-    folder_list_free(&proc);
+    free(queries);
     free(s.list);
 }
 
@@ -359,19 +350,15 @@ size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, si
 pid_t platform_listener(uint16_t port, char *name, size_t size)
 {
     struct tcp_sockets s = read_sockets(0, TCP_STATE_LISTEN);
-    struct tcp_client found = {0};
-    struct folder_list proc = folder_list("/proc");
-    for (size_t i = 0; i < proc.n; i++) {
-        pid_t pid = (pid_t)strtol(proc.names[i], NULL, 10);
-        if (pid <= 0) continue;
-        unsigned long *inodes;
-        for (size_t k = platform_socket_inodes(pid, &inodes); k-- > 0;) {
-            const struct tcp_socket *one = socket_with(&s, inodes[k]);
-            if (one && one->port == port) name_client(&found, pid);
-        }
-        free(inodes);
-    }
-    folder_list_free(&proc);
+    size_t kept = 0;
+    for (size_t i = 0; i < s.n; i++)
+        if (s.list[i].port == port) s.list[kept++] = s.list[i];
+    s.n = kept;
+
+    struct socket_owner found = {0};
+    struct socket_query *queries = find_owners(&s);
+    for (size_t i = 0; i < s.n && !found.pid; i++) found = queries[i].owner;
+    free(queries);
     free(s.list);
 
     snprintf(name, size, "%s", found.name);

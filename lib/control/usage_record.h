@@ -31,7 +31,7 @@ enum usage_kind {
     /* In USAGE_COUNTS. */
     USAGE_REQUESTS,    /* type: see request_op(); number: the count; text: see usage_part_next() */
     USAGE_OWN_SESSION, /* a session of the launcher, whose requests are left out on all servers */
-    USAGE_PROCESS,     /* number: a pid of the session's client; text: the name of that process */
+    USAGE_PROCESS,     /* number: a pid of the session's client; text: the name of that process. Also in a report */
 
     /* In USAGE_REPORT. */
     USAGE_CONNECTION, /* number: the session timeout in ms; text: the address of the client */
@@ -44,9 +44,9 @@ enum usage_kind {
     USAGE_MARKS,   /* the first record. number: of the marks so far; commands increment it atomically */
     USAGE_SEGMENT, /* number: of the marks that precede the following requests */
 
-    /* In USAGE_COUNTS. number: 1 when a fault delays the reply that contains a new session, -1 when it has been sent.
-     */
-    USAGE_WITHHELD,
+    /* In USAGE_COUNTS, for a reply that contains a new session. */
+    USAGE_WITHHELD, /* number: 1 when it is delayed, -1 when it has been sent */
+    USAGE_RELEASED, /* number: the end of its wait for the search of the process, by the clock of events */
 
     USAGE_KINDS
 };

@@ -79,10 +79,31 @@ static bool is_restoring(const struct usage_item *connection, const struct serve
            fault_is_in(fault_find("drop-clients"), server->faults);
 }
 
+/* Names the processes that a server has found for the connections from `first` on. Both have the same order. A process
+ * that has exited after a fork, or has changed its name, needs a new search. */
+static void take_processes(struct sessions *s, size_t first, const struct usage_list *processes)
+{
+    struct map existing = {0}; /* the hashes of pid and name */
+    size_t at = first;
+    usage_each(process, processes) {
+        while (at < s->n && s->connections[at].session != process->session) at++;
+        if (at == s->n) break;
+
+        const char *name = (const char *)process->text.p;
+        uint64_t key = hash_bytes(hash_u64((uint64_t)process->number), name, strlen(name));
+        if (!map_get(&existing, key) && !platform_process_exists((pid_t)process->number, name)) continue;
+        map_put(&existing, key, s);
+        s->connections[at].pid = (pid_t)process->number;
+        snprintf(s->connections[at].process, sizeof s->connections[at].process, "%s", name);
+    }
+    map_free(&existing);
+}
+
 static void read_report(struct sessions *s, struct server_listing *l, const char *dir)
 {
-    struct usage_list connections = {0};
+    struct usage_list connections = {0}, processes = {0};
     struct usage_list *const lists[USAGE_KINDS] = {[USAGE_CONNECTION] = &connections,
+                                                   [USAGE_PROCESS] = &processes,
                                                    [USAGE_WATCH] = &s->watches,
                                                    [USAGE_EPHEMERAL] = &s->ephemerals,
                                                    [USAGE_SESSION] = &s->live};
@@ -99,6 +120,8 @@ static void read_report(struct sessions *s, struct server_listing *l, const char
                                               .is_first = item->flags & USAGE_FIRST_CONNECTION,
                                               .is_own = item->flags & USAGE_OF_LAUNCHER,
                                               .is_restoring = is_restoring(item, l->server)});
+    take_processes(s, s->n - connections.n, &processes);
+    usage_list_free(&processes);
     usage_list_free(&connections);
 }
 
@@ -197,20 +220,23 @@ static struct tcp_client ports_of(const struct connection *c)
     return (struct tcp_client){.port = port_of(c->from), .server_port = port_of(c->at->server->client)};
 }
 
-/* Names the process of each connection, and removes the sessions of the launcher. */
+/* Searches for the processes that no server has reported, and removes the sessions of the launcher. */
 static void name_processes(struct sessions *s, int64_t supervisor)
 {
-    size_t kept = 0;
+    size_t kept = 0, n = 0;
     if (s->n == 0) return;
     struct tcp_client *clients = xcalloc(s->n, sizeof *clients);
-    for (size_t i = 0; i < s->n; i++) clients[i] = ports_of(&s->connections[i]);
-    platform_name_clients(clients, s->n);
-    qsort(clients, s->n, sizeof *clients, by_ports);
+    connections_each(c, s)
+        if (!c->pid && !c->is_own) clients[n++] = ports_of(c);
+    if (n > 0) platform_name_clients(clients, n);
+    qsort(clients, n, sizeof *clients, by_ports);
 
     for (struct connection *c = s->connections; c < s->connections + s->n; c++) {
-        const struct tcp_client ports = ports_of(c), *named = bsearch(&ports, clients, s->n, sizeof ports, by_ports);
-        c->pid = named->pid;
-        if (c->pid) snprintf(c->process, sizeof c->process, "%s", named->name);
+        const struct tcp_client ports = ports_of(c), *named = bsearch(&ports, clients, n, sizeof ports, by_ports);
+        if (named && named->pid) {
+            c->pid = named->pid;
+            snprintf(c->process, sizeof c->process, "%s", named->name);
+        }
         if (c->is_own || (c->pid && c->pid == supervisor))
             free(c->from);
         else

@@ -94,6 +94,7 @@ static int64_t number_of(const struct usage_record *r)
     case USAGE_PROCESS:
     case USAGE_CONNECTION:
     case USAGE_MARKS:
+    case USAGE_RELEASED:
     case USAGE_WITHHELD: return r->number;
     default: return 1;
     }
@@ -177,6 +178,7 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     struct usage_list *const lists[USAGE_KINDS] = {[USAGE_REQUESTS] = &c->requests,
                                                    [USAGE_PROCESS] = &c->processes,
                                                    [USAGE_OWN_SESSION] = &c->own,
+                                                   [USAGE_RELEASED] = &c->released,
                                                    [USAGE_WITHHELD] = &c->withheld};
 
     /* The folder is listed, because the requests to a server that was removed still count. */
@@ -198,6 +200,7 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
 
     usage_list_merge(&c->own);
     usage_list_merge(&c->withheld);
+    usage_list_merge(&c->released);
     for (size_t i = 0; i < c->requests.n; i++)
         if (usage_list_of(&c->own, c->requests.items[i].session).n > 0) c->requests.items[i].number = 0;
     usage_list_merge(&c->requests);
@@ -219,6 +222,7 @@ void request_counts_free(struct request_counts *c)
     usage_list_free(&c->processes);
     usage_list_free(&c->own);
     usage_list_free(&c->withheld);
+    usage_list_free(&c->released);
     usage_list_free(&c->uncounted);
 }
 

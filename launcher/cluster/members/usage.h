@@ -46,7 +46,8 @@ struct request_counts {
     struct usage_list requests;  /* merged; the server of all items is 0 */
     struct usage_list processes; /* the known processes of the sessions */
     struct usage_list own;       /* merged; the sessions of the launcher */
-    struct usage_list withheld;  /* merged; the sessions that a fault has kept from their clients */
+    struct usage_list withheld;  /* merged; the sessions that have not been sent to their clients */
+    struct usage_list released;  /* merged; see USAGE_RELEASED */
     struct usage_list uncounted; /* an item for each server that may have received further requests */
 };
 

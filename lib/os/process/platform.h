@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
+#include <sys/types.h>
 
 /* Flags for send(), which then returns EPIPE for a closed connection instead of raising SIGPIPE. Linux, the BSDs and
  * macOS 12 have the flag. On older systems, only sockets with the option SO_NOSIGPIPE are protected. */
@@ -27,6 +28,14 @@ int64_t platform_files_open(void);
  * inode is 0 if that socket is closed or on another machine. Returns false if the system cannot look up one socket.
  * (platform_socket.c) */
 bool platform_peer_inode(int fd, unsigned long *inode);
+
+struct peer_socket {
+    unsigned long inode;
+    uid_t user;
+};
+/* Does the same, and also finds the user of that socket. *diag is -1 or the descriptor that an earlier call has opened.
+ * The caller closes it. */
+bool platform_peer_socket(int *diag, int fd, struct peer_socket *found);
 
 /* Returns the number of sockets that a process has open, and their inodes in *inodes, which the caller frees. A system
  * without /proc reports none. */

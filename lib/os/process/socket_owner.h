@@ -1,4 +1,5 @@
-/* Finds the process at the other end of one TCP connection, in short steps. Only Linux supports this. */
+/* Finds the processes that have given sockets. One search serves any number of sockets, and can be interrupted after
+ * each descriptor. A system without /proc/PID/fd reports no owners. */
 #ifndef PROCESS_SOCKET_OWNER_H
 #define PROCESS_SOCKET_OWNER_H
 
@@ -6,22 +7,36 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "base/list.h"
+
+/* If processes have the same descriptor since a fork, the owner is their ancestor. */
 struct socket_owner {
-    pid_t pid;
+    pid_t pid;       /* 0: unknown */
     pid_t inner_pid; /* the pid that the process has in its sandbox or container; otherwise equal to pid */
     char name[32];
 };
 
-/* Zero-initialised for the first step. */
-struct socket_search {
-    pid_t below;     /* the processes from this one on were examined; 0: none was */
-    bool has_ended;  /* another step would not find the owner */
-    int64_t took_us; /* the processor time of the last step */
+/* The question for one socket. It must not be moved or freed while it is pending and its search exists. */
+struct socket_query {
+    bool is_pending;
+    struct socket_owner owner; /* the result */
+
+    /* For the search. */
+    unsigned long inode;
+    uint64_t pass; /* the first pass over the processes that begins after the query */
+    struct list link;
 };
 
-/* Searches for the owner of the peer of the socket fd, for about 2 ms of processor time. The search begins with
- * owner->pid unless it is 0, and continues with the newest processes. If processes share the socket since a fork, the
- * owner is their ancestor. Returns false and leaves *owner unchanged if this step has not found it. */
-bool socket_search_step(struct socket_search *s, int fd, struct socket_owner *owner);
+struct socket_search;
+
+struct socket_search *socket_search_new(void);
+/* s may be NULL. */
+void socket_search_free(struct socket_search *s);
+
+/* Initialises *query and adds it. It can have its result at once. user: the one who has created the socket. */
+void socket_search_add(struct socket_search *s, struct socket_query *query, unsigned long inode, uid_t user);
+/* Searches until no query is pending, or until until_us (os/clock.h). Each call makes progress. Returns true if a query
+ * is still pending. */
+bool socket_search_run(struct socket_search *s, int64_t until_us);
 
 #endif

@@ -10,17 +10,13 @@
 #include "control/request_trace.h"
 #include "control/znode_owner.h"
 #include "faults/messages.h"
+#include "faults/usage/arrivals.h"
 #include "faults/usage/count_file.h"
 #include "net/conn.h"
 #include "os/clock.h"
-#include "os/process/socket_owner.h"
 #include "tree/tree.h"
 #include "tree/watch.h"
 #include "wire/client_records.h"
-
-/* The searches for the processes of clients take at most one part in SEARCH_SHARE of the server's time, after a first
- * SEARCH_BURST_US. If clients connect and leave faster, their processes stay unknown. */
-enum { SEARCH_SHARE = 100, SEARCH_BURST_US = 30 * 1000, SEARCH_PAUSE_US = 2 * 1000 };
 
 /* A client connection. */
 struct usage_link {
@@ -33,10 +29,7 @@ struct usage_link {
     bool is_first; /* it has created its session */
     bool is_restoring; /* see USAGE_RESTORING */
     int64_t active_us; /* while it is restoring: the time of its last frame */
-    bool is_withheld;  /* see USAGE_WITHHELD */
-    bool is_recorded;  /* record_client() has been called */
     int64_t session;
-    struct socket_search search; /* for its process; after record_client() */
 };
 
 enum { OPCODES = 128 };
@@ -47,10 +40,7 @@ struct usage {
     struct count_file counts;
     struct usage_link *links; /* by id */
     size_t n_links;
-    struct bytes opening;        /* the ids of the links whose clients have not received their new sessions */
-    struct waiter *search_timer; /* NULL until the first search; on while a search has not ended */
-    int64_t searches_paid_us;    /* when the past searches have used only their share of the time */
-    struct socket_owner owner;   /* the result of the last search */
+    struct arrivals *arrivals;
 };
 
 static struct usage_link *link_at(struct usage *u, int64_t id)
@@ -62,52 +52,6 @@ static struct usage_link *link_at(struct usage *u, int64_t id)
         u->n_links = n;
     }
     return &u->links[id];
-}
-
-/* --- the processes of clients, by which requests are attributed after their connection has closed --- */
-
-static void record_process(struct usage *u, int64_t session)
-{
-    struct usage_record record = {USAGE_PROCESS, .session = session, .number = u->owner.pid};
-    count_file_append(&u->counts, record, slice_str(u->owner.name));
-    record.number = u->owner.inner_pid;
-    if (u->owner.inner_pid != u->owner.pid) count_file_append(&u->counts, record, slice_str(u->owner.name));
-}
-
-/* Returns the time until the next step of a search is within its share; at most 0 if it is now. */
-static int64_t search_delay_us(const struct usage *u)
-{
-    return u->searches_paid_us - SEARCH_BURST_US * SEARCH_SHARE - clock_us();
-}
-
-/* Makes one step of a search. The newest connection comes first, because its client may exit soon. */
-static void search_process(void *messages)
-{
-    struct messages *o = messages;
-    struct usage *u = o->usage;
-    const struct conn *newest = NULL;
-    if (!o->net) return;
-
-    list_each(l, &o->net->conns[CONN_UP]) {
-        const struct conn *c = list_entry(l, struct conn, of_state);
-        const struct usage_link *link = c->kind == LINK_CLIENT && c->id >= 0 ? link_at(u, c->id) : NULL;
-        if (link && link->is_recorded && !link->is_own && !link->search.has_ended) newest = c;
-    }
-    if (!newest) return;
-
-    struct usage_link *link = link_at(u, newest->id);
-    if (socket_search_step(&link->search, newest->fd, &u->owner)) record_process(u, link->session);
-    if (u->searches_paid_us < clock_us()) u->searches_paid_us = clock_us();
-    u->searches_paid_us += link->search.took_us * SEARCH_SHARE;
-    waiter_after(u->search_timer, search_delay_us(u) > SEARCH_PAUSE_US ? search_delay_us(u) : SEARCH_PAUSE_US);
-}
-
-/* Makes the search begin after the reply to the present request. */
-static void search_soon(struct messages *o)
-{
-    struct usage *u = o->usage;
-    if (!u->search_timer) u->search_timer = waiter_timer(o->net->config.loop, search_process, o);
-    waiter_after(u->search_timer, search_delay_us(u) > 0 ? search_delay_us(u) : 0);
 }
 
 /* --- counting --- */
@@ -140,69 +84,18 @@ static void follow_restoring(struct usage_link *link, struct slice frame)
     link->active_us = clock_us();
 }
 
-/* The session needs a record, because it cannot be recognised when it reconnects or expires. */
-static void record_own(struct usage *u, int64_t session)
-{
-    const struct usage_record own = {USAGE_OWN_SESSION, .session = session};
-    int fd = usage_file_open(u->prefix, USAGE_OWN, O_WRONLY | O_APPEND);
-    if (fd < 0 || write(fd, &own, sizeof own) != sizeof own) count_file_append(&u->counts, own, SLICE_OF(""));
-    if (fd >= 0) close(fd);
-}
-
-/* Records who the client of a session is: the launcher, or a process. */
-static void record_client(struct messages *o, struct usage_link *link)
-{
-    if (link->is_recorded) return;
-    link->is_recorded = true;
-    if (link->is_own)
-        record_own(o->usage, link->session);
-    else
-        search_soon(o);
-}
-
 /* Handles the first request of a connection that counts. */
 static void begin_counting(struct messages *o, struct usage_link *link, int64_t id)
 {
     struct core_client_status client;
     if (core_client_status(o->core, id, &client)) link->session = client.session;
     link->state = LINK_IS_COUNTED;
-    record_client(o, link);
-}
-
-/* A session can expire without a request, so its client is recorded as soon as the session is open. Returns true while
- * the client waits for its session. */
-static bool follow_opening(struct messages *o, int64_t id)
-{
-    enum { CONNECT_RESPONSE_BYTES = 40 };
-    struct usage_link *link = link_at(o->usage, id);
-    const struct conn *conn = (size_t)id < o->net->clients.cap ? o->net->clients.conns[id] : NULL;
-    struct core_client_status client;
-    if (!conn || link->state != LINK_IS_CONNECTED || !core_client_status(o->core, id, &client)) return false;
-    if (!client.session) return true;
-
-    link->session = client.session;
-    record_client(o, link);
-
-    bool is_withheld = conn->total_sent < CONNECT_RESPONSE_BYTES;
-    const struct usage_record change = {USAGE_WITHHELD, .session = link->session, .number = is_withheld ? 1 : -1};
-    if (is_withheld != link->is_withheld) count_file_append(&o->usage->counts, change, SLICE_OF(""));
-    link->is_withheld = is_withheld;
-    return is_withheld;
+    arrivals_take_request(o->usage->arrivals, o->net, id);
 }
 
 void usage_end_iteration(struct messages *o)
 {
-    struct bytes *opening = o->usage && o->core ? &o->usage->opening : NULL;
-    if (!opening || opening->len == 0) return;
-
-    size_t kept = 0;
-    for (struct cursor ids = cursor_slice(bytes_slice(opening)); cursor_left(&ids) > 0;) {
-        int64_t id = cursor_i64(&ids);
-        if (!follow_opening(o, id)) continue;
-        be64_put(opening->data + kept, (uint64_t)id);
-        kept += sizeof id;
-    }
-    opening->len = kept;
+    if (o->usage && o->net) arrivals_end_iteration(o->usage->arrivals, o->net);
 }
 
 /* Returns request_op(), which is too slow to call for each request. */
@@ -224,11 +117,12 @@ void usage_take_event(struct messages *o, const struct event *e)
     struct usage_link *link = link_at(o->usage, e->id);
     if (e->type == EV_LINK_UP) {
         *link = (struct usage_link){.state = LINK_IS_NEW};
+        arrivals_take_link(o->usage->arrivals, e->id);
         return;
     }
     if (link->state == LINK_IS_NEW) {
         take_connect(link, e->frame);
-        if (link->is_first) bytes_i64(&o->usage->opening, e->id);
+        arrivals_take_connect(o->usage->arrivals, o->net, e->id, e->frame);
         return;
     }
     if (link->is_restoring) follow_restoring(link, e->frame);
@@ -243,9 +137,8 @@ void usage_free(struct messages *o)
 {
     if (!o->usage) return;
     count_file_close(&o->usage->counts);
-    waiter_free(o->usage->search_timer);
+    arrivals_free(o->usage->arrivals);
     free(o->usage->links);
-    bytes_free(&o->usage->opening);
     free(o->usage->prefix);
     free(o->usage);
     o->usage = NULL;
@@ -261,6 +154,7 @@ static void count_requests(struct messages *o, struct slice line)
     usage_free(o);
     o->usage = xcalloc(1, sizeof *o->usage);
     o->usage->counts.prefix = o->usage->prefix = bytes_text(&prefix);
+    o->usage->arrivals = arrivals_new(&o->usage->counts);
     message_done(o, line);
 }
 
@@ -308,6 +202,12 @@ static void put_connections(struct report *r, struct messages *o)
         const struct usage_record record = {USAGE_CONNECTION, connection_flags(link_at(o->usage, c->id), &client),
                                             .session = client.session, .number = client.timeout_ms};
         usage_record_put(&r->records, record, slice_str(address_text(&c->from, from)));
+
+        /* A process in a sandbox has two pids. A command finds the one that is valid in its own namespace. */
+        const struct socket_owner owner = arrivals_owner(o->usage->arrivals, c->id);
+        const struct usage_record process = {USAGE_PROCESS, .session = client.session, .number = owner.pid};
+        if (owner.pid && owner.pid == owner.inner_pid) usage_record_put(&r->records, process, slice_str(owner.name));
+
         r->session = client.session;
         watch_each_of_client(core_watches(o->core), c->id, put_watch, r);
     }
