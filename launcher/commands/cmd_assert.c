@@ -60,18 +60,50 @@ static void report(const struct globals *g, const struct assertion *a)
     }
 }
 
+/* Returns the number of words of the option that begins with this word; 0 if it is no option of `assert`. */
+static int option_length(const char *word)
+{
+    static const struct option_row global_rows[] = {
+        OPT_SHOWN("name", "NAME", ""), OPT_SHOWN("json", NULL, ""), OPT_SHOWN("help", NULL, ""), {0}};
+    static const struct option_row *const tables[] = {option_rows, global_rows};
+    if (strcmp(word, "-C") == 0) return 2;
+    if (strncmp(word, "--", 2) != 0) return 0;
+
+    const struct slice name = slice_of(word + 2, strcspn(word + 2, "="));
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        for (const struct option_row *row = tables[i]; row->name; row++)
+            if (slice_equal(name, slice_str(row->name))) return row->value && !strchr(word, '=') ? 2 : 1;
+    return 0;
+}
+
+/* Moves the options before the condition. getopt() cannot do this, because the data of a znode can begin with '-'. A
+ * word after a relation is always a value. Returns the number of arguments to parse. */
+static int move_options_first(int argc, char **argv)
+{
+    int n_first = 1;
+    bool is_value = false;
+    for (int at = 1; at < argc && (is_value || strcmp(argv[at], "--") != 0);) {
+        int length = is_value ? 0 : option_length(argv[at]);
+        is_value = !is_value && relation_parse(argv[at], &(enum relation){0});
+        if (length == 0) at++;
+
+        for (; length > 0; length--, at++) {
+            if (at == argc) return n_first; /* the parser reports that the value of the option is missing */
+            char *word = argv[at];
+            memmove(argv + n_first + 1, argv + n_first, (size_t)(at - n_first) * sizeof *argv);
+            argv[n_first++] = word;
+        }
+    }
+    return argc;
+}
+
 static int run_assert(const struct command *self, struct globals *g, int argc, char **argv)
 {
     struct assertion a;
     char *why = NULL;
     int exit = EXIT_DONE;
+    argc = move_options_first(argc, argv);
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    /* The options of this command precede its condition, but all other commands accept --json at the end. */
-    bool is_literal = strcmp(argv[optind - 1], "--") == 0;
-    if (!is_literal && argc - optind > 1 && strcmp(argv[argc - 1], "--json") == 0) {
-        g->json = true;
-        argc--;
-    }
     struct condition *condition = condition_parse(argc - optind, argv + optind, given.options, &why);
     if (!condition) {
         exit = command_usage(self, "%s", why);
@@ -81,6 +113,7 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
 
     progress_begin("waiting until the value is known");
     exit = check_when_known(condition, g, &a, &why);
+    if (exit == EXIT_DONE && !a.holds) condition_suggest_wait(condition, g, &a);
     progress_end();
     condition_free(condition);
     if (exit == EXIT_DONE || a.unknown) report(g, &a);

@@ -142,6 +142,12 @@ static int wait_for_clients(const struct command *self, struct globals *g, int n
     progress_end();
     interrupt_release();
 
+    if (exit == EXIT_DONE && why) {
+        terminal_line(stderr, "pseudo-cluster: warning: %s", why);
+        free(why);
+        why = NULL;
+    }
+
     json_t *end = cluster_handle_status(&ensemble);
     if (g->json) {
         print_end(g, end);
@@ -272,7 +278,8 @@ const struct command cmd_wait = {
     .options = option_rows,
     .notes = "A client is away if it has lost its connection in this test without closing its session, and its process "
              "still exists. It is back when that session, or a new one of its process, has been connected for 200 ms. "
-             "FILTER is client:PID or session:ID. `wait clients` needs zkserver on all servers.\n"
+             "FILTER is client:PID or session:ID, and the wait fails if that client has exited while it was away. "
+             "`wait clients` needs zkserver on all servers.\n"
              "\n"
              "Examples\n"
              "  pseudo-cluster wait serving\n"

@@ -1,7 +1,6 @@
 /* Combines the trails of the sessions with the connections that the servers list, and with the processes of clients. */
 #include "launcher/testing/clients/away_clients.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -18,7 +17,7 @@ struct client_session {
     bool is_selected;
     bool is_closed; /* by its client */
     bool is_replaced, is_replacement;
-    struct client_session *lost_before; /* the previous ended session of its process that lacks a replacement */
+    int64_t received_us; /* when the server sent the reply that opened it */
 };
 
 struct away_search {
@@ -75,6 +74,8 @@ static struct client_session session_of(const struct away_search *s, const struc
     struct client_session one = {.client = {.trail = trail}, .record = map_get(&s->records, (uint64_t)trail->session)};
     struct away_client *client = &one.client;
     one.is_selected = selected_clients_match(&s->selected, trail->session) != MATCH_NO;
+    const struct usage_list released = usage_list_of(&s->away->counts.released, trail->session);
+    one.received_us = released.n > 0 ? released.items->number : trail->opened_us;
     if (one.record) {
         client->pid = one.record->number;
         client->process = (const char *)one.record->text.p;
@@ -106,9 +107,17 @@ static struct client_session session_of(const struct away_search *s, const struc
 
 /* --- replacements --- */
 
+/* A reason for a client to open a new session: the loss of the connection, or the refusal of the old session. */
 struct session_loss {
     int64_t at_us;
     struct client_session *session;
+    struct session_loss *earlier; /* of the same process */
+};
+
+struct session_losses {
+    struct session_loss *all; /* sorted by time */
+    size_t n, n_past;
+    struct map latest; /* pid -> the last one of the first n_past */
 };
 
 static int by_time(const void *a, const void *b)
@@ -117,55 +126,88 @@ static int by_time(const void *a, const void *b)
     return (x->at_us > y->at_us) - (x->at_us < y->at_us);
 }
 
-/* Returns true if the client has closed the session before it could count as back. */
-static bool was_closed_early(const struct client_session *one)
+/* Lists the losses of the ended sessions that their clients have not closed. */
+static struct session_losses losses_of(struct away_search *s, bool only_refused)
 {
-    const struct session_trail *trail = one->client.trail;
-    int64_t ended_us = trail->closed_us ? trail->closed_us : trail->disconnected_us;
-    return one->is_closed && ended_us - trail->opened_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
+    struct session_losses losses = {.all = xcalloc((2 * s->n) + 1, sizeof *losses.all)};
+    for (struct client_session *one = s->all; one < s->all + s->n; one++) {
+        if (one->client.state != AWAY_ENDED || one->is_closed || !one->client.pid) continue;
+        int64_t refused_us = one->client.trail->refused_us;
+        if (refused_us) losses.all[losses.n++] = (struct session_loss){refused_us, .session = one};
+        if (!only_refused) losses.all[losses.n++] = (struct session_loss){one->client.lost_us, .session = one};
+    }
+    qsort(losses.all, losses.n, sizeof *losses.all, by_time);
+    return losses;
 }
 
-/* Lets each session replace one ended session of its process that had lost its connection before. It replaces the
- * latest one, because the client of an older one has probably been closed. */
+static void losses_free(struct session_losses *losses)
+{
+    map_free(&losses->latest);
+    free(losses->all);
+}
+
+/* Returns the session that a new one replaces, or NULL. This is the latest loss of its process, because the client of
+ * an older one has probably been closed. The calls have the order in which the sessions were opened. */
+static struct client_session *losses_take(struct session_losses *losses, const struct away_client *client)
+{
+    while (losses->n_past < losses->n && losses->all[losses->n_past].at_us < client->trail->opened_us) {
+        struct session_loss *past = &losses->all[losses->n_past++];
+        past->earlier = map_put(&losses->latest, (uint64_t)past->session->client.pid, past);
+    }
+
+    struct session_loss *loss = map_del(&losses->latest, (uint64_t)client->pid);
+    while (loss && loss->session->is_replaced) loss = loss->earlier;
+    if (!loss) return NULL;
+    map_put(&losses->latest, (uint64_t)client->pid, loss);
+    return loss->session;
+}
+
+static int64_t closed_us_of(const struct session_trail *trail)
+{
+    return trail->closed_us ? trail->closed_us : trail->disconnected_us;
+}
+
+/* Lets each session replace one ended session of its process. Without a refusal before it, a brief session is more
+ * likely a check of the test than the return of a client. */
 static void find_replacements(struct away_search *s)
 {
-    struct session_loss *losses = xcalloc(s->n + 1, sizeof *losses);
-    size_t n_losses = 0;
-    for (struct client_session *one = s->all; one < s->all + s->n; one++)
-        if (one->client.state == AWAY_ENDED && !one->is_closed && one->client.pid)
-            losses[n_losses++] = (struct session_loss){one->client.lost_us, one};
-    qsort(losses, n_losses, sizeof *losses, by_time);
-
-    struct map latest = {0}; /* pid -> struct client_session */
-    const struct session_loss *loss = losses;
+    struct session_losses all = losses_of(s, false), refused = losses_of(s, true);
     for (struct client_session *one = s->all; one < s->all + s->n; one++) {
-        int64_t opened_us = one->client.trail->opened_us;
-        for (; loss < losses + n_losses && loss->at_us < opened_us; loss++)
-            loss->session->lost_before = map_put(&latest, (uint64_t)loss->session->client.pid, loss->session);
-
-        if (was_closed_early(one)) continue;
-        struct client_session *old = opened_us ? map_del(&latest, (uint64_t)one->client.pid) : NULL;
+        if (!one->client.trail->opened_us) continue;
+        int64_t lasted_us = closed_us_of(one->client.trail) - one->received_us;
+        bool is_brief = one->is_closed && lasted_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
+        struct client_session *old = losses_take(is_brief ? &refused : &all, &one->client);
         if (!old) continue;
-        assert(!old->is_replaced);
-        if (old->lost_before) map_put(&latest, (uint64_t)one->client.pid, old->lost_before);
+
         old->is_replaced = one->is_replacement = true;
         one->is_selected |= old->is_selected;
     }
-    map_free(&latest);
-    free(losses);
+    losses_free(&all);
+    losses_free(&refused);
 }
 
 /* --- the rule --- */
 
-/* Returns the time from which a connected client is back; 0 if it has never lost a connection. */
+/* Returns the time from which a client is back if its last connection lasts; 0 if it has never lost a connection. */
 static int64_t back_us_of(const struct client_session *one)
 {
     const struct session_trail *trail = one->client.trail;
     if (!trail->is_resumed && !one->is_replacement) return 0;
-    return trail->connected_us + client_delay_us(one->serving_it, key_of(&one->client)) +
-           (int64_t)BACK_AFTER_MS * US_PER_MS;
+
+    int64_t back_us =
+        (trail->is_resumed ? trail->connected_us : one->received_us) + ((int64_t)BACK_AFTER_MS * US_PER_MS);
+    if (one->serving_it) back_us += client_delay_us(one->serving_it, key_of(&one->client));
+    return one->is_closed && closed_us_of(trail) < back_us ? closed_us_of(trail) : back_us;
 }
 
+static bool was_back(const struct client_session *one)
+{
+    const struct session_trail *trail = one->client.trail;
+    bool has_ended_alone = trail->has_socket_end && one->client.lost_us == trail->disconnected_us;
+    return has_ended_alone && back_us_of(one) <= trail->disconnected_us;
+}
+
+/* Assumes that the process exists. */
 static bool is_away(const struct away_clients *away, const struct client_session *one)
 {
     if (one->serving_it) return back_us_of(one) > away->at_us;
@@ -174,7 +216,7 @@ static bool is_away(const struct away_clients *away, const struct client_session
     bool is_of_earlier_test = one->client.state == AWAY_ENDED
                                   ? one->client.lost_us <= began_us
                                   : session_trail_is_of_earlier_test(one->client.trail, began_us);
-    return !is_of_earlier_test && !request_counts_has_exited(&away->counts, one->record);
+    return !is_of_earlier_test;
 }
 
 static void find_away(struct away_search *s)
@@ -198,13 +240,19 @@ static void find_away(struct away_search *s)
 
     const json_t *endings = FIELD(away->trails.flushed, result_line, endings);
     away->all = xcalloc(s->n + 1, sizeof *away->all);
+    away->exited = xcalloc(s->n + 1, sizeof *away->exited);
     for (struct client_session *one = s->all; one < s->all + s->n; one++) {
-        if (!one->is_selected || one->is_closed || one->is_replaced) continue;
-        if (is_away(away, one)) {
+        if (!one->is_selected || one->is_replaced) continue;
+        if (one->is_closed || !is_away(away, one)) {
+            bool has_returned = one->serving_it || one->is_closed;
+            if (has_returned && back_us_of(one) > away->last_back_us) away->last_back_us = back_us_of(one);
+            if (one->serving_it) away->n_connected++;
+        } else if (!one->serving_it && request_counts_has_exited(&away->counts, one->record)) {
+            one->client.was_back = was_back(one);
+            away->exited[away->n_exited++] = one->client;
+        } else {
             if (!one->serving_it) one->client.access = client_access_of(&away->status, endings, key_of(&one->client));
             away->all[away->n++] = one->client;
-        } else if (one->serving_it && back_us_of(one) > away->last_back_us) {
-            away->last_back_us = back_us_of(one);
         }
     }
 }
@@ -234,19 +282,12 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
     return !*why && session_trails_read(&away->trails, ensemble, why);
 }
 
-bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
-                       char **why)
+bool away_clients_find(struct away_clients *away, struct client_word selected)
 {
-    *away = (struct away_clients){0};
-    if (!read_evidence(away, ensemble, why)) return false;
-
     struct away_search s = {.away = away};
     bool exists = !selected.by || selected_clients_find(&s.selected, selected, &away->sessions, &away->counts) ||
                   map_get(&away->trails.by_session, (uint64_t)s.selected.session);
-    if (exists)
-        find_away(&s);
-    else
-        *why = selected_clients_missing(selected, ensemble->cluster.call);
+    if (exists) find_away(&s);
 
     selected_clients_free(&s.selected);
     map_free(&s.records);
@@ -255,9 +296,21 @@ bool away_clients_read(struct away_clients *away, struct cluster_handle *ensembl
     return exists;
 }
 
+bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
+                       char **why)
+{
+    *away = (struct away_clients){0};
+    if (!read_evidence(away, ensemble, why)) return false;
+    if (away_clients_find(away, selected)) return true;
+
+    *why = selected_clients_missing(selected, ensemble->cluster.call);
+    return false;
+}
+
 void away_clients_free(struct away_clients *away)
 {
     free(away->all);
+    free(away->exited);
     session_trails_free(&away->trails);
     request_counts_free(&away->counts);
     sessions_free(&away->sessions);

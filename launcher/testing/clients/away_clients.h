@@ -1,9 +1,9 @@
 /* The definition of a client that is away.
  *
  * A client is away if it has lost its connection in this test without closing its session, and its process still
- * exists. It is back when that session, or a new one of its process, has been connected for BACK_AFTER_MS. A new
- * session replaces one ended session. The sessions of the launcher, and those before the last `up` or `reset`, do not
- * count. */
+ * exists. It is back when that session, or a new one of its process, has been connected for BACK_AFTER_MS. After a
+ * server has refused the old session, a new one also counts when its client closes it. A new session replaces one ended
+ * session. The sessions of the launcher, and those before the last `up` or `reset`, do not count. */
 #ifndef LAUNCHER_AWAY_CLIENTS_H
 #define LAUNCHER_AWAY_CLIENTS_H
 
@@ -26,6 +26,7 @@ struct away_client {
     } state;
     enum client_access access;
     int64_t lost_us; /* the end of its last connection; 0 if no event has reported it */
+    bool was_back;   /* it was back before its last connection ended, and neither an expiry nor a stop has ended it */
 };
 
 /* The clients that are away at one moment. It must not be moved. */
@@ -34,6 +35,11 @@ struct away_clients {
     size_t n;
     int64_t at_us;        /* that moment, by the clock of events */
     int64_t last_back_us; /* when the last of the other selected clients was back; 0: none has been away */
+    size_t n_connected;   /* the selected clients that are connected and not away */
+
+    /* The selected clients that would be away if their processes still existed. */
+    struct away_client *exited;
+    size_t n_exited;
 
     /* The evidence. */
     json_t *end; /* the answer to `status` */
@@ -50,6 +56,8 @@ struct away_clients {
  * caller calls away_clients_free(). */
 bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
                        char **why);
+/* Applies the definition to the evidence and to at_us. Returns false if the selected client has never existed. */
+bool away_clients_find(struct away_clients *away, struct client_word selected);
 void away_clients_free(struct away_clients *away);
 
 #endif

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -26,6 +27,12 @@ static void pause_after(const struct away_clients *away, int64_t until_us)
     int64_t pause_ms = (clock_us() - away->at_us) / US_PER_MS, left_ms = (until_us - clock_us()) / US_PER_MS + 1;
     if (pause_ms < POLL_PAUSE_MS) pause_ms = POLL_PAUSE_MS;
     if (left_ms > 0) poll(NULL, 0, (int)(left_ms < pause_ms ? left_ms : pause_ms));
+}
+
+/* Returns true if a server has answered the client that its session has ended. A correct service may then stop. */
+static bool was_refused(const struct away_client *client)
+{
+    return client->state == AWAY_ENDED && client->trail->refused_us;
 }
 
 /* --- messages --- */
@@ -56,7 +63,9 @@ static void put_client(struct bytes *b, const struct away_client *client, const 
     }
 
     bytes_printf(b, client->state == AWAY_ENDED ? " has ended" : " has not reconnected");
-    if (client->state == AWAY_ENDED && client->pid)
+    if (was_refused(client) && client->pid)
+        bytes_printf(b, ". A server has reported this to the client, which has opened no new session");
+    else if (client->state == AWAY_ENDED && client->pid)
         bytes_printf(b, ", and no new session of at least %d ms has replaced it", BACK_AFTER_MS);
     if (trail->server != NO_SERVER) bytes_printf(b, ". Its last server was zoo%" PRId64, trail->server);
     if (fault)
@@ -97,12 +106,48 @@ static bool can_recognise_returns(const struct away_clients *away, char **why)
     return true;
 }
 
+/* Judges the selected clients whose processes have exited. Returns EXIT_FAILED with *why if one of them was away then.
+ * If the exit itself may have ended the connection, *why is only a warning. So it is for client:NAME, because another
+ * process can take over. */
+static int judge_exits(const struct away_clients *away, struct client_word selected, char **why)
+{
+    bool is_name = selected.by == CLIENT_BY_PROCESS && selected.value[strspn(selected.value, "0123456789")];
+    if (!selected.by || away->n_exited == 0 || (is_name && away->n_connected > 0)) return EXIT_DONE;
+
+    struct incidents in;
+    incidents_find(&in, &away->trails.log);
+    const struct away_client *client = NULL;
+    bool was_away = false;
+    for (size_t i = away->n_exited; i-- > 0 && !was_away;) {
+        client = &away->exited[i];
+        was_away = !client->was_back || fault_of(client, &in, &away->trails.log);
+    }
+
+    struct bytes b = {0};
+    if (was_away) {
+        bytes_printf(&b, "a selected client has exited while it was away. ");
+        put_client(&b, client, fault_of(client, &in, &away->trails.log));
+    } else {
+        bytes_printf(&b, "process %" PRId64 " (%s) has exited without closing its session", client->pid,
+                     client->process);
+    }
+    bytes_printf(&b, ". If the test intends this exit, select another client or none");
+    if (was_away || !is_name) *why = xstrdup(bytes_text(&b));
+    bytes_free(&b);
+    incidents_free(&in);
+    return was_away && !is_name ? EXIT_FAILED : EXIT_DONE;
+}
+
 int clients_wait(struct cluster_handle *ensemble, struct client_word selected, int64_t until_us, char **why)
 {
     struct away_clients away;
     char *unknown = NULL;
+    bool has_seen_exit = false;
     while (away_clients_read(&away, ensemble, selected, &unknown) && can_recognise_returns(&away, &unknown)) {
-        if (away.n == 0 || away.at_us >= until_us) break;
+        /* A client can have returned and closed its session between the reading of the events and its exit. */
+        bool is_new_exit = selected.by && away.n_exited > 0 && !has_seen_exit;
+        has_seen_exit |= is_new_exit;
+        if (!is_new_exit && (away.n == 0 || away.at_us >= until_us)) break;
         pause_after(&away, until_us);
         away_clients_free(&away);
     }
@@ -118,10 +163,33 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
         bytes_printf(&b, ". To wait for one client, add client:PID or session:ID");
         *why = bytes_text(&b);
         exit = EXIT_TIMEOUT;
+    } else {
+        exit = judge_exits(&away, selected, why);
     }
     free(unknown);
     away_clients_free(&away);
     return exit;
+}
+
+/* --- the hint of a false condition --- */
+
+bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us)
+{
+    /* The files show without a request to the servers whether there can be any evidence. */
+    struct request_counts counts;
+    request_counts_read_clients(&counts, ensemble->cluster.dir);
+    bool has_clients = counts.uncounted.n == 0 && counts.requests.n + counts.processes.n > 0;
+    request_counts_free(&counts);
+    if (!has_clients) return false;
+
+    struct away_clients away;
+    char *unknown = NULL;
+    away_clients_read(&away, ensemble, (struct client_word){.by = CLIENT_NONE}, &unknown);
+    bool may_be = away.n_connected > 0 && away.last_back_us && away.last_back_us >= since_us;
+    away_each(client, &away) may_be |= client->access == ACCESS_OPEN;
+    free(unknown);
+    away_clients_free(&away);
+    return may_be;
 }
 
 /* --- the wait of a condition --- */
@@ -134,6 +202,15 @@ static void keep_uncovered(struct away_clients *away, const struct pending_verdi
         bool is_covered = client->state == AWAY_ENDED && verdict->covers_ended;
         if (!is_covered && client->access != ACCESS_BLOCKED) away->all[kept++] = *client;
     }
+    away->n = kept;
+}
+
+/* Removes the clients that have had their chance to react, for which a verdict waits but does not warn. */
+static void remove_refused(struct away_clients *away)
+{
+    size_t kept = 0;
+    away_each(client, away)
+        if (!was_refused(client)) away->all[kept++] = *client;
     away->n = kept;
 }
 
@@ -208,6 +285,8 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
         away_clients_free(&away);
     }
 
+    if (away.n > 0) write_awaited(&away, &awaited, began_us);
+    remove_refused(&away);
     if (unknown) {
         *warning = xasprintf("it does not cover clients that have yet to reconnect, because %s", unknown);
     } else if (away.n > 0) {
@@ -216,7 +295,6 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
         put_clients(&b, &away, WARNED_MOST);
         bytes_printf(&b, ". To wait longer, use `wait clients` first");
         *warning = bytes_text(&b);
-        write_awaited(&away, &awaited, began_us);
     }
 
     /* A client can have returned during a long check. */

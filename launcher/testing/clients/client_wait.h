@@ -6,8 +6,13 @@
 #include "launcher/supervisor/cluster_handle.h"
 
 /* Waits until no selected client is away, for `wait clients`. Returns EXIT_DONE, or an exit code with *why, which the
- * caller frees: EXIT_TIMEOUT at until_us, and EXIT_FAILED if the answer is unknown. */
+ * caller frees: EXIT_TIMEOUT at until_us, and EXIT_FAILED if the answer is unknown, or if the selected process has
+ * exited while it was away. With EXIT_DONE, *why is a warning or NULL. */
 int clients_wait(struct cluster_handle *ensemble, struct client_word selected, int64_t until_us, char **why);
+
+/* Returns true if a client can be about to reconnect, or has done so since since_us. Returns false if this is unknown.
+ */
+bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us);
 
 /* A true condition that clients can still make false. */
 struct pending_verdict {

@@ -2,6 +2,7 @@
 #include "launcher/testing/clients/session_trails.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/history/incidents/missed_faults.h"
@@ -12,6 +13,10 @@ static void take_session_event(struct session_trails *t, const struct event_line
     struct session_trail *trail = session_trails_get(t, FIELD(event, any_event, session));
     if (event->kind == TRACE_SESSION_CLOSED) trail->closed_us = event->at_us;
     if (event->kind == TRACE_SESSION_EXPIRED) trail->expired_us = event->at_us;
+    if (event->kind == TRACE_SESSION_REFUSED && !trail->refused_us) {
+        bool is_gone = strcmp(FIELD(event, TRACE_SESSION_REFUSED, reason), reason_text(REASON_SESSION_GONE)) == 0;
+        if (is_gone) trail->refused_us = event->at_us;
+    }
     if (event->kind == TRACE_SESSION_OPENED) {
         trail->opened_us = event->at_us;
         trail->is_of_setup = session_trails_in_setup(t, event->at_us);
@@ -22,7 +27,7 @@ static void take_session_event(struct session_trails *t, const struct event_line
         trail->timeout_ms = FIELD(event, TRACE_SESSION_RESUMED, timeout);
         trail->connected_us = event->at_us;
         trail->is_resumed = event->kind == TRACE_SESSION_RESUMED;
-        trail->disconnected_us = trail->expired_us = 0;
+        trail->disconnected_us = trail->expired_us = trail->refused_us = 0;
         trail->has_socket_end = false;
     }
 

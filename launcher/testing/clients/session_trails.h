@@ -12,6 +12,7 @@ struct session_trail {
     int64_t opened_us;
     int64_t closed_us;  /* by its client */
     int64_t expired_us; /* a leader has proposed the expiry, which may not have been committed */
+    int64_t refused_us; /* a server has first answered its client that it has ended */
     bool is_of_setup;   /* a shared setup has opened it, and the scope of that setup has not ended */
 
     /* The last connection. */

@@ -765,3 +765,19 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
     }
     return code;
 }
+
+void condition_suggest_wait(const struct condition *w, struct globals *g, struct assertion *a)
+{
+    struct cluster_handle ensemble;
+    bool is_about_znodes = w->kind->subject == SUBJECT_ZNODE || w->id == CONDITION_EPHEMERALS;
+    if (!is_about_znodes || is_about_past(w) || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
+
+    if (clients_may_be_recovering(&ensemble, clock_us() - (int64_t)KNOWN_WITHIN_MS * US_PER_MS)) {
+        char *first = a->hint;
+        a->hint = xasprintf("%s%sA client is away or has just reconnected, and may still be recovering. To check an "
+                            "effect of a client, use `wait` with this condition (`await` in Java and Go)",
+                            first ? first : "", first ? ". " : "");
+        free(first);
+    }
+    cluster_handle_close(&ensemble);
+}

@@ -68,6 +68,8 @@ json_t *assertion_json(const struct assertion *a);
  * which the caller frees; *why is NULL if a message was printed. EXIT_FAILED with *why means that the value is unknown,
  * and a later check can be successful. In each case, the caller calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
+/* Extends the hint of a false condition about znodes, if a client may still be reacting to a reconnect. */
+void condition_suggest_wait(const struct condition *w, struct globals *g, struct assertion *a);
 
 /* --- for assertion.c: reads znodes (assertion_znode.c) --- */
 

@@ -75,6 +75,7 @@ static char *take_last_words(struct condition *w, int argc, char **argv)
     for (int at = 0; at < argc; at++) {
         const char *value, *word = argv[at];
         enum filter_id id = filter_of_word(ALL_FILTERS, word, &value);
+        if (strncmp(word, "--", 2) == 0) return xasprintf("unexpected option %s", word);
         if (id == FILTERS)
             return xasprintf("unexpected argument '%s'; put a value that contains blanks in quotes", word);
 
@@ -84,6 +85,29 @@ static char *take_last_words(struct condition *w, int argc, char **argv)
         w->last_filter = word;
     }
     return NULL;
+}
+
+/* Returns NULL if the words after the name contain a server. Otherwise returns an error message, which the caller
+ * frees. A single number can be a server or a value. */
+static char *check_has_server(const struct condition_row *kind, int argc, char **argv)
+{
+    enum relation relation = RELATION_EQUAL;
+    bool has_relation = argc > 0 && relation_parse(argv[0], &relation);
+    bool has_server = argc > 1 || (argc == 1 && strncmp(argv[0], "zoo", 3) == 0);
+    if (has_server && !has_relation) return NULL;
+
+    /* The example keeps the user's comparison if that is valid. */
+    struct value value;
+    const char *text = argc > 0 ? argv[argc - 1] : "", *quote = relation == RELATION_EQUAL ? "" : "'";
+    char *invalid = value_parse(&value, kind->type, text);
+    struct bytes b = {0};
+    bytes_printf(&b, "%s needs a server and a value, for example: assert %s ", kind->name, kind->name);
+    if (invalid || strchr(text, ' ') || !relation_applies(relation, kind->type))
+        bytes_printf(&b, "%s", kind->example);
+    else
+        bytes_printf(&b, "zoo1 %s%s%s %s", quote, relation_text(relation), quote, text);
+    free(invalid);
+    return bytes_text(&b);
 }
 
 static bool parse_condition(struct condition *w, int argc, char **argv, char **why)
@@ -101,10 +125,9 @@ static bool parse_condition(struct condition *w, int argc, char **argv, char **w
         *why = xasprintf("`always` can precede only znode, children and ephemerals, not %s", w->what);
         return false;
     }
-    if (kind->subject && at == argc) {
-        *why = xasprintf("%s needs %s", w->what, kind->subject == SUBJECT_ZNODE ? "the path of a znode" : "a server");
-        return false;
-    }
+    if (kind->subject == SUBJECT_SERVER) *why = check_has_server(kind, argc - at, argv + at);
+    if (kind->subject == SUBJECT_ZNODE && at == argc) *why = xasprintf("%s needs the path of a znode", w->what);
+    if (*why) return false;
     if (kind->subject) w->of = argv[at++];
     if (kind->subject == SUBJECT_ZNODE) *why = condition_check_path(w->of, kind->has_descendants);
     if (*why) return false;

@@ -1,11 +1,12 @@
 """Tests `wait clients`, and the wait of the conditions since a mark for the clients that are away."""
 
+import contextlib
 import os
 import re
+import shlex
 import signal
 import subprocess
 import sys
-import time
 
 import harness
 import launcher_case
@@ -52,15 +53,17 @@ class Case(launcher_case.Case):
         zk.resume(old.session)
         return zk
 
-    def await_process(self, session, pid):
-        """Waits until the server has recorded the process of a session, which it searches in the background."""
-        record = session.to_bytes(8, sys.byteorder) + pid.to_bytes(8, sys.byteorder)
+    def expire_and_refuse(self, zk):
+        self.do(f"expire {zk.session.id:#x}")
+        self.assertEqual(self.reconnect(zk).session.id, 0)
 
-        def is_recorded():
-            with open(os.path.join(self.status(self.at)["dir"], "run/usage/1.counts"), "rb") as counts:
-                return record in counts.read()
-
-        wait_for("the process", is_recorded)
+    @contextlib.contextmanager
+    def service(self):
+        """Yields the pid of a connected process, which exits at the end of the block without closing its session."""
+        command = [sys.executable, "-c", SERVICE, *map(str, self.address())]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, cwd=os.path.dirname(wire.__file__)) as service:
+            self.do("wait znode /service")
+            yield service.pid
 
     def assert_away(self, clients, *filters):
         status, _, err = self.pc(self.at, "wait", "clients", "--timeout", "300ms", *filters)
@@ -71,6 +74,56 @@ class Case(launcher_case.Case):
         status, _, err = self.pc(self.at, "assert", *words)
         self.assertEqual(status, 0, err)
         return err
+
+
+@needs.LINUX.required
+class Processes(Case):
+    def is_recorded(self, zk):
+        with open(os.path.join(self.status(self.at)["dir"], "run/usage/1.counts"), "rb") as counts:
+            return zk.session.id.to_bytes(8, sys.byteorder) + os.getpid().to_bytes(8, sys.byteorder) in counts.read()
+
+    def test_the_process_is_known_before_the_reply(self):
+        for is_local in "false", "true":
+            self.at = self.cluster(is_local)
+            self.do(f"up 3 --set localSessionsEnabled={is_local}")
+            address = self.address()
+            for _ in range(20):
+                zk = self.conn(address, connect=False)
+                zk.connect(timeout=30000)
+                zk.exists("/")
+                zk.drop()
+            self.do(f"assert requests client:{os.getpid()} = 20")
+
+    def test_the_search_continues_after_the_limit_of_the_wait(self):
+        """The limit is a part of the requested timeout."""
+        zk = self.start(1, "--set", "minSessionTimeout=30000", timeout=1)
+        wait_for("the process", lambda: self.is_recorded(zk))
+
+
+class Advice(Case):
+    def test_a_false_condition_names_wait_while_a_client_recovers(self):
+        def hints():
+            conditions = "znode /b", "children /a 1", "ephemerals 2", "always znode /b", "serving 2"
+            return ["`wait`" in self.pc(self.at, "assert", *words.split())[2] for words in conditions]
+
+        self.start()
+        self.assertEqual(hints(), [False] * 5)
+        self.do("drop-clients all")
+        self.assertEqual(hints(), [True, True, True, False, False])
+
+    def test_the_example_for_a_missing_server_works(self):
+        self.start().close_session()
+        for words in "sessions 0", "sessions = 0", "sessions < 3", "state serving", "role != observer":
+            status, _, err = self.pc(self.at, "assert", *words.split())
+            self.assertEqual(status, 2, err)
+            self.ok(self.at, *shlex.split(re.search("for example: (.*)", err)[1]))
+
+    def test_options_can_follow_the_condition(self):
+        self.start().create("/b", b"--exact")
+        for words in "znode /a --timeout 9s", "znode /a --timeout=9s --json", "ephemerals --exact 1", "znode /b = --exact --timeout 9s":
+            self.do("assert " + words)
+        for words, code in ("znode /a -5", 1), ("-- znode /a --exact", 1), ("znode /a --timeout", 2), ("znode /a = x --bad", 2):
+            self.assertEqual(self.pc(self.at, "assert", *words.split())[0], code, words)
 
 
 class WaitClients(Case):
@@ -89,27 +142,17 @@ class WaitClients(Case):
         self.assertEqual(self.objects(self.at, "wait", "clients")[0]["running"], 2)
 
     @needs.LINUX.required
-    def test_a_brief_session_replaces_none(self):
-        def has_had_brief_session():
-            expired.append(self.start() if not expired else self.client())
-            self.await_process(expired[-1].session.id, os.getpid())
-            self.do("expire --all")
-            began = time.monotonic()
-            brief = self.client()
-            self.await_process(brief.session.id, os.getpid())
-            brief.close_session()
-            return time.monotonic() - began < 0.2
-
-        # On a busy machine, a session can last long enough to count.
-        expired = []
-        wait_for("a brief session", has_had_brief_session)
-        self.assert_away(expired[-1:], f"session:{expired[-1].session.id:#x}")
+    def test_a_closed_session_after_the_refusal_is_the_return(self):
+        zk = self.start()
+        self.expire_and_refuse(zk)
+        self.assert_away([zk])
+        self.client().close_session()
+        self.do("wait clients --timeout 1ms")
 
     @needs.LINUX.required
     def test_a_new_session_replaces_one_ended_session(self):
         first, second, _older_than_the_loss = self.start(), self.client(), self.client()
         for zk in first, second:
-            self.await_process(zk.session.id, os.getpid())
             self.do(f"expire {zk.session.id:#x}")
         self.assertIn("`expire`", self.assert_away([first, second], f"client:{os.getpid()}"))
         self.assertEqual(self.warning("expirations", "2"), "")
@@ -118,21 +161,31 @@ class WaitClients(Case):
         self.assert_away([first])
         replacement = self.client()
         self.do("wait clients")
-        self.await_process(replacement.session.id, os.getpid())
         self.do("drop-clients all")
         self.assertIn("clients disconnected", self.assert_away([replacement], f"session:{first.session.id:#x}"))
 
     @needs.LINUX.required
     def test_a_process_that_has_exited_is_not_away(self):
         self.start().close_session()
-        command = [sys.executable, "-c", SERVICE, *map(str, self.address())]
-        with subprocess.Popen(command, stdin=subprocess.PIPE, cwd=os.path.dirname(wire.__file__)) as service:
-            self.do("wait znode /service")
-            self.await_process(int(self.objects(self.at, "sessions")[0]["session"], 16), service.pid)
+        with self.service() as pid:
+            session = self.objects(self.at, "sessions")[0]["session"]
             self.do("drop-clients all")
             self.assertEqual(self.pc(self.at, "wait", "clients", "--timeout", "1ms")[0], 5)
-            os.kill(service.pid, signal.SIGKILL)  # it stays a zombie until the end of the block
+            os.kill(pid, signal.SIGKILL)  # it stays a zombie until the end of the block
             self.do("wait clients --timeout 10s")
+
+        self.do(f"wait clients client:{os.getpid()}")
+        for selected in f"client:{pid}", f"session:{session}":
+            status, _, err = self.pc(self.at, "wait", "clients", selected)
+            self.assertEqual((status, "exited" in err), (1, True), err)
+
+    @needs.LINUX.required
+    def test_an_exit_without_a_fault_only_warns(self):
+        self.start().close_session()
+        with self.service() as pid:
+            pass
+        wait_for("the end of the connection", lambda: "warning" in self.pc(self.at, "wait", "clients", f"client:{pid}")[2])
+        self.do(f"wait clients client:{pid}")
 
     def test_a_close_needs_no_reply(self):
         zk = self.start(3)
@@ -191,6 +244,14 @@ class Verdicts(Case):
         self.do("drop-clients all")
         for words in CONDITIONS:
             self.assertIn(hex(zk.session.id), self.warning("--timeout", "300ms", *words))
+
+    def test_no_warning_about_a_client_that_was_told_of_its_expiry(self):
+        self.start()
+        told, silent = self.client(), self.client()
+        silent.exists("/")
+        self.expire_and_refuse(told)
+        self.do(f"expire {silent.session.id:#x}")
+        self.assertEqual(re.findall(r"Session (0x\w+)", self.warning("--timeout", "300ms", *REGISTERED)), [hex(silent.session.id)])
 
     @harness.slow
     def test_one_wait_for_each_lost_connection(self):
