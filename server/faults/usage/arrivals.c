@@ -21,7 +21,7 @@ enum {
 };
 
 struct arrival {
-    struct list link;
+    struct list link; /* first, so that a pointer to it converts to the struct */
     enum { ARRIVAL_OWN, ARRIVAL_NEW, ARRIVAL_RECONNECT } kind;
     int64_t id;      /* of its link, which a later connection can reuse */
     int64_t session; /* 0 until it is open */
@@ -169,7 +169,7 @@ struct arrivals *arrivals_new(struct count_file *counts)
 void arrivals_free(struct arrivals *all)
 {
     search_thread_free(all->search);
-    list_each_safe(l, &all->pending) arrival_free(all, list_entry(l, struct arrival, link));
+    list_each_safe(l, &all->pending) arrival_free(all, (struct arrival *)l);
     waiter_free(all->timer);
     free(all->links);
     free(all);
@@ -220,7 +220,7 @@ void arrivals_end_iteration(struct arrivals *all, struct net *net)
 
     int64_t now_us = clock_us(), next_limit_us = INT64_MAX;
     list_each_safe(l, &all->pending) {
-        struct arrival *a = list_entry(l, struct arrival, link);
+        struct arrival *a = (struct arrival *)l;
         struct conn *conn = conn_of(all, net, a);
         record_client(all, a, conn);
 

@@ -43,7 +43,7 @@ static bool take_jobs(struct search_thread *t, struct socket_search *search, str
     if (must_stop) return false;
 
     for (struct list *l = last_old->next; l != active; l = l->next) {
-        struct search_job *job = list_entry(l, struct search_job, link);
+        struct search_job *job = (struct search_job *)l;
         socket_search_add(search, &job->query, job->socket.inode, job->socket.user);
     }
     return true;
@@ -53,7 +53,7 @@ static void return_ended_jobs(struct search_thread *t, struct list *active)
 {
     bool has_results = false;
     list_each_safe(l, active) {
-        struct search_job *job = list_entry(l, struct search_job, link);
+        struct search_job *job = (struct search_job *)l;
         if (job->query.is_pending) continue;
         list_remove(l);
         atomic_store(&job->is_pending, false);

@@ -11,10 +11,10 @@
 
 /* Zero-initialised, it has ended without an owner. */
 struct search_job {
+    struct list link;       /* first, so that a pointer to it converts to the struct */
     atomic_bool is_pending; /* while it is true, the other members belong to the thread */
     struct peer_socket socket;
     struct socket_query query; /* has the result */
-    struct list link;
 };
 
 struct search_thread;
