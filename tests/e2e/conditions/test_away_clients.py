@@ -243,7 +243,7 @@ class Verdicts(Case):
         self.assertEqual([self.warning(*words) for words in CONDITIONS], [""] * 3)
         self.do("drop-clients all")
         for words in CONDITIONS:
-            self.assertIn(hex(zk.session.id), self.warning("--timeout", "300ms", *words))
+            self.assertIn(hex(zk.session.id), self.warning(*words))
 
     def test_no_warning_about_a_client_that_was_told_of_its_expiry(self):
         self.start()
@@ -251,7 +251,7 @@ class Verdicts(Case):
         silent.exists("/")
         self.expire_and_refuse(told)
         self.do(f"expire {silent.session.id:#x}")
-        self.assertEqual(re.findall(r"Session (0x\w+)", self.warning("--timeout", "300ms", *REGISTERED)), [hex(silent.session.id)])
+        self.assertEqual(re.findall(r"Session (0x\w+)", self.warning(*REGISTERED)), [hex(silent.session.id)])
 
     @harness.slow
     def test_one_wait_for_each_lost_connection(self):

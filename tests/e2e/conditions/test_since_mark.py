@@ -49,7 +49,7 @@ class Case(launcher_case.Case):
         return result
 
     def unknown(self, *words):
-        result = self.objects(self.at, "assert", "--timeout", "300ms", *words, code=1)[0]
+        result = self.objects(self.at, "assert", *words, code=1)[0]
         self.assertEqual(result["is"], "unknown", result)
         return result["unknown"]
 
@@ -75,7 +75,7 @@ class LongData(Case):
         zk.create("/a", b"0" * size)
         self.assertEqual(self.holds("znode", "/a")["is"], f"present with {size} bytes")
         with ThreadPoolExecutor(2) as pool:
-            checks = [pool.submit(self.holds, "--timeout", "5s", "znode", "/a", "!=", "x") for _ in range(2)]
+            checks = [pool.submit(self.holds, "znode", "/a", "!=", "x") for _ in range(2)]
             version = 0
             while not all(check.done() for check in checks):
                 version = zk.set("/a", b"%d" % (version % 10) * size).version
@@ -166,7 +166,7 @@ class Always(Case):
         zk.create("/providers/a")
         self.ok(self.at, "kill", "all")
         self.mark()
-        self.assertIn("no leader", self.unknown(*ANY_PROVIDER))
+        self.assertIn("no leader", self.unknown("--timeout", "300ms", *ANY_PROVIDER))
         self.ok(self.at, "start", "all")
         self.holds(*ANY_PROVIDER)
 
@@ -351,10 +351,10 @@ class WritesWithoutLock(Case):
 
 class Expirations(Case):
     def test_by_timeout_and_by_command(self):
-        closing = self.start(1, "--tick", "50ms")
+        closing = self.start(1, "--tick", "50ms", "--set", "maxSessionTimeout=30000")
         closing.close_session()
         silent = self.client(connect=False)
-        silent.connect(timeout=100)
+        silent.connect(timeout=1)  # it gets two ticks
         self.ok(self.at, "wait", "expirations", "=", "1")
         found = self.fails("expirations", "=", "0")["violation"]
         ends = [t["zxid"] for t in self.objects(self.at, "log", "--session", found["session"]) if t["type"] == "closeSession"]
@@ -408,7 +408,7 @@ class Expirations(Case):
         old = self.leader(self.at)["name"]
         self.ok(self.at, "isolate", old, "--no-wait")
         self.assertEqual(self.pc(self.at, "expire", "--timeout", "100ms", hex(zk.session.id))[0], 5)
-        self.unknown("expirations", "=", "0")
+        self.unknown("--timeout", "300ms", "expirations", "=", "0")
         self.ok(self.at, "kill", old, "--no-wait")
         self.ok(self.at, "restart", ",".join(sorted({"zoo1", "zoo2", "zoo3"} - {old})))
         self.holds("expirations", "=", "0")
@@ -422,8 +422,8 @@ class Reading(Case):
         with open(os.path.join(self.folder, "data"), "wb") as file:
             file.write(data)
         self.ok(self.at, "drop-clients", "all", "--refuse")
-        self.holds("--timeout", "2s", "--file", "znode", "/a", "=", "data")
-        self.holds("--timeout", "2s", "children", "/", "=", "2")
+        self.holds("--file", "znode", "/a", "=", "data")
+        self.holds("children", "/", "=", "2")
 
     def test_a_wait_has_no_session_and_outlasts_an_election(self):
         self.start(3).close_session()
