@@ -106,20 +106,6 @@ AS_IF([test "x$srcdir" != x.], [
   CFLAGS=$former_cflags])
 AC_SUBST([PREFIX_CFLAGS])
 
-dnl The tests are more than a hundred programs. They use a faster linker if one is installed, unless the user has chosen a linker.
-FAST_LINKER=
-AS_CASE(["$CC $CFLAGS $LDFLAGS"], [*-fuse-ld=*], [], [
-  AS_IF([test "x$SAN_CFLAGS" = x], [
-    AC_MSG_CHECKING([for a fast linker])
-    former_ldflags=$LDFLAGS
-    for linker in mold lld gold; do
-      LDFLAGS="$former_ldflags -fuse-ld=$linker"
-      AC_LINK_IFELSE([AC_LANG_PROGRAM([], [])], [FAST_LINKER=-fuse-ld=$linker; break])
-    done
-    LDFLAGS=$former_ldflags
-    AC_MSG_RESULT([${FAST_LINKER:-none}])])])
-AC_SUBST([FAST_LINKER])
-
 dnl Asserts state what cannot be; they stay on in every build.
 case " $CPPFLAGS $CFLAGS " in
   *" -DNDEBUG "* | *" -DNDEBUG="*) AC_MSG_ERROR([asserts stay on in every build: remove -DNDEBUG from CPPFLAGS and CFLAGS]);;
@@ -315,6 +301,22 @@ dnl repeat the searches.
 FIRST_LIBS=
 AS_IF([test "x$linux$BUILT_IN_LIBS" = xyes], [FIRST_LIBS="-Wl,-z,now $CRYPTO_LIBS $SQLITE_LIBS $SSL_LIBS"])
 AC_SUBST([FIRST_LIBS])
+
+dnl The tests are more than a hundred programs. They use gold, which is faster, if a program with their libraries then runs. Other linkers
+dnl are not tested with them, so only the user selects one, with -fuse-ld in LDFLAGS.
+FAST_LINKER=
+AS_CASE(["$CC $CFLAGS $LDFLAGS"], [*-fuse-ld=*], [], [
+  AS_IF([test "x$SAN_CFLAGS$have_check" = xyes], [
+    AC_MSG_CHECKING([for a fast linker])
+    former_cflags=$CFLAGS former_ldflags=$LDFLAGS former_libs=$LIBS
+    CFLAGS="$PIE_CFLAGS $CHECK_CFLAGS $SQLITE_CFLAGS $CFLAGS"
+    LDFLAGS="$PIE_LDFLAGS -fuse-ld=gold $LDFLAGS"
+    LIBS="$SSL_LIBS $CRYPTO_LIBS $LIBEVENT_LIBS $JANSSON_LIBS $YAML_LIBS $SQLITE_LIBS $NCURSES_LIBS $LIBEDIT_LIBS $CHECK_LIBS $LIBS"
+    AC_RUN_IFELSE([AC_LANG_PROGRAM([[#include <check.h>
+#include <sqlite3.h>]], [[return !suite_create("a") || sqlite3_initialize();]])], [FAST_LINKER=-fuse-ld=gold], [], [:])
+    CFLAGS=$former_cflags LDFLAGS=$former_ldflags LIBS=$former_libs
+    AC_MSG_RESULT([${FAST_LINKER:-none}])])])
+AC_SUBST([FAST_LINKER])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
