@@ -21,7 +21,10 @@ static const struct {
     {"reboot bounce reload roll rolling* upgrade", "`restart TARGET` restarts servers, one by one with --rolling"},
     {"shutdown halt quit exit teardown terminate stop*all kill*all",
      "`down` stops the cluster, and `stop TARGET` stops single servers"},
-    {"clean cleanup clear destroy purge prune wipe nuke", "`down --clean` stops the cluster and deletes its data"},
+    {"purge prune autopurge compact vacuum gc zkcleanup*",
+     "`restart all --set autopurge.purgeInterval=1` deletes old snapshots and transactions now and every hour, and "
+     "`zkserver purge` does it once for a stopped server"},
+    {"clean cleanup clear destroy wipe nuke", "`down --clean` stops the cluster and deletes its data"},
     {"deleteall rmr", "`cli deleteall /path` deletes a znode with its children"},
     {"delete del rm", "`cli delete /path` deletes a znode, `remove TARGET` a server, and `down --clean` the cluster"},
     {"scale resize grow shrink join leave reconfig", "`add` adds a server, and `remove TARGET` removes one"},

@@ -2,6 +2,7 @@
  * the results of the disk to the core. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -136,6 +137,14 @@ static void on_disk_event(void *arg)
             step.type = EV_SNAPSHOT_DONE;
             count_snapshot(s, e.zxid);
             break;
+        case STORE_PURGED:
+            if (e.snapshots > 0)
+                log_line(LOG_INFO_LINE, "autopurge deleted %zu old snapshot%s", e.snapshots,
+                         e.snapshots == 1 ? "" : "s");
+            if (e.zxid > 0)
+                log_line(LOG_INFO_LINE, "autopurge deleted the transactions up to zxid 0x%" PRIx64 " from the log",
+                         (uint64_t)e.zxid);
+            continue;
         case STORE_REMARK:
             log_line(LOG_WARN_LINE, "%s", e.error);
             if (s->supervision) s->supervision->warning(s->supervision, e.error);

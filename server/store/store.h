@@ -111,11 +111,19 @@ uint64_t store_write_now(struct store *s, const struct disk_op *ops, size_t n);
 void store_snapshot(struct store *s, const struct snap_op *ops, size_t n);
 
 /* Events for the thread of the event loop, which calls store_poll(). */
-enum store_event_type { STORE_PERSISTED, STORE_SNAPSHOT_MORE, STORE_SNAPSHOT_DONE, STORE_REMARK, STORE_FAILED };
+enum store_event_type {
+    STORE_PERSISTED,
+    STORE_SNAPSHOT_MORE,
+    STORE_SNAPSHOT_DONE,
+    STORE_PURGED,
+    STORE_REMARK,
+    STORE_FAILED
+};
 struct store_event {
     enum store_event_type type;
     uint64_t ticket;   /* PERSISTED: the newest persisted ticket, which implies all older ones */
-    int64_t zxid;      /* SNAPSHOT_DONE */
+    int64_t zxid;      /* SNAPSHOT_DONE. PURGED: the records up to this zxid are deleted; 0: none */
+    size_t snapshots;  /* PURGED: the number of deleted snapshots */
     const char *error; /* one line, valid until the next call. FAILED: the server must stop serving and exit.
                         * REMARK: a line for the server's log */
 };

@@ -372,6 +372,7 @@ struct store {
     struct summary commits, batches;
     int64_t snap_zxid;
     char *error, *remark, *told_remark; /* NULL: none */
+    struct store_event purged;          /* waits for store_poll() if its type is STORE_PURGED */
     void (*wake)(void *arg);
     void *wake_arg;
 };

@@ -62,6 +62,7 @@ class Purge(Case):
     def test_after_an_automatic_purge(self):
         m = self.filled()
         m.stop()
+        before = set(self.snapshots(m))
         self.configure(m, "autopurge.purgeInterval=50ms")
         m.start()
         m.wait_serving()
@@ -69,6 +70,10 @@ class Purge(Case):
         wait_for("records to be removed", lambda: self.unused(m) > 20)
         value = self.conn(m.address).get("/x")[0]
         m.stop()
+        with open(m.log) as f:
+            logged = f.read()
+        self.assertRegex(logged, r"INFO +autopurge deleted the transactions up to zxid 0x")
+        self.assertEqual(re.findall(r"autopurge deleted (\d+) old", logged)[:1], [str(len(before) - 3)] if len(before) > 3 else [])
         self.assertGreater(self.unused(m), 0)
         size = os.path.getsize(log)
         status, out, err = self.purge(m)

@@ -65,6 +65,7 @@ bool sim_store_poll(struct store *store, struct store_event *e)
     struct machine *m = current_machine();
     struct sim_server *s = current->server;
     if (current->dead || !store_poll(store, e)) return false;
+    if (e->type == STORE_PURGED) return true;
 
     if (e->type == STORE_PERSISTED) {
         note_persisted(m, e->ticket);

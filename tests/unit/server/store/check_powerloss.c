@@ -198,6 +198,7 @@ static void wake(void *arg)
             d.done = true;
             journal_note(&journal, NOTE_DONE, e.zxid);
             break;
+        case STORE_PURGED:
         case STORE_REMARK: break;
         case STORE_FAILED:
             if (!d.armed) fail("the store failed: %s", e.error);

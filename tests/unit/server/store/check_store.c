@@ -168,7 +168,7 @@ static struct store_event next_event(void)
         ck_assert_int_eq(poll(&p, 1, DEADLINE_MS), 1);
         ck_assert_int_gt(read(wakes[0], drain, sizeof drain), 0);
     }
-    return e;
+    return e.type == STORE_PURGED ? next_event() : e; /* a purge ends at any time between the other events */
 }
 
 static void wait_persisted(uint64_t ticket)

@@ -8,7 +8,7 @@ CASE("work", setup, teardown)
 
 static const char *events(struct store *s)
 {
-    static const char *const names[] = {"persisted", "more", "done", "remark", "failed"};
+    static const char *const names[] = {"persisted", "more", "done", "purged", "remark", "failed"};
     bytes_clear(&said);
     for (struct store_event e; store_poll(s, &e);)
         bytes_printf(&said, " %s %s%" PRId64, names[e.type], e.error ? e.error : "", (int64_t)e.ticket + e.zxid);
