@@ -203,6 +203,20 @@ bool control_request(struct control *c, json_t *request)
     return ok;
 }
 
+/* A command sends only requests that the supervisor of its own release has. */
+static void explain_unknown_request(const struct control *c, json_t *line)
+{
+    if (!c->call || strcmp(FIELD(line, result_line, error), CONTROL_UNKNOWN_REQUEST) != 0) return;
+
+    struct advice again = advice_new(c->call, "down");
+    advice_then(&again, c->call, "up");
+    char *text = advice_after(xstrdup("the cluster runs an older supervisor, which lacks this command; to restart the "
+                                      "cluster with its data"),
+                              again);
+    FIELD_SET(line, result_line, error, text);
+    free(text);
+}
+
 static json_t *take_line(struct control *c)
 {
     struct slice waiting = bytes_slice(&c->in);
@@ -210,7 +224,10 @@ static json_t *take_line(struct control *c)
     if (!end) return NULL;
     json_t *line = json_loadb((const char *)waiting.p, (size_t)(end - waiting.p), 0, NULL);
     bytes_consume(&c->in, (size_t)(end - waiting.p) + 1);
-    return line ? line : json_object();
+    if (!line) return json_object();
+
+    explain_unknown_request(c, line);
+    return line;
 }
 
 json_t *control_next(struct control *c, int timeout_ms, bool *timed_out)

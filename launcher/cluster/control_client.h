@@ -14,6 +14,9 @@ struct control {
     struct bytes in;
 };
 
+/* The error of a supervisor for a request that it lacks. Released supervisors send this text, so it cannot change. */
+#define CONTROL_UNKNOWN_REQUEST "there is no such command"
+
 /* Connects to the supervisor of the cluster. Returns 0 on success. Returns EXIT_NO_CLUSTER with *why if none is
  * running, after deleting the files of a killed one. Returns EXIT_FAILED with *why if the supervisor cannot be reached:
  * it belongs to another user, is starting or exiting, or has no socket. */

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/attached.h"
@@ -99,6 +100,27 @@ static int resolve_server(char **value, const struct cluster_status *status, uin
     return EXIT_DONE;
 }
 
+/* Explains in advance why zkcli will wait. The command continues, because the servers may return. */
+static void warn_without_quorum(const struct cluster_status *status, const char *hosts, const char *call)
+{
+    struct bytes text = {0};
+    if (votes_too_few_run(&status->votes) || votes_too_few_joined(&status->votes)) {
+        bytes_printf(&text, "there is no quorum: ");
+        votes_put_shortage(&text, &status->votes);
+    }
+    servers_each(server, status) {
+        bool is_cut_off = !server_is_gone(server) && !server->observer && server->reach < status->votes.needed;
+        if (text.len == 0 && is_cut_off && strcmp(server->client, hosts) == 0)
+            bytes_printf(&text, "%s cannot reach a quorum", server->name);
+    }
+    if (text.len == 0) return;
+
+    bytes_printf(&text, "; for the cause");
+    char *line = advice_after(bytes_text(&text), advice_new(call, "why"));
+    terminal_line(stderr, "pseudo-cluster cli: warning: %s", line);
+    free(line);
+}
+
 static int run_cli(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int at = take_own(self, g, argc, argv);
@@ -112,6 +134,7 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     const struct cluster_status status = cluster_status_in(cluster_handle_status(&ensemble));
     char **server = server_option(argv + at);
     if (server && (exit = resolve_server(server, &status, (uint64_t)g->started_us))) return exit;
+    warn_without_quorum(&status, server ? *server : status.connect, ensemble.cluster.call);
 
     char *program = program_beside("zkcli");
     if (!program) program = program_on_path("zkcli");

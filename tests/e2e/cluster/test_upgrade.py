@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import socket
 import subprocess
 
 import harness
@@ -45,6 +46,21 @@ class Upgrade(launcher_case.Case):
             remedy, = re.findall("`(.*)`", self.sh("pseudo-cluster -C . status --json", folder))
             self.assertNotIn("older programs", self.sh(remedy, folder))
             self.ok(folder, "cli", "get", "/kept")
+
+    def test_a_command_that_the_supervisor_lacks(self):
+        """The socket gives the answer of a released supervisor."""
+        os.mkdir(self.folder + "/run", 0o700)
+        with socket.socket(socket.AF_UNIX) as older:
+            self.addCleanup(os.chdir, os.getcwd())
+            command = [os.path.abspath(program("pseudo-cluster")), "-C", self.folder, "snapshot"]
+            os.chdir(self.folder)  # the whole path can be too long for a socket
+            older.bind("run/control.sock")
+            older.listen()
+            older.settimeout(DEADLINE)
+            with subprocess.Popen(command, env=self.env, stderr=subprocess.PIPE, text=True) as asking, older.accept()[0] as link:
+                link.recv(4096)
+                link.sendall(b'{"end":"snapshot","exit":2,"error":"there is no such command"}\n')
+                self.assertRegex(asking.communicate(timeout=DEADLINE)[1], r"older supervisor.* down && .* up\n")
 
     def test_a_reset_by_a_supervisor_with_an_older_layout(self):
         """Such a supervisor writes the log and the snapshot beside version-2."""
