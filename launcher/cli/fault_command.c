@@ -24,6 +24,7 @@
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
+#include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
 
 struct show {
@@ -205,7 +206,10 @@ static void hear(void *arg, const json_t *line)
     if (is_signal(&event) || event.kind == TRACE_FAULT) quiet_time(show);
     if (is_signal(&event)) print_signal(&event);
     if (event.kind == TRACE_FAULT) print_fault(&event);
-    if (!show->timeline) show->timeline = timeline_new(event.at_us);
+    if (!show->timeline) {
+        show->timeline = timeline_new(event.at_us);
+        timeline_width(show->timeline, width_of_output());
+    }
     timeline_add(show->timeline, &event);
 }
 

@@ -41,6 +41,13 @@ void wrap_to_width(struct bytes *b, const char *text, size_t width)
     wrap_words(&(struct wrap){.to = b, .hang = 2, .width = width}, text, text + strlen(text));
 }
 
+void wrap_in_column(struct bytes *b, const char *text, size_t column, size_t width)
+{
+    struct wrap w = {.to = b, .column = column, .hang = column, .width = width ? width : SIZE_MAX};
+    wrap_words(&w, text, text + strlen(text));
+    bytes_u8(b, '\n');
+}
+
 void wrap_lines(struct bytes *b, const char *text)
 {
     enum { PROSE = 2, HANG_MOST = WRAP_COLUMNS / 2 };

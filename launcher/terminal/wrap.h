@@ -27,6 +27,9 @@ void put_wrapped(struct bytes *b, const char *text, int at, int indent);
 /* Appends a paragraph in lines of this width, without a newline at its end. */
 void wrap_to_width(struct bytes *b, const char *text, size_t width);
 
+/* Appends the last cell of a row, which begins at this column, and a newline. A width of 0 keeps it on one line. */
+void wrap_in_column(struct bytes *b, const char *text, size_t column, size_t width);
+
 /* Appends the text with each long line broken between words. The rest of a line continues at its indentation. If that
  * is not 2, as for prose below a headline, the rest is indented by 2 more. */
 void wrap_lines(struct bytes *b, const char *text);

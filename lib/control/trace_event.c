@@ -32,6 +32,15 @@ static const struct kind_row kinds[TRACE_KINDS] = {
 #define REASON_ROW(reason, text) [reason] = text,
 static const char *const reasons[REASON_COUNT] = {REASONS(REASON_ROW)};
 
+static const char *const snap_reasons[SNAP_REASONS] = {
+    [SNAP_REASON_EXTRA] = "its log has a transaction that the leader lacks",
+    [SNAP_REASON_BEHIND] = "it lacks transactions that the leader no longer has in memory",
+    [SNAP_REASON_EMPTY] = "it has no data, and the leader no longer has all transactions in memory",
+    [SNAP_REASON_EPOCH] = "its snapshot is of a later epoch than the last transaction of the leader",
+    [SNAP_REASON_DIFFERS] = "its data differ from those of the leader",
+    [SNAP_REASON_FORCED] = "the leader has forceSnapshotSync=true",
+};
+
 const char *trace_name(enum trace_kind kind)
 {
     return kinds[kind].name;
@@ -74,6 +83,12 @@ static int64_t value_at(const struct trace_event *f, int index)
     return values[index];
 }
 
+static bool is_printed(enum trace_field type, int64_t v)
+{
+    if (type == FIELD_SNAP_REASON) return v > SNAP_REASON_NONE && v < SNAP_REASONS;
+    return type != FIELD_NONE;
+}
+
 /* Returns the name of an enum value, or a zxid or session in hexadecimal, which is written to hex. */
 static const char *field_text(enum trace_field type, int64_t v, char hex[24])
 {
@@ -86,6 +101,7 @@ static const char *field_text(enum trace_field type, int64_t v, char hex[24])
     case FIELD_HEX: snprintf(hex, 24, "0x%" PRIx64, (uint64_t)v); return hex;
     case FIELD_STATE: return peer_state_name((enum peer_state)v);
     case FIELD_SYNC_MODE: return sync_mode_name((enum sync_mode)v);
+    case FIELD_SNAP_REASON: return snap_reasons[v];
     case FIELD_REASON: return reason_text((enum reason)v);
     case FIELD_LINK: return link_kind_name((enum link_kind)v);
     case FIELD_WEAK: return v < WEAK_COUNT ? weak_behaviours[v].name : "unknown";
@@ -108,7 +124,7 @@ void trace_json(struct bytes *b, int64_t sid, const struct trace_event *f, struc
     char hex[24];
     trace_json_begin(&w, f->at_us, sid, row->name);
     for (int i = 0; row->fields[i].name; i++) {
-        if (row->fields[i].type == FIELD_NONE) continue;
+        if (!is_printed(row->fields[i].type, value_at(f, i))) continue;
         if (row->fields[i].type == FIELD_NUMBER)
             json_put_int(&w, row->fields[i].name, value_at(f, i));
         else if (row->fields[i].type == FIELD_ZXID_OR_NULL && value_at(f, i) == -1)
@@ -129,9 +145,9 @@ void trace_text(struct bytes *b, const struct trace_event *f)
     char hex[24];
     bytes_printf(b, "%s", row->name);
     for (int i = 0; row->fields[i].name; i++) {
-        if (row->fields[i].type == FIELD_NONE) continue;
+        if (!is_printed(row->fields[i].type, value_at(f, i))) continue;
         enum trace_field type = row->fields[i].type;
-        const char *quote = type == FIELD_REASON ? "'" : "";
+        const char *quote = type == FIELD_REASON || type == FIELD_SNAP_REASON ? "'" : "";
         if (type == FIELD_NUMBER)
             bytes_printf(b, " %s=%" PRId64, row->fields[i].name, value_at(f, i));
         else

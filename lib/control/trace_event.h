@@ -15,6 +15,7 @@ enum trace_field {
     FIELD_ZXID_OR_NULL, /* -1 is null in JSON, and "none" in text */
     FIELD_STATE,
     FIELD_SYNC_MODE,
+    FIELD_SNAP_REASON, /* omitted if it is SNAP_REASON_NONE */
     FIELD_REASON,
     FIELD_LINK,
     FIELD_WEAK
@@ -28,6 +29,18 @@ enum trace_kind {
 };
 
 enum sync_mode { SYNC_DIFF, SYNC_TRUNC, SYNC_SNAP };
+
+/* Why a leader has chosen SNAP. Servers exchange these numbers, so a new reason belongs at the end. */
+enum snap_reason {
+    SNAP_REASON_NONE, /* the mode is not SNAP, or the leader has sent no reason */
+    SNAP_REASON_EXTRA,
+    SNAP_REASON_BEHIND,
+    SNAP_REASON_EMPTY,
+    SNAP_REASON_EPOCH,
+    SNAP_REASON_DIFFERS,
+    SNAP_REASON_FORCED,
+    SNAP_REASONS
+};
 
 /* The reasons why a link ended, a server stopped serving, or a peer was rejected. */
 #define REASONS(R)                                                                                                     \

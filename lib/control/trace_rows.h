@@ -33,11 +33,17 @@ EVENT(TRACE_EPOCH_ACKED, "epoch-acked", 'd', SERVER, VALUE(NUMBER, epoch) VALUE(
 EVENT(TRACE_EPOCH, "epoch", 'i', SERVER, VALUE(NUMBER, epoch),
       "a quorum accepted the new epoch")
 EVENT(TRACE_SYNC_SENT, "sync-sent", 'i', SERVER,
-      VALUE(NUMBER, peer) VALUE(SYNC_MODE, mode) VALUE(HEX, zxid) VALUE(NUMBER, transactions),
-      "the leader sent missing data to a learner, as DIFF, TRUNC or SNAP")
+      VALUE(NUMBER, peer) VALUE(SYNC_MODE, mode) VALUE(HEX, zxid) VALUE(NUMBER, transactions)
+      VALUE(SNAP_REASON, reason),
+      "the leader sent missing data to a learner, as DIFF, TRUNC or SNAP. Only a SNAP has a `reason`")
 EVENT(TRACE_SYNCED, "synced", 'i', SERVER,
-      VALUE(NUMBER, leader) VALUE(SYNC_MODE, mode) VALUE(HEX, zxid) VALUE(NUMBER, transactions),
-      "the learner received all missing data")
+      VALUE(NUMBER, leader) VALUE(SYNC_MODE, mode) VALUE(HEX, zxid) VALUE(NUMBER, transactions)
+      VALUE(SNAP_REASON, reason),
+      "the learner received all missing data. `reason` is that of `sync-sent`, if both servers are zkserver")
+EVENT(TRACE_DISCARDED, "discarded", 'i', SERVER,
+      VALUE(SYNC_MODE, mode) VALUE(HEX, zxid) VALUE(NUMBER, transactions) KEY(JSON, writes),
+      "the learner [discards](recovery.md#discarded-transactions) its `transactions` after `zxid`, because the leader "
+      "lacks them. `writes` lists the first and the last ten")
 EVENT(TRACE_SERVING, "serving", 'i', SERVER, VALUE(STATE, state) VALUE(NUMBER, epoch) VALUE(HEX, zxid),
       "the server started to serve clients")
 EVENT(TRACE_READ_ONLY, "read-only", 'i', SERVER, VALUE(HEX, zxid),

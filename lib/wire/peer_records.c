@@ -113,6 +113,37 @@ void quorum_auth_put(struct bytes *b, enum quorum_auth_status status, struct sli
     quorum_auth_packet_put(b, &(struct quorum_auth_packet){QUORUM_AUTH_MAGIC, status, token});
 }
 
+/* --- the leader's note on a TRUNC or SNAP --- */
+
+#define SYNC_NOTE_SCHEME "zkserver-sync"
+
+void sync_note_put(struct bytes *b, struct quorum_packet q, struct sync_note note)
+{
+    struct bytes id = {0}, auth = {0};
+    bytes_i32(&id, note.reason);
+    bytes_i64(&id, note.shared);
+    bytes_i32(&auth, 1);
+    jute_put_identity(&auth, (struct identity){SLICE_OF(SYNC_NOTE_SCHEME), bytes_slice(&id)});
+
+    q.auth = (struct vector){1, bytes_slice(&auth)};
+    quorum_packet_put(b, &q);
+    bytes_free(&id);
+    bytes_free(&auth);
+}
+
+bool sync_note_get(const struct quorum_packet *q, struct sync_note *note)
+{
+    if (q->auth.count < 1) return false;
+    struct cursor auth = vector_elements(q->auth);
+    struct identity first;
+    jute_get_identity(&auth, &first);
+
+    struct cursor id = cursor_slice(first.id);
+    note->reason = cursor_i32(&id);
+    note->shared = cursor_i64(&id);
+    return !id.bad && slice_equal(first.scheme, SLICE_OF(SYNC_NOTE_SCHEME));
+}
+
 /* --- the stream of the quorum port --- */
 
 enum { PACKET_FIXED = 12, IDENTITY_MIN = 8, AUTH_MAX = PACKET_IDENTITIES_MAX };

@@ -57,6 +57,20 @@ bool notification_get(struct slice message, struct notification *n);
 /* Appends a length word and a body of version 2. */
 void notification_put(struct bytes *b, const struct notification *n);
 
+/* --- the leader's note on a TRUNC or SNAP --- */
+
+/* The note is an extension that only affects the learner's events. It travels as an identity in the packet's `auth`,
+ * which other learners ignore. The packet's data have no place for it, because SYNC_MEMBERS extends to their end. */
+struct sync_note {
+    int32_t reason; /* an enum snap_reason */
+    int64_t shared; /* the leader lacks the learner's transactions above this zxid; -1: unknown */
+};
+
+/* Appends the packet with the note as its `auth`. */
+void sync_note_put(struct bytes *b, struct quorum_packet q, struct sync_note note);
+/* Reads the note of a parsed packet. Returns false if it has none. */
+bool sync_note_get(const struct quorum_packet *q, struct sync_note *note);
+
 /* --- the hello message, which the connecting side sends first on an election connection --- */
 
 enum { ELECTION_ADDRESS_MAX = 2048, ELECTION_MESSAGE_MAX = 524288 };

@@ -154,6 +154,10 @@ static const struct conf_option options[] = {
      0},
     {"snapCount", CONF_INT, AT(core.snap_count), 2, INT32_MAX, "100000", "number of transactions between two snapshots",
      PROPERTY},
+    {"forceSnapshotSync", CONF_BOOL, AT(core.force_snap), 0, 0, "false",
+     "true: the leader synchronises each learner by SNAP, for tests. A new leader still sends DIFF or TRUNC to a "
+     "learner with transactions that this leader has logged but not yet applied",
+     PROPERTY},
     {"forceSync", CONF_NO, AT(force_sync), 0, 0, "yes",
      "no: acknowledge a transaction without waiting for fsync. Killing the server process then loses no data, but a "
      "power failure or kernel crash loses the last transactions",
@@ -579,7 +583,6 @@ static const struct conf_option options[] = {
     APACHE("bitHashCacheSize", "caches"),
     APACHE("messageTracker.*", "the tracking of messages between servers, for debugging"),
     APACHE("pathStats.*", "statistics of paths"),
-    APACHE("forceSnapshotSync", "synchronising learners"),
     APACHE("observerMaster.sizeLimit", "synchronising learners"),
     APACHE("leaderConnectDelayDuringRetryMs", "sockets between servers"),
     APACHE("forward_learner_requests_to_commit_processor_disabled", "threads"),

@@ -43,6 +43,7 @@ static int64_t end_list(const struct core *c, size_t begin)
 struct write_list {
     int64_t place; /* for trace_event.list; 0 if there are no writes */
     int64_t more;  /* the number of writes that the list does not name */
+    int64_t all;
 };
 
 /* Writes a list for an event of this update. */
@@ -59,7 +60,7 @@ static struct write_list unfinished_put_list(struct core *c, put_writes *put, in
     json_put_list_end(&n.w);
 
     int64_t more = (int64_t)n.all - BRIEF_OLDEST - BRIEF_NEWEST;
-    return (struct write_list){.place = end_list(c, begin), .more = more > 0 ? more : 0};
+    return (struct write_list){.place = end_list(c, begin), .more = more > 0 ? more : 0, .all = (int64_t)n.all};
 }
 
 /* Adds an event with the list of writes at this place. Does nothing if there is no list. */
@@ -358,12 +359,28 @@ static void put_truncated(struct core *c, struct naming *n, int64_t from)
     }
 }
 
-void unfinished_truncated(void *arg, enum sync_mode mode, int64_t zxid)
+/* Unlike the other lists, this one includes the transactions that change no znode. */
+static void put_discarded(struct core *c, struct naming *n, int64_t shared)
+{
+    struct zab_transaction t;
+    for (size_t back = zab_pending(c->zab); back-- > 0 && zab_recent(c->zab, back, &t);) {
+        if (t.zxid <= shared || !name_next(n)) continue;
+        brief_put_txn(&n->w, t.record);
+        json_put_end(&n->w);
+    }
+}
+
+void unfinished_truncated(void *arg, enum sync_mode mode, int64_t zxid, int64_t shared)
 {
     struct core *c = arg;
     struct write_list list = unfinished_put_list(c, put_truncated, mode == SYNC_TRUNC ? zxid : 0);
     unfinished_add_event(c, list.place,
                          TRACE_EVENT(c->now_us, TRACE_TRUNCATED, .mode = mode, .zxid = zxid, .more = list.more));
+
+    if (shared < 0) return;
+    list = unfinished_put_list(c, put_discarded, shared);
+    unfinished_add_event(
+        c, list.place, TRACE_EVENT(c->now_us, TRACE_DISCARDED, .mode = mode, .zxid = shared, .transactions = list.all));
 }
 
 /* --- the last writes --- */

@@ -53,6 +53,7 @@ struct core_config {
     /* The most committed transactions that a leader keeps for a DIFF; 0 for the default. With a small number, a short
      * simulation has learners that need a snapshot. */
     int32_t window_max;
+    bool force_snap;        /* a leader sends SNAP in place of DIFF and TRUNC (forceSnapshotSync) */
     int32_t snap_count;     /* transactions between snapshots: half of the number is fixed, the other half is random */
     struct auth_rules auth; /* authentication schemes and super users */
     /* The time from the agreement of a quorum to the end of an election, even if no better vote is possible. 0: no such

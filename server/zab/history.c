@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "wire/proto.h"
 
 /* The size of the window for learners that reconnect: at least 500 transactions, as in Apache ZooKeeper, and more if
  * they are small. */
@@ -78,6 +79,10 @@ static void trim_window(struct history *h)
     while (window_is_too_large(h)) {
         if (h->pinned != 0 && entries_at(w, 0)->zxid > h->pinned) return;
         struct entry oldest = entries_shift(w);
+        if (zxid_epoch(oldest.zxid) != zxid_epoch(h->window_floor)) {
+            memmove(h->changes + 1, h->changes, sizeof h->changes - sizeof *h->changes);
+            h->changes[0] = (struct epoch_change){h->window_floor, oldest.zxid};
+        }
         h->window_floor = oldest.zxid;
         buf_unref(oldest.record);
     }
@@ -165,10 +170,26 @@ void history_replace(struct history *h, struct update *u, int64_t zxid)
 {
     entries_clear(&h->pending);
     entries_clear(&h->window);
+    memset(h->changes, 0, sizeof h->changes);
     stop_waiting_above(h, INT64_MIN);
     h->window_floor = h->applied = h->logged = h->durable = zxid;
     history_submit(h, u, (struct disk_op){.type = DISK_TRUNC, .zxid = zxid});
     history_submit(h, u, (struct disk_op){.type = DISK_BASE, .zxid = zxid});
+}
+
+int64_t history_last_upto(const struct history *h, int64_t zxid)
+{
+    if (zxid < h->window_floor) {
+        for (const struct epoch_change *c = h->changes; c < h->changes + EPOCH_CHANGES_KEPT; c++)
+            if (c->before <= zxid && zxid < c->after) return c->before;
+        return -1;
+    }
+
+    bool is_applied = zxid < h->applied;
+    const struct entries *q = is_applied ? &h->window : &h->pending;
+    for (size_t i = q->count; i-- > 0;)
+        if (entries_at(q, i)->zxid <= zxid) return entries_at(q, i)->zxid;
+    return is_applied ? h->window_floor : h->applied;
 }
 
 uint64_t history_keep(struct history *h, struct update *u)

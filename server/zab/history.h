@@ -30,6 +30,12 @@ struct entry entries_pop(struct entries *q);   /* removes the newest entry; the 
 void entries_clear(struct entries *q);
 void entries_free(struct entries *q);
 
+/* Two successive transactions of a history that belong to different epochs. */
+struct epoch_change {
+    int64_t before, after;
+};
+enum { EPOCH_CHANGES_KEPT = 16 };
+
 /* Invariants: all zxids in window are <= applied, and all in pending are > applied. Both queues are in ascending order.
  * `logged` is the last zxid in pending, or `applied` if pending is empty. durable <= logged. Applied transactions were
  * committed by a quorum and are never truncated. */
@@ -49,6 +55,7 @@ struct history {
         int64_t *zxids;
         size_t first, count, cap;
     } waiting;
+    struct epoch_change changes[EPOCH_CHANGES_KEPT]; /* the latest ones that have left the window, newest first */
 };
 
 void history_free(struct history *h);
@@ -69,6 +76,10 @@ struct entry history_commit(struct history *h);
 
 /* Replaces the whole history by a snapshot at zxid. */
 void history_replace(struct history *h, struct update *u, int64_t zxid);
+
+/* Returns the highest zxid of the history that does not exceed `zxid`, or -1 if it is unknown. Below the window, it is
+ * known only for a zxid within one of the `changes`. */
+int64_t history_last_upto(const struct history *h, int64_t zxid);
 
 /* Requests a copy of all stored data. Returns the ticket of the disk op. */
 uint64_t history_keep(struct history *h, struct update *u);

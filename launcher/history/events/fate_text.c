@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/utf8.h"
 #include "launcher/history/events/fates.h"
 #include "launcher/terminal/fields.h"
 
@@ -87,17 +88,17 @@ json_t *fate_json(const struct write_fate *w)
 }
 
 /* Appends the command of the shell for the write: "set /a". */
-static void put_what(struct bytes *b, const struct write_fate *w)
+static void put_what(struct bytes *b, const char *type, const char *path)
 {
     static const struct {
         const char *type, *word;
     } words[] = {{"setData", "set"},      {"create2", "create"},         {"createContainer", "create"},
                  {"createTTL", "create"}, {"deleteContainer", "delete"}, {"setACL", "setAcl"}};
-    const char *word = w->type;
+    const char *word = type;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strcmp(w->type, words[i].type) == 0) word = words[i].word;
+        if (strcmp(type, words[i].type) == 0) word = words[i].word;
     bytes_printf(b, "%s", word);
-    if (*w->path) bytes_printf(b, strcmp(word, "multi") == 0 ? " of %s, ..." : " %s", w->path);
+    if (*path) bytes_printf(b, strcmp(word, "multi") == 0 ? " of %s, ..." : " %s", path);
 }
 
 /* Appends "zoo1 only", "zoo1 and zoo2 only", or nothing if no server had it. */
@@ -132,7 +133,7 @@ static void put_discarded(struct bytes *b, const struct write_fate *w)
 void fate_put(struct bytes *b, const struct write_fate *w)
 {
     bool lost = w->reply == REPLY_CONNECTION_LOSS, contrast = false;
-    put_what(b, w);
+    put_what(b, w->type, w->path);
     switch (w->fate) {
     case FATE_SURVIVED:
         bytes_printf(b, " survived");
@@ -192,6 +193,36 @@ void put_truncated(struct bytes *b, const json_t *event)
     bytes_printf(b, "deletes ");
     put_count(b, event);
     bytes_printf(b, " from its log, to match the leader's history");
+}
+
+void put_discarded_transactions(struct bytes *b, const json_t *event)
+{
+    enum { NAMED_MOST = 3 };
+    const json_t *writes = FIELD(event, TRACE_DISCARDED, writes);
+    bool has_path = false, has_lost = false;
+    for (size_t i = 0; i < json_array_size(writes); i++) {
+        if (*FIELD(json_array_get(writes, i), listed_write, path)) has_path = true;
+        if (FIELD(json_array_get(writes, i), listed_write, lost)) has_lost = true;
+    }
+
+    int64_t n = FIELD(event, TRACE_DISCARDED, transactions), named = 0;
+    bytes_printf(b, "discarded %" PRId64 " %stransaction%s", n, has_lost ? "" : "uncommitted ", plural(n));
+
+    /* If not all transactions fit, changes of znodes matter more than sessions. */
+    struct bytes names = {0};
+    bool needs_path = has_path && n > NAMED_MOST;
+    for (size_t i = 0; i < json_array_size(writes) && named < NAMED_MOST; i++) {
+        const json_t *write = json_array_get(writes, i);
+        if (needs_path && !*FIELD(write, listed_write, path)) continue;
+        bytes_printf(&names, named++ ? ", " : ": ");
+        put_what(&names, FIELD(write, listed_write, type), FIELD(write, listed_write, path));
+        if (FIELD(write, listed_write, lost)) bytes_printf(&names, " (acknowledged)");
+    }
+    if (named == 0) return;
+
+    line_put(b, names.data, names.len);
+    bytes_free(&names);
+    if (n > named) bytes_printf(b, ", and %" PRId64 " more", n - named);
 }
 
 void put_inherited(struct bytes *b, const json_t *event)

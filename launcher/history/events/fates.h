@@ -91,6 +91,7 @@ void put_unfinished(struct bytes *b, const json_t *event);
 void put_unanswered(struct bytes *b, const json_t *event);
 void put_forwarded(struct bytes *b, const json_t *event);
 void put_truncated(struct bytes *b, const json_t *event);
+void put_discarded_transactions(struct bytes *b, const json_t *event);
 void put_inherited(struct bytes *b, const json_t *event);
 
 struct fates;

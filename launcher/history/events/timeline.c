@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/terminal/wrap.h"
 
 /* Identical sentences of several servers are merged into one line if they are at most TOGETHER_US apart, in
  * microseconds. */
@@ -21,13 +22,14 @@ struct timeline_entry {
     int64_t sid; /* NO_SERVER for events of the whole ensemble */
     char *text;
     enum severity severity;
-    bool vote;
+    bool vote, discard;
     uint64_t arrival;
 };
 
 struct timeline {
     int64_t zero_us;
     enum detail detail;
+    size_t width;
     struct timeline_entry *entries;
     size_t count, cap;
     uint64_t arrivals;
@@ -36,6 +38,7 @@ struct timeline {
 
 struct line_printing {
     int64_t zero_us;
+    size_t width;
     struct bytes *out;
 };
 
@@ -52,11 +55,31 @@ void timeline_detail(struct timeline *t, enum detail detail)
     t->detail = detail;
 }
 
+void timeline_width(struct timeline *t, size_t width)
+{
+    t->width = width;
+}
+
 void timeline_free(struct timeline *t)
 {
     for (size_t i = 0; i < t->count; i++) free(t->entries[i].text);
     free(t->entries);
     free(t);
+}
+
+/* A server reports a discard at once, because it may crash before the end of the synchronisation. If the end is its
+ * next entry, the discard moves behind it, so that the cause comes before its effect. */
+static void move_discard_behind(struct timeline *t, struct timeline_entry *synced)
+{
+    for (size_t i = (size_t)(synced - t->entries); i-- > 0;) {
+        struct timeline_entry *e = &t->entries[i];
+        if (e->sid != synced->sid) continue;
+        if (e->discard) {
+            e->at_us = synced->at_us;
+            e->arrival = t->arrivals++;
+        }
+        return;
+    }
 }
 
 void timeline_add(struct timeline *t, const struct event_line *event)
@@ -76,7 +99,9 @@ void timeline_add(struct timeline *t, const struct event_line *event)
                                                      .text = bytes_text(&text),
                                                      .severity = trace_severity(event),
                                                      .vote = event->kind == TRACE_VOTE,
+                                                     .discard = event->kind == TRACE_DISCARDED,
                                                      .arrival = t->arrivals++};
+    if (event->kind == TRACE_SYNCED) move_discard_behind(t, &t->entries[t->count - 1]);
 }
 
 static void put_line(void *arg, int64_t at_us, const char *names, const char *text, enum severity severity)
@@ -85,12 +110,14 @@ static void put_line(void *arg, int64_t at_us, const char *names, const char *te
     const struct line_printing *p = arg;
     char when[32];
     snprintf(when, sizeof when, "%+.1f ms", (double)(at_us - p->zero_us) / 1e3);
-    bytes_printf(p->out, "%11s  %-*s  %s\n", when, NAMES_COLUMN, names, text);
+    size_t begin = p->out->len;
+    bytes_printf(p->out, "%11s  %-*s  ", when, NAMES_COLUMN, names);
+    wrap_in_column(p->out, text, p->out->len - begin, p->width);
 }
 
 void timeline_print(struct timeline *t, int64_t until_us, struct bytes *out)
 {
-    struct line_printing p = {t->zero_us, out};
+    struct line_printing p = {t->zero_us, t->width, out};
     timeline_lines(t, until_us, put_line, &p);
 }
 

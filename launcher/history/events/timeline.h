@@ -24,6 +24,9 @@ void timeline_free(struct timeline *t);
 /* Sets the detail for the following events. The default is DETAIL_TIMELINE. */
 void timeline_detail(struct timeline *t, enum detail detail);
 
+/* Makes timeline_print() wrap each sentence within its column, in lines of this width. The default is 0: no wrapping. */
+void timeline_width(struct timeline *t, size_t width);
+
 /* Adds an event, which the caller keeps. */
 void timeline_add(struct timeline *t, const struct event_line *event);
 

@@ -38,7 +38,7 @@ static struct sequel find_sequel(const struct events_log *log, size_t at)
     for (const struct event_line *e = step + 1; e < log->events + log->n_events && !s.end; e++) {
         if (e->sid != step->sid) continue;
         if (e->kind == TRACE_STARTED || e->kind == TRACE_VOTE || e->kind == TRACE_LOST_LEADER) s.restarted = e;
-        if (e->kind == TRACE_TRUNCATED) s.truncated = e;
+        if (e->kind == TRACE_DISCARDED) s.truncated = e;
         if (e->kind == TRACE_SYNCED) s.synced = e;
         if (event_is_crash(e) || e->kind == TRACE_SERVING || e->kind == TRACE_STEP) s.end = e;
     }

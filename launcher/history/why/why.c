@@ -484,7 +484,7 @@ void why_leaderless(struct why *w, const struct why_scene *s)
     why_broken(w, s, NO_SERVER);
     servers_each(row, s->cluster) {
         int64_t id = row->id;
-        if (!server_is_gone(row)) why_unauthenticated(w, s, id);
+        if (!server_is_gone(row) && !why_unauthenticated(w, s, id)) why_init_limit(w, s, id);
         if (row->state == SERVER_READ_ONLY)
             why_add(w, "read-only", id, why_time(s, why_last(s->log, TRACE_READ_ONLY, id, SIZE_MAX)),
                     xstrdup("is read-only, and serves only clients that allow read-only mode (readonlymode.enabled)"));

@@ -166,6 +166,8 @@ void why_add_once(json_t **texts, const char *text);
 void why_add_step(struct why *w, const struct why_scene *s, int64_t id);
 void why_add_epoch_behind(struct why *w, const struct why_scene *s, const struct server_status *row);
 void why_add_mismatch(struct why *w, const struct why_scene *s, const struct server_status *row);
+/* Adds that the server has exceeded initLimit repeatedly since it started or served, if it has. */
+void why_init_limit(struct why *w, const struct why_scene *s, int64_t id);
 /* Adds the last TRUNC for which the server has replaced applied transactions, if there is one. */
 void why_add_replaced(struct why *w, const struct why_scene *s, int64_t id);
 /* Adds one cause for a server that is still down or paused because of a fault at a step. Returns false for others. */

@@ -49,6 +49,36 @@ bool why_gone_at_step(struct why *w, const struct why_scene *s, const struct ser
     return true;
 }
 
+void why_init_limit(struct why *w, const struct why_scene *s, int64_t id)
+{
+    size_t begin = why_last(s->log, TRACE_STARTED, id, SIZE_MAX);
+    if (begin == SIZE_MAX) begin = 0;
+
+    /* Both ends of a connection can time out, so each attempt counts once. */
+    int64_t failures = 0, since_us = 0;
+    bool is_counted = false;
+    for (size_t at = begin; at < s->log->n_events; at++) {
+        const struct event_line *e = &s->log->events[at];
+        if (e->sid == id && e->kind == TRACE_SERVING) failures = 0;
+        if (e->sid == id && e->kind == TRACE_ELECTED) is_counted = false;
+
+        bool is_dropped = e->kind == TRACE_LOST_LEARNER && FIELD(e, TRACE_LOST_LEARNER, peer) == id;
+        bool has_left = e->kind == TRACE_LOST_LEADER && e->sid == id;
+        if (is_counted || !(is_dropped || has_left)) continue;
+        if (strcmp(FIELD(e, any_event, reason), reason_text(REASON_INIT_LIMIT)) != 0) continue;
+        if (failures++ == 0) since_us = e->at_us;
+        is_counted = true;
+    }
+    if (failures < 2) return;
+
+    why_add(w, "init-limit", id, since_us,
+            xasprintf("the synchronisation with the leader has exceeded initLimit %" PRId64
+                      " times, and begins again each time",
+                      failures));
+    why_add_once(&w->advice, "a server must receive and store the leader's data within initLimit * tickTime. Raise "
+                             "initLimit on all servers, or use a faster disk or network");
+}
+
 /* A server may lose its data only while the others are a quorum that has all acknowledged writes. */
 static void suggest_copy(struct why *w, const struct why_scene *s, int64_t id)
 {

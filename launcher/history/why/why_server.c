@@ -51,6 +51,8 @@ static void explain_leaderless(struct why *w, const struct why_scene *s, int64_t
         const struct why_cause *c = &all.causes[i];
         why_add(w, c->code, c->server, c->since_us, xstrdup(c->text));
     }
+    for (size_t i = 0; i < json_array_size(all.advice); i++)
+        why_add_once(&w->advice, json_string_value(json_array_get(all.advice, i)));
     w->remedies = all.remedies;
     w->n_remedies = all.n_remedies;
     all.remedies = NULL;
@@ -234,6 +236,7 @@ void why_not_serving(struct why *w, const struct why_scene *s, const struct serv
                           "or another program stopped it with SIGSTOP",
                           row->pid));
     } else if (!add_cut(w, s, id, leader) && !why_unauthenticated(w, s, id)) {
+        why_init_limit(w, s, id);
         add_progress(w, s, row, leader);
     }
     why_add_step(w, s, id);

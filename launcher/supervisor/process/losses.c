@@ -213,6 +213,19 @@ static void take_truncation(struct server *v, const struct event_line *event)
     starts_notify_all(s, advice_after(warning, advice_new(s->cluster->call, "why")));
 }
 
+/* Marks the applied writes in the event `discarded`, so that its sentence does not call them uncommitted. */
+static void take_discard(struct supervisor *s, const struct event_line *event)
+{
+    const json_t *writes = FIELD(event, TRACE_DISCARDED, writes);
+    for (size_t i = 0; i < json_array_size(writes); i++) {
+        json_t *write = json_array_get(writes, i);
+        const char *path = FIELD(write, listed_write, path);
+        if (!*path) continue;
+        if (!loss_find_write(ledger_of(s), FIELD(write, listed_write, zxid), slice_str(path))) break;
+        FIELD_SET(write, listed_write, lost, true);
+    }
+}
+
 /* Returns the zxid at which the leader of a server that begins to serve has begun, or -1 if it is unknown. */
 static int64_t start_of_term(const struct server *v, const struct event_line *serving)
 {
@@ -232,6 +245,7 @@ void losses_take_event(struct server *v, const struct event_line *event)
 
     if (!ledger_of(v->of)) return;
     if (event->kind == TRACE_TRUNCATED) take_truncation(v, event);
+    if (event->kind == TRACE_DISCARDED) take_discard(v->of, event);
     if (event->kind != TRACE_SERVING && event->kind != TRACE_NOT_SERVING) return;
 
     losses->is_due = true;

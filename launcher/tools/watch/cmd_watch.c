@@ -12,6 +12,8 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/terminal/width.h"
+#include "launcher/terminal/wrap.h"
 #include "launcher/tools/watch/watch.h"
 
 static struct {
@@ -50,10 +52,12 @@ static void receive_text(void *arg, const json_t *heard)
         bytes_printf(&line, "  zoo%-3" PRId64 "  ", sid);
     else
         bytes_printf(&line, "          ");
-    if (trace_sentence(&line, &event, trace_follow_leader(&event, w->leading), DETAIL_ALL)) {
-        bytes_printf(&line, "\n");
+    struct bytes sentence = {0};
+    if (trace_sentence(&sentence, &event, trace_follow_leader(&event, w->leading), DETAIL_ALL)) {
+        wrap_in_column(&line, bytes_text(&sentence), line.len, width_of_output());
         talk_print(&line);
     }
+    bytes_free(&sentence);
     bytes_free(&line);
 }
 

@@ -273,7 +273,9 @@ TEST(a_leader_names_the_writes_of_a_lost_learner)
 }
 
 static const char *const truncated[] = {
-    "truncated mode=TRUNC zxid=0x100000002 more=0 [{zxid:0x100000004,session:0x7,cxid:3,type:setData,path:/zookeeper}]",
+    "truncated mode=TRUNC zxid=0x100000002 more=0 [{zxid:0x100000004,session:0x7,cxid:3,type:setData,path:/zookeeper}]"
+    ", discarded mode=TRUNC zxid=0x100000002 transactions=2 [{zxid:0x100000003,session:0x1,cxid:1,type:error},"
+    "{zxid:0x100000004,session:0x7,cxid:3,type:setData,path:/zookeeper}]",
     "truncated mode=SNAP zxid=0x100000002 more=0 "
     "[{zxid:0x100000002,session:0x7,cxid:1,type:setData,path:/"
     "zookeeper},{zxid:0x100000004,session:0x7,cxid:3,type:setData,path:/zookeeper}]",

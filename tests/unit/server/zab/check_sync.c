@@ -115,7 +115,43 @@ TEST(one_at_the_start_of_a_later_epoch_gets_a_snapshot)
 {
     lead_all();
     ck_sync(Z(4, 0), "SNAP 3:1, 4 znodes, NEWLEADER 4:0");
-    ck_event(&d, TRACE_SYNC_SENT, "sync-sent peer=1 mode=SNAP zxid=0x300000001 transactions=0");
+    ck_event(&d, TRACE_SYNC_SENT,
+             "sync-sent peer=1 mode=SNAP zxid=0x300000001 transactions=0 "
+             "reason='its snapshot is of a later epoch than the last transaction of the leader'");
+}
+
+/* "zookeeper.forceSnapshotSync: SNAP". */
+TEST_LOOP(a_setting_forces_a_snapshot, 0, 3)
+{
+    const int64_t last[] = {Z(2, 1), Z(3, 1), Z(3, 5)};
+    lead_all();
+    d.config.force_snap = true;
+    ck_sync(last[_i], "SNAP 3:1, 4 znodes, NEWLEADER 4:0");
+}
+
+/* An earlier leader may have committed 1:2, and the snapshot would end at 1:1. (Not in Apache.) */
+TEST(a_forced_snapshot_removes_no_transaction_of_the_history)
+{
+    driver_new(&d, 3, 3, 0);
+    d.config.force_snap = true;
+    driver_load(&d, Z(1, 1), Z(1, 1));
+    driver_load(&d, Z(1, 2), Z(1, 1));
+    lead_elected(&d, 1, 1);
+    learner_comes(&d, 1, 1, false);
+    driver_forget(&d);
+    learner_acks_epoch(&d, 1, 1, Z(1, 2));
+    ck_sent(&d, LINK_LEARNER, link_of(1), "DIFF 1:2, NEWLEADER 2:0");
+}
+
+TEST(one_that_never_acknowledges_its_history_exceeds_the_init_limit)
+{
+    lead_all();
+    sync_of(1, Z(2, 1));
+    for (int tick = 0; tick < DRIVER_INIT_LIMIT + DRIVER_SYNC_LIMIT; tick++) {
+        hear(&d, LINK_LEARNER, link_of(2), PKT_PING, Z(4, 0));
+        driver_time(&d, DRIVER_TICK_US);
+    }
+    ck_event(&d, TRACE_LOST_LEARNER, "lost-learner peer=1 reason='initLimit exceeded'");
 }
 
 /* "min <= P <= max, first entry == P: DIFF(max), continue after it; each further entry: PROPOSAL then COMMIT". */
