@@ -17,7 +17,9 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
+#include "launcher/terminal/typed_time.h"
 #include "launcher/testing/scenario/test_report.h"
+#include "os/clock.h"
 
 struct wish {
     long last, incident;
@@ -34,45 +36,16 @@ static struct wish given;
 static bool parse_since(const char *text, int64_t *since_us)
 {
     int64_t ago_us;
-    time_t now = time(NULL);
-    if (*text == '@') {
-        char *end;
-        double seconds = strtod(text + 1, &end);
-        bool is_valid = !*end && seconds > 0 && seconds <= UINT32_MAX;
-        if (is_valid) *since_us = (int64_t)(seconds * (double)US_PER_S);
-        return is_valid;
-    }
+    const int64_t now_us = clock_read_us(CLOCK_REALTIME);
     if (parse_duration(text, US_PER_S, &ago_us)) {
-        *since_us = (int64_t)now * 1000000 - ago_us;
+        *since_us = now_us - now_us % US_PER_S - ago_us;
         return true;
     }
-    struct tm tm;
-    int used = 0, y, mo, d, h, m, s = 0;
-    localtime_r(&now, &tm);
-    bool dated = sscanf(text, "%4d-%2d-%2d%n", &y, &mo, &d, &used) == 3;
-    if (dated) {
-        tm.tm_year = y - 1900;
-        tm.tm_mon = mo - 1;
-        tm.tm_mday = d;
-        text += used;
-        if (*text != ' ' && *text != 'T') return false;
-        text++;
-    }
-    used = 0;
-    if (sscanf(text, "%2d:%2d%n:%2d%n", &h, &m, &used, &s, &used) < 2 || text[used] || h > 23 || m > 59 || s > 60)
-        return false;
-    tm.tm_hour = h;
-    tm.tm_min = m;
-    tm.tm_sec = s;
-    tm.tm_isdst = -1;
 
-    /* The day on which summer time begins or ends does not have 24 hours. */
-    struct tm day_before = tm;
-    day_before.tm_mday--;
-    time_t at = mktime(&tm);
-    if (!dated && at > now) at = mktime(&day_before);
-    *since_us = (int64_t)at * 1000000;
-    return at != -1;
+    struct typed_time t;
+    if (!typed_time_parse(text, now_us, &t)) return false;
+    *since_us = t.at_us > now_us ? t.day_before_us : t.at_us;
+    return true;
 }
 
 static char *take_since(const struct option_row *row, const char *value)

@@ -17,6 +17,7 @@
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/option_fields.h"
+#include "launcher/terminal/typed_path.h"
 
 /* ROW_FIRST: getopt_long() returns the sum of this and the index of the row. LEFT_MOST: longer names do not move the
  * texts of the others to the right. */
@@ -298,11 +299,21 @@ static char *store_number(const struct option_row *r, const char *value, json_t 
     return NULL;
 }
 
+/* Returns NULL for a valid path. --path is a filter in each command, and other options name one znode. */
+static char *wrong_path(const struct option_row *r, const char *value)
+{
+    char *problem = typed_path_check(value, strcmp(r->name, "path") == 0 ? PATH_AS_PREFIX : PATH_OF_ZNODE);
+    char *why = problem ? xasprintf("--%s: %s", r->name, problem) : NULL;
+    free(problem);
+    return why;
+}
+
 static char *store_text(const struct option_row *r, const char *value, json_t *request)
 {
     if (r->type == PARAM_CHOICE && !is_choice(r, value)) return wrong_choice(r, value);
-    if (r->type == PARAM_PATH && *value != '/')
-        return xasprintf("--%s takes a path that begins with /, not '%s'", r->name, value);
+    char *why = r->type == PARAM_PATH ? wrong_path(r, value) : NULL;
+    if (why) return why;
+
     if (r->text) *r->text = value;
     if (!r->key) return NULL;
 

@@ -136,25 +136,33 @@ void znode_walk(const struct znode *n, void (*fn)(void *arg, const struct znode 
     free(way);
 }
 
-static void put_escaped(struct bytes *b, struct slice text)
+/* --- lines of text --- */
+
+void stored_text_put(struct bytes *b, struct slice text)
 {
-    for (int32_t i = 0; i < text.len; i++) {
-        uint8_t c = text.p[i];
-        switch (c) {
-        case '\n': bytes_printf(b, "\\n"); break;
-        case '\t': bytes_printf(b, "\\t"); break;
-        case '\r': bytes_printf(b, "\\r"); break;
-        case '\\': bytes_printf(b, "\\\\"); break;
-        default:
-            if (c < 0x20 || c == 0x7f)
-                bytes_printf(b, "\\x%02x", c);
-            else
-                bytes_u8(b, c);
-        }
-    }
+    if (text.len > 0) line_put(b, text.p, (size_t)text.len);
 }
 
-/* --- values --- */
+void stored_acl_put(struct bytes *b, struct vector acl)
+{
+    struct bytes text = {0};
+    acl_text_put(&text, acl);
+    stored_text_put(b, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+/* Tabs and backslashes are escaped as well, so that two different values never look equal. */
+static void put_escaped(struct bytes *b, struct slice text)
+{
+    int32_t from = 0;
+    for (int32_t i = 0; i < text.len; i++) {
+        if (text.p[i] != '\t' && text.p[i] != '\\') continue;
+        line_put(b, text.p + from, (size_t)(i - from));
+        bytes_printf(b, text.p[i] == '\t' ? "\\t" : "\\\\");
+        from = i + 1;
+    }
+    if (from < text.len) line_put(b, text.p + from, (size_t)(text.len - from));
+}
 
 void value_put(struct bytes *b, struct slice value, size_t most)
 {

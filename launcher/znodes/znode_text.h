@@ -10,6 +10,10 @@
 /* Maximum length in bytes of a value in a line of text. */
 enum { VALUE_SHOWN = 40 };
 
+/* Append a path, a name or an ACL from a server's data. line_put() escapes it, also if the output is a pipe. */
+void stored_text_put(struct bytes *b, struct slice text);
+void stored_acl_put(struct bytes *b, struct vector acl);
+
 /* Appends a value in single quotes, with C escapes. Binary data are printed in hexadecimal, and null as "null". A value
  * that is longer than `most` bytes is truncated, and its length is added. */
 void value_put(struct bytes *b, struct slice value, size_t most);

@@ -162,12 +162,25 @@ bool path_is_within(struct slice path, struct slice top)
     return path.len == top.len || top.len == 1 || path.p[top.len] == '/';
 }
 
+static struct slice without_last_slashes(struct slice path)
+{
+    while (path.len > 1 && path.p[path.len - 1] == '/') path.len--;
+    return path;
+}
+
 bool path_is_selected(struct slice path, struct slice selection)
 {
-    int32_t prefix = selection.len - 1;
-    bool has_wildcard = prefix > 0 && selection.p[prefix - 1] == '/' && selection.p[prefix] == '*';
-    if (!has_wildcard) return slice_equal(path, selection);
-    return path.len > prefix && memcmp(path.p, selection.p, (size_t)prefix) == 0;
+    struct slice top = selection;
+    if (top.len > 1 && top.p[top.len - 2] == '/' && top.p[top.len - 1] == '*') top.len--;
+    top = without_last_slashes(top);
+
+    if (top.len == selection.len) return slice_equal(path, selection);
+    return path.len > top.len && path_is_within(path, top);
+}
+
+bool path_is_in_subtree(struct slice path, struct slice selection)
+{
+    return path_is_within(path, without_last_slashes(selection)) || path_is_selected(path, selection);
 }
 
 bool request_has_path(struct slice frame, struct slice selection)

@@ -71,9 +71,11 @@ bool request_waits(struct slice frame);
 struct slice request_path(struct slice frame);
 /* Returns true if the path is `top` or one of its descendants. */
 bool path_is_within(struct slice path, struct slice top);
-/* Returns true if a path is the selected one. A selection that ends with a slash and '*' stands for all descendants of
- * the znode before the slash. */
+/* Returns true if a path is the selected one. A selection that ends with a slash, or with a slash and '*', stands for
+ * all descendants of the znode before the slash. A slash alone is the root. */
 bool path_is_selected(struct slice path, struct slice selection);
+/* Does the same, but a selection without '*' stands for the znode and all its descendants. */
+bool path_is_in_subtree(struct slice path, struct slice selection);
 /* Returns true if one operation of a request has a path that is selected. */
 bool request_has_path(struct slice frame, struct slice selection);
 /* Returns true if the first frame of a connection requests a session for the launcher itself (wire/passwd.h). */

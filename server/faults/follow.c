@@ -135,9 +135,7 @@ static void waypoint_add(struct recorder *r, struct waypoint w)
 static bool is_below_filter(const struct recorder *r, struct slice path)
 {
     struct slice top = bytes_slice(&r->path);
-    if (top.len <= 1) return true;
-    return path.len >= top.len && memcmp(path.p, top.p, (size_t)top.len) == 0 &&
-           (path.len == top.len || path.p[top.len] == '/');
+    return top.len <= 1 || path_is_in_subtree(path, top);
 }
 
 static bool filter_matches(const struct recorder *r, int64_t session, struct slice path)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "launcher/terminal/fields.h"
 #include "wire/proto.h"
@@ -110,12 +111,9 @@ static struct write_fate *find_write(const struct fates *f, int64_t zxid, int64_
 /* Returns a copy without control characters, which a request can contain until the leader has checked it. */
 static char *clean(const char *text)
 {
-    char *copy = xstrdup(text);
-    for (uint8_t *p = (uint8_t *)copy; *p; p++) {
-        if (*p < ' ' || *p == 0x7f) *p = '?';
-        if (*p == 0xc2 && p[1] >= 0x80 && p[1] < 0xa0) p[0] = p[1] = '?';
-    }
-    return copy;
+    struct bytes copy = {0};
+    line_put(&copy, text, strlen(text));
+    return bytes_text(&copy);
 }
 
 /* Adds a write of an event, or what the event says about a known one. */

@@ -20,7 +20,8 @@
 static void put_operation(struct bytes *b, const struct txn_part *op)
 {
     bytes_printf(b, "%s", txn_type_creates(op->type) ? "create" : opcode_name(op->type));
-    if (op->path.len > 0) bytes_printf(b, " %.*s", SLICE_ARG(op->path));
+    if (op->path.len > 0) bytes_u8(b, ' ');
+    stored_text_put(b, op->path);
 }
 
 static void put_multi(struct bytes *b, struct vector ops)
@@ -178,7 +179,8 @@ static void put_owner(struct bytes *b, const struct counterexample *v, const str
     }
     bytes_printf(b, ". The owner of the lock was ");
     put_session(b, v->owner, &c->owner);
-    bytes_printf(b, ", with %s", v->owner_znode);
+    bytes_printf(b, ", with ");
+    stored_text_put(b, slice_str(v->owner_znode));
 }
 
 /* Returns for how long the condition was false after the transaction, or has been until now. */

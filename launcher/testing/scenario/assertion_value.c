@@ -118,14 +118,3 @@ const char *value_example(enum value_type type)
         [VALUE_STATE] = "serving", [VALUE_ROLE] = "follower",  [VALUE_DATA] = VALUE_ABSENT};
     return examples[type];
 }
-
-char *value_check_path(const char *path)
-{
-    if (*path != '/') return xasprintf("the path '%s' must begin with '/'", path);
-    for (const char *name = path + 1; path[1] && name; name = strchr(name, '/') ? strchr(name, '/') + 1 : NULL) {
-        size_t len = strcspn(name, "/");
-        if (len <= 2 && strspn(name, ".") == len)
-            return xasprintf("no znode can have the path '%s', because one of its names is empty, '.' or '..'", path);
-    }
-    return NULL;
-}

@@ -37,8 +37,6 @@ const char *value_word(enum value_type type, int number);
 const char *value_example(enum value_type type);
 /* Returns true if the server has this state, with the details that the value names. */
 bool value_is_state_of(const struct value *v, const struct server_status *server);
-/* Returns NULL if a znode can have this path. Otherwise returns an error message, which the caller frees. */
-char *value_check_path(const char *path);
 
 /* Returns "available" or "unavailable". */
 const char *writes_name(bool are_available);

@@ -8,6 +8,7 @@
 #include "launcher/cluster/members/usage.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/option_fields.h"
+#include "launcher/terminal/typed_path.h"
 #include "wire/proto.h"
 
 enum { OF_USAGE = CLIENT_FILTERS | FILTER_BIT(FILTER_PATH) | FILTER_BIT(FILTER_OWNER) };
@@ -159,7 +160,7 @@ bool path_ends_with_star(const char *path)
 
 char *condition_check_path(const char *path, bool has_descendants)
 {
-    char *why = value_check_path(path);
+    char *why = typed_path_check(path, PATH_OF_ZNODE);
     if (why || !has_descendants || !path_ends_with_star(path)) return why;
     return xasprintf("'%s' needs no wildcard; a path such as /a includes the descendants of /a", path);
 }

@@ -10,6 +10,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
+#include "launcher/cli/path_operand.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/output_file.h"
 #include "launcher/system/text.h"
@@ -103,7 +104,7 @@ static int run_export(const struct command *self, struct globals *g, int argc, c
     if (!given.apache && optind < argc) given.path = argv[optind++];
     if (optind < argc || (!file && !given.apache))
         return command_usage(self, "either a file or --apache DIR is needed");
-    if (*given.path != '/') return command_usage(self, "the path '%s' must begin with '/'", given.path);
+    if (!operand_is_path(self, given.path, PATH_OF_ZNODE)) return EXIT_USAGE;
     bool folder = given.server && source_is_folder(given.server);
     if (given.apache && !folder && (exit = cluster_refuse_attached(g, "export --apache"))) return exit;
     if (file && output_file_check(file, OUTPUT_FOLDERS_EXIST, &why) != 0) return talk_fail(EXIT_FAILED, why);

@@ -35,14 +35,6 @@ struct log_options {
 
 static struct log_options given = {.above = -1};
 
-static char *take_path(const struct option_row *row, const char *value)
-{
-    if (*value != '/' || (value[1] && value[strlen(value) - 1] == '/'))
-        return xasprintf("--%s takes a znode's path, not '%s'", row->name, value);
-    given.filter.path = value;
-    return NULL;
-}
-
 static char *take_session(const struct option_row *row, const char *value)
 {
     return parse_session(value, &given.filter.session)
@@ -51,7 +43,7 @@ static char *take_session(const struct option_row *row, const char *value)
 }
 
 static const struct option_row option_rows[] = {
-    OPT_TYPED("path", PARAM_PATH, "PATH", take_path, NULL, "show only changes to this znode or its descendants"),
+    {"path", NULL, PARAM_PATH, "PATH", "show only changes to this znode or its descendants", .text = &given.filter.path},
     OPT_TYPED("session", PARAM_SESSION, "ID", take_session, NULL, "show only transactions of this session"),
     OPT_TYPED("since", PARAM_ZXID, "ZXID", command_take_zxid, &given.since,
               "show only transactions with this zxid or a higher one"),

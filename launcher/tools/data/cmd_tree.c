@@ -6,6 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
+#include "launcher/cli/path_operand.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
@@ -13,7 +14,6 @@
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/state.h"
 #include "launcher/znodes/znode_text.h"
-#include "wire/acl_text.h"
 
 static struct {
     const char *server;
@@ -34,6 +34,7 @@ static const struct option_row option_rows[] = {
 
 struct tree_listing {
     const struct state *state;
+    struct slice top; /* the path of the first row */
     size_t n;
     struct bytes out;
 };
@@ -43,10 +44,8 @@ static void put_row(void *arg, const struct znode *n, int depth)
     struct tree_listing *l = arg;
     struct bytes *b = &l->out;
     progress_at(++l->n, 0);
-    if (depth == 0)
-        znode_path(n, b);
-    else
-        bytes_printf(b, "%*s%.*s", 2 * depth, "", SLICE_ARG(znode_name(n)));
+    bytes_printf(b, "%*s", 2 * depth, "");
+    stored_text_put(b, depth == 0 ? l->top : znode_name(n));
     bytes_printf(b, "  ");
     bool unreadable = state_unreadable(l->state, n);
     if (unreadable)
@@ -58,7 +57,7 @@ static void put_row(void *arg, const struct znode *n, int depth)
     if (znode_ttl(n)) bytes_printf(b, "  ttl %" PRId64 " ms", znode_ttl(n));
     if (!znode_acl_is_open(n)) {
         bytes_printf(b, "  acl ");
-        acl_text_put(b, znode_acl(l->state->tree, n));
+        stored_acl_put(b, znode_acl(l->state->tree, n));
     }
     bytes_u8(b, '\n');
     if (b->len > 1 << 16) talk_print(b);
@@ -106,7 +105,7 @@ struct tree_heading {
 
 static int show(const struct globals *g, const struct state *s, const struct source *from, const char *path)
 {
-    struct tree_listing l = {.state = s};
+    struct tree_listing l = {.state = s, .top = slice_str(path)};
     const struct znode *top = tree_find(s->tree, slice_str(path));
     bool sure = s->zxid <= s->extent.committed;
     if (!top) {
@@ -149,7 +148,7 @@ static int run_tree(const struct command *self, struct globals *g, int argc, cha
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     const char *path = optind < argc ? argv[optind] : "/";
-    if (*path != '/') return command_usage(self, "the path '%s' must begin with '/'", path);
+    if (!operand_is_path(self, path, PATH_OF_ZNODE)) return EXIT_USAGE;
     struct selection chosen = {.names = {given.server}, .n = 1, .auth = &given.auth};
     struct state *s = &chosen.states[0];
     exit = selection_open(&chosen, g, &why);

@@ -203,12 +203,13 @@ static void put_scalar(struct bytes *b, const json_t *v)
     if (json_is_integer(v))
         bytes_printf(b, "%" JSON_INTEGER_FORMAT, json_integer_value(v));
     else
-        bytes_printf(b, "%s", json_is_string(v) ? json_string_value(v) : "-");
+        stored_text_put(b, slice_str(json_is_string(v) ? json_string_value(v) : "-"));
 }
 
 static void put_znode(struct bytes *out, const json_t *row, const char *a, const char *b)
 {
-    bytes_printf(out, "  %s", field_string(row, "path"));
+    bytes_printf(out, "  ");
+    put_scalar(out, json_object_get(row, "path"));
     if (*field_string(row, "only")) {
         bytes_printf(out, "  only in %s: %s\n", field_string(row, "only"), field_string(row, "value"));
         return;

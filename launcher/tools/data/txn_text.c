@@ -2,36 +2,27 @@
 #include "launcher/tools/data/txn_text.h"
 
 #include <inttypes.h>
-#include <string.h>
 
+#include "control/request_trace.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/znodes/txn_parts.h"
 #include "launcher/znodes/znode_text.h"
-#include "wire/acl_text.h"
 #include "wire/proto.h"
 
 /* --- selection --- */
 
-static bool is_at_or_below(struct slice path, const char *top)
-{
-    size_t len = strlen(top);
-    if (path.len < 0) return false;
-    if (len == 1) return true; /* top is the root */
-    return (size_t)path.len >= len && memcmp(path.p, top, len) == 0 && ((size_t)path.len == len || path.p[len] == '/');
-}
-
-static bool touches(const struct txn_part *w, const char *path)
+static bool touches(const struct txn_part *w, struct slice path)
 {
     struct txn_part part;
-    if (is_at_or_below(w->path, path)) return true;
+    if (path_is_in_subtree(w->path, path)) return true;
     struct cursor at = vector_elements(w->ops);
     for (int32_t i = 0; i < w->ops.count && txn_part_next(&at, &part); i++)
-        if (is_at_or_below(part.path, path)) return true;
+        if (path_is_in_subtree(part.path, path)) return true;
     at = vector_elements(w->paths);
     for (int32_t i = 0; i < w->paths.count; i++) {
         struct slice gone;
         jute_get_string(&at, &gone);
-        if (is_at_or_below(gone, path)) return true;
+        if (path_is_in_subtree(gone, path)) return true;
     }
     return false;
 }
@@ -41,7 +32,10 @@ static bool touches(const struct txn_part *w, const char *path)
 static void what_put(struct bytes *b, const struct txn_part *w)
 {
     bytes_printf(b, "%s", opcode_name(w->type));
-    if (!slice_is_null(w->path)) bytes_printf(b, " %.*s", SLICE_ARG(w->path));
+    if (!slice_is_null(w->path)) {
+        bytes_u8(b, ' ');
+        stored_text_put(b, w->path);
+    }
     switch (w->type) {
     case OP_CREATE:
     case OP_CREATE2:
@@ -60,7 +54,7 @@ static void what_put(struct bytes *b, const struct txn_part *w)
         break;
     case OP_SET_ACL:
         bytes_u8(b, ' ');
-        acl_text_put(b, w->acl);
+        stored_acl_put(b, w->acl);
         break;
     case OP_CHECK: bytes_printf(b, " version %d", w->version); break;
     case OP_CREATE_SESSION: bytes_printf(b, " timeout %d ms", w->version); break;
@@ -70,7 +64,8 @@ static void what_put(struct bytes *b, const struct txn_part *w)
         for (int32_t i = 0; i < w->paths.count; i++) {
             struct slice gone;
             jute_get_string(&at, &gone);
-            bytes_printf(b, "%s%.*s", i ? ", " : " deletes ", SLICE_ARG(gone));
+            bytes_printf(b, i ? ", " : " deletes ");
+            stored_text_put(b, gone);
         }
         break;
     }
@@ -142,7 +137,7 @@ bool txn_matches(const struct txn_filter *f, struct slice txn)
     struct txn_part w;
     if (!txn_header_get(&c, &h) || (f->session && h.session != f->session)) return false;
     if (!f->path) return true;
-    return txn_part_get(&c, h.type, &w) && touches(&w, f->path);
+    return txn_part_get(&c, h.type, &w) && touches(&w, slice_str(f->path));
 }
 
 void txn_put_operation(struct bytes *b, struct slice txn, int column)

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "control/request_trace.h"
 #include "launcher/cli/command.h"
+#include "launcher/cli/path_operand.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/incident_writes.h"
 #include "launcher/system/text.h"
@@ -22,7 +24,7 @@ static const struct option_row option_rows[] = {
     OPT_FLAG("s,sequential", &plan.own.sequential, "with the request `create`: append a sequence number to the name"),
     OPT_FLAG("e,ephemeral", &plan.own.ephemeral,
              "with the request `create`: make the znode ephemeral, so that it is deleted when the command exits"),
-    OPT_TEXT("path", "PATH", &plan.path, "follow the next request for this znode or for one of its descendants"),
+    {"path", NULL, PARAM_PATH, "PATH", "follow the next request for this znode or for one of its descendants", .text = &plan.path},
     OPT_TEXT("session", "ID", &session_text, "follow the next request of this session; `sessions` lists the ids"),
     OPT_FLAG("reads", &plan.reads, "follow the next read or sync instead of a write"),
     OPT_TEXT("kill-at", "STEP", &plan.kill_at,
@@ -58,7 +60,7 @@ static int parse_request(const struct command *self, int n, char **words)
         return command_usage(self, "REQUEST is create, set, delete, get, ls, stat or sync, not '%s'", words[0]);
     if (n - 1 < r->least || n - 1 > r->most)
         return command_usage(self, "%s takes PATH%s", r->word, r->least == 2 ? " DATA" : r->most == 2 ? " [DATA]" : "");
-    if (*words[1] != '/') return command_usage(self, "PATH '%s' must begin with /", words[1]);
+    if (!operand_is_path(self, words[1], plan.own.sequential ? PATH_AS_PREFIX : PATH_OF_ZNODE)) return EXIT_USAGE;
     if (plan.path || session_text || plan.reads || incident_text)
         return command_usage(self, "--path, --session, --reads and --incident cannot be combined with a REQUEST");
     if (plan.kill_at && !r->writes) return command_usage(self, "--kill-at needs a write, not %s", r->word);
@@ -79,7 +81,6 @@ static int check_plan(const struct command *self)
         return command_usage(self, "--session takes an id such as 0x100000f3a5d0000, not '%s'", session_text);
     if (step < CRASH_PROPOSE || step > CRASH_COMMIT)
         return command_usage(self, "--kill-at is propose, quorum-acked or commit, not '%s'", plan.kill_at);
-    if (plan.path && *plan.path != '/') return command_usage(self, "--path '%s' must begin with /", plan.path);
     if (plan.restart && !plan.kill_at) return command_usage(self, "--restart needs --kill-at");
     if (plan.unsent && !(plan.kill_at && step == CRASH_PROPOSE))
         return command_usage(self, "--unsent needs --kill-at propose");
@@ -92,21 +93,12 @@ static int check_plan(const struct command *self)
     return EXIT_DONE;
 }
 
-/* Returns the path without slashes at its end. The caller frees it. */
-static char *path_trimmed(const char *path)
-{
-    size_t len = strlen(path);
-    while (len > 1 && path[len - 1] == '/') len--;
-    return xasprintf("%.*s", (int)len, path);
-}
-
 /* --- a write of an incident --- */
 
 static bool fate_matches(const struct write_fate *f)
 {
-    size_t len = plan.path && plan.path[1] ? strlen(plan.path) : 0;
     if (plan.session && f->session != plan.session) return false;
-    return len == 0 || (strncmp(f->path, plan.path, len) == 0 && (f->path[len] == '\0' || f->path[len] == '/'));
+    return !plan.path || path_is_in_subtree(slice_str(f->path), slice_str(plan.path));
 }
 
 /* Returns the first matching write of an incident, or NULL. */
@@ -176,14 +168,11 @@ static int run_follow(const struct command *self, struct globals *g, int argc, c
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     if (optind < argc) exit = parse_request(self, argc - optind, argv + optind);
     if (exit || (exit = check_plan(self))) return exit;
-    char *path = plan.path ? path_trimmed(plan.path) : NULL;
     struct way *w = xcalloc(1, sizeof *w);
-    plan.path = path;
     exit = incident_text ? read_incident(w, self, g) : recording_run(w, g, &plan);
     if (w->kind != WAY_NONE && (exit == EXIT_DONE || exit == EXIT_TIMEOUT)) print_way(w, g->json);
     way_free(w);
     free(w);
-    free(path);
     return exit;
 }
 

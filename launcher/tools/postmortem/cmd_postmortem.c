@@ -15,6 +15,7 @@
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 
+#include "launcher/terminal/typed_time.h"
 #include "launcher/tools/postmortem/answer/answer.h"
 #include "launcher/tools/postmortem/answer/outage_script.h"
 #include "launcher/tools/postmortem/read/log_source.h"
@@ -59,24 +60,11 @@ struct log_paths {
  * if the logs end sooner. */
 static bool parse_log_time(const char *text, int64_t after_us, int64_t end_us, int64_t *at_us)
 {
+    struct typed_time t;
+    if (!typed_time_parse(text, after_us, &t)) return false;
 
-    struct tm tm;
-    int used = 0, year, month, day, hour = 0, minute = 0, second = 0;
-    localtime_r(&(time_t){(time_t)(after_us / SECOND_US)}, &tm);
-    bool has_date = sscanf(text, "%4d-%2d-%2d%n", &year, &month, &day, &used) == 3;
-    if (has_date) {
-        if (month < 1 || month > 12 || day < 1 || day > 31) return false;
-        tm.tm_year = year - 1900, tm.tm_mon = month - 1, tm.tm_mday = day;
-        text += used + (text[used] == ' ' || text[used] == 'T');
-    }
-    used = 0;
-    if ((*text || !has_date) && sscanf(text, "%2d:%2d%n:%2d%n", &hour, &minute, &used, &second, &used) < 2)
-        return false;
-    if (text[used] == '.' || text[used] == ',') used += 1 + (int)strspn(text + used + 1, "0123456789");
-    if (text[used] || hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60) return false;
-    tm.tm_hour = hour, tm.tm_min = minute, tm.tm_sec = second, tm.tm_isdst = -1;
-    *at_us = (int64_t)mktime(&tm) * SECOND_US;
-    if (!has_date && *at_us < after_us - SECOND_US && *at_us + DAY_US <= end_us + DAY_US / 24) *at_us += DAY_US;
+    bool is_next_day = t.at_us < after_us - SECOND_US && t.day_after_us <= end_us + DAY_US / 24;
+    *at_us = is_next_day ? t.day_after_us : t.at_us;
     return true;
 }
 

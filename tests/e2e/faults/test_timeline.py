@@ -217,6 +217,8 @@ class Timeline(Case):
         self.assertEqual(len(self.incidents(folder, "--since", "10min")), 4)
         self.assertEqual(len(self.incidents(folder, "--since", time.strftime("%Y-%m-%d") + " 00:00:00")), 4)
         self.assertEqual(self.incidents(folder, "--since", "2099-01-01 00:00"), [])
+        printed = re.search(r"incident 3, (\S+ \S+):", self.ok(folder, "timeline", "3"))[1]
+        self.assertEqual([i["incident"] for i in self.incidents(folder, "--since", printed)], [3, 4])
         self.assertEqual([i["incident"] for i in self.incidents(folder, "2")], [2])
         self.assertEqual(self.pc(folder, "timeline", "--incident", "9")[0], 4)
         for args in (("--last", "x"), ("--since", "yesterday"), ("--last", "1", "--incident", "1"), ("more",)):

@@ -184,7 +184,7 @@ TEST(it_did_not_reach_the_leader)
          "{\"committed\":\"0x100000005\",\"logged\":\"0x100000005\",\"writes\":[{\"session\":\"0xa\",\"cxid\":7,"
          "\"type\":\"create\",\"path\":\"/\\u001b[31m\",\"waiting\":true}]}");
     take(20, 2, "inherited", "{\"zxid\":\"0x100000005\",\"epoch\":2}");
-    ck_says("create /?[31m did not reach the leader, so it was lost; its client got ConnectionLoss");
+    ck_says("create /\\x1b[31m did not reach the leader, so it was lost; its client got ConnectionLoss");
 }
 
 /* A follower was killed before it had the write, and the leader continues. */
