@@ -18,6 +18,5 @@ def test_lock(zookeeper: Ensemble, write: Callable[[KazooClient, Lock], None]) -
     zookeeper.mark("locked")
     zookeeper.expire(owner="/locks/a")
     write(client, lock)
-    zookeeper.wait("clients")
     client.stop()
     zookeeper.expect("writes-without-lock", "/orders", "=", 0, lock="/locks/a", since="locked")

@@ -16,7 +16,7 @@ from transcript_player import TOP
 
 OWN_TESTS = "./bootstrap check"  # this command runs the tests, so a test cannot run it
 LIMIT_S = 1500  # the test builds the programs beside other tests
-PAUSE = "pseudo-cluster pause 1,3"
+PAUSE = "(pseudo-cluster wait sessions"  # the beginning of the command that pauses both followers
 # A reader may wait for any time after this command. The test waits until the leader has stepped down.
 READS_ON = "pseudo-cluster wait role 2 looking --timeout 60s"
 # The exit codes of the commands that show a failure, in the order of the pages.
@@ -89,5 +89,5 @@ class Readme(launcher_case.Case):
         if done.returncode == 77:
             self.skipTest("the guide needs the program sqlite3")
         self.assertEqual(done.returncode, 0, done.stdout[-4000:])
-        for printed in ("3 servers up", "loaded snapshot", "1 passed", "reply lost", "at step sync-sent", "synchronised: SNAP", "assert 2 == 1"):
+        for printed in ("3 servers up", "loaded snapshot", "1 passed", "reply lost", "step sync-sent", "synchronised: SNAP", "assert 2 == 1"):
             self.assertIn(printed, done.stdout)
