@@ -86,6 +86,14 @@ class Discards(launcher_case.Case):
         self.assertIn("forceSnapshotSync", events["synced"]["reason"])
         self.assertNotIn("discarded", events)
 
+    def test_a_lost_write_is_not_called_uncommitted(self):
+        folder = self.up(3)
+        for line in ("stop 1", "cli create /paid", "kill 3", "lose-data 2", "restart 1"):
+            self.ok(folder, *line.split())
+        out = self.ok(folder, "restart", "3")
+        self.assertNotIn("uncommitted", out)
+        self.assertRegex(out, r"create /paid \(acknowledged\)|replaces applied")  # the second if zoo3 had stored the commit
+
     def test_the_lines_wrap_in_their_column_on_a_terminal(self):
         folder = self.with_uncommitted(4)
         self.ok(folder, "restart", "1,2")
