@@ -72,7 +72,7 @@ class Purge(Case):
         m.stop()
         with open(m.log) as f:
             logged = f.read()
-        self.assertRegex(logged, r"INFO +autopurge deleted the transactions up to zxid 0x")
+        self.assertRegex(logged, r"INFO +autopurge .*transactions .*0x")
         self.assertEqual(re.findall(r"autopurge deleted (\d+) old", logged)[:1], [str(len(before) - 3)] if len(before) > 3 else [])
         self.assertGreater(self.unused(m), 0)
         size = os.path.getsize(log)

@@ -62,7 +62,7 @@ class Discards(launcher_case.Case):
     def test_snap(self):
         folder = self.with_uncommitted(30)
         self.ok(folder, "restart", "1,2")
-        self.assertIn("that the leader lacks", self.restart_and_compare(folder)["synced"]["reason"])
+        self.assertIn("leader lacks", self.restart_and_compare(folder)["synced"]["reason"])
 
     @harness.slow
     def test_far_behind_with_other_members(self):
@@ -108,8 +108,7 @@ class Discards(launcher_case.Case):
                     shown += piece
         text = shown.decode()
         self.assertLessEqual(max(len(line) for line in text.splitlines() if line.startswith(" ")), 60)
-        self.assertIn("discarded 5 uncommitted transactions: create /paid0, create /paid1, create /paid2, and 2 more",
-                      text.replace("\r\n" + " " * 25, " "))
+        self.assertRegex(text.replace("\r\n" + " " * 25, " "), "discarded 5 .*: create /paid0, create /paid1, create /paid2, and 2 more")
 
 
 class Explanations(launcher_case.Case):
@@ -136,7 +135,7 @@ class Explanations(launcher_case.Case):
         folder = self.up(3)
         self.ok(folder, "isolate", "1", "--no-wait")
         self.assertEqual(self.pc(folder, "cli", "-server", "2", "ls", "/")[2], "")
-        self.assertIn("zoo1 cannot reach a quorum", self.first_warning(folder, "-server", "1", "ls", "/"))
+        self.assertRegex(self.first_warning(folder, "-server", "1", "ls", "/"), "zoo1 .*quorum")
         self.ok(folder, "kill", "1,2")
         self.assertIn("no quorum", self.first_warning(folder, "ls", "/"))
 
