@@ -1,4 +1,4 @@
-/* Reads and writes data directories of Apache ZooKeeper. */
+/* Writes data directories of Apache ZooKeeper. */
 #include "launcher/znodes/apache.h"
 
 #include <dirent.h>
@@ -12,12 +12,10 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "client/shell/terminal.h"
 #include "conf/conf.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "os/files/text.h"
-#include "store/apache/apache_dir.h"
 #include "store/apache/apache_files.h"
 #include "tree/digest.h"
 #include "wire/apache_files.h"
@@ -66,13 +64,14 @@ static int write_log(const struct state *s, const char *dir, char **why)
 {
     struct log_writer w = {.dir = dir};
     int exit = 0;
-    if (reader_records(s->reader, s->extent.base, s->zxid, put_record, &w, why) != 0) {
+    if (disk_records(&s->disk, s->disk.summary.covered, s->zxid, put_record, &w, why) != DISK_OK) {
         exit = EXIT_FAILED;
     } else if (w.path) {
         w.failed |= !w.f || fwrite(w.b.data, 1, w.b.len, w.f) != w.b.len || fflush(w.f) != 0;
         if (w.failed) exit = cannot_write(w.path, why);
     }
     if (w.f) fclose(w.f);
+    if (w.f && exit) unlink(w.path);
     bytes_free(&w.b);
     free(w.path);
     return exit;
@@ -96,40 +95,6 @@ static int write_epochs(const struct state *s, const char *dir, char **why)
 }
 
 /* --- public functions --- */
-
-static void print_warning(void *arg, const char *text)
-{
-    (void)arg;
-    terminal_line(stderr, "pseudo-cluster: %s", text);
-}
-
-static void note_progress(void *arg, size_t znodes)
-{
-    (void)arg;
-    progress_at(znodes, 0);
-}
-
-int apache_read(struct state *s, const char *dir, const char *log_dir, int64_t at, char **why)
-{
-    const struct apache_reading how = {
-        .data_dir = dir, .log_dir = log_dir, .at = at, .remark = print_warning, .progress = note_progress};
-    struct apache_state read;
-    *s = (struct state){0};
-    if (apache_dir_read(&read, &how, why) != 0) return EXIT_FAILED;
-    *s = (struct state){.tree = read.tree,
-                        .zxid = read.zxid,
-                        .unlogged = read.unlogged,
-                        .extent = {.base = read.base,
-                                   .oldest = read.base,
-                                   .last = read.zxid,
-                                   .committed = read.zxid,
-                                   .accepted_epoch = read.accepted_epoch,
-                                   .current_epoch = read.current_epoch}};
-    if (at == STATE_NEWEST || s->zxid >= at) return 0;
-    *why = xasprintf("%s has nothing after 0x%" PRIx64, dir, (uint64_t)s->zxid);
-    state_free(s);
-    return EXIT_REFUSED;
-}
 
 static bool same_folder(const char *a, const char *b)
 {
@@ -196,18 +161,13 @@ int apache_write(const struct state *s, const char *dir, char **why)
     tree_snapshot_end(snap);
     apache_snapshot_end(
         &b, 0, &(struct zxid_digest){s->zxid, DIGEST_VERSION, s->zxid ? (int64_t)digest_recompute(s->tree) : 0});
+
+    /* The log comes first, so that a damaged source leaves no files. */
+    if (!exit) exit = write_log(s, data, why);
     if (!exit) exit = write_whole(data, name, &b, why);
-    if (!exit && s->reader) exit = write_log(s, data, why);
     if (!exit) exit = write_epochs(s, data, why);
     bytes_free(&b);
     free(data);
     free(name);
     return exit;
-}
-
-int64_t apache_epoch(const char *dir)
-{
-    int64_t accepted, current;
-    apache_dir_epochs(dir, &accepted, &current);
-    return accepted > current ? accepted : current;
 }

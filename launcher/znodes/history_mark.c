@@ -9,14 +9,12 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/members/committed.h"
 #include "launcher/cluster/members/usage.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "os/files/text.h"
-#include "store/apache/apache_files.h"
 #include "store/applied.h"
-#include "store/layout.h"
-#include "store/reader.h"
 
 enum { ANSWER_WITHIN_MS = 1000 };
 
@@ -33,16 +31,14 @@ static char *mark_path(const char *dir, const char *name)
 /* Widens the range to the files of a server. Returns false if they are not those of zkserver, or cannot be read. */
 static bool take_files(struct history_mark *mark, const char *data_dir, const char *log_dir)
 {
-    if (!layout_has_log(log_dir)) return !store_has_apache(data_dir, log_dir);
-    struct store_reader *reader = reader_open(data_dir, log_dir, NULL);
-    if (!reader) return false;
+    const struct disk_summary disk = disk_summarize((struct disk_place){data_dir, log_dir, DISK_ANY_FORMAT});
+    if (!disk_is_known(&disk) || disk.format == DISK_APACHE) return false;
 
-    const struct store_extent *extent = reader_extent(reader);
+    const struct store_extent *extent = &disk.extent;
     int64_t applied = applied_read(log_dir).sending;
     if (extent->committed > mark->earliest) mark->earliest = extent->committed;
     if (applied > mark->earliest && applied <= extent->last) mark->earliest = applied;
     if (extent->last > mark->latest) mark->latest = extent->last;
-    reader_close(reader);
     return true;
 }
 

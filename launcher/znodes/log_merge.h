@@ -11,12 +11,11 @@
 /* The log of one server. */
 struct merged_log {
     const struct source *source;
-    struct store_extent extent; /* for Apache ZooKeeper, only `base` is known */
+    struct disk_reader disk;
+    struct store_extent extent; /* without the transactions that were logged after the opening */
     char *problem;              /* why the log, or the rest of it, cannot be read; or NULL */
 
     /* The remaining fields are private. */
-    struct store_reader *reader;
-    struct apache_records *apache;
     int64_t zxid;        /* of the next transaction */
     struct slice record; /* the next transaction; null at the end */
     int64_t passed;      /* the zxid of the previous transaction, or -1 */

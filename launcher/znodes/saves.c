@@ -23,7 +23,6 @@
 #include "launcher/znodes/znode_text.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"
-#include "store/apache/apache_files.h"
 #include "store/dir.h"
 #include "store/image.h"
 #include "store/layout.h"
@@ -121,7 +120,7 @@ struct replacement {
      * freed them. */
     struct {
         char *data_dir, *log_dir, *data_version_2, *log_version_2;
-        struct store_reader *reader;
+        struct disk_reader reader;
     } * of;
 };
 
@@ -162,15 +161,14 @@ static void read_epochs(struct replacement *r)
 {
     r->lowest = r->n ? INT64_MAX : 0;
     for (size_t i = 0; i < r->n; i++) {
-        struct store_reader **at = &r->of[i].reader;
+        struct disk_reader *at = &r->of[i].reader;
         int64_t highest = 0;
-        if (!r->read) *at = reader_open(r->of[i].data_dir, r->of[i].log_dir, NULL);
-        if (*at && (!r->read || reader_refresh(*at, NULL) == 0)) {
-            const struct store_extent *e = reader_extent(*at);
+        if (r->read ? disk_refresh(at, NULL) : disk_open(at, DISK_OF(&r->of[i]), DISK_BOUNDED, NULL)) {
+            const struct store_extent *e = &at->summary.extent;
             int64_t seen[] = {e->accepted_epoch, e->current_epoch, zxid_epoch(e->last)};
             for (size_t k = 0; k < 3; k++)
                 if (seen[k] > highest) highest = seen[k];
-            reader_rest(*at);
+            disk_rest(at);
         }
         if (highest > r->highest) r->highest = highest;
         if (highest < r->lowest) r->lowest = highest;
@@ -353,7 +351,7 @@ int replacement_install(struct replacement *r, char **why)
 static void delete_members(struct replacement *r)
 {
     for (size_t i = 0; i < r->n; i++) {
-        reader_close(r->of[i].reader);
+        disk_close(&r->of[i].reader);
         free(r->of[i].data_dir);
         free(r->of[i].log_dir);
         free(r->of[i].data_version_2);
@@ -579,8 +577,8 @@ char *save_mismatch(const struct cluster *c)
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];
         char *data_dir = cluster_path(c, m->data_dir), *log_dir = cluster_path(c, m->log_dir);
-        bool apache =
-            m->engine == ENGINE_APACHE || (store_has_apache(data_dir, log_dir) && !store_has_own(data_dir, log_dir));
+        bool apache = m->engine == ENGINE_APACHE ||
+                      disk_find_format((struct disk_place){data_dir, log_dir, DISK_ANY_FORMAT}) == DISK_APACHE;
         free(data_dir);
         free(log_dir);
         if (apache)

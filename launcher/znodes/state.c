@@ -1,6 +1,7 @@
 /* Reads the state of a server from its files. */
 #include "launcher/znodes/state.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -70,8 +71,6 @@ int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
                                         .data_dir = cluster_path(cluster, m->data_dir),
                                         .log_dir = cluster_path(cluster, m->log_dir),
                                         .observer = m->observer};
-        struct source *made = &s->list[s->n];
-        made->apache = store_has_apache(made->data_dir, made->log_dir) && !layout_has_log(made->log_dir);
     }
     return 0;
 }
@@ -141,8 +140,11 @@ int source_of_folder(struct source *s, const char *path, char **why)
         free(log_dir);
         return -1;
     }
-    *s = (struct source){
-        .id = NO_SERVER, .name = xstrdup(path), .data_dir = xstrdup(path), .log_dir = log_dir, .apache = !ours};
+    *s = (struct source){.id = NO_SERVER,
+                         .name = xstrdup(path),
+                         .data_dir = xstrdup(path),
+                         .log_dir = log_dir,
+                         .format = ours ? DISK_SQLITE : DISK_APACHE};
     return 0;
 }
 
@@ -183,11 +185,7 @@ int sources_select(const struct sources *s, const char *target, member_set *sele
 int sources_choose(const struct sources *s, const char *text, const struct source **chosen, struct source *made,
                    char **why)
 {
-    if (!text && s->attached) return choose_leader(s, &s->cluster, chosen, why);
-    if (!text) {
-        *chosen = sources_furthest(s, true, why);
-        return *chosen ? 0 : EXIT_FAILED;
-    }
+    if (!text) return choose_leader(s, &s->cluster, chosen, why);
     if (source_is_folder(text)) {
         if (source_of_folder(made, text, why) != 0) return EXIT_REFUSED;
         *chosen = made;
@@ -205,46 +203,110 @@ int sources_choose(const struct sources *s, const char *text, const struct sourc
     return 0;
 }
 
-const struct source *sources_furthest(const struct sources *s, bool any, char **why)
+/* --- the disks of sources --- */
+
+/* A server that starts or purges during a read makes it fail with DISK_CHANGED. */
+enum { READ_ATTEMPTS = 3 };
+
+static struct disk_place place_of(const struct source *s)
 {
-    const struct source *best = NULL;
-    struct store_extent furthest = {0};
-    char *problem = NULL;
-    member_set read = 0;
-    for (size_t i = 0; i < s->n; i++) {
-        const struct source *from = &s->list[i];
-        struct store_extent e;
-        if (!source_extent(from, &e, &problem)) continue;
-        bool further = e.current_epoch != furthest.current_epoch ? e.current_epoch > furthest.current_epoch
-                                                                 : e.last > furthest.last;
-        if ((!from->observer || any) && (!best || further)) {
-            best = from;
-            furthest = e;
-        }
-        read |= member_bit((int)i);
-    }
-    if (best && (any || is_quorum(&s->quorum, read))) {
-        free(problem);
-        return best;
-    }
-    *why = best      ? xasprintf("only %d of %d voters have readable data, but a quorum is needed: %s",
-                                 member_count(read & s->quorum.voters), member_count(s->quorum.voters), problem)
-           : problem ? xstrdup(problem)
-                     : xstrdup("there is no server");
-    free(problem);
-    return NULL;
+    return (struct disk_place){s->data_dir, s->log_dir, s->format};
 }
 
-/* For files of Apache ZooKeeper, the extent is known only after reading all of them. */
-bool source_extent(const struct source *from, struct store_extent *e, char **why)
+bool source_open(const struct source *s, struct disk_reader *d, char **why)
 {
-    struct state s = {0};
-    struct store_reader *r = from->apache ? NULL : reader_open(from->data_dir, from->log_dir, why);
-    bool ok = from->apache ? apache_read(&s, from->data_dir, from->log_dir, STATE_NEWEST, why) == 0 : r != NULL;
-    if (ok) *e = from->apache ? s.extent : *reader_extent(r);
-    state_free(&s);
-    reader_close(r);
-    return ok;
+    if (!disk_open(d, place_of(s), DISK_UNBOUNDED, why)) return false;
+    if (d->summary.status != DISK_EMPTY || is_folder(s->data_dir, ".")) return true;
+
+    d->summary.status = DISK_UNREADABLE;
+    d->problem = xasprintf("there is no folder %s; a server creates its dataDir at its first start", s->data_dir);
+    fail_with(why, "%s", d->problem);
+    return false;
+}
+
+struct disk_summary source_summarize(const struct source *s, char **why)
+{
+    struct disk_reader d;
+    source_open(s, &d, NULL);
+    if (d.problem) fail_with(why, "%s", d.problem);
+    const struct disk_summary summary = d.summary;
+    disk_close(&d);
+    return summary;
+}
+
+static bool is_fit(const struct source *s, enum disk_use use, char **why)
+{
+    char *problem = NULL;
+    enum disk_status status = DISK_CHANGED;
+    progress_begin("checking %s", s->name);
+    for (int i = 0; i < READ_ATTEMPTS && status == DISK_CHANGED; i++) status = disk_check(place_of(s), use, &problem);
+    progress_end();
+
+    if (status != DISK_OK) fail_with(why, "%s", problem);
+    free(problem);
+    return status == DISK_OK;
+}
+
+int source_check(const struct source *s, char **why)
+{
+    /* For Apache's files, the read itself is the check. */
+    if (s->host || disk_find_format(place_of(s)) == DISK_APACHE) return 0;
+    return is_fit(s, DISK_TO_COPY_TREE, why) ? 0 : EXIT_FAILED;
+}
+
+const struct source *sources_newest(const struct sources *s, enum disk_use use, bool needs_quorum, char **why)
+{
+    assert(s->n <= MEMBERS_MOST);
+    struct history_end ends[MEMBERS_MOST] = {{0}};
+    member_set fit = 0, empty = 0, unfit = 0;
+    char *problem = NULL;
+    for (size_t i = 0; i < s->n; i++) {
+        const struct source *one = &s->list[i];
+        if (one->observer && needs_quorum) continue;
+
+        const struct disk_summary disk = source_summarize(one, &problem);
+        ends[i] = history_end_of(&disk);
+        if (disk_is_known(&disk) && is_fit(one, use, &problem)) {
+            fit |= member_bit((int)i);
+            if (ends[i].zxid == 0) empty |= member_bit((int)i);
+        } else if (disk.format != DISK_ANY_FORMAT) {
+            unfit |= member_bit((int)i);
+            bool may_lose_writes = use != DISK_TO_SHOW && !needs_quorum;
+            if (may_lose_writes)
+                terminal_line(stderr, "pseudo-cluster: skipped %s, which may have newer data: %s", one->name, problem);
+        }
+    }
+
+    /* An emptied disk does not prove that a damaged one has no newer write. */
+    const int newest = disk_choose_newest(ends, fit);
+    if (unfit) fit &= ~empty;
+    bool is_found = newest >= 0 && (!needs_quorum || is_quorum(&s->quorum, fit));
+    if (newest < 0)
+        fail_with(why, "%s", problem ? problem : "there is no server");
+    else if (!is_found)
+        fail_with(why, "only %d of %d voters have readable data, but a quorum is needed: %s",
+                  member_count(fit & s->quorum.voters), member_count(s->quorum.voters), problem);
+    free(problem);
+    return is_found ? &s->list[newest] : NULL;
+}
+
+const struct source *sources_covering(const struct sources *s, const struct source *newest, int64_t at)
+{
+    /* While clients write, the other servers reach this end before they are read. */
+    const struct disk_summary own = source_summarize(newest, NULL);
+    const int64_t upto = at == DISK_WHOLE_LOG ? own.extent.last : at;
+    if (own.covered == 0 && own.extent.oldest == 0) return newest;
+
+    /* A server of another epoch can have transactions that were never committed. */
+    struct disk_summary disks[MEMBERS_MOST] = {{0}};
+    member_set same_history = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        disks[i] = &s->list[i] == newest ? own : source_summarize(&s->list[i], NULL);
+        const struct store_extent *e = &disks[i].extent;
+        if (e->current_epoch == own.extent.current_epoch || e->committed >= upto) same_history |= member_bit((int)i);
+    }
+    const int chosen = disk_choose_covering(disks, same_history, at, upto);
+    return chosen < 0 ? newest : &s->list[chosen];
 }
 
 struct voter_log {
@@ -263,9 +325,9 @@ int64_t sources_agreed(const struct sources *s, int64_t epoch)
     struct voter_log last[MEMBERS_MOST];
     size_t n = 0;
     for (size_t i = 0; i < s->n; i++) {
-        struct store_extent e;
-        if (source_extent(&s->list[i], &e, NULL) && e.current_epoch == epoch)
-            last[n++] = (struct voter_log){member_bit((int)i), e.last};
+        const struct disk_summary disk = disk_summarize(place_of(&s->list[i]));
+        if (disk_is_known(&disk) && disk.extent.current_epoch == epoch)
+            last[n++] = (struct voter_log){member_bit((int)i), disk.extent.last};
     }
     qsort(last, n, sizeof *last, highest_first);
     member_set have = 0;
@@ -292,92 +354,71 @@ void sources_free(struct sources *s)
 
 /* --- states --- */
 
-struct loading {
-    struct tree *tree;
-    bool failed;
-    int64_t zxid;
-};
-
-static int check_reach(const struct store_extent *e, const struct source *from, int64_t *at, char **why)
+static void print_warning(void *arg, const char *text)
 {
-    if (*at == STATE_NEWEST) *at = e->last;
-    if (*at > e->last) {
-        *why = xasprintf("%s has no transaction after zxid 0x%" PRIx64, from->name, (uint64_t)e->last);
-    } else if (*at < e->oldest) {
-        *why = xasprintf("the oldest zxid that %s can show is 0x%" PRIx64 ", so 0x%" PRIx64
-                         " is not available: earlier transactions were purged (autopurge)",
-                         from->name, (uint64_t)e->oldest, (uint64_t)*at);
-    } else {
-        return 0;
+    (void)arg;
+    terminal_line(stderr, "pseudo-cluster: %s", text);
+}
+
+/* Returns an exit code with *why. *status is that of the last read. */
+static int read_disk(struct state *s, const struct source *from, int64_t at, enum disk_status *status, char **why)
+{
+    bool is_open = source_open(from, &s->disk, why);
+    *status = s->disk.summary.status;
+    s->extent = s->disk.summary.extent;
+    if (!is_open) return EXIT_FAILED;
+    if (at != STATE_NEWEST && at < s->extent.oldest) {
+        fail_with(why,
+                  "the oldest zxid that %s can show is 0x%" PRIx64 ", so 0x%" PRIx64
+                  " is not available: earlier transactions were purged, or a snapshot has replaced them",
+                  from->name, (uint64_t)s->extent.oldest, (uint64_t)at);
+        return EXIT_REFUSED;
     }
+
+    struct disk_tree read;
+    *status = disk_read_tree(&s->disk, at, print_warning, &read, why);
+    if (*status != DISK_OK) return EXIT_FAILED;
+    s->tree = read.tree;
+    s->zxid = read.zxid;
+    s->extent.committed = read.committed;
+    s->unlogged = read.lacks_log;
+
+    /* A zxid between two epochs names the state before it, unless the log may have a gap there. */
+    bool is_between_epochs = at >= s->disk.summary.covered && at <= s->extent.last;
+    if (at <= s->zxid || is_between_epochs) return 0;
+    if (at > s->extent.last)
+        fail_with(why, "%s has no transaction after zxid 0x%" PRIx64, from->name, (uint64_t)s->zxid);
+    else
+        fail_with(why, "%s has not logged zxid 0x%" PRIx64 ": its log is complete only after 0x%" PRIx64, from->name,
+                  (uint64_t)at, (uint64_t)s->disk.summary.covered);
     return EXIT_REFUSED;
 }
 
-static void expect(void *arg, size_t znodes)
+int state_read_files(struct state *s, const struct source *from, int64_t at, char **why)
 {
-    const struct loading *l = arg;
-    tree_expect(l->tree, znodes);
-}
-
-static void load_snapshot(void *arg, int64_t zxid, struct slice elements)
-{
-    struct loading *l = arg;
-    l->zxid = zxid;
-    if (tree_load(l->tree, elements, zxid) < 0) l->failed = true;
-    progress_at(tree_count(l->tree), 0);
-}
-
-static void load_record(void *arg, int64_t zxid, int64_t committed, struct slice record)
-{
-    struct loading *l = arg;
-    (void)committed;
-    if (l->failed) return;
-    l->zxid = zxid;
-    if (!tree_apply(l->tree, record, NULL, NULL, NULL)) l->failed = true;
-    progress_at(tree_count(l->tree), 0);
-}
-
-static int read_files(struct state *s, const struct source *from, int64_t at, char **why)
-{
-    s->reader = reader_open(from->data_dir, from->log_dir, why);
-    if (!s->reader) return EXIT_FAILED;
-    s->extent = *reader_extent(s->reader);
-    int exit = check_reach(&s->extent, from, &at, why);
-    if (exit) {
-        state_free(s);
-        return exit;
+    *s = (struct state){0};
+    for (int attempt = 1;; attempt++) {
+        enum disk_status status;
+        const int exit = read_disk(s, from, at, &status, why);
+        if (exit) state_free(s);
+        if (status != DISK_CHANGED || attempt == READ_ATTEMPTS) return exit;
+        free(*why);
+        *why = NULL;
     }
-    struct loading l = {.tree = tree_new((uint64_t)getpid())};
-    const struct store_sink sink = {&l, load_snapshot, load_record, expect};
-    s->tree = l.tree;
-    tree_digest_off(l.tree);
-    bool loaded = reader_load(s->reader, at, &sink, why) == 0;
-    if (loaded && l.failed) {
-        *why = xasprintf("%s: the stored data at zxid 0x%" PRIx64 " is invalid", from->name, (uint64_t)l.zxid);
-    } else if (loaded) {
-        s->zxid = tree_zxid(s->tree);
-        bool whole = from->id != NO_SERVER || layout_has_log(from->log_dir) || is_folder(from->data_dir, "save.json");
-        if (!whole)
-            terminal_line(stderr,
-                          "pseudo-cluster: there is no log.db in %s: transactions after the snapshot (zxid 0x%" PRIx64
-                          ") may be missing",
-                          from->log_dir, (uint64_t)s->zxid);
-        return 0;
-    }
-    state_free(s);
-    return EXIT_FAILED;
 }
 
-static int read_apache(struct state *s, const struct source *from, int64_t at, char **why)
+static void warn_of_missing_log(const struct state *s, const struct source *from)
 {
-    int exit = apache_read(s, from->data_dir, from->log_dir, at, why);
-    progress_end();
-    if (!exit && s->unlogged)
+    if (s->disk.summary.format == DISK_APACHE)
         terminal_line(stderr,
                       "pseudo-cluster: no log in %s contains the last transaction of the snapshot (zxid 0x%" PRIx64
                       "): later transactions may be missing",
                       from->log_dir, (uint64_t)s->zxid);
-    return exit;
+    else if (from->id == NO_SERVER && !is_folder(from->data_dir, "save.json"))
+        terminal_line(stderr,
+                      "pseudo-cluster: there is no log.db in %s: transactions after the snapshot (zxid 0x%" PRIx64
+                      ") may be missing",
+                      from->log_dir, (uint64_t)s->zxid);
 }
 
 static int read_remote(struct state *s, const struct source *from, int64_t at, char **why)
@@ -399,17 +440,16 @@ int state_read(struct state *s, const struct source *from, int64_t at, char **wh
 {
     *s = (struct state){0};
     progress_begin("reading %s", from->name);
-    int exit = from->host     ? read_remote(s, from, at, why)
-               : from->apache ? read_apache(s, from, at, why)
-                              : read_files(s, from, at, why);
+    int exit = from->host ? read_remote(s, from, at, why) : state_read_files(s, from, at, why);
     progress_end();
+    if (s->unlogged) warn_of_missing_log(s, from);
     return exit;
 }
 
 void state_free(struct state *s)
 {
     if (s->tree) tree_free(s->tree);
-    reader_close(s->reader);
+    disk_close(&s->disk);
     remote_close(s->remote);
     free(s->unreadable);
     *s = (struct state){0};

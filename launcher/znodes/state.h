@@ -2,7 +2,7 @@
  * files of Apache ZooKeeper. The state of an attached server is read by a client session (remote.h).
  *
  * Reading works for stopped servers, ignores ACLs, can return earlier states, and does not delay a server. The files of
- * Apache ZooKeeper are loaded into the same tree (store/apache/apache_dir.h), and so are the replies of an attached server
+ * Apache ZooKeeper are loaded into the same tree (disks/disk_reader.h), and so are the replies of an attached server
  * (remote_read.c: three requests for each znode, 64 znodes at once, as elements of a snapshot). If two such trees
  * differ, the differing znodes are read again before they are reported. */
 #ifndef LAUNCHER_STATE_H
@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "launcher/cluster/cluster.h"
-#include "store/reader.h"
+#include "launcher/disks/disk_choice.h"
 #include "tree/tree.h"
 
 /* A server or a folder from which a state can be read. */
@@ -20,7 +20,7 @@ struct source {
     char *name; /* "zoo2", or the folder as the user typed it */
     char *data_dir, *log_dir;
     bool observer;
-    bool apache;      /* data_dir contains version-2 of Apache ZooKeeper */
+    enum disk_format format; /* DISK_ANY_FORMAT for a member */
     const char *host; /* only for an attached server, else NULL; borrowed */
     uint16_t port;
     const struct remote_auth *auth; /* credentials for an attached server; borrowed */
@@ -50,21 +50,29 @@ int sources_authenticate(struct sources *s, struct remote_auth *auth, char **why
 int source_of_folder(struct source *s, const char *path, char **why);
 /* Finds the servers of a target, as indexes of the list. Returns an exit code, with *why on failure. */
 int sources_select(const struct sources *s, const char *target, member_set *selected, char **why);
-/* Finds the source that the user specified: an id, zooN, a role, or a folder. If text is NULL,
- * chooses the server with the latest data. If *chosen is `made`, the caller frees it with source_free(). Returns an
+/* Finds the source that the user specified: an id, zooN, a role, or a folder. For an attached ensemble,
+ * text can be NULL, which means the leader. If *chosen is `made`, the caller frees it with source_free(). Returns an
  * exit code, with *why on failure. */
 int sources_choose(const struct sources *s, const char *text, const struct source **chosen, struct source *made,
                    char **why);
-/* Returns the server with the latest data: the highest epoch, then the highest zxid. If a quorum can be read, it has
- * every write that was acknowledged before the call. any: one readable server is enough. Returns NULL with *why if
- * there is none. */
-const struct source *sources_furthest(const struct sources *s, bool any, char **why);
+
+/* Returns the server with the latest data, among those whose files are fit for this use. needs_quorum: a quorum must be
+ * fit, so that the result has every write that was acknowledged before the call. Returns NULL with *why on failure. */
+const struct source *sources_newest(const struct sources *s, enum disk_use use, bool needs_quorum, char **why);
+/* Returns the server that best shows the history of `newest` at a zxid, or at DISK_WHOLE_LOG. After a snapshot
+ * transfer, `newest` itself has only the end of it. */
+const struct source *sources_covering(const struct sources *s, const struct source *newest, int64_t at);
 /* Returns the highest zxid that a quorum has logged in this epoch; 0 if there is none. Transactions up to this zxid are
  * committed, unless a later epoch has begun without them. */
 int64_t sources_agreed(const struct sources *s, int64_t epoch);
-/* Reads the range of zxids that the server's files contain at the moment. Returns false with a message in error if they
- * cannot be read. */
-bool source_extent(const struct source *s, struct store_extent *e, char **why);
+
+/* Calls disk_open() without a limit. It also fails if the dataDir does not exist. */
+bool source_open(const struct source *s, struct disk_reader *d, char **why);
+/* Returns the summary of such a reader, with a line in *why unless disk_is_known(). */
+struct disk_summary source_summarize(const struct source *s, char **why);
+/* Checks the files of a source that the user has named, before state_read() reads the newest state for a copy. Returns
+ * an exit code, with *why on failure. */
+int source_check(const struct source *s, char **why);
 void source_free(struct source *s);
 void sources_free(struct sources *s);
 
@@ -72,21 +80,22 @@ struct state {
     struct tree *tree;
     int64_t zxid; /* zxid of the tree */
     struct store_extent extent;
-    /* NULL if the files are those of Apache ZooKeeper, or if the state was read from a server */
-    struct store_reader *reader;
+    struct disk_reader disk;         /* closed if the state was read from a server */
     struct remote *remote;           /* the session by which it was read, or NULL */
     int64_t read_from;               /* only with `remote`: the zxid when reading began; `zxid` is that at the end */
     const struct znode **unreadable; /* znodes that the client may not read; see state_unreadable() */
     size_t n_unreadable;
-    /* Only for Apache ZooKeeper: no log reaches the end of the snapshot, so later transactions may be missing */
+    /* No log reaches the end of the snapshot, so later transactions may be missing */
     bool unlogged;
 };
 
-enum { STATE_NEWEST = -1 };
+enum { STATE_NEWEST = DISK_NEWEST };
 
 /* Reads the tree as of zxid `at`, or of the last zxid before it. The server may be running. Returns an exit code with
  * *why; EXIT_REFUSED if the files do not contain that state. */
 int state_read(struct state *s, const struct source *from, int64_t at, char **why);
+/* Does the same for files, but leaves the report of `unlogged` and the progress line to the caller. */
+int state_read_files(struct state *s, const struct source *from, int64_t at, char **why);
 void state_free(struct state *s);
 /* Returns true if the client may not read this znode. Its data, ACL and children are then unknown. */
 bool state_unreadable(const struct state *s, const struct znode *n);

@@ -58,3 +58,12 @@ bool txn_part_next(struct cursor *at, struct txn_part *w)
     struct cursor c = cursor_slice(body);
     return !at->bad && txn_part_get(&c, type, w);
 }
+
+struct slice txn_without_digest(struct slice record)
+{
+    struct cursor at = cursor_slice(record);
+    struct txn_header header;
+    struct txn_part body;
+    if (!txn_header_get(&at, &header) || !txn_part_get(&at, header.type, &body)) return record;
+    return slice_of(record.p, (size_t)record.len - cursor_left(&at));
+}

@@ -20,5 +20,7 @@ struct txn_part {
 bool txn_part_get(struct cursor *c, int32_t type, struct txn_part *w);
 /* Decodes the next operation of a multi. Begin with vector_elements(multi.ops). Returns false if it is malformed. */
 bool txn_part_next(struct cursor *at, struct txn_part *w);
+/* Returns the header and the body. The digest behind them depends on the settings of each server. */
+struct slice txn_without_digest(struct slice record);
 
 #endif

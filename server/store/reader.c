@@ -15,12 +15,23 @@
 #include "store/dir.h"
 #include "store/store_private.h"
 
+/* The identity of a file's content; zeros if the file is missing. */
+struct file_stamp {
+    int64_t inode, size, modified_s, modified_ns;
+};
+
 struct store_reader {
     char *data_dir, *log_dir;
     char *snapshot_dir, *path; /* the present places of the snapshots and of the log */
     bool shared; /* a server uses log.db, so SQLite's locks are needed */
     sqlite3 *db; /* NULL: there is no log.db */
-    sqlite3_stmt *cursor; /* of reader_seek(); NULL at the end of the log */
+    sqlite3_stmt *cursor;        /* of reader_seek(); NULL at the end of its range */
+    int64_t passed, upto;        /* the rest of that range */
+    int64_t logged;              /* the zxid of the last row */
+    struct file_stamp stamps[2]; /* of log.db and its write-ahead log, before they were opened without locks */
+    bool has_seen_damage;        /* in the current call, beside the damage that SQLite reports */
+    char *end_damage;            /* the result of reader_end_damage() */
+    enum disk_status failure;
     struct store_extent extent;
     int64_t format; /* of log.db; format 1 has no checksums */
     int64_t unsummed, voided_above, voided_upto;
@@ -28,12 +39,35 @@ struct store_reader {
 
 /* --- opening --- */
 
+static void read_stamps(const struct store_reader *r, struct file_stamp stamps[2])
+{
+    for (int i = 0; i < 2; i++) {
+        struct stat st;
+        char *path = xasprintf("%s%s", r->path, i ? "-wal" : "");
+        if (stat(path, &st) != 0) st = (struct stat){0};
+        free(path);
+#ifdef __APPLE__
+        stamps[i] = (struct file_stamp){(int64_t)st.st_ino, st.st_size, st.st_mtime, st.st_mtimespec.tv_nsec};
+#else
+        stamps[i] = (struct file_stamp){(int64_t)st.st_ino, st.st_size, st.st_mtime, st.st_mtim.tv_nsec};
+#endif
+    }
+}
+
+/* When SQLite closes a database, it deletes a write-ahead log without a valid frame, even if it may only read. That
+ * file is the evidence of a damage. */
+static sqlite3 *keeping_wal(sqlite3 *db)
+{
+    if (db) sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    return db;
+}
+
 /* Opens the log of a folder that no server uses, with a write-ahead log that the server could not move into log.db.
  * SQLite would create files in the folder, also if it may only read. It does not if it needs neither locks nor an index
  * that other processes share. */
 static sqlite3 *open_left_log(const struct store_reader *r, char **why)
 {
-    sqlite3 *db = db_open_by("unix-none", r->path, SQLITE_OPEN_READONLY, why);
+    sqlite3 *db = keeping_wal(db_open_by("unix-none", r->path, SQLITE_OPEN_READONLY, why));
     if (!db || db_exec(db, "PRAGMA locking_mode = exclusive", "read it", why) == 0) return db;
     sqlite3_close(db);
     return NULL;
@@ -81,6 +115,8 @@ static int locate(struct store_reader *r, char **why)
  * no files in it. */
 static sqlite3 *open_log(struct store_reader *r, char **why)
 {
+    free(r->end_damage);
+    r->end_damage = NULL;
     r->shared = is_used(r->log_dir);
     if (r->shared && !is_shareable(r->log_dir)) {
         fail_with(why,
@@ -89,8 +125,9 @@ static sqlite3 *open_log(struct store_reader *r, char **why)
                   r->path);
         return NULL;
     }
-    if (r->shared) return db_open(r->path, SQLITE_OPEN_READONLY, why);
+    if (r->shared) return keeping_wal(db_open(r->path, SQLITE_OPEN_READONLY, why));
 
+    read_stamps(r, r->stamps);
     int64_t wal_size;
     char *wal = xasprintf("%s-wal", r->path);
     int rc = dir_file_size(wal, &wal_size, why);
@@ -110,6 +147,30 @@ static sqlite3 *open_log(struct store_reader *r, char **why)
     sqlite3 *db = db_open(bytes_text(&uri), SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, why);
     bytes_free(&uri);
     return db;
+}
+
+/* --- failures --- */
+
+bool reader_detect_change(const struct store_reader *r, char **why)
+{
+    if (!r->db || r->shared) return false;
+
+    struct file_stamp now[2];
+    read_stamps(r, now);
+    bool has_changed = memcmp(now, r->stamps, sizeof now) != 0 || is_used(r->log_dir);
+    if (has_changed) fail_with(why, "%s " DISK_CHANGED_TEXT, r->path);
+    return has_changed;
+}
+
+/* Records the kind of a failure, and returns -1. Pages of two states look like damage, so a change takes precedence. */
+static int note_failure(struct store_reader *r, char **why)
+{
+    const int code = r->db ? sqlite3_errcode(r->db) & 0xff : SQLITE_OK;
+    bool is_damaged = r->has_seen_damage || r->end_damage || code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
+    r->has_seen_damage = false;
+    r->failure = is_damaged ? DISK_DAMAGED : DISK_UNREADABLE;
+    if (reader_detect_change(r, why)) r->failure = DISK_CHANGED;
+    return -1;
 }
 
 /* --- how far it reaches --- */
@@ -159,6 +220,7 @@ static int look(struct store_reader *r, char **why)
         if (db_exec(r->db, "BEGIN", "read it", why) != 0) return -1;
         if (db_numbers(r->db, all, sizeof all / sizeof *all, "read it", why) != 0) return -1;
         if (db_number(r->db, "SELECT max(zxid) FROM log", 0, &e->last, "read it", why) != 0) return -1;
+        r->logged = e->last;
         if (r->format == 1) r->unsummed = INT64_MAX;
         if (r->format < 1 || r->format > LOG_FORMAT)
             return fail_with(why,
@@ -172,15 +234,17 @@ static int look(struct store_reader *r, char **why)
 /* Reads the current extent. If a server has rebuilt log.db meanwhile, or has been started, the file is opened again. */
 static int look_at_present(struct store_reader *r, char **why)
 {
-    for (;;) {
+    enum { ATTEMPTS = 10 };
+    for (int attempt = 1;; attempt++) {
         char *problem = NULL;
         int rc = look(r, &problem), moved = 0;
         if (r->db && r->shared) sqlite3_file_control(r->db, "main", SQLITE_FCNTL_HAS_MOVED, &moved);
-        bool started = r->db && !r->shared && is_used(r->log_dir);
+        bool started = reader_detect_change(r, NULL);
         bool current = (!moved && !started) || access(r->path, F_OK) != 0;
-        if (current && rc != 0) fail_with(why, "%s", problem);
+        if (current && rc != 0) fail_with(why, "%s", r->end_damage ? r->end_damage : problem);
         free(problem);
         if (current) return rc;
+        if (attempt == ATTEMPTS) return fail_with(why, "%s " DISK_CHANGED_TEXT, r->path);
         if (locate(r, why) != 0) return -1;
         sqlite3_close(r->db);
         r->db = open_log(r, why);
@@ -195,13 +259,16 @@ static int choose(struct store_reader *r, int64_t at, int64_t *zxid, char **why)
     int64_t *zxids;
     size_t n;
     char *damage = NULL;
+    int checked = 0;
     *zxid = -1;
     if (snapshot_list(r->snapshot_dir, &zxids, &n, why) != 0) return -1;
     for (size_t i = 0; i < n && *zxid < 0; i++) {
         if (zxids[i] > at || !usable(r, zxids[i])) continue;
-        if (snapshot_check(r->snapshot_dir, zxids[i], &damage) == 0) *zxid = zxids[i];
+        checked = snapshot_check(r->snapshot_dir, zxids[i], &damage);
+        if (checked == 0) *zxid = zxids[i];
     }
     int rc = *zxid >= 0 || r->extent.base == 0 ? 0 : -1;
+    r->has_seen_damage = rc != 0 && checked > 0;
     if (rc != 0 && damage)
         fail_with(why, "%s", damage);
     else if (rc != 0)
@@ -216,29 +283,48 @@ static int choose(struct store_reader *r, int64_t at, int64_t *zxid, char **why)
 
 /* --- records --- */
 
-/* Returns a statement for the records with above < zxid <= upto, or NULL with a line in *why. */
-static sqlite3_stmt *select_records(struct store_reader *r, int64_t above, int64_t upto, char **why)
+/* Fails if rows are missing directly before this one. A range can begin anywhere, so the table gives the predecessor.
+ */
+static int check_predecessor(struct store_reader *r, int64_t zxid, char **why)
 {
-    const char *sql = r->format == 1 ? "SELECT zxid, record, NULL FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid"
-                                     : "SELECT zxid, record, sum FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid";
-    sqlite3_stmt *st = db_prepare(r->db, sql, "read the log", why);
-    if (!st) return NULL;
-    sqlite3_bind_int64(st, 1, above < r->extent.base ? r->extent.base : above);
-    sqlite3_bind_int64(st, 2, upto);
-    return st;
+    int64_t previous = 0;
+    char *sql = xasprintf("SELECT max(zxid) FROM log WHERE zxid <= %" PRId64, r->passed);
+    int rc = db_number(r->db, sql, 0, &previous, "read the log", why);
+    free(sql);
+    if (previous < r->extent.base) previous = r->extent.base;
+    if (rc != 0 || zxid_may_follow(previous, zxid)) return rc;
+
+    r->has_seen_damage = true;
+    return fail_with(why,
+                     "%s: table log: the transactions between zxid 0x%" PRIx64 " and 0x%" PRIx64 " are missing; %s",
+                     r->path, (uint64_t)previous, (uint64_t)zxid, db_damaged());
 }
 
-/* Reads and verifies the next record of that statement. The result is that of reader_next(). */
-static int step_record(struct store_reader *r, sqlite3_stmt *st, int64_t *zxid, struct slice *record, char **why)
+/* Reads and verifies the record at the cursor. The result is that of reader_next(). */
+static int step_record(struct store_reader *r, int64_t *zxid, struct slice *record, char **why)
 {
-    int rc = sqlite3_step(st);
-    if (rc == SQLITE_DONE) return 0;
-    if (rc != SQLITE_ROW) return db_error(r->db, rc, NULL, "read the log", why);
+    bool reaches_damage = r->end_damage && r->upto > r->extent.last;
+    if (r->passed >= r->logged) return reaches_damage ? fail_with(why, "%s", r->end_damage) : 0;
 
+    sqlite3_stmt *st = r->cursor;
+    int rc = sqlite3_step(st);
+    if (rc != SQLITE_ROW && rc != SQLITE_DONE) return db_error(r->db, rc, NULL, "read the log", why);
+    if (rc == SQLITE_DONE) {
+        r->has_seen_damage = true;
+        return fail_with(why, "%s: table log: the transactions after zxid 0x%" PRIx64 " cannot be found; %s", r->path,
+                         (uint64_t)r->passed, db_damaged());
+    }
+
+    /* In a file that has changed, a jump to a later epoch could hide missing rows. */
     *zxid = sqlite3_column_int64(st, 0);
+    bool jumps = *zxid != r->passed + 1;
+    if (jumps && (reader_detect_change(r, why) || check_predecessor(r, *zxid, why) != 0)) return -1;
+
     *record = db_column(st, 1);
+    r->passed = *zxid;
     bool unsummed = *zxid <= r->unsummed && sqlite3_column_type(st, 2) == SQLITE_NULL;
-    if (unsummed || sqlite3_column_int64(st, 2) == log_sum(*zxid, *record)) return 1;
+    if (unsummed || sqlite3_column_int64(st, 2) == log_sum(*zxid, *record)) return *zxid <= r->upto;
+    r->has_seen_damage = true;
     return fail_with(why, "%s: table log, zxid 0x%" PRIx64 ": the checksum of this transaction is wrong; %s", r->path,
                      (uint64_t)*zxid, db_damaged());
 }
@@ -249,9 +335,31 @@ static void end_cursor(struct store_reader *r)
     r->cursor = NULL;
 }
 
+/* The statement has no upper limit, because only the next row shows that the end of the range is missing. */
+static int begin_cursor(struct store_reader *r, int64_t above, int64_t upto, char **why)
+{
+    end_cursor(r);
+    if (!r->db) return 0;
+
+    const char *sql = r->format == 1 ? "SELECT zxid, record, NULL FROM log WHERE zxid > ?1 ORDER BY zxid"
+                                     : "SELECT zxid, record, sum FROM log WHERE zxid > ?1 ORDER BY zxid";
+    r->cursor = db_prepare(r->db, sql, "read the log", why);
+    if (!r->cursor) return note_failure(r, why);
+    r->passed = above < r->extent.base ? r->extent.base : above;
+    r->upto = upto;
+    sqlite3_bind_int64(r->cursor, 1, r->passed);
+    return 0;
+}
+
 /* --- public functions --- */
 
 struct store_reader *reader_open(const char *data_dir, const char *log_dir, char **why)
+{
+    enum disk_status ignored;
+    return reader_try_open(data_dir, log_dir, &ignored, why);
+}
+
+struct store_reader *reader_try_open(const char *data_dir, const char *log_dir, enum disk_status *status, char **why)
 {
     struct store_reader *r = xcalloc(1, sizeof *r);
     struct stat st;
@@ -271,6 +379,8 @@ struct store_reader *reader_open(const char *data_dir, const char *log_dir, char
         if (!r->db) rc = -1;
     }
     if (rc == 0) rc = look_at_present(r, why);
+    if (rc != 0) note_failure(r, why);
+    *status = r->failure;
     if (rc == 0) return r;
     reader_close(r);
     return NULL;
@@ -285,6 +395,7 @@ void reader_close(struct store_reader *r)
     free(r->log_dir);
     free(r->snapshot_dir);
     free(r->path);
+    free(r->end_damage);
     free(r);
 }
 
@@ -300,13 +411,23 @@ int reader_refresh(struct store_reader *r, char **why)
 
     /* Without locks, SQLite does not detect changes. A server may have created or written the log meanwhile. */
     int64_t size = 0;
-    if (!r->shared && (locate(r, why) != 0 || dir_file_size(r->path, &size, why) != 0)) return -1;
+    if (!r->shared && (locate(r, why) != 0 || dir_file_size(r->path, &size, why) != 0)) return note_failure(r, why);
     if (size > 0) {
         sqlite3_close(r->db);
         r->db = open_log(r, why);
-        if (!r->db) return -1;
+        if (!r->db) return note_failure(r, why);
     }
-    return look_at_present(r, why);
+    return look_at_present(r, why) == 0 ? 0 : note_failure(r, why);
+}
+
+enum disk_status reader_failure(const struct store_reader *r)
+{
+    return r->failure;
+}
+
+const char *reader_end_damage(const struct store_reader *r)
+{
+    return r->end_damage;
 }
 
 const struct store_extent *reader_extent(const struct store_reader *r)
@@ -334,40 +455,34 @@ int reader_load(struct store_reader *r, int64_t at, const struct store_sink *sin
 {
     struct to_sink to = {sink, r->extent.committed};
     int64_t from;
-    if (choose(r, at, &from, why) != 0) return -1;
+    if (choose(r, at, &from, why) != 0) return note_failure(r, why);
     snapshot_announce(r->snapshot_dir, from, r->path, sink);
-    if (from >= 0 && snapshot_load(r->snapshot_dir, from, sink, why) != 0) return -1;
+    if (from >= 0 && snapshot_load(r->snapshot_dir, from, sink, why) != 0) return note_failure(r, why);
     return reader_records(r, from >= 0 ? from : 0, at, give_record, &to, why);
 }
 
 int reader_records(struct store_reader *r, int64_t above, int64_t upto, reader_record_fn *fn, void *arg, char **why)
 {
-    if (!r->db) return 0;
-    sqlite3_stmt *st = select_records(r, above, upto, why);
-    if (!st) return -1;
+    if (begin_cursor(r, above, upto, why) != 0) return -1;
 
     int64_t zxid = 0;
     struct slice record = SLICE_NULL;
     int rc;
-    while ((rc = step_record(r, st, &zxid, &record, why)) == 1) fn(arg, zxid, record);
-    sqlite3_finalize(st);
+    while ((rc = reader_next(r, &zxid, &record, why)) == 1) fn(arg, zxid, record);
     return rc;
 }
 
-int reader_seek(struct store_reader *r, int64_t above, char **why)
+int reader_seek(struct store_reader *r, int64_t above, int64_t upto, char **why)
 {
-    end_cursor(r);
-    if (!r->db) return 0;
-
     /* A cursor reads each page once, so the usual cache would only take 2 MB for each log. */
-    if (db_exec(r->db, "PRAGMA cache_size = 16", "read the log", why) != 0) return -1;
-    r->cursor = select_records(r, above, INT64_MAX, why);
-    return r->cursor ? 0 : -1;
+    if (r->db && db_exec(r->db, "PRAGMA cache_size = 16", "read the log", why) != 0) return note_failure(r, why);
+    return begin_cursor(r, above, upto, why);
 }
 
 int reader_next(struct store_reader *r, int64_t *zxid, struct slice *record, char **why)
 {
-    int rc = r->cursor ? step_record(r, r->cursor, zxid, record, why) : 0;
+    int rc = r->cursor && r->passed < r->upto ? step_record(r, zxid, record, why) : 0;
+    if (rc < 0) note_failure(r, why);
     if (rc != 1) end_cursor(r);
     return rc;
 }
@@ -377,7 +492,7 @@ int reader_last_zxids(struct store_reader *r, int64_t upto, int64_t *zxids, size
     if (!r->db) return 0;
     const char *sql = "SELECT zxid FROM log WHERE zxid > ?1 AND zxid <= ?2 ORDER BY zxid DESC LIMIT ?3";
     sqlite3_stmt *st = db_prepare(r->db, sql, "read the log", why);
-    if (!st) return -1;
+    if (!st) return note_failure(r, why);
     sqlite3_bind_int64(st, 1, r->extent.base);
     sqlite3_bind_int64(st, 2, upto);
     sqlite3_bind_int64(st, 3, (int64_t)most);
@@ -386,5 +501,5 @@ int reader_last_zxids(struct store_reader *r, int64_t upto, int64_t *zxids, size
     while ((rc = sqlite3_step(st)) == SQLITE_ROW) zxids[n++] = sqlite3_column_int64(st, 0);
     if (rc != SQLITE_DONE) n = db_error(r->db, rc, NULL, "read the log", why);
     sqlite3_finalize(st);
-    return n;
+    return n < 0 ? note_failure(r, why) : n;
 }

@@ -3,26 +3,26 @@
 #ifndef STORE_READER_H
 #define STORE_READER_H
 
+#include "store/reading.h"
 #include "store/store.h"
 
 struct store_reader;
-
-/* The range of zxids that the files cover. */
-struct store_extent {
-    int64_t base;      /* the log has every record above it */
-    int64_t oldest;    /* the earliest state that can be rebuilt: base if the log begins at the beginning, otherwise the
-                        * zxid of a snapshot */
-    int64_t last;      /* the newest state: zxid of the last record or of a newer snapshot; 0: none */
-    int64_t committed; /* the highest zxid known to be committed; later transactions may still be truncated */
-    int64_t snapshot;  /* the zxid of the newest snapshot, which is not checked for damage; -1: none */
-    int64_t accepted_epoch, current_epoch; /* -1: never stored */
-};
 
 /* Opens the files. Folders without a log.db belong to a server that never ran; the extent is then empty. The files
  * of a server that is not running stay unchanged, and may be read-only. Returns NULL with a line in *why on failure.
  */
 struct store_reader *reader_open(const char *data_dir, const char *log_dir, char **why);
+/* Does the same, and stores DISK_OK or the kind of the failure. */
+struct store_reader *reader_try_open(const char *data_dir, const char *log_dir, enum disk_status *status, char **why);
 void reader_close(struct store_reader *r);
+
+/* Returns the kind of the reader's last failure. */
+enum disk_status reader_failure(const struct store_reader *r);
+/* Returns a line if stored transactions after the extent are damaged, else NULL. A range that ends later then fails. */
+const char *reader_end_damage(const struct store_reader *r);
+/* The log of a server that was down is read without a lock. Returns true with a line in *why if it has changed since.
+ */
+bool reader_detect_change(const struct store_reader *r, char **why);
 
 /* Ends the read transaction, so that the server can shorten its write-ahead log. Nothing can be read until
  * reader_refresh(). */
@@ -40,14 +40,13 @@ bool reader_is_shared(const struct store_reader *r);
 int reader_load(struct store_reader *r, int64_t at, const struct store_sink *sink, char **why);
 
 /* Passes the records with above < zxid <= upto to fn, in order. Returns 0, or -1 with a line in *why, also if a
- * checksum is wrong. */
-typedef void reader_record_fn(void *arg, int64_t zxid, struct slice record);
+ * checksum is wrong or a record is missing. It uses the cursor. */
 int reader_records(struct store_reader *r, int64_t above, int64_t upto, reader_record_fn *fn, void *arg, char **why);
 
-/* Moves the reader's cursor to the first record above a zxid. reader_rest() ends the cursor. Returns 0, or -1 with a
+/* Moves the reader's cursor to the records of such a range. reader_rest() ends the cursor. Returns 0, or -1 with a
  * line in *why. */
-int reader_seek(struct store_reader *r, int64_t above, char **why);
-/* Reads the record at the cursor, which is valid until the cursor moves again. Returns 1, 0 at the end of the log, or
+int reader_seek(struct store_reader *r, int64_t above, int64_t upto, char **why);
+/* Reads the record at the cursor, which is valid until the cursor moves again. Returns 1, 0 at the end of the range, or
  * -1 with a line in *why. */
 int reader_next(struct store_reader *r, int64_t *zxid, struct slice *record, char **why);
 

@@ -12,7 +12,7 @@ archives="libadmin.a libclient.a libconf.a libcore.a libfaults.a liblauncher.a l
 pure="lib/base lib/wire lib/control server/tree server/zab server/request"
 common="lib/os lib/secure server/conf server/store"
 running_server="server/net server/admin server/runtime server/faults server/cli"
-launcher="system terminal logs cluster znodes history supervisor cli testing twin page tools commands"
+launcher="system terminal logs disks cluster znodes history supervisor cli testing twin page tools commands"
 # The folders of launcher/cluster/setup, in the same order.
 stages="records read plan write clean"
 
@@ -22,6 +22,7 @@ main() {
     expect_quiet "the supervisor does not ask which engine a member runs" check_kinds "$src"
     expect_quiet "only lib/os lists folders, reads whole files and waits for processes" check_raw_calls $archives $(objects_of server/runtime server/cli)
     expect_quiet "one function writes the files that users name, and one deletes data" check_user_files "$src"
+    expect_quiet "only launcher/disks reads the files of a server" check_disk_readers "$src"
     pure_objects "$src" >"$tmp/objects" 2>"$tmp/not-built" || :
     expect_quiet "every file of the pure layers is built" cat "$tmp/not-built"
     expect_quiet "the pure layers call nothing that has effects" check_calls "$tmp/objects"
@@ -143,7 +144,7 @@ check_plan() {
     } | awk '
         BEGIN {
             listed = "^_?((advice|failure|fields?|setting|vote_list|disk_has)_.*|.*_free|word_json|text_line|engine_name" \
-                "|cluster_(add_notice|first|path)|member_(copy|source|take_changes|take_pace)|members_quorum|history_end_is_newer" \
+                "|cluster_(add_notice|first|path)|member_(copy|source|take_changes|take_pace)|members_quorum|history_end_is_newer|disk_choose_newest" \
                 "|site_(id|has_conf|is_users|first_users)|conf_(files_place|folder|is_in_copies|option_find)|client_port_key" \
                 "|topology_(adapt|drop_members|exceeds_port|fits|has_groups|reconfigures|sets|vote)|security_(covers_quorum|fits|takes)" \
                 "|address_is_wildcard|reachable_host|hostnames_first_address|relays_port|data_folder_previous|start_place_path)$"
@@ -155,6 +156,17 @@ check_plan() {
 # Prints each parameter in the four stages that is a part of launcher/terminal/failure.h.
 check_failures() {
     (cd "$1/launcher/cluster/setup" && grep -rnE --include='*.[ch]' 'char \*\*why|int \*exit' setup.h read plan write clean) || :
+}
+
+# Prints each use of a backend's reader in the launcher, except in launcher/disks. A call needs one of these headers. The store's check is
+# found by its name, because other files may use the type of its result.
+check_disk_readers() {
+    headers='store/(reader|store_private|sqlite/[a-z_]*|apache/apache_dir|check/wal_check)|launcher/disks/(apache_seek|disk_backend)'
+    (
+        cd "$1" || exit
+        grep -rnE --include='*.[ch]' "include *[\"<]($headers)\.h|[^_a-z](store_check|store_open|apache_log_open)\([^)]" launcher |
+            grep -vE '^launcher/disks/[a-z_]*\.c:'
+    ) || :
 }
 
 # Differences between kinds of members belong in launcher/cluster/members/kind.h.
@@ -362,6 +374,13 @@ plant_includes() {
     plant launcher/cluster/setup/plan/plan.h 'int planted(char **why);'
     look check_failures "$tmp"
     expect_found 'plan.h:.*planted'
+    plant launcher/tools/data/cmd_log.c '#include "store/reader.h"'
+    plant launcher/disks/disk_reader.h '#include "store/apache/apache_dir.h"'
+    plant launcher/znodes/saves.c '    store_check(data_dir, log_dir, &verdict);'
+    look check_disk_readers "$tmp"
+    expect_found 'cmd_log.c:.*reader.h'
+    expect_found 'disk_reader.h:.*apache_dir.h'
+    expect_found 'saves.c:.*store_check'
     look check_kinds "$tmp"
     expect_found 'ops.c:.*ENGINE_APACHE'
     plant launcher/tools/data/cmd_export.c 'FILE *f = fopen(file, "w");'

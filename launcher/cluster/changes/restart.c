@@ -11,9 +11,8 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
+#include "launcher/disks/disk_reader.h"
 #include "os/files/text.h"
-#include "store/apache/apache_files.h"
-#include "store/reader.h"
 
 /* --- the checks of `up`, for edited files --- */
 
@@ -216,9 +215,6 @@ bool member_has_usable_folders(const struct member *m)
 
 bool member_has_unreadable_log(const struct member *m)
 {
-    if (!store_has_own(m->data_dir, m->log_dir)) return false;
-    struct store_reader *reader = reader_open(m->data_dir, m->log_dir, NULL);
-    if (!reader) return true;
-    reader_close(reader);
-    return false;
+    const struct disk_summary disk = disk_summarize(DISK_OF(m));
+    return disk.format == DISK_SQLITE && !disk_is_known(&disk);
 }

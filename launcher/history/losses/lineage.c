@@ -225,18 +225,6 @@ static const struct ledger_entry *find_write_to_keep(const struct lineage *h, co
     return newest;
 }
 
-static member_set newest_of(const struct lineage_disks *disks, member_set among)
-{
-    struct history_end best = {0};
-    member_set newest = 0;
-    for (size_t i = 0; i < disks->n; i++) {
-        if (!(among & member_bit((int)i)) || !history_end_is_newer(disks->ends[i], best)) continue;
-        best = disks->ends[i];
-        newest = member_bit((int)i);
-    }
-    return newest;
-}
-
 struct lineage_sides lineage_sort(const struct lineage *h, const struct lineage_disks *disks)
 {
     assert(disks->n <= MEMBERS_MAX);
@@ -257,6 +245,7 @@ struct lineage_sides lineage_sort(const struct lineage *h, const struct lineage_
     }
 
     const member_set candidates = sides.with_lost & disks->voters, harmless = candidates & ~sides.conflicting;
-    sides.source = newest_of(disks, harmless ? harmless : candidates);
+    const int source = disk_choose_newest(disks->ends, harmless ? harmless : candidates);
+    if (source >= 0) sides.source = member_bit(source);
     return sides;
 }

@@ -6,8 +6,8 @@
 #define LAUNCHER_LINEAGE_H
 
 #include "control/ledger.h"
-#include "launcher/cluster/history_end.h"
-#include "launcher/znodes/log_index.h"
+#include "launcher/cluster/member.h"
+#include "launcher/disks/disk_choice.h"
 #include "zab/quorum.h"
 
 struct lineage {

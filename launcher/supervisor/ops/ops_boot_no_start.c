@@ -1,33 +1,31 @@
 /* The boot of `up --no-start`: reports the status, and leaves all servers down until another command starts them. */
+#include "launcher/disks/disk_reader.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
-#include "store/apache/apache_files.h"
-#include "store/reader.h"
 
-/* Lets the status show the highest zxid in the server's data. */
-static void read_zxid(struct server *v)
+/* Lets the status show the highest zxid in each server's data. Returns the servers that have no transaction. */
+static member_set read_zxids(struct supervisor *s)
 {
-    struct store_reader *reader = reader_open(v->member->data_dir, v->member->log_dir, NULL);
-    if (reader) v->view.zxid = reader_extent(reader)->last;
-    reader_close(reader);
+    member_set empty = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        const struct disk_summary disk = disk_summarize(DISK_OF(s->servers[i].member));
+        if (!disk_is_known(&disk)) continue;
+        s->servers[i].view.zxid = disk.extent.last;
+        if (disk.extent.last == 0) empty |= member_bit((int)i);
+    }
+    return empty;
 }
 
 /* The user chooses the order of the starts. A quorum of empty servers would elect a leader without data. */
-static void warn_of_empty_quorum(struct supervisor *s)
+static void warn_of_empty_quorum(struct supervisor *s, member_set empty)
 {
-    member_set empty = 0;
     int ids[MEMBERS_MOST];
     size_t n = 0;
-    for (size_t i = 0; i < s->n; i++) {
-        const struct member *m = s->servers[i].member;
-        if (s->servers[i].view.zxid > 0 || store_has_apache(m->data_dir, m->log_dir))
-            ids[n++] = m->id;
-        else
-            empty |= member_bit((int)i);
-    }
+    for (size_t i = 0; i < s->n; i++)
+        if (!(empty & member_bit((int)i))) ids[n++] = s->servers[i].member->id;
     if (n == 0 || !is_quorum(&s->cluster->quorum, empty)) return;
 
     struct bytes b = {0};
@@ -41,8 +39,7 @@ static bool begin(struct op *o, const json_t *request)
 {
     (void)request;
     struct supervisor *s = o->supervisor;
-    for (size_t i = 0; i < s->n; i++) read_zxid(&s->servers[i]);
-    warn_of_empty_quorum(s);
+    warn_of_empty_quorum(s, read_zxids(s));
     FIELD_SET(o->fields, result_line, notice, s->cluster->notice);
 
     usage_clear(s);

@@ -63,8 +63,8 @@ static void return_to_file(struct supervisor *s)
 
 struct judging {
     struct supervisor *supervisor;
-    const struct server *indexed; /* the server whose files are open in `index`, or NULL */
-    struct log_index index;
+    const struct server *indexed; /* the server whose files are open in `reader`, or NULL */
+    struct disk_reader reader;
 };
 
 static enum presence log_contains(void *arg, int id, const struct ledger_entry *txn)
@@ -74,11 +74,11 @@ static enum presence log_contains(void *arg, int id, const struct ledger_entry *
     if (!v) return PRESENCE_UNKNOWN;
 
     if (v != j->indexed) {
-        log_index_close(&j->index);
-        log_index_open(&j->index, v->member->data_dir, v->member->log_dir);
+        disk_close(&j->reader);
+        disk_open(&j->reader, DISK_OF(v->member), DISK_BOUNDED, NULL);
         j->indexed = v;
     }
-    return log_index_find(&j->index, txn->zxid, txn->txn);
+    return disk_find(&j->reader, txn->zxid, txn->txn);
 }
 
 static bool leads(void *arg, int id)
@@ -166,7 +166,7 @@ void losses_judge(struct supervisor *s)
         transcript_establish(s);
         loss_verdicts_update(&context);
     }
-    log_index_close(&j.index);
+    disk_close(&j.reader);
     if (!is_electing(s)) disks_read_ends(s);
 
     /* The term of a leader that has already been replaced cannot be read from its log. */

@@ -5,11 +5,11 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/znodes/log_index.h"
 #include "store/start/advice.h"
 
 struct search {
@@ -22,12 +22,12 @@ struct search {
 /* Searches the present data of a server, or a copy in one folder if `v` is NULL. */
 static void search_in(struct search *s, const char *data_dir, const char *log_dir, const struct server *v)
 {
-    struct log_index index;
-    log_index_open(&index, data_dir, log_dir);
-    enum presence first = log_index_find(&index, s->loss->first.zxid, s->loss->first.txn);
-    enum presence last = log_index_find(&index, s->loss->last.zxid, s->loss->last.txn);
-    if (s->loss->first.zxid == 0) first = last = index.last > 0 ? PRESENCE_UNKNOWN : PRESENCE_NO;
-    log_index_close(&index);
+    struct disk_reader reader;
+    disk_open(&reader, (struct disk_place){data_dir, log_dir, DISK_ANY_FORMAT}, DISK_BOUNDED, NULL);
+    enum presence first = disk_find(&reader, s->loss->first.zxid, s->loss->first.txn);
+    enum presence last = disk_find(&reader, s->loss->last.zxid, s->loss->last.txn);
+    if (s->loss->first.zxid == 0) first = last = reader.summary.extent.last > 0 ? PRESENCE_UNKNOWN : PRESENCE_NO;
+    disk_close(&reader);
 
     /* The snapshot of a server that serves is one of the leader's history. */
     bool is_certain = first == PRESENCE_YES || last == PRESENCE_YES;
@@ -98,11 +98,14 @@ json_t *loss_describe(struct supervisor *s, const struct ledger_loss *loss)
 /* Returns a struct status_copy if the folder has the write and can be restored, else NULL. */
 static json_t *rescue_from(const struct server *v, const char *folder, const struct ledger_entry *write)
 {
-    struct log_index index;
-    log_index_open(&index, folder, folder);
-    bool has_write = index.reader && log_index_find(&index, write->zxid, write->txn) == PRESENCE_YES;
-    char *script = has_write ? restoring_script(v->member->data_dir, v->member->log_dir, folder, index.base) : NULL;
-    log_index_close(&index);
+    struct disk_reader reader;
+    disk_open(&reader, (struct disk_place){folder, folder, DISK_ANY_FORMAT}, DISK_BOUNDED, NULL);
+    bool has_write =
+        reader.summary.format == DISK_SQLITE && disk_find(&reader, write->zxid, write->txn) == PRESENCE_YES;
+    char *script = has_write
+                       ? restoring_script(v->member->data_dir, v->member->log_dir, folder, reader.summary.extent.base)
+                       : NULL;
+    disk_close(&reader);
     if (!script) return NULL;
 
     char *path = *folder == '/' ? xstrdup(folder) : cluster_path(v->of->cluster, folder);

@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/znodes/log_index.h"
 #include "store/apache/apache_files.h"
 #include "store/server_files.h"
 #include "wire/proto.h"
@@ -34,11 +34,11 @@ static bool has_no_log(const struct member *m)
 /* Returns false if the files cannot be read. */
 static bool read_end(const struct member *m, struct ledger_end *end)
 {
-    struct log_index index;
-    log_index_open(&index, m->data_dir, m->log_dir);
-    bool is_read = index.covered != INT64_MAX;
-    *end = (struct ledger_end){index.last, log_index_last_txn(&index), index.epoch};
-    log_index_close(&index);
+    struct disk_reader reader;
+    disk_open(&reader, DISK_OF(m), DISK_BOUNDED, NULL);
+    bool is_read = disk_is_known(&reader.summary);
+    *end = (struct ledger_end){reader.summary.extent.last, disk_last_txn(&reader), reader.summary.extent.current_epoch};
+    disk_close(&reader);
     return is_read;
 }
 
@@ -66,10 +66,10 @@ bool disk_lacks_last_write(const struct server *v)
     const struct ledger_entry *write = lineage_last_write(&v->of->lineage);
     if (!write) return false;
 
-    struct log_index index;
-    log_index_open(&index, v->member->data_dir, v->member->log_dir);
-    const enum presence presence = log_index_find(&index, write->zxid, write->txn);
-    log_index_close(&index);
+    struct disk_reader reader;
+    disk_open(&reader, DISK_OF(v->member), DISK_BOUNDED, NULL);
+    const enum presence presence = disk_find(&reader, write->zxid, write->txn);
+    disk_close(&reader);
     return presence == PRESENCE_NO;
 }
 
@@ -183,16 +183,9 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
-static enum presence disk_contains(void *indexes, size_t i, int64_t zxid, uint64_t txn)
+static enum presence disk_contains(void *readers, size_t i, int64_t zxid, uint64_t txn)
 {
-    return log_index_find((struct log_index *)indexes + i, zxid, txn);
-}
-
-static struct history_end end_of(const struct log_index *index)
-{
-    if (index->covered == INT64_MAX) return (struct history_end){.is_unknown = true};
-    const int64_t logged = zxid_epoch(index->last);
-    return (struct history_end){.epoch = index->epoch > logged ? index->epoch : logged, .zxid = index->last};
+    return disk_find((struct disk_reader *)readers + i, zxid, txn);
 }
 
 struct lineage_sides disks_sort(struct supervisor *s)
@@ -203,21 +196,21 @@ struct lineage_sides disks_sort(struct supervisor *s)
     s->losses->is_due = true;
     losses_judge(s);
 
-    struct log_index *indexes = xcalloc(s->n, sizeof *indexes);
-    struct lineage_disks disks = {.n = s->n, .arg = indexes, .contains = disk_contains};
+    struct disk_reader *readers = xcalloc(s->n, sizeof *readers);
+    struct lineage_disks disks = {.n = s->n, .arg = readers, .contains = disk_contains};
     for (size_t i = 0; i < s->n; i++) {
         const struct member *m = s->servers[i].member;
         disks.ids[i] = m->id;
         if (m->membership != MEMBER_IN) continue;
 
-        log_index_open(&indexes[i], m->data_dir, m->log_dir);
-        disks.ends[i] = end_of(&indexes[i]);
+        disk_open(&readers[i], DISK_OF(m), DISK_BOUNDED, NULL);
+        disks.ends[i] = history_end_of(&readers[i].summary);
         if (member_can_lead(m)) disks.voters |= member_bit((int)i);
         if (is_changed(&s->servers[i])) disks.changed |= member_bit((int)i);
     }
 
     const struct lineage_sides sides = disks.voters ? lineage_sort(&s->lineage, &disks) : (struct lineage_sides){0};
-    for (size_t i = 0; i < s->n; i++) log_index_close(&indexes[i]);
-    free(indexes);
+    for (size_t i = 0; i < s->n; i++) disk_close(&readers[i]);
+    free(readers);
     return sides;
 }

@@ -30,9 +30,9 @@ static void add_write(void *arg, int64_t zxid, struct slice txn)
     if (e.kind == LEDGER_WRITE) memcpy(&w->ring[w->n++ % WRITES_MOST], &e, sizeof e);
 }
 
-/* Returns the index after the newest write that is committed. indexes: by server; only the leader's is open. */
+/* Returns the index after the newest write that is committed. readers: by server; only the leader's is open. */
 static size_t count_committed(const struct server *leader, const struct logged_writes *w, size_t oldest,
-                              struct log_index *indexes)
+                              struct disk_reader *readers)
 {
     const struct supervisor *s = leader->of;
     size_t n = w->n;
@@ -44,8 +44,8 @@ static size_t count_committed(const struct server *leader, const struct logged_w
         for (size_t i = 0; i < s->n; i++) {
             const struct member *m = s->servers[i].member;
             bool needs_opening = n == w->n && m != leader->member && s->cluster->quorum.voters & member_bit((int)i);
-            if (needs_opening) log_index_open(&indexes[i], m->data_dir, m->log_dir);
-            if (log_index_find(&indexes[i], e->zxid, e->txn) == PRESENCE_YES) logged |= member_bit((int)i);
+            if (needs_opening) disk_open(&readers[i], DISK_OF(m), DISK_BOUNDED, NULL);
+            if (disk_find(&readers[i], e->zxid, e->txn) == PRESENCE_YES) logged |= member_bit((int)i);
         }
         if (is_quorum(&s->cluster->quorum, logged)) break;
     }
@@ -58,15 +58,16 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
     struct transcript *t = &s->losses->transcript;
     const struct server *leader = t->leader;
     struct logged_writes w = {xcalloc(WRITES_MOST, sizeof *w.ring), 0};
-    struct log_index *indexes = xcalloc(s->n, sizeof *indexes), *own = &indexes[server_index(leader)];
-    log_index_open(own, leader->member->data_dir, leader->member->log_dir);
-    bool is_whole = log_index_tail(own, t->zxid, add_write, &w) && w.n <= WRITES_MOST;
+    struct disk_reader *readers = xcalloc(s->n, sizeof *readers), *own = &readers[server_index(leader)];
+    disk_open(own, DISK_OF(leader->member), DISK_BOUNDED, NULL);
+    bool is_whole = disk_tail(own, t->zxid, add_write, &w) == DISK_OK && w.n <= WRITES_MOST;
 
     /* The leader has reported a transaction that its files do not contain, so somebody has deleted them. */
-    if (zxid_counter(leader->view.zxid) > 0 && leader->view.zxid > own->last && !supervise_alive(leader->state))
+    if (zxid_counter(leader->view.zxid) > 0 && leader->view.zxid > own->summary.extent.last &&
+        !supervise_alive(leader->state))
         s->losses->file.ledger->verdicts.is_partial = true;
 
-    size_t oldest = w.n > WRITES_MOST ? w.n - WRITES_MOST : 0, end = count_committed(leader, &w, oldest, indexes);
+    size_t oldest = w.n > WRITES_MOST ? w.n - WRITES_MOST : 0, end = count_committed(leader, &w, oldest, readers);
     for (size_t i = oldest; i < end; i++) {
         struct ledger_entry *e = &w.ring[i % WRITES_MOST];
         e->server = (int16_t)leader->member->id;
@@ -82,8 +83,8 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
     /* No entry marks the gap, so a loss of the omitted writes would not be detected. */
     if (!is_whole && end == oldest) s->losses->file.ledger->verdicts.is_partial = true;
 
-    for (size_t i = 0; i < s->n; i++) log_index_close(&indexes[i]);
-    free(indexes);
+    for (size_t i = 0; i < s->n; i++) disk_close(&readers[i]);
+    free(readers);
     free(w.ring);
     return parent;
 }
@@ -128,13 +129,15 @@ bool transcript_begin(struct supervisor *s)
     bool is_new_apache = leader->member_adapter && leader->view.served_us > t->served_us;
     if (!is_new_apache && s->losses->unjudged[server_index(leader)] <= 0) return false;
 
-    struct log_index index;
-    log_index_open(&index, leader->member->data_dir, leader->member->log_dir);
-    struct ledger_entry base = {.kind = LEDGER_BASE, .zxid = index.last, .server = (int16_t)leader->member->id};
-    bool has_earlier_data = zxid_epoch(index.base) < leader->view.epoch || leader->member->standalone;
-    if (index.last > 0 && has_earlier_data) base.flags = LEDGER_HAS_ZNODES;
-    *t = (struct transcript){leader, ledger_file_append(&s->losses->file, &base), index.base, leader->view.served_us};
-    log_index_close(&index);
+    struct disk_reader reader;
+    disk_open(&reader, DISK_OF(leader->member), DISK_BOUNDED, NULL);
+    struct ledger_entry base = {
+        .kind = LEDGER_BASE, .zxid = reader.summary.extent.last, .server = (int16_t)leader->member->id};
+    bool has_earlier_data = zxid_epoch(reader.summary.extent.base) < leader->view.epoch || leader->member->standalone;
+    if (reader.summary.extent.last > 0 && has_earlier_data) base.flags = LEDGER_HAS_ZNODES;
+    *t = (struct transcript){leader, ledger_file_append(&s->losses->file, &base), reader.summary.extent.base,
+                             leader->view.served_us};
+    disk_close(&reader);
 
     if (!t->term) t->leader = NULL;
     return t->leader != NULL;

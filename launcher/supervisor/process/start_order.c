@@ -13,6 +13,7 @@
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
+#include "wire/proto.h"
 
 /* --- sets of servers --- */
 
@@ -89,8 +90,24 @@ static void read_disks(const struct supervisor *s, struct history_end *ends)
 {
     for (size_t i = 0; i < s->n; i++) {
         const struct member *m = s->servers[i].member;
-        ends[i] = member_can_lead(m) ? history_end_read(m) : (struct history_end){0};
+        struct disk_summary disk = member_can_lead(m) ? disk_summarize(DISK_OF(m)) : (struct disk_summary){0};
+
+        /* The part before a damage can already prove that other voters are incomplete. */
+        if (disk.status == DISK_DAMAGED && disk.extent.last > 0) disk.status = DISK_OK;
+        ends[i] = disk.has_uncertain_end ? (struct history_end){.is_unknown = true} : history_end_of(&disk);
     }
+}
+
+/* Returns the zxid that a complete voter must reach, as far as one disk proves it. Apache's logs mark no commit. But a
+ * quorum stores an epoch before its first transaction, so a quorum with earlier epochs contains a restored disk. */
+static int64_t proven_zxid(const struct supervisor *s, const struct history_end *ends, struct history_end proof)
+{
+    member_set earlier = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (ends[i].zxid > 0 && ends[i].epoch < zxid_epoch(proof.zxid)) earlier |= member_bit((int)i);
+
+    const int64_t beginning = zxid_make(zxid_epoch(proof.zxid), 0);
+    return beginning > proof.committed && is_quorum(&s->cluster->quorum, earlier) ? beginning : proof.committed;
 }
 
 static void add_disks(const struct supervisor *s, struct start_scene *scene, const struct history_end *ends,
@@ -100,8 +117,10 @@ static void add_disks(const struct supervisor *s, struct start_scene *scene, con
     scene->abandoned = abandoned;
 
     int64_t marked = 0;
-    for (size_t i = 0; i < s->n; i++)
-        if (!contains(abandoned, i) && ends[i].committed > marked) marked = ends[i].committed;
+    for (size_t i = 0; i < s->n; i++) {
+        const int64_t proven = contains(abandoned, i) ? 0 : proven_zxid(s, ends, ends[i]);
+        if (proven > marked) marked = proven;
+    }
     scene->acknowledged = lineage_acknowledged(&s->lineage, marked);
 }
 

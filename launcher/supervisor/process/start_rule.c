@@ -51,15 +51,13 @@ struct disks {
 static struct disks compare_disks(const struct start_scene *scene, member_set voters)
 {
     struct disks disks = {0};
-    struct history_end best = {0};
     members_each(i, voters) {
         if (scene->ends[i].is_unknown) disks.unknown |= member_bit(i);
-        if (scene->ends[i].zxid == 0) continue;
-
-        disks.with_data |= member_bit(i);
-        if (history_end_is_newer(scene->ends[i], best)) best = scene->ends[i];
+        if (scene->ends[i].zxid != 0) disks.with_data |= member_bit(i);
     }
 
+    const int newest = disk_choose_newest(scene->ends, disks.with_data);
+    const struct history_end best = newest < 0 ? (struct history_end){0} : scene->ends[newest];
     members_each(i, disks.with_data) {
         if (scene->ends[i].zxid == best.zxid) disks.newest |= member_bit(i);
         if (!history_end_is_newer(best, scene->ends[i])) disks.winners |= member_bit(i);

@@ -3,7 +3,7 @@
 #ifndef LAUNCHER_START_RULE_H
 #define LAUNCHER_START_RULE_H
 
-#include "launcher/cluster/history_end.h"
+#include "launcher/disks/disk_choice.h"
 #include "zab/quorum.h"
 
 enum start_policy {

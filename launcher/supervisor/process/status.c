@@ -15,6 +15,7 @@
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/losses.h"
@@ -23,7 +24,6 @@
 #include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
-#include "store/reader.h"
 #include "wire/membership.h"
 
 struct server *leader_now(struct supervisor *s)
@@ -377,13 +377,14 @@ json_t *server_json(const struct server *v, bool silent)
  * this only once. */
 static void read_last_zxid(struct server *v)
 {
-    const struct member *m = v->member;
     if (v->zxid_read || supervise_alive(v->state) || v->of->cluster->attached) return;
+
+    /* The transcript of a term counts the leader's zxid as committed. */
+    if (v->of->losses && v->of->losses->transcript.leader == v) return;
+
     v->zxid_read = true;
-    struct store_reader *reader = reader_open(m->data_dir, m->log_dir, NULL);
-    if (!reader) return;
-    if (reader_extent(reader)->last > 0) v->view.zxid = reader_extent(reader)->last;
-    reader_close(reader);
+    const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
+    if (disk.status == DISK_OK && disk.extent.last > 0) v->view.zxid = disk.extent.last;
 }
 
 json_t *cluster_json(struct supervisor *s, int64_t status_id)

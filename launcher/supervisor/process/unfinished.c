@@ -8,13 +8,13 @@
 #include "base/xalloc.h"
 #include "control/write_brief.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 #include "store/applied.h"
-#include "store/reader.h"
 
 struct write_list {
     size_t at, all;
@@ -44,13 +44,13 @@ static void name_write(void *arg, int64_t zxid, struct slice record)
 }
 
 /* Returns the event's fields, or NULL if the log has no unfinished writes. A new reference. */
-static json_t *read_writes(struct store_reader *r, int64_t applied)
+static json_t *read_writes(const struct disk_reader *r, int64_t applied)
 {
-    const struct store_extent *e = reader_extent(r);
+    const struct store_extent *e = &r->summary.extent;
     int64_t committed = e->committed > applied ? e->committed : applied;
     struct write_list n = {0};
     struct bytes list = {0};
-    if (reader_records(r, committed, e->last, name_write, &n, NULL) != 0 || n.at == 0) return NULL;
+    if (disk_records(r, committed, e->last, name_write, &n, NULL) != DISK_OK || n.at == 0) return NULL;
     n = (struct write_list){.all = n.at, .w = {.to = &list, .compact = true}};
     json_put_begin(&n.w, NULL);
     FIELD_PUT(&n.w, TRACE_UNFINISHED, committed, committed);
@@ -58,7 +58,7 @@ static json_t *read_writes(struct store_reader *r, int64_t applied)
     FIELD_PUT(&n.w, TRACE_UNFINISHED, more,
               n.all > BRIEF_OLDEST + BRIEF_NEWEST ? (int64_t)n.all - BRIEF_OLDEST - BRIEF_NEWEST : 0);
     json_put_list(&n.w, FIELD_KEY(TRACE_UNFINISHED, writes));
-    reader_records(r, committed, e->last, name_write, &n, NULL);
+    disk_records(r, committed, e->last, name_write, &n, NULL);
     json_put_list_end(&n.w);
     json_put_end(&n.w);
     json_t *all = json_loadb((const char *)list.data, list.len, 0, NULL);
@@ -104,9 +104,10 @@ void unfinished_read(struct server *v)
     int64_t at_us = v->unread_us;
     if (!at_us || v->of->ending || v->of->resetting) return;
     v->unread_us = 0;
-    struct store_reader *r = reader_open(v->member->data_dir, v->member->log_dir, NULL);
-    json_t *writes = r ? read_writes(r, applied_read(v->member->log_dir).sent) : NULL;
-    reader_close(r);
+    struct disk_reader reader;
+    disk_open(&reader, DISK_OF(v->member), DISK_BOUNDED, NULL);
+    json_t *writes = read_writes(&reader, applied_read(v->member->log_dir).sent);
+    disk_close(&reader);
     if (writes) add_last_writes(v, json_object_get(writes, "writes"));
     if (writes) send_own(v->of, TRACE_UNFINISHED, at_us, v->member->id, writes);
 }

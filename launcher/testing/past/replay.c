@@ -10,6 +10,7 @@
 #include "launcher/system/text.h"
 #include "launcher/znodes/state.h"
 #include "os/clock.h"
+#include "store/store.h"
 #include "wire/proto.h"
 
 /* A running server may write a committed transaction later than the quorum. */
@@ -55,68 +56,53 @@ static int find_range(struct replay *r, char **why)
 
 /* --- the server --- */
 
-enum coverage { COVERS_NOT, COVERS_SOON, COVERS_ALL };
-
-static enum coverage coverage_of(const struct replay *r, const struct source *from, const struct store_extent *e)
+/* Appends the reason why a disk does not cover the range. Returns true if it may cover it soon. */
+static bool put_gap(struct bytes *b, const struct replay *r, const struct source *from, const struct disk_reader *d)
 {
-    if (e->oldest > r->mark.earliest) return COVERS_NOT;
-
-    /* A server of another epoch can have transactions that were never committed. */
-    if (e->current_epoch == r->now.epoch || from->id == r->now.leader)
-        if (e->last >= r->now.zxid) return COVERS_ALL;
-
-    const struct server_status *server = cluster_status_server(r->past->status, from->id);
-    return server && !server_is_gone(server) ? COVERS_SOON : COVERS_NOT;
-}
-
-static void put_gap(struct bytes *b, const struct replay *r, const struct source *from, const struct store_extent *e)
-{
-    if (e->oldest > r->mark.earliest)
+    const int64_t oldest = d->summary.extent.oldest;
+    if (d->problem || d->summary.format == DISK_APACHE) {
+        bytes_printf(b, "; %s: %s", from->name, d->problem ? d->problem : "it runs Apache ZooKeeper");
+        return false;
+    }
+    if (oldest > r->mark.earliest) {
         bytes_printf(b, "; %s has only those after 0x%" PRIx64 ", because of a purge or a snapshot transfer",
-                     from->name, (uint64_t)e->oldest);
-    else
-        bytes_printf(b, "; %s has not logged the latest ones", from->name);
+                     from->name, (uint64_t)oldest);
+        return false;
+    }
+
+    bytes_printf(b, "; %s has not logged the latest ones", from->name);
+    const struct server_status *server = cluster_status_server(r->past->status, from->id);
+    return server && !server_is_gone(server);
 }
 
-/* Opens the files of a server if they cover the range. Otherwise appends the reason to *gaps, and returns NULL. */
-static struct store_reader *open_if_covering(const struct replay *r, const struct source *from, struct bytes *gaps,
-                                             bool *may_cover_soon)
-{
-    char *problem = NULL;
-    struct store_reader *reader = from->apache ? NULL : reader_open(from->data_dir, from->log_dir, &problem);
-    enum coverage coverage = reader ? coverage_of(r, from, reader_extent(reader)) : COVERS_NOT;
-    if (coverage == COVERS_ALL) return reader;
-
-    *may_cover_soon |= coverage == COVERS_SOON;
-    if (reader)
-        put_gap(gaps, r, from, reader_extent(reader));
-    else
-        bytes_printf(gaps, "; %s: %s", from->name, problem ? problem : "it runs Apache ZooKeeper");
-    reader_close(reader);
-    free(problem);
-    return NULL;
-}
-
-/* Returns the files of a server that has the state at the mark and all later transactions; NULL with *why if there is
- * none. */
-static struct store_reader *open_complete(const struct replay *r, const struct sources *sources, char **why)
+/* Opens the files of a server that has the state at the mark and all later transactions. Returns false with *why if
+ * there is none. */
+static bool open_complete(const struct replay *r, const struct sources *sources, struct disk_reader *d, char **why)
 {
     int64_t until_us = clock_us() + (int64_t)LOGGED_WITHIN_MS * US_PER_MS;
     if (until_us > r->past->until_us) until_us = r->past->until_us;
 
     for (;; poll(NULL, 0, LOOK_AGAIN_MS)) {
-        struct store_reader *reader = NULL;
         struct bytes gaps = {0};
-        bool may_cover_soon = false;
-        for (size_t i = 0; i < sources->n && !reader; i++)
-            reader = open_if_covering(r, &sources->list[i], &gaps, &may_cover_soon);
+        bool is_found = false, may_cover_soon = false;
+        for (const struct source *from = sources->list; from < sources->list + sources->n; from++) {
+            source_open(from, d, NULL);
 
-        bool gives_up = !reader && (!may_cover_soon || clock_us() >= until_us);
+            /* A server of another epoch can have transactions that were never committed. */
+            bool has_history = d->summary.extent.current_epoch == r->now.epoch || from->id == r->now.leader;
+            bool is_usable = has_history && d->summary.format == DISK_SQLITE;
+            is_found = is_usable && disk_covers(&d->summary, r->mark.earliest, r->now.zxid);
+            if (is_found) break;
+            may_cover_soon |= put_gap(&gaps, r, from, d);
+            disk_close(d);
+        }
+
+        bool gives_up = !is_found && (!may_cover_soon || clock_us() >= until_us);
         if (gives_up)
             *why = xasprintf("no server has all transactions after zxid 0x%" PRIx64 "%s", (uint64_t)r->mark.earliest,
                              bytes_text(&gaps));
         bytes_free(&gaps);
-        if (reader || gives_up) return reader;
+        if (is_found || gives_up) return is_found;
     }
 }
 
@@ -170,14 +156,15 @@ static void load_snapshot(void *replay, int64_t zxid, struct slice elements)
     r->is_malformed |= !excerpt_load(r->excerpt, elements);
 }
 
-static int read_range(struct replay *r, struct store_reader *reader, const struct replay_observer *observer, char **why)
+static int read_range(struct replay *r, const struct disk_reader *reader, const struct replay_observer *observer,
+                      char **why)
 {
     const struct store_sink sink = {r, load_snapshot, load_record, NULL};
-    if (reader_load(reader, r->mark.earliest, &sink, why) != 0) return EXIT_FAILED;
+    if (disk_stream_tree(reader, r->mark.earliest, &sink, why) != DISK_OK) return EXIT_FAILED;
 
     r->observer = observer;
     if (observer->on_mark) observer->on_mark(observer->arg);
-    if (reader_records(reader, r->mark.earliest, r->now.zxid, take_record, r, why) != 0) return EXIT_FAILED;
+    if (disk_records(reader, r->mark.earliest, r->now.zxid, take_record, r, why) != DISK_OK) return EXIT_FAILED;
 
     /* The leader has the result of the same transactions. A snapshot of Apache ZooKeeper can give another one, because
      * it contains some of the later changes. */
@@ -199,9 +186,9 @@ int replay_since_mark(const struct past *past, struct excerpt *x, const struct r
 
     struct sources sources;
     if (sources_of_cluster(&sources, past->globals, why) != 0) return EXIT_FAILED;
-    struct store_reader *reader = open_complete(&r, &sources, why);
-    exit = reader ? read_range(&r, reader, observer, why) : EXIT_FAILED;
-    reader_close(reader);
+    struct disk_reader reader = {0};
+    exit = open_complete(&r, &sources, &reader, why) ? read_range(&r, &reader, observer, why) : EXIT_FAILED;
+    disk_close(&reader);
     sources_free(&sources);
     return exit;
 }

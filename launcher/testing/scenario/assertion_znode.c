@@ -52,7 +52,7 @@ static bool read_from_files(struct znode_reader *r, const struct globals *g, con
     if (sources_of_cluster(&sources, g, why) != 0) return false;
 
     struct state files = {0};
-    const struct source *from = sources_furthest(&sources, false, why);
+    const struct source *from = sources_newest(&sources, DISK_TO_SHOW, true, why);
     bool is_read = from && state_read(&files, from, r->answer.reply.zxid, why) == EXIT_DONE;
     const struct znode *znode = is_read ? tree_find(files.tree, slice_str(path)) : NULL;
     if (znode) set_value(r, znode_data(znode), znode_child_count(znode));

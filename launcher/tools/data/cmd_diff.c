@@ -110,14 +110,13 @@ static int go_back(struct side *sides, const struct source *const *from, struct 
 {
     int ahead = sides[0].state.zxid > sides[1].state.zxid ? 0 : 1;
     int64_t newest = sides[ahead].state.zxid, both = sides[!ahead].state.zxid;
-    struct store_extent e;
+    const struct disk_reader *disk = &sides[ahead].state.disk;
     /* If the log does not reach back to that zxid, the current states are compared. */
-    if (sides[ahead].state.extent.oldest > both) return 0;
-    if (source_extent(from[!ahead], &e, NULL) && e.last < newest) {
+    if (disk->summary.extent.oldest > both || disk->summary.covered > both) return 0;
+    const struct disk_summary other = source_summarize(from[!ahead], NULL);
+    if (disk_is_known(&other) && other.extent.last < newest) {
         lag->name = sides[!ahead].name;
-        const struct store_reader *reader = sides[ahead].state.reader;
-        if (reader && reader_records(sides[ahead].state.reader, e.last, newest, count_record, lag, why) != 0)
-            return EXIT_FAILED;
+        if (disk_records(disk, other.extent.last, newest, count_record, lag, why) != DISK_OK) return EXIT_FAILED;
     }
     state_free(&sides[ahead].state);
     return state_read(&sides[ahead].state, from[ahead], both, why);

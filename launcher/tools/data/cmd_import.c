@@ -24,7 +24,6 @@
 #include "launcher/znodes/versions.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
-#include "store/apache/apache_files.h"
 #include "store/ledger_file.h"
 
 /* Temporary save for importing a whole state. Users cannot choose this name. */
@@ -73,7 +72,7 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
     size_t n, left_out;
     if (sources_of_cluster(&sources, job->g, why) != 0) return EXIT_FAILED;
     char *former = cluster_path(&sources.cluster, FORMER);
-    const struct source *from = sources_furthest(&sources, false, why);
+    const struct source *from = sources_newest(&sources, DISK_TO_COPY_TREE, true, why);
     int exit = from ? state_read(&s, from, STATE_NEWEST, why) : EXIT_FAILED;
     interrupt_note();
     if (!exit) exit = znode_file_write(former, &s, from->name, "/", true, &n, &left_out, why);
@@ -193,7 +192,7 @@ static int install_whole_state(struct file_import *job, bool is_replacing, char 
         exit = reset_kill_servers(&r, why);
     }
 
-    const struct source *from = exit ? NULL : sources_furthest(&sources, false, why);
+    const struct source *from = exit ? NULL : sources_newest(&sources, DISK_TO_COPY_TREE, true, why);
     if (!exit) exit = from ? state_read(&former, from, STATE_NEWEST, why) : EXIT_FAILED;
     progress_begin("importing %s", job->file);
 
@@ -345,15 +344,14 @@ static char *holds_something(const struct sources *sources)
     char *why = NULL;
     bool has_files = false;
     for (size_t i = 0; i < sources->n && !why; i++) {
-        struct store_extent extent;
-        if (!store_has_own(sources->list[i].data_dir, sources->list[i].log_dir)) continue;
+        if (disk_find_format(DISK_OF(&sources->list[i])) != DISK_SQLITE) continue;
         has_files = true;
-        source_extent(&sources->list[i], &extent, &why);
+        source_check(&sources->list[i], &why);
     }
     if (!has_files) return NULL;
 
     struct state s;
-    const struct source *from = why ? NULL : sources_furthest(sources, true, &why);
+    const struct source *from = why ? NULL : sources_newest(sources, DISK_TO_SHOW, false, &why);
     if (!from || state_read(&s, from, STATE_NEWEST, &why) != 0) {
         char *refusal = xasprintf("the ensemble has data that cannot be read (%s); --replace deletes them", why);
         free(why);
@@ -395,7 +393,9 @@ static int import_apache(const struct globals *g, const struct apache_import *t)
     if (sources_of_cluster(&sources, g, &why) != 0) return talk_fail(EXIT_FAILED, why);
     char *logs = t->logs ? xstrdup(t->logs) : apache_log_dir(t->dir);
     progress_begin("reading %s", t->dir);
-    int exit = apache_read(&s, t->dir, logs, STATE_NEWEST, &why);
+    char *dir = xstrdup(t->dir);
+    const struct source from = {.id = NO_SERVER, .name = dir, .data_dir = dir, .log_dir = logs, .format = DISK_APACHE};
+    int exit = state_read_files(&s, &from, STATE_NEWEST, &why);
     progress_end();
     if (!exit && s.unlogged && !t->no_logs) {
         why = xasprintf(
@@ -406,14 +406,15 @@ static int import_apache(const struct globals *g, const struct apache_import *t)
         exit = EXIT_REFUSED;
     }
     if (!exit) state_drop_orphans(&s);
-    struct reset r = {
-        .cluster = &sources.cluster, .name = IMPORTED, .epoch = apache_epoch(t->dir), .timeout_ms = t->timeout_ms};
+    int64_t epoch = s.extent.accepted_epoch > s.extent.current_epoch ? s.extent.accepted_epoch : s.extent.current_epoch;
+    struct reset r = {.cluster = &sources.cluster, .name = IMPORTED, .epoch = epoch, .timeout_ms = t->timeout_ms};
     if (!exit && !t->replace) exit = kill_if_empty(&r, &sources, &why);
     progress_begin("importing %s", t->dir);
     if (!exit) exit = install(&r, &s, t->dir, &why);
     if (exit) abandon(&r, exit, &why);
     progress_end();
     free(logs);
+    free(dir);
     if (exit) {
         talk_fail(exit, why);
     } else if (g->json) {

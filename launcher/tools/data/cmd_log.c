@@ -21,7 +21,6 @@
 #include "launcher/znodes/state.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
-#include "store/apache/apache_dir.h"
 #include "store/layout.h"
 
 struct log_options {
@@ -59,12 +58,13 @@ struct log_printing {
     const struct globals *g;
     const struct txn_filter *filter;
     struct bytes out;
+    int64_t shown; /* the zxid of the last transaction that was read */
 };
 
 static void print_record(void *arg, int64_t zxid, struct slice record)
 {
     struct log_printing *p = arg;
-    (void)zxid;
+    p->shown = zxid;
     if (!txn_matches(p->filter, record)) return;
     if (p->g->json) {
         json_t *line = txn_json(record);
@@ -76,35 +76,25 @@ static void print_record(void *arg, int64_t zxid, struct slice record)
     if (p->out.len > 1 << 16) talk_print(&p->out);
 }
 
-static char *begins_later(const struct source *from, int64_t base)
+/* Returns the zxid before the first transaction of a log, or 0 if the log begins with the history. */
+static int64_t beginning_of(const struct disk_summary *disk)
 {
-    return xasprintf("the log of %s begins after zxid 0x%" PRIx64
-                     ": earlier transactions were purged, or a snapshot has replaced them",
-                     from->name, (uint64_t)base);
+    bool is_first_epoch = disk->extent.oldest == 0 && disk->extent.base == zxid_make(1, 0);
+    if (is_first_epoch) return 0;
+    return disk->extent.base > 0 ? disk->extent.base : disk->extent.oldest;
 }
 
-/* Without --since, a reader expects the whole history. */
-static void print_beginning(const struct log_options *opts, const struct source *from, int64_t base)
+/* Reports a log that begins too late: for --since as a refusal, else as a notice. Returns an exit code. */
+static int check_beginning(const struct log_options *opts, const struct source *from, int64_t base)
 {
-    if (opts->above >= 0 || base <= 0) return;
-    char *text = begins_later(from, base);
+    if (base <= 0 || opts->above >= base) return EXIT_DONE;
+    char *text = xasprintf("the log of %s begins after zxid 0x%" PRIx64
+                           ": earlier transactions were purged, or a snapshot has replaced them",
+                           from->name, (uint64_t)base);
+    if (opts->above >= 0) return talk_fail(EXIT_REFUSED, text);
     terminal_line(stderr, "pseudo-cluster: %s", text);
     free(text);
-}
-
-static int show_apache(const struct globals *g, const struct log_options *opts, const struct source *from)
-{
-    char *why = NULL;
-    struct log_printing p = {.g = g, .filter = &opts->filter};
-    int64_t base;
-    int rc = apache_dir_records(from->log_dir, opts->above, &base, print_record, &p, &why);
-    /* With --since, nothing is printed if the log begins later. */
-    bool later = rc == 0 && opts->above >= 0 && opts->above < base;
-    if (!later) talk_print(&p.out);
-    bytes_free(&p.out);
-    if (rc == 0) print_beginning(opts, from, base);
-    if (later) return talk_fail(EXIT_REFUSED, begins_later(from, base));
-    return rc == 0 ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
+    return EXIT_DONE;
 }
 
 /* The line of --json for transactions that the server has deleted. */
@@ -137,78 +127,71 @@ static void wait_for_more(int watch, int *looks)
     *looks = changed ? LOOKS : *looks > 0 ? *looks - 1 : 0;
 }
 
-static int follow(struct store_reader *r, struct log_printing *p, const struct source *from, int64_t shown, char **why)
+static int follow(struct disk_reader *r, struct log_printing *p, const struct source *from, char **why)
 {
     char *inner = layout_folder(from->log_dir);
     int watch = platform_folder_watch(access(inner, F_OK) == 0 ? inner : from->log_dir), looks = 0;
     free(inner);
     for (;;) {
-        int64_t last = reader_extent(r)->last;
-        if (last < shown) print_rolled_back(p, last);
-        if (reader_records(r, last < shown ? last : shown, INT64_MAX, print_record, p, why) != 0) return -1;
-        shown = last;
+        int64_t last = r->summary.extent.last;
+        if (last < p->shown) {
+            print_rolled_back(p, last);
+            p->shown = last;
+        }
+
+        /* If the server has started meanwhile, the next read continues with its lock. */
+        const enum disk_status status = disk_records(r, p->shown, INT64_MAX, print_record, p, why);
         talk_print(&p->out);
-        reader_rest(r);
+        if (status != DISK_OK && status != DISK_CHANGED) return -1;
+        disk_rest(r);
         wait_for_more(watch, &looks);
-        if (reader_refresh(r, why) != 0) return -1;
+        if (!disk_refresh(r, why)) return -1;
     }
+}
+
+static int print_log(const struct globals *g, const struct log_options *opts, const struct source *from,
+                     struct disk_reader *r)
+{
+    const struct disk_summary *disk = &r->summary;
+    if (disk->format == DISK_APACHE && opts->following)
+        return talk_fail(EXIT_REFUSED, xstrdup("--follow cannot read the logs of Apache ZooKeeper; remove --follow"));
+    if (check_beginning(opts, from, beginning_of(disk)) != EXIT_DONE) return EXIT_REFUSED;
+    if (disk_is_known(disk) && disk->covered > beginning_of(disk) && disk->covered > opts->above)
+        terminal_line(stderr,
+                      "pseudo-cluster: the log of %s may lack transactions before its snapshot at zxid 0x%" PRIx64,
+                      from->name, (uint64_t)disk->covered);
+
+    char *why = NULL;
+    struct log_printing p = {.g = g, .filter = &opts->filter};
+    p.shown = opts->above < disk->extent.last ? opts->above : disk->extent.last;
+    bool ok = opts->following ? follow(r, &p, from, &why) == 0
+                              : disk_records(r, opts->above, INT64_MAX, print_record, &p, &why) == DISK_OK;
+    talk_print(&p.out);
+    bytes_free(&p.out);
+    return ok ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
 
 static int show(const struct globals *g, const struct log_options *opts, const struct source *from)
 {
     char *why = NULL;
-    struct log_printing p = {.g = g, .filter = &opts->filter};
-    struct store_reader *r = reader_open(from->data_dir, from->log_dir, &why);
-    if (!r) return talk_fail(EXIT_FAILED, why);
-    const struct store_extent *e = reader_extent(r);
-    int exit = EXIT_DONE;
-    if (opts->above >= 0 && opts->above < e->base) {
-        exit = talk_fail(EXIT_REFUSED, begins_later(from, e->base));
-    } else {
-        int64_t last = e->last;
-        print_beginning(opts, from, e->base);
-        bool ok = reader_records(r, opts->above, last, print_record, &p, &why) == 0;
-        talk_print(&p.out);
-        if (ok && opts->following) ok = follow(r, &p, from, last, &why) == 0;
-        if (!ok) exit = talk_fail(EXIT_FAILED, why);
-    }
-    bytes_free(&p.out);
-    reader_close(r);
+    struct disk_reader reader;
+    int exit = source_open(from, &reader, &why) ? print_log(g, opts, from, &reader) : talk_fail(EXIT_FAILED, why);
+    disk_close(&reader);
     return exit;
-}
-
-/* Returns the server whose log begins first, among those that have all transactions of `furthest`. A server that has
- * received a snapshot has the newest data, but only the end of the history. */
-static const struct source *with_longest_log(const struct sources *sources, const struct source *furthest)
-{
-    struct store_extent needed, e;
-    if (furthest->apache || !source_extent(furthest, &needed, NULL)) return furthest;
-
-    const struct source *best = furthest;
-    int64_t base = needed.base;
-    for (const struct source *other = sources->list; base > 0 && other < sources->list + sources->n; other++) {
-        if (other->apache || !source_extent(other, &e, NULL)) continue;
-        if (e.current_epoch != needed.current_epoch || e.last < needed.last || e.base >= base) continue;
-        best = other;
-        base = e.base;
-    }
-    return best;
 }
 
 static int show_merged(const struct globals *g, const struct log_options *opts, struct log_merge *merge)
 {
-    const struct merged_log *longest = NULL;
-    for (const struct merged_log *log = merge->logs; log < merge->logs + merge->n; log++) {
-        bool has_data = log->source->apache || log->extent.last > 0;
-        if (has_data && (!longest || log->extent.base < longest->extent.base)) longest = log;
+    struct disk_summary disks[MEMBERS_MOST] = {{0}};
+    member_set all = 0;
+    for (size_t i = 0; i < merge->n; i++) {
+        disks[i] = merge->logs[i].disk.summary;
+        all |= member_bit((int)i);
     }
 
-    if (longest) {
-        int64_t base = longest->extent.base;
-        if (opts->above >= 0 && opts->above < base) return talk_fail(EXIT_REFUSED, begins_later(longest->source, base));
-        print_beginning(opts, longest->source, base);
-    }
-    return log_columns_print(merge, opts->above, &opts->filter, g->json);
+    const int longest = disk_choose_covering(disks, all, DISK_WHOLE_LOG, 1);
+    int exit = longest < 0 ? 0 : check_beginning(opts, merge->logs[longest].source, beginning_of(&disks[longest]));
+    return exit ? exit : log_columns_print(merge, opts->above, &opts->filter, g->json);
 }
 
 static int show_side_by_side(const struct globals *g, const struct log_options *opts)
@@ -253,12 +236,8 @@ static int run_log(const struct command *self, struct globals *g, int argc, char
         free(cause);
     }
     const struct source *from = chosen.from[0];
-    if (!exit && !given.server) from = with_longest_log(&chosen.sources, from);
-    if (!exit && from->apache && given.following) {
-        exit = EXIT_REFUSED;
-        why = xstrdup("--follow cannot read the logs of Apache ZooKeeper; remove --follow");
-    }
-    exit = exit ? talk_fail(exit, why) : from->apache ? show_apache(g, &given, from) : show(g, &given, from);
+    if (!exit && !given.server) from = sources_covering(&chosen.sources, from, DISK_WHOLE_LOG);
+    exit = exit ? talk_fail(exit, why) : show(g, &given, from);
     selection_close(&chosen);
     return exit;
 }
@@ -273,7 +252,7 @@ const struct command cmd_log = {
             "\n"
             "With several servers, prints each transaction once, with a column for each server. A column shows whether "
             "the transaction is in that log (+), missing (-), or before the beginning of the log (<). Different "
-            "transactions with the same zxid get separate lines (!). S marks the newest snapshot of a zkserver. An "
+            "transactions with the same zxid get separate lines (!). S marks the newest snapshot of a server. An "
             "unreadable log (?) makes the exit code 1.\n",
     .options = option_rows,
     .notes = "Examples\n"

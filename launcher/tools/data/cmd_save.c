@@ -40,7 +40,7 @@ static int save(const struct globals *g, const struct cluster *c, const struct s
     static struct state s; /* not freed, because the process exits, which is faster with a million znodes */
     char *why = NULL;
     bool replaced = save_exists(c, name);
-    const struct source *from = sources_furthest(sources, false, &why);
+    const struct source *from = sources_newest(sources, DISK_TO_COPY_TREE, true, &why);
     int exit = from ? state_read(&s, from, STATE_NEWEST, &why) : EXIT_FAILED;
     size_t sessions = exit ? 0 : tree_session_count(s.tree);
     progress_begin("saving %s", name);

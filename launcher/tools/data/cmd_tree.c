@@ -152,7 +152,7 @@ static int run_tree(const struct command *self, struct globals *g, int argc, cha
     struct selection chosen = {.names = {given.server}, .n = 1, .auth = &given.auth};
     struct state *s = &chosen.states[0];
     exit = selection_open(&chosen, g, &why);
-    if (!exit) exit = state_read(s, chosen.from[0], given.at, &why);
+    if (!exit) exit = selection_read(&chosen, given.at, &why);
     if (!exit && s->extent.committed < s->zxid && chosen.from[0]->id != NO_SERVER) {
         int64_t agreed = sources_agreed(&chosen.sources, s->extent.current_epoch);
         if (agreed > s->extent.committed) s->extent.committed = agreed;

@@ -11,6 +11,7 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/tools/data/txn_text.h"
+#include "launcher/znodes/txn_parts.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/acl_text.h"
 
@@ -142,6 +143,7 @@ struct marks {
 static void add_mark(void *arg, int64_t zxid, struct slice record)
 {
     struct marks *m = arg;
+    record = txn_without_digest(record);
     if (m->n == m->room) m->list = xrealloc(m->list, (m->room = m->room ? 2 * m->room : 256) * sizeof *m->list);
     m->list[m->n++] = (struct txn_mark){zxid, hash_bytes(1, record.p, record.len > 0 ? (size_t)record.len : 0)};
 }
@@ -155,7 +157,7 @@ static void keep_json(void *arg, int64_t zxid, struct slice record)
 static json_t *record_at(const struct side *s, int64_t zxid)
 {
     json_t *found = NULL;
-    if (reader_records(s->state.reader, zxid - 1, zxid, keep_json, &found, NULL) != 0 || !found) return json_null();
+    if (disk_records(&s->state.disk, zxid - 1, zxid, keep_json, &found, NULL) != DISK_OK || !found) return json_null();
     return found;
 }
 
@@ -173,11 +175,12 @@ static json_t *compare_histories(const struct side *a, const struct side *b, cha
 {
     json_t *history = json_object();
     struct marks x = {0}, y = {0};
-    if (!a->state.reader || !b->state.reader) return history;
-    int64_t from = a->state.extent.base > b->state.extent.base ? a->state.extent.base : b->state.extent.base;
+    if (a->state.remote || b->state.remote) return history;
+    int64_t from = a->state.disk.summary.covered;
+    if (b->state.disk.summary.covered > from) from = b->state.disk.summary.covered;
     size_t at = 0;
-    if (reader_records(a->state.reader, from, a->state.zxid, add_mark, &x, why) != 0 ||
-        reader_records(b->state.reader, from, b->state.zxid, add_mark, &y, why) != 0) {
+    if (disk_records(&a->state.disk, from, a->state.zxid, add_mark, &x, why) != DISK_OK ||
+        disk_records(&b->state.disk, from, b->state.zxid, add_mark, &y, why) != DISK_OK) {
         json_decref(history);
         history = NULL;
     } else {

@@ -10,12 +10,25 @@ int selection_open(struct selection *s, const struct globals *g, char **why)
     if (!folders && sources_of_cluster(&s->sources, g, why) != 0) return EXIT_FAILED;
     int exit = s->auth ? sources_authenticate(&s->sources, s->auth, why) : 0;
     for (size_t i = 0; i < s->n && !exit; i++) {
-        if (s->names[i] || s->sources.attached || !s->needs_quorum)
+        if (s->names[i] || s->sources.attached)
             exit = sources_choose(&s->sources, s->names[i], &s->from[i], &s->folders[i], why);
-        else if (!(s->from[i] = sources_furthest(&s->sources, false, why)))
+        else if (s->sources.n == 1 && s->use == DISK_TO_SHOW)
+            s->from[i] = &s->sources.list[0]; /* a damaged disk can still show its earlier part */
+        else if (!(s->from[i] = sources_newest(&s->sources, s->use, s->use != DISK_TO_SHOW, why)))
             exit = EXIT_FAILED;
     }
     return exit;
+}
+
+int selection_read(struct selection *s, int64_t at, char **why)
+{
+    bool is_default = !s->names[0] && !s->sources.attached;
+    if (is_default && at != STATE_NEWEST) s->from[0] = sources_covering(&s->sources, s->from[0], at);
+
+    /* With a zxid, the user can still copy the part before a damage. */
+    bool needs_check = s->use != DISK_TO_SHOW && !is_default && at == STATE_NEWEST;
+    int exit = needs_check ? source_check(s->from[0], why) : 0;
+    return exit ? exit : state_read(&s->states[0], s->from[0], at, why);
 }
 
 void selection_close(struct selection *s)

@@ -11,7 +11,7 @@ struct selection {
     /* Set by the caller; the other fields begin as zero. */
     const char *names[SELECTION_MOST]; /* as the user typed them; NULL: the server with the latest data */
     size_t n;
-    bool needs_quorum;        /* the default server must have each acknowledged write */
+    enum disk_use use;        /* for a copy, the default server must have each acknowledged write */
     struct remote_auth *auth; /* the values of --auth, which are freed with the selection; may be NULL */
     /* Result */
     const struct source *from[SELECTION_MOST];
@@ -23,6 +23,9 @@ struct selection {
 /* Finds the cluster and the source of each name. Returns an exit code, with *why on failure. The caller closes the
  * selection in both cases. */
 int selection_open(struct selection *s, const struct globals *g, char **why);
+/* Reads states[0] at a zxid or at STATE_NEWEST. If the default server lacks that zxid, from[0] becomes one that has it.
+ * Returns an exit code, with *why on failure. */
+int selection_read(struct selection *s, int64_t at, char **why);
 void selection_close(struct selection *s);
 
 #endif

@@ -189,7 +189,14 @@ static int read_files(struct state *s, struct original_data *d, char **why)
     }
     if (!f.n && !d->original) return read_znodes(s, d, why);
     take_sources(&all, &f);
-    const struct source *from = all.n > 1 ? sources_furthest(&all, true, why) : all.n ? &all.list[0] : NULL;
+    const struct source *from = NULL;
+    if (all.n > MEMBERS_MOST)
+        *why = xasprintf("%s contains the data of more than %d servers; name one dataDir with --data-from", d->path,
+                         MEMBERS_MOST);
+    else if (all.n > 1)
+        from = sources_newest(&all, DISK_TO_COPY_TREE, false, why);
+    else if (all.n == 1 && source_check(&all.list[0], why) == 0)
+        from = &all.list[0];
     int exit = from ? state_read(s, from, STATE_NEWEST, why) : EXIT_REFUSED;
     if (!all.n)
         *why = xasprintf(
@@ -236,7 +243,8 @@ static int read_backup(struct state *s, struct original_data *d, char **why)
     if (file && !snapshot) return read_znodes(s, d, why);
     char *folder = snapshot ? folder_for(d->path, why) : xstrdup(d->path);
     bool found = folder && source_of_folder(&from, folder, &none) == 0;
-    int exit = found ? state_read(s, &from, STATE_NEWEST, why) : !folder ? EXIT_FAILED : read_files(s, d, why);
+    int exit = found ? source_check(&from, why) : !folder ? EXIT_FAILED : read_files(s, d, why);
+    if (found && !exit) exit = state_read(s, &from, STATE_NEWEST, why);
     if (found) source_free(&from);
     if (found && !exit) d->name = xstrdup(d->path);
     if (snapshot && folder) remove_tree(folder);

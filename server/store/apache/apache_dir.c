@@ -38,7 +38,7 @@ __attribute__((format(printf, 2, 3))) static void remark(const struct apache_dir
     char *raw = xvasprintf(format, ap), *text = NULL;
     va_end(ap);
     fail_with(&text, "%s", raw); /* makes it one line */
-    r->how->remark(r->how->arg, text);
+    if (r->how->remark) r->how->remark(r->how->arg, text);
     free(raw);
     free(text);
 }
@@ -244,6 +244,12 @@ static int take(struct apache_dir_reader *r, const char *path, const struct txn_
     return 0;
 }
 
+/* Damage after the requested zxid does not matter. */
+static bool has_reached_goal(const struct apache_dir_reader *r)
+{
+    return r->how->at != APACHE_NEWEST && r->logged >= r->how->at;
+}
+
 static int replay_file(struct apache_dir_reader *r, const struct apache_file *f)
 {
     struct apache_state *s = r->s;
@@ -258,7 +264,7 @@ static int replay_file(struct apache_dir_reader *r, const struct apache_file *f)
         return fail_with(r->why, "%s %s", f->path, problem);
     }
     apache_log_open(&log, b.data, b.len);
-    while (rc == 0 && apache_log_next(&log, &txn)) {
+    while (rc == 0 && !has_reached_goal(r) && apache_log_next(&log, &txn)) {
         struct cursor c = cursor_slice(txn);
         if (!txn_header_get(&c, &h)) {
             rc = fail_with(r->why, "%s contains an invalid transaction after 0x%" PRIx64, f->path, (uint64_t)s->last);
@@ -275,7 +281,7 @@ static int replay_file(struct apache_dir_reader *r, const struct apache_file *f)
                        "; restore the file from a backup, or import another member's dataDir",
                        f->path, log.problem, (uint64_t)s->last);
 
-    bool needs_more = rc == 0 && (r->how->at == APACHE_NEWEST || r->logged < r->how->at);
+    bool needs_more = rc == 0 && !has_reached_goal(r);
     size_t hole = needs_more ? find_hole(f->path, &b) : 0;
     if (hole > 0)
         rc = fail_with(r->why,
@@ -295,7 +301,7 @@ static int replay(struct apache_dir_reader *r, const struct apache_files *logs)
     for (size_t i = 0; i < logs->n; i++) {
         if (logs->list[i].zxid <= s->zxid + 1) from = i;
     }
-    for (size_t i = from; i < logs->n; i++)
+    for (size_t i = from; i < logs->n && !has_reached_goal(r); i++)
         if (replay_file(r, &logs->list[i]) != 0) return -1;
     /* The last log may have been created but not written; then the log before it is needed. */
     bool short_of = from > 0 && r->logged < s->last;
@@ -308,10 +314,8 @@ int apache_dir_read(struct apache_state *s, const struct apache_reading *how, ch
 {
     struct apache_files snapshots = {0}, logs = {0};
     struct apache_dir_reader r = {.how = how, .s = s, .why = why};
-    char *data = apache_folder(how->data_dir), *log_data = apache_folder(how->log_dir);
     *s = (struct apache_state){.tree = tree_new((uint64_t)getpid())};
-    int rc = apache_files_find(&snapshots, data, "snapshot.", why);
-    if (rc == 0) rc = apache_files_find(&logs, log_data, "log.", why);
+    int rc = apache_files_list(&snapshots, &logs, how->data_dir, how->log_dir, why);
     if (rc == 0) rc = load_newest(&r, &snapshots, &logs);
     if (rc == 0) rc = replay(&r, &logs);
     int64_t end = s->base > r.exact_at ? s->base : r.exact_at;
@@ -321,8 +325,6 @@ int apache_dir_read(struct apache_state *s, const struct apache_reading *how, ch
     apply_result_free(&r.result);
     apache_files_free(&snapshots);
     apache_files_free(&logs);
-    free(data);
-    free(log_data);
     if (rc != 0) apache_state_free(s);
     return rc;
 }
@@ -362,7 +364,7 @@ const char *apache_dir_epochs(const char *data_dir, int64_t *accepted, int64_t *
 /* --- the logs alone --- */
 
 struct apache_records {
-    struct apache_files logs;
+    struct apache_files logs; /* borrowed */
     size_t file;  /* the index of the log at the cursor */
     bool is_open; /* `content` and `log` belong to that file */
     struct bytes content;
@@ -396,22 +398,16 @@ static bool next_in_file(struct apache_records *r, struct slice *txn)
     return false;
 }
 
-struct apache_records *apache_records_open(const char *log_dir, int64_t *base, char **why)
+struct apache_records *apache_records_new(const struct apache_files *logs)
 {
     struct apache_records *r = xcalloc(1, sizeof *r);
-    char *folder = apache_folder(log_dir);
-    int rc = apache_files_find(&r->logs, folder, "log.", why);
-    free(folder);
-    *base = r->logs.n > 0 ? r->logs.list[0].zxid - 1 : 0;
-    if (rc == 0) return r;
-    apache_records_close(r);
-    return NULL;
+    r->logs = *logs;
+    return r;
 }
 
-void apache_records_close(struct apache_records *r)
+void apache_records_free(struct apache_records *r)
 {
     if (!r) return;
-    apache_files_free(&r->logs);
     bytes_free(&r->content);
     free(r);
 }
@@ -436,19 +432,4 @@ int apache_records_next(struct apache_records *r, int64_t *zxid, struct slice *t
         r->is_open = false;
     }
     return 0;
-}
-
-int apache_dir_records(const char *log_dir, int64_t above, int64_t *base,
-                       void (*fn)(void *arg, int64_t zxid, struct slice txn), void *arg, char **why)
-{
-    struct apache_records *r = apache_records_open(log_dir, base, why);
-    if (!r) return -1;
-
-    int64_t zxid = 0;
-    struct slice txn = SLICE_NULL;
-    int rc;
-    apache_records_seek(r, above);
-    while ((rc = apache_records_next(r, &zxid, &txn, why)) == 1) fn(arg, zxid, txn);
-    apache_records_close(r);
-    return rc;
 }

@@ -3,6 +3,7 @@
 #ifndef STORE_APACHE_DIR_H
 #define STORE_APACHE_DIR_H
 
+#include "store/apache/apache_files.h"
 #include "store/store.h"
 #include "tree/tree.h"
 
@@ -12,7 +13,7 @@ struct apache_reading {
     const char *data_dir, *log_dir; /* folders that contain version-2, or the version-2 folders themselves */
     int64_t at;                     /* read the state at this zxid, or at the last one before it; or APACHE_NEWEST */
     void *arg;
-    void (*remark)(void *arg, const char *text); /* receives one line about each damaged or unexpected file */
+    void (*remark)(void *arg, const char *text); /* receives a line about each doubtful file; may be NULL */
     void (*progress)(void *arg, size_t znodes);  /* reports the number of znodes read; may be NULL */
     /* Receives the transactions after the snapshot. The tree then has the exact state at apache_state.zxid. If record
      * is NULL, all transactions are applied to the tree. */
@@ -37,16 +38,9 @@ struct apache_state {
 int apache_dir_read(struct apache_state *s, const struct apache_reading *how, char **why);
 void apache_state_free(struct apache_state *s);
 
-/* Passes the transactions in the logs with a zxid above `above` to fn, in order. *base is then the zxid before the
- * first transaction in the logs, or 0. Returns 0, or -1 with a line in *why. */
-int apache_dir_records(const char *log_dir, int64_t above, int64_t *base,
-                       void (*fn)(void *arg, int64_t zxid, struct slice txn), void *arg, char **why);
-
-/* A cursor over the same transactions. It keeps one log file in memory. */
-struct apache_records;
-/* Lists the logs, and sets *base as above. Returns NULL with a line in *why on failure. */
-struct apache_records *apache_records_open(const char *log_dir, int64_t *base, char **why);
-void apache_records_close(struct apache_records *r);
+/* A cursor over the transactions in these logs, which are borrowed. It keeps one log file in memory. */
+struct apache_records *apache_records_new(const struct apache_files *logs);
+void apache_records_free(struct apache_records *r);
 /* Moves the cursor to the first transaction above a zxid. */
 void apache_records_seek(struct apache_records *r, int64_t above);
 /* Reads the transaction at the cursor, which is valid until the cursor moves again. Returns 1, 0 at the end of the

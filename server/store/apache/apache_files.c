@@ -55,6 +55,17 @@ int apache_files_find(struct apache_files *f, const char *dir, const char *prefi
     return 0;
 }
 
+int apache_files_list(struct apache_files *snapshots, struct apache_files *logs, const char *data_dir,
+                      const char *log_dir, char **why)
+{
+    char *data = apache_folder(data_dir), *log_data = apache_folder(log_dir);
+    int of_logs = apache_files_find(logs, log_data, "log.", why);
+    int of_snapshots = apache_files_find(snapshots, data, "snapshot.", why);
+    free(data);
+    free(log_data);
+    return of_logs == 0 && of_snapshots == 0 ? 0 : -1;
+}
+
 void apache_files_free(struct apache_files *f)
 {
     for (size_t i = 0; i < f->n; i++) free(f->list[i].path);
@@ -64,15 +75,11 @@ void apache_files_free(struct apache_files *f)
 
 bool apache_dir_has_data(const char *data_dir, const char *log_dir)
 {
-    char *data = apache_folder(data_dir), *log_data = apache_folder(log_dir);
     struct apache_files snapshots, logs;
-    apache_files_find(&snapshots, data, "snapshot.", NULL);
-    apache_files_find(&logs, log_data, "log.", NULL);
+    apache_files_list(&snapshots, &logs, data_dir, log_dir, NULL);
     bool has = snapshots.n > 0 || logs.n > 0;
     apache_files_free(&snapshots);
     apache_files_free(&logs);
-    free(data);
-    free(log_data);
     return has;
 }
 
@@ -114,8 +121,7 @@ enum { END_LEN = sizeof SNAPSHOT_END - 1, PURGE_KEEPS_LEAST = 3 };
 static const char guard_text[] =
     "This file is no snapshot. It prevents zkCleanup.sh from deleting the log of zkserver.\n" SNAPSHOT_END;
 
-/* Returns whether the purge counts a file. A compressed or unreadable file is assumed to count. */
-static bool is_counted(const char *path)
+bool apache_snapshot_may_be_whole(const char *path)
 {
     if (file_name_matches("*.gz", path) || file_name_matches("*.snappy", path)) return true;
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -132,7 +138,7 @@ static int write_guard(const char *folder, char **why)
 {
     char *path = xasprintf("%s/" GUARD, folder);
     int rc = 0;
-    if (!is_counted(path)) {
+    if (!apache_snapshot_may_be_whole(path)) {
         const ssize_t len = sizeof guard_text - 1;
         errno = ENOSPC; /* a short write sets no errno */
         int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
@@ -168,7 +174,7 @@ int apache_disable_purge(const char *data_dir, char **why)
     size_t counted = 0;
     for (size_t i = snapshots.n; i-- > 0 && rc == 0;) {
         const char *path = snapshots.list[i].path;
-        if (is_counted(path) && ++counted >= PURGE_KEEPS_LEAST) rc = rename_old(folder, path, why);
+        if (apache_snapshot_may_be_whole(path) && ++counted >= PURGE_KEEPS_LEAST) rc = rename_old(folder, path, why);
     }
 
     apache_files_free(&snapshots);

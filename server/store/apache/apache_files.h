@@ -19,7 +19,12 @@ struct apache_files {
 /* Lists the files of a folder whose names consist of the prefix ("snapshot." or "log.") and a zxid, sorted by zxid.
  * Returns 0, or -1 with a line in *why. */
 int apache_files_find(struct apache_files *f, const char *dir, const char *prefix, char **why);
+/* Lists the snapshots and the logs of a server in this way. The caller frees both lists, also after a failure. */
+int apache_files_list(struct apache_files *snapshots, struct apache_files *logs, const char *data_dir,
+                      const char *log_dir, char **why);
 void apache_files_free(struct apache_files *f);
+/* Returns false if a snapshot lacks its last bytes. A compressed or unreadable file is assumed to have them. */
+bool apache_snapshot_may_be_whole(const char *path);
 /* Returns DIR/version-2 if it exists, otherwise DIR, which may be such a folder itself. The caller frees the path. */
 char *apache_folder(const char *dir);
 /* Returns whether data_dir has a snapshot or log_dir has a log. The content of the files is not checked. */

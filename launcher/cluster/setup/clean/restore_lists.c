@@ -9,9 +9,9 @@
 #include "conf/dynamic.h"
 #include "launcher/cluster/setup/clean/clean_private.h"
 #include "launcher/cluster/setup/write/write.h"
+#include "launcher/disks/disk_reader.h"
 #include "launcher/system/text.h"
 #include "os/files/text.h"
-#include "store/reader.h"
 #include "store/server_files.h"
 #include "wire/proto.h"
 
@@ -75,9 +75,8 @@ static int64_t restored_version(const struct cluster *c, const struct site *s)
         bool has_log = server_files_exist(log, FILES_DATA | FILES_APACHE);
         if (has_log && s->list.version > version) version = s->list.version;
 
-        struct store_reader *r = has_log ? reader_open(data, log, NULL) : NULL;
-        if (r && reader_extent(r)->last > version) version = reader_extent(r)->last;
-        reader_close(r);
+        const int64_t last = has_log ? disk_summarize((struct disk_place){data, log, DISK_ANY_FORMAT}).extent.last : 0;
+        if (last > version) version = last;
         free(data);
         free(log);
     }

@@ -128,9 +128,11 @@ static member_set choose_receivers(const struct survey *s, const struct cluster 
     member_set returning = 0, behind = 0;
     for (size_t i = 0; i < c->n; i++) {
         const struct disk *d = &s->members[i].disk;
-        if (!find_by_data(&s->previous, &c->members[i]) && disk_has_data(d))
+        const struct member *was = find_by_data(&s->previous, &c->members[i]);
+        bool is_damaged = was && s->previous_disks[was - s->previous.members].problem;
+        if (!was && disk_has_data(d))
             returning |= member_bit((int)i);
-        else if (history_end_is_newer(newest, d->end))
+        else if (is_damaged || history_end_is_newer(newest, d->end))
             behind |= member_bit((int)i);
     }
 
@@ -158,20 +160,39 @@ bool plan_check_aside(const struct member *m, const struct disk *d, struct failu
     return false;
 }
 
+/* Refuses the change if a damaged disk may have the only copy of an acknowledged write. intact: the other previous
+ * voters with data. */
+static bool check_damage(const struct survey *s, member_set intact, struct failure *f)
+{
+    struct quorum q;
+    members_quorum(&q, s->previous.members, s->previous.n);
+    for (size_t i = 0; i < s->previous.n && !is_quorum(&q, intact); i++) {
+        if (!s->previous_disks[i].problem) continue;
+        return failure_set(f, EXIT_FAILED,
+                           "the voters cannot change, because zoo%d may have the newest data, and its files cannot be "
+                           "copied: %s",
+                           s->previous.members[i].id, s->previous_disks[i].problem);
+    }
+    return true;
+}
+
 bool plan_handover(struct plan *p, const struct cluster *c, struct failure *f)
 {
     assert(p->needs_handover);
     const struct survey *s = &p->survey;
-    const struct member *donor = NULL;
-    struct history_end newest = {0};
+    struct history_end ends[MEMBERS_MOST] = {{0}};
+    member_set intact = 0;
     for (size_t i = 0; i < s->previous.n; i++) {
-        struct history_end end = s->previous_disks[i].end;
-        if (s->previous.members[i].observer || end.zxid == 0 || !history_end_is_newer(end, newest)) continue;
-        donor = &s->previous.members[i];
-        newest = end;
+        ends[i] = s->previous_disks[i].end;
+        if (!s->previous.members[i].observer && ends[i].zxid > 0) intact |= member_bit((int)i);
     }
-    if (!donor) return true;
+    if (!check_damage(s, intact, f)) return false;
 
+    const int chosen = disk_choose_newest(ends, intact);
+    if (chosen < 0) return true;
+
+    const struct member *donor = &s->previous.members[chosen];
+    const struct history_end newest = ends[chosen];
     member_set receivers = choose_receivers(s, c, newest);
     for (size_t i = 0; i < c->n; i++) {
         const struct member *m = &c->members[i];

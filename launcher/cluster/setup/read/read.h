@@ -7,8 +7,8 @@
 #ifndef LAUNCHER_SETUP_READ_H
 #define LAUNCHER_SETUP_READ_H
 
-#include "launcher/cluster/history_end.h"
 #include "launcher/cluster/setup/records/conf_files.h"
+#include "launcher/disks/disk_choice.h"
 
 /* --- the configurations (site.c) --- */
 
@@ -65,8 +65,9 @@ struct disk {
     char *myid_error;     /* for MYID_UNREADABLE */
     char *import_command; /* converts Apache's data in place; NULL without such data */
 
-    /* Only survey_read_histories() sets these two. */
+    /* Only survey_read_histories() sets these three. */
     struct history_end end;
+    char *problem;   /* why the files of a previous voter must not be copied; or NULL */
     bool is_managed; /* member_has_managed_data() */
 };
 
@@ -125,7 +126,7 @@ void survey_read(struct survey *s, const struct cluster *c, const struct member 
 void survey_read_previous(struct survey *s, const struct cluster *c);
 /* Reads Apache's data completely, unless the cluster needs no conversion. */
 void survey_read_imports(struct survey *s, const struct cluster *c, const struct site *site);
-/* Opens the log of each present and previous member. */
+/* Opens the log of each present and previous member, and checks all files of the previous voters. */
 void survey_read_histories(struct survey *s, const struct cluster *c);
 void survey_free(struct survey *s);
 

@@ -15,9 +15,9 @@
 #include "os/files/deployment.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
-#include "store/apache/apache_dir.h"
 #include "store/apache/apache_files.h"
 #include "store/server_files.h"
+#include "tree/tree.h"
 
 /* --- folders --- */
 
@@ -230,36 +230,34 @@ void disk_free(struct disk *d)
     free(d->log.moved_to);
     free(d->myid_error);
     free(d->import_command);
+    free(d->problem);
 }
 
 /* --- the sources of --import --- */
 
-/* The conversion reports the same remarks. */
-static void skip_remark(void *arg, const char *text)
-{
-    (void)arg;
-    (void)text;
-}
-
 static void read_apache_data(struct import_source *source, const char *data_dir, const char *log_dir, bool needs_epochs)
 {
     source->has_log_dir = access(log_dir, F_OK) == 0 || errno != ENOENT;
-    const struct apache_reading how = {.data_dir = data_dir,
-                                       .log_dir = source->has_log_dir ? log_dir : data_dir,
-                                       .at = APACHE_NEWEST,
-                                       .remark = skip_remark};
-    struct apache_state state;
-    if (apache_dir_read(&state, &how, &source->damage) != 0) return;
+    const struct disk_place place = {data_dir, source->has_log_dir ? log_dir : data_dir, DISK_APACHE};
 
-    if (needs_epochs && state.unreadable_epoch)
+    /* The conversion reports the warnings. */
+    struct disk_reader reader;
+    struct disk_tree state = {0};
+    if (disk_open(&reader, place, DISK_UNBOUNDED, &source->damage))
+        disk_read_tree(&reader, DISK_NEWEST, NULL, &state, &source->damage);
+    const char *unreadable_epoch = reader.summary.unreadable_epoch;
+    disk_close(&reader);
+    if (!state.tree) return;
+
+    if (needs_epochs && unreadable_epoch)
         source->damage = xasprintf(
             "%s/version-2/%s cannot be read or contains no epoch; make it readable, or restore it from a backup",
-            data_dir, state.unreadable_epoch);
+            data_dir, unreadable_epoch);
 
     /* The empty snapshot of a first start needs no log, but all later writes would be in one. */
-    source->lacks_log = state.unlogged || state.last == 0;
-    source->zxid = state.last;
-    apache_state_free(&state);
+    source->lacks_log = state.lacks_log || state.zxid == 0;
+    source->zxid = state.zxid;
+    tree_free(state.tree);
 }
 
 void survey_read_imports(struct survey *s, const struct cluster *c, const struct site *site)
@@ -363,10 +361,13 @@ void survey_read_previous(struct survey *s, const struct cluster *c)
     for (size_t i = 0; i < s->previous.n; i++) s->previous_disks[i] = disk_read(&s->previous.members[i]);
 }
 
-static void read_history(struct disk *d, const struct member *m)
+static void read_history(struct disk *d, const struct member *m, bool may_be_copied)
 {
     const struct member whole = {.data_dir = member_path(m, m->data_dir), .log_dir = member_path(m, m->log_dir)};
-    d->end = history_end_read(&whole);
+    const struct disk_summary summary = disk_summarize(DISK_OF(&whole));
+    d->end = history_end_of(&summary);
+    if (may_be_copied && disk_check(DISK_OF(&whole), DISK_TO_COPY_LOG, &d->problem) != DISK_OK)
+        d->end = (struct history_end){.is_unknown = true};
     free(whole.data_dir);
     free(whole.log_dir);
 }
@@ -375,11 +376,12 @@ void survey_read_histories(struct survey *s, const struct cluster *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         struct disk *d = &s->members[i].disk;
-        read_history(d, &c->members[i]);
+        read_history(d, &c->members[i], false);
         d->is_managed = member_has_managed_data(&c->members[i]);
         if (disk_has_data(d)) disk_read_aside(d, &c->members[i]);
     }
-    for (size_t i = 0; i < s->previous.n; i++) read_history(&s->previous_disks[i], &s->previous.members[i]);
+    for (size_t i = 0; i < s->previous.n; i++)
+        read_history(&s->previous_disks[i], &s->previous.members[i], !s->previous.members[i].observer);
 }
 
 void survey_free(struct survey *s)

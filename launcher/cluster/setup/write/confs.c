@@ -12,9 +12,9 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
+#include "launcher/disks/disk_reader.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
-#include "store/reader.h"
 #include "wire/proto.h"
 
 /* --- before the first write --- */
@@ -177,9 +177,8 @@ static bool has_history(const struct cluster *c, int64_t version)
 {
     member_set have = 0;
     for (size_t i = 0; i < c->n; i++) {
-        struct store_reader *r = reader_open(c->members[i].data_dir, c->members[i].log_dir, NULL);
-        if (r && reader_extent(r)->accepted_epoch >= zxid_epoch(version)) have |= member_bit((int)i);
-        reader_close(r);
+        const int64_t accepted = disk_summarize(DISK_OF(&c->members[i])).extent.accepted_epoch;
+        if (accepted >= zxid_epoch(version)) have |= member_bit((int)i);
     }
     return is_quorum(&c->quorum, have);
 }
@@ -189,9 +188,8 @@ static int64_t highest_zxid(const struct cluster *c)
 {
     int64_t highest = 0;
     for (size_t i = 0; i < c->n; i++) {
-        struct store_reader *r = reader_open(c->members[i].data_dir, c->members[i].log_dir, NULL);
-        if (r && reader_extent(r)->last > highest) highest = reader_extent(r)->last;
-        reader_close(r);
+        const int64_t last = disk_summarize(DISK_OF(&c->members[i])).extent.last;
+        if (last > highest) highest = last;
     }
     return highest;
 }

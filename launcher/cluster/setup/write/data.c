@@ -253,6 +253,9 @@ bool write_migrations(struct cluster *c, const struct plan *p, struct failure *f
         const struct member *m = &p->survey.previous.members[i];
         if (m->observer || !disk_has_data(&p->survey.previous_disks[i])) continue;
 
+        /* A migration can delete the evidence of a damage. */
+        if (disk_check(DISK_OF(m), DISK_TO_COPY_TREE, NULL) == DISK_DAMAGED) continue;
+
         const struct store_config config = {
             .data_dir = m->data_dir, .data_log_dir = m->log_dir, .relaxed = true, .listener = {add_store_report, c}};
         struct layout_locks locks;

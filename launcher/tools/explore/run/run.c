@@ -231,7 +231,7 @@ static void read_contents(struct run *r)
         fail(r, why);
         return;
     }
-    const struct source *from = sources_furthest(&all, true, &why);
+    const struct source *from = sources_newest(&all, DISK_TO_SHOW, false, &why);
     const struct logged *hit = request_log_lost(&r->log);
     size_t tests = hit && hit->tests_ended < r->log.tests_ended ? hit->tests_ended + 1 : r->log.tests_ended;
     contents_free(&r->contents);

@@ -85,6 +85,21 @@ static void see_later(void *arg, int64_t zxid, struct slice txn)
     bytes_printf(&said, " +%d", (int)zxid_counter(zxid));
 }
 
+static int list_above(int64_t zxid)
+{
+    struct apache_files all;
+    if (apache_files_find(&all, logs_2, "log.", &why) != 0) return -1;
+
+    struct apache_records *r = apache_records_new(&all);
+    struct slice txn;
+    int rc;
+    apache_records_seek(r, zxid);
+    while ((rc = apache_records_next(r, &zxid, &txn, &why)) == 1) see_later(NULL, zxid, txn);
+    apache_records_free(r);
+    apache_files_free(&all);
+    return rc;
+}
+
 static void see_progress(void *progress, size_t znodes)
 {
     *(size_t *)progress = znodes;
@@ -178,10 +193,9 @@ TEST(an_apache_log_is_read_up_to_its_preallocated_space)
     for (size_t len = used - 200; len < used + 200; len++)
         ck_assert(apache_log_ends_within(b.data, len) == (len >= used + RECORD_HEADER));
 
-    int64_t base;
     put_apache("");
     put_apache_file(logs, "log", 1, &b);
-    ck_works(apache_dir_records(logs, in_epoch_1(COUNT - 2), &base, see_later, NULL, &why));
+    ck_works(list_above(in_epoch_1(COUNT - 2)));
     ck_assert_str_eq(take_said(), "+8999 +9000");
 }
 
@@ -206,9 +220,8 @@ TEST_LOOP(a_hole_in_an_apache_log_is_not_its_end, 0, 5)
 
     struct apache_state s;
     struct apache_reading how = {.data_dir = data, .log_dir = logs, .at = APACHE_NEWEST};
-    int64_t base;
     ck_fails(apache_dir_read(&s, &how, &why) == -1, "0x100000003");
-    ck_fails(apache_dir_records(logs, in_epoch_1(3), &base, see_later, NULL, &why) == -1, "0x100000003");
+    ck_fails(list_above(in_epoch_1(3)) == -1, "0x100000003");
     how.at = in_epoch_1(3);
     ck_works(apache_dir_read(&s, &how, &why));
     apache_state_free(&s);
@@ -229,15 +242,13 @@ TEST(an_interrupted_append_is_no_hole)
 
 TEST(apache_logs_are_listed_from_a_zxid)
 {
-    int64_t base;
-    ck_fails(apache_dir_records(logs, 0, &base, see_later, NULL, &why) == -1 && base == 0, "log");
+    ck_fails(list_above(0) == -1, "log");
     put_apache("l2-3! l4-6 l6-7");
-    ck_works(apache_dir_records(logs, in_epoch_1(3), &base, see_later, NULL, &why));
+    ck_works(list_above(in_epoch_1(3)));
     ck_assert_str_eq(take_said(), "+4 +5 +6 +7");
-    ck_assert_int_eq(base, in_epoch_1(1));
-    ck_fails(apache_dir_records(logs, in_epoch_1(2), &base, see_later, NULL, &why) == -1, "log.100000002");
+    ck_fails(list_above(in_epoch_1(2)) == -1, "log.100000002");
     put_apache("l8-8h");
-    ck_fails(apache_dir_records(logs, in_epoch_1(7), &base, see_later, NULL, &why) == -1, "0x100000008");
+    ck_fails(list_above(in_epoch_1(7)) == -1, "0x100000008");
     ck_assert_str_eq(take_said(), "+8");
 }
 

@@ -3,10 +3,11 @@
 #ifndef LAUNCHER_APACHE_SEEK_H
 #define LAUNCHER_APACHE_SEEK_H
 
-#include "store/reader.h"
+#include "store/apache/apache_files.h"
+#include "store/reading.h"
 
 enum {
-    APACHE_SEEK_BUDGET = 24 << 20, /* all calls for one handle together read at most this number of bytes */
+    APACHE_SEEK_BUDGET = 24 << 20, /* the budget in the supervisor's loop */
     APACHE_SEEK_TAIL = 2 << 20,    /* apache_seek_tail() lists about this number of bytes */
 };
 
@@ -17,13 +18,13 @@ struct logged_txn {
     uint64_t id;  /* ledger_txn_id() */
 };
 
-/* Lists the logs of a folder. Returns NULL on failure. */
-struct apache_seek *apache_seek_open(const char *log_dir);
+/* The logs are borrowed. All calls for one handle together read at most `budget` bytes. */
+struct apache_seek *apache_seek_open(const struct apache_files *logs, int64_t budget);
 /* Accepts NULL. */
 void apache_seek_close(struct apache_seek *s);
 
-/* Returns the zxid before the first transaction of the oldest log, or 0 if there is no log. */
-int64_t apache_seek_base(const struct apache_seek *s);
+/* After a result of false, returns true if one of the two limits was the cause. */
+bool apache_seek_is_cut_short(const struct apache_seek *s);
 
 /* Finds the newest transaction up to a zxid. Returns false if a file is damaged, or if the budget is used up. */
 bool apache_seek_find(struct apache_seek *s, int64_t zxid, struct logged_txn *found);

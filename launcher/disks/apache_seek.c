@@ -3,7 +3,7 @@
  * A walk from record to record gives each result. Jumps only shorten that walk: a jump reads a block further on, and
  * looks for a record with a fitting zxid and a correct checksum. A block without a record proves nothing, because it
  * can lie inside the data of a large znode. */
-#include "launcher/znodes/apache_seek.h"
+#include "launcher/disks/apache_seek.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,7 +12,6 @@
 
 #include "base/xalloc.h"
 #include "control/ledger.h"
-#include "store/apache/apache_files.h"
 #include "wire/apache_files.h"
 #include "wire/proto.h"
 #include "wire/txn_records.h"
@@ -39,7 +38,7 @@ struct seek_limit {
 };
 
 struct apache_seek {
-    struct apache_files logs;
+    struct apache_files logs; /* borrowed */
     int64_t budget;
     bool has_failed;
 
@@ -194,29 +193,22 @@ void apache_seek_close(struct apache_seek *s)
 {
     if (!s) return;
     if (s->fd >= 0) close(s->fd);
-    apache_files_free(&s->logs);
     free(s->window);
     free(s);
 }
 
-struct apache_seek *apache_seek_open(const char *log_dir)
+struct apache_seek *apache_seek_open(const struct apache_files *logs, int64_t budget)
 {
     struct apache_seek *s = xcalloc(1, sizeof *s);
-    s->budget = APACHE_SEEK_BUDGET;
+    s->logs = *logs;
+    s->budget = budget;
     s->fd = -1;
-
-    char *folder = apache_folder(log_dir);
-    bool is_listed = apache_files_find(&s->logs, folder, "log.", NULL) == 0;
-    free(folder);
-    if (is_listed) return s;
-
-    apache_seek_close(s);
-    return NULL;
+    return s;
 }
 
-int64_t apache_seek_base(const struct apache_seek *s)
+bool apache_seek_is_cut_short(const struct apache_seek *s)
 {
-    return s->logs.n > 0 ? s->logs.list[0].zxid - 1 : 0;
+    return !s->has_failed || s->budget < 0;
 }
 
 bool apache_seek_find(struct apache_seek *s, int64_t zxid, struct logged_txn *found)
@@ -227,8 +219,15 @@ bool apache_seek_find(struct apache_seek *s, int64_t zxid, struct logged_txn *fo
     if (zxid < s->answer.zxid || zxid > s->asked) {
         s->asked = zxid;
         s->answer = (struct logged_txn){0};
-        for (size_t i = s->logs.n; i-- > 0 && !s->answer.zxid && !s->has_failed;)
-            if (s->logs.list[i].zxid <= zxid) s->answer = seek(s, i, (struct seek_limit){zxid, INT64_MAX}).txn;
+        for (size_t i = s->logs.n; i-- > 0 && !s->answer.zxid && !s->has_failed;) {
+            if (s->logs.list[i].zxid > zxid) continue;
+            const struct log_record at = seek(s, i, (struct seek_limit){zxid, INT64_MAX});
+            s->answer = at.txn;
+
+            /* The last zxid decides which server may start, so its checksum is verified. */
+            struct slice txn;
+            if (zxid == INT64_MAX && at.end > at.begin && !read_txn(s, &at, &txn)) s->has_failed = true;
+        }
     }
     *found = s->answer;
     return !s->has_failed;
@@ -255,7 +254,8 @@ bool apache_seek_tail(struct apache_seek *s, int64_t above, reader_record_fn *ea
         if (i == first) at.end = begin;
         while (step(s, &at, none)) {
             struct slice txn;
-            if (!read_txn(s, &at, &txn)) return false;
+            if (!read_txn(s, &at, &txn)) s->has_failed = true;
+            if (s->has_failed) return false;
             if (at.txn.zxid <= above) continue;
             above = at.txn.zxid;
             each(arg, above, txn);

@@ -1,7 +1,7 @@
 /* Tests the bounded search in the logs of Apache ZooKeeper against the list of the written transactions. */
 #include "base/rnd.h"
 #include "control/ledger.h"
-#include "launcher/znodes/apache_seek.h"
+#include "launcher/disks/apache_seek.h"
 #include "tests/lib/store_folder.h"
 #include "wire/apache_files.h"
 
@@ -37,9 +37,17 @@ static size_t write_log(size_t size, size_t most)
     return size;
 }
 
+static struct apache_seek *open_logs(void)
+{
+    static struct apache_files listed;
+    apache_files_free(&listed);
+    ck_assert_int_eq(apache_files_find(&listed, ".", "log.", NULL), 0);
+    return apache_seek_open(&listed, APACHE_SEEK_BUDGET);
+}
+
 static void check_find(int64_t zxid, size_t expected)
 {
-    struct apache_seek *s = apache_seek_open(".");
+    struct apache_seek *s = open_logs();
     struct logged_txn found;
     ck_assert(apache_seek_find(s, zxid, &found));
     ck_assert(found.zxid == written[expected].zxid && found.id == written[expected].id);
@@ -56,7 +64,7 @@ static void count_listed(void *arg, int64_t zxid, struct slice txn)
 
 static bool list_tail(int64_t above)
 {
-    struct apache_seek *s = apache_seek_open(".");
+    struct apache_seek *s = open_logs();
     n_listed = 0;
     last_listed = 0;
     bool is_whole = apache_seek_tail(s, above, count_listed, NULL);
