@@ -5,7 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Unix times in microseconds. A time of day recurs, so the caller chooses its day. Other forms give three equal times. */
+/* Unix times in microseconds. A time of day recurs, so the caller chooses its day. Other forms give three equal times.
+ */
 struct typed_time {
     int64_t at_us, day_before_us, day_after_us;
 };

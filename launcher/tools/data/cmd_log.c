@@ -42,7 +42,8 @@ static char *take_session(const struct option_row *row, const char *value)
 }
 
 static const struct option_row option_rows[] = {
-    {"path", NULL, PARAM_PATH, "PATH", "show only changes to this znode or its descendants", .text = &given.filter.path},
+    {"path", NULL, PARAM_PATH, "PATH", "show only changes to this znode or its descendants",
+     .text = &given.filter.path},
     OPT_TYPED("session", PARAM_SESSION, "ID", take_session, NULL, "show only transactions of this session"),
     OPT_TYPED("since", PARAM_ZXID, "ZXID", command_take_zxid, &given.since,
               "show only transactions with this zxid or a higher one"),

@@ -22,8 +22,8 @@ TEST(only_a_prefix_may_end_with_a_slash)
     static const struct {
         const char *path;
         bool is_znode, is_prefix;
-    } rows[] = {{"/", true, true}, {"/a/...", true, true}, {"/a/*", true, true}, {"/a/", false, true}, {"", false, false},
-                {"a", false, false}, {"/a//b", false, false}, {"/a/../", false, false}};
+    } rows[] = {{"/", true, true},  {"/a/...", true, true}, {"/a/*", true, true},    {"/a/", false, true},
+                {"", false, false}, {"a", false, false},    {"/a//b", false, false}, {"/a/../", false, false}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         ck_assert_msg(is_path(rows[i].path, PATH_OF_ZNODE) == rows[i].is_znode, "row %zu", i);
         ck_assert_msg(is_path(rows[i].path, PATH_AS_PREFIX) == rows[i].is_prefix, "row %zu", i);
@@ -35,9 +35,10 @@ TEST(filters_select_paths)
     static const struct {
         const char *filter, *path;
         bool is_selected, is_in_subtree;
-    } rows[] = {{"/a", "/a", true, true}, {"/a", "/a/b", false, true}, {"/a", "/ab", false, false}, {"/a/", "/a", false, true},
-                {"/a/", "/a/", true, true}, {"/a/", "/a/b", true, true}, {"/a/*", "/a", false, false}, {"/a/*", "/a/b/c", true, true},
-                {"/a/*", "/ab", false, false}, {"/", "/a", false, true}, {"/*", "/", false, false}, {"/*", "/a", true, true}};
+    } rows[] = {{"/a", "/a", true, true},     {"/a", "/a/b", false, true},    {"/a", "/ab", false, false},
+                {"/a/", "/a", false, true},   {"/a/", "/a/", true, true},     {"/a/", "/a/b", true, true},
+                {"/a/*", "/a", false, false}, {"/a/*", "/a/b/c", true, true}, {"/a/*", "/ab", false, false},
+                {"/", "/a", false, true},     {"/*", "/", false, false},      {"/*", "/a", true, true}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const struct slice path = slice_str(rows[i].path), filter = slice_str(rows[i].filter);
         ck_assert_msg(path_is_selected(path, filter) == rows[i].is_selected, "row %zu", i);
@@ -63,10 +64,22 @@ TEST(all_forms_give_the_same_time)
 
 TEST(impossible_times_are_rejected)
 {
-    static const char *const texts[] = {"", "@", "@nan", "14", "24:00", "-1:30", "14:30:", "14:30Z", "2026-31-01 10:00",
-                                        "2026-02-29", "2026-00-10", "2026-01-00", "2026-01-31 10:00Zx"};
+    static const char *const texts[] = {"",
+                                        "@",
+                                        "@nan",
+                                        "14",
+                                        "24:00",
+                                        "-1:30",
+                                        "14:30:",
+                                        "14:30Z",
+                                        "2026-31-01 10:00",
+                                        "2026-02-29",
+                                        "2026-00-10",
+                                        "2026-01-00",
+                                        "2026-01-31 10:00Zx"};
     struct typed_time t;
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) ck_assert_msg(!typed_time_parse(texts[i], 0, &t), "%s", texts[i]);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        ck_assert_msg(!typed_time_parse(texts[i], 0, &t), "%s", texts[i]);
 }
 
 UNIT("typed_values")
