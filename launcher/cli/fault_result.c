@@ -176,7 +176,7 @@ static void put_still(struct bytes *b, const json_t *end, enum server_state stat
     put_server_names(b, ids, n);
     bytes_printf(b, " %s still %s\n", n == 1 ? "is" : "are", server_state_name(state));
 
-    /* The next synchronisation can delete the last copy of a lost write. */
+    /* `why` can still undo the loss, but a start leaves the lost writes only in damaged-N. */
     if (is_copy_at_risk(end)) {
         advice_put_line(b, "find out how to keep the data", advice_new(call, "why"));
         return;

@@ -27,6 +27,7 @@ static struct server_status server_status_of(const json_t *row)
         .engine = FIELD(row, status_server, engine),
         .version = FIELD(row, status_server, version),
         .cfg = FIELD(row, status_server, cfg),
+        .working_folder = FIELD(row, status_server, working_folder),
         .observer = FIELD(row, status_server, observer),
         .is_member = !json_is_false(FIELD_JSON(row, status_server, member)),
         .is_leaving = FIELD(row, status_server, leaving),

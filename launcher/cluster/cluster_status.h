@@ -29,6 +29,7 @@ const char *obstacle_name(enum obstacle obstacle);
 struct server_status {
     int64_t id;
     const char *name, *engine, *version, *cfg;
+    const char *working_folder; /* "" if it runs in the cluster's folder */
     bool observer;
     bool is_member;      /* false while it joins the ensemble, or after it has left */
     bool is_leaving;     /* `remove` has begun, and is not complete */

@@ -30,7 +30,7 @@ struct status_loss {
 
 /* An element of `servers`. */
 struct status_server {
-    const char *name, *engine, *version, *cfg, *log, *client, *admin, *metrics;
+    const char *name, *engine, *version, *cfg, *working_folder, *log, *client, *admin, *metrics;
     const char *state, *role, *signal, *last, *obstacle;
     bool observer, member, leaving, stale, other_ensemble, force_sync, serving, crashed;
     int64_t id, group, weight, quorum, election, pid, leader, vote, epoch, reach, exit;

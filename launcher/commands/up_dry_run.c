@@ -6,6 +6,7 @@
 #include "launcher/cluster/setup/plan/plan.h"
 #include "launcher/cluster/setup/setup.h"
 #include "launcher/commands/up_private.h"
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/terminal/talk.h"
 
 /* A free port is 0 until the plan is carried out. */
@@ -95,7 +96,7 @@ int up_dry_run(const struct globals *g, const struct up *up)
 
     struct plan_outline plan;
     struct failure f = failure_new();
-    if (!cluster_plan(boot->cluster, n, &plan, &f)) return talk_failure(&f);
+    if (!cluster_plan(boot->cluster, n, cluster_find_abandoned, &plan, &f)) return talk_failure(&f);
 
     up_print_notices(boot->cluster);
     if (g->json)

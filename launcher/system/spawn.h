@@ -8,7 +8,7 @@
 
 enum { SPAWN_INHERIT = 0, SPAWN_DEV_NULL = -1 };
 
-/* Only `argv` is required. All pointers are borrowed. */
+/* Only `argv` is required, unless `prepare` does the work and exits. All pointers are borrowed. */
 struct spawn {
     char *const *argv;   /* terminated by NULL */
     const char *program; /* the file to execute; NULL: argv[0], which is searched on PATH */

@@ -100,6 +100,7 @@ static int store_apache(struct cluster *c, const struct state *s, char **why)
         char *inside = xasprintf("data/zoo%d", t->n_members ? t->members[i].id : 1), *path = cluster_path(c, inside);
         if (mkdir(path, 0777) == 0) made_note(c->dir, MADE_DATA, inside);
         exit = apache_write(s, path, why);
+        made_note_apache(c->dir, inside);
         free(inside);
         free(path);
     }

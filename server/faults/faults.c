@@ -34,6 +34,8 @@ static void begin(struct supervision *s, struct net *net, struct security *secur
     faults_of(s)->applied = applied_open(conf->data_log_dir);
     control_await_release(faults_of(s)->control);
     term_begin(m);
+    s->has_copy = m->has_copy;
+    m->has_copy = false; /* a restore begins again with other data */
 }
 
 static void suspend(struct supervision *s)
@@ -124,8 +126,8 @@ static void supervisor_gone(void *arg)
 struct supervision *faults_open(struct loop *l, int fd, int64_t sid)
 {
     struct faults *f = xcalloc(1, sizeof *f);
-    f->of_server = (struct supervision){begin,       suspend,       ready,   event,   stepped,
-                                        carried_out, end_iteration, warning, exiting, close_all};
+    f->of_server = (struct supervision){begin,         suspend, ready,   event,     stepped,          carried_out,
+                                        end_iteration, warning, exiting, close_all, .has_copy = false};
     f->control = control_new(l, fd, sid, &(struct control_user){f, take, supervisor_gone});
     fault_install();
     power_watch();

@@ -45,6 +45,7 @@ struct messages {
     struct usage *usage;       /* NULL unless the server counts requests */
     struct znode_copy *copies; /* of the znodes that commands are reading in parts; the newest first */
     struct term *term;         /* NULL unless the server has a ledger */
+    bool has_copy;             /* the message "copied" has arrived */
     struct {
         int64_t id, op;
         enum point_fault fault;

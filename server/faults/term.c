@@ -117,4 +117,12 @@ static void open_ledger(struct messages *o, struct slice line)
     message_done(o, line);
 }
 
-const struct message term_messages[] = {{"ledger", open_ledger, true}, {0}};
+/* {"cmd":"copied","id":1}
+ * A damaged-N has the lost writes of this server. The supervisor sends the message before the start. */
+static void take_copied(struct messages *o, struct slice line)
+{
+    o->has_copy = true;
+    message_done(o, line);
+}
+
+const struct message term_messages[] = {{"copied", take_copied, true}, {"ledger", open_ledger, true}, {0}};

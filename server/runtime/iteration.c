@@ -12,6 +12,7 @@
 #include "os/mark.h"
 #include "runtime/log.h"
 #include "runtime/server_private.h"
+#include "store/quarantine.h"
 
 void iteration_report(struct zkserver *s, const struct trace_event *f)
 {
@@ -75,6 +76,13 @@ static void note_persisted(struct zkserver *s, uint64_t ticket)
     s->flushing = 0;
 }
 
+/* The supervisor's copy stands for the server's own copy until the server serves, and so receives further writes. */
+static void rely_on_copy(struct zkserver *s)
+{
+    s->supervision->has_copy = !zab_serving(core_zab(s->core));
+    quarantine_set_copied(s->store, s->supervision->has_copy);
+}
+
 void iteration_end(struct zkserver *s)
 {
     report_persisted(s);
@@ -84,6 +92,7 @@ void iteration_end(struct zkserver *s)
         /* The files must be written before the log. Otherwise a reconfiguration in the log would have no effect after a
          * restart. */
         if (u->n_members > 0) members_carry_out(s, u);
+        if (s->supervision && s->supervision->has_copy) rely_on_copy(s);
         bool now = u->n_disk > 0 && store_is_ready(s->store, u->disk, u->n_disk);
         if (u->n_disk > 0 && !now) store_submit(s->store, u->disk, u->n_disk);
         if (u->n_snap > 0) store_snapshot(s->store, u->snap, u->n_snap);

@@ -28,6 +28,8 @@ struct supervision {
     /* Reports why the server ends. */
     void (*exiting)(struct supervision *s, int exit_code, const char *text);
     void (*close)(struct supervision *s);
+
+    bool has_copy; /* the supervisor has a copy of the data with which the server has started */
 };
 
 /* Opens the control channel and takes over fd. Applies the disk faults that were set before the start. */

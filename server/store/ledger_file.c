@@ -78,12 +78,18 @@ bool ledger_file_is_intact(const struct ledger_file *f)
     return has_size(f->map.fd) && ledger_is_valid(f->ledger) && f->ledger->missed == 0 && !f->map.has_failed;
 }
 
-void ledger_file_unshare(struct ledger_file *f)
+struct ledger *ledger_file_copy(const struct ledger_file *f)
 {
     struct ledger *copy = xcalloc(1, sizeof *copy);
     if (f->ledger && ledger_is_valid(f->ledger)) memcpy(copy, f->ledger, used_size(f->ledger));
     copy->format = LEDGER_FORMAT;
     copy->missed = 0;
+    return copy;
+}
+
+void ledger_file_unshare(struct ledger_file *f)
+{
+    struct ledger *copy = ledger_file_copy(f);
 
     /* The file lacks all later entries, which matters if this process is killed. */
     if (f->ledger) f->ledger->missed = 1;

@@ -18,7 +18,9 @@ int ledger_file_open(struct ledger_file *f, const char *path);
 
 /* Returns false if a shared ledger is damaged, or if a process could not append an entry. */
 bool ledger_file_is_intact(const struct ledger_file *f);
-/* Replaces a shared ledger by a copy in memory. The copy is empty if the file is damaged or not open. */
+/* Returns a copy in memory, which the caller frees. The copy is empty if the file is damaged or not open. */
+struct ledger *ledger_file_copy(const struct ledger_file *f);
+/* Replaces a shared ledger by such a copy. */
 void ledger_file_unshare(struct ledger_file *f);
 /* Replaces the file by the ledger in memory, and maps it. No other process may use the file. Returns 0, or -1 with
  * errno. After a failure, the ledger stays in memory. */

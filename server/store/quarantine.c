@@ -1,8 +1,12 @@
 /* Quarantine: moves or copies a member's files to a folder beside them, so that the member can get all data again from
  * the other servers. */
+#include "store/quarantine.h"
+
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -96,6 +100,83 @@ int quarantine_copy(struct store *s, char **folder, char **why)
     if (rc == 0 && log_folder) rc = dir_sync(s->log_dir, why);
     free(log_folder);
     return rc;
+}
+
+/* --- the files of a stopped server --- */
+
+static bool has_entry(const char *dir, const char *name)
+{
+    struct stat st;
+    char *path = xasprintf("%s/%s", dir, name);
+    bool has = lstat(path, &st) == 0;
+    free(path);
+    return has;
+}
+
+char *quarantine_next_name(const char *data_dir, const char *log_dir)
+{
+    for (int n = 1;; n++) {
+        char *name = xasprintf("damaged-%d", n);
+        if (!has_entry(data_dir, name) && !has_entry(log_dir, name)) return name;
+        free(name);
+    }
+}
+
+void quarantine_drop_drafts(const char *data_dir, const char *log_dir)
+{
+    const char *dirs[] = {data_dir, log_dir};
+    for (size_t i = 0; i < 2; i++) {
+        struct stat st;
+        char *draft = xasprintf("%s/" QUARANTINE_DRAFT, dirs[i]);
+        bool is_folder = lstat(draft, &st) == 0 && S_ISDIR(st.st_mode);
+        if (is_folder && server_files_delete(draft, FILES_ALL, NULL) == 0) rmdir(draft);
+        free(draft);
+    }
+}
+
+static int write_draft(const char *dir, char **why)
+{
+    char *draft = xasprintf("%s/" QUARANTINE_DRAFT, dir);
+    int rc = mkdir(draft, 0755) == 0 ? 0 : dir_failed(why, errno, "%s cannot be created", draft);
+    if (rc == 0) rc = server_files_copy(dir, FILES_DATA | FILES_APACHE, draft, why);
+    free(draft);
+    return rc;
+}
+
+static int name_draft(const char *dir, const char *name, char **why)
+{
+    char *draft = xasprintf("%s/" QUARANTINE_DRAFT, dir), *folder = xasprintf("%s/%s", dir, name);
+    int rc = dir_move(draft, folder, why);
+    if (rc == 0) rc = dir_sync(dir, why);
+    free(draft);
+    free(folder);
+    return rc;
+}
+
+int quarantine_copy_stopped(const char *data_dir, const char *log_dir, const char *name, char **why)
+{
+    /* The lock is shared, because a reader takes an exclusive one for a running server. */
+    char *path = xasprintf("%s/lock", log_dir);
+    int lock = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    bool is_used = lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    int rc = is_used ? fail_with(why, "a running server uses %s; stop it first", log_dir) : 0;
+    free(path);
+
+    /* The log gets its name last, because it is the proof that a copy has a write. */
+    const char *dirs[] = {data_dir, log_dir};
+    const size_t n = dir_same(data_dir, log_dir) ? 1 : 2;
+    quarantine_drop_drafts(data_dir, log_dir);
+    for (size_t i = 0; i < n && rc == 0; i++) rc = write_draft(dirs[i], why);
+    for (size_t i = 0; i < n && rc == 0; i++) rc = name_draft(dirs[i], name, why);
+
+    if (rc != 0) quarantine_drop_drafts(data_dir, log_dir);
+    if (lock >= 0) close(lock);
+    return rc;
+}
+
+void quarantine_set_copied(struct store *s, bool is_copied)
+{
+    s->is_copied = is_copied;
 }
 
 /* --- a log that the server does not use --- */

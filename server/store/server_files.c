@@ -10,6 +10,7 @@
 
 #include "base/xalloc.h"
 #include "store/dir.h"
+#include "store/quarantine.h"
 
 /* The folders in which a name can occur, as bits. IN_TOP is dataDir or dataLogDir itself. */
 enum place { IN_TOP = 1, IN_VERSION_2 = 2, IN_BOTH = IN_TOP | IN_VERSION_2 };
@@ -73,6 +74,7 @@ static const struct known_name {
 
     {VERSION_2, IN_TOP, FILES_FOLDER, IN_VERSION_2},
     {"takeover.tmp", IN_BOTH, FILES_DRAFT, IN_BOTH},
+    {QUARANTINE_DRAFT, IN_TOP, FILES_DRAFT, IN_TOP},
     {"damaged-#", IN_TOP, FILES_QUARANTINED, IN_TOP},
     {"replaced-#", IN_TOP, FILES_QUARANTINED, IN_TOP},
     {"removed-#", IN_TOP, FILES_QUARANTINED, IN_TOP},

@@ -342,6 +342,7 @@ struct store {
     struct store_listener listener;
     struct layout_locks locks;
     struct log log;
+    _Atomic bool is_copied; /* quarantine_set_copied() */
 
     pthread_mutex_t mutex; /* guards everything below */
     struct disk_queue disk;

@@ -101,7 +101,7 @@ static bool copy(const struct member *m, const char *path, uint16_t port, char *
 static int relay_clients(struct cluster *c, size_t at, struct ports *ports, char **why)
 {
     struct member *m = &c->members[at];
-    char *path = xasprintf("%s/zoo%d.apache.cfg", RUN_CONFS, m->id);
+    char *path = xasprintf(APACHE_RUN_CONF, m->id);
     uint16_t port = ports_reserve(ports, "127.0.0.1", 0);
     if (!port) *why = xasprintf("no free port for zoo%d's process: %s", m->id, strerror(errno));
     if (port && mkdir(RUN_CONFS, 0777) == 0) made_note(".", MADE_FOLDER, RUN_CONFS);

@@ -28,8 +28,18 @@ static bool make_plan(struct plan *p, struct cluster *c, size_t n, const char *a
     if (!plan_check_members(p, c, f)) return false;
     if (!confs_verify(c, p, f)) return false;
     plan_add_notices(p, c);
+    cluster_warn_of_original(c);
     plan_previous_data(p, c);
     return plan_import(p, c, f);
+}
+
+static void read_histories(struct survey *s, const struct cluster *c, find_abandoned_fn *find)
+{
+    survey_read_histories(s, c);
+    const struct abandoned_disks before = find(&s->previous);
+    s->previous_abandoned = before.outranking | before.conflicting;
+    s->previous_conflicting = before.conflicting;
+    s->with_lost = find(c).with_lost;
 }
 
 /* The servers of an attached ensemble have no files here, so they need no plan. */
@@ -44,7 +54,7 @@ static bool prepare_attached(struct cluster *c, struct failure *f)
     return attached_store(c, &f->text);
 }
 
-bool cluster_prepare(struct cluster *c, size_t n, struct ports *ports, struct failure *f)
+bool cluster_prepare(struct cluster *c, size_t n, find_abandoned_fn *find, struct ports *ports, struct failure *f)
 {
     if (c->attached) return prepare_attached(c, f);
 
@@ -57,7 +67,7 @@ bool cluster_prepare(struct cluster *c, size_t n, struct ports *ports, struct fa
     /* Other voters need the newest history. A log in an older layout is readable only after its migration. */
     if (plan.needs_handover) {
         if (!write_migrations(c, &plan, f)) goto out;
-        survey_read_histories(&plan.survey, c);
+        read_histories(&plan.survey, c, find);
         if (!plan_handover(&plan, c, f)) goto out;
     }
 
@@ -79,7 +89,7 @@ out:
     return ok;
 }
 
-bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, struct failure *f)
+bool cluster_plan(struct cluster *c, size_t n, find_abandoned_fn *find, struct plan_outline *outline, struct failure *f)
 {
     /* The supervisor would have relays, and Apache's servers then get copies of their configurations. */
     struct relays relays = {0};
@@ -88,7 +98,7 @@ bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, str
     struct plan plan = {0};
     bool ok = make_plan(&plan, c, n, c->dir, f);
     if (ok && plan.needs_handover) {
-        survey_read_histories(&plan.survey, c);
+        read_histories(&plan.survey, c, find);
         ok = plan_handover(&plan, c, f);
     }
     if (ok) *outline = plan_outline_new(&plan, c);

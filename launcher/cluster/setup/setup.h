@@ -14,6 +14,13 @@
 
 struct plan_outline;
 
+/* The members whose disks belong to an abandoned history, by index. history/losses/lineage.h defines these sets. It
+ * lies in a higher layer, so the caller passes the function that finds them. */
+struct abandoned_disks {
+    member_set outranking, with_lost, conflicting;
+};
+typedef struct abandoned_disks find_abandoned_fn(const struct cluster *c);
+
 /* Gives the cluster the options of the previous start, unless the command has its own. voters: the number in the
  * command, or 0. has_engine: the command has the option --engine. Sets *n to the number of servers with observers. */
 bool cluster_choose(struct cluster *c, size_t voters, bool has_engine, size_t *n, struct failure *f);
@@ -21,10 +28,11 @@ bool cluster_choose(struct cluster *c, size_t voters, bool has_engine, size_t *n
 /* Creates folders, configurations, dataDirs and myid files for n servers, and reserves their ports. The current
  * directory must be the cluster's folder. The user's own configurations are never changed. Options go into copies in
  * run/confs/, and another number of servers gets new configurations there. */
-bool cluster_prepare(struct cluster *c, size_t n, struct ports *ports, struct failure *f);
+bool cluster_prepare(struct cluster *c, size_t n, find_abandoned_fn *find, struct ports *ports, struct failure *f);
 
 /* Computes the plan of cluster_prepare(), with the same refusals and notices, and changes no file. */
-bool cluster_plan(struct cluster *c, size_t n, struct plan_outline *outline, struct failure *f);
+bool cluster_plan(struct cluster *c, size_t n, find_abandoned_fn *find, struct plan_outline *outline,
+                  struct failure *f);
 
 /* Prepares one more member of a running cluster. After a failure, the members are unchanged. */
 bool cluster_prepare_newcomer(struct cluster *c, const struct member *wanted, struct ports *ports, struct failure *f);

@@ -2,6 +2,8 @@
 #include "launcher/history/why/data_choice.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
@@ -21,20 +23,35 @@ static void add_stop(struct advice *a, const struct data_choice *c, const json_t
     bytes_free(&targets);
 }
 
-/* zkserver must run in the cluster's folder, because the paths in a configuration can be relative to it. */
+static void put_absolute(struct bytes *script, const struct data_choice *c, const char *path)
+{
+    char *whole = *path == '/' ? xstrdup(path) : xasprintf("%s%s%s", c->cluster->dir, *path ? "/" : "", path);
+    put_word(script, whole);
+    free(whole);
+}
+
+/* zkserver must run in the server's working folder, because the paths in a configuration can be relative to it. */
 static void add_zkserver(struct advice *a, const struct data_choice *c, const json_t *ids, const char *verb)
 {
     if (json_array_size(ids) == 0) return;
 
     struct bytes script = {0};
-    bytes_printf(&script, "cd ");
-    put_word(&script, c->cluster->dir);
+    const char *folder = NULL;
     servers_each(row, c->cluster) {
         if (!numbers_contain(ids, row->id)) continue;
+        if (!folder || strcmp(folder, row->working_folder) != 0) {
+            bytes_printf(&script, folder ? " && cd " : "cd ");
+            folder = row->working_folder;
+            put_absolute(&script, c, folder);
+        }
+
         bytes_printf(&script, " && ");
         put_word(&script, c->zkserver);
         bytes_printf(&script, " %s ", verb);
-        put_word(&script, row->cfg);
+        if (*folder)
+            put_absolute(&script, c, row->cfg);
+        else
+            put_word(&script, row->cfg);
     }
     advice_then(a, "sh", "-c %s", bytes_text(&script));
     bytes_free(&script);

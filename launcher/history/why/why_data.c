@@ -77,8 +77,8 @@ void why_restore(struct why *w, const struct why_scene *s)
     const int64_t source = FIELD(s->cluster->newest_data, status_newest_data, source);
     why_add(w, "newest-data", source, 0,
             xstrdup("its disk contains lost writes, and no other disk has a later write. The fix gives its data to all "
-                    "servers, and moves their data to folders named damaged-N. If it joins the others instead, it can "
-                    "delete the last copy of the lost writes"));
+                    "servers, and moves their data to folders named damaged-N. If it joins the others instead, the "
+                    "lost writes remain only in such a folder"));
     why_suggest(w, s, choice_return(&choice, source));
 }
 
@@ -101,6 +101,6 @@ void why_rebuild_abandoned(struct why *w, const struct why_scene *s)
 void why_warn_before_up(struct why *w, const struct why_scene *s)
 {
     if (why_last(s->log, TRACE_WRITES_LOST, NO_SERVER, SIZE_MAX) == SIZE_MAX) return;
-    why_add_once(&w->advice, "the last run has lost writes, and `up` can delete the last copy of them. To check that "
-                             "first, run `up --no-start` and then `why`");
+    why_add_once(&w->advice, "the last run has lost writes, and `up` may keep them only in a folder named damaged-N. "
+                             "To serve them again, first run `up --no-start` and then `why`");
 }

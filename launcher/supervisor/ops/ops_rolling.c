@@ -9,6 +9,7 @@
 #include "launcher/cluster/changes/member_change.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_members.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
@@ -353,7 +354,16 @@ static bool advance(struct op *o)
         if (count(o, SERVER_WAITS) == 0) return true;
         step_begin(o);
     }
-    return step_stop(o) && !step_start(o);
+    if (!step_stop(o)) return false;
+
+    /* A change of the engine moves the data away before the start. */
+    for (size_t i = 0; i < o->supervisor->n; i++) {
+        if (rolling(o)->progress[i] != SERVER_STOPS) continue;
+        const enum last_copy_state copy = last_copy_secure(&o->supervisor->servers[i], &o->error);
+        if (copy == LAST_COPY_FAILED) rolling(o)->progress[i] = SERVER_WAITS; /* rolling_drop() must not start it */
+        if (copy != LAST_COPY_SAFE) return copy == LAST_COPY_FAILED;
+    }
+    return !step_start(o);
 }
 
 static bool rolling_done(struct op *o)

@@ -16,12 +16,14 @@
 #include "launcher/cluster/changes/restart.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/supervisor/extension.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
@@ -294,6 +296,9 @@ bool server_event(struct server *v, enum supervise_event e, const char **why)
 {
     struct supervise_move move = supervise_next(v->state, e);
 
+    /* The command may go on to change the files of the server. */
+    if (e == SUPERVISE_STOP || e == SUPERVISE_KILL || e == SUPERVISE_POWER_LOSS) last_copy_cancel(v);
+
     /* A command that began before `down` must not start a process, because the supervisor would wait for its exit. */
     if (v->of->ending && (e == SUPERVISE_START || e == SUPERVISE_RESTART))
         move = (struct supervise_move){.action = ACTION_REFUSE, .why = "stays down, because the cluster is stopping"};
@@ -301,6 +306,9 @@ bool server_event(struct server *v, enum supervise_event e, const char **why)
         *why = move.why;
         return false;
     }
+
+    /* A server creates version-2 at some time before it listens. */
+    if (e == SUPERVISE_READY || e == SUPERVISE_EXITED) made_note_run(".", v->member);
 
     char role[16];
     snprintf(role, sizeof role, "%s", supervise_alive(v->state) ? role_name(v->view.role) : "-");
@@ -371,6 +379,7 @@ void children_reap(struct supervisor *s)
             if (s->servers[i].pid == pid) ended(&s->servers[i], status);
         }
         kdc_reap(s, pid, status);
+        last_copy_reap(s, pid, status);
         extension_reap(pid, status);
     }
 }

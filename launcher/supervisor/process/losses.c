@@ -8,10 +8,12 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/history/losses/loss_verdict.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
@@ -208,8 +210,8 @@ static void take_truncation(struct server *v, const struct event_line *event)
     if (!has_lost) return;
 
     char *warning = xasprintf("warning: zoo%d has deleted acknowledged writes from its log, because the leader lacks "
-                              "them; to see whether a copy remains",
-                              v->member->id);
+                              "them; to see %s remains",
+                              v->member->id, last_copy_exists(v) ? "where a copy" : "whether a copy");
     starts_notify_all(s, advice_after(warning, advice_new(s->cluster->call, "why")));
 }
 
@@ -335,7 +337,10 @@ struct ledger_message {
 
 void losses_put_message(struct bytes *b, struct server *v)
 {
-    if (!v->of->losses || !v->of->losses->file.is_shared || member_kind(v->member->engine)->speak) return;
+    if (!v->of->losses || member_kind(v->member->engine)->speak) return;
+    if (last_copy_exists(v)) server_put_message(b, v, OBJECT(control_message, (cmd, "copied")));
+    if (!v->of->losses->file.is_shared) return;
+
     char *path = cluster_path(v->of->cluster, LEDGER_PATH);
     server_put_message(b, v,
                        OBJECT(ledger_message, (cmd, "ledger"), (path, text_hex_json(path)), (server, v->member->id)));
@@ -383,6 +388,7 @@ void losses_close(struct supervisor *s)
         disks_read_ends(s);
         return_to_file(s);
     }
+    last_copy_close(s);
     s->lineage.ledger = NULL;
     ledger_file_close(&s->losses->file);
     json_decref(s->losses->described);

@@ -26,6 +26,7 @@ struct losses {
     /* By index: the number of times that the server has reported that it leads, minus that of its judged terms. */
     int64_t unjudged[MEMBERS_MOST];
     struct transcript transcript;
+    struct last_copies *copies; /* the state of last_copy.c, or NULL */
 
     json_t *described; /* the losses of the status, or NULL; a search for their copies reads files */
     int64_t described_us;
@@ -55,7 +56,7 @@ void losses_judge_if_due(struct supervisor *s);
 /* Makes a verdict that is due, unless an outage will end soon. */
 void losses_end_iteration(struct supervisor *s);
 
-/* Appends the control message with which a new process finds the ledger. */
+/* Appends the control messages with which a new process finds the ledger, and avoids a second copy of its data. */
 void losses_put_message(struct bytes *b, struct server *v);
 
 /* Returns the field `lost_writes` of the status, a new reference; NULL for an attached ensemble. */

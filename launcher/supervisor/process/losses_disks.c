@@ -3,18 +3,11 @@
  * Only the content decides, because a copy, a query or chmod changes the metadata of a disk that keeps its history. A
  * change of all disks excuses a loss, so a disk counts as unchanged unless its content proves the change. After a
  * crash of the supervisor, there is nothing to compare. A disk then counts as changed if it lacks the last write. */
-#include <errno.h>
-#include <stdlib.h>
-#include <unistd.h>
-
-#include "base/xalloc.h"
 #include "launcher/disks/disk_reader.h"
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
-#include "store/apache/apache_files.h"
-#include "store/server_files.h"
-#include "wire/proto.h"
 
 static struct ledger_disk *disk_of(const struct server *v)
 {
@@ -23,42 +16,9 @@ static struct ledger_disk *disk_of(const struct server *v)
 
 /* --- the content of a disk --- */
 
-static bool has_no_log(const struct member *m)
-{
-    char *log = xasprintf("%s/" VERSION_2 "/" LOG_FILE, m->log_dir);
-    bool is_absent = access(log, F_OK) != 0 && errno == ENOENT;
-    free(log);
-    return is_absent && !store_has_apache(m->data_dir, m->log_dir);
-}
-
-/* Returns false if the files cannot be read. */
-static bool read_end(const struct member *m, struct ledger_end *end)
-{
-    struct disk_reader reader;
-    disk_open(&reader, DISK_OF(m), DISK_BOUNDED, NULL);
-    bool is_read = disk_is_known(&reader.summary);
-    *end = (struct ledger_end){reader.summary.extent.last, disk_last_txn(&reader), reader.summary.extent.current_epoch};
-    disk_close(&reader);
-    return is_read;
-}
-
-static bool has_other_end(const struct server *v)
-{
-    const struct ledger_disk *disk = disk_of(v);
-    struct ledger_end now;
-    if (disk->state != LEDGER_DISK_READ || !read_end(v->member, &now)) return false;
-
-    bool has_other_txn = now.txn && disk->end.txn && now.txn != disk->end.txn;
-    bool has_other_epoch = now.epoch >= 0 && disk->end.epoch >= 0 && now.epoch != disk->end.epoch;
-    return now.zxid != disk->end.zxid || has_other_txn || has_other_epoch;
-}
-
-/* Returns true if the user has emptied or replaced the disk since the server's exit. */
 static bool is_changed(const struct server *v)
 {
-    enum ledger_disk_state state = disk_of(v)->state;
-    if (state == LEDGER_DISK_IN_USE || state == LEDGER_DISK_DELETED) return false;
-    return has_no_log(v->member) || has_other_end(v);
+    return member_disk_is_changed(&v->of->lineage, v->member);
 }
 
 bool disk_lacks_last_write(const struct server *v)
@@ -94,10 +54,10 @@ void disks_read_ends(struct supervisor *s)
         if (disk->state != LEDGER_DISK_EXITED) continue;
 
         /* A disk that is already empty at the exit must not count as emptied by the user afterwards. */
-        if (has_no_log(v->member))
+        if (member_has_no_log(v->member))
             disk->state = LEDGER_DISK_DELETED;
         else
-            disk->state = read_end(v->member, &disk->end) ? LEDGER_DISK_READ : LEDGER_DISK_UNKNOWN;
+            disk->state = member_read_end(v->member, &disk->end) ? LEDGER_DISK_READ : LEDGER_DISK_UNKNOWN;
     }
 }
 
@@ -183,11 +143,6 @@ bool disks_await_verdict(struct supervisor *s)
 
 /* --- the disks of an abandoned history --- */
 
-static enum presence disk_contains(void *readers, size_t i, int64_t zxid, uint64_t txn)
-{
-    return disk_find((struct disk_reader *)readers + i, zxid, txn);
-}
-
 struct lineage_sides disks_sort(struct supervisor *s)
 {
     if (!lineage_may_have_forked(&s->lineage)) return (struct lineage_sides){0};
@@ -196,21 +151,10 @@ struct lineage_sides disks_sort(struct supervisor *s)
     s->losses->is_due = true;
     losses_judge(s);
 
-    struct disk_reader *readers = xcalloc(s->n, sizeof *readers);
-    struct lineage_disks disks = {.n = s->n, .arg = readers, .contains = disk_contains};
+    member_set listed = 0, voters = 0;
     for (size_t i = 0; i < s->n; i++) {
-        const struct member *m = s->servers[i].member;
-        disks.ids[i] = m->id;
-        if (m->membership != MEMBER_IN) continue;
-
-        disk_open(&readers[i], DISK_OF(m), DISK_BOUNDED, NULL);
-        disks.ends[i] = history_end_of(&readers[i].summary);
-        if (member_can_lead(m)) disks.voters |= member_bit((int)i);
-        if (is_changed(&s->servers[i])) disks.changed |= member_bit((int)i);
+        if (s->servers[i].member->membership == MEMBER_IN) listed |= member_bit((int)i);
+        if (member_can_lead(s->servers[i].member)) voters |= member_bit((int)i);
     }
-
-    const struct lineage_sides sides = disks.voters ? lineage_sort(&s->lineage, &disks) : (struct lineage_sides){0};
-    for (size_t i = 0; i < s->n; i++) disk_close(&readers[i]);
-    free(readers);
-    return sides;
+    return voters ? member_disks_sort(&s->lineage, s->cluster->members, listed, voters) : (struct lineage_sides){0};
 }

@@ -9,6 +9,7 @@
 #include "launcher/history/why/data_choice.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/first_leader.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
@@ -126,18 +127,38 @@ static void add_disks(const struct supervisor *s, struct start_scene *scene, con
 
 /* --- the deferred servers --- */
 
+/* Frees the notice. */
+static void stay_out(struct server *v, char *notice)
+{
+    const char *ignored;
+    if (v->state == SERVER_DEFERRED) server_event(v, SUPERVISE_STOP, &ignored);
+    v->of->start_order.refused |= member_bit((int)server_index(v));
+    starts_notify_all(v->of, notice);
+}
+
 /* The reason is followed by the names of `others`. */
 static void leave_out(struct server *v, const char *reason, member_set others)
 {
-    struct supervisor *s = v->of;
-    const char *ignored;
-    if (v->state == SERVER_DEFERRED) server_event(v, SUPERVISE_STOP, &ignored);
-    s->start_order.refused |= member_bit((int)server_index(v));
-
-    char *names = names_text(s, others);
-    starts_notify_all(
-        s, xasprintf("zoo%d stays %s, because %s %s", v->member->id, server_state_name(v->state), reason, names));
+    const char *state = server_state_name(v->state == SERVER_DEFERRED ? SERVER_DOWN : v->state);
+    char *names = names_text(v->of, others);
+    stay_out(v, xasprintf("zoo%d stays %s, because %s %s", v->member->id, state, reason, names));
     free(names);
+}
+
+/* Returns the servers that cannot start now, because their lost writes have no copy. */
+static member_set secure_copies(struct supervisor *s, member_set starting)
+{
+    member_set held = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        struct server *v = &s->servers[i];
+        if (!contains(starting, i) || v->state != SERVER_DEFERRED) continue;
+
+        char *why = NULL;
+        const enum last_copy_state state = last_copy_secure(v, &why);
+        if (state == LAST_COPY_FAILED) stay_out(v, why);
+        if (state != LAST_COPY_SAFE) held |= member_bit((int)i);
+    }
+    return held;
 }
 
 static void decide(struct supervisor *s, member_set wanted, enum start_policy policy)
@@ -147,6 +168,10 @@ static void decide(struct supervisor *s, member_set wanted, enum start_policy po
     struct start_scene scene = scene_of(s, wanted);
     if (!is_led(s)) add_disks(s, &scene, s->start_order.ends, s->start_order.sides.outranking);
     const struct start_decision decision = start_decide(&scene, wanted, policy);
+
+    /* For an election, the rule relies on each server that it starts. So it decides again after the copies. */
+    const member_set held = secure_copies(s, decision.start);
+    if (held && !is_led(s)) return;
     s->start_order.resuming &= ~(decision.start | decision.refuse);
 
     for (size_t i = 0; i < s->n; i++) {
@@ -157,7 +182,7 @@ static void decide(struct supervisor *s, member_set wanted, enum start_policy po
                       scene.abandoned);
         else if (contains(decision.refuse, i))
             leave_out(v, "it would complete a quorum without the newer data of", decision.complete);
-        if (contains(decision.start, i))
+        if (contains(decision.start & ~held, i))
             server_event(v, v->state == SERVER_PAUSED ? SUPERVISE_RESUME : SUPERVISE_RELEASE, &ignored);
     }
 }

@@ -367,6 +367,7 @@ json_t *server_json(const struct server *v, bool silent)
     json_t *writes = last_writes(v);
     if (writes) FIELD_SET(row, status_server, writes, json_incref(writes));
     FIELD_SET(row, status_server, cfg, NULL_UNLESS(m->cfg, m->cfg));
+    if (m->place.folder) FIELD_SET(row, status_server, working_folder, m->place.folder);
     FIELD_SET(row, status_server, log, NULL_UNLESS(m->log, m->log));
     free(state);
     free(name);

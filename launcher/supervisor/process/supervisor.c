@@ -18,6 +18,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
 #include "launcher/history/events/events.h"
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
@@ -25,6 +26,7 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
@@ -136,6 +138,7 @@ static void on_iteration_end(evutil_socket_t fd, short what, void *arg)
     hostnames_publish(s); /* before a command returns */
     losses_end_iteration(s);
     ops_end_iteration(s);
+    last_copy_end_iteration(s);
     unfinished_end_iteration(s);
     bool alive = false;
     for (size_t i = 0; i < s->n; i++) alive |= supervise_alive(s->servers[i].state);
@@ -307,7 +310,7 @@ __attribute__((noreturn)) static void supervise(const struct supervisor_options 
     /* The fork server loads while the configurations are written. */
     if (!s->cluster->attached) forks_begin(s, o->n);
     if (take_folder(s, &why) != 0) fail(OWNER_FD, EXIT_FAILED, why);
-    if (!cluster_prepare(s->cluster, o->n, &s->ports, &f)) {
+    if (!cluster_prepare(s->cluster, o->n, cluster_find_abandoned, &s->ports, &f)) {
         leave_folder(s);
         why = failure_take_message(&f);
         fail(OWNER_FD, f.exit, why);

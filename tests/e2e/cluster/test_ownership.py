@@ -48,6 +48,7 @@ class Data(Case):
         self.do(self.configure(data_dir=f"{self.c}/d{{}}"), "cli create /a", "down")
         copy = self.cluster("copy")
         shutil.copytree(self.c, copy, dirs_exist_ok=True)
+        self.assertIn(f"belongs to {self.c.resolve()}.", self.pc(copy, "up")[2])
         for words in ["down"], ["up"], ["down", "--clean"], ["up", copy + "/conf"]:
             self.assertNotIn("rm -r", self.ok(copy, *words))
             self.assertEqual(self.pc(copy, "reset")[0], 1 if "--clean" in words else 4)
@@ -62,6 +63,15 @@ class Data(Case):
         moved = self.cluster("moved")
         self.c.rename(moved)
         self.assertEqual((self.pc(moved, "reset")[0], self.c.exists()), (4, False))
+
+    def test_apaches_files_stay_if_the_cluster_has_never_run_on_them(self):
+        self.do("up 2 --fast", f"export --apache {self.c}/apache", "down")
+        for i in (1, 2):
+            shutil.rmtree(self.c / f"data/zoo{i}/version-2")
+            shutil.copytree(self.c / "apache/version-2", self.c / f"data/zoo{i}/version-2")
+        self.write("data/zoo1/myid", "1")
+        self.do("down --clean", "down --clean")
+        self.assertEqual(len(list(self.c.glob("data/*/version-2/snapshot.*"))), 2)
 
     def test_reset_names_folders_outside(self):
         outside = str(self.c.parent / "outside")

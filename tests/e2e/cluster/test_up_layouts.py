@@ -67,6 +67,14 @@ class WorkingFolders(Case):
             shutil.rmtree(self.here / f"z{i}/data")
         self.assertEqual(self.planned(), [(f"z{i}", f"z{i}/data") for i in IDS])
 
+    def test_the_advice_enters_the_folder_of_each_server(self):
+        self.layout("z{}/conf/zoo.cfg", "data", "z{}/data/myid")
+        for line in "up .", "cli -server 3 create /first", "stop 3", "lose-data 1,2":
+            self.ok(None, *line.split())
+        self.assertEqual([s["working_folder"] for s in self.objects(None, "status")[0]["servers"]], ["z1", "z2", "z3"])
+        advice.follow(self.objects(None, "why")[0], self.env, cwd=self.folder)
+        self.ok(None, "cli", "get", "/first")
+
     def test_the_same_data_dir_without_myid(self):
         for pattern, data_dir, folder in ("a/z{}/zoo.cfg", "data", "a/z{}"), ("b/zk{}/conf/zoo.cfg", "./data", "b/zk{}"):
             self.layout(pattern, data_dir)

@@ -418,6 +418,64 @@ class TwoHistories(Case):
         self.assert_lost(0)
 
 
+class LastCopy(Case):
+    def lose(self):
+        """Leaves zoo3 down with the only copy of /last, and writes /after on the others."""
+        self.begin()
+        self.do("stop 1", "cli -server 3 create /last", "kill 3", "lose-data 2", "restart 1", "cli create /after")
+
+    def copies(self, path="/last"):
+        """Returns all folders damaged-N, each of which must contain the znode."""
+        folders = sorted(Path(self.dir).glob("data/*/damaged*"))
+        for folder in folders:
+            self.ok(self.dir, "tree", path, "--server", str(folder))
+        return [f"{folder.parent.name}/{folder.name}" for folder in folders]
+
+    def test_heal_makes_a_copy_that_only_a_deleting_command_removes(self):
+        self.lose()
+        code, _, err = self.pc(self.dir, "heal")
+        self.assertEqual((code, err.count("zoo3/damaged-1")), (0, 1), err)
+        self.do("restart 3", "remove 3", "add")
+        self.assertEqual(self.copies(), ["zoo3/damaged-1"])
+        self.do("down --clean")
+        self.assertEqual(self.copies(), [])
+
+    def test_two_servers_and_the_launcher_make_one_copy(self):
+        self.begin(servers="5")
+        self.do("cli -server 4 sync /", "cli -server 5 sync /", "stop 4,5", "lose-data 1,2,3", "start 4,5")
+        self.assertEqual(self.copies("/later"), ["zoo4/damaged-1"])
+
+    def test_a_failed_copy_changes_nothing(self):
+        self.lose()
+        obstacle = self.data(3).with_name("damaged.tmp")
+        obstacle.touch()
+        for command in "start 3", "restart 3", "heal", "restart 3 --rolling", "remove 3":
+            code, _, err = self.pc(self.dir, *command.split())
+            self.assertEqual((code, obstacle.name in err), (1, True), err)
+        self.do("assert running = 2")
+
+        obstacle.unlink()
+        self.do("remove 3")
+        self.assertEqual(self.copies(), ["zoo3/damaged-1"])
+
+    def test_a_copy_that_hangs_does_not_block_the_supervisor(self):
+        self.lose()
+        os.mkfifo(self.data(3) / "updatingEpoch")
+        self.pc(self.dir, "start", "3", "--timeout", "100ms")
+        wait_for("the copy", self.data(3).with_name("damaged.tmp").exists)
+        self.do("tree /last --server 3", "assert lost-writes = 1", "lose-data 3")
+        self.assertEqual(self.copies(), [])
+
+    def test_other_voters_get_the_present_history(self):
+        self.begin()
+        self.do("cli -server 3 create /last", "kill 3", "lose-data 1,2", "cli create /after")
+        self.crash()
+        for options in ["--dry-run"], []:
+            self.assertEqual(self.pc(self.dir, "up", "5", *options)[0], 1)
+        self.do("up 1", "cli get /after", "down", "up 3", "cli -server 3 get /after")
+        self.assertEqual(self.copies(), ["zoo3/damaged-1"])
+
+
 class FailedLedger(Case):
     def test_no_state_of_the_file_ends_a_process(self):
         def overwrite():
@@ -468,3 +526,6 @@ class Apache(Case):
         self.do("cli create /after", "down")
         self.choose("return", "--timeout", "150s")
         self.do("cli get /paid")
+
+        self.do("down --clean")
+        self.assertFalse(Path(self.dir, "data").exists())

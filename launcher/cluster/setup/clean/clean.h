@@ -42,11 +42,13 @@ bool cluster_check_replaceable(const struct cluster *c, struct failure *f);
 bool member_drop_data(const struct cluster *c, const struct member *m, struct failure *f);
 /* Deletes its certificates, and its configuration unless the user has written it. */
 void member_drop_confs(const struct cluster *c, const struct member *m);
-/* Does both for a removed member, and removes its folders. */
+/* Does both for a removed member, and removes its folders. The data that were set aside stay. */
 bool member_drop_files(const struct cluster *c, const struct member *m, bool keep_data, struct failure *f);
 
 /* --- steps of `up` --- */
 
+/* Adds a warning for each member that has its data in the cluster from which this one was copied. */
+void cluster_warn_of_original(struct cluster *c);
 /* Completes an interrupted `remove`. */
 bool clean_leaving(const struct cluster *c, const struct plan *p, struct failure *f);
 /* Deletes the generated configurations of servers that are no longer members. */

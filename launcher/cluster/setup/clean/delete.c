@@ -23,7 +23,9 @@ bool member_drop_data(const struct cluster *c, const struct member *m, struct fa
     if (!member_has_managed_data(m)) return true;
     if (!data_folders_empty(m->data_dir, m->log_dir, f)) return false;
     start_record_emptied(c, m->id);
-    return true;
+
+    if (server_files_delete(m->data_dir, FILES_QUARANTINED, &f->text) != 0) return false;
+    return server_files_delete(m->log_dir, FILES_QUARANTINED, &f->text) == 0;
 }
 
 void member_drop_confs(const struct cluster *c, const struct member *m)
@@ -64,7 +66,8 @@ bool member_drop_files(const struct cluster *c, const struct member *m, bool kee
     member_drop_confs(c, m);
     if (keep_data || !member_has_managed_data(m)) return true;
 
-    if (!member_drop_data(c, m, f)) return false;
+    if (!data_folders_empty(m->data_dir, m->log_dir, f)) return false;
+    start_record_emptied(c, m->id);
     drop_folders(m);
     return true;
 }
@@ -76,6 +79,13 @@ bool clean_leaving(const struct cluster *c, const struct plan *p, struct failure
 
 void clean_unused_confs(const struct cluster *c, const struct plan *p)
 {
+    /* made_has_foreign_files() would take these files for evidence. */
+    for (size_t i = 0; i < c->n; i++) {
+        char *path = xasprintf(APACHE_RUN_CONF, c->members[i].id);
+        if (c->members[i].engine != ENGINE_APACHE) unlink(path);
+        free(path);
+    }
+
     for (int id = 0; id < SERVER_IDS; id++) {
         if (!plan_drops_conf(p, c, id)) continue;
         char *path = xasprintf("%s/zoo%d.cfg", p->dir, id);

@@ -73,14 +73,35 @@ static bool is_adopted(const struct cleaning *w, const struct made_entry *e)
     return is_list || is_taken_over(&w->last, e->name) || is_needed_myid(w, e->name);
 }
 
+/* Returns the server that uses or has used a data folder, or NO_SERVER. */
+static int user_of(const struct cleaning *w, const struct made_entry *e)
+{
+    for (size_t i = 0; i < w->last.n; i++) {
+        const struct member *m = &w->last.members[i];
+        if (!m->data_dir) continue;
+        if (member_same_folder(m, e->name, m->data_dir) || member_same_folder(m, e->name, m->log_dir)) return m->id;
+    }
+    return file_name_matches("data/zoo#", e->name) ? (int)strtol(e->name + strlen("data/zoo"), NULL, 10) : NO_SERVER;
+}
+
+/* The user may have moved the data of another ensemble into a recorded folder. For DIR.previous, the move of the data
+ * has decided that. */
+static void spare_foreign_files(const struct cleaning *w, struct made_entry *e)
+{
+    if (e->kind != MADE_DATA || file_name_matches("*.previous", e->name)) return;
+    if (made_has_foreign_files(&w->record, w->last.dir, e->name, user_of(w, e))) e->kind = MADE_FOLDER;
+}
+
 void cleaning_choose(struct cleaning *w)
 {
+    for (size_t i = 0; i < w->record.n; i++) spare_foreign_files(w, &w->record.entries[i]);
     for (size_t i = 0; i < w->last.n; i++)
         if (w->last.members[i].data_dir) pair_folders(w, &w->last.members[i]);
 
     w->targets = xcalloc(w->record.n + 1, sizeof *w->targets);
     for (size_t i = 0; i < w->record.n; i++) {
         const struct made_entry *e = &w->record.entries[i];
+        if (e->kind == MADE_APACHE) continue;
         if (e->kind == MADE_BY_USER || strcmp(e->name, run_entry.name) == 0 || is_adopted(w, e)) continue;
         w->targets[w->n++] = (struct target){e, cluster_path(&w->last, e->name)};
     }
@@ -208,4 +229,24 @@ bool cluster_check_replaceable(const struct cluster *c, struct failure *f)
     bool ok = check_not_in_original(&record, c, f);
     made_free(&record);
     return ok;
+}
+
+void cluster_warn_of_original(struct cluster *c)
+{
+    struct made_record record = made_read(c->dir);
+    for (size_t i = 0; i < c->n && record.n_origins > 0; i++) {
+        const struct member *m = &c->members[i];
+        const char *folders[] = {m->data_dir, m->log_dir};
+        char *original = NULL;
+        for (size_t k = 0; k < 2 && !original; k++) {
+            original = original_of_data(&record, c->dir, folders[k]);
+            if (!original) continue;
+            cluster_add_notice(
+                c, xasprintf("warning: zoo%d writes to %s, which belongs to %s. This cluster was copied or moved from "
+                             "there; to separate them, change dataDir and dataLogDir in your configurations",
+                             m->id, folders[k], original));
+        }
+        free(original);
+    }
+    made_free(&record);
 }

@@ -4,7 +4,8 @@
  * An election preserves a write only if each quorum contains a server that has stored it. That is true for the quorums
  * of one list of voters, but not for those of two lists. And a server that was left out in between may contain another
  * history with the same zxids. So the servers that need it get a copy of the files of the previous voter with the
- * newest history, which is the server that the previous voters would elect. Their own files move to DIR.previous. */
+ * newest history, which is the server that the previous voters would elect. Their own files move to DIR.previous,
+ * or to damaged-N if they contain lost writes. An abandoned history is never the source of the copy. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,7 +131,8 @@ static member_set choose_receivers(const struct survey *s, const struct cluster 
         const struct disk *d = &s->members[i].disk;
         const struct member *was = find_by_data(&s->previous, &c->members[i]);
         bool is_damaged = was && s->previous_disks[was - s->previous.members].problem;
-        if (!was && disk_has_data(d))
+        bool is_abandoned = was && s->previous_abandoned & member_bit((int)(was - s->previous.members));
+        if (is_abandoned || (!was && disk_has_data(d)))
             returning |= member_bit((int)i);
         else if (is_damaged || history_end_is_newer(newest, d->end))
             behind |= member_bit((int)i);
@@ -176,6 +178,23 @@ static bool check_damage(const struct survey *s, member_set intact, struct failu
     return true;
 }
 
+/* Only the user can choose between two histories that both have acknowledged writes. A server that is left out keeps
+ * its files, so it needs no choice. */
+static bool check_conflict(const struct survey *s, const struct cluster *c, struct failure *f)
+{
+    for (size_t i = 0; i < s->previous.n; i++) {
+        const struct member *m = &s->previous.members[i];
+        if (!(s->previous_conflicting & member_bit((int)i)) || !find_by_data(c, m)) continue;
+        failure_set(f, EXIT_FAILED,
+                    "the voters cannot change, because each of two histories has acknowledged writes that the other "
+                    "lacks; the abandoned history is on zoo%d. To choose a history, start the previous voters",
+                    m->id);
+        failure_advise(f, advice_new(c->call, "up"));
+        return false;
+    }
+    return true;
+}
+
 bool plan_handover(struct plan *p, const struct cluster *c, struct failure *f)
 {
     assert(p->needs_handover);
@@ -187,8 +206,9 @@ bool plan_handover(struct plan *p, const struct cluster *c, struct failure *f)
         if (!s->previous.members[i].observer && ends[i].zxid > 0) intact |= member_bit((int)i);
     }
     if (!check_damage(s, intact, f)) return false;
+    if (!check_conflict(s, c, f)) return false;
 
-    const int chosen = disk_choose_newest(ends, intact);
+    const int chosen = disk_choose_newest(ends, intact & ~s->previous_abandoned);
     if (chosen < 0) return true;
 
     const struct member *donor = &s->previous.members[chosen];

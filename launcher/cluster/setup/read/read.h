@@ -119,6 +119,11 @@ struct survey {
     /* The options and members of the previous start. It has no members if they are unknown. */
     struct cluster previous;
     struct disk previous_disks[MEMBERS_MOST];
+
+    /* The answers of the lineage, only for a handover */
+    member_set previous_abandoned;   /* their data would replace a write of the present history */
+    member_set previous_conflicting; /* in addition, they have lost writes */
+    member_set with_lost;            /* the present members that have lost writes */
 };
 
 /* These fill the parts of a zero-initialised survey. leaving: a member without `cfg` if there is none. */

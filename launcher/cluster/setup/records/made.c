@@ -27,8 +27,8 @@
 #define ORIGIN_PREFIX LINE_PREFIX "origin "
 
 static const char *const kind_names[MADE_KINDS] = {
-    [MADE_FOLDER] = "folder", [MADE_DATA] = "data", [MADE_FILLED] = "filled",
-    [MADE_FILE] = "file",     [MADE_ONCE] = "once", [MADE_BY_USER] = "user",
+    [MADE_FOLDER] = "folder", [MADE_DATA] = "data",    [MADE_FILLED] = "filled", [MADE_FILE] = "file",
+    [MADE_ONCE] = "once",     [MADE_BY_USER] = "user", [MADE_APACHE] = "apache",
 };
 
 static char *path_of(const char *dir, const char *name)
@@ -177,6 +177,22 @@ void made_note(const char *dir, enum made_kind kind, const char *path)
     struct made_entry e = {kind, may_be_outside ? path_resolved(dir, path) : path_inside(dir, path)};
     if (e.name) made_note_again(dir, &e);
     free(e.name);
+}
+
+void made_note_apache(const char *dir, const char *folder)
+{
+    char *path = xasprintf("%s/" VERSION_2, folder);
+    struct made_entry e = {MADE_APACHE, made_covers(dir, folder) ? path_resolved(dir, path) : NULL};
+    if (e.name && exists(dir, e.name)) made_note_again(dir, &e);
+    free(e.name);
+    free(path);
+}
+
+void made_note_run(const char *dir, const struct member *m)
+{
+    if (m->engine != ENGINE_APACHE || !m->data_dir) return;
+    made_note_apache(dir, m->data_dir);
+    if (strcmp(m->data_dir, m->log_dir) != 0) made_note_apache(dir, m->log_dir);
 }
 
 void made_expect(const char *dir, const char *path)
@@ -447,6 +463,7 @@ static struct made_record read_record(const char *dir, const struct member *plan
         }
         if (kind != MADE_KINDS) record.entries[record.n++] = (struct made_entry){kind, xstrdup(name)};
         record.is_outdated |= json_is_null(line);
+        record.lists_apache |= json_integer_value(json_array_get(line, 0)) == MADE_APACHE;
     }
 
     record.is_outdated |= record.n != r.n_lines;
@@ -501,9 +518,23 @@ bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, 
     return e && e->kind == kind;
 }
 
+bool made_has_foreign_files(const struct made_record *r, const char *dir, const char *folder, int id)
+{
+    char *path = path_of(dir, folder), *inner = xasprintf("%s/" VERSION_2, folder),
+         *conf = xasprintf(APACHE_RUN_CONF, id);
+
+    /* Earlier releases write no such entries, so the configuration of the process is their only evidence. */
+    bool has_run = r->lists_apache ? made_is(r, dir, MADE_APACHE, inner) : exists(dir, conf);
+    bool has = !has_run && access(path, R_OK | X_OK) == 0 && server_files_exist(path, FILES_APACHE);
+    free(conf);
+    free(inner);
+    free(path);
+    return has;
+}
+
 bool made_is_folder(const struct made_entry *e)
 {
-    return e->kind == MADE_FOLDER || e->kind == MADE_DATA || e->kind == MADE_FILLED;
+    return e->kind == MADE_FOLDER || e->kind == MADE_DATA || e->kind == MADE_FILLED || e->kind == MADE_APACHE;
 }
 
 bool made_comes_from(const struct made_record *r, const char *folder)

@@ -20,6 +20,8 @@
 #include "launcher/cluster/member.h"
 
 #define MADE_LIST "run/made"
+/* The configuration of an Apache server's process, as a format for its id. */
+#define APACHE_RUN_CONF "run/confs/zoo%d.apache.cfg"
 
 enum made_kind {
     MADE_FOLDER,  /* a folder, but not its content */
@@ -28,6 +30,7 @@ enum made_kind {
     MADE_FILE,    /* a file that is replaced when it is rewritten, so its entry has the identity of its folder */
     MADE_ONCE,    /* a file that is never rewritten: myid */
     MADE_BY_USER, /* run/, or a file in it, that existed before the record */
+    MADE_APACHE,  /* a version-2 in which this cluster has run Apache ZooKeeper; alone, it permits no deletion */
     MADE_KINDS
 };
 
@@ -48,6 +51,7 @@ struct made_record {
     struct made_origin *origins;
     size_t n_origins;
     bool exists;      /* run/ belongs to a cluster */
+    bool lists_apache; /* the file has a line for MADE_APACHE, which need not be valid */
     bool is_outdated; /* the file has further lines, lines of format 1, or the identities of another folder */
 };
 
@@ -59,6 +63,10 @@ bool made_covers(const char *dir, const char *path);
 /* Records a path that the caller has just created. The entry replaces an earlier one for that path. Behind a link that
  * leaves `dir`, only data folders, their parents and their myid are recorded. */
 void made_note(const char *dir, enum made_kind kind, const char *path);
+/* Records that Apache's files in this data folder belong to the cluster. */
+void made_note_apache(const char *dir, const char *folder);
+/* Does that for both folders of a member that has run, if its engine is Apache ZooKeeper. */
+void made_note_run(const char *dir, const struct member *m);
 /* Appends an entry of an earlier record. */
 void made_note_again(const char *dir, const struct made_entry *e);
 /* Records a file that the caller or its child is about to create. Does nothing if the file exists. */
@@ -77,6 +85,9 @@ void made_free(struct made_record *r);
 struct made_entry *made_find(const struct made_record *r, const char *dir, const char *path);
 /* Returns true if the record has this kind for the path. */
 bool made_is(const struct made_record *r, const char *dir, enum made_kind kind, const char *path);
+/* Returns true if the data folder has files of Apache ZooKeeper on which this cluster has never run that engine. id:
+ * the server that uses the folder. */
+bool made_has_foreign_files(const struct made_record *r, const char *dir, const char *folder, int id);
 bool made_is_folder(const struct made_entry *e);
 /* Returns true if the record was copied or moved from the cluster in this folder. */
 bool made_comes_from(const struct made_record *r, const char *folder);

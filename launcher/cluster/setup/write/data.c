@@ -17,10 +17,12 @@
 #include "store/dir.h"
 #include "store/layout.h"
 #include "store/links.h"
+#include "store/quarantine.h"
 #include "store/server_files.h"
 #include "store/store.h"
 
-enum { FILES_OF_SERVER = FILES_ALL & ~FILES_ID };
+/* The data that were set aside stay in place, because they can be the last copy of a write. */
+enum { FILES_OF_SERVER = FILES_ALL & ~(FILES_ID | FILES_QUARANTINED) };
 
 /* --- locks --- */
 
@@ -128,6 +130,9 @@ bool member_move_data_aside(const struct member *m, struct failure *f)
     struct made_record record = made_read(".");
     for (size_t i = 0; i < n && ok; i++) ok = data_locks_take(&locks, folders[i], f);
 
+    bool is_foreign = false;
+    for (size_t i = 0; i < n; i++) is_foreign |= made_has_foreign_files(&record, ".", folders[i], m->id);
+
     size_t moved = 0;
     if (ok) ok = data_folders_empty(previous[0], previous[n - 1], f);
     for (size_t i = 0; i < n && ok; i++)
@@ -136,7 +141,7 @@ bool member_move_data_aside(const struct member *m, struct failure *f)
 
     /* The data of the user remain the user's in their new place. */
     for (size_t i = 0; i < n && ok; i++) {
-        enum made_kind kind = made_is(&record, ".", MADE_DATA, folders[i]) ? MADE_DATA : MADE_FOLDER;
+        enum made_kind kind = !is_foreign && made_is(&record, ".", MADE_DATA, folders[i]) ? MADE_DATA : MADE_FOLDER;
         if (is_new[i] || made_find(&record, ".", previous[i])) made_note(".", kind, previous[i]);
     }
 
@@ -285,10 +290,30 @@ static bool copy_files(const struct member *donor, const struct member *m, struc
     return server_files_copy(donor->log_dir, FILES_LOG, m->log_dir, &f->text) == 0;
 }
 
-static bool receive_data(const struct cluster *c, const struct plan *p, size_t at, struct failure *f)
+/* The next handover would delete the files in DIR.previous. */
+static bool keep_lost_writes(struct cluster *c, const struct member *m, struct failure *f)
+{
+    char *name = quarantine_next_name(m->data_dir, m->log_dir);
+    bool ok = quarantine_copy_stopped(m->data_dir, m->log_dir, name, &f->text) == 0;
+    if (ok) {
+        char *folder = cluster_path(c, m->log_dir);
+        cluster_add_notice(c, xasprintf("zoo%d contains lost writes; a copy of them is in %s/%s", m->id, folder, name));
+        free(folder);
+    }
+    free(name);
+    return ok && data_folders_empty(m->data_dir, m->log_dir, f);
+}
+
+static bool moves_to_previous(const struct plan *p, size_t at)
+{
+    return disk_has_data(&p->survey.members[at].disk) && !(p->survey.with_lost & member_bit((int)at));
+}
+
+static bool receive_data(struct cluster *c, const struct plan *p, size_t at, struct failure *f)
 {
     const struct member *m = &c->members[at];
-    if (disk_has_data(&p->survey.members[at].disk) && !member_move_data_aside(m, f)) return false;
+    if (p->survey.with_lost & member_bit((int)at) && !keep_lost_writes(c, m, f)) return false;
+    if (moves_to_previous(p, at) && !member_move_data_aside(m, f)) return false;
     if (copy_files(p->donor, m, f)) return true;
 
     /* An incomplete copy would look like damaged data. */
@@ -308,7 +333,7 @@ static void report_handover(struct cluster *c, const struct plan *p)
         if (p->origins[i] != DATA_HANDOVER) continue;
         ids[n++] = c->members[i].id;
         char *previous = data_folder_previous(c->members[i].data_dir);
-        if (disk_has_data(&p->survey.members[i].disk))
+        if (moves_to_previous(p, i))
             bytes_printf(&aside, "%s%s", aside.len ? ", " : "; the replaced data are in ", previous);
         free(previous);
     }

@@ -35,7 +35,7 @@ void data_locks_release(struct data_locks *l);
 /* Returns the process id of a server that uses the member's folders; 0 if none does, and -1 if its id is unknown. */
 long member_folder_user(const struct member *m);
 
-/* Deletes the files of a server in both folders. The folders and their myid stay. */
+/* Deletes the files of a server in both folders. The folders, their myid and the data that were set aside stay. */
 bool data_folders_empty(const char *data_dir, const char *log_dir, struct failure *f);
 /* Moves the files of a member to DIR.previous, where they replace those of an earlier move. Call plan_check_aside()
  * first. */

@@ -19,6 +19,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
 #include "os/process/home.h"
@@ -160,7 +161,7 @@ TEST(confs_are_written_and_kept_and_taken_away)
     struct ports ports = {0};
     struct failure failure = failure_new();
     put_file("mine", "stays\n");
-    ck_assert(cluster_prepare(&c, 3, &ports, &failure));
+    ck_assert(cluster_prepare(&c, 3, cluster_find_abandoned, &ports, &failure));
     ck_assert_uint_eq(c.n, 3);
     uint16_t first = c.members[0].client_port;
     for (int id = 1; id <= 3; id++) {
@@ -187,16 +188,16 @@ TEST(confs_are_written_and_kept_and_taken_away)
     /* The same ports are used again while they are free. Otherwise other ports are chosen. Fewer servers can be
      * requested. */
     c = here();
-    ck_assert(cluster_prepare(&c, 3, &ports, &failure));
+    ck_assert(cluster_prepare(&c, 3, cluster_find_abandoned, &ports, &failure));
     ck_assert_uint_eq(c.members[0].client_port, first);
     struct cluster second = here();
     struct ports more = {0};
-    ck_assert(cluster_prepare(&second, 3, &more, &failure));
+    ck_assert(cluster_prepare(&second, 3, cluster_find_abandoned, &more, &failure));
     ck_assert_uint_ne(second.members[0].client_port, first);
     ports_release(&more);
     cluster_free(&second);
     second = here();
-    ck_assert(cluster_prepare(&second, 1, &more, &failure));
+    ck_assert(cluster_prepare(&second, 1, cluster_find_abandoned, &more, &failure));
     ck_assert(second.members[0].standalone && second.members[0].quorum_port == 0);
     ck_assert_int_eq(access("confs/zoo2.cfg", F_OK), -1);
     ports_release(&more);
@@ -223,7 +224,7 @@ TEST(somebodys_confs_are_used_or_left_alone)
     struct cluster c = here();
     struct ports ports = {0};
     struct failure failure = failure_new();
-    ck_assert_msg(cluster_prepare(&c, 1, &ports, &failure), "%s", failure.text);
+    ck_assert_msg(cluster_prepare(&c, 1, cluster_find_abandoned, &ports, &failure), "%s", failure.text);
     ck_assert_uint_eq(c.members[0].client_port, port);
     ck_assert_str_eq(c.members[0].data_dir, "data/own");
     ck_assert_int_eq(c.members[0].tick_ms, 500);
@@ -232,7 +233,7 @@ TEST(somebodys_confs_are_used_or_left_alone)
      * its owner. */
     struct cluster second = here();
     struct ports more = {0};
-    ck_assert(!cluster_prepare(&second, 1, &more, &failure));
+    ck_assert(!cluster_prepare(&second, 1, cluster_find_abandoned, &more, &failure));
     ck_assert_int_eq(failure.exit, EXIT_PORT_BUSY);
     char number[8];
     snprintf(number, sizeof number, "%u", port);
@@ -260,7 +261,7 @@ TEST(anothers_data_is_not_touched)
     struct cluster c = here();
     struct ports ports = {0};
     struct failure failure = failure_new();
-    ck_assert(!cluster_prepare(&c, 1, &ports, &failure));
+    ck_assert(!cluster_prepare(&c, 1, cluster_find_abandoned, &ports, &failure));
     ck_assert_ptr_nonnull(strstr(failure.text, "data/zoo1/myid"));
     failure_clear(&failure);
     ports_release(&ports);
