@@ -65,7 +65,7 @@ static const struct {
     const char *commands, *words, *advice;
 } other_arguments[] = {
     {"status ps timeline", "-w --watch -f --follow", "`watch` shows the servers and their events live"},
-    {"log", "-f --follow --tail --tail=*", "`logs` prints the messages of a server"},
+    {"log", "-f --follow", "`logs` prints the messages of a server"},
     {"kill", "-15 -TERM -SIGTERM TERM SIGTERM", "`stop TARGET` sends SIGTERM"},
     {"kill", "-19 -STOP -SIGSTOP STOP SIGSTOP", "`pause TARGET` sends SIGSTOP"},
     {"kill", "-18 -SIGCONT CONT SIGCONT", "`resume TARGET` sends SIGCONT"},

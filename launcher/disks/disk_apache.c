@@ -103,6 +103,15 @@ static enum disk_status tail(const struct disk_reader *d, int64_t above, reader_
     return apache_seek_tail(a->search, above, fn, arg) ? DISK_OK : classify_search_failure(d);
 }
 
+static int64_t *snapshots(const struct disk_reader *d, size_t *n)
+{
+    const struct apache_disk *a = d->files;
+    int64_t *zxids = xcalloc(a->snapshots.n + 1, sizeof *zxids);
+    for (size_t i = 0; i < a->snapshots.n; i++)
+        if (a->snapshots.list[i].zxid <= d->summary.extent.snapshot) zxids[(*n)++] = a->snapshots.list[i].zxid;
+    return zxids;
+}
+
 static enum disk_status last_zxids(const struct disk_reader *d, int64_t upto, int64_t *zxids, size_t *n, char **why)
 {
     (void)d;
@@ -264,6 +273,7 @@ static enum disk_status check(const struct disk_reader *d, enum disk_use use, ch
 const struct disk_backend disk_backend_apache = {
     .open = open_files,
     .close = close_files,
+    .snapshots = snapshots,
     .seek = seek,
     .next = next,
     .tail = tail,

@@ -13,6 +13,7 @@ struct disk_backend {
     void (*rest)(void *files);
     bool (*refresh)(struct disk_reader *d);
 
+    int64_t *(*snapshots)(const struct disk_reader *d, size_t *n);
     enum disk_status (*seek)(const struct disk_reader *d, int64_t above, int64_t upto, char **why);
     enum disk_status (*next)(const struct disk_reader *d, int64_t *zxid, struct slice *txn, char **why);
     enum disk_status (*tail)(const struct disk_reader *d, int64_t above, reader_record_fn *fn, void *arg);

@@ -107,6 +107,12 @@ enum disk_status disk_tail(const struct disk_reader *d, int64_t above, reader_re
     return d->files && d->summary.extent.last > above ? d->backend->tail(d, above, fn, arg) : DISK_OK;
 }
 
+int64_t *disk_snapshots(const struct disk_reader *d, size_t *n)
+{
+    *n = 0;
+    return d->files ? d->backend->snapshots(d, n) : NULL;
+}
+
 enum disk_status disk_last_zxids(const struct disk_reader *d, int64_t upto, int64_t *zxids, size_t *n, char **why)
 {
     const enum disk_status status = d->files ? d->backend->last_zxids(d, upto, zxids, n, why) : without_files(d, why);

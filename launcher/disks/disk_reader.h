@@ -68,6 +68,9 @@ static inline bool disk_is_known(const struct disk_summary *s)
     return s->status == DISK_OK || s->status == DISK_EMPTY;
 }
 
+/* Returns the zxids of the *n snapshots, oldest first, without a check of their content. The caller frees the list. */
+int64_t *disk_snapshots(const struct disk_reader *d, size_t *n);
+
 /* --- transactions --- */
 
 /* Passes the transactions with above < zxid <= upto to fn, in order. Those up to summary.covered may be absent. Any

@@ -75,6 +75,14 @@ static enum disk_status tail(const struct disk_reader *d, int64_t above, reader_
     return rc == 0 && from != above ? DISK_TOO_LARGE : status_of(d, rc);
 }
 
+static int64_t *snapshots(const struct disk_reader *d, size_t *n)
+{
+    const int64_t *usable = reader_snapshots(d->files, n);
+    int64_t *zxids = xcalloc(*n + 1, sizeof *zxids);
+    for (size_t i = 0; i < *n; i++) zxids[i] = usable[i];
+    return zxids;
+}
+
 static enum disk_status last_zxids(const struct disk_reader *d, int64_t upto, int64_t *zxids, size_t *n, char **why)
 {
     const int found = reader_last_zxids(d->files, upto, zxids, *n, why);
@@ -171,6 +179,7 @@ const struct disk_backend disk_backend_sqlite = {
     .close = close_files,
     .rest = rest,
     .refresh = refresh,
+    .snapshots = snapshots,
     .seek = seek,
     .next = next,
     .tail = tail,

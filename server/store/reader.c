@@ -23,6 +23,8 @@ struct file_stamp {
 struct store_reader {
     char *data_dir, *log_dir;
     char *snapshot_dir, *path; /* the present places of the snapshots and of the log */
+    int64_t *snapshots;        /* the usable ones, oldest first */
+    size_t n_snapshots;
     bool shared; /* a server uses log.db, so SQLite's locks are needed */
     sqlite3 *db; /* NULL: there is no log.db */
     sqlite3_stmt *cursor;        /* of reader_seek(); NULL at the end of its range */
@@ -197,6 +199,11 @@ static int look_at_snapshots(struct store_reader *r, char **why)
         if (e->base > 0) e->oldest = zxids[i]; /* the list is sorted newest first */
     }
     if (e->committed < e->base) e->committed = e->base;
+
+    r->snapshots = xrealloc(r->snapshots, (n + 1) * sizeof *r->snapshots);
+    r->n_snapshots = 0;
+    for (size_t i = n; i-- > 0;)
+        if (usable(r, zxids[i])) r->snapshots[r->n_snapshots++] = zxids[i];
     free(zxids);
     return 0;
 }
@@ -396,6 +403,7 @@ void reader_close(struct store_reader *r)
     free(r->snapshot_dir);
     free(r->path);
     free(r->end_damage);
+    free(r->snapshots);
     free(r);
 }
 
@@ -433,6 +441,12 @@ const char *reader_end_damage(const struct store_reader *r)
 const struct store_extent *reader_extent(const struct store_reader *r)
 {
     return &r->extent;
+}
+
+const int64_t *reader_snapshots(const struct store_reader *r, size_t *n)
+{
+    *n = r->extent.snapshot >= 0 ? r->n_snapshots : 0;
+    return r->snapshots;
 }
 
 bool reader_is_shared(const struct store_reader *r)

@@ -31,6 +31,9 @@ void reader_rest(struct store_reader *r);
 int reader_refresh(struct store_reader *r, char **why);
 
 const struct store_extent *reader_extent(const struct store_reader *r);
+/* Returns the zxids of the *n snapshots that belong to the extent, oldest first. They are valid until reader_refresh().
+ */
+const int64_t *reader_snapshots(const struct store_reader *r, size_t *n);
 /* Returns true if a server was using the log when the reader opened it. */
 bool reader_is_shared(const struct store_reader *r);
 

@@ -29,10 +29,11 @@ struct log_options {
     int64_t above; /* only transactions with a higher zxid */
     const char *server;
     bool following;
+    long lines, tail;
     long ends; /* for the web page: the number of transactions at the end of each log */
 };
 
-static struct log_options given = {.above = -1};
+static struct log_options given = {.above = -1, .tail = -1};
 
 static char *take_session(const struct option_row *row, const char *value)
 {
@@ -47,6 +48,9 @@ static const struct option_row option_rows[] = {
     OPT_TYPED("session", PARAM_SESSION, "ID", take_session, NULL, "show only transactions of this session"),
     OPT_TYPED("since", PARAM_ZXID, "ZXID", command_take_zxid, &given.since,
               "show only transactions with this zxid or a higher one"),
+    OPT_NUMBER("n,lines", "N", &given.lines, 0, 999999999,
+               "show only the last N of the selected transactions; 0 shows all (default: 0)"),
+    OPT_NUMBER("tail", "N", &given.tail, 0, 999999999, "the same as --lines, but 0 shows no old transactions"),
     OPT_FLAG("f,follow", &given.following, "print new transactions until Ctrl-C"),
     OPT_SERVER("server", "TARGET", &given.server,
                "read the log of this server (default: of those with the highest zxid, the one with the longest log). "
@@ -55,18 +59,51 @@ static const struct option_row option_rows[] = {
     OPT_NUMBER("ends", "N", &given.ends, 1, 100, NULL),
     {0}};
 
+static struct log_range range_of(const struct log_options *opts)
+{
+    struct log_range range = {opts->filter, opts->above, opts->lines > 0 ? opts->lines : LOG_RANGE_ALL};
+    if (opts->tail >= 0) range.last = opts->tail;
+    return range;
+}
+
 struct log_printing {
     const struct globals *g;
     const struct txn_filter *filter;
     struct bytes out;
     int64_t shown; /* the zxid of the last transaction that was read */
+    int64_t skipped; /* the number of matching transactions that are still to be omitted */
+    struct log_snapshots snapshots;
+    int64_t shown_snapshot; /* the zxid of the last printed one, or -1 */
 };
+
+/* Programs read each line of --json as a transaction, so only the text has snapshots. */
+static void print_snapshots(struct log_printing *p, int64_t before)
+{
+    for (; !p->g->json && log_snapshots_peek(&p->snapshots) < before; p->snapshots.next++) {
+        p->shown_snapshot = log_snapshots_peek(&p->snapshots);
+        bytes_printf(&p->out, "0x%" PRIx64 "  (snapshot)\n", (uint64_t)p->shown_snapshot);
+    }
+}
+
+static void count_record(void *arg, int64_t zxid, struct slice record)
+{
+    struct log_printing *p = arg;
+    (void)zxid;
+    p->skipped += txn_matches(p->filter, record);
+}
 
 static void print_record(void *arg, int64_t zxid, struct slice record)
 {
     struct log_printing *p = arg;
     p->shown = zxid;
     if (!txn_matches(p->filter, record)) return;
+    if (p->skipped > 0) {
+        p->skipped--;
+        log_snapshots_skip(&p->snapshots, zxid);
+        return;
+    }
+
+    print_snapshots(p, zxid);
     if (p->g->json) {
         json_t *line = txn_json(record);
         talk_json(line);
@@ -138,15 +175,19 @@ static int follow(struct disk_reader *r, struct log_printing *p, const struct so
         if (last < p->shown) {
             print_rolled_back(p, last);
             p->shown = last;
+            if (p->shown_snapshot > last) p->shown_snapshot = last;
         }
 
         /* If the server has started meanwhile, the next read continues with its lock. */
         const enum disk_status status = disk_records(r, p->shown, INT64_MAX, print_record, p, why);
+        if (status == DISK_OK) print_snapshots(p, LOG_NO_SNAPSHOT);
         talk_print(&p->out);
         if (status != DISK_OK && status != DISK_CHANGED) return -1;
         disk_rest(r);
         wait_for_more(watch, &looks);
         if (!disk_refresh(r, why)) return -1;
+        log_snapshots_free(&p->snapshots);
+        p->snapshots = log_snapshots_read(r, p->shown_snapshot);
     }
 }
 
@@ -162,13 +203,24 @@ static int print_log(const struct globals *g, const struct log_options *opts, co
                       "pseudo-cluster: the log of %s may lack transactions before its snapshot at zxid 0x%" PRIx64,
                       from->name, (uint64_t)disk->covered);
 
+    /* A failure during the count occurs again during the output, which reports it. */
+    struct log_printing p = {.g = g, .filter = &opts->filter, .shown_snapshot = -1};
+    struct log_range range = range_of(opts);
+    if (range.last != LOG_RANGE_ALL) {
+        log_range_narrow(&range, r, disk->extent.last);
+        disk_records(r, range.above, INT64_MAX, count_record, &p, NULL);
+        p.skipped -= range.last;
+    }
+    p.snapshots = log_snapshots_read(r, -1);
+    log_snapshots_skip(&p.snapshots, range.above);
+
     char *why = NULL;
-    struct log_printing p = {.g = g, .filter = &opts->filter};
-    p.shown = opts->above < disk->extent.last ? opts->above : disk->extent.last;
+    p.shown = range.above < disk->extent.last ? range.above : disk->extent.last;
     bool ok = opts->following ? follow(r, &p, from, &why) == 0
-                              : disk_records(r, opts->above, INT64_MAX, print_record, &p, &why) == DISK_OK;
+                              : disk_records(r, range.above, INT64_MAX, print_record, &p, &why) == DISK_OK;
+    if (ok) print_snapshots(&p, LOG_NO_SNAPSHOT);
     talk_print(&p.out);
-    bytes_free(&p.out);
+    log_snapshots_free(&p.snapshots);
     return ok ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
 }
 
@@ -192,7 +244,7 @@ static int show_merged(const struct globals *g, const struct log_options *opts, 
 
     const int longest = disk_choose_covering(disks, all, DISK_WHOLE_LOG, 1);
     int exit = longest < 0 ? 0 : check_beginning(opts, merge->logs[longest].source, beginning_of(&disks[longest]));
-    return exit ? exit : log_columns_print(merge, opts->above, &opts->filter, g->json);
+    return exit ? exit : log_columns_print(merge, range_of(opts), g->json);
 }
 
 static int show_side_by_side(const struct globals *g, const struct log_options *opts)
@@ -218,10 +270,9 @@ static int show_side_by_side(const struct globals *g, const struct log_options *
     return exit;
 }
 
-static int run_log(const struct command *self, struct globals *g, int argc, char **argv)
+static int show_selected(struct globals *g)
 {
     int exit = EXIT_DONE;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
     if (given.since) given.above = given.since - 1;
     bool folder = given.server && source_is_folder(given.server);
     if (!folder && (exit = cluster_refuse_attached(g, "log"))) return exit;
@@ -243,25 +294,45 @@ static int run_log(const struct command *self, struct globals *g, int argc, char
     return exit;
 }
 
+static int run_log(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    char *target = NULL;
+    if (!command_parse_target(self, g, argc, argv, &target, &exit)) return exit;
+
+    if (target && given.server) {
+        exit = command_usage(self, "give either TARGET or --server");
+    } else if (target && *target == '/' && access(target, F_OK) != 0) {
+        exit = command_usage(self, "cannot find the folder %s; to select a znode, use --path", target);
+    } else {
+        if (target) given.server = target;
+        exit = show_selected(g);
+    }
+    free(target);
+    return exit;
+}
+
 const struct command cmd_log = {
     .name = "log",
-    .args = "[--path PATH] [--session ID] [--since ZXID] [--follow]",
+    .args = "[TARGET] [-n N] [--path PATH] [--since ZXID] [-f]",
     .summary = "Show the transaction log of one or all servers.",
     .help = "Prints zxid, time (UTC), session, type, path and value of each transaction. If the log begins after a "
             "purge or a snapshot transfer, standard error names the zxid. The "
-            "newest transactions may be uncommitted. Works while the server runs or is down.\n"
+            "newest transactions may be uncommitted. Works while the server runs or is down. Each snapshot has a line "
+            "at its zxid, except with --json. TARGET is short for --server TARGET.\n"
             "\n"
             "With several servers, prints each transaction once, with a column for each server. A column shows whether "
             "the transaction is in that log (+), missing (-), or before the beginning of the log (<). Different "
-            "transactions with the same zxid get separate lines (!). S marks the newest snapshot of a server. An "
+            "transactions with the same zxid get separate lines (!). S marks the servers that have a snapshot. An "
             "unreadable log (?) makes the exit code 1.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster log --path /app -f\n"
-             "  pseudo-cluster log --server all\n"
-             "  pseudo-cluster log --server 2 --since 0x100000004\n"
+             "  pseudo-cluster log all -n 10\n"
+             "  pseudo-cluster log 2 --since 0x100000004\n"
              "  pseudo-cluster log --server /backup/zookeeper\n"
              "\n"
              "Exit codes: 0 done, 1 failed, 2 usage, 4 there is no such server, or the log begins after --since.\n",
+    .operands = OPERANDS_MANY, /* without a row, because the fixtures use the option */
     .run = run_log,
 };

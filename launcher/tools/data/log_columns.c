@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
@@ -33,8 +34,9 @@ static const struct cell_style {
 
 struct log_table {
     const struct log_merge *merge;
+    struct log_snapshots snapshots[MEMBERS_MOST];
     struct bytes out;
-    bool has_cell[LOG_CELLS], has_snapshot; /* the signs that the legend must explain */
+    bool has_cell[LOG_CELLS]; /* the signs that the legend must explain */
 };
 
 static void put_heading(struct log_table *t)
@@ -51,14 +53,30 @@ static void put_row(struct log_table *t, const struct merged_txn *txn)
     for (size_t i = 0; i < t->merge->n; i++) {
         const struct merged_log *log = &t->merge->logs[i];
         enum log_cell cell = txn->cells[i];
-        bool is_snapshot = log->extent.snapshot == txn->zxid && cell != CELL_OTHER;
-        bytes_printf(&t->out, " %c%-*s", cell_styles[cell].sign, (int)strlen(log->source->name),
-                     is_snapshot ? "S" : "");
+        bytes_printf(&t->out, " %c%-*s", cell_styles[cell].sign, (int)strlen(log->source->name), "");
         t->has_cell[cell] = true;
-        t->has_snapshot |= is_snapshot;
     }
     txn_put_operation(&t->out, txn->record, (int)(t->out.len - begin));
     if (t->out.len > FLUSH_BYTES) talk_print(&t->out);
+}
+
+/* Appends a row for each zxid below `before` at which a server has a snapshot. */
+static void put_snapshots(struct log_table *t, int64_t before)
+{
+    for (;;) {
+        int64_t zxid = before;
+        for (size_t i = 0; i < t->merge->n; i++)
+            if (log_snapshots_peek(&t->snapshots[i]) < zxid) zxid = log_snapshots_peek(&t->snapshots[i]);
+        if (zxid == before) return;
+
+        bytes_printf(&t->out, "0x%-*" PRIx64 " ", ZXID_COLUMNS - 2, (uint64_t)zxid);
+        for (size_t i = 0; i < t->merge->n; i++) {
+            bool has_it = log_snapshots_peek(&t->snapshots[i]) == zxid;
+            bytes_printf(&t->out, " %c%*s", has_it ? 'S' : ' ', (int)strlen(t->merge->logs[i].source->name), "");
+            if (has_it) t->snapshots[i].next++;
+        }
+        bytes_printf(&t->out, "(snapshot)\n");
+    }
 }
 
 static void put_legend_entry(struct wrap *legend, char sign, const char *meaning)
@@ -73,20 +91,27 @@ static void put_legend(struct log_table *t)
     struct wrap legend = {.to = &t->out};
     for (size_t cell = 0; cell < LOG_CELLS; cell++)
         if (t->has_cell[cell]) put_legend_entry(&legend, cell_styles[cell].sign, cell_styles[cell].meaning);
-    if (t->has_snapshot) put_legend_entry(&legend, 'S', "newest snapshot");
     if (legend.has_word) bytes_u8(&t->out, '\n');
 }
 
-static void print_table(struct log_merge *m, const struct txn_filter *filter)
+static void print_table(struct log_merge *m, const struct log_range *range)
 {
     struct log_table table = {.merge = m};
-    struct merged_txn txn;
+    for (size_t i = 0; i < m->n; i++) {
+        table.snapshots[i] = log_snapshots_read(&m->logs[i].disk, -1);
+        log_snapshots_skip(&table.snapshots[i], range->above);
+    }
+
     put_heading(&table);
-    while (log_merge_next(m, &txn))
-        if (txn_matches(filter, txn.record)) put_row(&table, &txn);
+    for (struct merged_txn txn; log_merge_next(m, &txn);) {
+        if (!txn_matches(&range->filter, txn.record)) continue;
+        put_snapshots(&table, txn.zxid);
+        put_row(&table, &txn);
+    }
+    put_snapshots(&table, LOG_NO_SNAPSHOT);
     put_legend(&table);
     talk_print(&table.out);
-    bytes_free(&table.out);
+    for (size_t i = 0; i < m->n; i++) log_snapshots_free(&table.snapshots[i]);
 }
 
 /* --- JSON --- */
@@ -173,15 +198,49 @@ static void add_column(void *arg, const struct merged_txn *txn, bool follows_gap
     bytes_free(&text);
 }
 
+/* --- the last transactions --- */
+
+static int64_t count_matches(struct log_merge *m, const struct log_range *range)
+{
+    bool was_readable[MEMBERS_MOST] = {false};
+    for (size_t i = 0; i < m->n; i++) was_readable[i] = !m->logs[i].problem;
+
+    int64_t count = 0;
+    log_merge_seek(m, range->above);
+    for (struct merged_txn txn; log_merge_next(m, &txn);) count += txn_matches(&range->filter, txn.record);
+
+    /* The next pass must read a damaged log up to the damage, too. */
+    for (size_t i = 0; i < m->n; i++) {
+        if (!was_readable[i]) continue;
+        free(m->logs[i].problem);
+        m->logs[i].problem = NULL;
+    }
+    return count;
+}
+
+/* Moves the merge to the beginning of the range, and range->above to the last transaction that it skips. */
+static void seek_range(struct log_merge *m, struct log_range *range)
+{
+    for (const struct merged_log *log = m->logs; log < m->logs + m->n; log++)
+        if (!log->problem) log_range_narrow(range, &log->disk, log->extent.last);
+    int64_t skipped = range->last == LOG_RANGE_ALL ? 0 : count_matches(m, range) - range->last;
+
+    log_merge_seek(m, range->above);
+    for (struct merged_txn txn; skipped > 0 && log_merge_next(m, &txn);) {
+        skipped -= txn_matches(&range->filter, txn.record);
+        range->above = txn.zxid;
+    }
+}
+
 /* --- public functions --- */
 
-int log_columns_print(struct log_merge *m, int64_t above, const struct txn_filter *filter, bool as_json)
+int log_columns_print(struct log_merge *m, struct log_range range, bool as_json)
 {
-    log_merge_seek(m, above);
+    seek_range(m, &range);
     if (as_json)
-        print_lines(m, filter);
+        print_lines(m, &range.filter);
     else
-        print_table(m, filter);
+        print_table(m, &range);
 
     int exit = EXIT_DONE;
     for (const struct merged_log *log = m->logs; log < m->logs + m->n; log++)

@@ -2,12 +2,12 @@
 #ifndef LAUNCHER_LOG_COLUMNS_H
 #define LAUNCHER_LOG_COLUMNS_H
 
-#include "launcher/tools/data/txn_text.h"
+#include "launcher/tools/data/log_range.h"
 #include "launcher/znodes/log_merge.h"
 
-/* Prints each transaction above the zxid that matches the filter, as a table or as lines of JSON. Returns an exit code.
+/* Prints the transactions of the range, as a table with the snapshots or as lines of JSON. Returns an exit code.
  * If a log cannot be read, the function prints the other logs, and then the error. */
-int log_columns_print(struct log_merge *m, int64_t above, const struct txn_filter *filter, bool as_json);
+int log_columns_print(struct log_merge *m, struct log_range range, bool as_json);
 
 /* Prints one line of JSON with the last `count` transactions of each log. launcher/page/scripts/log_rows.js reads it.
  */

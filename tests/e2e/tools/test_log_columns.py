@@ -1,6 +1,8 @@
 """Tests `log` with several servers, and the ends of the logs that the page reads."""
 import contextlib
+import itertools
 import os
+import re
 import shutil
 import sqlite3
 
@@ -19,7 +21,7 @@ class Columns(data_case.Case):
         """Returns the columns of the table for each path."""
         status, out, err = self.pc(folder, "log", "--server", "all", "--path", "/")
         self.assertEqual(status, code, err)
-        return {words[5]: "".join(words[1:4]) for words in map(str.split, out.splitlines()) if words[0].startswith("0x")}
+        return {words[5]: "".join(words[1:4]) for words in map(str.split, out.splitlines()) if words[0].startswith("0x") and words[-1] != "(snapshot)"}
 
     def ends(self, folder, count):
         return self.lines(folder, "log", "--server", "all", "--ends", str(count))[0]
@@ -36,6 +38,31 @@ class Columns(data_case.Case):
         self.assertEqual([(c["path"], c["gap"], c["committed"], c["cells"][0]) for c in self.ends(folder, 2)["columns"]],
                          [("/all", True, True, "logged"), ("", False, True, "logged"), ("/three", True, True, "missing"), ("", False, True, "missing")])
 
+    def test_each_snapshot_is_at_its_place(self):
+        folder = self.after("cli create /a", "snapshot", "cli create /b", "snapshot 3", "cli create /c", "down")
+
+        def shown(*words):
+            return ",".join(re.findall(r"/[abc]|\bS\b|snapshot", self.ok(folder, "log", *words)))
+        self.assertEqual(shown("all"), "/a,S,S,S,snapshot,/b,S,snapshot,/c")
+        self.assertEqual(shown("1", "3", "--path", "/b"), "S,S,snapshot,/b,S,snapshot")
+        self.assertEqual(shown("all", "-n", "2"), "S,S,snapshot,S,snapshot,/c")
+        self.assertEqual(shown("3", "--path", "/b"), "snapshot,/b,snapshot")
+        self.assertEqual(shown("3", "-n", "2"), "snapshot,/c")
+
+        self.ok(folder, "up")
+        self.ok(folder, "save", "s")
+        self.ok(folder, "reset", "s")
+        self.assertEqual(shown("all"), "S,S,S,snapshot")
+
+    def test_the_last_transactions(self):
+        folder = self.after("cli create /a", "stop 1", "cli create /b", "cli create /c", "down")
+        for target, selection in itertools.product(("3", "all"), ((), ("--path", "/"))):
+            whole = self.lines(folder, "log", "--server", target, *selection)
+            for limit, expected in (("-n2", whole[-2:]), ("--lines=0", whole), ("--tail=99", whole), ("--tail=0", [])):
+                self.assertEqual(self.lines(folder, "log", target, limit, *selection), expected)
+        self.refused(folder, "log", "1", "--server", "2", code=2)
+        self.assertIn("--path", self.refused(folder, "log", "/no/such/folder", code=2))
+
     def test_two_histories_with_the_same_zxids(self):
         folder = self.after("cli -server 1 create /old", "stop 1", "lose-data 2,3", "cli create /new")
         old, new = self.lines(folder, "log", "--server", "all", "--path", "/")
@@ -48,6 +75,7 @@ class Columns(data_case.Case):
             db.execute("update log set sum = 1 where path = '/b'")
         shutil.rmtree(os.path.join(folder, "data/zoo2/version-2"))
         self.assertEqual(self.signs(folder, code=1), {"/a": "+-+", "/b": "?-+"})
+        self.assertEqual([t["servers"] for t in self.objects(folder, "log", "all", "--path", "/", "-n", "2", code=1)], [[1, 3], [3]])
         self.assertEqual([t["unreadable"] for t in self.objects(folder, "log", "--server", "all", "--path", "/", code=1)], [[], [1]])
 
     def test_only_the_terminal_reads_a_log_of_apache(self):
