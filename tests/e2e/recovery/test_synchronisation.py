@@ -49,7 +49,7 @@ class Discards(launcher_case.Case):
         listed = [(write["zxid"], write["type"], write.get("path")) for write in events["discarded"]["writes"]]
         self.assertEqual(events["discarded"]["transactions"], len(extra))
         self.assertEqual(listed, extra[:10] + extra[10:][-10:])
-        self.assertFalse(set(extra) & set(history(folder, 3)))
+        wait_for("their deletion, which follows a SNAP in the background", lambda: not set(extra) & set(history(folder, 3)))
         return events
 
     def test_trunc(self):
