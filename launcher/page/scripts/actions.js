@@ -24,7 +24,7 @@ const conditions = [
   (server) => server.state !== "paused",
   (server, model) => model.leader === server.id,
   (server, model) => model.servers.size > 1,
-  (server) => Object.keys(server.faults ?? {}).length > 0,
+  (server) => Object.keys(server.faults ?? {}).length > 0 || Boolean(server.damage),
   (server) => server.role === "follower",
   (server, model) => Boolean(model.cluster?.tls),
   (server, model) => Boolean(model.cluster?.kerberos),
@@ -72,7 +72,7 @@ export function searchActions(groups, text) {
 
 /** Returns the action for a command that `why` suggests, without its prefix; null if there is no button for it. */
 export function ofCommand(words) {
-  if (!mends(words)) return null;
+  if (!mends(words) || words.includes(" && ")) return null;
   const [, target] = words.split(" ");
   const servers = /^[\d,]+$/.test(target) ? ` ${target.replace(/\d+/g, "zoo$&").replaceAll(",", ", ")}` : "";
   return newAction(`${verbOf(words).buttons[0].label}${servers}`, words);

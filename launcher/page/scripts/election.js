@@ -61,36 +61,50 @@ function explain(incidents, isReplay) {
   return isElection ? { label: "Election", title: `Election of epoch ${incident.epoch}`, reason: describeWinner(incident), steps: electionSteps(incident) } : null;
 }
 
-function drawSteps(incident, { title, reason, steps, since = 0 }) {
+function drawSteps(incident, { title, reason, steps, since = 0 }, button) {
   const drawStep = ({ name, us, text }) => html("li", {}, html("b", {}, name), html("span", { class: "when" }, us === null ? "" : `+${duration(us - since)}`), html("p", {}, text));
   return [
-    html("h2", {}, `${title} `, html("time", {}, timeOfDay(new Date(incident.at)))),
+    html("div", { class: "title" }, html("h2", {}, `${title} `, html("time", {}, timeOfDay(new Date(Date.parse(incident.at) + since / 1000)))), button),
     html("p", { class: "reason" }, ...prose(reason)),
     html("ol", {}, ...steps.map(drawStep)),
   ];
 }
 
-/** Uses the compact form if the steps do not fit into the section, or if the chart needs the space. */
+const VERDICT_LEAST = 64; // the height of its title and its headline, in pixels
+
+/** Uses the compact form if the steps do not fit into the section, or if the chart needs the space. If they still do not fit, the verdict
+ * above them shrinks and scrolls, unless it reports a loss. */
 function fitSteps() {
-  const section = at("election");
+  const [section, verdict] = [at("election"), at("latest")];
+  const { scrollTop } = verdict;
+  verdict.style.maxHeight = "";
   section.classList.remove("compact");
   const isBesideChart = document.body.classList.contains("with-chart") && matchMedia("(min-width: 1180px)").matches;
   section.classList.toggle("compact", isBesideChart || section.scrollHeight > section.clientHeight);
+
+  const lacking = section.scrollHeight - section.clientHeight;
+  if (lacking > 0 && !verdict.matches(".with-loss")) verdict.style.maxHeight = `${Math.max(VERDICT_LEAST, verdict.offsetHeight - lacking)}px`;
+  verdict.scrollTop = scrollTop;
 }
 new ResizeObserver(() => requestAnimationFrame(fitSteps)).observe(at("election"), { box: "border-box" });
+new MutationObserver(fitSteps).observe(at("latest"), { childList: true });
 
 let drawn = { incident: undefined, isReplay: false, steps: [] };
 
 /** Shows the election or the recovery of an incident, or hides the section if there is none.
  * @param {Incident[]} incidents That incident and the later ones, oldest first.
- * @param {?import("./replay.js").Replay} replay */
-export function showSteps(incidents, replay) {
+ * @param {?import("./replay.js").Replay} replay
+ * @param {(incident: Incident) => void} play Starts a replay. */
+export function showSteps(incidents, replay, play) {
   const [incident] = incidents;
   const isReplay = Boolean(replay);
   if (incident !== drawn.incident || isReplay !== drawn.isReplay) {
     const content = incident && explain(incidents, isReplay);
     drawn = { incident, isReplay, steps: content?.steps ?? [] };
-    at("election").replaceChildren(...(content ? drawSteps(incident, content) : []));
+    const isRecovery = content?.label === "Recovery";
+    const button = isRecovery && !isReplay ? html("button", { type: "button", onclick: () => play(incident) }, "Replay the recovery") : null;
+    at("election").replaceChildren(...(content ? drawSteps(incident, content, button) : []));
+    at("election").classList.toggle("of-recovery", isRecovery);
     at("election").ariaLabel = content?.label ?? "Election";
     document.body.classList.toggle("with-election", Boolean(content));
     fitSteps();

@@ -22,7 +22,7 @@ function commandFor(verb, model, matches) {
 const STEPS = [
   () => "heal",
   (model) => commandFor("resume", model, ({ state }) => state === "paused"),
-  (model) => commandFor("restart", model, (server) => !runs(server)),
+  (model) => commandFor("restart", model, (server) => !runs(server) && !server.damage), // only `heal` starts a damaged server
 ];
 
 /** Returns true if all servers serve, writes are available, and no fault is active. */

@@ -1,14 +1,14 @@
 // The section "Logs": one row for each server, with the newest transactions in its files. It shows the present, also during a replay.
 import { chooseColumns, isLogged, labelOf, markSyncs, widthOf } from "./log_layout.js";
 import { runs } from "./model.js";
-import { lastSync, nameDiscarded } from "./recoveries.js";
+import { describeMode, lastSync, nameDiscarded } from "./recoveries.js";
 import { at, html, prose, read, setText, timeOfDay } from "./show.js";
 
 /** @typedef {import("./log_layout.js").Log} Log */
 /** @typedef {import("./log_layout.js").Txn} Txn */
 /** @typedef {import("./log_layout.js").Column} Column */
 /** @typedef {import("./recoveries.js").Sync} Sync */
-/** @typedef {{state: string, role: string, serving: boolean, zxid?: string, pid?: number, writes?: object[]}} Server */
+/** @typedef {{state: string, role: string, serving: boolean, zxid?: string, pid?: number, writes?: object[], damage?: {text: string}}} Server */
 /** @typedef {{leader: number, first: string, last: string}} Loss */
 /** @typedef {{servers: Map<number, Server>, leader: ?number, cluster: ?{attached?: unknown, lost_writes?: {losses: Loss[]}}}} Model */
 
@@ -18,7 +18,7 @@ const [PAUSE_MS, PAUSE_MOST_MS] = [300, 1500]; // between two readings
 const PAUSE_FACTOR = 4; // a slow reading causes a longer pause, so that the servers keep most of the processor time
 const EPOCH_COLOURS = 3;
 // Widths in pixels. A narrow section omits the zxids, which the diagram also has.
-const [NAME_WIDTH, ZXID_WIDTH, NOTE_WIDTH, SHORT_NOTE_WIDTH, NARROW, EPOCH_WORD_WIDTH] = [112, 96, 236, 64, 720, 56];
+const [NAME_WIDTH, ZXID_WIDTH, NOTE_WIDTH, SHORT_NOTE_WIDTH, NARROW, EPOCH_WORD_WIDTH] = [112, 96, 272, 64, 720, 56];
 
 /** The classes of cells that the legend explains, and their meanings. */
 const LEGEND = [["change", "write"], ["minor", "session or no change"], ["snapshot", "snapshot"], ["uncommitted", "not known to be committed"],
@@ -82,14 +82,18 @@ function drawNote(sync) {
   const discarded = nameDiscarded(sync);
   const received = [sync.mode === "SNAP" && "a snapshot", sync.transactions > 0 && sync.transactions.toLocaleString("en")].filter(Boolean).join(" and ");
   const text = [discarded && `discarded ${discarded}`, received && `received ${received}`].filter(Boolean).join(", ");
-  return html("td", { class: "note", title: `${sync.mode}: ${text}` }, html("b", {}, sync.mode), html("span", {}, ` ${text}`));
+  return html("td", { class: "note", title: `${describeMode(sync)}: ${text}` }, html("b", {}, sync.mode), html("span", {}, ` ${text}`));
 }
+
+/** Draws the reason why a server cannot load its disk.
+ * @param {{text: string}} damage */
+const drawDamage = ({ text }) => html("td", { class: "note bad", title: text }, html("span", {}, text));
 
 /** Returns the state of a server in one word, and its class.
  * @param {Server} [server] */
 function stateOf(server) {
   if (!server) return ["", ""];
-  if (!runs(server)) return ["down", "bad"];
+  if (!runs(server)) return [server.damage ? "damaged" : "down", "bad"];
   return server.serving && server.state !== "paused" ? [server.role, ""] : [server.state, "warn"];
 }
 
@@ -124,7 +128,8 @@ function drawWidth(width) {
  * @param {number} width */
 function drawTable({ logs, columns: txns }, syncs, model, width) {
   const isNarrow = width < NARROW;
-  const notes = syncs.map(drawNote);
+  const damages = logs.map(({ id }) => model.servers.get(id)?.damage);
+  const notes = damages.map((damage, row) => (damage ? drawDamage(damage) : drawNote(syncs[row])));
   const [zxidWidth, noteWidth] = isNarrow ? [0, SHORT_NOTE_WIDTH] : [ZXID_WIDTH, NOTE_WIDTH];
   const free = width - NAME_WIDTH - zxidWidth - (notes.some((note) => note.hasChildNodes()) ? noteWidth : 0);
   const columns = chooseColumns(logs, markSyncs(txns, syncs), free);
@@ -132,8 +137,9 @@ function drawTable({ logs, columns: txns }, syncs, model, width) {
   const rows = logs.map((log, row) => {
     const [state, kind] = stateOf(model.servers.get(log.id));
     const name = html("th", { scope: "row" }, `zoo${log.id} `, html("span", { class: `state ${kind}` }, state));
-    const unknown = html("td", { colspan: columns.length + 2, class: "unknown", title: log.problem }, ...prose(`unknown: ${log.problem}`));
-    const zxid = html("td", { class: "zxid" }, log.last === "0x0" ? "empty" : log.last);
+    const unknown = html("td", { colspan: columns.length + 2, class: "unknown", title: log.problem }, ...prose(damages[row]?.text ?? `unknown: ${log.problem}`));
+    const nothing = damages[row] ? "unknown" : "empty";
+    const zxid = html("td", { class: "zxid" }, log.last === "0x0" ? nothing : log.last);
     const cells = columns.map((column) => (column.txn ? drawTxn(column.txn, column.txn.cells[row], log, isLost(column.txn, logs, model)) : drawBetween(column, log)));
     return html("tr", { "data-log": log.id }, name, ...(log.problem ? [unknown] : [zxid, ...cells, notes[row]]));
   });

@@ -140,28 +140,31 @@ function holdDiagram() {
   heldUntil = performance.now() + HOLD_MS;
 }
 
-/** Returns true for an event that a replay must not hide: one of another command, or the failure of a server. */
+/** Returns true for an event that a replay must not hide: one of another command, or the failure or the start of a server. */
 function isNews({ fact, op }) {
   const isOtherCommand = Boolean(op) && !stage.replay.incident.facts.some((event) => event.op === op);
-  return isOtherCommand || ["unavailable", "exited", "lost-leader"].includes(fact);
+  return isOtherCommand || ["unavailable", "exited", "lost-leader", "started"].includes(fact);
 }
 
-/** Plays the newest incident once, if it is an election that has ended while the page was open. */
+/** Returns true if an incident has started servers, or has ended an earlier outage. Its replay would show the fault that is gone. */
+const isRepair = ({ facts, before }) => Boolean(before.ensemble.stopped_us) || facts.some(({ fact }) => fact === "started");
+
+/** Plays the newest incident once, if it is an election after a fault, and has ended while the page was open. */
 function playNewElection([newest]) {
   lastPlayed ??= newest?.over ? newest.incident : 0;
   if (!newest?.over || !hasElection(newest) || newest.incident <= lastPlayed) return;
   lastPlayed = newest.incident;
   heldUntil = 0;
-  if (mayPlay() && !model.stopped && lossesIn(newest).length === 0) stage.playOnce(newest, [...model.servers.keys()]);
+  if (mayPlay() && !model.stopped && !isRepair(newest) && lossesIn(newest).length === 0) stage.playOnce(newest, [...model.servers.keys()]);
 }
 
 /** Explains the incident of the replay, or else the last election or recovery. */
 function explainSteps() {
   const { replay } = stage;
-  if (replay) return showSteps([replay.incident], replay);
+  if (replay) return showSteps([replay.incident], replay, play);
   const isOutage = ({ writes_stopped: stopped, over }) => stopped && !over;
   const last = recent.findIndex((incident) => hasSteps(incident) || isOutage(incident));
-  showSteps(recent.slice(0, last + 1).reverse(), null);
+  showSteps(recent.slice(0, last + 1).reverse(), null, play);
 }
 
 // --- animation frames ---
@@ -354,10 +357,18 @@ async function showIncidents() {
   }
 }
 
-/** Shows the suggested commands, as buttons if possible. The button "Heal" in the header includes a plain `heal`. */
-function drawRemedies(texts) {
+/** Shows the suggested commands, as buttons if possible. The button "Heal" in the header includes a plain `heal`, which is repeated
+ * only for a damaged disk, because a user would try a start instead. */
+function drawRemedies({ remedies: texts, causes }) {
+  const omitted = causes.some(({ cause }) => cause === "damaged") ? [] : ["heal", "heal --all"];
   const actionOf = (text) => (text.startsWith(`${call} `) && !model.cluster.attached ? ofCommand(text.slice(call.length + 1)) : null);
-  return [panel.drawButtons(texts.map(actionOf).filter((action) => action && !["heal", "heal --all"].includes(action.words)), true), ...texts.filter((text) => !actionOf(text)).map((text) => command(text))];
+  return [panel.drawButtons(texts.map(actionOf).filter((action) => action && !omitted.includes(action.words)), true), ...texts.filter((text) => !actionOf(text)).map((text) => command(text))];
+}
+
+/** Draws an advice of `why`. A command at its end can lose data, so it can only be copied. */
+function drawAdvice(text) {
+  const end = Math.min(...[call, "sh -c"].map((program) => text.indexOf(`: ${program} `)).filter((index) => index >= 0));
+  return [html("p", {}, ...prose(text.slice(0, end + 1), true)), ...(end < text.length ? [command(text.slice(end + 2))] : [])];
 }
 
 /** Returns each fault once: { names, text }. Servers with the same text share an entry. A partition is listed for the ensemble, and not
@@ -379,8 +390,8 @@ async function showWhy() {
     panel.showStory(listed.map(({ text }) => text));
     const summary = why.well ? html("p", { class: "none" }, "None.") : html("p", {}, ...prose(why.summary, true));
     // The buttons come first, because a long list would push them out of a low window.
-    const [buttons, ...commands] = drawRemedies(why.remedies);
-    at("causes").replaceChildren(buttons, causes.length > 0 ? html("ul", {}, ...causes) : summary, ...commands);
+    const [buttons, ...commands] = drawRemedies(why);
+    at("causes").replaceChildren(buttons, causes.length > 0 ? html("ul", {}, ...causes) : summary, ...commands, ...why.advice.flatMap(drawAdvice));
   } catch (error) {
     if (connected && !(error instanceof Gone)) at("causes").replaceChildren(html("p", {}, error.message));
   }

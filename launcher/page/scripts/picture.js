@@ -48,7 +48,8 @@ function flightOf(model, line) {
 }
 
 /** Describes what a server does: "follower, 3 behind". */
-function roleOf({ serving, role, state, lag }, brief) {
+function roleOf({ serving, role, state, lag, damage }, brief) {
+  if (damage && !runs({ state })) return `damaged ${damage.part}`;
   const told = !serving || role === "-" ? state : role;
   return lag > 0 && !brief ? `${told}, ${lag} behind` : told;
 }

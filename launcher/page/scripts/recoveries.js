@@ -3,14 +3,19 @@ import { duration, nameServers } from "./show.js";
 
 /** @typedef {{zxid: string, type: string, path?: string, fate?: string, lost?: boolean}} Write lost: it was acknowledged, and the leader lacks it. */
 /** @typedef {{fact: string, sid: number, t: number, says?: string, state?: string, leader?: number, mode?: string, zxid?: string,
- *   epoch?: number, transactions?: number, writes?: Write[]}} Event */
+ *   epoch?: number, transactions?: number, writes?: Write[], reason?: string, verb?: string, text?: string, targets?: number[]}} Event */
 /** @typedef {{t: number, kind: string, elections: number, facts: Event[], writes: Write[]}} Incident An object of `timeline --json`. */
-/** @typedef {{mode: string, zxid: string, transactions: number, discarded: Write[]}} Sync A finished synchronisation.
- *   zxid: the last transaction that the server had then. discarded: the events list only a limited number. */
+/** @typedef {{mode: string, zxid: string, transactions: number, reason?: string, discarded: Write[], discards: number}} Sync
+ *   A finished synchronisation. zxid: the last transaction that the server had then. reason: why the leader has sent a snapshot.
+ *   discarded: the transactions that the event lists, those with a path first. discards: the number of all. */
 /** @typedef {{name: string, us: ?number, text: string}} Step us: its end since the beginning of the incident; null if it has not ended. */
 
 const WRITES_NAMED = 3;
 const SENTENCES_MOST = 4; // in one step
+
+/** The commands of `cli` for the types of transactions with another name.
+ * @type {Record<string, string>} */
+const VERBS = { create2: "create", createContainer: "create", createTTL: "create", deleteContainer: "delete", setData: "set", setACL: "setAcl" };
 
 /** @param {number} n
  * @param {string} noun */
@@ -21,20 +26,25 @@ const countOf = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : 
  * @param {string} kind */
 const firstOf = (events, kind) => events.find(({ fact }) => fact === kind);
 
+/** Returns the discarded writes of a server that could not report them, for example because it has replaced data that differ. A snapshot
+ * can contain the writes that it removes from the log, so only their loss or their fate proves that they are discarded.
+ * @param {Event[]} events
+ * @param {Incident[]} incidents */
+function provenDiscards(events, incidents) {
+  const { writes = [], mode } = firstOf(events, "truncated") ?? {};
+  const gone = incidents.flatMap((incident) => incident.writes).filter(({ fate }) => fate === "discarded");
+  return writes.filter((write) => mode === "TRUNC" || write.lost || gone.some((other) => other.zxid === write.zxid && other.path === write.path));
+}
+
 /** Returns the first synchronisation in the events of one server, or null.
  * @param {Event[]} events
  * @param {Incident[]} incidents
  * @returns {?Sync} */
 function syncOf(events, incidents) {
-  const { mode, zxid = "0x0", transactions = 0 } = firstOf(events, "synced") ?? {};
+  const { mode, zxid = "0x0", transactions = 0, reason } = firstOf(events, "synced") ?? {};
   if (!mode) return null;
-  const { writes = [], mode: cause } = firstOf(events, "truncated") ?? {};
-  if (cause === "TRUNC") return { mode, zxid, transactions, discarded: writes };
-
-  // A snapshot can contain the writes that it removes from the log, so only their loss or their fate proves that they are discarded.
-  const gone = incidents.flatMap((incident) => incident.writes).filter(({ fate }) => fate === "discarded");
-  const discarded = writes.filter((write) => write.lost || gone.some((other) => other.zxid === write.zxid && other.path === write.path));
-  return { mode, zxid, transactions, discarded };
+  const { writes = provenDiscards(events, incidents), transactions: discards = writes.length } = firstOf(events, "discarded") ?? {};
+  return { mode, zxid, transactions, reason, discards, discarded: [...writes.filter(({ path }) => path), ...writes.filter(({ path }) => !path)] };
 }
 
 /** Returns the synchronisation of a server with its present leader, or null.
@@ -46,12 +56,17 @@ export function lastSync(id, incidents) {
   return syncOf(events.slice(leaves.lastIndexOf(true) + 1), incidents);
 }
 
-/** Returns the paths of the discarded writes, such as "/a, /b, /c and more"; "" if there are none.
+/** Names the discarded transactions, such as "create /a, set /b, closeSession and 5 more"; "" if there are none.
  * @param {Sync} sync */
-export function nameDiscarded({ discarded }) {
-  const names = discarded.slice(0, WRITES_NAMED).map(({ path, type }) => path ?? type);
-  return names.join(", ") + (discarded.length > names.length ? " and more" : "");
+export function nameDiscarded({ discarded, discards }) {
+  const names = discarded.slice(0, WRITES_NAMED).map(({ path, type }) => (path ? `${VERBS[type] ?? type} ${path}` : type));
+  if (names.length === 0) return discards > 0 ? countOf(discards, "transaction") : "";
+  return names.join(", ") + (discards > names.length ? ` and ${(discards - names.length).toLocaleString("en")} more` : "");
 }
+
+/** Returns the mode of a synchronisation, with its reason if that is known.
+ * @param {Sync} sync */
+export const describeMode = ({ mode, reason }) => (reason ? `${mode}, because ${reason}` : mode);
 
 /** Returns the predicate of a sentence about a synchronisation.
  * @param {Sync} sync */
@@ -60,7 +75,7 @@ function describeSync(sync) {
   const names = nameDiscarded(sync) || (mode === "TRUNC" ? "the end of the log" : "");
   const parts = [mode === "SNAP" && "the leader's snapshot", transactions > 0 && countOf(transactions, "transaction")].filter(Boolean);
   const actions = [names && `discarded ${names}`, parts.length > 0 && `received ${parts.join(" and ")}`].filter(Boolean);
-  return `${actions.join(", and ") || "needed nothing from the leader"} (${mode})`;
+  return `${actions.join(", and ") || "needed nothing from the leader"} (${describeMode(sync)})`;
 }
 
 /** Returns the ids of the servers that an incident has started. Without a start or an election, returns those that have rejoined.
@@ -100,10 +115,11 @@ function describeServing({ state = "", epoch }) {
   return role ? `left recovery mode as ${role}` : "left recovery mode";
 }
 
-/** The steps of a recovery. fact: the event that ends the step. pending: the text until then.
- * @type {{name: string, fact: string, pending: string, describe: (event: Event, sync: ?Sync) => string}[]} */
+/** The steps of a recovery. fact: the event that ends the step. failure: the event of its failure. pending: the text until then.
+ * @type {{name: string, fact: string, failure?: string, pending: string, describe: (event: Event, sync: ?Sync) => string}[]} */
 const STEPS = [
-  { name: "Load", fact: "loaded", pending: "A server loads its snapshot, and replays its log.", describe: ({ says }) => says ?? "loaded the data" },
+  { name: "Load", fact: "loaded", failure: "load-failed", pending: "A server loads its snapshot, and replays its log.",
+    describe: ({ says }) => says ?? "loaded the data" },
   { name: "Find the leader", fact: "elected", pending: "This step needs the votes of a quorum.",
     describe: ({ sid, leader }) => (sid === leader ? "was elected" : `found a quorum that votes for zoo${leader}`) },
   { name: "Synchronise", fact: "synced", pending: "The leader sends DIFF, TRUNC or SNAP.", describe: (_, sync) => (sync ? describeSync(sync) : "received the leader's history") },
@@ -113,8 +129,19 @@ const STEPS = [
 /** Returns the predicate for the result of one server's recovery.
  * @param {Event[]} events */
 function describeResult(events) {
+  if (firstOf(events, "load-failed")) return "exited, because the data on the disk cannot be loaded";
   if (firstOf(events, "exited")) return "exited during the recovery";
   return firstOf(events, "serving") ? "started to serve clients" : "cannot serve clients yet";
+}
+
+/** Returns a sentence about the last action of `heal` before a server has loaded no data, or "".
+ * @param {Event[]} events
+ * @param {Incident} incident */
+function describeRepair(events, { facts }) {
+  const loaded = firstOf(events, "loaded");
+  if (loaded?.zxid !== "0x0") return "";
+  const repair = facts.filter(({ verb, targets, t }) => verb === "heal" && targets?.includes(loaded.sid) && t < loaded.t).at(-1);
+  return repair ? `\`heal\`: ${repair.text}.` : "";
 }
 
 /** Explains the recovery that begins in the first incident.
@@ -127,9 +154,10 @@ export function explainRecovery(incidents) {
     return { id, events, sync: syncOf(events, incidents) };
   });
 
-  const steps = STEPS.map(({ name, fact, pending, describe }) => {
+  const steps = STEPS.map(({ name, fact, failure, pending, describe }) => {
     const done = servers.flatMap(({ id, events, sync }) => events.filter((event) => event.fact === fact).slice(-1).map((event) => ({ id, t: event.t, text: describe(event, sync) })));
-    return done.length > 0 ? { name, us: Math.max(...done.map(({ t }) => t)) - incident.t, text: joinSentences(done) } : { name, us: null, text: pending };
+    const failed = servers.flatMap(({ id, events }) => events.filter((event) => event.fact === failure).map(({ says = "failed" }) => ({ id, text: says })));
+    return { name, us: done.length > 0 ? Math.max(...done.map(({ t }) => t)) - incident.t : null, text: joinSentences([...failed, ...done]) || pending };
   });
   // A step without an event is omitted if a later one has ended. For example, a leader receives no history.
   const shown = steps.filter(({ us }, i) => us !== null || steps.slice(i).every((later) => later.us === null));
@@ -141,5 +169,6 @@ export function explainRecovery(incidents) {
   const since = Math.min(...servers.map(({ events }) => events[0].t)) - incident.t;
   const took = (steps.at(-1)?.us ?? since) - since;
   const result = isComplete ? `${names} started to serve clients after ${duration(took)}.` : joinSentences(results);
-  return { title: `Recovery of ${names}`, reason: `${result} ${joinSentences(discards)}`.trim(), steps: shown, since };
+  const repairs = new Set(servers.map(({ events }) => describeRepair(events, incident)));
+  return { title: `Recovery of ${names}`, reason: [...repairs, result, joinSentences(discards)].filter(Boolean).join(" "), steps: shown, since };
 }

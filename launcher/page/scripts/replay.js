@@ -18,7 +18,8 @@ function before(incident, ids) {
 }
 
 /** How long the replay shows an event, in milliseconds. Other events are shorter. */
-const LOOK = { killed: 2500, "lost-leader": 800, vote: 1100, elected: 1500, "epoch-proposed": 1800, "epoch-acked": 1300, epoch: 1500, "sync-sent": 1200, synced: 1200, serving: 800, write: 2000 };
+const LOOK = { killed: 2500, "lost-leader": 800, vote: 1100, elected: 1500, "epoch-proposed": 1800, "epoch-acked": 1300, epoch: 1500, "sync-sent": 1200, synced: 1200, serving: 800, write: 2000,
+  loaded: 1500, "load-failed": 2500, discarded: 2500 };
 const FULL_LOOKS = 8; // more events of one kind share the time of this many, so that a large ensemble takes no longer
 const IN_TRANSIT_MS = 350; // from an event until its messages are half-way
 const END_MS = 1500; // from the last event to the end

@@ -64,7 +64,12 @@ export function showTraffic(present) {
   showButton();
   const last = series.points.at(-1);
   if (document.hidden || !last) return;
-  document.body.classList.add("with-chart"); // before the chart is measured
+
+  // The chart leaves the first screen to an incident that its clients have not seen. The classes are set before the chart is measured.
+  const isOld = Math.abs(present - last.at) > RECENT_MS * 1000; // the series can lack the incidents since then
+  const isPast = !run() && (isOld || [...series.incidents.values()].some((incident) => incident.at > last.at));
+  document.body.classList.toggle("with-chart", !isPast);
+  document.body.classList.toggle("with-past-chart", isPast);
   const to = run() ? Math.max(last.at, present) : last.at;
   const [zoom, levels] = document.body.classList.contains("presenting") ? [1.4, 5] : [1, at("chart").clientWidth < 600 ? 3 : undefined];
   const stated = series.outages.at(-1); // by the header while it lasts, and by the verdict afterwards

@@ -45,10 +45,11 @@ function statesOf({ steps, fate, kind }) {
 /** Computes the positions for a width in pixels.
  * @param {Way} way
  * @param {number} width */
-function layOut(way, width) {
+function layOut(way, width, height) {
   const servers = way.members.map(({ id }) => id);
   const ids = [servers.includes(0) ? -1 : 0, ...servers];
-  const row = ids.length <= 4 ? (width < 520 ? 66 : 88) : ids.length <= 6 ? (width < 520 ? 48 : 58) : Math.max(17, Math.floor(300 / ids.length));
+  const wanted = ids.length <= 4 ? (width < 520 ? 66 : 88) : ids.length <= 6 ? (width < 520 ? 48 : 58) : 300 / ids.length;
+  const row = Math.max(17, Math.floor(Math.min(wanted, (height - HEAD - 6) / ids.length)));
   const left = width < 520 ? 50 : row < 36 ? 104 : 88;
   const column = (width - left - 4) / way.steps.length;
   return { ids, row, left, column, width, height: HEAD + ids.length * row + 6, x: (i) => left + i * column, y: (id) => HEAD + (ids.indexOf(id) + 0.5) * row };
@@ -105,10 +106,11 @@ function drawTitle(place, i, { step, took_us: us, spent, awaited }) {
 /** Draws a way. Each column is a group with the class "step"; choose(index) is called when it is clicked.
  * @param {Way} way
  * @param {number} width
+ * @param {number} height The rows become lower to fit into it.
  * @param {(index: number) => void} choose
  * @returns {SVGElement} */
-export function drawWay(way, width, choose) {
-  const place = layOut(way, width);
+export function drawWay(way, width, height, choose) {
+  const place = layOut(way, width, height);
   const states = statesOf(way);
   const columns = way.steps.map((step, i) =>
     svg("g", { class: "step", onclick: () => choose(i) },

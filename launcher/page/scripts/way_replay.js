@@ -42,7 +42,7 @@ export class WayReplay {
     const close = html("button", { type: "button", onclick: () => this.close() }, "Live view");
     this.section = html("section", { id: "way", "aria-label": "The way of a request", hidden: true }, html("div", { class: "title" }, this.title, close), this.diagram, this.sentence, controls, this.foot);
     at("stage").after(this.section);
-    new ResizeObserver(() => this.way && this.diagram.clientWidth !== this.width && this.draw()).observe(this.diagram);
+    new ResizeObserver(() => this.way && this.measure().join() !== this.size.join() && this.draw()).observe(this.diagram);
     new MutationObserver(() => stage.replay && this.close()).observe(document.body, { attributeFilter: ["class"] });
     addEventListener("keydown", (event) => this.takeKey(event), { capture: true });
     addEventListener("keyup", (event) => event.key === " " && this.wantsKey(event) && event.preventDefault(), { capture: true });
@@ -73,9 +73,15 @@ export class WayReplay {
     document.body.classList.remove("following");
   }
 
+  /** Returns the width and the height that the diagram may have. Only a wide window limits the height. */
+  measure() {
+    const { diagram } = this;
+    return [Math.max(diagram.clientWidth, 280), getComputedStyle(diagram).contain === "size" ? diagram.clientHeight : Infinity];
+  }
+
   draw() {
-    this.width = this.diagram.clientWidth;
-    this.diagram.replaceChildren(drawWay(this.way, Math.max(this.width, 280), (index) => (this.pause(), this.seek(index))));
+    this.size = this.measure();
+    this.diagram.replaceChildren(drawWay(this.way, ...this.size, (index) => (this.pause(), this.seek(index))));
     this.seek(this.at);
   }
 

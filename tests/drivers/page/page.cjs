@@ -154,6 +154,7 @@ const scenes = {
   ...require("./page_logs.cjs"),
   ...require("./page_outage.cjs"),
   ...require("./page_reports.cjs"),
+  ...require("./page_visit.cjs"),
 
   async kill(page, old) {
     await page.emulateMedia({ reducedMotion: "reduce" }); // no replay starts, so the diagram shows the present leader
@@ -741,6 +742,7 @@ const scenes = {
     await fail("partition", alone, "partition", `${beside},${alone}`, "/", others.join());
     await page.waitForTimeout(ms);
     await fail("full-disk", 1, "disk", "1,2,3", "full");
+    await page.setViewportSize({ ...SCREEN, height: 940 }); // the chart is below the steps of the recovery
     await take("recovery", 1.5 * ms, 1);
     return { told, disturbed };
   },

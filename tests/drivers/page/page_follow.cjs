@@ -11,6 +11,7 @@ const isInWindow = (locator) =>
     return top >= 0 && left >= 0 && bottom <= innerHeight && right <= innerWidth;
   });
 
+const copiesOf = (page) => page.getByRole("region", { name: "Follow one write" }).getByRole("table");
 const killsOf = (page) => page.getByRole("region", { name: "Follow one write" }).getByRole("button", { name: /^Kill / });
 
 /** Kills the leader at one of the four moments, and waits for the result. Returns the fate on the button. */
@@ -46,7 +47,7 @@ const scenes = {
     const result = page.getByRole("region", { name: "Follow one write" });
     await look(wayOf(page).getByText(/survived, but its client got ConnectionLoss/));
     await look(result.getByText(/must read the znode/));
-    await look(page.getByRole("table"));
+    await look(copiesOf(page));
     return { read, hidden };
   },
 
@@ -59,11 +60,11 @@ const scenes = {
     const kills = [];
     for (const index of [0, 1, 2, 3]) {
       const fate = await killAt(page, index);
-      const [title, opened, table] = [await wayOf(page).getByRole("heading").innerText(), await sentenceOf(page), await page.getByRole("table").innerText()];
+      const [title, opened, table] = [await wayOf(page).getByRole("heading").innerText(), await sentenceOf(page), await copiesOf(page).innerText()];
       kills.push({ fate, title, opened, table, crash: (await sentencesBy(page, "ArrowLeft")).find((sentence) => sentence.includes("dies")) });
     }
     await buttonOf(page, "Show the write without a crash").click();
-    const healthy = { first: await sentenceOf(page), tables: await page.getByRole("table").count() };
+    const healthy = { first: await sentenceOf(page), tables: await copiesOf(page).count() };
     await page.keyboard.press("Escape");
     const live = await page.locator("#picture").isVisible();
     await buttonOf(page, "Follow").first().dispatchEvent("click"); // the list may be drawn again during a click
@@ -82,7 +83,7 @@ const scenes = {
     const title = await wayOf(page).getByRole("heading").innerText();
     const lanes = await wayOf(page).getByText(/^zoo\d+$/).and(page.locator("text")).count();
     await killAt(page, 2);
-    const rows = await page.getByRole("table").getByRole("row").count();
+    const rows = await copiesOf(page).getByRole("row").count();
     return { title, lanes, rows, overflow: await page.evaluate(() => document.documentElement.scrollWidth - innerWidth) };
   },
 

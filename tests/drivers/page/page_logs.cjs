@@ -1,5 +1,6 @@
 // Scenes for page.cjs: the rows of the logs, the steps of a recovery, and the first screen of a small laptop.
 const { execFileSync } = require("node:child_process");
+const { unreadable } = require("./unreadable.cjs");
 
 const LAPTOP = { width: 1366, height: 650 };
 
@@ -11,15 +12,6 @@ function readRows() {
     cells: [...row.querySelectorAll(".cell:not(:empty)")].map(describe),
     note: row.querySelector(".note, .unknown")?.textContent ?? "",
   }));
-}
-
-/** Runs in the page. Returns the texts of the elements that are scrolled away or covered, or whose letters are too small. */
-function unreadable(selector) {
-  return [...document.querySelectorAll(selector)].filter((node) => {
-    const { x, top, bottom, width } = node.getBoundingClientRect();
-    const isCovered = [top + 3, bottom - 3].some((y) => !(node.closest(".server") ?? node).contains(document.elementFromPoint(x + width / 2, y)));
-    return isCovered || parseFloat(getComputedStyle(node).fontSize) * (node.getScreenCTM?.().a ?? 1) < 10.5;
-  }).map((node) => node.textContent);
 }
 
 module.exports = {
@@ -54,6 +46,11 @@ module.exports = {
     return { words: await button.getAttribute("data-words") };
   },
 
+  /** Returns the command that the active faults offer for copying. */
+  async advice(page) {
+    return { command: await page.locator("#causes .command code").getAttribute("title"), buttons: await page.locator("#causes [data-words]").count() };
+  },
+
   /** Returns the label of the znodes with a quorum, and after a write and the loss of the quorum while they were out of view. */
   async dataWithoutQuorum(page, command, ...rest) {
     await page.locator("#election li").first().waitFor();
@@ -81,5 +78,6 @@ module.exports = {
     return {};
   },
 };
-// This scene does not wait for a leader.
+// These scenes do not wait for a leader.
+module.exports.advice.ready = ".server";
 module.exports.logRows.ready = ".server";

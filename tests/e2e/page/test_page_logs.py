@@ -1,7 +1,9 @@
 """Tests in a browser that the rows of the logs and the steps explain a recovery. The scenes are in page_logs.cjs."""
+import subprocess
+
 import browser
 import harness
-from ensemble import program, wait_for
+from ensemble import DEADLINE, program, wait_for
 
 MARKUP = "/<i>&lt;"
 
@@ -66,6 +68,8 @@ class Logs(browser.Browser):
         self.assertEqual(cells(seen["before"]), [["/a", "/b"], ["/a", "/b"], ["/a", f"{MARKUP} uncommitted"]])
         self.assertEqual(cells(seen["after"]), [["/a", "/b"], ["/a", "/b"], [f"{MARKUP} discarded", "S"]])
         self.assertRegex(seen["after"][2]["note"], f"^SNAP .*{MARKUP}")
+        synced, = [event for event in self.objects(folder, "timeline", "--last", "1")[0]["facts"] if event["fact"] == "synced"]
+        self.assertIn(synced["reason"], seen["steps"][2])
 
     def test_lost_write(self):
         folder = self.page(3)
@@ -85,8 +89,17 @@ class Logs(browser.Browser):
             self.ok(folder, *line.split())
         seen = self.change(folder, row(1, ".lost"), "restart 1", row(1, ".discarded"))
         self.assertIn(f"{MARKUP} discarded", seen["after"][0]["cells"])
-        self.assertRegex(seen["after"][0]["note"], f"^SNAP discarded {MARKUP}")
-        self.assertRegex("\n".join(seen["steps"]), f"Synchronise.*zoo1 discarded {MARKUP}.*SNAP")
+        self.assertRegex(seen["after"][0]["note"], f"^SNAP .*create {MARKUP}")
+        self.assertRegex("\n".join(seen["steps"]), f"Synchronise.*zoo1 discarded .*{MARKUP}.*SNAP")
+
+    def test_the_advice_for_a_damaged_majority_works(self):
+        folder = self.page(3)
+        for line in ("cli create /a", "damage 1,2 log"):
+            self.ok(folder, *line.split())
+        seen = self.see("advice")
+        self.assertEqual(seen["buttons"], 0)
+        subprocess.run(["sh", "-c", seen["command"]], env=self.env, capture_output=True, timeout=DEADLINE, check=True)
+        self.ok(folder, "cli", "get", "/a")
 
     def test_a_standalone_server_is_not_called_leader(self):
         seen = self.change(self.page(1), row(1, "th"), "restart 1", '#election li:has-text("left recovery mode")')
