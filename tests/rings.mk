@@ -6,7 +6,7 @@
 #   make check-all      all four
 # Tests for tests/support/harness.py choose their ring by a mark. Check programs and fuzz corpora are the C_TESTS. They are quick,
 # except for the SLOW_C_TESTS. This is the list of all other test programs. Programs that take long come first.
-SLOW_C_TESTS = $(filter check_powerloss check_store,$(C_TESTS))
+SLOW_C_TESTS = $(filter check_powerloss check_store check_store_damage,$(C_TESTS))
 QUICK_TESTS = \
 	tests/check_quick.py \
 	tests/bugs/check_patches.sh \

@@ -38,7 +38,6 @@ static const struct server_command verbs[] = {
     {"stop", verb_stop, "Stop the server, and wait until it has exited."},
     {"restart", verb_restart, "Stop the server, then start it."},
     {"status", verb_status, "Print the mode of the server: leader, follower, observer or standalone."},
-    {"rebuild", verb_rebuild, "Move a stopped server's data aside. The next start copies all data from the leader."},
     {"version", verb_version, "Print the version."},
     {"print-classpath", script_print_class_path,
      "Print $CLASSPATH, for scripts that expect zkServer.sh. The server ignores it."},
@@ -48,7 +47,8 @@ enum { N_VERBS = sizeof verbs / sizeof verbs[0] };
 
 static void usage(FILE *to)
 {
-    fprintf(to, "usage: zkserver [--config DIR] start|start-foreground|stop|restart|status|rebuild|version [zoo.cfg]\n"
+    fprintf(to, "usage: zkserver [--config DIR] start|start-foreground|stop|restart|status|version [zoo.cfg]\n"
+                "       zkserver [--config DIR] rebuild [zoo.cfg] [--salvage]\n"
                 "       zkserver [--config DIR] purge [zoo.cfg] [-n KEEP]\n"
                 "       zkserver [--config DIR] import [zoo.cfg] [--no-logs]\n"
                 "       zkserver --from-env [COMMAND [ARGUMENT...]]\n");
@@ -61,6 +61,8 @@ static void help(void)
            "The configuration file is zoo.cfg in DIR (default: the current folder).\n\n"
            "commands\n");
     for (size_t i = 0; i < N_VERBS; i++) printf("  %-18s%s\n", verbs[i].name, verbs[i].help);
+    printf("  %-18s%s\n", "rebuild",
+           "Move a stopped server's data aside. The next start copies all data from the leader.");
     printf("  %-18s%s\n", "purge", "Delete old snapshots and log records of a stopped server.");
     printf("  %-18s%s\n", "import", "Import the data of Apache ZooKeeper from dataDir into a stopped server.");
     printf("\noptions\n"
@@ -72,6 +74,7 @@ static void help(void)
            "--config DIR", "folder of the configuration file (default: the current folder)", "-n KEEP",
            "purge: number of snapshots to keep (default: 3)", "--no-logs",
            "import: import only the newest snapshot, without the transaction logs");
+    printf("  %-18s%s\n", "--salvage", "rebuild: keep the transactions before the damage; use it if no server is intact");
     printf("\nenvironment variables, also read from zookeeper-env.sh and java.env next to the configuration file\n"
            "  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n",
            DEPLOYMENT_FOLDER, "the same as --config", DEPLOYMENT_CONF,
@@ -142,25 +145,26 @@ static int run_purge(int argc, char **argv)
     return EXIT_CONF;
 }
 
-/* Parses [zoo.cfg] [--no-logs], in any order. */
-static int run_import(int argc, char **argv)
+/* Parses [zoo.cfg] [FLAG], in any order. */
+static int run_with_flag(const char *verb, const char *flag, int (*run)(const char *path, bool has_flag), int argc,
+                         char **argv)
 {
     const char *path = NULL;
-    bool no_logs = false, good = true;
+    bool has_flag = false, good = true;
     for (int i = 0; i < argc && good; i++) {
-        if (strcmp(argv[i], "--no-logs") == 0) {
-            no_logs = true;
+        if (strcmp(argv[i], flag) == 0) {
+            has_flag = true;
         } else {
             good = !path && *argv[i] != '-';
             path = argv[i];
         }
     }
     if (!good) {
-        fprintf(stderr, "usage: zkserver import [zoo.cfg] [--no-logs]\n");
+        fprintf(stderr, "usage: zkserver %s [zoo.cfg] [%s]\n", verb, flag);
         return EXIT_CONF;
     }
     char *whole = conf_path(path);
-    int code = verb_import(whole, no_logs);
+    int code = run(whole, has_flag);
     free(whole);
     return code;
 }
@@ -194,7 +198,7 @@ static bool is_command(const char *name)
 {
     size_t i = 0;
     while (i < N_VERBS && strcmp(verbs[i].name, name) != 0) i++;
-    return i < N_VERBS;
+    return i < N_VERBS || strcmp(name, "rebuild") == 0;
 }
 
 static int run_command(const char *name, int argc, char **argv)
@@ -205,7 +209,8 @@ static int run_command(const char *name, int argc, char **argv)
     }
     if (strcmp(name, "--version") == 0) return verb_version(NULL);
     if (strcmp(name, "purge") == 0) return run_purge(argc - 2, argv + 2);
-    if (strcmp(name, "import") == 0) return run_import(argc - 2, argv + 2);
+    if (strcmp(name, "import") == 0) return run_with_flag(name, "--no-logs", verb_import, argc - 2, argv + 2);
+    if (strcmp(name, "rebuild") == 0) return run_with_flag(name, "--salvage", verb_rebuild, argc - 2, argv + 2);
     for (size_t i = 0; i < N_VERBS && argc <= 3; i++)
         if (strcmp(verbs[i].name, name) == 0) return run_verb(&verbs[i], argc > 2 ? argv[2] : NULL);
     if (script_called()) return script_usage(argv[0]);

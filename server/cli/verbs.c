@@ -24,6 +24,7 @@
 #include "runtime/call.h"
 #include "runtime/pidfile.h"
 #include "runtime/server.h"
+#include "store/check/check.h"
 #include "store/store.h"
 
 /* --- start --- */
@@ -301,6 +302,23 @@ static int rebuild(const struct conf *c)
     return rc == 0 ? EXIT_FINISHED : EXIT_DATA_DIR;
 }
 
+static int salvage(const struct conf *c)
+{
+    char *why = NULL, *folder = NULL, *command = call_text("start", c);
+    int64_t zxid = 0;
+    int rc = store_salvage(c->data_dir, c->data_log_dir, &zxid, &folder, &why);
+    if (rc == 0)
+        printf("kept the data up to zxid 0x%" PRIx64 ", without any later write; the original files are in %s\n"
+               "start the server%s: %s\n",
+               (uint64_t)zxid, folder, c->core.standalone ? "" : " after each server that has newer data", command);
+    else
+        fprintf(stderr, "%s\n", why);
+    free(command);
+    free(folder);
+    free(why);
+    return rc == 0 ? EXIT_FINISHED : EXIT_DATA_DIR;
+}
+
 /* --- public functions --- */
 
 int verb_start_foreground(const char *path)
@@ -379,10 +397,11 @@ int verb_purge(const char *path, int keep)
     return code;
 }
 
-int verb_rebuild(const char *path)
+int verb_rebuild(const char *path, bool salvages)
 {
     struct conf c;
-    int code = read_conf(&c, path) ? rebuild(&c) : EXIT_CONF;
+    int code = EXIT_CONF;
+    if (read_conf(&c, path)) code = salvages ? salvage(&c) : rebuild(&c);
     conf_free(&c);
     return code;
 }

@@ -21,8 +21,8 @@ int verb_status(const char *path);
 /* Deletes old snapshots of a stopped server. Keeps the newest ones, and the log since the oldest of these. */
 int verb_purge(const char *path, int keep);
 /* Moves the data of a stopped member to another folder, so that the member synchronises with the others when it
- * starts. */
-int verb_rebuild(const char *path);
+ * starts. salvages: the server keeps the intact beginning of its damaged data. */
+int verb_rebuild(const char *path, bool salvages);
 /* Imports Apache ZooKeeper's data from the same folders, which are not changed. The server must be stopped and have no
  * data. no_logs: accept a snapshot without a complete log. */
 int verb_import(const char *path, bool no_logs);

@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "os/files/lock.h"
+#include "store/check/check_private.h"
 #include "store/dir.h"
 #include "store/links.h"
 #include "store/server_files.h"
@@ -127,6 +129,21 @@ void layout_unlock(struct layout_locks *locks)
     if (locks->log >= 0) close(locks->log);
     if (locks->data >= 0) close(locks->data);
     *locks = (struct layout_locks){-1, -1, -1};
+}
+
+/* If log_dir is a version-2, the server has locked that folder itself. */
+bool layout_is_used(const char *log_dir)
+{
+    char *lock = xasprintf("%s/lock", log_dir);
+    int fd = open(lock, O_RDONLY | O_CLOEXEC);
+    bool used = fd >= 0 ? flock(fd, LOCK_SH | LOCK_NB) != 0 : errno == EACCES;
+    if (fd < 0 && !used) {
+        fd = open(log_dir, O_RDONLY | O_CLOEXEC);
+        used = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    }
+    if (fd >= 0) close(fd);
+    free(lock);
+    return used;
 }
 
 /* --- a start --- */
@@ -250,6 +267,7 @@ int layout_open(const struct store_config *config, struct layout_locks *locks, c
     unsigned in_data = 0, in_log = 0;
     if (examine_folder("dataDir", data_dir, &in_data, why) != 0) return -1;
     if (are_separate && examine_folder("dataLogDir", log_dir, &in_log, why) != 0) return -1;
+    if (inspection_guard(data_dir, log_dir, why) != 0) return -1;
 
     /* A refusal comes before version-2 is created. Otherwise the next start would not find the same state. */
     struct folder_survey s;

@@ -26,6 +26,8 @@ char *layout_folder(const char *dir);
 /* Locks the existing folders of a server. The caller calls layout_unlock(), also after a failure. */
 int layout_lock(struct layout_locks *locks, const char *data_dir, const char *log_dir, char **why);
 void layout_unlock(struct layout_locks *locks);
+/* Returns whether a server has the folder of a log open. */
+bool layout_is_used(const char *log_dir);
 
 /* Creates DIR/version-2 if it is missing, without a sync. `what` is the user's name for DIR. */
 int layout_make(const char *what, const char *dir, char **why);

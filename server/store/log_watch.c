@@ -7,7 +7,6 @@
  * without an error, which log_check_end() detects. Otherwise the other files contradict the index. */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -189,32 +188,11 @@ static void tend_snapshots(struct store *s)
 
 /* --- reactions --- */
 
-/* The progress of verify_log(). */
-struct sequence {
-    int64_t last;
-    int64_t gap_after; /* -1: there is no gap */
-};
-
-static void note_record(void *arg, int64_t zxid, int64_t committed, struct slice record)
-{
-    (void)committed;
-    (void)record;
-    struct sequence *s = arg;
-    bool begins_epoch = zxid_epoch(zxid) > zxid_epoch(s->last) && zxid_counter(zxid) <= 1;
-    if (zxid != s->last + 1 && !begins_epoch && s->gap_after < 0) s->gap_after = s->last;
-    s->last = zxid;
-}
-
 /* Reads the whole log. Returns 0 if each transaction has its checksum, follows its predecessor, and the last one is
  * that of this server. Otherwise returns -1 with a line in *why. */
 static int verify_log(struct log *l, char **why)
 {
-    struct sequence found = {.last = l->base, .gap_after = -1};
-    const struct store_sink sink = {.arg = &found, .record = note_record};
-    if (log_check_end(l, why) != 0 || log_load(l, l->base, &sink, why) != 0) return -1;
-
-    if (found.gap_after < 0) return 0;
-    return fail_with(why, "it has a gap after zxid 0x%" PRIx64 "; %s", (uint64_t)found.gap_after, db_damaged());
+    return log_check_end(l, why) == 0 ? log_load(l, l->base, NULL, why) : -1;
 }
 
 /* A cleanup has deleted a part of the log. The first verification keeps a damaged log from replacing the files. The

@@ -131,6 +131,11 @@ static int empty_wal(struct log *l, char **why)
 {
     if (log_prepare_close(l, why) != 0) return -1;
 
+    /* The record must not describe a file that is written from its beginning again. */
+    synced_close(l);
+    synced_remove(l);
+    if (dir_sync(l->dir, why) != 0) return -1;
+
     int rc = sqlite3_wal_checkpoint_v2(l->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     if (rc == SQLITE_BUSY) {
         fail_with(why, "another program has an open SQLite transaction on the file");

@@ -26,6 +26,7 @@ enum { LOG_PAGE = 4096 };
  * at the beginning of the file to the next. Its header has the page size, a sequence number and the salts; each frame
  * repeats the salts. */
 enum { WAL_HEADER = 32, WAL_ROUND_AT = 8, WAL_ROUND = 16, WAL_SALTS = 8, WAL_FRAME = 24, WAL_FRAME_SALTS_AT = 8 };
+enum { WAL_PAGE_LEAST = 512, WAL_PAGE_MOST = 65536 };
 
 /* Values of the key `checkpoint` in the table meta. CHECKPOINT_BEGUN is stored from the start of a checkpoint until the
  * first commit after its end. CHECKPOINT_LAST marks the checkpoint of an orderly close. */
@@ -33,9 +34,12 @@ enum { CHECKPOINT_NONE, CHECKPOINT_BEGUN, CHECKPOINT_LAST };
 
 /* The content of wal.synced: this number of frames of this round is synced, and the file had this size. */
 struct synced {
-    uint64_t inode;
+    uint64_t inode; /* a relaxed log stores the complement, because its frames are only written */
     int64_t size, frames;
     uint8_t round[WAL_ROUND];
+    /* Format 1 ends here. */
+    uint64_t boot; /* boot_id() of a relaxed log */
+    uint64_t sum;  /* of the fields from `size` to `boot` */
 };
 
 /* A transaction as a row of the table log. */
@@ -97,7 +101,7 @@ struct log {
     bool staying;            /* log_stay() keeps a read transaction open */
     bool relaxed;            /* from struct store_config */
     int synced_fd;           /* descriptor of wal.synced, or -1 */
-    struct synced synced;    /* the content of wal.synced; frames is 0 if the next commit may begin a round */
+    struct synced synced;    /* the content of wal.synced; frames is 0 after a commit that it lacks */
     struct renewal *renewal; /* the rebuild of log.db that is in progress, or NULL */
     int renewed_at;          /* wal_pages after the last portion of the rebuild */
     struct log_watch watch;
@@ -115,14 +119,16 @@ int log_reconnect(struct log *l, char **why);
  * will not be synced. scratch is the path of a temporary file, which is deleted before the call returns. Returns 0, or
  * -1 with a line in *why. */
 int log_make(struct bytes *to, const char *scratch, bool relaxed, const struct disk_op *ops, size_t n, char **why);
-/* Passes every record above zxid to the sink, in order. Returns -1 at the first record with a wrong checksum; *why has
- * its zxid. */
+/* Passes every record above zxid to the sink, in order. Returns -1 at the first record that is invalid or missing;
+ * *why has its zxid. */
 int log_load(struct log *l, int64_t zxid, const struct store_sink *sink, char **why);
 /* Returns 0 if the files end as this server has left them. Returns 1 if another program has changed them, or -1 if they
  * cannot be read; *why then has a line. During log_stay(), it reads the state at the last commit. */
 int log_check_end(struct log *l, char **why);
 /* Puts the line for a log that another program has overwritten in *why. Returns -1. */
 int log_fail_overwritten(const struct log *l, char **why);
+/* Puts the line for a log of an unsupported format in *why. Returns -1. */
+int log_fail_format(const char *path, int64_t format, char **why);
 /* Writes the ops in one transaction. Without ops, it stores the highest committed zxid. data_dir is the folder in which
  * a truncation deletes snapshots. Returns 0, or -1 with a line in *why. */
 int log_write(struct log *l, const char *data_dir, const struct disk_op *ops, size_t n, char **why);
@@ -189,8 +195,12 @@ int log_prepare_close(struct log *l, char **why);
 
 /* --- wal.synced (wal.c) --- */
 
-/* Records that all of the write-ahead log is synced, so that the next start need not copy it. */
+/* Records that all of the write-ahead log is synced. To be called before a commit is acknowledged. */
 void synced_note(struct log *l);
+/* Does the same for the copy of wal_take_over(), when its name is durable. */
+void synced_note_copy(struct log *l);
+/* Reads the record in the folder of a log. Returns false if it is missing or invalid. */
+bool synced_read(const char *dir, struct synced *record);
 void synced_close(struct log *l);
 /* Deletes the record, so that the next start copies the write-ahead log. Any thread may call it. */
 void synced_remove(const struct log *l);
@@ -338,6 +348,7 @@ struct store {
     char *data_dir, *log_dir;
     char *snapshot_dir; /* dataDir/version-2 */
     char *warning;      /* for store_warning() */
+    int64_t snapshot;   /* the zxid of the snapshot that store_load() uses, or -1 */
     int damaged_snapshots;
     struct store_listener listener;
     struct layout_locks locks;

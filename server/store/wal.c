@@ -22,6 +22,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -30,12 +31,14 @@
 
 #include "base/cursor.h"
 #include "base/xalloc.h"
+#include "os/process/boot_id.h"
+#include "store/check/wal_check.h"
 #include "store/dir.h"
 #include "store/faults.h"
 #include "store/server_files.h"
 #include "store/store_private.h"
 
-enum { PAGE_LEAST = 512, PAGE_MOST = 65536, WRITE_MOST = 128 * 1024 - 1 /* the maximum of SQLite's VFS */ };
+enum { WRITE_MOST = 128 * 1024 - 1 /* the maximum of SQLite's VFS */ };
 
 /* Returns whether no other process has the database open. The lock that proves it excludes others until it is
  * released. */
@@ -56,7 +59,7 @@ static int copy_frames(sqlite3_file *in, sqlite3_file *out)
     if ((rc = in->pMethods->xRead(in, header, WAL_HEADER, 0)) != SQLITE_OK) return rc;
     if ((rc = out->pMethods->xWrite(out, header, WAL_HEADER, 0)) != SQLITE_OK) return rc;
     uint32_t page = be32_get(header + WAL_ROUND_AT);
-    if (page < PAGE_LEAST || page > PAGE_MOST) return SQLITE_OK; /* no valid header: SQLite ignores the file */
+    if (page < WAL_PAGE_LEAST || page > WAL_PAGE_MOST) return SQLITE_OK; /* no valid header: SQLite ignores the file */
     const int frame = WAL_FRAME + (int)page, most = WRITE_MOST / frame;
     uint8_t *frames = xmalloc((size_t)frame * (size_t)most);
     for (int n = most, good = most; rc == SQLITE_OK && good == most; at += (sqlite3_int64)good * frame) {
@@ -199,7 +202,6 @@ int log_checkpoint(struct log *l, char **why)
      * a reader still uses it; in that case the next attempt waits for some more pages. */
     l->folded = rc == SQLITE_OK && moved == all;
     l->checkpoint_at = l->wal_pages + l->tuning.checkpoint_retry;
-    l->synced.frames = 0;
     return 0;
 }
 
@@ -236,10 +238,17 @@ sqlite3_file *wal_file(const struct log *l)
 
 /* wal.synced records up to which point all syncs of the write-ahead log have succeeded. It is written after a sync
  * and is not synced itself. Its statement stays true until the write-ahead log is written again. If the file is missing
- * or outdated, the write-ahead log is copied at the next start.
+ * or outdated, the write-ahead log is copied at the next start. The record is also the evidence by which a start
+ * distinguishes damage from a torn end (check/wal_check.h).
  *
- * A relaxed log records once that this point is unknown, and deletes the record after any failure. Only another
- * relaxed server accepts such a record. */
+ * A relaxed log records the frames that it has written, and deletes the record after any failure. Only another relaxed
+ * server uses such a log without a copy. */
+
+static uint64_t sum_of_note(const struct synced *record)
+{
+    const size_t from = offsetof(struct synced, size);
+    return db_sum(DB_SUM_START, (const uint8_t *)record + from, offsetof(struct synced, sum) - from);
+}
 
 static void open_note(struct log *l)
 {
@@ -247,29 +256,61 @@ static void open_note(struct log *l)
     char *wal = xasprintf("%s-wal", l->path), *name = xasprintf("%s/" WAL_SYNCED, l->dir);
     l->synced.inode = stat(wal, &st) == 0 ? st.st_ino : 0;
     if (l->relaxed) l->synced.inode = ~l->synced.inode;
+    if (l->relaxed) l->synced.boot = boot_id();
     l->synced_fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     if (l->synced_fd >= 0 && disk_faults) disk_faults->wrote(name, NULL, 0);
     free(wal);
     free(name);
 }
 
-void synced_note(struct log *l)
+static void write_note(struct log *l, int64_t frames)
 {
     struct synced *now = &l->synced;
     sqlite3_int64 size = 0;
-    if (l->relaxed && l->synced_fd >= 0) return;
     sqlite3_file *wal = wal_file(l);
-    if (!wal || l->wal_pages == 0 || wal->pMethods->xFileSize(wal, &size) != SQLITE_OK) return;
-    if (l->wal_pages == now->frames && size == now->size) return;
+    if (!wal || frames == 0) return;
+    if (!l->relaxed && wal->pMethods->xFileSize(wal, &size) != SQLITE_OK) return;
+    if (frames == now->frames && size == now->size) return;
+
+    /* Each commit can begin a round. */
     if (l->synced_fd < 0) open_note(l);
-    bool other_round = now->frames == 0 || l->wal_pages < now->frames;
-    if (other_round && wal->pMethods->xRead(wal, now->round, WAL_ROUND, WAL_ROUND_AT) != SQLITE_OK) return;
-    now->frames = l->wal_pages;
+    if (now->frames == 0 && wal->pMethods->xRead(wal, now->round, WAL_ROUND, WAL_ROUND_AT) != SQLITE_OK) return;
+    now->frames = frames;
     now->size = size;
+    now->sum = sum_of_note(now);
     if (pwrite(l->synced_fd, now, sizeof *now, 0) != sizeof *now || !disk_faults) return;
     char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
     disk_faults->wrote(name, now, sizeof *now);
     free(name);
+}
+
+void synced_note(struct log *l)
+{
+    write_note(l, l->wal_pages);
+}
+
+void synced_note_copy(struct log *l)
+{
+    struct synced kept;
+    char *wal = xasprintf("%s-wal", l->path);
+    if (!synced_read(l->dir, &kept)) write_note(l, wal_committed_frames(wal));
+    free(wal);
+}
+
+bool synced_read(const char *dir, struct synced *record)
+{
+    *record = (struct synced){0};
+    char *name = xasprintf("%s/" WAL_SYNCED, dir);
+    int fd = open(name, O_RDONLY | O_CLOEXEC);
+    free(name);
+    if (fd < 0) return false;
+
+    ssize_t len = pread(fd, record, sizeof *record, 0);
+    close(fd);
+    bool is_format_1 = len == offsetof(struct synced, boot);
+    bool is_format_2 = len == sizeof *record && record->sum == sum_of_note(record);
+    bool is_plausible = record->frames > 0 && record->frames <= INT32_MAX && be32_get(record->round) <= WAL_PAGE_MOST;
+    return (is_format_1 || is_format_2) && is_plausible;
 }
 
 void synced_close(struct log *l)
@@ -293,9 +334,8 @@ bool synced_to_end(const struct log *l, const char *wal)
     struct synced was;
     struct stat st;
     uint8_t round[WAL_ROUND], salts[WAL_SALTS];
-    char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
-    int noted = open(name, O_RDONLY | O_CLOEXEC), fd = open(wal, O_RDONLY | O_CLOEXEC);
-    bool told = noted >= 0 && fd >= 0 && pread(noted, &was, sizeof was, 0) == sizeof was && fstat(fd, &st) == 0;
+    int fd = open(wal, O_RDONLY | O_CLOEXEC);
+    bool told = fd >= 0 && synced_read(l->dir, &was) && fstat(fd, &st) == 0;
     bool relaxed = told && l->relaxed && st.st_ino == ~was.inode;
     bool same = told && st.st_ino == was.inode && st.st_size == was.size &&
                 pread(fd, round, WAL_ROUND, WAL_ROUND_AT) == WAL_ROUND && memcmp(round, was.round, WAL_ROUND) == 0;
@@ -305,8 +345,6 @@ bool synced_to_end(const struct log *l, const char *wal)
         bool continues = n == WAL_SALTS && memcmp(salts, round + WAL_ROUND - WAL_SALTS, WAL_SALTS) == 0;
         same = n >= 0 && !continues;
     }
-    if (noted >= 0) close(noted);
     if (fd >= 0) close(fd);
-    free(name);
     return same || relaxed;
 }

@@ -1,0 +1,224 @@
+/* Verifies the frames of a write-ahead log: https://www.sqlite.org/fileformat2.html#walformat. */
+#include "store/check/wal_check.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cursor.h"
+#include "base/xalloc.h"
+#include "os/process/boot_id.h"
+#include "store/server_files.h"
+#include "store/store_private.h"
+
+enum {
+    WAL_MAGIC = 0x377f0682, /* the lowest bit is set if the checksums read big-endian words */
+    HEADER_SALTS_AT = 16,
+    HEADER_SUM_AT = 24,
+    FRAME_COMMIT_AT = 4,
+    FRAME_SUM_AT = 16
+};
+
+struct wal_scan {
+    int fd;
+    int error; /* the errno value of a failed call */
+    uint8_t header[WAL_HEADER];
+    size_t frame_size; /* 0: the header is invalid */
+    uint8_t *frame;
+    uint32_t sum[2];
+    int64_t valid, committed; /* the number of valid frames, and of those up to the last commit */
+};
+
+/* --- frames --- */
+
+/* Returns whether the file has these bytes. Missing bytes are read as zeros. */
+static bool read_at(struct wal_scan *s, uint8_t *to, size_t len, int64_t at)
+{
+    size_t done = 0;
+    while (done < len && s->error == 0) {
+        ssize_t n = pread(s->fd, to + done, len - done, at + (int64_t)done);
+        if (n == 0) break;
+        if (n < 0 && errno != EINTR) s->error = errno;
+        if (n > 0) done += (size_t)n;
+    }
+    memset(to + done, 0, len - done);
+    return done == len;
+}
+
+static int64_t frame_offset(size_t frame_size, int64_t index)
+{
+    return WAL_HEADER + index * (int64_t)frame_size;
+}
+
+static bool read_frame(struct wal_scan *s, int64_t index)
+{
+    return read_at(s, s->frame, s->frame_size, frame_offset(s->frame_size, index));
+}
+
+static uint32_t word_at(const uint8_t *p, bool is_big_endian)
+{
+    return is_big_endian ? be32_get(p) : p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
+}
+
+static void add_to_sum(struct wal_scan *s, const uint8_t *p, size_t len)
+{
+    bool is_big_endian = be32_get(s->header) & 1;
+    uint32_t a = s->sum[0], b = s->sum[1];
+    for (size_t at = 0; at < len; at += 8) {
+        a += word_at(p + at, is_big_endian) + b;
+        b += word_at(p + at + 4, is_big_endian) + a;
+    }
+    s->sum[0] = a;
+    s->sum[1] = b;
+}
+
+static bool has_sum(const struct wal_scan *s, const uint8_t *stored)
+{
+    return be32_get(stored) == s->sum[0] && be32_get(stored + 4) == s->sum[1];
+}
+
+static bool is_of_round(const struct wal_scan *s)
+{
+    return memcmp(s->frame + WAL_FRAME_SALTS_AT, s->header + HEADER_SALTS_AT, WAL_SALTS) == 0;
+}
+
+static bool read_header(struct wal_scan *s)
+{
+    if (!read_at(s, s->header, WAL_HEADER, 0)) return false;
+
+    uint32_t page = be32_get(s->header + WAL_ROUND_AT);
+    bool is_page_size = page >= WAL_PAGE_LEAST && page <= WAL_PAGE_MOST && (page & (page - 1)) == 0;
+    add_to_sum(s, s->header, HEADER_SUM_AT);
+    if ((be32_get(s->header) & ~1U) != WAL_MAGIC || !is_page_size || !has_sum(s, s->header + HEADER_SUM_AT))
+        return false;
+
+    s->frame_size = WAL_FRAME + page;
+    s->frame = xmalloc(s->frame_size);
+    return true;
+}
+
+/* Reads up to the first invalid frame, which stays in s->frame. */
+static void scan_open(struct wal_scan *s, const char *path)
+{
+    *s = (struct wal_scan){.fd = open(path, O_RDONLY | O_CLOEXEC)};
+    if (s->fd < 0) s->error = errno;
+    if (s->fd < 0 || !read_header(s)) return;
+
+    while (read_frame(s, s->valid) && is_of_round(s)) {
+        add_to_sum(s, s->frame, WAL_FRAME_SALTS_AT);
+        add_to_sum(s, s->frame + WAL_FRAME, s->frame_size - WAL_FRAME);
+        if (!has_sum(s, s->frame + FRAME_SUM_AT)) return;
+        s->valid++;
+        if (be32_get(s->frame + FRAME_COMMIT_AT) != 0) s->committed = s->valid;
+    }
+}
+
+static void scan_close(struct wal_scan *s)
+{
+    if (s->fd >= 0) close(s->fd);
+    free(s->frame);
+}
+
+/* --- a backup that was copied over the files --- */
+
+/* Returns whether the frame has only the zeros of log_prefill(), or belongs to an earlier round. Each round increments
+ * the first salt, and chooses the second one at random. */
+static bool is_unwritten(const struct wal_scan *s)
+{
+    enum { ROUNDS = 1 << 16 };
+    const uint8_t *salts = s->frame + WAL_FRAME_SALTS_AT, *present = s->header + HEADER_SALTS_AT;
+    uint32_t age = be32_get(present) - be32_get(salts);
+    if (age > 0 && age < ROUNDS && be32_get(salts + 4) != be32_get(present + 4)) return true;
+    return s->frame[0] == 0 && memcmp(s->frame, s->frame + 1, s->frame_size - 1) == 0;
+}
+
+static int stat_in(const char *folder, const char *name, struct stat *st)
+{
+    char *path = xasprintf("%s/%s", folder, name);
+    int rc = stat(path, st);
+    free(path);
+    return rc;
+}
+
+static int64_t changed_ns(const char *folder, const char *name)
+{
+    struct stat st;
+    if (stat_in(folder, name, &st) != 0) return 0;
+#ifdef __APPLE__
+    return st.st_ctime * INT64_C(1000000000) + st.st_ctimespec.tv_nsec;
+#else
+    return st.st_ctime * INT64_C(1000000000) + st.st_ctim.tv_nsec;
+#endif
+}
+
+/* `cp` keeps the inode, so wal.synced seems to describe a restored file. An earlier state of the file ends at a commit,
+ * or has only unused space after it. Zeros can be damage, so they count only if the database was overwritten too. */
+static bool is_earlier_state(struct wal_scan *s, const char *folder, int64_t size, int64_t recorded)
+{
+    if (s->committed == 0 || s->valid != s->committed) return false;
+    if (size == frame_offset(s->frame_size, s->committed)) return true;
+    if (changed_ns(folder, LOG_FILE) <= changed_ns(folder, WAL_SYNCED)) return false;
+
+    for (int64_t i = s->committed; i < recorded && frame_offset(s->frame_size, i) < size; i++) {
+        bool is_cut = !read_frame(s, i) && i == s->committed;
+        if (is_cut || !is_unwritten(s)) return false;
+    }
+    return true;
+}
+
+/* --- the verdict --- */
+
+/* Returns the name of the file that the record describes, or NULL. The sqlite3 shell moves the valid frames into the
+ * database and deletes the write-ahead log, but leaves its second name. The record of a relaxed log describes only the
+ * cache of the system, so it ends with the boot. */
+static const char *find_recorded(const char *folder, const struct synced *record, struct stat *st)
+{
+    static const char *const names[] = {LOG_FILE "-wal", WAL_LINK};
+    if (stat_in(folder, LOG_FILE, st) != 0) return NULL;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (stat_in(folder, names[i], st) != 0 || st->st_size == 0) continue;
+        bool is_cached = st->st_ino == ~record->inode && record->boot != 0 && record->boot == boot_id();
+        if (st->st_ino == record->inode || is_cached) return names[i];
+    }
+    return NULL;
+}
+
+struct wal_finding wal_check(const char *folder)
+{
+    struct synced record;
+    struct stat st;
+    struct wal_finding found = {.name = synced_read(folder, &record) ? find_recorded(folder, &record, &st) : NULL};
+    if (!found.name) return found;
+
+    struct wal_scan s;
+    char *path = xasprintf("%s/%s", folder, found.name);
+    scan_open(&s, path);
+    free(path);
+
+    if (s.frame_size == 0) {
+        found.health = STORE_DAMAGED;
+    } else if (memcmp(s.header + WAL_ROUND_AT, record.round, WAL_ROUND) == 0) {
+        found.valid_end = frame_offset(s.frame_size, s.valid);
+        found.durable_end = frame_offset(s.frame_size, record.frames);
+        if (s.valid > s.committed || is_of_round(&s)) found.health = STORE_TORN;
+        if (s.committed < record.frames && !is_earlier_state(&s, folder, st.st_size, record.frames))
+            found.health = STORE_DAMAGED;
+    }
+
+    found.error = s.error;
+    if (s.error != 0) found.health = STORE_UNKNOWN;
+    scan_close(&s);
+    return found;
+}
+
+int64_t wal_committed_frames(const char *path)
+{
+    struct wal_scan s;
+    scan_open(&s, path);
+    scan_close(&s);
+    return s.error == 0 ? s.committed : 0;
+}
