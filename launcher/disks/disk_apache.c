@@ -11,6 +11,7 @@
 #include "launcher/terminal/progress.h"
 #include "store/apache/apache_dir.h"
 #include "store/apache/apache_files.h"
+#include "store/check/check.h"
 #include "wire/proto.h"
 
 struct apache_disk {
@@ -84,7 +85,7 @@ static enum disk_status next(const struct disk_reader *d, int64_t *zxid, struct 
 
     /* A snapshot transfer leaves a gap. In a folder with only logs, any gap may have this cause. */
     bool may_skip = a->snapshots.n == 0 || *zxid - 1 <= d->summary.covered;
-    if (!may_skip && !zxid_may_follow(a->passed, *zxid)) {
+    if (!may_skip && !log_follows(a->passed, *zxid)) {
         fail_with(why,
                   "the logs in %s lack the transactions between 0x%" PRIx64 " and 0x%" PRIx64
                   "; restore the files from a backup, or read another member",

@@ -7,6 +7,7 @@
 #include "control/ledger.h"
 #include "launcher/disks/disk_backend.h"
 #include "launcher/terminal/progress.h"
+#include "store/check/check.h"
 #include "store/layout.h"
 #include "store/reader.h"
 #include "tree/tree.h"
@@ -168,10 +169,14 @@ static enum disk_status check(const struct disk_reader *d, enum disk_use use, ch
     /* A running server has checked its files at its start. */
     if (use == DISK_TO_SHOW || reader_is_shared(d->files)) return DISK_OK;
 
-    struct disk_tree result = {0};
-    const enum disk_status status = read_tree(d, DISK_NEWEST, NULL, &result, why);
-    if (result.tree) tree_free(result.tree);
-    return status;
+    struct store_verdict verdict;
+    store_check(d->place.data_dir, d->place.log_dir, &verdict);
+    enum disk_status status = DISK_OK;
+    if (verdict.health == STORE_DAMAGED) status = DISK_DAMAGED;
+    if (verdict.health == STORE_UNKNOWN) status = DISK_UNREADABLE;
+    if (status != DISK_OK) fail_with(why, "%s", verdict.line);
+    store_verdict_clear(&verdict);
+    return status != DISK_OK && reader_detect_change(d->files, why) ? DISK_CHANGED : status;
 }
 
 const struct disk_backend disk_backend_sqlite = {

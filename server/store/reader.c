@@ -6,12 +6,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "os/files/mapped.h"
+#include "store/check/wal_check.h"
 #include "store/dir.h"
 #include "store/store_private.h"
 
@@ -86,21 +86,6 @@ static bool is_shareable(const char *log_dir)
     return is;
 }
 
-/* Returns whether a server has the folder open. If log_dir is a version-2, the server has locked that folder itself. */
-static bool is_used(const char *log_dir)
-{
-    char *lock = xasprintf("%s/lock", log_dir);
-    int fd = open(lock, O_RDONLY | O_CLOEXEC);
-    bool used = fd >= 0 ? flock(fd, LOCK_SH | LOCK_NB) != 0 : errno == EACCES;
-    if (fd < 0 && !used) {
-        fd = open(log_dir, O_RDONLY | O_CLOEXEC);
-        used = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    }
-    if (fd >= 0) close(fd);
-    free(lock);
-    return used;
-}
-
 /* Finds the files, which the start of a server may have moved. Returns 0, or -1 with a line in *why. */
 static int locate(struct store_reader *r, char **why)
 {
@@ -113,13 +98,25 @@ static int locate(struct store_reader *r, char **why)
     return 0;
 }
 
+/* SQLite takes a damaged frame for the end of the log. This check reads only the frames that SQLite reads anyway. */
+static void check_end(struct store_reader *r)
+{
+    char *folder = xstrdup(r->path), *slash = strrchr(folder, '/');
+    if (slash) *slash = '\0';
+    const struct wal_finding found = wal_check(folder);
+    if (found.health == STORE_DAMAGED)
+        fail_with(&r->end_damage, "%s/%s: the newest transactions cannot be read; %s", folder, found.name,
+                  db_damaged());
+    free(folder);
+}
+
 /* Opens log.db. The folder of a server that is not running stays unchanged: with the option `immutable`, SQLite creates
  * no files in it. */
 static sqlite3 *open_log(struct store_reader *r, char **why)
 {
     free(r->end_damage);
     r->end_damage = NULL;
-    r->shared = is_used(r->log_dir);
+    r->shared = layout_is_used(r->log_dir);
     if (r->shared && !is_shareable(r->log_dir)) {
         fail_with(why,
                   "%s: this file system cannot share memory between processes, so the data of a running server cannot "
@@ -130,6 +127,7 @@ static sqlite3 *open_log(struct store_reader *r, char **why)
     if (r->shared) return keeping_wal(db_open(r->path, SQLITE_OPEN_READONLY, why));
 
     read_stamps(r, r->stamps);
+    check_end(r);
     int64_t wal_size;
     char *wal = xasprintf("%s-wal", r->path);
     int rc = dir_file_size(wal, &wal_size, why);
@@ -159,7 +157,7 @@ bool reader_detect_change(const struct store_reader *r, char **why)
 
     struct file_stamp now[2];
     read_stamps(r, now);
-    bool has_changed = memcmp(now, r->stamps, sizeof now) != 0 || is_used(r->log_dir);
+    bool has_changed = memcmp(now, r->stamps, sizeof now) != 0 || layout_is_used(r->log_dir);
     if (has_changed) fail_with(why, "%s " DISK_CHANGED_TEXT, r->path);
     return has_changed;
 }
@@ -299,7 +297,7 @@ static int check_predecessor(struct store_reader *r, int64_t zxid, char **why)
     int rc = db_number(r->db, sql, 0, &previous, "read the log", why);
     free(sql);
     if (previous < r->extent.base) previous = r->extent.base;
-    if (rc != 0 || zxid_may_follow(previous, zxid)) return rc;
+    if (rc != 0 || log_follows(previous, zxid)) return rc;
 
     r->has_seen_damage = true;
     return fail_with(why,

@@ -3,7 +3,6 @@
 #define STORE_READING_H
 
 #include "base/slice.h"
-#include "wire/proto.h"
 
 enum disk_status {
     DISK_OK,
@@ -29,11 +28,5 @@ struct store_extent {
 };
 
 typedef void reader_record_fn(void *arg, int64_t zxid, struct slice record);
-
-/* An epoch can begin with any counter. */
-static inline bool zxid_may_follow(int64_t previous, int64_t zxid)
-{
-    return previous == 0 || zxid == previous + 1 || zxid_epoch(zxid) > zxid_epoch(previous);
-}
 
 #endif

@@ -15,6 +15,17 @@ def version_2(folder, server):
     return pathlib.Path(folder, "data", f"zoo{server}", "version-2")
 
 
+def content(folder, server):
+    return {path.name: path.read_bytes() for path in version_2(folder, server).iterdir()}
+
+
+def damage_wal(folder, server):
+    """Damages the frame with the path /last, which SQLite then drops without an error."""
+    with open(version_2(folder, server) / "log.sqlite-wal", "r+b") as f:
+        f.seek(f.read().index(b"/last"))
+        f.write(b"?")
+
+
 def delete_row(folder, server, path):
     with contextlib.closing(sqlite3.connect(version_2(folder, server) / "log.sqlite")) as db, db:
         db.execute("delete from log where path = ?", (path,))
@@ -79,6 +90,19 @@ class Choice(Case):
 
 
 class Copies(Case):
+    def test_a_damaged_disk_is_not_a_shorter_one(self):
+        folder = self.after("cli -server 1 create /first", "stop 1", "cli create /last", "kill 2,3", "down")
+        damage_wal(folder, 2)
+        self.assertEqual(self.lines(folder, "save", "whole")[0]["from"], "zoo3")
+
+        damage_wal(folder, 3)
+        before = content(folder, 3)
+        named = str(version_2(folder, 3).parent)
+        for command in (("save", "short"), ("export", "-"), ("export", "-", "--server", named), ("log", "--server", "3"),
+                        ("tree", "--server", "3"), ("up", "1")):
+            self.assertIn("log.sqlite-wal", self.refused(folder, *command, code=1))
+        self.assertEqual(content(folder, 3), before)
+
     def test_a_gap_below_a_snapshot_reaches_no_other_server(self):
         folder = self.after("cli create /first", "cli create /last", "snapshot all", "down")
         delete_row(folder, 1, "/first")

@@ -235,6 +235,30 @@ TEST_LOOP(a_log_without_a_header_has_no_end, 0, FORMATS)
 
 CASE("one engine", setup, teardown)
 
+/* The offsets lie in the header and in the first frame. */
+TEST_LOOP(a_damaged_write_ahead_log_is_reported_and_kept, 0, 2)
+{
+    fill();
+    struct store *s = open_store();
+    append_now(s, 9);
+    synced_note(&s->log);
+    s->log.sound = false;
+    store_close(s);
+    bytes_clear(&said);
+    int fd = open(OWN_LOG "-wal", O_WRONLY);
+    ck_assert_int_eq(pwrite(fd, "damage", 6, _i ? 100 : 0), 6);
+    close(fd);
+    const uint64_t before = sum_of_files();
+
+    struct disk_reader d;
+    ck_assert(disk_open(&d, here(), DISK_UNBOUNDED, &why) && d.summary.status == DISK_DAMAGED);
+    ck_assert_int_eq(disk_find(&d, 9, ledger_txn_id(txn_at(9))), PRESENCE_UNKNOWN);
+    ck_assert_str_eq(read_range(&d, 6, INT64_MAX), "7 8 DAMAGED");
+    ck_assert_str_eq(read_whole(&d), "5 DAMAGED DAMAGED DAMAGED");
+    disk_close(&d);
+    ck_assert(sum_of_files() == before);
+}
+
 TEST(a_snapshot_transfer_leaves_a_gap_in_the_logs_of_apache)
 {
     write_apache((struct content){.last = 2});
