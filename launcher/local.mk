@@ -11,7 +11,7 @@ LAUNCHER_LIBS = $(LAUNCHER_ARCHIVES) $(SECURE_LIBS) $(LIBEVENT_LIBS) $(JANSSON_L
 pseudo_cluster_LDADD = $(LAUNCHER_ARCHIVES) $(SECURE_ARCHIVES) $(BUILT_IN_LIBS) $(FIRST_LIBS) $(LAUNCHER_LIBS)
 
 # The faults in the order of the help. launcher/cluster/faults/NAME.c contains fault_NAME. at_step is a fault without a command.
-FAULTS = kill stop start restart lose_data pause resume partition isolate slow slow_clients drop_clients drop_links drop_name
+FAULTS = kill stop start restart lose_data damage pause resume partition isolate slow slow_clients drop_clients drop_links drop_name
 FAULTS += drop_request drop_reply drop_event delay_write disk clock certificate kerberos expire stepdown heal
 launcher/cluster/faults/list.c: launcher/local.mk
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && { \
@@ -22,7 +22,7 @@ launcher/cluster/faults/list.c: launcher/local.mk
 	    echo '    &verb_add, &verb_remove, &verb_snapshot, NULL};'; } >$@.part && mv $@.part $@
 
 # The requests that the supervisor carries out. launcher/supervisor/ops/ops_NAME.c contains NAME_ops.
-OPS = certificate client cluster committed data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
+OPS = certificate client cluster committed damage data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
 OPS += partition pause requests restart rolling snapshot start step traffic up usage
 launcher/supervisor/ops/list.c: launcher/local.mk
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && { \

@@ -11,6 +11,7 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/history/why/damage_remedy.h"
 #include "launcher/history/why/return.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
@@ -46,6 +47,10 @@ static void put_remedy(struct bytes *b, const json_t *end, const struct cluster 
     const struct votes votes = votes_of(end);
     json_t *status = control_status(c);
     const struct cluster_status cluster = cluster_status_of(status);
+    if (damage_remedy_put(b, &cluster, c->call)) {
+        json_decref(status);
+        return;
+    }
     if (return_abandoned(&cluster) || return_restores(&cluster)) {
         advice_put_line(b, "find out how to keep the data", advice_new(c->call, "why"));
         json_decref(status);
@@ -166,6 +171,16 @@ static bool is_copy_at_risk(const json_t *end)
     return false;
 }
 
+static bool has_damage(const json_t *end, enum server_state state)
+{
+    const json_t *servers = FIELD(end, result_line, servers);
+    for (size_t i = 0; i < json_array_size(servers); i++) {
+        const json_t *v = json_array_get(servers, i);
+        if (FIELD(v, status_server, damage) && server_state_parse(FIELD(v, result_server, state)) == state) return true;
+    }
+    return false;
+}
+
 /* Appends the servers that are in the state, if any, and the command line of the verb for them. */
 static void put_still(struct bytes *b, const json_t *end, enum server_state state, const char *verb, const char *call)
 {
@@ -179,6 +194,11 @@ static void put_still(struct bytes *b, const json_t *end, enum server_state stat
     /* `why` can still undo the loss, but a start leaves the lost writes only in damaged-N. */
     if (is_copy_at_risk(end)) {
         advice_put_line(b, "find out how to keep the data", advice_new(call, "why"));
+        return;
+    }
+
+    if (has_damage(end, state)) {
+        advice_put_line(b, "find out how to repair the damaged data", advice_new(call, "why"));
         return;
     }
 
@@ -211,7 +231,8 @@ static void put_absent(struct bytes *b, const struct fault *f, const json_t *end
 static void put_result(struct bytes *b, enum fault_result shows, const json_t *end, const struct cluster *c)
 {
     switch (shows) {
-    case SHOWS_NOTE: break;
+    case SHOWS_NOTE:
+    case SHOWS_ADVICE: break;
     case SHOWS_WRITES: put_writes(b, end, c); break;
     case SHOWS_DETECTION: put_paused(b, end, c); break;
     case SHOWS_ROLES: put_again(b, end, c); break;
@@ -243,12 +264,14 @@ void fault_result_put(struct bytes *b, const char *verb, const json_t *end, cons
     const char *note = FIELD(end, result_line, note);
     const struct fault *f = fault_find(verb);
     struct bytes result = {0};
+    bool ends_with_note = f && f->shows == SHOWS_ADVICE;
+    if (ends_with_note) put_unavailable(&result, end);
     if (*note)
         bytes_printf(&result, "%s\n", note);
     else if (f)
         put_result(&result, f->shows, end, c);
 
-    put_unavailable(&result, end);
+    if (!ends_with_note) put_unavailable(&result, end);
     if (f && f->lists_absent) put_absent(&result, f, end, c);
     put_lasts(&result, for_ms);
 

@@ -82,7 +82,7 @@ static const struct {
 };
 
 /* A similar spelling is no reason to suggest one of these commands, because they delete data. */
-static const char deleting_commands[] = "remove reset lose-data import";
+static const char deleting_commands[] = "remove reset lose-data damage import";
 
 static bool is_among(const char *word, const char *patterns)
 {

@@ -11,6 +11,7 @@
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/security/security.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/strays.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
@@ -201,9 +202,13 @@ static void put_server_table(struct bytes *out, const struct cluster_status *clu
 void servers_put(struct bytes *out, const struct cluster_status *cluster)
 {
     put_server_table(out, cluster);
-    servers_each(server, cluster)
-        if (*server->last_words)
+    servers_each(server, cluster) {
+        if (server_has_further_error(server))
             bytes_printf(out, "\n%s %s: %s\n", server->name, server->state_text, server->last_words);
+        if (server->damage)
+            bytes_printf(out, "\n%s does not start: %s\n  %s\n", server->name,
+                         FIELD(server->damage, status_damage, text), FIELD(server->damage, status_damage, file));
+    }
 
     struct bytes groups = {0};
     votes_put_groups(&groups, &cluster->votes, "  ");

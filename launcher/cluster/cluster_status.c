@@ -6,9 +6,9 @@
 const char *obstacle_name(enum obstacle obstacle)
 {
     static const char *const names[OBSTACLES] = {
-        [OBSTACLE_NONE] = "",          [OBSTACLE_SETTINGS] = "settings", [OBSTACLE_LOCKED] = "locked",
-        [OBSTACLE_FOLDER] = "folder",  [OBSTACLE_DAMAGED] = "damaged",   [OBSTACLE_MISSING] = "missing",
-        [OBSTACLE_PROGRAM] = "program"};
+        [OBSTACLE_NONE] = "",           [OBSTACLE_SETTINGS] = "settings",    [OBSTACLE_LOCKED] = "locked",
+        [OBSTACLE_FOLDER] = "folder",   [OBSTACLE_DAMAGED] = "damaged",      [OBSTACLE_MISSING] = "missing",
+        [OBSTACLE_PROGRAM] = "program", [OBSTACLE_UNREADABLE] = "unreadable"};
     return names[obstacle];
 }
 
@@ -57,6 +57,7 @@ static struct server_status server_status_of(const json_t *row)
         .signal = FIELD(row, status_server, signal),
         .last_words = FIELD(row, status_server, last),
         .obstacle = obstacle_named(FIELD(row, status_server, obstacle)),
+        .damage = FIELD(row, status_server, damage),
 
         .faults = FIELD(row, status_server, faults),
         .weak = FIELD(row, status_server, weak),
@@ -140,6 +141,11 @@ bool server_is_gone(const struct server_status *server)
     case SERVER_PAUSED: return true;
     default: return false;
     }
+}
+
+bool server_has_further_error(const struct server_status *server)
+{
+    return *server->last_words && (!server->damage || strcmp(server->engine, "apache") == 0);
 }
 
 bool cluster_follows_another(const struct cluster_status *s)

@@ -20,8 +20,9 @@ enum obstacle {
     OBSTACLE_LOCKED, /* another server uses its dataDir */
     OBSTACLE_FOLDER, /* its dataDir is not writable, or belongs to another server or engine */
     OBSTACLE_DAMAGED,
-    OBSTACLE_MISSING, /* its data were moved or deleted while it ran, and no leader has a copy */
-    OBSTACLE_PROGRAM, /* zkserver has been moved or deleted since the start of the supervisor */
+    OBSTACLE_UNREADABLE, /* it cannot load its data, but no damage is proven */
+    OBSTACLE_MISSING,    /* its data were moved or deleted while it ran, and no leader has a copy */
+    OBSTACLE_PROGRAM,    /* zkserver has been moved or deleted since the start of the supervisor */
     OBSTACLES
 };
 const char *obstacle_name(enum obstacle obstacle);
@@ -54,6 +55,7 @@ struct server_status {
     int exit; /* -1: it has no exit code */
     const char *signal, *last_words;
     enum obstacle obstacle;
+    const json_t *damage; /* a struct status_damage with OBSTACLE_DAMAGED, else NULL */
 
     const json_t *faults; /* an object, for faults/fault.h */
     const json_t *weak;   /* the names of its weak guarantees */
@@ -109,6 +111,8 @@ bool server_has_role(const struct server_status *server);
 bool server_is_down(const struct server_status *server);
 /* Returns true if the server has no running process, or a paused one. */
 bool server_is_gone(const struct server_status *server);
+/* Returns true if the server has an error message that does not only repeat its `damage`. */
+bool server_has_further_error(const struct server_status *server);
 /* Returns true if the ensemble is attached, and its leader is not one of the attached servers. */
 bool cluster_follows_another(const struct cluster_status *s);
 

@@ -36,6 +36,14 @@ struct status_server {
     int64_t id, group, weight, quorum, election, pid, leader, vote, epoch, reach, exit;
     struct hex zxid;
     json_t *faults, *brief, *weak, *undo, *writes;
+    json_t *damage;
+};
+
+/* The field `damage` of a server. */
+struct status_damage {
+    const char *part, *file, *text;
+    struct hex intact;
+    bool can_copy, can_move, can_salvage;
 };
 
 /* The field `quorum`, and an element of its `groups`. */

@@ -12,6 +12,7 @@
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/losses/loss_text.h"
+#include "launcher/history/why/damage_remedy.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/talk.h"
 
@@ -93,13 +94,14 @@ static int print_target(const struct cluster *c, const struct globals *g, json_t
     return EXIT_DONE;
 }
 
-static void print_status(const struct cluster_status *cluster)
+static void print_status(const struct cluster_status *cluster, const char *call)
 {
     struct bytes b = {0};
     headline_put(&b, cluster);
     losses_put(&b, cluster);
     bytes_printf(&b, "\n");
     servers_put(&b, cluster);
+    damage_remedy_put(&b, cluster, call);
     addresses_put(&b, cluster);
     put_guarantees(&b, cluster);
     talk_print(&b);
@@ -119,7 +121,7 @@ static int show_status(const struct globals *g, const char *target)
     else if (all && g->json)
         print_json(all);
     else if (all)
-        print_status(&status);
+        print_status(&status, ensemble.cluster.call);
     older_programs_warn(&ensemble.cluster, end);
     cluster_handle_close(&ensemble);
 

@@ -23,6 +23,7 @@ REQUEST(kill_request, "kill",
         KEY(TEXT, target) KEY(FLAG, power_loss) KEY(TEXT, at) KEY(NUMBER, outage_us) KEY(FLAG, leaderless))
 REQUEST(restart_request, "restart",
         KEY(TEXT, target) KEY(FLAG, rolling) KEY(JSON, set) KEY(TEXT, engine) KEY(FLAG, new_address) KEY(TEXT, home))
+REQUEST(damage_request, "damage", KEY(TEXT, target) KEY(TEXT, part) KEY(FLAG, cut))
 REQUEST(pause_request, "pause", KEY(TEXT, target) KEY(TEXT, at))
 REQUEST(partition_request, "partition", KEY(JSON, groups) KEY(NUMBER, parted))
 REQUEST(isolate_request, "isolate", KEY(TEXT, target) KEY(TEXT, way) KEY(TEXT, at))

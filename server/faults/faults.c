@@ -12,6 +12,7 @@
 #include "faults/disk/power.h"
 #include "faults/messages.h"
 #include "store/applied.h"
+#include "store/check/check.h"
 
 struct faults {
     struct supervision of_server; /* must be the first member */
@@ -103,6 +104,19 @@ static void exiting(struct supervision *s, int exit_code, const char *text)
     control_flush(faults_of(s)->control);
 }
 
+static void load_failed(struct supervision *s, const struct store_verdict *v)
+{
+    struct json_writer *line = control_begin(faults_of(s)->control, TRACE_LOAD_FAILED);
+    if (v->health == STORE_DAMAGED) {
+        FIELD_PUT(line, TRACE_LOAD_FAILED, part, v->part == STORE_PART_LOG ? "log" : "snapshot");
+        FIELD_PUT(line, TRACE_LOAD_FAILED, file, v->file);
+        FIELD_PUT(line, TRACE_LOAD_FAILED, intact, v->intact_zxid > 0 ? v->intact_zxid : 0);
+        FIELD_PUT(line, TRACE_LOAD_FAILED, can_salvage, v->can_salvage);
+    }
+    control_end(line);
+    control_flush(faults_of(s)->control);
+}
+
 static void close_all(struct supervision *s)
 {
     messages_free(&faults_of(s)->messages);
@@ -126,8 +140,8 @@ static void supervisor_gone(void *arg)
 struct supervision *faults_open(struct loop *l, int fd, int64_t sid)
 {
     struct faults *f = xcalloc(1, sizeof *f);
-    f->of_server = (struct supervision){begin,         suspend, ready,   event,     stepped,          carried_out,
-                                        end_iteration, warning, exiting, close_all, .has_copy = false};
+    f->of_server = (struct supervision){begin,         suspend, ready,   event,       stepped,   carried_out,
+                                        end_iteration, warning, exiting, load_failed, close_all, .has_copy = false};
     f->control = control_new(l, fd, sid, &(struct control_user){f, take, supervisor_gone});
     fault_install();
     power_watch();

@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "runtime/pidfile.h"
 #include "runtime/server_private.h"
+#include "store/check/check.h"
 #include "store/server_files.h"
 
 enum { LOOK_UP_EVERY = 1024 }; /* number of records between two calls of look_up() */
@@ -88,4 +89,17 @@ void load_report(struct zkserver *s)
 {
     iteration_report(s, &TRACE_EVENT(clock_us(), TRACE_LOADED, .snapshot = s->load.snapshot, .zxid = s->load.zxid,
                                      .transactions = s->load.records, .damaged = store_damaged_snapshots(s->store)));
+}
+
+void load_report_failure(struct zkserver *s)
+{
+    bool has_invalid_record = s->exit_code == EXIT_SNAPSHOT_LOAD;
+    if (s->exit_code != EXIT_DATA_DIR && !has_invalid_record) return;
+
+    /* A start with intact files can fail because the disk is full. */
+    struct store_verdict verdict = {0};
+    store_check(s->conf->data_dir, s->conf->data_log_dir, &verdict);
+    bool is_intact = verdict.health == STORE_WHOLE || verdict.health == STORE_TORN;
+    if (!is_intact || has_invalid_record) s->supervision->load_failed(s->supervision, &verdict);
+    store_verdict_clear(&verdict);
 }

@@ -425,6 +425,7 @@ static void clean_up(struct zkserver *s)
     security_free(&s->security);
     if (s->pid_fd >= 0) pidfile_drop(s->pid_path, s->pid_fd);
     if (s->ready_fd >= 0) close(s->ready_fd);
+    if (s->supervision) load_report_failure(s);
     if (s->supervision) s->supervision->close(s->supervision);
     waiter_free(s->terminated);
     waiter_free(s->interrupted);

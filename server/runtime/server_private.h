@@ -95,6 +95,8 @@ void members_connect(struct zkserver *s);
 /* Returns this server's share of the limit for requests in progress. */
 int32_t members_outstanding_max(const struct conf *c);
 
+/* Sends the reason to the supervisor if the data have prevented the start. The store must be closed. */
+void load_report_failure(struct zkserver *s);
 /* Loads the data from disk into the core. Returns 0, or -1 after server_fail(). */
 int load_disk(struct zkserver *s, struct store_epochs *epochs);
 /* Reports the result of load_disk() as the event `loaded`. */

@@ -7,6 +7,8 @@
 #include "net/net.h"
 #include "runtime/security.h"
 
+struct store_verdict;
+
 struct supervision {
     /* The core and the network exist, and the core has made no step. Applies the faults that were set before the
      * start. All pointers are borrowed. */
@@ -27,6 +29,8 @@ struct supervision {
     void (*warning)(struct supervision *s, const char *text);
     /* Reports why the server ends. */
     void (*exiting)(struct supervision *s, int exit_code, const char *text);
+    /* Reports why the data cannot be loaded. */
+    void (*load_failed)(struct supervision *s, const struct store_verdict *v);
     void (*close)(struct supervision *s);
 
     bool has_copy; /* the supervisor has a copy of the data with which the server has started */

@@ -28,13 +28,34 @@ static bool is_exception(const char *line)
     return strncmp(line, "Caused by: ", 11) == 0 || (*line != '\t' && strstr(line, "Exception: "));
 }
 
-char *apache_log_reason(const char *path)
+static FILE *open_tail(const char *path)
 {
     enum { TAIL = 64 << 10 };
-    char line[1024], *class = NULL, *reason = NULL, *no_memory = NULL;
     FILE *f = fopen(path, "r");
+    if (f && fseek(f, -TAIL, SEEK_END) != 0) rewind(f);
+    return f;
+}
+
+bool apache_log_failed_to_load(const char *path)
+{
+    FILE *f = open_tail(path);
+    if (!f) return false;
+
+    bool was_loading = false;
+    for (char line[1024]; fgets(line, sizeof line, f);) {
+        bool begins_trace = *line != '\t' && strstr(line, "Exception") && !strstr(line, "Caused by: ");
+        if (begins_trace || strstr(line, "Reading configuration from")) was_loading = false;
+        if (*line == '\t' && strstr(line, ".loadDataBase(")) was_loading = true;
+    }
+    fclose(f);
+    return was_loading;
+}
+
+char *apache_log_reason(const char *path)
+{
+    char line[1024], *class = NULL, *reason = NULL, *no_memory = NULL;
+    FILE *f = open_tail(path);
     if (!f) return NULL;
-    if (fseek(f, -TAIL, SEEK_END) != 0) rewind(f);
     while (fgets(line, sizeof line, f)) {
         line[strcspn(line, "\n")] = '\0';
         char *found = missing_class(line);

@@ -562,4 +562,5 @@ const struct member_kind apache_member = {.title = "Apache ZooKeeper",
                                           .command = command,
                                           .speak = speak,
                                           .cannot = cannot,
-                                          .last_words = apache_log_reason};
+                                          .last_words = apache_log_reason,
+                                          .failed_to_load = apache_log_failed_to_load};

@@ -37,5 +37,7 @@ bool apache_clock_shift(int id, int64_t ms);
 /* Returns why the server has ended, according to its log, or the last line of the log. The caller frees the text.
  * Returns NULL if the log is empty. */
 char *apache_log_reason(const char *path);
+/* Returns true if the last exception of the last process was thrown while it loaded its data. */
+bool apache_log_failed_to_load(const char *path);
 
 #endif

@@ -11,7 +11,6 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
-#include "launcher/disks/disk_reader.h"
 #include "os/files/text.h"
 
 /* --- the checks of `up`, for edited files --- */
@@ -211,10 +210,4 @@ bool member_has_usable_folders(const struct member *m)
     free(log);
     failure_clear(&f);
     return usable;
-}
-
-bool member_has_unreadable_log(const struct member *m)
-{
-    const struct disk_summary disk = disk_summarize(DISK_OF(m));
-    return disk.format == DISK_SQLITE && !disk_is_known(&disk);
 }

@@ -22,8 +22,6 @@ bool member_check_files(const struct cluster *c, const struct member *m, struct 
 bool member_follows_port(const struct cluster *c, const struct member *m);
 /* Returns true if a server could use the folders: they are writable or missing, and belong to this member. */
 bool member_has_usable_folders(const struct member *m);
-/* Returns true if the member has files of zkserver, and its log cannot be opened. */
-bool member_has_unreadable_log(const struct member *m);
 
 /* --- start_report.c; the first two functions append lines for the user --- */
 

@@ -77,6 +77,7 @@ extern const struct session_cause fault_cuts_sessions[]; /* of a fault that cuts
 /* What a command reports in the end. */
 enum fault_result {
     SHOWS_NOTE,      /* the `note` of the result, if it has one */
+    SHOWS_ADVICE,    /* the same, but after the length of the outage, because it ends with a command */
     SHOWS_WRITES,    /* whether writes continue without the targets */
     SHOWS_DETECTION, /* the same, and when the other servers detect the fault */
     SHOWS_ROLES,     /* the roles of the targets, and how long they took */

@@ -49,6 +49,10 @@ const struct fault fault_heal = {
              "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0. If "
              "acknowledged writes are lost during the command, it is 1.\n"
              "\n"
+             "If a server has damaged data, `heal` first starts the intact servers. When they serve, it moves these "
+             "data to the folder damaged-N, and the server copies the leader's data. Without a quorum, it moves "
+             "nothing, prints the remaining choice, and exits with 1.\n"
+             "\n"
              "A fault that is injected while the variable PSEUDO_CLUSTER_TEST is set belongs to the test with that "
              "name. `heal --armed` includes such a fault only if the variable has the same value.\n",
          .examples = "heal         # all faults\n"

@@ -51,6 +51,9 @@ struct member_kind {
     /* Returns the line of its log that gives the reason of a crash, which the caller frees; NULL if there is none. The
      * function is NULL if another program starts the server. */
     char *(*last_words)(const char *log);
+    /* Returns true if its log shows that it has crashed while it loaded its data. The function is NULL if the server
+     * reports that itself. */
+    bool (*failed_to_load)(const char *log);
 };
 
 const struct member_kind *member_kind(enum engine e);

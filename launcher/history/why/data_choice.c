@@ -62,7 +62,16 @@ static bool has_faults(const struct data_choice *c)
     return json_array_size(c->cluster->broken) > 0;
 }
 
-/* Rebuilds all other servers, and starts the ensemble. Unlike `up`, `restart` does not fail for an intended loss. */
+/* Unlike `up`, `restart` does not fail for an intended loss. */
+static void add_start(struct advice *a, const struct data_choice *c)
+{
+    if (has_faults(c))
+        advice_then(a, c->call, "heal --all");
+    else
+        advice_then(a, c->call, "restart all");
+}
+
+/* Rebuilds all other servers, and starts the ensemble. */
 static void add_spreading(struct advice *a, const struct data_choice *c, int64_t source)
 {
     json_t *others = json_array();
@@ -70,11 +79,7 @@ static void add_spreading(struct advice *a, const struct data_choice *c, int64_t
         if (row->id != source) json_array_append_new(others, json_integer(row->id));
     add_zkserver(a, c, others, "rebuild");
     json_decref(others);
-
-    if (has_faults(c))
-        advice_then(a, c->call, "heal --all");
-    else
-        advice_then(a, c->call, "restart all");
+    add_start(a, c);
 }
 
 struct advice choice_run_zkserver(const struct data_choice *c, const json_t *ids, const char *verb)
@@ -82,6 +87,15 @@ struct advice choice_run_zkserver(const struct data_choice *c, const json_t *ids
     struct advice a = {0};
     add_stop(&a, c, ids);
     add_zkserver(&a, c, ids, verb);
+    return a;
+}
+
+struct advice choice_rebuild(const struct data_choice *c, const json_t *emptied, const json_t *salvaged)
+{
+    struct advice a = {0};
+    add_zkserver(&a, c, salvaged, "rebuild --salvage");
+    add_zkserver(&a, c, emptied, "rebuild");
+    add_start(&a, c);
     return a;
 }
 

@@ -13,6 +13,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/why/return.h"
+#include "launcher/history/why/why_damage.h"
 #include "launcher/system/text.h"
 
 /* --- access to the status and the event log --- */
@@ -164,6 +165,8 @@ void why_bring_back(struct why *w, const struct why_scene *s, enum return_scope 
         return;
     }
 
+    if (why_repair_damage(w, s)) return;
+
     if (return_abandoned(s->cluster))
         why_rebuild_abandoned(w, s);
     else if (return_risks_data(s->cluster))
@@ -235,6 +238,7 @@ static void explain_down(struct why *w, const struct why_scene *s)
     }
 
     why_warn_before_up(w, s);
+    if (why_failed_loads(w, s)) return;
     struct advice up = advice_new(s->call, "up");
     if (s->voters_of_up) advice_add(&up, "%zu", s->voters_of_up);
     why_suggest(w, s, up);

@@ -4,6 +4,7 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
+#include "launcher/history/why/data_choice.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
 
@@ -30,6 +31,23 @@ static void advise_moving_back(struct why *w, const struct why_scene *s, const s
     free(text);
 }
 
+/* The data may be intact, so a rebuild is only the second choice. */
+static void advise_on_unreadable(struct why *w, const struct why_scene *s, const struct server_status *row,
+                                 bool can_copy)
+{
+    char *text = xasprintf("zoo%" PRId64 " cannot load its data until you correct the error in its message", row->id);
+    why_add_once(&w->advice, text);
+    free(text);
+    if (!can_copy || w->alternative) return;
+
+    json_t *ids = json_pack("[I]", (json_int_t)row->id);
+    struct advice rebuild =
+        choice_run_zkserver(&(struct data_choice){s->cluster, s->call, s->zkserver}, ids, "rebuild");
+    advice_then(&rebuild, s->call, "start zoo%" PRId64, row->id);
+    w->alternative = advice_after(xstrdup("to move its data to damaged-N, and copy those of the leader"), rebuild);
+    json_decref(ids);
+}
+
 /* A new supervisor searches for zkserver again. It helps all servers, so it replaces the other remedies. */
 static void advise_new_supervisor(struct why *w, const struct why_scene *s)
 {
@@ -52,9 +70,9 @@ bool why_remove_obstacle(struct why *w, const struct why_scene *s, const struct 
     case OBSTACLE_SETTINGS: advise(w, s, row, "correct the setting that its message names"); break;
     case OBSTACLE_FOLDER: advise(w, s, row, "correct the folder or file that its message names"); break;
     case OBSTACLE_DAMAGED:
-        if (can_copy) why_zkserver_remedy(w, s, row, "rebuild");
-        if (!can_copy) advise(w, s, row, "restore its files from a backup, or move them away with `zkserver rebuild`");
+        if (!can_copy) why_add_once(&w->advice, "a damaged server can copy the data when the others have a leader");
         break;
+    case OBSTACLE_UNREADABLE: advise_on_unreadable(w, s, row, can_copy); break;
     case OBSTACLE_MISSING: advise_moving_back(w, s, row); break;
     case OBSTACLE_PROGRAM: advise_new_supervisor(w, s); break;
     case OBSTACLE_NONE:

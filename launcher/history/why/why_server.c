@@ -11,6 +11,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
+#include "launcher/history/why/why_damage.h"
 #include "launcher/system/text.h"
 
 static const json_t *faults_of(const struct why_scene *s, int64_t id)
@@ -87,7 +88,7 @@ static void help(struct why *w, const struct why_scene *s, const struct server_s
         why_zkserver_remedy(w, s, row, "rebuild");
         return;
     }
-    if (return_risks_data(s->cluster)) {
+    if (row->damage || return_risks_data(s->cluster)) {
         why_bring_back(w, s, RETURN_ALL);
         return;
     }
@@ -271,6 +272,8 @@ static void add_crash(struct why *w, const struct why_scene *s, const struct ser
                                  : "; its log may show the reason"));
     } else if (code < 0) {
         why_add(w, "exit", id, since, xasprintf("it could not be started: %s", last));
+    } else if (code == EXIT_UNEXPECTED && row->obstacle == OBSTACLE_UNREADABLE) {
+        why_add(w, "exit", id, since, xasprintf("exited while it loaded its data. Its log says: %s", last));
     } else if (code == 0) {
         /* Apache ZooKeeper can exit with 0 after a fatal error. */
         why_add(w, "exit", id, since, xasprintf("exited unexpectedly with code 0%s%s", *last ? ": " : "", last));
@@ -325,6 +328,8 @@ bool why_gone(struct why *w, const struct why_scene *s, const struct server_stat
                 xstrdup("the server received SIGTERM and has not exited yet"));
     else if (row->obstacle == OBSTACLE_LOCKED)
         why_add_locked(w, row);
+    else if (row->damage)
+        why_add_damage(w, s, row);
     else if (has_epoch_behind_log(row))
         why_add_epoch_behind(w, s, row);
     else if (row->state == SERVER_CRASHED)

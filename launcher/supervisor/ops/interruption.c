@@ -2,6 +2,7 @@
 #include "launcher/supervisor/ops/interruption.h"
 
 #include "base/xalloc.h"
+#include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 
@@ -41,7 +42,10 @@ char *op_overtaken(struct op *o, const struct server *v)
 
 bool op_targets_failed(struct op *o)
 {
-    if (!o->error && op_any_target_is(o, SERVER_CRASHED)) o->error = not_serving_text(o->supervisor);
+    if (!o->error && op_any_target_is(o, SERVER_CRASHED)) {
+        o->error = not_serving_text(o->supervisor);
+        op_advise_on_damage(o);
+    }
     targets_each(v, o) {
         if (!o->error) o->error = op_overtaken(o, v);
     }

@@ -22,12 +22,14 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/control_client.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/events.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
@@ -183,6 +185,7 @@ static json_t *brief_servers(struct supervisor *s)
         const char *role = role_name(v->state == SERVER_UP ? v->view.role : ROLE_NONE);
         json_t *row = OBJECT(result_server, (id, v->member->id), (role, role), (state, server_state_name(v->state)));
         if (with_lost & member_bit((int)i)) FIELD_SET(row, result_server, has_lost_writes, true);
+        FIELD_SET(row, status_server, damage, server_damage_json(v));
         json_array_append_new(all, row);
     }
     return all;
@@ -547,6 +550,15 @@ void ops_on_answer(struct supervisor *s, const json_t *answer)
     }
 }
 
+/* The result of an operation depends on the check of a target's files, and the operation may change these files. */
+static bool awaits_check(const struct op *o)
+{
+    targets_each(v, o) {
+        if (v->data.check) return true;
+    }
+    return false;
+}
+
 void ops_end_iteration(struct supervisor *s)
 {
     list_each_safe(l, &s->ops) {
@@ -556,7 +568,7 @@ void ops_end_iteration(struct supervisor *s)
             if (status_answered(o)) op_end(o);
         } else if (o->phase == PHASE_CLOSING_PROBE) {
             if (!s->probe_is_closing) op_request_status(o);
-        } else if (o->verb->done && o->verb->done(o)) {
+        } else if (o->verb->done && !awaits_check(o) && o->verb->done(o)) {
             op_complete(o);
         } else if (o->caller == CALLER_WILL_LEAVE && has_begun(o)) {
             release_caller(o);

@@ -9,10 +9,12 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
@@ -119,7 +121,7 @@ static void revive(struct op *o)
     for (size_t i = 0; i < s->n; i++) {
         if (!injecting(o)->revives[i] || !server_disk_failed(&s->servers[i])) continue;
         injecting(o)->revives[i] = false;
-        plan.start |= member_bit((int)i);
+        if (!server_is_damaged(&s->servers[i])) plan.start |= member_bit((int)i);
     }
     if (!plan.start) return;
 
@@ -192,7 +194,9 @@ static void put_headline(struct op *o, const json_t *request, const char *who)
 {
     struct bytes b = {0};
     const char *only = FIELD(request, heal_request, only);
-    bytes_printf(&b, "healed: %s", who);
+    bool has_absent = false;
+    targets_each(v, o) has_absent |= supervise_down(v->state);
+    bytes_printf(&b, "%s: %s", has_absent ? "faults removed" : "healed", who);
     if (*only) bytes_printf(&b, "; `%s` was reverted after ", only);
     if (*only) put_duration(&b, FIELD(request, heal_request, after_us));
     char *text = bytes_text(&b);
@@ -244,21 +248,31 @@ static bool choose_returning(struct op *o, bool all)
     return true;
 }
 
-/* Resumes or starts the targets. Returns false with o->error if that would lose data. */
+static bool has_damaged(const struct op *o, bool all)
+{
+    for (size_t i = 0; i < o->supervisor->n; i++)
+        if ((all || o->target[i]) && server_is_damaged(&o->supervisor->servers[i])) return true;
+    return false;
+}
+
+/* Resumes or starts the intact targets. Returns false with o->error if that would lose data. If a target is damaged,
+ * the refused servers only stay down, and op_repair_damaged() reports the choice. */
 static bool return_servers(struct op *o)
 {
     struct start_plan plan = {.policy = START_KEEP_DATA};
     targets_each(v, o) {
-        if (v->state == SERVER_PAUSED) plan.resume |= member_bit((int)server_index(v));
+        if (v->state == SERVER_PAUSED)
+            plan.resume |= member_bit((int)server_index(v));
+        else if (!server_is_damaged(v))
+            plan.start |= member_bit((int)server_index(v));
     }
-    plan.start = op_target_set(o) & ~plan.resume;
 
     start_order_plan(o->supervisor, &plan);
-    char *refusal = start_order_refusal(o, &plan);
+    char *refusal = has_damaged(o, false) ? NULL : start_order_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
     char *who = op_targets_text(o);
-    op_headline(o, "healed: %s", who);
+    op_headline(o, "healing: %s", who);
     free(who);
 
     start_order_apply(o->supervisor, &plan);
@@ -289,8 +303,9 @@ static bool begin_heal(struct op *o, const json_t *request)
     }
 
     /* A script may remove a network fault while a server is down on purpose. So without --all, processes come back only
-     * if the command would otherwise do nothing. */
+     * if the command would otherwise do nothing, or if a damaged server needs their data. */
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
+    may_return |= FIELD(request, heal_request, processes) && has_damaged(o, all);
     bool returns = may_return && choose_returning(o, all);
     if (!returns && !any) refuse_whole(o, who);
     free(who);
@@ -323,6 +338,7 @@ static bool heal_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     revive(o);
+    if (injecting(o)->returns && !op_repair_damaged(o, &injecting(o)->moved)) return false;
     if (injecting(o)->returns && op_targets_failed(o)) return true;
     if (injecting(o)->returns && !op_targets_reported(o)) return false;
     if (!messages_answered(s) || !op_settled(o)) return false;
@@ -337,6 +353,11 @@ static bool heal_done(struct op *o)
     }
     if (!has_leader(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s)) return false;
     if (!all_running_serve(s)) return op_finds_excluded(o);
+    if (injecting(o)->returns) {
+        bytes_printf(&b, "healed: ");
+        op_put_targets(&b, o);
+        bytes_printf(&b, "\n");
+    }
     bytes_printf(&b, "leader zoo%" PRId64 ", ", leader_id(s));
     put_votes(&b, s, leader ? server_reach(leader) : voters_joined(s));
     bytes_printf(&b, " connected after ");

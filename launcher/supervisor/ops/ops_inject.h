@@ -12,6 +12,7 @@ struct injecting {
     bool repairs;               /* the request removes a fault that ends servers */
     bool revives[MEMBERS_MOST]; /* restart it if it exited because of its disk */
     bool returns;               /* `heal` has started or resumed its targets */
+    member_set moved;           /* `heal` has moved their damaged data */
 };
 
 /* The fields of an op_type with this state. */

@@ -13,6 +13,7 @@
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
@@ -104,6 +105,7 @@ static void take_event(struct server *v, const struct event_line *event)
     case TRACE_UNREACHABLE: take_loss(v, event->line); break;
     case TRACE_DYING: take_last_words(v, event->line); break;
     case TRACE_WARNING: take_warning(v, FIELD(event, TRACE_WARNING, text)); break;
+    case TRACE_LOAD_FAILED: data_health_take_report(v, event->line); break;
     case TRACE_EXITING:
         if (FIELD_OR(event, TRACE_EXITING, exit, -1) == EXIT_FINISHED && supervise_running(v->state))
             take_outside_stop(v, event->at_us);

@@ -22,6 +22,7 @@
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
@@ -35,7 +36,6 @@
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "os/process/child.h"
-#include "store/apache/apache_files.h"
 
 /* A server that does not stop within this time is killed. */
 enum { STOP_WITHIN_S = 5 };
@@ -87,6 +87,7 @@ static void server_spawn(struct server *v)
     struct supervisor *s = v->of;
     const struct member_kind *kind = member_kind(v->member->engine);
     int pair[2] = {-1, -1};
+    data_health_clear(v);
     unfinished_read(v);
     losses_server_starts(v);
     char *why = start_prepare(v);
@@ -227,6 +228,7 @@ static void ended(struct server *v, int status)
     losses_server_exited(v, FIELD(event, TRACE_EXITED, applied));
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_event(v, SUPERVISE_EXITED, &why);
+    if (now == SERVER_CRASHED && WIFEXITED(status)) data_health_take_crash(v);
 }
 
 /* --- actions of state changes --- */
@@ -354,7 +356,8 @@ enum obstacle server_obstacle(const struct server *v)
     bool has_conflict = conflict != NULL;
     free(conflict);
     if (is_locked && !has_conflict) return OBSTACLE_LOCKED;
-    if (v->state != SERVER_CRASHED) return OBSTACLE_NONE;
+    const enum obstacle of_data = data_health_obstacle(v);
+    if (v->state != SERVER_CRASHED || of_data == OBSTACLE_DAMAGED) return of_data;
 
     /* A server that could not be executed has the shell's exit code. */
     int exit = v->ended && WIFEXITED(v->wait_status) ? WEXITSTATUS(v->wait_status) : EXIT_FINISHED;
@@ -366,9 +369,7 @@ enum obstacle server_obstacle(const struct server *v)
     if (has_lost_folder && !has_leader(v->of)) return OBSTACLE_MISSING;
     if (!v->has_bad_source && !member_has_usable_folders(m)) return OBSTACLE_FOLDER;
     if (v->has_bad_source || server_rejected_settings(v)) return OBSTACLE_SETTINGS;
-
-    if (exit == EXIT_SNAPSHOT_LOAD && store_has_own(m->data_dir, m->log_dir)) return OBSTACLE_DAMAGED;
-    return exit == EXIT_DATA_DIR && member_has_unreadable_log(m) ? OBSTACLE_DAMAGED : OBSTACLE_NONE;
+    return of_data;
 }
 
 void children_reap(struct supervisor *s)

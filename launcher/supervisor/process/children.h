@@ -45,6 +45,13 @@ struct server {
 
     json_t *tried_settings; /* of its source at the last attempt to start it (setup/conf_text.h); NULL before */
     bool has_bad_source;    /* member_reload() has failed for tried_settings */
+
+    /* The state of data_health.c. */
+    struct {
+        json_t *reason;           /* the fields of the event `load-failed`, or NULL */
+        uint64_t stamp;           /* of the files for which the reason is valid */
+        struct data_check *check; /* NULL unless a thread is reading the files */
+    } data;
 };
 
 /* Returns the position of the server in supervisor.servers, and in each array "by index". */

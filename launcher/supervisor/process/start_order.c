@@ -8,6 +8,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/history/why/data_choice.h"
 #include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
@@ -414,6 +415,8 @@ bool start_order_needs_why(struct supervisor *s)
 
 char *start_order_advice(struct op *o, const struct server *v)
 {
+    if (data_health_obstacle(v)) return xasprintf("find out why it cannot start: %s", op_advise(o, "why"));
+
     struct start_plan plan = {.start = member_bit((int)server_index(v)), .policy = START_KEEP_DATA};
     start_order_plan(o->supervisor, &plan);
     if (plan.decision.refuse || start_order_needs_why(o->supervisor)) return advice_for(o);

@@ -15,9 +15,11 @@
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/disks/diagnosis.h"
 #include "launcher/disks/disk_reader.h"
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
@@ -258,6 +260,18 @@ char *server_state_text(const struct server *v)
     return crashed || failed ? xasprintf("%s (exit %d)", name, WEXITSTATUS(status)) : xstrdup(name);
 }
 
+/* A server that reports its own damage adds advice for a server without a supervisor, so its message is omitted. */
+static void put_crash_cause(struct bytes *b, const struct server *v)
+{
+    if (server_is_damaged(v)) {
+        char *text = damage_text(v->data.reason);
+        bytes_printf(b, ": %s (%s)", text, FIELD(v->data.reason, TRACE_LOAD_FAILED, file));
+        free(text);
+        if (!member_kind(v->member->engine)->failed_to_load) return;
+    }
+    if (v->last_words) bytes_printf(b, ": %s", v->last_words);
+}
+
 char *not_serving_text(const struct supervisor *s)
 {
     struct bytes b = {0};
@@ -269,7 +283,7 @@ char *not_serving_text(const struct supervisor *s)
         char *state = server_state_text(v);
         bool crashed = v->state == SERVER_CRASHED;
         bytes_printf(&b, "%szoo%d %s%s", b.len ? "; " : "", v->member->id, crashed ? "" : "is ", state);
-        if (crashed && v->last_words) bytes_printf(&b, ": %s", v->last_words);
+        if (crashed) put_crash_cause(&b, v);
         free(state);
     }
     return bytes_text(&b);
@@ -358,6 +372,7 @@ json_t *server_json(const struct server *v, bool silent)
     set_undo(row, v);
     enum obstacle obstacle = server_obstacle(v);
     if (obstacle) FIELD_SET(row, status_server, obstacle, obstacle_name(obstacle));
+    if (obstacle == OBSTACLE_DAMAGED) FIELD_SET(row, status_server, damage, server_damage_json(v));
     bool spoke = v->state == SERVER_CRASHED || v->state == SERVER_UNREACHABLE;
     if (spoke && v->last_words) FIELD_SET(row, status_server, last, v->last_words);
     member_ids(v->of, ids);

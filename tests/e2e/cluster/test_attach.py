@@ -246,7 +246,7 @@ class Reading(Case):
 
 class Refusals(Case):
     VERBS = ("up", "kill leader", "kill 1 --power-loss", "stop 1", "restart all", "pause 1", "resume 1", "partition 1 / 2",
-             "isolate 1", "heal", "slow 1 --delay 5ms", "drop-clients 1", "disk 1 full", "expire --all", "stepdown", "snapshot",
+             "isolate 1", "heal", "slow 1 --delay 5ms", "drop-clients 1", "disk 1 full", "expire --all", "stepdown", "snapshot", "damage 1 log",
              "clock 1 +5s", "save s", "save --list", "reset s", "import x.json", "import --apache x", "export --apache x", "log",
              "logs", "torture --here", "traffic --for 1s", "cli create /x", "tree --at 0x1", "diff 1 2 --at 0x1", "diff 1 2 --common")
 

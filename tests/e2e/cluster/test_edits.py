@@ -318,10 +318,9 @@ class Remedies(Case):
             f.write("damaged" * 1000)
         self.fails("damaged")
 
-        # Without a leader, an empty zoo2 could help to lose writes.
+        # Without a leader, an empty zoo2 could help to lose writes. So `heal` starts zoo3 first.
         self.ok(self.dir, "stop", "3")
-        self.assertRegex("".join(self.why()["remedies"]), r"^(\S+|'.+') -C \S+ restart 3$")
-        self.ok(self.dir, "restart", "3")
+        self.assertRegex("".join(self.why()["remedies"]), r"^(\S+|'.+') -C \S+ heal$")
         self.repair()
 
     def test_a_locked_folder(self):

@@ -125,7 +125,7 @@ class Advice(Case):
 
     @harness.slow
     def test_no_typing_error_suggests_a_command_that_deletes(self):
-        deleting = {"remove", "reset", "lose-data", "import"}
+        deleting = {"remove", "reset", "lose-data", "damage", "import"}
         names = {json.loads(line)["name"] for line in self.ok(None, "--json", "help").splitlines()}
         self.assertLess(deleting, names)
         for name in deleting:

@@ -110,7 +110,7 @@ class Json(network_case.Case):
             self.assertLessEqual(self.docs.server, set(server), server)
             self.assertLessEqual(set(server["faults"]), self.docs.fault, server)
         for server in o["servers"] if "end" in o and "servers" in o else ():
-            self.assertEqual(set(server), {"id", "role", "state"})
+            self.assertEqual(set(server) - {"damage"}, {"id", "role", "state"})
 
     def test_every_verb(self):
         folder, file = self.cluster(), os.path.join(self.folder, "all.json")
@@ -153,6 +153,7 @@ class Json(network_case.Case):
                      ("disk", "1", "slow", "1ms"), ("clock", "1", "+1s"), ("certificate", "1", "expired"), ("kill", "leader", "--at", "commit", "--power-loss"),
                      ("status",), ("heal",), ("stepdown",), ("snapshot",), ("kill", "follower", "--power-loss"), ("restart", "all"),
                      ("kill", "1", "--at", "uptodate", "--power-loss"), ("status",), ("restart", "1"), ("up",),
+                     ("damage", "follower", "log"), ("status",), ("why",), ("heal",),
                      ("disk", "follower", "full"), ("disk", "all", "ok"), ("wait", "serving"), ("add", "--observer"), ("remove", "4")):
             self.assertTrue(run(*args), args)
         for args in (("kill", "9"), ("heal", "9"), ("expire", "0x1"), ("kerberos", "down"), ("drop-name", "1")):

@@ -1,0 +1,14 @@
+/* The causes and remedies of `why` for servers that cannot load their data. */
+#ifndef LAUNCHER_WHY_DAMAGE_H
+#define LAUNCHER_WHY_DAMAGE_H
+
+#include "launcher/history/why/why.h"
+
+/* Adds the cause for a server with the field `damage`. */
+void why_add_damage(struct why *w, const struct why_scene *s, const struct server_status *row);
+/* Suggests the way back for all damaged servers. Returns true if it also brings back the other servers. */
+bool why_repair_damage(struct why *w, const struct why_scene *s);
+/* Adds the servers of a stopped cluster whose last start could not load the data. Returns false if there are none. */
+bool why_failed_loads(struct why *w, const struct why_scene *s);
+
+#endif

@@ -1,0 +1,202 @@
+/* `damage`: kills servers, damages one file of each, starts them, and reports which of them serve again. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/file_damage.h"
+#include "launcher/cluster/setup/records/made.h"
+#include "launcher/supervisor/ops/damaged_servers.h"
+#include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/ops_restart.h"
+#include "launcher/supervisor/process/data_health.h"
+#include "launcher/supervisor/process/losses.h"
+#include "launcher/supervisor/process/start_order.h"
+#include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
+
+enum damage_phase {
+    KILLING,  /* a target may still write to its files */
+    STARTING, /* the files are damaged, and the killed targets have been started */
+};
+
+struct damaging {
+    enum damage_phase phase;
+    enum store_part part;
+    bool cuts;
+    member_set killed;
+    struct interruption at_step;
+};
+
+/* The field of the last line, and one of its elements. */
+struct damage_result {
+    json_t *damaged;
+};
+
+struct damaged_file {
+    int64_t id, offset;
+    const char *file;
+};
+
+/* --- check and kill --- */
+
+/* Returns why the file of this server cannot be damaged, or NULL. The caller frees the text. */
+static char *refusal_text(struct op *o, const struct server *v, enum store_part part)
+{
+    /* A folder elsewhere may belong to a real installation. */
+    const struct member *m = v->member;
+    if (!member_has_managed_data(m))
+        return xasprintf("zoo%d has data in %s, but this command damages data only inside the cluster's folder, or in "
+                         "a folder that pseudo-cluster has created behind a link in it",
+                         m->id, made_manages(".", m->data_dir) ? m->log_dir : m->data_dir);
+
+    if (damage_has_file(member_engine_disk(m), part)) return NULL;
+    if (part == STORE_PART_LOG) return xasprintf("zoo%d has no log to damage; it creates one at its next write", m->id);
+    if (!server_serves(v)) return xasprintf("zoo%d has no snapshot to damage", m->id);
+    return xasprintf("zoo%d has no snapshot to damage; write one: %s", m->id, op_advise(o, "snapshot zoo%d", m->id));
+}
+
+static bool begin(struct op *o, const json_t *request)
+{
+    struct damaging *d = o->state;
+    const char *part = FIELD(request, damage_request, part);
+    if (strcmp(part, "log") != 0 && strcmp(part, "snapshot") != 0)
+        return op_refuse(o, EXIT_USAGE, xstrdup("the file to damage is log or snapshot"));
+    d->part = strcmp(part, "log") == 0 ? STORE_PART_LOG : STORE_PART_SNAPSHOT;
+    d->cuts = FIELD(request, damage_request, cut);
+
+    if (!op_begin_targets(o, request)) return false;
+    targets_each(v, o) {
+        char *refusal = refusal_text(o, v, d->part);
+        if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
+        if (!supervise_down(v->state)) d->killed |= member_bit((int)server_index(v));
+    }
+
+    op_signal_targets(o, SUPERVISE_KILL);
+    return true;
+}
+
+/* --- damage and start --- */
+
+/* Damages the file of a stopped server, and adds it to `files`. Sets o->error on failure. */
+static void damage_server(struct op *o, struct server *v, json_t *files)
+{
+    /* The supervisor still needs the intact log for its account of the last writes. */
+    unfinished_read(v);
+    losses_before_deletion(v);
+    data_health_clear(v);
+
+    const struct damaging *d = o->state;
+    struct damage_site site;
+    if (damage_inflict(v->member, d->part, d->cuts, &site, &o->error)) {
+        if (d->part == STORE_PART_LOG) losses_after_deletion(v);
+        json_array_append_new(files,
+                              OBJECT(damaged_file, (id, v->member->id), (file, site.path), (offset, site.offset)));
+        op_report_step(o, v,
+                       d->cuts ? xasprintf("cut %s to %" PRId64 " bytes", site.path, site.offset)
+                               : xasprintf("flipped one bit in %s", site.path));
+    }
+    free(site.path);
+
+    /* No start will report the damage of a server that stays down. */
+    if (!(d->killed & member_bit((int)server_index(v)))) data_health_check(v);
+}
+
+/* The killed servers start even after a failure. */
+static void damage_and_start(struct op *o)
+{
+    json_t *files = json_array();
+    targets_each(v, o) {
+        if (!o->error) damage_server(o, v, files);
+    }
+    FIELD_SET(o->fields, damage_result, damaged, files);
+    if (o->error) o->exit_code = EXIT_FAILED;
+
+    const struct damaging *d = o->state;
+    o->supervisor->acting = o;
+    if (d->killed) start_order_run(o->supervisor, d->killed, START_ACCEPT_LOSS);
+    o->supervisor->acting = NULL;
+}
+
+/* --- wait and report --- */
+
+static void on_event(struct op *o, const struct event_line *event)
+{
+    struct damaging *d = o->state;
+    interruption_take_event(&d->at_step, o, event);
+}
+
+/* Waits as `restart` does, but only for the targets that have a process. A failed start is no error here. */
+static bool have_settled(struct op *o)
+{
+    const struct damaging *d = o->state;
+    bool targets[MEMBERS_MOST];
+    memcpy(targets, o->target, sizeof targets);
+    targets_each(v, o) o->target[server_index(v)] = supervise_alive(v->state);
+
+    bool is_over = op_is_interrupted(o, &d->at_step) || restart_await_service(o);
+    memcpy(o->target, targets, sizeof targets);
+    return is_over;
+}
+
+static void put_fate(struct bytes *note, const struct server *v)
+{
+    const int id = v->member->id;
+    bool has_own_error = member_kind(v->member->engine)->failed_to_load && v->state == SERVER_CRASHED && v->last_words;
+    if (server_is_damaged(v) && has_own_error) bytes_printf(note, "zoo%d logs: %s\n", id, v->last_words);
+
+    if (server_is_damaged(v))
+        damaged_server_put(note, v);
+    else if (v->state == SERVER_CRASHED)
+        bytes_printf(note, "zoo%d does not start: %s", id, v->last_words ? v->last_words : "see its log");
+    else if (v->state == SERVER_DOWN)
+        bytes_printf(note, "zoo%d stays down", id);
+    else
+        bytes_printf(note, "zoo%d %s", id, v->view.serving ? "serves again" : "has started, but does not serve");
+}
+
+static void report(struct op *o)
+{
+    struct bytes note = {0};
+    bool has_damage = false, has_other_problem = o->outcome == OUTCOME_NO_QUORUM || o->error;
+    targets_each(v, o) {
+        if (note.len) bytes_printf(&note, "\n");
+        put_fate(&note, v);
+        has_damage |= server_is_damaged(v);
+        has_other_problem |= v->state == SERVER_CRASHED;
+    }
+    if (o->outcome == OUTCOME_NO_QUORUM && servers_in(o->supervisor) > 1) bytes_printf(&note, "\nthere is no quorum");
+
+    if (has_damage && op_can_heal_damage(o))
+        bytes_printf(&note, "\nto fix: %s", op_advise_in(o, IN_NOTE, "heal"));
+    else if (has_damage || has_other_problem)
+        bytes_printf(&note, "\nfind out how to continue: %s", op_advise_in(o, IN_NOTE, "why"));
+    o->note = bytes_text(&note);
+
+    /* The damage was done, whatever has happened to the servers since. */
+    free(o->error);
+    o->error = NULL;
+    o->exit_code = EXIT_DONE;
+}
+
+static bool done(struct op *o)
+{
+    struct damaging *d = o->state;
+    if (d->phase == KILLING) {
+        targets_each(v, o) {
+            if (supervise_alive(v->state)) return false;
+        }
+        damage_and_start(o);
+        d->phase = STARTING;
+        return o->error != NULL;
+    }
+
+    if (!have_settled(o)) return false;
+    if (!o->note) report(o);
+    return true;
+}
+
+const struct op_type damage_ops[] = {
+    {"damage", begin, done, .flags = VERB_REPORT, .state_size = sizeof(struct damaging), .on_event = on_event},
+    {0},
+};
