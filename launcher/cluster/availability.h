@@ -24,8 +24,8 @@ enum outage_cause {
     OUTAGE_CAUSES
 };
 
-/* Returns "no-leader", "no-quorum", "disk", "no-clients" or "unanswered"; "" for OUTAGE_NONE. docs/reference/events.md lists
- * them. */
+/* Returns "no-leader", "no-quorum", "disk", "no-clients" or "unanswered"; "" for OUTAGE_NONE. docs/reference/events.md
+ * lists them. */
 const char *outage_cause_name(enum outage_cause cause);
 /* Returns OUTAGE_NONE if there is no such cause. */
 enum outage_cause outage_cause_named(const char *name);

@@ -1,12 +1,12 @@
 /* The kinds of events, one row each. The enum of kinds, the JSON of the core's events, the launcher's access to the
- * fields (launcher/terminal/fields.h) and the tables of docs/reference/events.md all come from these rows. After a change, run
- * `make update`.
+ * fields (launcher/terminal/fields.h) and the tables of docs/reference/events.md all come from these rows. After a
+ * change, run `make update`.
  *
  *   EVENT(kind, name, level, source, fields, meaning)
  *
  * level    'i' info, 'w' warning, 'd' only for the supervisor (neither logged nor in the simulator's traces)
- * source   the table of docs/reference/events.md: SERVER, SUPERVISOR, POLL (of an attached server), LOG, TRAFFIC, or INTERNAL for
- *          an event that users do not see
+ * source   the table of docs/reference/events.md: SERVER, SUPERVISOR, POLL (of an attached server), LOG, TRAFFIC, or
+ *          INTERNAL for an event that users do not see
  * fields   VALUE(type, name) for a member of struct trace_event, which is printed in this order. UNPRINTED(name) for a
  *          member that only the core reads. KEY(type, name) for a field that exists only in the JSON
  *

@@ -77,8 +77,8 @@ struct events_outage {
     enum outage_cause cause;    /* OUTAGE_NONE if it is not recorded */
 };
 
-/* The results of the clients of a `traffic` process in an interval. docs/reference/events.md describes the fields. Times are in
- * microseconds, by the clock of events. */
+/* The results of the clients of a `traffic` process in an interval. docs/reference/events.md describes the fields.
+ * Times are in microseconds, by the clock of events. */
 struct events_sample {
     size_t run;                        /* index of the run in the log */
     int64_t at_us, span_us;            /* end and length of the interval */

@@ -1,6 +1,7 @@
-/* Clients that test the promises of time (docs/reference/promises.md). The clients of the load are never idle, and select their
- * servers themselves. A probe stays with one server, so each failed attempt is evidence about that server. It also
- * uses up its session timeout: it is silent, sends one request, disconnects, and returns shortly before the timeout.
+/* Clients that test the promises of time (docs/reference/promises.md). The clients of the load are never idle, and
+ * select their servers themselves. A probe stays with one server, so each failed attempt is evidence about that server.
+ * It also uses up its session timeout: it is silent, sends one request, disconnects, and returns shortly before the
+ * timeout.
  *
  * A second probe for each server only sends syncs. A client of the load rarely tests the sync of a server that lags,
  * because its sync waits behind its own writes.

@@ -1,5 +1,5 @@
-/* Samples of the traffic of a client program, and its outages as the clients see them. docs/reference/events.md describes the
- * fields. Pure. */
+/* Samples of the traffic of a client program, and its outages as the clients see them. docs/reference/events.md
+ * describes the fields. Pure. */
 #ifndef LAUNCHER_SAMPLE_H
 #define LAUNCHER_SAMPLE_H
 

@@ -26,8 +26,8 @@ void log_timeline_free(struct log_timeline *t);
 
 /* Returns an array of objects with `file` and `line`, oldest first. quotes: each has the line itself as `text`. */
 json_t *evidence_json(const struct story *s, const struct evidence *e, bool quotes);
-/* Return the open questions in the interval of the story, and its timeline, as arrays. docs/tools/postmortem.md lists their
- * fields.
+/* Return the open questions in the interval of the story, and its timeline, as arrays. docs/tools/postmortem.md lists
+ * their fields.
  */
 json_t *undecided_json(const struct story *s, bool quotes);
 json_t *timeline_json(const struct story *s, bool quotes);

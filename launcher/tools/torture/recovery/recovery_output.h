@@ -5,7 +5,8 @@
 #include "launcher/tools/torture/recovery/recovery_run.h"
 #include "launcher/tools/torture/recovery/recovery_trial.h"
 
-/* Returns the result of a cell with the fields of docs/reference/json.md; a new reference. kept: its folder, or NULL. */
+/* Returns the result of a cell with the fields of docs/reference/json.md; a new reference. kept: its folder, or
+ * NULL. */
 json_t *trial_json(const struct cell *c, const struct trial *t, int64_t took_us, const char *kept);
 
 /* Returns the description of a failed trial in one line, which the caller frees. */

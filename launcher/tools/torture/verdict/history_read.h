@@ -1,5 +1,5 @@
-/* Reads a history that another program has recorded, so that the checker of `torture` can verify it. docs/tools/history.md
- * describes the format. */
+/* Reads a history that another program has recorded, so that the checker of `torture` can verify it.
+ * docs/tools/history.md describes the format. */
 #ifndef LAUNCHER_HISTORY_READ_H
 #define LAUNCHER_HISTORY_READ_H
 
