@@ -126,7 +126,8 @@ static inline const char *relative(const char *path)
 static inline void note_step(void *arg, const struct fault_step *step)
 {
     (void)arg;
-    counted[step->op]++;
+    bool can_fail = step->op != FAULT_WRITE || !strstr(step->path, "wal.synced"); /* SQLite does not write that file */
+    counted[step->op] += can_fail;
     if (step->op == FAULT_RENAME) bytes_printf(&steps, ", rename to %s", relative(step->to));
     if (step->op == FAULT_SYNC || step->op == FAULT_SYNC_DIR)
         bytes_printf(&steps, ", %s %s", step->forgone ? "skip" : "sync", relative(step->path));

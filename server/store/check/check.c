@@ -60,7 +60,9 @@ static char **note_unknown(struct inspection *in)
 /* Returns whether rc is SQLITE_OK. SQLITE_ERROR means that a table or a column is missing. */
 static bool note_result(struct inspection *in, const struct checked_log *log, int rc)
 {
-    if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_ERROR || rc == SQLITE_TOOBIG)
+    if (rc == SQLITE_ERROR)
+        note_damage(in, STORE_PART_LOG, log->path, "not a database of this server (%s)", sqlite3_errmsg(log->db));
+    else if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_TOOBIG)
         note_damage(in, STORE_PART_LOG, log->path, "%s", sqlite3_errmsg(log->db));
     else if (rc != SQLITE_OK)
         db_error(log->db, rc, log->path, "read it", note_unknown(in));

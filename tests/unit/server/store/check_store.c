@@ -475,7 +475,7 @@ TEST(a_record_of_any_bytes_is_kept)
 
 TEST(rows_of_one_commit_tell_what_they_are)
 {
-    static const int64_t zxids[] = {1, 2, 3, 4, 5, 9, 10, 11, 12, 13}; /* another epoch begins at 9 */
+    static const int64_t zxids[] = {1, 2, 3, 4, 5, 0x100000001, 0x100000002, 0x100000003, 0x100000004, 0x100000005};
     enum { N = sizeof zxids / sizeof *zxids, ODD = 7 };
     struct disk_op ops[N];
     start();
@@ -491,11 +491,11 @@ TEST(rows_of_one_commit_tell_what_they_are)
     ck_assert_str_eq(
         sql_text("log.db",
                  "SELECT zxid || ' ' || hex(record) FROM log WHERE coalesce(session, cxid, time, type, path) IS NULL"),
-        "11 3F");
+        "4294967299 3F");
     restart(); /* which verifies the checksums */
     ck_assert_uint_eq(loaded.n, N);
     for (int i = 0; i < N; i++) ck_assert_int_eq(loaded.zxids[i], zxids[i]);
-    ck_assert_int_eq(loaded.committed, 12);
+    ck_assert_int_eq(loaded.committed, 0x100000004);
     stop();
 }
 
@@ -835,10 +835,8 @@ TEST_LOOP(a_damaged_row_is_named, 0, 6)
         sql("log.db", ways[_i]);
     else
         flip_bit("log.db", "data of 700");
-    store = try_open();
-    ck_assert_msg(store, "%s", why);
-    ck_assert_int_eq(try_load(), -1);
-    ck_assert_uint_eq(loaded.n, 699);
+    ck_assert_ptr_null(try_open());
+    assert_error_has("intact zxid is 0x2bb");
     assert_error_has("log.sqlite");
     assert_error_has("table log, zxid 0x2bc");
     assert_error_has("docs/reference/storage.md");
@@ -863,8 +861,7 @@ TEST_IF(a_log_without_sums_is_brought_up_to_date, sqlite3_libversion_number() >=
     ck_assert_str_eq(sql_text("log.db", "SELECT size FROM history WHERE path = '/n150'"),
                      sql_text("log.db", "SELECT length(record) FROM log WHERE zxid = 150"));
     sql("log.db", "UPDATE log SET sum = NULL WHERE zxid = 150");
-    store = try_open();
-    ck_assert_int_eq(try_load(), -1);
+    ck_assert_ptr_null(try_open());
     assert_error_has("zxid 0x96");
 }
 
@@ -1134,9 +1131,7 @@ TEST_LOOP(a_damaged_snapshot_is_an_error_when_the_log_does_not_reach_back, 0, DA
     write_small_snapshot(5);
     stop();
     damage(_i);
-    store = try_open();
-    ck_assert_ptr_nonnull(store);
-    ck_assert_int_eq(try_load(), -1);
+    ck_assert_ptr_null(try_open());
     assert_error_has("snapshot.5.db");
     ck_assert(exists("version-2/snapshot.5.db"));
 }
@@ -1150,9 +1145,7 @@ TEST(a_damaged_snapshot_is_an_error_when_the_log_is_lost)
     stop();
     damage(2);
     ck_assert_int_eq(unlink(in_folder("version-2/log.sqlite")), 0);
-    store = try_open();
-    ck_assert_ptr_nonnull(store);
-    ck_assert_int_eq(try_load(), -1);
+    ck_assert_ptr_null(try_open());
     assert_error_has("snapshot.5.db");
 }
 
@@ -1202,8 +1195,7 @@ TEST(a_newer_snapshot_format_is_refused)
     write_small_snapshot(5);
     stop();
     sql("snapshot.5.db", "UPDATE meta SET value = 99 WHERE key = 'format'");
-    store = try_open();
-    ck_assert_int_eq(try_load(), -1);
+    ck_assert_ptr_null(try_open());
     assert_error_has("format 99");
     ck_assert(exists("version-2/snapshot.5.db"));
 }
@@ -1214,8 +1206,7 @@ TEST(a_log_without_its_snapshots_is_refused)
     append_range(1, 10);
     wait_persisted(submit_simple(DISK_BASE, 4));
     stop();
-    store = try_open();
-    ck_assert_int_eq(try_load(), -1);
+    ck_assert_ptr_null(try_open());
     assert_error_has("0x4");
 }
 
@@ -1251,8 +1242,7 @@ TEST(a_snapshot_may_outrun_the_log)
     stop();
     /* Without that snapshot there is a gap from 11 to 15, which must be detected. */
     ck_assert_int_eq(unlink(in_folder("version-2/snapshot.f.db")), 0);
-    store = try_open();
-    ck_assert_int_eq(try_load(), -1);
+    ck_assert_ptr_null(try_open());
     assert_error_has("0xf");
 }
 
@@ -1280,7 +1270,8 @@ TEST(an_interrupted_trunc_is_finished_at_open)
     write_small_snapshot(15);
     stop();
     /* The state after a crash between the commit and the deletion. */
-    sql("log.db", "DELETE FROM log WHERE zxid > 10; REPLACE INTO meta VALUES('voided_above', 10), ('voided_upto', 15)");
+    sql("log.db", "DELETE FROM log WHERE zxid > 10;"
+                  "REPLACE INTO meta VALUES('committed', 10), ('voided_above', 10), ('voided_upto', 15)");
     start();
     ck_assert(!exists("version-2/snapshot.f.db"));
     ck_assert_int_eq(loaded.snapshot_zxid, 5);

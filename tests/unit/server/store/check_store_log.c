@@ -21,6 +21,7 @@ static void crash(struct store *s)
 TEST(the_committed_zxid_is_stored_now_and_then)
 {
     struct store *s = open_store();
+    for (int64_t zxid = 1; zxid <= 128; zxid++) append_now(s, zxid);
     for (int64_t committed = 63; committed <= 65; committed++) {
         ck_works(write_op(s, DISK_KEEP, 0, committed));
         ck_assert_int_eq(query(s, META("committed")), committed < 64 ? 0 : 64);
@@ -121,7 +122,7 @@ TEST_LOOP(a_write_ahead_log_is_copied_unless_it_is_known_to_be_synced, 0, 2 * CR
     s = open_store();
     ck_assert_int_eq(
         *steps_from("sync log/version-2/log.sqlite-wal.tmp, rename to log/version-2/log.sqlite-wal") == '\0', known);
-    ck_assert_int_eq(access("log/version-2/wal.synced", F_OK) == 0, known);
+    ck_assert(synced_to_end(&s->log, "log/version-2/log.sqlite-wal"));
     ck_assert_int_eq(s->log.last, state == WRITTEN_SINCE ? 10 : 9);
     /* The copy has no zeros. */
     ck_assert_int_eq(size_of("log/version-2/log.sqlite-wal") >= small.prefill, known);
@@ -343,17 +344,12 @@ TEST_LOOP(a_snapshot_of_a_relaxed_store_waits_for_the_log, 0, 2)
 
 TEST(a_damaged_snapshot_is_renamed_durably)
 {
-    bool seen = false;
-    struct store_epochs epochs;
     fill();
     put_file(data_2, "snapshot.8.db", SLICE_OF("This file is not a database at all."));
     put_file(data_2, "snapshot.6.db", SLICE_OF("This file is not a database at all."));
     sql("log/version-2/log.sqlite", "REPLACE INTO meta VALUES('base', 4)");
-    struct store *s = store_open(&config, &why);
     plan(FAULT_RENAME, 1);
-    ck_fails(store_load(s, &(struct store_sink){&seen, see_snapshot, see_record, NULL}, &epochs, &why) == -1,
-             "snapshot.8.db");
-    store_close(s);
+    ck_fails(!store_open(&config, &why), "snapshot.8.db");
     record_steps();
     ck_assert_str_eq(stored(), "snapshot 4 5 6 7 8? epochs 3/2");
     ck_assert(*steps_from("rename to data/version-2/snapshot.8.db.damaged, rename to "

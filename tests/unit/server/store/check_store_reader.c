@@ -91,7 +91,7 @@ static const struct {
     const char *change, *word;
 } unreadable[] = {
     {"REPLACE INTO meta VALUES('format', 3)", "format 3"},
-    {"DELETE FROM meta WHERE key = 'format'", "format 0"},
+    {"DELETE FROM meta WHERE key = 'format'", "format"},
     {"DROP TABLE meta", "meta"},
     {"DROP TABLE log", "table"},
 };
