@@ -91,21 +91,18 @@ static char *take_last_words(struct condition *w, int argc, char **argv)
  * frees. A single number can be a server or a value. */
 static char *check_has_server(const struct condition_row *kind, int argc, char **argv)
 {
-    enum relation relation = RELATION_EQUAL;
-    bool has_relation = argc > 0 && relation_parse(argv[0], &relation);
-    bool has_server = argc > 1 || (argc == 1 && strncmp(argv[0], "zoo", 3) == 0);
-    if (has_server && !has_relation) return NULL;
+    if (argc > 1 || (argc == 1 && strncmp(argv[0], "zoo", 3) == 0)) return NULL;
 
-    /* The example keeps the user's comparison if that is valid. */
+    /* The example keeps the user's value if that is valid. */
     struct value value;
-    const char *text = argc > 0 ? argv[argc - 1] : "", *quote = relation == RELATION_EQUAL ? "" : "'";
+    const char *text = argc > 0 ? argv[0] : "";
     char *invalid = value_parse(&value, kind->type, text);
     struct bytes b = {0};
     bytes_printf(&b, "%s needs a server and a value, for example: assert %s ", kind->name, kind->name);
-    if (invalid || strchr(text, ' ') || !relation_applies(relation, kind->type))
+    if (invalid || strchr(text, ' '))
         bytes_printf(&b, "%s", kind->example);
     else
-        bytes_printf(&b, "zoo1 %s%s%s %s", quote, relation_text(relation), quote, text);
+        bytes_printf(&b, "zoo1 = %s", text);
     free(invalid);
     return bytes_text(&b);
 }
