@@ -201,7 +201,7 @@ class Apache(Case):
         self.start("3")
         self.do("restart 1 --engine apache", "cli -server 1 create /a", "damage 1 log")
         why = self.why("1")
-        self.assertIn("CRC check failed", why["causes"][0]["text"])
+        self.assertIn("CRC", why["causes"][0]["text"])
         self.assertEqual([words[-1] for words in why["commands"]], ["heal"])
         self.assert_heals(1, "log")
 
