@@ -4,11 +4,13 @@ import glob
 import json
 import os
 import re
+import shutil
 import socket
 import sqlite3
 import subprocess
 import time
 
+import damage_trial
 import harness
 import wire
 from ensemble import DEADLINE, ENGINE, program, wait_for, with_parent, server_command
@@ -228,6 +230,45 @@ class DamagedFiles(DiskCase):
         self.conn(m.address).sync()
         self.assertIn(root + "/n30", self.assert_same_trees(ens.members))
 
+    @harness.slow
+    def test_one_damaged_disk_loses_no_write(self):
+        """tests/drivers/damage runs many more seeds."""
+        outcomes = [damage_trial.run(seed) for seed in range(10)]
+        self.assertEqual([outcome for outcome in outcomes if outcome.lost], [])
+        self.assertTrue(any(outcome.is_refused for outcome in outcomes))
+
+    def test_a_salvage_keeps_the_writes_before_the_damage(self):
+        m = self.ensemble(1).start()[1]
+        root = self.fill(m, 9)
+        m.kill()
+        self.assertEqual(self.zkserver("rebuild", "--salvage", m.cfg)[0], EXIT_DATA_DIR)  # nothing is damaged
+        with open(m.folder + "/version-2/log.sqlite-wal", "r+b") as f:
+            f.seek(f.read().index(b"data 3"))
+            f.write(b"D")
+        self.assertIn("--salvage", self.refused(m))
+        self.assertEqual(self.zkserver("purge", m.cfg)[0], EXIT_DATA_DIR)
+        self.assertEqual(self.zkserver("rebuild", m.cfg, "--salvage")[0], 0)
+        m.start().wait_serving()
+        self.assertEqual(sorted(self.conn(m.address).children(root)), ["n0", "n1", "n2"])
+        self.assertTrue(os.path.exists(m.folder + "/damaged-1/version-2/log.sqlite-wal"))
+
+    def test_an_earlier_log_over_a_killed_server_is_no_damage(self):
+        """The copy keeps the inode, and has zeros in place of the later commits."""
+        m = self.ensemble(1).start()[1]
+        log, backup = m.folder + "/version-2/log.sqlite", m.ensemble.folder + "/backup"
+        kept = self.fill(m, 1)
+        m.kill()
+        for ending in ("", "-wal"):
+            shutil.copyfile(log + ending, backup + ending)
+        os.truncate(backup + "-wal", 5 << 20)
+        m.start().wait_serving()
+        later = self.fill(m, 1)
+        m.kill()
+        recorded = os.stat(m.folder + "/version-2/wal.synced").st_ctime_ns
+        wait_for("a later time of the copy", lambda: os.stat(shutil.copyfile(backup, log)).st_ctime_ns > recorded)
+        shutil.copyfile(backup + "-wal", log + "-wal")
+        m.start().wait_serving()
+        self.assertEqual([bool(self.conn(m.address).exists(path)) for path in (kept, later)], [True, False])
 
     def test_what_rebuild_refuses(self):
         ens = self.ensemble(1).start()
