@@ -38,6 +38,7 @@ static const struct known_name {
     {LOG_FILE ".tmp-journal", IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new-journal", IN_VERSION_2, FILES_SCRATCH, 0},
     {WAL_LINK, IN_VERSION_2, FILES_SCRATCH, 0},
+    {WAL_FAILED, IN_VERSION_2, FILES_SCRATCH, 0},
     {WAL_SYNCED, IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new", IN_VERSION_2, FILES_DRAFT, 0},
 

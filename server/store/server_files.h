@@ -14,9 +14,10 @@
 #define LOG_FILE "log.sqlite"
 /* The name of the log in dataLogDir itself (layout.h). */
 #define LOG_LINK "log.db"
-/* Two files in version-2 (links.h, wal.c). They do not match `log.*`, because scripts keep only three such files. */
+/* Files in version-2 (links.h, wal.c). They do not match `log.*`, because scripts keep only three such files. */
 #define WAL_LINK   "wal.link"
 #define WAL_SYNCED "wal.synced"
+#define WAL_FAILED "wal.failed"
 #define PID_FILE   "zookeeper_server.pid"
 
 /* The kinds of files, as bits. Files are processed in this order. */

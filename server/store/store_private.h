@@ -200,10 +200,12 @@ void synced_note(struct log *l);
 /* Does the same for the copy of wal_take_over(), when its name is durable. */
 void synced_note_copy(struct log *l);
 /* Reads the record in the folder of a log. Returns false if it is missing or invalid. */
-bool synced_read(const char *dir, struct synced *record);
+bool synced_read(const char *dir, const char *file, struct synced *record);
 void synced_close(struct log *l);
 /* Deletes the record, so that the next start copies the write-ahead log. Any thread may call it. */
 void synced_remove(const struct log *l);
+/* Has the same effect on the next start, but keeps the record as evidence of damage, in wal.failed. */
+void synced_retire(const struct log *l);
 /* Returns whether the write-ahead log is unchanged since synced_note(). */
 bool synced_to_end(const struct log *l, const char *wal);
 

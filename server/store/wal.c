@@ -100,11 +100,12 @@ int wal_take_over(struct log *l, bool *found, bool *alone, char **why)
     *found = size > 0;
     *alone = true;
     bool known = *found && synced_to_end(l, wal);
-    if (!known) synced_remove(l); /* a later file may get the same inode number */
+    if (!*found) synced_remove(l); /* a later file may get the same inode number */
     if (*found && !known) {
         sqlite3_file_control(l->db, "main", SQLITE_FCNTL_FILE_POINTER, &db);
         *alone = take_alone(db);
         rc = copy_wal(wal, aside, why);
+        if (rc == 0) synced_remove(l);
         /* Other processes that have the files open keep the old ones, including the index. */
         if (rc == 0 && !*alone) rc = dir_remove(index, why);
         if (rc == 0) rc = dir_move(aside, wal, why);
@@ -241,7 +242,7 @@ sqlite3_file *wal_file(const struct log *l)
  * or outdated, the write-ahead log is copied at the next start. The record is also the evidence by which a start
  * distinguishes damage from a torn end (check/wal_check.h).
  *
- * A relaxed log records the frames that it has written, and deletes the record after any failure. Only another relaxed
+ * A relaxed log records the frames that it has written, and renames the record after any failure. Only another relaxed
  * server uses such a log without a copy. */
 
 static uint64_t sum_of_note(const struct synced *record)
@@ -293,14 +294,14 @@ void synced_note_copy(struct log *l)
 {
     struct synced kept;
     char *wal = xasprintf("%s-wal", l->path);
-    if (!synced_read(l->dir, &kept)) write_note(l, wal_committed_frames(wal));
+    if (!synced_read(l->dir, WAL_SYNCED, &kept)) write_note(l, wal_committed_frames(wal));
     free(wal);
 }
 
-bool synced_read(const char *dir, struct synced *record)
+bool synced_read(const char *dir, const char *file, struct synced *record)
 {
     *record = (struct synced){0};
-    char *name = xasprintf("%s/" WAL_SYNCED, dir);
+    char *name = xasprintf("%s/%s", dir, file);
     int fd = open(name, O_RDONLY | O_CLOEXEC);
     free(name);
     if (fd < 0) return false;
@@ -322,9 +323,19 @@ void synced_close(struct log *l)
 
 void synced_remove(const struct log *l)
 {
-    char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
+    char *name = xasprintf("%s/" WAL_SYNCED, l->dir), *failed = xasprintf("%s/" WAL_FAILED, l->dir);
     dir_unlink(name);
+    if (access(failed, F_OK) == 0) dir_unlink(failed);
     free(name);
+    free(failed);
+}
+
+void synced_retire(const struct log *l)
+{
+    char *name = xasprintf("%s/" WAL_SYNCED, l->dir), *failed = xasprintf("%s/" WAL_FAILED, l->dir);
+    if (dir_rename(name, failed) != 0) dir_unlink(name);
+    free(name);
+    free(failed);
 }
 
 /* A commit writes its frames in order, so the salts of the next frame show whether there was another commit. A
@@ -335,7 +346,7 @@ bool synced_to_end(const struct log *l, const char *wal)
     struct stat st;
     uint8_t round[WAL_ROUND], salts[WAL_SALTS];
     int fd = open(wal, O_RDONLY | O_CLOEXEC);
-    bool told = fd >= 0 && synced_read(l->dir, &was) && fstat(fd, &st) == 0;
+    bool told = fd >= 0 && synced_read(l->dir, WAL_SYNCED, &was) && fstat(fd, &st) == 0;
     bool relaxed = told && l->relaxed && st.st_ino == ~was.inode;
     bool same = told && st.st_ino == was.inode && st.st_size == was.size &&
                 pread(fd, round, WAL_ROUND, WAL_ROUND_AT) == WAL_ROUND && memcmp(round, was.round, WAL_ROUND) == 0;

@@ -12,6 +12,7 @@
 #include "store/dir.h"
 #include "store/server_files.h"
 #include "store/sqlite/vfs_pair.h"
+#include "store/start/survey.h"
 #include "store/store_private.h"
 
 /* SQLite can verify the structure only of a whole table. Above this size, that would make a start depend on the length
@@ -150,11 +151,13 @@ static void check_meta(struct inspection *in, struct checked_log *log)
                     in->epochs.current, in->epochs.accepted);
 }
 
-/* Finds the faults that a read of the rows misses: a page that hides its last rows, or one that the next write needs. */
+/* Finds the faults that a read of the rows misses: a page that hides its last rows, or one that the next write needs.
+ */
 static void check_structure(struct inspection *in, struct checked_log *log)
 {
     enum { WRITE_VERSION_AT = 18, VERSION_WAL = 2 };
-    read_number(in, log, "SELECT zxid, session, cxid, time, type, path FROM log ORDER BY zxid DESC LIMIT 1", &log->last);
+    read_number(in, log, "SELECT zxid, session, cxid, time, type, path FROM log ORDER BY zxid DESC LIMIT 1",
+                &log->last);
 
     uint8_t version = 0;
     sqlite3_file *file = NULL;
@@ -268,12 +271,15 @@ static void check_files(struct inspection *in, struct checked_log *log, const ch
 /* Returns the path of the log, which the caller frees, or NULL with a line in *why. */
 static char *find_log(const char *log_dir, char **why)
 {
-    char *inner = xasprintf("%s/" VERSION_2 "/" LOG_FILE, log_dir), *path = layout_find_log(log_dir, why);
+    char *path = layout_find_log(log_dir, why);
+    if (path) return path;
 
-    /* The table of start/cases.c refuses a write-ahead log whose database was cut to nothing. That is damage. */
-    bool is_emptied = !path && access(inner, F_OK) == 0 && !layout_has_inner_log(log_dir);
-    if (is_emptied) return inner;
-    free(inner);
+    /* The table of start/cases.c refuses a write-ahead log without any database. That is damage. */
+    const unsigned databases = FOUND_INNER_DB | FOUND_OUTER_DB | FOUND_MOVING_DB | FOUND_UNUSABLE;
+    struct folder_survey s;
+    if (folder_survey_log(&s, log_dir, NULL) == 0 && s.wal.has_inner && !(s.found & databases))
+        path = xstrdup(s.db.inner);
+    folder_survey_free(&s);
     return path;
 }
 

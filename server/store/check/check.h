@@ -1,14 +1,16 @@
-/* Classifies the disk of a stopped server as whole, torn or damaged. Each start runs this check before SQLite may write.
+/* Classifies the disk of a stopped server as whole, torn or damaged. Each start runs this check before SQLite may
+ * write.
  *
  * Zab assumes that a server votes with each transaction that it has acknowledged. A server that starts with fewer can
- * elect a lagging leader, which then truncates the intact logs. A server that does not start only counts as crashed, and
- * the ensemble tolerates that. So the check must distinguish damage from the torn end that a crash leaves. Source:
+ * elect a lagging leader, which then truncates the intact logs. A server that does not start only counts as crashed,
+ * and the ensemble tolerates that. So the check must distinguish damage from the torn end that a crash leaves. Source:
  * Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018.
  *
  * No crash breaks one of the following statements, so a violation proves damage:
  *
  *   1. Each frame that wal.synced records is valid. The record is written after the sync and before the
- *      acknowledgement. An invalid frame beyond the record is the torn end (wal_check.h).
+ *      acknowledgement. An invalid frame beyond the record is the torn end. The header can be torn only if the
+ *      database has all frames (wal_check.c).
  *   2. The database has a valid structure, and `meta` has all keys, because SQLite's commits are atomic.
  *   3. `current_epoch` is not above `accepted_epoch`, because one commit stores both.
  *   4. A valid snapshot and the rows above it form one history: each row has its checksum and follows its predecessor.

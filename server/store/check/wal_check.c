@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/cursor.h"
+#include "base/map.h"
 #include "base/xalloc.h"
 #include "os/process/boot_id.h"
 #include "store/server_files.h"
@@ -85,41 +86,95 @@ static bool is_of_round(const struct wal_scan *s)
     return memcmp(s->frame + WAL_FRAME_SALTS_AT, s->header + HEADER_SALTS_AT, WAL_SALTS) == 0;
 }
 
-static bool read_header(struct wal_scan *s)
+/* round: the part of a header that wal.synced stores. Returns false if its page size is invalid. */
+static bool take_page_size(struct wal_scan *s, const uint8_t *round)
 {
-    if (!read_at(s, s->header, WAL_HEADER, 0)) return false;
-
-    uint32_t page = be32_get(s->header + WAL_ROUND_AT);
-    bool is_page_size = page >= WAL_PAGE_LEAST && page <= WAL_PAGE_MOST && (page & (page - 1)) == 0;
-    add_to_sum(s, s->header, HEADER_SUM_AT);
-    if ((be32_get(s->header) & ~1U) != WAL_MAGIC || !is_page_size || !has_sum(s, s->header + HEADER_SUM_AT))
-        return false;
+    uint32_t page = be32_get(round);
+    if (page < WAL_PAGE_LEAST || page > WAL_PAGE_MOST || (page & (page - 1)) != 0) return false;
 
     s->frame_size = WAL_FRAME + page;
     s->frame = xmalloc(s->frame_size);
     return true;
 }
 
-/* Reads up to the first invalid frame, which stays in s->frame. */
-static void scan_open(struct wal_scan *s, const char *path)
+static bool read_header(struct wal_scan *s)
 {
-    *s = (struct wal_scan){.fd = open(path, O_RDONLY | O_CLOEXEC)};
-    if (s->fd < 0) s->error = errno;
-    if (s->fd < 0 || !read_header(s)) return;
+    if (!read_at(s, s->header, WAL_HEADER, 0)) return false;
 
+    add_to_sum(s, s->header, HEADER_SUM_AT);
+    return (be32_get(s->header) & ~1U) == WAL_MAGIC && has_sum(s, s->header + HEADER_SUM_AT) &&
+           take_page_size(s, s->header + WAL_ROUND_AT);
+}
+
+static void count_frame(struct wal_scan *s)
+{
+    s->valid++;
+    if (be32_get(s->frame + FRAME_COMMIT_AT) != 0) s->committed = s->valid;
+}
+
+/* Reads up to the first invalid frame, which stays in s->frame. */
+static void scan_frames(struct wal_scan *s)
+{
     while (read_frame(s, s->valid) && is_of_round(s)) {
         add_to_sum(s, s->frame, WAL_FRAME_SALTS_AT);
         add_to_sum(s, s->frame + WAL_FRAME, s->frame_size - WAL_FRAME);
         if (!has_sum(s, s->frame + FRAME_SUM_AT)) return;
-        s->valid++;
-        if (be32_get(s->frame + FRAME_COMMIT_AT) != 0) s->committed = s->valid;
+        count_frame(s);
     }
+}
+
+static void scan_open(struct wal_scan *s, const char *path)
+{
+    *s = (struct wal_scan){.fd = open(path, O_RDONLY | O_CLOEXEC)};
+    if (s->fd < 0) s->error = errno;
+    if (s->fd >= 0 && read_header(s)) scan_frames(s);
 }
 
 static void scan_close(struct wal_scan *s)
 {
     if (s->fd >= 0) close(s->fd);
     free(s->frame);
+}
+
+/* --- a torn header --- */
+
+/* Returns whether the database has the newest committed version of each page. */
+static bool is_in_database(struct wal_scan *s, const char *folder)
+{
+    const size_t size = s->frame_size - WAL_FRAME;
+    char *path = xasprintf("%s/" LOG_FILE, folder);
+    struct wal_scan db = {.fd = open(path, O_RDONLY | O_CLOEXEC), .frame = xmalloc(size)};
+    struct map seen = {0};
+
+    bool is = true;
+    for (int64_t i = s->committed - 1; i >= 0 && is; i--) {
+        int64_t page = read_frame(s, i) ? be32_get(s->frame) : 0;
+        if (page > 0 && map_put(&seen, (uint64_t)page, s)) continue;
+        is = page > 0 && read_at(&db, db.frame, size, (page - 1) * (int64_t)size) &&
+             memcmp(db.frame, s->frame + WAL_FRAME, size) == 0;
+    }
+
+    map_free(&seen);
+    scan_close(&db);
+    free(path);
+    return is;
+}
+
+/* A new round overwrites the header, and a failed write can tear it. That happens only after a complete checkpoint, and
+ * before any frame changes. The first frame then supplies the salts and the checksum of the finished round. */
+static bool is_finished_round(struct wal_scan *s, const char *folder, const struct synced *record)
+{
+    if (!take_page_size(s, record->round) || !read_frame(s, 0)) return false;
+
+    memcpy(s->header + HEADER_SALTS_AT, s->frame + WAL_FRAME_SALTS_AT, WAL_SALTS);
+    s->sum[0] = be32_get(s->frame + FRAME_SUM_AT);
+    s->sum[1] = be32_get(s->frame + FRAME_SUM_AT + 4);
+    count_frame(s);
+    scan_frames(s);
+
+    /* A power failure can leave the record of an earlier round. */
+    bool is_recorded = memcmp(s->header + HEADER_SALTS_AT, record->round + WAL_ROUND - WAL_SALTS, WAL_SALTS) == 0;
+    return s->committed >= (is_recorded ? record->frames : 1) && is_in_database(s, folder);
 }
 
 /* --- a backup that was copied over the files --- */
@@ -191,7 +246,8 @@ struct wal_finding wal_check(const char *folder)
 {
     struct synced record;
     struct stat st;
-    struct wal_finding found = {.name = synced_read(folder, &record) ? find_recorded(folder, &record, &st) : NULL};
+    bool has_record = synced_read(folder, WAL_SYNCED, &record) || synced_read(folder, WAL_FAILED, &record);
+    struct wal_finding found = {.name = has_record ? find_recorded(folder, &record, &st) : NULL};
     if (!found.name) return found;
 
     struct wal_scan s;
@@ -200,7 +256,7 @@ struct wal_finding wal_check(const char *folder)
     free(path);
 
     if (s.frame_size == 0) {
-        found.health = STORE_DAMAGED;
+        found.health = is_finished_round(&s, folder, &record) ? STORE_TORN : STORE_DAMAGED;
     } else if (memcmp(s.header + WAL_ROUND_AT, record.round, WAL_ROUND) == 0) {
         found.valid_end = frame_offset(s.frame_size, s.valid);
         found.durable_end = frame_offset(s.frame_size, record.frames);

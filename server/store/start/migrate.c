@@ -95,6 +95,7 @@ static int remove_companions(const char *dir, char **why)
                                         LOG_LINK ".tmp",
                                         LOG_LINK "-wal.tmp",
                                         VERSION_2 "/" LOG_FILE "-shm",
+                                        VERSION_2 "/" WAL_FAILED,
                                         VERSION_2 "/" WAL_SYNCED};
     int rc = 0;
     for (size_t i = 0; i < sizeof names / sizeof *names && rc == 0; i++) {

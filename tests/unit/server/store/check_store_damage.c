@@ -2,6 +2,7 @@
 #include "base/cursor.h"
 #include "os/files/file.h"
 #include "store/check/check.h"
+#include "store/server_files.h"
 #include "tests/lib/store_folder.h"
 
 enum { SECTOR = 512, PAGE = 4096, FRAME = 24 + PAGE, ROWS_PER_EPOCH = 40, LATE_ROWS = 3 };
@@ -117,7 +118,7 @@ static bool is_tree_at(int64_t zxid, struct slice elements)
     tree_snapshot_end(snapshot);
     tree_free(t);
 
-    bool is = slice_equal(bytes_slice(&expected), elements);
+    bool is = expected.data && elements.p && slice_equal(bytes_slice(&expected), elements);
     bytes_free(&expected);
     return is;
 }
@@ -252,8 +253,8 @@ TEST_LOOP(each_damage_is_harmless_or_refused_or_documented, STOPPED, KILLED + 1)
     for (int file = 0; file < FILES; file++) damage_sectors(file);
     damage_headers();
     damage_meta();
-    fprintf(stderr, "# after a %s: %d same, %d refused, %d undetectable\n", _i == STOPPED ? "stop" : "kill", counts.same,
-            counts.refused, counts.undetectable);
+    fprintf(stderr, "# after a %s: %d same, %d refused, %d undetectable\n", _i == STOPPED ? "stop" : "kill",
+            counts.same, counts.refused, counts.undetectable);
     ck_assert(counts.same > 0 && counts.refused > 0);
 }
 
@@ -284,12 +285,12 @@ TEST_LOOP(a_refusal_survives_the_sqlite3_shell_and_a_purge, KILLED, ENDINGS)
 static void change_note(int64_t fewer_frames, uint64_t later_boot)
 {
     struct synced note;
-    ck_assert(synced_read(data_2, &note));
+    ck_assert(synced_read(data_2, WAL_SYNCED, &note));
     note.frames -= fewer_frames;
     note.boot += later_boot;
     note.sum = db_sum(DB_SUM_START, (const uint8_t *)&note + 8, sizeof note - 16);
     overwrite(NOTE, 0, &note, sizeof note);
-    ck_assert(synced_read(data_2, &note));
+    ck_assert(synced_read(data_2, WAL_SYNCED, &note));
 }
 
 TEST(an_invalid_frame_beyond_the_record_is_a_torn_end)
@@ -314,9 +315,9 @@ TEST_LOOP(a_record_of_format_1_applies_if_it_is_synced, KILLED, ENDINGS)
     ck_assert_int_eq(start().is_refused, _i == KILLED);
 }
 
-TEST(a_copied_write_ahead_log_is_protected_before_the_next_commit)
+TEST_LOOP(a_copied_write_ahead_log_is_protected_also_after_a_failure, KILLED, ENDINGS)
 {
-    make_disk(KILLED);
+    make_disk(_i);
     restore_disk();
     unlink(paths[NOTE]);
     struct store *s = open_store();
@@ -326,6 +327,29 @@ TEST(a_copied_write_ahead_log_is_protected_before_the_next_commit)
 
     flip(WAL, original[WAL].len - 1, 0);
     ck_assert_int_eq(health(), STORE_DAMAGED);
+}
+
+TEST_LOOP(an_invalid_header_is_torn_only_after_a_checkpoint, 0, 2)
+{
+    make_disk(STOPPED);
+    struct store *s = open_store();
+    append_now(s, last_zxid + 1);
+    if (_i == 1) ck_works(log_checkpoint(&s->log, &why));
+    synced_note(&s->log);
+    s->log.sound = false;
+    store_close(s);
+
+    overwrite(WAL, 12, "torn", 4);
+    ck_assert_int_eq(health(), _i == 1 ? STORE_TORN : STORE_DAMAGED);
+    ck_assert_int_eq(start().last, _i == 1 ? last_zxid + 1 : 0);
+}
+
+TEST(a_write_ahead_log_without_its_database_is_damage)
+{
+    make_disk(KILLED);
+    restore_disk();
+    unlink(paths[DB]);
+    ck_assert(health() == STORE_DAMAGED && start().is_refused);
 }
 
 TEST(a_zeroed_last_commit_is_damage)

@@ -116,7 +116,7 @@ TEST_LOOP(a_write_ahead_log_is_copied_unless_it_is_known_to_be_synced, 0, 2 * CR
     if (state == OTHER_FILE) put_file(logs_2, "wal.synced", SLICE_OF("This is the note about some other file..."));
     bool known = config.relaxed ? state != NOT_NOTED && state < OTHER_FILE : state == NOTED;
     ck_assert_int_eq(synced_to_end(&s->log, "log/version-2/log.sqlite-wal"), known);
-    known &= !config.relaxed; /* it deletes its note after a failure */
+    known &= !config.relaxed; /* it renames its note after a failure */
     crash(s);
     record_steps();
     s = open_store();
