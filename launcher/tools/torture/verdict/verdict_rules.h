@@ -61,6 +61,7 @@ struct line {
     size_t stamp;                        /* identifies the last list of children, or tree, that contained it */
     enum coverage coverage;
     int64_t covered_zxid;   /* at which COVERS_ALL has begun */
+    int64_t deleted_zxid;   /* the lowest zxid that the last delete can have, or 0 */
     int64_t dated_children; /* the dated creates of children minus their dated deletes */
 
     /* The results of the replay, for the watches. */

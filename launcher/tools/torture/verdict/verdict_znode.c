@@ -95,6 +95,7 @@ void line_write(struct lines *l, struct line *line, size_t op, const struct hist
 
     struct span span = lines_span(l, op);
     cover(line, kind, span);
+    if (kind == CHANGE_DELETE) line->deleted_zxid = l->exact[op];
     spans_add(&line->possible[kind], span);
     if (kind == CHANGE_SET) {
         prove(&line->for_data, span, op);
@@ -110,6 +111,7 @@ void line_delete_undated(struct lines *l, struct line *line, size_t op)
 {
     struct span span = lines_span(l, op);
     cover(line, CHANGE_DELETE, span);
+    line->deleted_zxid = higher_of(line->deleted_zxid, l->least[op]);
     prove_presence(line, false, span, op);
 
     /* The znode can still exist only if it was created after the delete was sent. */
@@ -259,6 +261,7 @@ void line_observe(struct lines *l, struct line *line, bool exists, size_t op)
             line_violates(l, line, rule, op, "%s%s", contradictions[line->presence], session);
             if (exists) line->znode = expected_any();
             line->znode.may_be_absent = line->has_undated_delete = true;
+            line->deleted_zxid = 0;
             return;
         }
     }
@@ -311,6 +314,22 @@ static void report_mismatch(const struct lines *l, const struct line *line, stru
     bytes_free(&text);
 }
 
+/* Reports a Stat that fits the model of a partial history, but that no unrecorded write can explain. */
+static void judge_unexplained(const struct lines *l, struct line *line, const struct zk_stat *stat, size_t op)
+{
+    if (line->coverage != COVERS_ALL && stat->czxid <= line->deleted_zxid) {
+        line_violates(l, line, RULE_DELETED_STAYS_AWAY, op, "still exists after it was deleted");
+        line->deleted_zxid = 0;
+    }
+
+    /* Each create of a child increases cversion. */
+    if (stat->num_children > stat->cversion) {
+        line_violates(l, line, RULE_STAT, op, "has numChildren %d, but only cversion %d", stat->num_children,
+                      stat->cversion);
+        line->znode = expected_any();
+    }
+}
+
 void line_observe_stat(struct lines *l, struct line *line, const struct zk_stat *stat, const char *value, size_t op)
 {
     if (l->h->is_partial) {
@@ -331,6 +350,8 @@ void line_observe_stat(struct lines *l, struct line *line, const struct zk_stat 
         report_mismatch(l, line, m, op);
         return;
     }
+
+    if (l->h->is_partial) judge_unexplained(l, line, stat, op);
 
     /* A higher zxid proves an undated change. */
     if (stat->mzxid > known_mzxid) prove(&line->for_data, (struct span){stat->mzxid - 1, stat->mzxid}, op);

@@ -267,6 +267,22 @@ TEST(a_library_does_not_explain_the_loss_of_a_recorded_write)
                          RULE_READ_WAS_WRITTEN, "no client wrote");
 }
 
+#define DELETED_LOCK                                                                                                   \
+    READ(2, "/t/a", "a", STAT(6, 6, 0, 0)) DELETE(3, "/t/a", "ok") TREE("/t", "new", "[3,4,1,2,1,3,0,0,3,1,8]")
+
+TEST(a_library_can_create_a_deleted_znode_again_but_cannot_restore_it)
+{
+    struct verdict v = judge_after_set(DELETED_LOCK TREE("/t/a", "a", STAT(8, 8, 0, 0)));
+    ck_assert_uint_eq(v.count, 0);
+    verdict_free(&v);
+    assert_one_violation(DELETED_LOCK TREE("/t/a", "a", STAT(6, 6, 0, 0)), RULE_DELETED_STAYS_AWAY, "still exists");
+}
+
+TEST(a_library_cannot_add_children_without_cversion)
+{
+    assert_one_violation(TREE("/t", "new", "[3,4,1,2,1,1,0,0,3,5,5]"), RULE_STAT, "numChildren 5");
+}
+
 TEST(what_is_malformed_is_refused_with_its_line)
 {
     static const struct {
