@@ -590,7 +590,11 @@ static int check_server(struct globals *g, struct condition *w, const struct clu
 {
     const struct server_status *server = server_named(cluster, w->of);
     if (!server) {
-        *why = xasprintf("there is no server %s", w->of);
+        enum relation relation;
+        if (relation_parse(w->of, &relation))
+            *why = condition_needs_server(w->kind, relation, w->text ? w->text : "");
+        else
+            *why = xasprintf("there is no server %s", w->of);
         return EXIT_REFUSED;
     }
     if (w->id != CONDITION_SESSIONS) return check_state(w, server, a, why);

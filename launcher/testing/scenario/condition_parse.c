@@ -87,24 +87,27 @@ static char *take_last_words(struct condition *w, int argc, char **argv)
     return NULL;
 }
 
+char *condition_needs_server(const struct condition_row *kind, enum relation relation, const char *text)
+{
+    struct value value;
+    const char *quote = relation == RELATION_EQUAL ? "" : "'";
+    char *invalid = value_parse(&value, kind->type, text);
+    struct bytes b = {0};
+    bytes_printf(&b, "%s needs a server and a value, for example: assert %s ", kind->name, kind->name);
+    if (invalid || strchr(text, ' ') || !relation_applies(relation, kind->type))
+        bytes_printf(&b, "%s", kind->example);
+    else
+        bytes_printf(&b, "zoo1 %s%s%s %s", quote, relation_text(relation), quote, text);
+    free(invalid);
+    return bytes_text(&b);
+}
+
 /* Returns NULL if the words after the name contain a server. Otherwise returns an error message, which the caller
  * frees. A single number can be a server or a value. */
 static char *check_has_server(const struct condition_row *kind, int argc, char **argv)
 {
     if (argc > 1 || (argc == 1 && strncmp(argv[0], "zoo", 3) == 0)) return NULL;
-
-    /* The example keeps the user's value if that is valid. */
-    struct value value;
-    const char *text = argc > 0 ? argv[0] : "";
-    char *invalid = value_parse(&value, kind->type, text);
-    struct bytes b = {0};
-    bytes_printf(&b, "%s needs a server and a value, for example: assert %s ", kind->name, kind->name);
-    if (invalid || strchr(text, ' '))
-        bytes_printf(&b, "%s", kind->example);
-    else
-        bytes_printf(&b, "zoo1 = %s", text);
-    free(invalid);
-    return bytes_text(&b);
+    return condition_needs_server(kind, RELATION_EQUAL, argc > 0 ? argv[0] : "");
 }
 
 static bool parse_condition(struct condition *w, int argc, char **argv, char **why)

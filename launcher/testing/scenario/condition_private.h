@@ -23,4 +23,8 @@ struct condition {
     const char *last_filter; /* borrowed: since:NAME after the value, or NULL */
 };
 
+/* Returns the message for a condition without its server, which the caller frees. The example in it keeps the user's
+ * relation and value if they are valid. */
+char *condition_needs_server(const struct condition_row *kind, enum relation relation, const char *text);
+
 #endif

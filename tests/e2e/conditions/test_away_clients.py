@@ -113,11 +113,11 @@ class Advice(Case):
 
     def test_the_example_for_a_missing_server_works(self):
         self.start().close_session()
-        for words in "sessions 0", "state serving":
-            status, _, err = self.pc(self.at, "assert", *words.split())
-            self.assertEqual(status, 2, err)
+        without_relation = "assert sessions 0", "assert state serving"
+        for words in (*without_relation, "assert sessions = 0", "wait sessions < 3", "assert role != observer"):
+            status, _, err = self.pc(self.at, *words.split())
+            self.assertEqual(status, 2 if words in without_relation else 4, err)
             self.ok(self.at, *shlex.split(re.search("for example: (.*)", err)[1]))
-        self.assertEqual(self.pc(self.at, "assert", "sessions", "=", "0")[0], 4)  # "=" stands in the place of the server
 
     def test_options_can_follow_the_condition(self):
         self.start().create("/b", b"--exact")
