@@ -16,8 +16,9 @@ struct client_session {
     const struct server_status *serving_it; /* NULL unless it has a connection that works */
     bool is_selected;
     bool is_closed; /* by its client */
-    bool is_replaced, is_replacement;
-    int64_t received_us; /* when the server sent the reply that opened it */
+    bool is_replaced;
+    const struct away_client *predecessor; /* whose session it replaces, or NULL */
+    int64_t received_us;                   /* when the server sent the reply that opened it */
 };
 
 struct away_search {
@@ -176,10 +177,14 @@ static void find_replacements(struct away_search *s)
         if (!one->client.trail->opened_us) continue;
         int64_t lasted_us = closed_us_of(one->client.trail) - one->received_us;
         bool is_brief = one->is_closed && lasted_us < (int64_t)BACK_AFTER_MS * US_PER_MS;
+        bool has_request = usage_list_of(&s->away->counts.requests, one->client.trail->session).n > 0;
+        if (is_brief && !has_request && s->away->brief_return == BRIEF_RETURN_WITH_REQUEST) continue;
+
         struct client_session *old = losses_take(is_brief ? &refused : &all, &one->client);
         if (!old) continue;
 
-        old->is_replaced = one->is_replacement = true;
+        old->is_replaced = true;
+        one->predecessor = &old->client;
         one->is_selected |= old->is_selected;
     }
     losses_free(&all);
@@ -192,7 +197,7 @@ static void find_replacements(struct away_search *s)
 static int64_t back_us_of(const struct client_session *one)
 {
     const struct session_trail *trail = one->client.trail;
-    if (!trail->is_resumed && !one->is_replacement) return 0;
+    if (!trail->is_resumed && !one->predecessor) return 0;
 
     int64_t back_us =
         (trail->is_resumed ? trail->connected_us : one->received_us) + ((int64_t)BACK_AFTER_MS * US_PER_MS);
@@ -205,6 +210,15 @@ static bool was_back(const struct client_session *one)
     const struct session_trail *trail = one->client.trail;
     bool has_ended_alone = trail->has_socket_end && one->client.lost_us == trail->disconnected_us;
     return has_ended_alone && back_us_of(one) <= trail->disconnected_us;
+}
+
+static int64_t earlier_us_of(const struct client_session *one)
+{
+    if (!one->client.lost_us || one->client.lost_us >= back_us_of(one)) return 0;
+
+    const struct away_client *old = one->predecessor;
+    if (!old) return one->client.trail->opened_us;
+    return old->earlier_us ? old->earlier_us : old->trail->connected_us;
 }
 
 /* Assumes that the process exists. */
@@ -242,6 +256,7 @@ static void find_away(struct away_search *s)
     away->all = xcalloc(s->n + 1, sizeof *away->all);
     away->exited = xcalloc(s->n + 1, sizeof *away->exited);
     for (struct client_session *one = s->all; one < s->all + s->n; one++) {
+        one->client.earlier_us = earlier_us_of(one);
         if (!one->is_selected || one->is_replaced) continue;
         if (one->is_closed || !is_away(away, one)) {
             bool has_returned = one->serving_it || one->is_closed;
@@ -297,9 +312,9 @@ bool away_clients_find(struct away_clients *away, struct client_word selected)
 }
 
 bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
-                       char **why)
+                       enum brief_return brief_return, char **why)
 {
-    *away = (struct away_clients){0};
+    *away = (struct away_clients){.brief_return = brief_return};
     if (!read_evidence(away, ensemble, why)) return false;
     if (away_clients_find(away, selected)) return true;
 

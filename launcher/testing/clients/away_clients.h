@@ -14,6 +14,10 @@
 /* A library needs this time to react to a reconnect, for example to register again. */
 enum { BACK_AFTER_MS = 200 };
 
+/* Which brief, closed session counts as the return after a refusal. A library can open a session by itself just before
+ * the service restarts it, so a session without a request does not show that the service has reacted. */
+enum brief_return { BRIEF_RETURN_ANY, BRIEF_RETURN_WITH_REQUEST };
+
 /* A client, represented by its latest session. Pointers are borrowed from struct away_clients. */
 struct away_client {
     const struct session_trail *trail;
@@ -27,6 +31,10 @@ struct away_client {
     enum client_access access;
     int64_t lost_us; /* the end of its last connection; 0 if no event has reported it */
     bool was_back;   /* it was back before its last connection ended, and neither an expiry nor a stop has ended it */
+
+    /* If it has lost its last connection before it was back: when the connection or session before that began. Else 0.
+     */
+    int64_t earlier_us;
 };
 
 /* The clients that are away at one moment. It must not be moved. */
@@ -40,6 +48,8 @@ struct away_clients {
     /* The selected clients that would be away if their processes still existed. */
     struct away_client *exited;
     size_t n_exited;
+
+    enum brief_return brief_return;
 
     /* The evidence. */
     json_t *end; /* the answer to `status` */
@@ -55,7 +65,7 @@ struct away_clients {
 /* Finds those of the selected clients that are away. Returns false with *why if they are unknown. In each case, the
  * caller calls away_clients_free(). */
 bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
-                       char **why);
+                       enum brief_return brief_return, char **why);
 /* Applies the definition to the evidence and to at_us. Returns false if the selected client has never existed. */
 bool away_clients_find(struct away_clients *away, struct client_word selected);
 void away_clients_free(struct away_clients *away);

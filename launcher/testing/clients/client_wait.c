@@ -37,13 +37,14 @@ static bool was_refused(const struct away_client *client)
 
 /* --- messages --- */
 
-/* Returns the last fault that began during the last connection of the client, or NULL. */
+/* Returns the last fault that began during the client's last connection, or from which it was returning; or NULL. */
 static const struct incident *fault_of(const struct away_client *client, const struct incidents *in,
                                        const struct events_log *log)
 {
+    int64_t since_us = client->earlier_us ? client->earlier_us : client->trail->connected_us;
     for (size_t i = in->n; i-- > 0;) {
         const struct incident *incident = &in->all[i];
-        if (incident->run != &log->runs[log->n_runs - 1] || incident->at_us < client->trail->connected_us) break;
+        if (incident->run != &log->runs[log->n_runs - 1] || incident->at_us < since_us) break;
         if (incident_is_fault(incident) && (!client->lost_us || incident->at_us <= client->lost_us)) return incident;
     }
     return NULL;
@@ -67,6 +68,7 @@ static void put_client(struct bytes *b, const struct away_client *client, const 
         bytes_printf(b, ". A server has reported this to the client, which has opened no new session");
     else if (client->state == AWAY_ENDED && client->pid)
         bytes_printf(b, ", and no new session of at least %d ms has replaced it", BACK_AFTER_MS);
+    if (client->earlier_us) bytes_printf(b, ". The client had returned, but too briefly to be back");
     if (trail->server != NO_SERVER) bytes_printf(b, ". Its last server was zoo%" PRId64, trail->server);
     if (fault)
         bytes_printf(b, ". The fault was: %s", fault->what);
@@ -143,7 +145,8 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
     struct away_clients away;
     char *unknown = NULL;
     bool has_seen_exit = false;
-    while (away_clients_read(&away, ensemble, selected, &unknown) && can_recognise_returns(&away, &unknown)) {
+    while (away_clients_read(&away, ensemble, selected, BRIEF_RETURN_ANY, &unknown) &&
+           can_recognise_returns(&away, &unknown)) {
         /* A client can have returned and closed its session between the reading of the events and its exit. */
         bool is_new_exit = selected.by && away.n_exited > 0 && !has_seen_exit;
         has_seen_exit |= is_new_exit;
@@ -184,7 +187,7 @@ bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us
 
     struct away_clients away;
     char *unknown = NULL;
-    away_clients_read(&away, ensemble, (struct client_word){.by = CLIENT_NONE}, &unknown);
+    away_clients_read(&away, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &unknown);
     bool may_be = away.n_connected > 0 && away.last_back_us && away.last_back_us >= since_us;
     away_each(client, &away) may_be |= client->access == ACCESS_OPEN;
     free(unknown);
@@ -270,7 +273,7 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
     char *unknown = NULL;
     int64_t began_us = clock_us();
     bool has_waited = false;
-    while (away_clients_read(&away, ensemble, verdict->selected, &unknown)) {
+    while (away_clients_read(&away, ensemble, verdict->selected, BRIEF_RETURN_WITH_REQUEST, &unknown)) {
         keep_uncovered(&away, verdict);
         int64_t until_us = began_us;
         away_each(client, &away) {

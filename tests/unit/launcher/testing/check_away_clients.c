@@ -98,6 +98,16 @@ TEST(a_brief_session_after_the_refusal_is_the_return)
     ck_assert_int_eq(away.last_back_us, us(4001));
 }
 
+TEST(a_condition_waits_beyond_a_brief_session_without_a_request)
+{
+    away.brief_return = BRIEF_RETURN_WITH_REQUEST;
+    int64_t old = expired(1000, 1500);
+    closed(1501, 1502);
+    ck_assert_int_eq(away_at(2000), old);
+    usage_list_add(&away.counts.requests, (struct usage_item){.session = closed(2500, 2501), .number = 1});
+    ck_assert_int_eq(away_at(2502), NOBODY);
+}
+
 TEST(an_open_session_must_last_even_after_the_refusal)
 {
     expired(1000, 1500);
@@ -146,6 +156,7 @@ TEST(a_process_can_exit_before_or_after_it_is_back)
         ck_assert_int_eq(away_at(5000), NOBODY);
         ck_assert_uint_eq(away.n_exited, 1);
         ck_assert(away.exited->was_back == (exit_ms == 2200));
+        ck_assert_int_eq(away.exited->earlier_us, exit_ms == 2200 ? 0 : us(1));
     }
 }
 
