@@ -51,6 +51,7 @@ static struct server_status server_status_of(const json_t *row)
         .leader = FIELD_SERVER(row, status_server, leader),
         .epoch = FIELD(row, status_server, epoch),
         .zxid = FIELD(row, status_server, zxid),
+        .logged_zxid = FIELD(row, status_server, logged_zxid),
         .reach = FIELD(row, status_server, reach),
 
         .exit = (int)FIELD_OR(row, status_server, exit, -1),

@@ -48,6 +48,7 @@ struct server_status {
     enum role role;
     bool serving;
     int64_t pid, leader, epoch, zxid;
+    int64_t logged_zxid;       /* the end of the log, or 0 if it was not read */
     int64_t reach;             /* the voters that exchange packets with it, in the unit of the votes */
     STATUS_NUMBERS(VIEW_FIELD) /* -1: unknown */
 

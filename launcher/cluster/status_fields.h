@@ -34,7 +34,7 @@ struct status_server {
     const char *state, *role, *signal, *last, *obstacle;
     bool observer, member, leaving, stale, other_ensemble, force_sync, serving, crashed;
     int64_t id, group, weight, quorum, election, pid, leader, vote, epoch, reach, exit;
-    struct hex zxid;
+    struct hex zxid, logged_zxid;
     json_t *faults, *brief, *weak, *undo, *writes;
     json_t *damage;
 };

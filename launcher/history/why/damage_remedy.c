@@ -16,6 +16,7 @@ struct damage_scene {
     int64_t salvaged_zxid; /* the newest transaction that a salvage keeps */
     int intact[MEMBERS_MOST];
     size_t n_intact; /* voters that have data, and no damage */
+    int64_t intact_zxid; /* the newest transaction of these voters */
     bool can_copy, can_move;
     bool has_other_obstacle;
 };
@@ -37,6 +38,15 @@ static void add_damaged(struct damage_scene *scene, const struct server_status *
     scene->can_move &= FIELD(row->damage, status_damage, can_move);
 }
 
+static void add_intact_voter(struct damage_scene *scene, const struct server_status *row)
+{
+    const int64_t last = row->logged_zxid > row->zxid ? row->logged_zxid : row->zxid;
+    if (last > scene->intact_zxid) scene->intact_zxid = last;
+
+    /* Apache ZooKeeper reports no zxid without a leader. */
+    if (last > 0 || strcmp(row->engine, "apache") == 0) scene->intact[scene->n_intact++] = (int)row->id;
+}
+
 static struct damage_scene scene_of(const struct cluster_status *cluster)
 {
     struct damage_scene scene = {json_array(), json_array(), json_array(), .can_copy = true, .can_move = true};
@@ -46,9 +56,7 @@ static struct damage_scene scene_of(const struct cluster_status *cluster)
             continue;
         }
 
-        /* Apache ZooKeeper reports no zxid without a leader. */
-        bool may_have_data = row->zxid > 0 || strcmp(row->engine, "apache") == 0;
-        if (can_lead(row) && may_have_data) scene.intact[scene.n_intact++] = (int)row->id;
+        if (can_lead(row)) add_intact_voter(&scene, row);
         scene.has_other_obstacle |= has_obstacle(row) || row->undo || has_epoch_behind_log(row);
     }
 
@@ -74,7 +82,7 @@ static struct damage_remedy continue_with_rest(const struct data_choice *c, cons
 {
     struct bytes effect = {0};
     struct advice commands = {0};
-    if (scene->n_intact > 0) {
+    if (scene->n_intact > 0 && scene->intact_zxid >= scene->salvaged_zxid) {
         bytes_printf(&effect, "to continue with the data of ");
         put_server_names(&effect, scene->intact, scene->n_intact);
         bytes_printf(&effect, ", and lose each write that only the damaged disks have");
@@ -84,7 +92,8 @@ static struct damage_remedy continue_with_rest(const struct data_choice *c, cons
                      (uint64_t)scene->salvaged_zxid);
         commands = choice_rebuild(c, scene->unsalvageable, scene->salvageable);
     } else {
-        bytes_printf(&effect, "to delete all data, and begin with an empty tree");
+        bytes_printf(&effect,
+                     "to delete all data, and begin with an empty tree (`reset NAME` returns to a save instead)");
         commands = advice_new(c->call, "reset");
     }
     return (struct damage_remedy){REMEDY_SALVAGE, commands, bytes_text(&effect)};

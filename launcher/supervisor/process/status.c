@@ -403,18 +403,37 @@ static void read_last_zxid(struct server *v)
     if (disk.status == DISK_OK && disk.extent.last > 0) v->view.zxid = disk.extent.last;
 }
 
+/* The advice on damage compares the ends of the logs. A running server reports only the zxid that it has applied. */
+static void set_logged_zxid(json_t *row, const struct server *v)
+{
+    if (server_is_damaged(v)) return;
+
+    const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
+    if (disk.status == DISK_OK) FIELD_SET(row, status_server, logged_zxid, disk.extent.last);
+}
+
+static bool has_damaged_server(const struct supervisor *s)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (server_is_damaged(&s->servers[i])) return true;
+    return false;
+}
+
 json_t *cluster_json(struct supervisor *s, int64_t status_id)
 {
     /* Not during an election, because reading files would delay the event loop, which measures the outage. */
     bool is_electing = outage_ends_soon(s) && quorum_is_possible(s);
     for (size_t i = 0; i < s->n && !is_electing; i++) read_last_zxid(&s->servers[i]);
     struct server *leader = leader_now(s);
+    bool needs_logs = !leader && !is_electing && has_damaged_server(s);
     json_t *rows = json_array();
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
         if (v->member->membership == MEMBER_GONE) continue;
         bool silent = v->state == SERVER_UP && status_id && v->view.status_id < status_id;
-        json_array_append_new(rows, server_json(v, silent));
+        json_t *row = server_json(v, silent);
+        if (needs_logs) set_logged_zxid(row, v);
+        json_array_append_new(rows, row);
     }
     char *connect = cluster_connect_string(s->cluster);
     json_t *all = OBJECT(status_cluster, (name, s->cluster->name), (dir, s->cluster->dir), (supervisor, getpid()),

@@ -178,7 +178,26 @@ class Heal(Case):
     def test_an_empty_and_a_lagging_server_are_no_quorum(self):
         self.start("3", "--fast")
         self.do("cli -server 1 sync /kept", "stop 1", "cli create /late", "damage 3 log", "lose-data 2")
-        self.choose(salvages=False)
+        self.choose(salvages=True)
+
+    def test_it_advises_a_salvage_that_keeps_more_than_the_intact_voter(self):
+        self.start("3", "--fast")
+        self.do("cli -server 1 sync /kept", "kill 1", "cli create /late", "cli create /later", "kill 2,3", "damage 2,3 log")
+        self.choose(salvages=True)
+        self.do("cli get /late")
+
+    def test_up_and_heal_give_the_same_advice(self):
+        self.start("3", "--fast")
+        self.do("damage followers log --cut")
+        commands = self.done(self.c, "heal", code=1)["commands"]
+        self.do("down")
+        self.assertEqual(self.objects(self.c, "up", code=1)[-1]["commands"], commands)
+        self.assertEqual(self.done(self.c, "heal", code=1)["commands"], commands)
+
+    def test_without_any_data_it_mentions_a_save(self):
+        self.start("1")
+        self.do("save s", "reset s", "damage 1 snapshot")
+        self.assertIn("reset NAME", self.done(self.c, "heal", code=1)["error"])
 
     def test_without_an_intact_voter_it_advises_a_salvage(self):
         self.start("3", "--fast")
