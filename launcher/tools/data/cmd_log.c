@@ -74,12 +74,15 @@ struct log_printing {
     int64_t skipped; /* the number of matching transactions that are still to be omitted */
     struct log_snapshots snapshots;
     int64_t shown_snapshot; /* the zxid of the last printed one, or -1 */
+    bool awaits_match;      /* no snapshot is printed until a transaction matches */
 };
 
 /* Programs read each line of --json as a transaction, so only the text has snapshots. */
 static void print_snapshots(struct log_printing *p, int64_t before)
 {
-    for (; !p->g->json && log_snapshots_peek(&p->snapshots) < before; p->snapshots.next++) {
+    if (p->g->json || p->awaits_match) return;
+
+    for (; log_snapshots_peek(&p->snapshots) < before; p->snapshots.next++) {
         p->shown_snapshot = log_snapshots_peek(&p->snapshots);
         bytes_printf(&p->out, "0x%" PRIx64 "  (snapshot)\n", (uint64_t)p->shown_snapshot);
     }
@@ -103,6 +106,7 @@ static void print_record(void *arg, int64_t zxid, struct slice record)
         return;
     }
 
+    p->awaits_match = false;
     print_snapshots(p, zxid);
     if (p->g->json) {
         json_t *line = txn_json(record);
@@ -206,6 +210,7 @@ static int print_log(const struct globals *g, const struct log_options *opts, co
     /* A failure during the count occurs again during the output, which reports it. */
     struct log_printing p = {.g = g, .filter = &opts->filter, .shown_snapshot = -1};
     struct log_range range = range_of(opts);
+    p.awaits_match = log_range_is_selective(&range);
     if (range.last != LOG_RANGE_ALL) {
         log_range_narrow(&range, r, disk->extent.last);
         disk_records(r, range.above, INT64_MAX, count_record, &p, NULL);

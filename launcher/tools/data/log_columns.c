@@ -37,6 +37,7 @@ struct log_table {
     struct log_snapshots snapshots[MEMBERS_MOST];
     struct bytes out;
     bool has_cell[LOG_CELLS]; /* the signs that the legend must explain */
+    bool has_snapshot;
 };
 
 static void put_heading(struct log_table *t)
@@ -76,6 +77,7 @@ static void put_snapshots(struct log_table *t, int64_t before)
             if (has_it) t->snapshots[i].next++;
         }
         bytes_printf(&t->out, "(snapshot)\n");
+        t->has_snapshot = true;
     }
 }
 
@@ -91,10 +93,11 @@ static void put_legend(struct log_table *t)
     struct wrap legend = {.to = &t->out};
     for (size_t cell = 0; cell < LOG_CELLS; cell++)
         if (t->has_cell[cell]) put_legend_entry(&legend, cell_styles[cell].sign, cell_styles[cell].meaning);
+    if (t->has_snapshot) put_legend_entry(&legend, 'S', "snapshot");
     if (legend.has_word) bytes_u8(&t->out, '\n');
 }
 
-static void print_table(struct log_merge *m, const struct log_range *range)
+static void print_table(struct log_merge *m, const struct log_range *range, bool is_selective)
 {
     struct log_table table = {.merge = m};
     for (size_t i = 0; i < m->n; i++) {
@@ -103,12 +106,14 @@ static void print_table(struct log_merge *m, const struct log_range *range)
     }
 
     put_heading(&table);
+    bool has_match = false;
     for (struct merged_txn txn; log_merge_next(m, &txn);) {
         if (!txn_matches(&range->filter, txn.record)) continue;
+        has_match = true;
         put_snapshots(&table, txn.zxid);
         put_row(&table, &txn);
     }
-    put_snapshots(&table, LOG_NO_SNAPSHOT);
+    if (has_match || !is_selective) put_snapshots(&table, LOG_NO_SNAPSHOT);
     put_legend(&table);
     talk_print(&table.out);
     for (size_t i = 0; i < m->n; i++) log_snapshots_free(&table.snapshots[i]);
@@ -236,11 +241,12 @@ static void seek_range(struct log_merge *m, struct log_range *range)
 
 int log_columns_print(struct log_merge *m, struct log_range range, bool as_json)
 {
+    bool is_selective = log_range_is_selective(&range);
     seek_range(m, &range);
     if (as_json)
         print_lines(m, &range.filter);
     else
-        print_table(m, &range);
+        print_table(m, &range, is_selective);
 
     int exit = EXIT_DONE;
     for (const struct merged_log *log = m->logs; log < m->logs + m->n; log++)

@@ -6,6 +6,11 @@
 #include "base/xalloc.h"
 #include "wire/proto.h"
 
+bool log_range_is_selective(const struct log_range *range)
+{
+    return range->filter.path || range->filter.session || range->above >= 0 || range->last == 0;
+}
+
 void log_range_narrow(struct log_range *range, const struct disk_reader *disk, int64_t end)
 {
     enum { ZXIDS_MOST = 100000 }; /* bounds the memory */

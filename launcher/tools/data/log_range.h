@@ -13,6 +13,10 @@ struct log_range {
     int64_t last;  /* only this many from the end of those that match, or LOG_RANGE_ALL */
 };
 
+/* Returns true if the range can exclude each transaction. Snapshots are then printed only together with a transaction,
+ * because scripts take any row for a match. Call it before log_range_narrow(). */
+bool log_range_is_selective(const struct log_range *range);
+
 /* Raises range->above if the disk shows at little cost that the last transactions lie above a higher zxid. The log ends
  * at `end`. The caller must still count the remaining transactions. */
 void log_range_narrow(struct log_range *range, const struct disk_reader *disk, int64_t end);

@@ -42,12 +42,15 @@ class Columns(data_case.Case):
         folder = self.after("cli create /a", "snapshot", "cli create /b", "snapshot 3", "cli create /c", "down")
 
         def shown(*words):
-            return ",".join(re.findall(r"/[abc]|\bS\b|snapshot", self.ok(folder, "log", *words)))
+            return ",".join(re.findall(r"/[abc]|\bS\b|snapshot", self.ok(folder, "log", *words).removesuffix("S snapshot\n")))
         self.assertEqual(shown("all"), "/a,S,S,S,snapshot,/b,S,snapshot,/c")
         self.assertEqual(shown("1", "3", "--path", "/b"), "S,S,snapshot,/b,S,snapshot")
         self.assertEqual(shown("all", "-n", "2"), "S,S,snapshot,S,snapshot,/c")
         self.assertEqual(shown("3", "--path", "/b"), "snapshot,/b,snapshot")
         self.assertEqual(shown("3", "-n", "2"), "snapshot,/c")
+        self.assertIn("S snapshot", self.ok(folder, "log", "all").splitlines()[-1])
+        for nothing in ("--path", "/never"), ("--session", "0x1"), ("--since", "0x900000000"), ("--tail", "0"):
+            self.assertEqual((self.ok(folder, "log", *nothing), shown("all", *nothing)), ("", ""))
 
         self.ok(folder, "up")
         self.ok(folder, "save", "s")
