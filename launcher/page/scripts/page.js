@@ -42,6 +42,7 @@ let recent = []; // the last incidents, newest first
 function hear(line) {
   clock = nearest(clock, line.t - performance.now() * 1000);
   if (takeTraffic(line)) return;
+  if (outdatesWay(line)) follower.replay.close();
   if (line.fact === "lost-leader") holdDiagram();
   if (line.fact === "unavailable") logs.yieldToElection();
   take(model, line);
@@ -53,6 +54,17 @@ function hear(line) {
   if (stage.replay || document.hidden || performance.now() < heldUntil) return;
   picture.send(model, line, picture.turn(line, performance.now()));
   if (line.fact === "cluster" && !due && feed.length === 0) lookAgain(0);
+}
+
+/**
+ * Returns true for a fault or a recovery that the way of a request would hide. The events of its own crash can arrive
+ * after it has opened.
+ */
+function outdatesWay({fact, t})
+{
+    const isLater = t > follower.replay.openedAt * 1000 + clock;
+    return isLater && !follower.isKilling &&
+           [ "fault", "killed", "paused", "resumed", "exited", "started", "unavailable" ].includes(fact);
 }
 
 /** The events of sessions that change the incidents or their verdicts. */

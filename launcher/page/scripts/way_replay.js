@@ -30,22 +30,27 @@ const drawBandKey = ({ kind, fate }) =>
 export class WayReplay {
   /** @param {{replay: ?Object, stop: () => void, isPresenting: () => boolean}} stage The diagram of the ensemble. */
   constructor(stage) {
-    Object.assign(this, { stage, way: null, at: 0, timer: null });
-    this.title = html("h2", { tabindex: "-1" });
-    this.diagram = html("div", { class: "diagram" });
-    this.count = html("span", { class: "count" });
-    this.time = html("span", { class: "took" });
-    this.sentence = html("p", { class: "sentence", "aria-live": "polite" });
-    this.player = control("Play", "▶", () => this.toggle());
-    this.foot = html("div", { class: "foot" });
-    const controls = html("div", { class: "controls" }, control("Previous step", "‹", () => this.move(-1)), this.player, control("Next step", "›", () => this.move(1)), this.count, this.time);
-    const close = html("button", { type: "button", onclick: () => this.close() }, "Live view");
-    this.section = html("section", { id: "way", "aria-label": "The way of a request", hidden: true }, html("div", { class: "title" }, this.title, close), this.diagram, this.sentence, controls, this.foot);
-    at("stage").after(this.section);
-    new ResizeObserver(() => this.way && this.measure().join() !== this.size.join() && this.draw()).observe(this.diagram);
-    new MutationObserver(() => stage.replay && this.close()).observe(document.body, { attributeFilter: ["class"] });
-    addEventListener("keydown", (event) => this.takeKey(event), { capture: true });
-    addEventListener("keyup", (event) => event.key === " " && this.wantsKey(event) && event.preventDefault(), { capture: true });
+      Object.assign(this, {stage, way : null, at : 0, openedAt : 0, timer : null});
+      this.title = html("h2", {tabindex : "-1"});
+      this.diagram = html("div", {class : "diagram"});
+      this.count = html("span", {class : "count"});
+      this.time = html("span", {class : "took"});
+      this.sentence = html("p", {class : "sentence", "aria-live" : "polite"});
+      this.player = control("Play", "▶", () => this.toggle());
+      this.foot = html("div", {class : "foot"});
+      const controls = html("div", {class : "controls"}, control("Previous step", "‹", () => this.move(-1)),
+                            this.player, control("Next step", "›", () => this.move(1)), this.count, this.time);
+      const close = html("button", {type : "button", onclick : () => this.close()}, "Live view");
+      this.section =
+          html("section", {id : "way", "aria-label" : "The way of a request", hidden : true},
+               html("div", {class : "title"}, this.title, close), this.diagram, this.sentence, controls, this.foot);
+      at("stage").after(this.section);
+      new ResizeObserver(() => this.way && this.measure().join() !== this.size.join() && this.draw())
+          .observe(this.diagram);
+      new MutationObserver(() => stage.replay && this.close()).observe(document.body, {attributeFilter : [ "class" ]});
+      addEventListener("keydown", (event) => this.takeKey(event), {capture : true});
+      addEventListener("keyup", (event) => event.key === " " && this.wantsKey(event) && event.preventDefault(),
+                       {capture : true});
   }
 
   /** Shows a way from this step on.
@@ -54,7 +59,7 @@ export class WayReplay {
   open(way, { at: first = 0, plays = false } = {}) {
     this.stage.stop();
     this.pause();
-    Object.assign(this, { way, at: first });
+    Object.assign(this, {way, at : first, openedAt : performance.now()});
     this.section.hidden = false;
     document.body.classList.add("following");
     setText(this.title, way.says);

@@ -1,4 +1,5 @@
 // Scenes for page.cjs: the way of a write, and the menu of lessons. They find elements by what a user sees.
+const { execFileSync } = require("node:child_process");
 
 const buttonOf = (page, name) => page.getByRole("button", { name, exact: true });
 const wayOf = (page) => page.getByRole("region", { name: "The way of a request" });
@@ -71,6 +72,18 @@ const scenes = {
     await wayOf(page).waitFor();
     await sentencesBy(page, "ArrowLeft");
     return { forwards, backwards, kills, healthy, live, past: await sentencesBy(page, "ArrowRight") };
+  },
+
+  /** Opens the way of a write before a fault from a terminal, and again before the recovery. Returns whether the diagram is back. */
+  async faultAfterWrite(page, command, ...rest) {
+    for (const verb of ["kill", "restart"]) {
+      await buttonOf(page, "Write a znode").click();
+      await wayOf(page).waitFor();
+      execFileSync(command, [...rest, verb, "1"]);
+      await wayOf(page).waitFor({ state: "hidden" });
+    }
+    await page.getByText("Recovery of zoo1").waitFor();
+    return { live: await page.locator("#picture").isVisible() };
   },
 
   /** Follows a write with this path on a phone. Returns the title, the servers in the diagram, and what does not fit. */

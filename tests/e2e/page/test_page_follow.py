@@ -43,6 +43,10 @@ class Following(browser.Browser):
         killed = [str(incident["incident"]) for incident in self.objects(folder, "timeline", "--last", "20") if incident["writes"]]
         self.assertIn(seen["past"], [[step["says"] for step in self.objects(folder, "follow", "--incident", n)[0]["steps"]] for n in killed])
 
+    def test_a_fault_or_a_recovery_returns_to_the_live_view(self):
+        folder = self.serving(3)
+        self.assertTrue(self.see("faultAfterWrite", program("pseudo-cluster"), "-C", folder)["live"])
+
     def test_many_servers_and_a_hostile_name_on_a_phone(self):
         self.serving(13)
         path = "/<img src=x onerror=alert(1)>`" + "x" * 80
