@@ -18,6 +18,7 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/typed_time.h"
+#include "launcher/terminal/width.h"
 #include "launcher/testing/scenario/test_report.h"
 #include "os/clock.h"
 
@@ -191,7 +192,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
             json_decref(one);
         } else {
             if (i > first) bytes_printf(&b, "\n");
-            incident_text(&b, &in->all[i], log, cluster->call);
+            incident_text(&b, &in->all[i], log, cluster->call, width_of_output());
         }
     }
     talk_print(&b);

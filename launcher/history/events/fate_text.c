@@ -92,8 +92,9 @@ static void put_what(struct bytes *b, const char *type, const char *path)
 {
     static const struct {
         const char *type, *word;
-    } words[] = {{"setData", "set"},      {"create2", "create"},         {"createContainer", "create"},
-                 {"createTTL", "create"}, {"deleteContainer", "delete"}, {"setACL", "setAcl"}};
+    } words[] = {{"setData", "set"},           {"create2", "create"},         {"createContainer", "create"},
+                 {"createTTL", "create"},      {"deleteContainer", "delete"}, {"setACL", "setAcl"},
+                 {"error", "a failed request"}};
     const char *word = type;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strcmp(type, words[i].type) == 0) word = words[i].word;

@@ -129,6 +129,7 @@ void incidents_table(struct bytes *b, const struct incident *all, size_t n)
 struct event_lines {
     struct bytes *b;
     int64_t zero_us;
+    size_t width;
 };
 
 static void put_line(void *arg, int64_t at_us, const char *names, const char *text, enum severity severity)
@@ -142,7 +143,7 @@ static void put_line(void *arg, int64_t at_us, const char *names, const char *te
     else
         snprintf(when, sizeof when, "%+.1f s", (double)us / 1e6);
     bytes_printf(l->b, "%11s  %-*s  ", when, NAMES_COLUMN, names);
-    put_wrapped(l->b, text, TEXT_COLUMN, TEXT_COLUMN + 2);
+    wrap_in_column(l->b, text, TEXT_COLUMN, l->width);
 }
 
 static void put_phases(struct bytes *b, const struct incident *i)
@@ -329,7 +330,8 @@ static void put_sentence(const struct event_writer *t, const char *sentence)
     put_wrapped(t->text, sentence, (int)strlen(t->indent), (int)strlen(t->indent) + 2);
 }
 
-void incident_text(struct bytes *b, const struct incident *i, const struct events_log *log, const char *call)
+void incident_text(struct bytes *b, const struct incident *i, const struct events_log *log, const char *call,
+                   size_t width)
 {
     struct bytes head = {0};
     bytes_printf(&head, "incident %d, ", i->number);
@@ -341,7 +343,7 @@ void incident_text(struct bytes *b, const struct incident *i, const struct event
     struct timeline *t = timeline_new(i->at_us);
     timeline_detail(t, DETAIL_INCIDENT);
     for (size_t at = i->first; at < i->end; at++) timeline_add(t, &log->events[at]);
-    struct event_lines lines = {b, i->at_us};
+    struct event_lines lines = {b, i->at_us, width};
     timeline_lines(t, INT64_MAX, put_line, &lines);
     timeline_free(t);
     if (i->stopped)

@@ -12,8 +12,10 @@
 void incidents_table(struct bytes *b, const struct incident *all, size_t n);
 
 /* Appends an incident: its events, the length of each phase, and the effect on clients. call: the command line prefix
- * for suggested commands. */
-void incident_text(struct bytes *b, const struct incident *i, const struct events_log *log, const char *call);
+ * for suggested commands.
+ * width: of the lines of events; 0 keeps each event on one line. */
+void incident_text(struct bytes *b, const struct incident *i, const struct events_log *log, const char *call,
+                   size_t width);
 
 /* Returns an incident with its events; a new reference. docs/reference/json.md documents the fields. */
 json_t *incident_json(const struct incident *i, const struct events_log *log, const char *call);

@@ -139,7 +139,7 @@ class Timeline(Case):
         self.assertAlmostEqual(told["outage_us"], end["unavailable_us"], delta=1000)
         self.assertEqual(told["clients"]["wrote"], False)
         text = self.ok(folder, "timeline", "--last", "1")
-        for line in text.splitlines():
+        for line in re.findall(r"(?m)^(?! *[+-][\d.]+ m?s  ).*", text):  # in a pipe, each event stays on one line
             self.assertLessEqual(len(line), 80, line)
         # The names have one column, however many there are.
         self.assertEqual({len(m) for m in re.findall(r"(?m)^( *\+[\d.]+ ms  .{10}  )\S", text)}, {25})

@@ -58,11 +58,13 @@ class Discards(launcher_case.Case):
         self.ok(folder, "restart", "1,2")
         synced = self.restart_and_compare(folder)["synced"]
         self.assertEqual((synced["mode"], synced.get("reason")), ("TRUNC", None))
+        self.assertIn("failed request", self.ok(folder, "timeline", "--last", "3"))
 
     def test_snap(self):
         folder = self.with_uncommitted(30)
         self.ok(folder, "restart", "1,2")
         self.assertIn("leader lacks", self.restart_and_compare(folder)["synced"]["reason"])
+        self.assertRegex(self.ok(folder, "timeline", "--last", "3"), "synchronised: SNAP .* leader lacks")  # one line in a pipe
 
     @harness.slow
     def test_far_behind_with_other_members(self):

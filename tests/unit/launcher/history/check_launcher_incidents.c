@@ -559,7 +559,7 @@ TEST(nonsense)
     struct bytes b = {0};
     incidents_table(&b, in.all, in.n);
     for (size_t i = 0; i < in.n; i++) {
-        incident_text(&b, &in.all[i], &events, "pseudo-cluster");
+        incident_text(&b, &in.all[i], &events, "pseudo-cluster", 80);
         json_decref(incident_json(&in.all[i], &events, "pseudo-cluster"));
     }
     json_t *all = json_array();
