@@ -33,6 +33,7 @@ struct why {
     size_t n;
     struct advice *remedies; /* suggested commands, in this order */
     size_t n_remedies;
+    bool needs_advice;   /* the remedies work only after the user has followed `advice` */
     char *alternative;   /* a line with a command that the user can run instead of the remedies, or NULL */
     json_t *unknown;     /* strings, or NULL: what the events do not show, and what would show it */
     json_t *advice;      /* strings, or NULL: remedies that are not commands, such as a setting or a ticket */

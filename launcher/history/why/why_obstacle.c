@@ -1,6 +1,7 @@
 /* Explains servers that `restart` cannot bring back, and suggests what can. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
@@ -38,7 +39,14 @@ static void advise_on_unreadable(struct why *w, const struct why_scene *s, const
     char *text = xasprintf("zoo%" PRId64 " cannot load its data until you correct the error in its message", row->id);
     why_add_once(&w->advice, text);
     free(text);
-    if (!can_copy || w->alternative) return;
+    if (!can_copy) return;
+
+    /* Only the message of zkserver names a correction. */
+    if (row->engine && strcmp(row->engine, "zkserver") == 0) {
+        why_remedy(w, s, "restart zoo%" PRId64, row->id);
+        w->needs_advice = true;
+    }
+    if (w->alternative) return;
 
     json_t *ids = json_pack("[I]", (json_int_t)row->id);
     struct advice rebuild =

@@ -103,8 +103,9 @@ void why_put_remedies(struct bytes *b, const struct why *w)
 {
     put_labelled(b, "not known: ", w->unknown);
     put_labelled(b, "advice: ", w->advice);
+    const char *label = w->needs_advice ? "then:   " : "to fix: ";
     for (size_t i = 0; i < w->n_remedies; i++)
-        bytes_printf(b, "%s%s\n", i == 0 ? "to fix: " : "        ", advice_text(&w->remedies[i]));
+        bytes_printf(b, "%s%s\n", i == 0 ? label : "        ", advice_text(&w->remedies[i]));
     if (w->alternative) bytes_printf(b, "or, %s\n", w->alternative);
 }
 

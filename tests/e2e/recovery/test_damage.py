@@ -161,7 +161,8 @@ class Heal(Case):
         for expected in 0, 1:
             status, out, _ = self.pc(self.c, "heal")
             self.assertEqual((status, "healed" in out), (expected, False), out)
-        self.assertEqual((self.moved(), self.row(1)["obstacle"], self.why()["remedies"]), ([], "unreadable", []))
+        self.assertEqual((self.moved(), self.row(1)["obstacle"]), ([], "unreadable"))
+        self.assertNotIn("fix:", self.pc(self.c, "why")[1])
 
     def choose(self, salvages):
         failure = self.done(self.c, "heal", code=1)
