@@ -2,13 +2,24 @@
 #include "launcher/cli/path_operand.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-bool operand_is_path(const struct command *c, const char *path, enum path_use use)
+#include "launcher/terminal/typed_path.h"
+
+bool operand_is_path(const struct command *c, const char *path)
 {
-    char *why = typed_path_check(path, use);
-    if (!why) return true;
+    if (*path == '/') return true;
 
+    char *why = typed_path_check(path, PATH_OF_ZNODE);
     command_usage(c, "%s", why);
     free(why);
     return false;
+}
+
+bool operand_take_subtree(const struct command *c, char *path)
+{
+    if (!operand_is_path(c, path)) return false;
+
+    for (size_t len = strlen(path); len > 1 && path[len - 1] == '/'; len--) path[len - 1] = '\0';
+    return true;
 }

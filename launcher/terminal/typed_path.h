@@ -4,7 +4,7 @@
 
 enum path_use {
     PATH_OF_ZNODE,
-    PATH_AS_PREFIX /* a filter, or the path of a sequential create; it may end with slashes */
+    PATH_AS_PREFIX /* a filter; it may end with slashes */
 };
 
 /* Returns NULL if the path is valid. Otherwise returns an error message, which the caller frees. */

@@ -247,8 +247,18 @@ static bool is_fit(const struct source *s, enum disk_use use, char **why)
     return status == DISK_OK;
 }
 
+static bool has_files(const struct source *s)
+{
+    return disk_find_format(place_of(s)) != DISK_ANY_FORMAT;
+}
+
 int source_check(const struct source *s, char **why)
 {
+    if (!s->host && !has_files(s)) {
+        fail_with(why, "%s has no data in %s; restore its files, or choose another server", s->name, s->data_dir);
+        return EXIT_FAILED;
+    }
+
     /* For Apache's files, the read itself is the check. */
     if (s->host || disk_find_format(place_of(s)) == DISK_APACHE) return 0;
     return is_fit(s, DISK_TO_COPY_TREE, why) ? 0 : EXIT_FAILED;
@@ -258,7 +268,7 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
 {
     assert(s->n <= MEMBERS_MOST);
     struct history_end ends[MEMBERS_MOST] = {{0}};
-    member_set fit = 0, empty = 0, unfit = 0;
+    member_set fit = 0, empty = 0, unfit = 0, with_files = 0;
     char *problem = NULL;
     for (size_t i = 0; i < s->n; i++) {
         const struct source *one = &s->list[i];
@@ -266,6 +276,7 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
 
         const struct disk_summary disk = source_summarize(one, &problem);
         ends[i] = history_end_of(&disk);
+        if (disk.format != DISK_ANY_FORMAT) with_files |= member_bit((int)i);
         if (disk_is_known(&disk) && is_fit(one, use, &problem)) {
             fit |= member_bit((int)i);
             if (ends[i].zxid == 0) empty |= member_bit((int)i);
@@ -277,12 +288,17 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
         }
     }
 
-    /* An emptied disk does not prove that a damaged one has no newer write. */
-    const int newest = disk_choose_newest(ends, fit);
-    if (unfit) fit &= ~empty;
+    /* Missing files are not an empty tree, and must not replace an earlier copy. */
+    member_set candidates = use == DISK_TO_SHOW ? fit : fit & with_files;
+    if (with_files & ~s->abandoned) candidates &= ~s->abandoned;
+    const int newest = disk_choose_newest(ends, candidates);
+
+    /* An emptied or abandoned disk does not prove that a damaged one has no newer write. */
+    if (unfit & ~s->abandoned) fit &= ~(empty | s->abandoned);
     bool is_found = newest >= 0 && (!needs_quorum || is_quorum(&s->quorum, fit));
     if (newest < 0)
-        fail_with(why, "%s", problem ? problem : "there is no server");
+        fail_with(why, "%s",
+                  problem ? problem : "no voter has data on its disk; restore the files, or start the cluster");
     else if (!is_found)
         fail_with(why, "only %d of %d voters have readable data, but a quorum is needed: %s",
                   member_count(fit & s->quorum.voters), member_count(s->quorum.voters), problem);
@@ -301,6 +317,8 @@ const struct source *sources_covering(const struct sources *s, const struct sour
     struct disk_summary disks[MEMBERS_MOST] = {{0}};
     member_set same_history = 0;
     for (size_t i = 0; i < s->n; i++) {
+        if (&s->list[i] != newest && s->abandoned & member_bit((int)i)) continue;
+
         disks[i] = &s->list[i] == newest ? own : source_summarize(&s->list[i], NULL);
         const struct store_extent *e = &disks[i].extent;
         if (e->current_epoch == own.extent.current_epoch || e->committed >= upto) same_history |= member_bit((int)i);
@@ -325,6 +343,8 @@ int64_t sources_agreed(const struct sources *s, int64_t epoch)
     struct voter_log last[MEMBERS_MOST];
     size_t n = 0;
     for (size_t i = 0; i < s->n; i++) {
+        if (s->abandoned & member_bit((int)i)) continue;
+
         const struct disk_summary disk = disk_summarize(place_of(&s->list[i]));
         if (disk_is_known(&disk) && disk.extent.current_epoch == epoch)
             last[n++] = (struct voter_log){member_bit((int)i), disk.extent.last};

@@ -33,6 +33,7 @@ struct sources {
     size_t n;
     bool attached;
     struct quorum quorum; /* of the servers in list, by index */
+    member_set abandoned; /* their disks belong to an abandoned history; see sources_with_lineage() */
 };
 
 /* Lists all servers of a cluster, running or not. Returns -1 with *why on failure. */
@@ -57,7 +58,8 @@ int sources_choose(const struct sources *s, const char *text, const struct sourc
                    char **why);
 
 /* Returns the server with the latest data, among those whose files are fit for this use. needs_quorum: a quorum must be
- * fit, so that the result has every write that was acknowledged before the call. Returns NULL with *why on failure. */
+ * fit, so that the result has every write that was acknowledged before the call. An abandoned history is chosen
+ * only if no other disk has files. Returns NULL with *why on failure. */
 const struct source *sources_newest(const struct sources *s, enum disk_use use, bool needs_quorum, char **why);
 /* Returns the server that best shows the history of `newest` at a zxid, or at DISK_WHOLE_LOG. After a snapshot
  * transfer, `newest` itself has only the end of it. */

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/znodes/state.h"
 #include "store/apache/apache_files.h"
 #include "store/ledger_file.h"
 #include "store/server_files.h"
@@ -91,15 +92,16 @@ enum presence member_has_lost_writes(const struct lineage *h, const struct membe
     return history_end_of(&summary).is_unknown ? PRESENCE_UNKNOWN : PRESENCE_NO;
 }
 
-/* --- a stopped cluster --- */
+/* --- outside the supervisor --- */
 
-/* Returns a private copy, which the caller frees, or NULL if the cluster has no valid ledger. */
+/* Returns a private copy, which the caller frees, or NULL if the cluster has no valid ledger or only one history. */
 static struct ledger *read_ledger(const struct cluster *c)
 {
     struct ledger_file file = {0};
     struct ledger *copy = NULL;
     char *path = cluster_path(c, LEDGER_PATH);
-    if (ledger_file_open(&file, path) == 0) copy = ledger_file_copy(&file);
+    if (ledger_file_open(&file, path) == 0 && lineage_may_have_forked(&(struct lineage){.ledger = file.ledger}))
+        copy = ledger_file_copy(&file);
     ledger_file_close(&file);
     free(path);
     return copy;
@@ -130,7 +132,7 @@ static bool has_unread_reset(struct ledger *l)
 struct abandoned_disks cluster_find_abandoned(const struct cluster *c)
 {
     const struct lineage h = {.ledger = read_ledger(c)};
-    if (!h.ledger || !lineage_may_have_forked(&h) || has_unread_reset(h.ledger)) {
+    if (!h.ledger || has_unread_reset(h.ledger)) {
         free(h.ledger);
         return (struct abandoned_disks){0};
     }
@@ -154,4 +156,14 @@ struct abandoned_disks cluster_find_abandoned(const struct cluster *c)
     free(members);
     free(h.ledger);
     return (struct abandoned_disks){sides.outranking, sides.with_lost, sides.conflicting};
+}
+
+int sources_with_lineage(struct sources *s, const struct globals *g, char **why)
+{
+    if (sources_of_cluster(s, g, why) != 0) return -1;
+    if (s->attached) return 0;
+
+    const struct abandoned_disks found = cluster_find_abandoned(&s->cluster);
+    s->abandoned = found.outranking | found.with_lost;
+    return 0;
 }

@@ -19,7 +19,11 @@ struct lineage_sides member_disks_sort(const struct lineage *h, const struct mem
 /* The result is unknown for an unreadable disk from before a loss. */
 enum presence member_has_lost_writes(const struct lineage *h, const struct member *m);
 
-/* Works in any directory, for a cluster whose servers are stopped. Changes no file. */
+/* Works in any directory, and without a supervisor. Changes no file. */
 struct abandoned_disks cluster_find_abandoned(const struct cluster *c);
+
+/* Calls sources_of_cluster(), and marks the disks of abandoned histories. */
+struct sources;
+int sources_with_lineage(struct sources *s, const struct globals *g, char **why);
 
 #endif

@@ -7,6 +7,7 @@
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/first_leader.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
@@ -17,6 +18,8 @@
 
 /* The state of `reset`. */
 struct resetting {
+    json_t *deferred;         /* the request, while lost writes are being copied */
+    size_t secured;           /* the number of servers that need no further copy */
     struct replacement *data; /* the new data, installed when all servers have exited */
     bool starting;            /* it is installed, and the servers are starting */
     bool continues;           /* the new data contain all writes of the last leader */
@@ -36,22 +39,26 @@ static bool has_begun(const struct supervisor *s, int64_t epoch)
     return false;
 }
 
+/* Returns the reason why the data cannot be replaced now, which the caller frees, or NULL. */
+static char *find_obstacle(const struct supervisor *s, const json_t *request)
+{
+    if (s->ending) return xstrdup("the cluster is stopping");
+    if (s->resetting) return xstrdup("another reset has begun; try again when it is done");
+
+    char *unfit = save_refusal(s->cluster, FIELD(request, reset_request, name));
+    if (!unfit && FIELD(request, reset_request, unseen) && has_begun(s, FIELD(request, reset_request, epoch)))
+        unfit = xstrdup("a new leader was elected while the command ran, so nothing was changed; try again");
+    return unfit;
+}
+
 /* Kills all servers and removes all faults and data. Ports and configurations remain. The new data are written next to
  * the old ones while the servers exit. */
-static bool begin_reset(struct op *o, const json_t *request)
+static void begin_replacement(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
     const char *name = FIELD(request, reset_request, name), *why;
-    char *unfit = s->ending ? xstrdup("the cluster is stopping") : save_refusal(s->cluster, name);
-    if (!unfit && FIELD(request, reset_request, unseen) && has_begun(s, FIELD(request, reset_request, epoch)))
-        unfit = xstrdup("a new leader was elected while the command ran, so nothing was changed; try again");
-    if (unfit) {
-        op_refuse(o, EXIT_REFUSED, unfit);
-        return false;
-    }
     int64_t epoch = 0;
     s->resetting = true;
-    resetting(o)->continues = strcmp(name, SAVE_CONTINUED) == 0;
     forks_begin(s, s->n);
     op_headline(o, "reset to %s", !*name ? "the empty state" : *name == '.' ? "the imported data" : name);
     for (size_t i = 0; i < s->n; i++) {
@@ -64,6 +71,40 @@ static bool begin_reset(struct op *o, const json_t *request)
     size_t n = s->links.n;
     s->links = (struct links){.n = n};
     resetting(o)->data = replacement_begin(s->cluster, name, FIELD(request, reset_request, epoch), epoch, &o->error);
+}
+
+/* A reset that continues the history is not meant to delete anything, so lost writes are copied first. */
+static bool begin_reset(struct op *o, const json_t *request)
+{
+    resetting(o)->continues = strcmp(FIELD(request, reset_request, name), SAVE_CONTINUED) == 0;
+    if (resetting(o)->continues) {
+        resetting(o)->deferred = json_deep_copy(request);
+        return true;
+    }
+
+    char *obstacle = find_obstacle(o->supervisor, request);
+    if (obstacle) return op_refuse(o, EXIT_REFUSED, obstacle);
+    begin_replacement(o, request);
+    return true;
+}
+
+/* Returns true when the replacement has begun. Otherwise the operation must wait, or has an error. */
+static bool begin_after_copies(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    struct resetting *r = resetting(o);
+    for (; r->secured < s->n && !s->ending && !s->resetting; r->secured++) {
+        struct server *v = &s->servers[r->secured];
+        if (supervise_alive(v->state) || v->member->membership == MEMBER_GONE) continue;
+
+        if (last_copy_secure(v, &o->error) != LAST_COPY_SAFE) return false;
+    }
+    o->error = find_obstacle(s, r->deferred);
+    if (o->error) return false;
+
+    begin_replacement(o, r->deferred);
+    json_decref(r->deferred);
+    r->deferred = NULL;
     return true;
 }
 
@@ -91,6 +132,11 @@ static bool reset_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     if (resetting(o)->starting) return op_boot_done(o);
+    if (resetting(o)->deferred && !begin_after_copies(o)) {
+        o->refused = o->error != NULL;
+        if (o->refused) o->exit_code = EXIT_REFUSED;
+        return o->refused;
+    }
     if (!all_gone(s)) return false;
     s->resetting = false;
     if (s->ending || !put_back(o)) {
@@ -117,6 +163,10 @@ static bool reset_done(struct op *o)
  * the response. */
 static void reset_drop(struct op *o)
 {
+    if (resetting(o)->deferred) {
+        json_decref(resetting(o)->deferred);
+        return;
+    }
     if (o->refused) return;
     if (!resetting(o)->starting) {
         o->supervisor->resetting = false;

@@ -1,6 +1,7 @@
 /* Searches the disks of the servers, and the copies beside their data, for lost writes. */
 #include <fnmatch.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
@@ -10,6 +11,7 @@
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
+#include "store/server_files.h"
 #include "store/start/advice.h"
 
 struct search {
@@ -17,6 +19,7 @@ struct search {
     const struct server *leader; /* the leader of the last verdict, or NULL */
     const struct ledger_loss *loss;
     struct loss_copies found;
+    json_t *visited; /* the keys identify the searched folders */
 };
 
 /* Searches the present data of a server, or a copy in one folder if `v` is NULL. */
@@ -68,6 +71,44 @@ static void search_copies(struct search *s, const char *dir)
     folder_list_free(&list);
 }
 
+/* Returns true at the first call for an existing folder. A new member can have the folder of a removed one. */
+static bool visit(struct search *s, const char *dir)
+{
+    struct stat st;
+    if (stat(dir, &st) != 0) return false;
+
+    char *key = xasprintf("%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
+    bool is_new = !json_object_get(s->visited, key);
+    json_object_set_new(s->visited, key, json_true());
+    free(key);
+    return is_new;
+}
+
+static void search_server(struct search *s, const char *data_dir, const char *log_dir, const struct server *v)
+{
+    bool is_new_data = visit(s, data_dir), is_new_log = visit(s, log_dir);
+    if (is_new_data || is_new_log) search_in(s, data_dir, log_dir, v);
+    if (is_new_data) search_copies(s, data_dir);
+    if (is_new_log) search_copies(s, log_dir);
+}
+
+/* Removed members keep their folders, and so do those that an `up` with fewer servers has left out. */
+static void search_former_members(struct search *s, const struct supervisor *of)
+{
+    for (const struct server *v = of->servers; v < of->servers + of->n; v++)
+        if (v->member->data_dir && v->member->log_dir) search_server(s, v->member->data_dir, v->member->log_dir, v);
+
+    char *data = cluster_path(s->cluster, "data");
+    struct folder_list list = folder_list(data);
+    for (size_t i = 0; i < list.n; i++) {
+        char *folder = xasprintf("%s/%s", data, list.names[i]);
+        if (file_name_matches("zoo#", list.names[i])) search_server(s, folder, folder, NULL);
+        free(folder);
+    }
+    folder_list_free(&list);
+    free(data);
+}
+
 /* A replaced leader can still serve for a while, but its history is not that of the ensemble. */
 static const struct server *judged_leader(struct supervisor *s)
 {
@@ -77,14 +118,14 @@ static const struct server *judged_leader(struct supervisor *s)
 
 json_t *loss_describe(struct supervisor *s, const struct ledger_loss *loss)
 {
-    struct search search = {s->cluster, judged_leader(s), loss, {.folders = json_array()}};
+    struct search search = {s->cluster, judged_leader(s), loss, {.folders = json_array()}, json_object()};
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         const struct member *m = v->member;
-        if (!m->data_dir || !m->log_dir) continue;
-        search_in(&search, m->data_dir, m->log_dir, v);
-        search_copies(&search, m->data_dir);
-        if (strcmp(m->data_dir, m->log_dir) != 0) search_copies(&search, m->log_dir);
+        if (!m->data_dir || !m->log_dir || m->membership == MEMBER_GONE) continue;
+        search_server(&search, m->data_dir, m->log_dir, v);
     }
+    search_former_members(&search, s);
+    json_decref(search.visited);
 
     json_t *described = loss_json(loss, &search.found);
     json_decref(search.found.folders);

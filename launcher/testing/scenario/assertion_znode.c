@@ -3,6 +3,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/security/security.h"
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/testing/scenario/assertion.h"
@@ -49,7 +50,7 @@ static void set_value(struct znode_reader *r, struct slice data, int64_t n_child
 static bool read_from_files(struct znode_reader *r, const struct globals *g, const char *path, char **why)
 {
     struct sources sources;
-    if (sources_of_cluster(&sources, g, why) != 0) return false;
+    if (sources_with_lineage(&sources, g, why) != 0) return false;
 
     struct state files = {0};
     const struct source *from = sources_newest(&sources, DISK_TO_SHOW, true, why);

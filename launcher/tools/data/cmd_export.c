@@ -101,10 +101,12 @@ static int run_export(const struct command *self, struct globals *g, int argc, c
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     if (!given.apache && optind < argc) file = argv[optind++];
-    if (!given.apache && optind < argc) given.path = argv[optind++];
+    if (!given.apache && optind < argc) {
+        if (!operand_take_subtree(self, argv[optind])) return EXIT_USAGE;
+        given.path = argv[optind++];
+    }
     if (optind < argc || (!file && !given.apache))
         return command_usage(self, "either a file or --apache DIR is needed");
-    if (!operand_is_path(self, given.path, PATH_OF_ZNODE)) return EXIT_USAGE;
     bool folder = given.server && source_is_folder(given.server);
     if (given.apache && !folder && (exit = cluster_refuse_attached(g, "export --apache"))) return exit;
     if (file && output_file_check(file, OUTPUT_FOLDERS_EXIST, &why) != 0) return talk_fail(EXIT_FAILED, why);

@@ -12,6 +12,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/view.h"
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
@@ -70,7 +71,7 @@ static int replace_in_steps(struct file_import *job, struct zk *zk, char **why)
     struct sources sources;
     struct state s = {0};
     size_t n, left_out;
-    if (sources_of_cluster(&sources, job->g, why) != 0) return EXIT_FAILED;
+    if (sources_with_lineage(&sources, job->g, why) != 0) return EXIT_FAILED;
     char *former = cluster_path(&sources.cluster, FORMER);
     const struct source *from = sources_newest(&sources, DISK_TO_COPY_TREE, true, why);
     int exit = from ? state_read(&s, from, STATE_NEWEST, why) : EXIT_FAILED;
@@ -178,7 +179,7 @@ static int install_whole_state(struct file_import *job, bool is_replacing, char 
 {
     struct sources sources;
     struct state former = {0}, made = {0};
-    if (sources_of_cluster(&sources, job->g, why) != 0) return EXIT_FAILED;
+    if (sources_with_lineage(&sources, job->g, why) != 0) return EXIT_FAILED;
     struct reset r = {.cluster = &sources.cluster,
                       .name = is_replacing ? IMPORTED : SAVE_CONTINUED,
                       .unseen = true,

@@ -148,7 +148,7 @@ static int run_tree(const struct command *self, struct globals *g, int argc, cha
     int exit = EXIT_DONE;
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     const char *path = optind < argc ? argv[optind] : "/";
-    if (!operand_is_path(self, path, PATH_OF_ZNODE)) return EXIT_USAGE;
+    if (optind < argc && !operand_take_subtree(self, argv[optind])) return EXIT_USAGE;
     struct selection chosen = {.names = {given.server}, .n = 1, .auth = &given.auth};
     struct state *s = &chosen.states[0];
     exit = selection_open(&chosen, g, &why);

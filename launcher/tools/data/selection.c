@@ -1,13 +1,14 @@
 /* Opens the sources of a data command. */
 #include "launcher/tools/data/selection.h"
 
+#include "launcher/history/losses/member_disks.h"
 #include "launcher/system/exits.h"
 
 int selection_open(struct selection *s, const struct globals *g, char **why)
 {
     bool folders = s->n > 0;
     for (size_t i = 0; i < s->n; i++) folders = folders && s->names[i] && source_is_folder(s->names[i]);
-    if (!folders && sources_of_cluster(&s->sources, g, why) != 0) return EXIT_FAILED;
+    if (!folders && sources_with_lineage(&s->sources, g, why) != 0) return EXIT_FAILED;
     int exit = s->auth ? sources_authenticate(&s->sources, s->auth, why) : 0;
     for (size_t i = 0; i < s->n && !exit; i++) {
         if (s->names[i] || s->sources.attached)

@@ -61,7 +61,7 @@ static int parse_request(const struct command *self, int n, char **words)
         return command_usage(self, "REQUEST is create, set, delete, get, ls, stat or sync, not '%s'", words[0]);
     if (n - 1 < r->least || n - 1 > r->most)
         return command_usage(self, "%s takes PATH%s", r->word, r->least == 2 ? " DATA" : r->most == 2 ? " [DATA]" : "");
-    if (!operand_is_path(self, words[1], plan.own.sequential ? PATH_AS_PREFIX : PATH_OF_ZNODE)) return EXIT_USAGE;
+    if (!operand_is_path(self, words[1])) return EXIT_USAGE;
     if (plan.path || session_text || plan.reads || incident_text)
         return command_usage(self, "--path, --session, --reads and --incident cannot be combined with a REQUEST");
     if (plan.kill_at && !r->writes) return command_usage(self, "--kill-at needs a write, not %s", r->word);

@@ -90,6 +90,16 @@ class Choice(Case):
 
 
 class Copies(Case):
+    def test_missing_files_replace_no_earlier_copy(self):
+        folder = self.after("save empty", "cli create /kept", "snapshot", "save base", "down", servers=1)
+        file = pathlib.Path(folder, "kept.json")
+        self.ok(folder, "export", str(file))
+        shutil.rmtree(version_2(folder, 1))
+        for command in (("save", "base"), ("export", str(file)), ("export", str(file), "--server", "1")):
+            self.refused(folder, *command, code=1)
+        self.assertIn("/kept", file.read_text())
+        self.ok(folder, "tree", "/kept", "--server", os.path.join(folder, "saves", "base"))
+
     def test_a_damaged_disk_is_not_a_shorter_one(self):
         folder = self.after("cli -server 1 create /first", "stop 1", "cli create /last", "kill 2,3", "down")
         damage_wal(folder, 2)

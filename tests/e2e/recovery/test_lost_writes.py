@@ -436,6 +436,7 @@ class LastCopy(Case):
         code, _, err = self.pc(self.dir, "heal")
         self.assertEqual((code, err.count("zoo3/damaged-1")), (0, 1), err)
         self.do("restart 3", "remove 3", "add")
+        self.assertEqual(self.ok(self.dir, "status").count("zoo3/damaged-1"), 1)
         self.assertEqual(self.copies(), ["zoo3/damaged-1"])
         self.do("down --clean")
         self.assertEqual(self.copies(), [])
@@ -465,6 +466,36 @@ class LastCopy(Case):
         wait_for("the copy", self.data(3).with_name("damaged.tmp").exists)
         self.do("tree /last --server 3", "assert lost-writes = 1", "lose-data 3")
         self.assertEqual(self.copies(), [])
+
+    def test_an_import_of_versions_makes_a_copy(self):
+        self.lose()
+        file = Path(self.folder, "versions.json")
+        file.write_text('[{"path": "/counted", "stat": {"version": 5}}]')
+        obstacle = self.data(3).with_name("damaged.tmp")
+        obstacle.touch()
+        code, _, err = self.pc(self.dir, "import", "--versions", str(file))
+        self.assertEqual((code, obstacle.name in err), (4, True), err)
+        self.do("assert running = 2", "cli delete /counted")
+
+        obstacle.unlink()
+        code, _, err = self.pc(self.dir, "import", "--versions", str(file))
+        self.assertEqual((code, err.count("zoo3/damaged-1")), (0, 1), err)
+        self.assertEqual(self.copies(), ["zoo3/damaged-1"])
+
+    def test_status_finds_the_disk_of_a_former_member(self):
+        self.lose()
+        self.do("down", "up 2")
+        self.assertIn("data/zoo3", self.ok(self.dir, "status"))
+
+    def test_commands_read_the_present_history(self):
+        self.begin()
+        self.do("cli -server 3 create /last", "kill 3", "lose-data 1,2", "cli create /after")
+        for step in "status", "down":
+            self.do(step, "save now", "tree /after", "export - /after", "tree /last --server 3")
+            self.ok(self.dir, "tree", "/after", "--server", str(Path(self.dir, "saves/now")))
+            self.assertIn("/after", self.ok(self.dir, "log"))
+        self.empty(1, 2)
+        self.do("export - /last")
 
     def test_other_voters_get_the_present_history(self):
         self.begin()

@@ -9,8 +9,14 @@ class PathsAndEscapes(data_case.Case):
             self.ok(folder, "cli", "create", path)
         for typed, paths in (("/orders/*", ["/orders/a"]), ("/orders/", ["/orders", "/orders/a"])):
             self.assertEqual([t["path"] for t in self.lines(folder, "log", "--path", typed)], paths)
-        for command in ("log --path", "follow --path", "drop-reply --path", "expire --owner", "tree", "export -", "assert znode"):
+        for command in ("log --path", "follow --path", "drop-reply --path", "expire --owner", "assert znode"):
             self.assertIn("/orders//a", self.refused(folder, *command.split(), "/orders//a", code=2))
+        for command in (["tree"], ["export", "-"]):
+            self.assertIn("/orders/a", self.ok(folder, *command, "/orders/a/"))
+            self.assertIn("orders2", self.ok(folder, *command, "//"))
+            for path, code in (("/orders//a", 4), ("/orders/.", 4), ("/none/", 4), ("orders", 2)):
+                self.refused(folder, *command, path, code=code)
+        self.ok(folder, "follow", "create", "/orders//a")
 
         self.ok(folder, "drop-reply", "--path", "/orders/", "--no-wait")
         self.assertNotEqual(self.pc(folder, "cli", "set", "/orders/a", "1")[0], 0)
