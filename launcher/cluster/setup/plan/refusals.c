@@ -277,7 +277,7 @@ static bool check_empty(const struct cluster *c, const struct member *m, const s
     if (!disk_has_data(d)) return true;
 
     char *folder = cluster_path(c, d->data.has_data ? m->data_dir : m->log_dir);
-    failure_set(f, EXIT_REFUSED, "%s contains the data of an earlier zoo%d; move or delete it", folder, m->id);
+    failure_set(f, EXIT_REFUSED, "%s contains the data of an earlier zoo%d; move it away", folder, m->id);
     free(folder);
     return false;
 }
