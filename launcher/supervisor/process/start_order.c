@@ -241,7 +241,9 @@ void start_order_plan(struct supervisor *s, struct start_plan *plan)
 
     add_disks(s, &scene, order->ends, order->sides.outranking);
     plan->decision = start_decide(&scene, wanted, plan->policy);
-    plan->has_data = (plan->decision.complete & voting) != 0;
+
+    /* A complete server is deferred while its lost writes are copied, and starts afterwards. */
+    plan->has_data = (plan->decision.complete & (voting | in_state(s, SERVER_DEFERRED))) != 0;
 }
 
 /* Names the empty servers if the order of the starts protects the data against them. */

@@ -38,3 +38,7 @@ class Sequences(launcher_case.Case):
     def test_advice_after_a_loss(self):
         """The cases: a paused server has stopped voting, a backup ends at the same zxid as the new history, and no disk has the new history."""
         self.run_seeds([630083, 630122, 640095], disk_sequences.DiskRun)
+
+    @harness.slow
+    def test_heal_waits_for_the_copy_of_a_server_whose_disk_was_full(self):
+        self.run_seeds([810104], disk_sequences.DiskRun)
