@@ -125,6 +125,12 @@ static void revive(struct op *o)
     }
     if (!plan.start) return;
 
+    /* A resumed server can fail before it receives the repair. The targets that needed its data then stayed down. */
+    targets_each(v, o) {
+        if (injecting(o)->returns && v->state == SERVER_DOWN && !server_is_damaged(v))
+            plan.start |= s->start_order.refused & member_bit((int)server_index(v));
+    }
+
     /* A server that the rule refuses stays crashed. `heal --all` then starts it together with the complete voters. */
     start_order_plan(s, &plan);
     plan.start &= ~plan.decision.refuse;

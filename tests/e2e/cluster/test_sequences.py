@@ -42,3 +42,7 @@ class Sequences(launcher_case.Case):
     @harness.slow
     def test_heal_waits_for_the_copy_of_a_server_whose_disk_was_full(self):
         self.run_seeds([810104], disk_sequences.DiskRun)
+
+    @harness.slow
+    def test_heal_resumes_a_server_whose_disk_is_full(self):
+        self.run_seeds([830108], disk_sequences.DiskRun)
