@@ -15,7 +15,7 @@ struct damage_scene {
     json_t *damaged, *salvageable, *unsalvageable;
     int64_t salvaged_zxid; /* the newest transaction that a salvage keeps */
     int intact[MEMBERS_MOST];
-    size_t n_intact; /* voters that have data, and no damage */
+    size_t n_intact;     /* voters that have data, and no damage */
     int64_t intact_zxid; /* the newest transaction of these voters */
     bool can_copy, can_move;
     bool has_other_obstacle;

@@ -50,9 +50,9 @@ struct made_record {
     size_t n;
     struct made_origin *origins;
     size_t n_origins;
-    bool exists;      /* run/ belongs to a cluster */
+    bool exists;       /* run/ belongs to a cluster */
     bool lists_apache; /* the file has a line for MADE_APACHE, which need not be valid */
-    bool is_outdated; /* the file has further lines, lines of format 1, or the identities of another folder */
+    bool is_outdated;  /* the file has further lines, lines of format 1, or the identities of another folder */
 };
 
 /* Creates run/ and the record if they are missing. */
