@@ -73,9 +73,10 @@ class Up(Case):
         os.makedirs(os.path.dirname(lock), mode=0o700)
 
         def opened_by_a_supervisor():
-            for link in glob.glob("/proc/[0-9]*/fd/*"):
+            # The supervisor waits only 10 s, so the descriptors of other processes are not read.
+            for process in glob.glob("/proc/[0-9]*"):
                 with contextlib.suppress(OSError):
-                    if os.readlink(link) == lock and os.path.samefile(link.split("/fd/")[0] + "/cwd", folder):
+                    if os.path.samefile(process + "/cwd", folder) and lock in map(os.readlink, glob.glob(process + "/fd/*")):
                         return True
             return False
         with open(lock, "w") as probe:

@@ -332,7 +332,8 @@ class LostMajority(Case):
 
     def test_an_acknowledged_write_was_not_on_one_server_only(self):
         folder = self.with_znode()
-        self.assertRegex(self.return_after_loss(folder, "kill"), "warning: zoo1.* copy")
+        copy = re.search(r"zoo1.* copy.* (/.*damaged-1)", self.return_after_loss(folder, "kill"))[1]
+        self.assertIn("paid", self.ok(folder, "log", "--server", copy))
         self.assertNotRegex(" ".join(self.ok(folder, "why").split()), r"/paid \S+ (was|is) on zoo1 only")
 
     def test_stepdown_in_an_earlier_epoch(self):
