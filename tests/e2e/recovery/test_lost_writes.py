@@ -142,7 +142,7 @@ class Reports(Case):
         self.create("/missed")
         self.do("kill 3", "lose-data 2", "restart 1")
         self.assert_lost(1, "/missed")
-        self.assertRegex(self.done(self.dir, "restart", "3")["notice"], r"zoo3.* copy.*damaged-1")
+        self.assertIn("warning: zoo3", self.done(self.dir, "restart", "3")["notice"])
         self.assertEqual(self.objects(self.dir, "why")[0]["writes"], [])
 
     def test_writes_that_have_returned_are_described_so(self):

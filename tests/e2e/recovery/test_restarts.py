@@ -324,6 +324,9 @@ class LostMajority(Case):
         code, _, err = self.pc(folder, "restart", "1")
         self.assertEqual(code, 0, err)
         self.assertNotEqual(self.pc(folder, "cli", "get", "/paid")[0], 0)
+
+        # A stopped server gets a SNAP. A killed one gets a TRUNC, unless it had time to store that the write was committed.
+        self.assertRegex(err, "warning: zoo1.* copy")
         return err
 
     def test_the_command_names_the_copy(self):
