@@ -254,22 +254,26 @@ class Ports:
         self.held = []
         self.next = random.SystemRandom().randrange(self.FIRST, self.LAST)
 
-    def take(self):
+    def take(self, offsets=(0,)):
+        """Returns a port, and reserves the ports at these offsets from it."""
         for _ in range(self.LAST - self.FIRST):
             port, self.next = self.next, self.next + 1
             if self.next >= self.LAST:
                 self.next = self.FIRST
-            lock = open(os.path.join(self.folder, str(port)), "w")
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                with socket.socket() as s:
-                    s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                    s.bind(("127.0.0.1", port))
-                self.held.append(lock)
+            with contextlib.suppress(OSError), contextlib.ExitStack() as locks:
+                for offset in offsets:
+                    lock = locks.enter_context(open(os.path.join(self.folder, str(port + offset)), "w"))
+                    fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    with socket.socket() as s:
+                        s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+                        s.bind(("127.0.0.1", port + offset))
+                self.held.append(locks.pop_all())
                 return port
-            except OSError:
-                lock.close()
         raise NotAvailable("no free port between %d and %d" % (self.FIRST, self.LAST))
+
+    def take_scheme(self, servers):
+        """Returns a value for `up --ports`, and reserves the client, quorum and election ports of this number of servers."""
+        return self.take([kind + sid for kind in (0, 100, 200) for sid in range(1, servers + 1)])
 
 
 ports = Ports()

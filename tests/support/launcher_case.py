@@ -91,18 +91,19 @@ class Case(harness.Case):
         self.out = self.ok(folder, "up", str(n))
         return folder
 
-    def keep_ports(self, folder):
+    def keep_ports(self, folder, *further):
         """Binds the ports of a running cluster until the test ends. Otherwise the kernel can give one to another test while the cluster is
-        down, and `up` then chooses new ones. The launcher can still bind them, because these sockets do not listen."""
+        down, and `up` then chooses new ones. The launcher can still bind them, because these sockets do not listen.
+        further: ports of the cluster that `status` does not list."""
         if sys.platform != "linux":
             return
-        for server in self.status(folder)["servers"]:
-            for kind in "client", "quorum", "election":
-                holder = socket.socket()
-                self.addCleanup(holder.close)
-                holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
-                holder.bind(("127.0.0.1", int(str(server[kind]).rpartition(":")[2])))
+        addresses = [server[kind] for server in self.status(folder)["servers"] for kind in ("client", "quorum", "election")]
+        for address in filter(None, [*addresses, *further]):
+            holder = socket.socket()
+            self.addCleanup(holder.close)
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+            holder.bind(("127.0.0.1", int(str(address).rpartition(":")[2])))
 
     def write_and_read(self, folder):
         zk = self.kazoo(self.status(folder)["connect"])

@@ -30,6 +30,7 @@ class Down(launcher_case.Case):
     def test_down_leaves_nothing_running(self):
         folder = self.up(3)
         status = self.status(folder)
+        self.keep_ports(folder)
         self.ok(folder, "down")
         for s in status["servers"]:
             self.assertFalse(alive(s["pid"]), "%s, process %d" % (s["name"], s["pid"]))
@@ -73,6 +74,7 @@ class Clean(ownership_case.Case):
     def test_clean_refuses_under_a_running_server(self):
         folder = str(self.c)
         self.do("up 1 --fast", "cli create /old secret")
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.addCleanup(zkserver, "stop", "confs/zoo1.cfg", cwd=folder)
         self.assertEqual(zkserver("start", "confs/zoo1.cfg", cwd=folder)[0], 0)
@@ -90,6 +92,7 @@ class Clean(ownership_case.Case):
         folder = self.cluster()
         os.makedirs(folder + "/data/zoo1")
         self.ok(folder, "up", "1", "--fast")
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.addCleanup(zkserver, "stop", "confs/zoo1.cfg", cwd=folder)
         self.assertEqual(zkserver("start", "confs/zoo1.cfg", cwd=folder)[0], 0)

@@ -55,6 +55,7 @@ class Kerberos(Case):
         with self.assertRaises(NoAuthError):
             self.kazoo(self.status(folder)["connect"]).get(path)
         port = self.kdc_port(folder)
+        self.keep_ports(folder, port)
         self.ok(folder, "down")
         self.assertFalse(self.kdc_answers(folder))
         self.ok(folder, "up")

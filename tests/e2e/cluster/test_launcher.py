@@ -152,6 +152,7 @@ class Faults(Case):
         for name, deleted in (("all", ""), ("run", "run")):
             folder = self.up(3, name)
             status = self.status(folder)
+            self.keep_ports(folder)
             shutil.rmtree(os.path.join(folder, deleted), ignore_errors=True)
             for pid in [status["supervisor"]] + [s["pid"] for s in status["servers"]]:
                 wait_for("process %d to end" % pid, lambda: not alive(pid))

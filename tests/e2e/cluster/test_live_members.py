@@ -102,11 +102,13 @@ class WithApache(Case):
 
     def test_confs_of_ones_own(self):
         folder = self.start(3, "--engine", "apache:1", "--tick", "500ms")
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.own_confs(folder)
         self.ok(folder, "up", "3", "--engine", "apache:1")
         self.ok(folder, "add", "--engine", "apache")
         self.ok(folder, "remove", "1")
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.ok(folder, "up")
         self.ok(folder, "wait", "serving")
@@ -170,11 +172,11 @@ class AddAndRemove(Case):
         self.ok(folder, "save", "base")
         self.ok(folder, "reset", "base")
         self.assert_all_lists_agree(folder)
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.ok(folder, "up")
         self.assertEqual(self.members(folder), members)
-        moved = addresses - set(self.status(folder)["connect"].split(","))
-        self.assertLessEqual(len(moved), 1, moved)  # another test may take a port while the cluster is down
+        self.assertEqual(set(self.status(folder)["connect"].split(",")), addresses)
         self.assert_all_lists_agree(folder)
         self.ok(folder, "down", "--clean")
         self.assertFalse(os.path.exists(os.path.join(folder, "confs")))
@@ -432,6 +434,7 @@ class Versions(Case):
         return int(re.search(r"(?m)^version=([0-9a-f]+)$", self.zkcli(folder, "config")).group(1), 16)
 
     def again(self, folder):
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.ok(folder, "up")
         return self.version(folder)
@@ -454,6 +457,7 @@ class Versions(Case):
     @harness.slow
     def test_a_list_that_changes_has_a_later_one(self):
         folder = self.start(3)
+        self.keep_ports(folder)
         self.ok(folder, "remove", "zoo3")
         before, client = self.version(folder), self.servers(folder)["zoo1"]["client"]
         self.ok(folder, "down")

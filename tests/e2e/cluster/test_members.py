@@ -103,11 +103,8 @@ class Members(Case):
         end = json.loads(out.splitlines()[-1])
         self.assertEqual((end["outcome"], end["targets"]), ("removed", [5]))
         # The id and the ports of its scheme are available again.
-        for _ in range(50):
-            scheme = self.cluster("scheme")
-            base = ensemble.ports.take()
-            if self.pc(scheme, "up", "3", "--ports", str(base))[0] == 0:
-                break
+        scheme, base = self.cluster("scheme"), ensemble.ports.take_scheme(4)
+        self.ok(scheme, "up", "3", "--ports", str(base))
         for _ in range(2):
             self.ok(scheme, "add")
             self.assertEqual(self.servers(scheme)["zoo4"]["client"], "127.0.0.1:%d" % (base + 4))
@@ -118,6 +115,7 @@ class Members(Case):
     @harness.slow
     def test_confs_of_ones_own_are_left_alone(self):
         folder = self.up(3)
+        self.keep_ports(folder)
         self.ok(folder, "down")
         texts = {}
         for sid in (1, 2, 3):
@@ -152,6 +150,7 @@ class Members(Case):
                 self.assertEqual(f.read(), text)
         with open(os.path.join(folder, "run", "confs", "zoo2.cfg")) as f:
             self.assertIn("maxClientCnxns=77", f.read())
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.ok(folder, "up")
         self.assertEqual([m[0] for m in self.members(folder)], [2, 3, 4])

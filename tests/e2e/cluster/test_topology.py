@@ -162,13 +162,8 @@ class Topology(launcher_case.Case):
     @harness.slow
     def test_ports(self):
         folder = self.cluster()
-        # A part of the range from which parallel tests take single ports. If one of them is in use, another part is tried.
-        for _ in range(50):
-            base = ports.take()
-            status, out, err = self.pc(folder, "up", "3", "--ports", str(base))
-            if status != 6:
-                break
-        self.assertEqual(status, 0, out + err)
+        base = ports.take_scheme(3)
+        self.ok(folder, "up", "3", "--ports", str(base))
         servers = self.servers(folder)
         self.assertEqual([s["client"] for s in servers.values()], ["127.0.0.1:%d" % (base + i) for i in (1, 2, 3)])
         self.assertEqual([s["quorum"] for s in servers.values()], [base + 100 + i for i in (1, 2, 3)])
@@ -178,13 +173,9 @@ class Topology(launcher_case.Case):
         self.write_and_read(folder)
 
     def up_at_port(self, folder, *args):
-        """Starts a cluster with --port. If a parallel test uses one of the following ports, another port is tried."""
-        for _ in range(50):
-            first = ports.take()
-            status, out, err = self.pc(folder, "up", *args, "--port", str(first))
-            if status != 6:
-                break
-        self.assertEqual(status, 0, out + err)
+        """Starts a cluster with --port, and returns that port. The ten following ports are reserved for the other servers."""
+        first = ports.take(range(11))
+        self.ok(folder, "up", *args, "--port", str(first))
         return first
 
     def client_ports(self, folder):

@@ -154,6 +154,7 @@ class Data(Case):
 
     def test_the_project_is_the_data_folder(self):
         folder = self.filled()
+        self.keep_ports(folder)
         self.ok(folder, "down")
         cfg = folder + "/confs/zoo1.cfg"
         write(cfg, read(cfg).split("\n", 1)[1].replace("dataDir=data/zoo1", "dataDir=."))

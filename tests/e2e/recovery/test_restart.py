@@ -102,6 +102,7 @@ class Rolling(Case):
         self.ok(folder, "restart", "3", "--set", "maxClientCnxns=")
         self.assertEqual(self.values(folder, "maxClientCnxns"), ["7", "9", "60"])
         connect = self.status(folder)["connect"]
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.ok(folder, "up")
         self.assertEqual(self.status(folder)["connect"], connect)

@@ -523,6 +523,7 @@ class Json(Case):
     def kinds(self, folder):
         """A tree that includes containers and TTL znodes."""
         self.up(3)
+        self.keep_ports(folder)
         self.ok(folder, "down")
         self.options(folder, "extendedTypesEnabled=true")
         self.ok(folder, "up")
