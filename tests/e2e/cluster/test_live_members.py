@@ -1,6 +1,5 @@
 """Tests members that join and leave while the servers run (up --reconfig): by add and remove, and by clients, whose changes the launcher
 must follow."""
-import collections
 import json
 import os
 import re
@@ -38,16 +37,18 @@ class Case(members_case.Case):
         s.update(other)
         return "server.%d=127.0.0.1:%s:%s:%s;127.0.0.1:%s" % (sid, s["quorum"], s["election"], s["role"], s["client"])
 
-    def own_confs(self, folder):
-        """Turns the configurations of a stopped cluster with three servers into those of a user, with ports that no other test uses."""
-        moved = collections.defaultdict(ports.take)
+    def own_confs(self, *args):
+        """Returns a stopped cluster with a user's configurations for three servers, on ports that no other test uses."""
+        folder = self.start(3, "--ports", str(ports.take_scheme(4)), *args)
+        self.ok(folder, "down")
         for sid in (1, 2, 3):
             path = os.path.join(folder, "confs", "zoo%d.cfg" % sid)
             with open(path) as f:
                 text = f.read().split("\n", 1)[1]
             with open(path, "w") as f:
-                f.write("# ours\n" + re.sub(r"(?<=[:=])\d{5}\b", lambda m: str(moved[m[0]]), text))
+                f.write("# ours\n" + text)
         shutil.rmtree(os.path.join(folder, "run"))
+        return folder
 
     def wait_server(self, folder, sid, **is_like):
         wait_for("zoo%d to be %s" % (sid, is_like), lambda: is_like.items() <= self.servers(folder)["zoo%d" % sid].items())
@@ -101,14 +102,10 @@ class WithApache(Case):
         self.change("zkserver", "apache")
 
     def test_confs_of_ones_own(self):
-        folder = self.start(3, "--engine", "apache:1", "--tick", "500ms")
-        self.keep_ports(folder)
-        self.ok(folder, "down")
-        self.own_confs(folder)
+        folder = self.own_confs("--engine", "apache:1", "--tick", "500ms")
         self.ok(folder, "up", "3", "--engine", "apache:1")
         self.ok(folder, "add", "--engine", "apache")
         self.ok(folder, "remove", "1")
-        self.keep_ports(folder)
         self.ok(folder, "down")
         self.ok(folder, "up")
         self.ok(folder, "wait", "serving")
@@ -204,9 +201,7 @@ class AddAndRemove(Case):
 
     @harness.slow
     def test_confs_of_ones_own(self):
-        folder = self.start()
-        self.ok(folder, "down")
-        self.own_confs(folder)
+        folder = self.own_confs()
         self.ok(folder, "up")
         before = self.pids(folder)
         self.ok(folder, "add")

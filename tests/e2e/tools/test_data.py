@@ -785,6 +785,7 @@ class Apache(ApacheCase):
     def test_to_apache(self):
         folder = os.path.join(self.folder, "c")
         self.up(3)
+        self.keep_ports(folder)
         self.ok(folder, "down")
         Json.options(self, folder, "extendedTypesEnabled=true")
         self.ok(folder, "up")
