@@ -213,6 +213,32 @@ exec {shlex.quote(seeded_program("waits-for-all", "zkserver"))} "$@"
         self.assertEqual((cell["violation"], summary["repeated"]), ("data-replaced", 0))
 
 
+@harness.slow
+class SlowReading(Case):
+    """The last reading of the trial `busy` transfers 12 MB from each server. A wait of that trial ends after 40 s."""
+
+    def read_at(self, rate, code):
+        """Limits the bandwidth of the clients when the second killed server starts again, which precedes the reading."""
+        server = Path(self.folder, "server")
+        server.write_text(f"""#!/bin/sh
+[ "$(grep -sc 'killed with' logs/supervisor.log)" != 2 ] ||
+    {shlex.quote(program("pseudo-cluster"))} -C . slow-clients all --rate {rate} >&2
+exec {shlex.quote(program("zkserver"))} "$@"
+""")
+        server.chmod(0o755)
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
+        [cell], _ = self.torture("--only", "busy", code=code)
+        return cell
+
+    def test_a_reading_that_advances_may_take_longer_than_a_wait(self):
+        cell = self.read_at("250KB/s", code=0)
+        self.assertEqual(cell["result"], "passed")
+        self.assertGreater(cell["took_us"], 40_000_000)  # the bandwidth limit guarantees this time
+
+    def test_a_reading_without_a_znode_for_a_whole_wait_fails(self):
+        self.assertEqual(self.read_at("5KB/s", code=1)["violation"], "not-serving")
+
+
 @harness.peers
 class Apache(Case):
     def test_the_steps_of_a_leader_and_of_a_log_are_found(self):

@@ -316,7 +316,15 @@ bool rig_write_in_vain(struct rig *r, int id, int64_t us)
     return rig_pass(r, us);
 }
 
-/* Returns false if the tree of a server could not be read, for example because of an election. */
+static size_t znodes_read(const struct client_history *h)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < h->n_trees; i++) n += h->trees[i].n;
+    return n;
+}
+
+/* Returns false if the tree of a server could not be read, for example because of an election. Each znode that arrives
+ * renews the deadline, because a busy machine needs longer than patience_us for large trees. */
 static bool read_once(struct rig *r, struct client_history *h, int64_t until_us)
 {
     const char *hosts[MEMBERS_MOST];
@@ -328,7 +336,12 @@ static bool read_once(struct rig *r, struct client_history *h, int64_t until_us)
         n += r->servers[id].process == SERVER_UP;
     }
     struct trees *trees = trees_begin(h, r->root, hosts, ids, n, cluster_tls(&r->ensemble.cluster), RIG_SESSION_MS);
-    while (can_go_on(r) && !trees_done(trees) && clock_us() < until_us) iterate(r, trees, until_us);
+    while (can_go_on(r) && !trees_done(trees) && clock_us() < until_us) {
+        size_t before = znodes_read(h);
+        iterate(r, trees, until_us);
+        if (znodes_read(h) > before) until_us = clock_us() + r->patience_us;
+    }
+
     bool complete = trees_complete(trees);
     trees_free(trees);
     return complete;
