@@ -59,10 +59,11 @@ class Connection(kazoo.protocol.connection.ConnectionHandler):
 
 
 def kazoo_client(hosts, timeout=8.0, **kw):
-    """Returns a started kazoo client, which reconnects quickly and does not repeat requests or their numbers."""
+    """Returns a started kazoo client, which reconnects quickly and does not repeat requests or their numbers. Only its method retry()
+    repeats a request after a lost connection, until the deadline. An expired session stays an error."""
     zk = kazoo.client.KazooClient(hosts=hosts, timeout=timeout,
                                   connection_retry=dict(max_tries=-1, delay=0.02, backoff=1, max_delay=0.1),
-                                  command_retry=dict(max_tries=0), **kw)
+                                  command_retry=dict(max_tries=-1, delay=0.02, backoff=1, deadline=DEADLINE, ignore_expire=False), **kw)
     zk._connection.__class__ = Connection
     zk.start(timeout=DEADLINE)
     return zk
