@@ -82,10 +82,19 @@ class Logs(browser.Browser):
         self.assertEqual(([text.split()[0] for text in seen["alarms"]], seen["redOutages"]), (["1", "1"], 0))
 
     def test_snap_discards_an_acknowledged_write(self):
-        folder = self.page(3)
-        self.ok(folder, "cli", "create", MARKUP)
-        self.wait_until_logged(folder, MARKUP, [1, 2, 3])
-        for line in ("kill 1", "lose-data 2,3", "cli create /new"):
+        """A server lists the write only if it has not stored that the write was committed. So zoo1 is killed before the commit."""
+        folder = self.page(5)
+        leader = self.leader(folder)
+        others = ",".join(str(sid) for sid in range(2, 6) if sid != leader["id"])
+        client = self.kazoo(leader["client"])
+        self.ok(folder, "pause", others)
+        created = client.create_async(MARKUP)
+        self.wait_until_logged(folder, MARKUP, [1, leader["id"]])
+        self.ok(folder, "kill", "1")
+        self.ok(folder, "resume", others)
+        self.assertEqual(created.get(timeout=DEADLINE), MARKUP)
+        client.stop()
+        for line in ("lose-data 2,3,4,5", "cli create /new"):
             self.ok(folder, *line.split())
         seen = self.change(folder, row(1, ".lost"), "restart 1", row(1, ".discarded"))
         self.assertIn(f"{MARKUP} discarded", seen["after"][0]["cells"])
