@@ -56,6 +56,13 @@ class Case(launcher_case.Case):
     def left(self):
         return [name for name in os.listdir(self.folder) if name.startswith("pseudo-cluster-")]
 
+    def replace_server(self, script):
+        """Lets the trials start this shell script instead of zkserver."""
+        server = Path(self.folder, "server")
+        server.write_text("#!/bin/sh\n" + script)
+        server.chmod(0o755)
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
+
     def seed_bug(self, name):
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program(name, "zkserver"))
 
@@ -192,14 +199,11 @@ class Whole(Case):
 class Stalled(Case):
     def stall(self, command, only, code):
         """Runs trials on servers that elect no leader during a pause if their tick is short. They run the shell command first."""
-        server = Path(self.folder, "server")
-        server.write_text(f"""#!/bin/sh
+        self.replace_server(f"""
 grep -qx tickTime=50 confs/zoo1.cfg || exec {shlex.quote(program("zkserver"))} "$@"
 {command}
 exec {shlex.quote(seeded_program("waits-for-all", "zkserver"))} "$@"
 """)
-        server.chmod(0o755)
-        self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
         return self.torture("--only", only, "--jobs", "3", code=code)
 
     def test_a_trial_that_fails_only_with_the_short_tick_is_repeated(self):
@@ -219,14 +223,11 @@ class SlowReading(Case):
 
     def read_at(self, rate, code):
         """Limits the bandwidth of the clients when the second killed server starts again, which precedes the reading."""
-        server = Path(self.folder, "server")
-        server.write_text(f"""#!/bin/sh
+        self.replace_server(f"""
 [ "$(grep -sc 'killed with' logs/supervisor.log)" != 2 ] ||
     {shlex.quote(program("pseudo-cluster"))} -C . slow-clients all --rate {rate} >&2
 exec {shlex.quote(program("zkserver"))} "$@"
 """)
-        server.chmod(0o755)
-        self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
         [cell], _ = self.torture("--only", "busy", code=code)
         return cell
 
