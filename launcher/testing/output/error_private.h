@@ -67,7 +67,7 @@ bool line_is_cause(struct slice line);
 /* Returns true for the sentence that Python prints between two chained exceptions. */
 bool line_is_link(struct slice line);
 /* Returns true if a line begins with the name of a class, alone or before a colon. Another thread can print a log line
- * in the middle of a traceback. */
+ * in the middle of a traceback, and even in the middle of a line. */
 bool line_names_exception(struct slice line);
 /* Returns the name with which a line begins, if it can be the type of an exception; otherwise an empty slice. */
 struct slice line_type(struct slice line);

@@ -48,10 +48,16 @@ bool line_is_link(struct slice line)
     return has(line, "The above exception was the direct cause") || has(line, "During handling of the above exception");
 }
 
+/* A class of Python can be named "my-app.f.<locals>.Error", in any alphabet. */
+static bool is_of_name(uint8_t c)
+{
+    return isalnum(c) || c >= 0x80 || (c && strchr("._-<>", c));
+}
+
 bool line_names_exception(struct slice line)
 {
     int32_t len = 0;
-    while (len < line.len && !isspace(line.p[len]) && line.p[len] != ':') len++;
+    while (len < line.len && is_of_name(line.p[len])) len++;
     return len > 0 && (len == trimmed(line).len || line.p[len] == ':') && !line_is_log(line);
 }
 

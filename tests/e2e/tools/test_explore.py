@@ -57,6 +57,18 @@ class Findings(Case):
         self.assertEqual(set(end["faults_us"]), {"no fault"} | {name.split(":")[1] for name in results})
 
     @harness.slow
+    def test_a_log_line_does_not_split_the_error_of_the_client(self):
+        """__str__() stands for another thread that logs while Python prints the error."""
+        self.env["PYTHONUNBUFFERED"] = "1"
+        status, results, _ = self.results(CONNECT + """
+from kazoo.exceptions import ConnectionLoss
+ConnectionLoss.__str__ = lambda error: str(os.write(2, b"Session has expired\\n"))
+client.create("/a")
+client.stop()
+""", "--only", "create /a:request lost")
+        self.assertEqual((status, results["create /a:request lost"]["result"]), (0, "reported"))
+
+    @harness.slow
     def test_other_data(self):
         """The command succeeds, but leaves different data than without the fault."""
         status, results, _ = self.results(COUNTER.replace("assert ", "0 and "), "--faults", "reply-lost")

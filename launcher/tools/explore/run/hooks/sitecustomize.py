@@ -80,6 +80,10 @@ class Finder:
 
 sys.meta_path.insert(0, Finder())
 
+# With PYTHONUNBUFFERED, Python prints an exception in many pieces, and the log line of another thread could split its name.
+if hasattr(sys.stderr, "reconfigure"):
+    sys.stderr.reconfigure(line_buffering=True, write_through=False)
+
 # This module hides the one of the system or of the project, which therefore runs now.
 sys.path[:] = [folder for folder in sys.path if folder != os.path.dirname(__file__)]
 hidden: Any = importlib.machinery.PathFinder.find_spec("sitecustomize")
