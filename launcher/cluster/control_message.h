@@ -17,6 +17,7 @@ struct control_message {
     /* clients */
     bool refuse, cut, drop;
     int64_t cut_share, drop_share;
+    int64_t until_us; /* also for reset-client; a reset spares the connections that are accepted later */
     json_t *blocked, *slowed;
 
     /* clock */

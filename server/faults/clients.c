@@ -64,6 +64,12 @@ static const char *choose_clients(struct net *net, struct slice line)
     return NULL;
 }
 
+/* A reset spares the connections that were accepted after the time "until_us". */
+static int64_t read_until(struct slice line)
+{
+    return message_number(line, "until_us", INT64_MAX);
+}
+
 /* {"cmd":"clients","drop":true,"refuse":false,"cut":false,"id":8}
  * Resets client connections and sets their faults; the answer has {"dropped":3}. "share", "cut_share" and "drop_share"
  * limit the delays, "cut" and "drop" to a percentage of the connections. "blocked" and "slowed" list the faults that
@@ -89,7 +95,7 @@ static void set_clients(struct messages *o, struct slice line)
     }
     net_slow_clients(o->net, &f, share);
     size_t dropped = net_cut_clients(o->net, message_says(line, "cut", SLICE_OF("true")) ? cut_share : 0);
-    if (message_says(line, "drop", SLICE_OF("true"))) dropped = net_drop_clients(o->net, drop_share);
+    if (message_says(line, "drop", SLICE_OF("true"))) dropped = net_drop_clients(o->net, drop_share, read_until(line));
     struct json_writer *w = message_answer(o, message_id(line));
     FIELD_PUT(w, TRACE_ANSWER, dropped, (int64_t)dropped);
     control_end(w);
@@ -100,7 +106,7 @@ static void set_clients(struct messages *o, struct slice line)
 static void reset_client(struct messages *o, struct slice line)
 {
     struct chosen_client client = read_client(line);
-    net_drop_client(o->net, &client);
+    net_drop_client(o->net, &client, read_until(line));
     message_done(o, line);
 }
 

@@ -513,14 +513,14 @@ void conn_reset(struct conn *c)
     conn_fail(c, REASON_RESET);
 }
 
-size_t net_drop_clients(struct net *n, int64_t share)
+size_t net_drop_clients(struct net *n, int64_t share, int64_t until_us)
 {
     static const enum conn_state states[] = {CONN_GREETING, CONN_UP};
     size_t dropped = 0;
     for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
         list_each_safe(l, &n->conns[states[i]]) {
             struct conn *c = list_entry(l, struct conn, of_state);
-            if (c->kind != LINK_CLIENT || !share_selects(c->number, share)) continue;
+            if (c->kind != LINK_CLIENT || c->since_us > until_us || !share_selects(c->number, share)) continue;
             dropped += states[i] == CONN_UP;
             conn_reset(c);
         }
@@ -558,12 +558,13 @@ void net_choose_clients(struct net *n, const struct client_choice *choices, size
     keep_client_faults(n, f);
 }
 
-void net_drop_client(struct net *n, struct chosen_client *client)
+void net_drop_client(struct net *n, struct chosen_client *client, int64_t until_us)
 {
     net_use_faults(n);
     list_each_safe(l, &n->conns[CONN_UP]) {
         struct conn *c = list_entry(l, struct conn, of_state);
-        if (c->kind == LINK_CLIENT && chosen_client_has(client, identity_of(c))) conn_reset(c);
+        if (c->kind == LINK_CLIENT && c->since_us <= until_us && chosen_client_has(client, identity_of(c)))
+            conn_reset(c);
     }
     chosen_client_clear(client);
 }

@@ -51,8 +51,8 @@ void conn_reset(struct conn *c);
 /* The following functions affect a share of the client connections, in percent. It depends on the number of the
  * connection (base/share.h), so each connection stays in the share or outside until it is closed. */
 
-/* Resets connections and returns their number. The clients may reconnect. */
-size_t net_drop_clients(struct net *n, int64_t share);
+/* Resets connections that were accepted until this time, and returns their number. The clients may reconnect. */
+size_t net_drop_clients(struct net *n, int64_t share, int64_t until_us);
 /* Cuts existing and future connections: they stay open but transmit nothing, and closes are not visible. share 0 heals
  * them. Returns the number of cut connections. */
 size_t net_cut_clients(struct net *n, int64_t share);
@@ -61,8 +61,8 @@ void net_slow_clients(struct net *n, const struct net_fault *f, int64_t share);
 
 /* Replaces the faults that follow single clients, for existing and future connections. */
 void net_choose_clients(struct net *n, const struct client_choice *choices, size_t count);
-/* Resets the connections of one client. */
-void net_drop_client(struct net *n, struct chosen_client *client);
+/* Resets the connections of one client that were accepted until this time. */
+void net_drop_client(struct net *n, struct chosen_client *client, int64_t until_us);
 /* Calls fn for each connection that has a session. port: that of the client's end. */
 void net_each_session(struct net *n, void (*fn)(void *arg, int64_t session, uint16_t port), void *arg);
 

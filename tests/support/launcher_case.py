@@ -38,6 +38,14 @@ class Case(harness.Case):
         self.env["LD_PRELOAD"] = os.path.join(self.folder, library)
         os.symlink(program(library), self.env["LD_PRELOAD"])
 
+    def replace_server(self, script):
+        """Lets the launcher start this shell script instead of zkserver."""
+        server = os.path.join(self.folder, "server")
+        with open(server, "w") as f:
+            f.write("#!/bin/sh\n" + script)
+        os.chmod(server, 0o755)
+        self.env.update(PSEUDO_CLUSTER_ZKSERVER=server)
+
     def cluster(self, name="c"):
         """Returns a folder for a cluster, which is stopped at the end of the test."""
         folder = os.path.join(self.folder, name)

@@ -115,13 +115,14 @@ static void put(json_t *message, const json_t *faults)
     FIELD_SET(message, control_message, blocked, json_incref(FIELD(faults, status_faults, blocked)));
 }
 
-/* Connections that are blocked are not reset. */
-static void act(json_t *message, const json_t *request)
+/* Connections that are blocked are not reset. Without a request, all are, because the credentials have changed. */
+static void act(json_t *message, const json_t *request, int64_t now_us)
 {
     int64_t share =
         FIELD(request, drop_clients_request, cut) ? 0 : FIELD_OR(request, clients_request, share, SHARE_ALL);
     FIELD_SET(message, control_message, drop, share > 0);
     FIELD_SET(message, control_message, drop_share, share);
+    if (request) one_client_limit_reset(message, request, now_us);
 }
 
 /* --- torture --- */

@@ -135,8 +135,9 @@ struct fault {
     const char *message;
     /* Adds fields to this message. Default: "on", and the options. */
     void (*put)(json_t *message, const json_t *faults);
-    /* Adds fields for an effect that the request has only once. The command reports the answers of the servers. */
-    void (*act)(json_t *message, const json_t *request);
+    /* Adds fields for an effect that the request has only once. The command reports the answers of the servers.
+     * now_us: no server has the message yet. */
+    void (*act)(json_t *message, const json_t *request, int64_t now_us);
     /* Sets what the launcher itself does with the packets of the server. */
     void (*affect)(struct links *l, size_t server, const json_t *faults);
     /* Returns in how many directions the request cuts links between servers: 2, or 1 if the command does not wait for

@@ -20,6 +20,7 @@
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
+#include "os/clock.h"
 
 /* A connection that has a session. */
 struct connected {
@@ -219,10 +220,12 @@ static void reset_connections(struct op *o, json_t *chosen)
 {
     const struct following *f = following(o);
     struct chosen_client rule = one_client_rule(chosen);
+    int64_t now_us = clock_us();
     for (size_t i = 0; i < o->supervisor->n; i++) {
         if (!o->target[i] || !o->supervisor->servers[i].channel) continue;
         json_t *message = OBJECT(control_message, (cmd, "reset-client"));
         json_object_update(message, chosen);
+        one_client_limit_reset(message, f->request, now_us);
         server_message(&o->supervisor->servers[i], message);
         relays_each_client(&o->supervisor->relays, i, is_chosen, &rule);
     }

@@ -13,6 +13,7 @@
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
+#include "os/clock.h"
 
 int64_t server_message(struct server *v, json_t *message)
 {
@@ -26,7 +27,7 @@ int64_t server_message(struct server *v, json_t *message)
 void server_message_fault(struct server *v, const struct fault *f, const json_t *request)
 {
     json_t *message = injected_message(&v->of->faults, f, (size_t)(v - v->of->servers), true);
-    if (f->act) f->act(message, request);
+    if (f->act) f->act(message, request, clock_us());
     server_message(v, message);
 }
 

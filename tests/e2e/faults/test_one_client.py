@@ -1,16 +1,18 @@
 """Tests the faults that follow one client, and the owner of a lock, with zkserver and through the relays of Apache ZooKeeper."""
 import os
+import shlex
 import socket
 import struct
 import subprocess
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import launcher_case
 import needs
-from ensemble import DEADLINE, wait_for
+from ensemble import DEADLINE, program, wait_for
 
 # Opens a session for each line of its input, and prints the id.
 INSTANCE = """
@@ -23,6 +25,32 @@ def connect(zk):
 
 for line in sys.stdin:
     threading.Thread(target=connect, args=[KazooClient(sys.argv[1], timeout=20)], daemon=True).start()
+"""
+
+# Starts a server behind a relay for its control channel: PORT COMMAND... Before the first message of a `drop-clients`, the relay connects to
+# PORT, and waits until that connection is closed.
+LATE_SERVER = """
+import os, re, socket, sys, threading
+
+launcher, (server, inherited) = socket.socket(fileno=3), socket.socketpair()
+if os.fork():
+    os.dup2(inherited.fileno(), 3)
+    os.execv(sys.argv[2], sys.argv[2:])
+inherited.close()
+
+def forward(source, target, waits):
+    try:
+        for line in source.makefile("rb"):
+            if waits and re.search(b'"drop":true|"refuse":true|"reset-client"', line):
+                waits = False
+                with socket.create_connection(("127.0.0.1", int(sys.argv[1]))) as gate:
+                    gate.recv(1)
+            target.sendall(line)
+    finally:
+        os._exit(0)
+
+threading.Thread(target=forward, args=[server, launcher, False]).start()
+forward(launcher, server, True)
 """
 
 
@@ -47,6 +75,14 @@ class Attempt:
             return None
         _, _, _, session, _, password = struct.unpack_from(">iiiqi16s", data)
         return session, password
+
+    def ping(self):
+        """Returns true if the server answers, and false if the connection is gone."""
+        try:
+            self.socket.sendall(struct.pack(">iii", 8, -2, 11))
+            return len(self.socket.recv(20, socket.MSG_WAITALL)) == 20
+        except ConnectionError:
+            return False
 
 
 class Rules:
@@ -188,6 +224,28 @@ class OneClient(Rules, launcher_case.Case):
     @harness.slow
     def test_expire_finds_the_holder_of_a_lock(self):
         self.check_expire_finds_the_holder_of_a_lock(self.up())
+
+    def test_a_client_that_has_moved_is_reset_again_only_if_it_is_refused(self):
+        """zoo2 gets the command only after the client has moved there from zoo1."""
+        gate = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(gate.close)
+        gate.settimeout(DEADLINE)
+        late = shlex.join([sys.executable, "-c", LATE_SERVER, str(gate.getsockname()[1])])
+        server = shlex.quote(program("zkserver"))
+        self.replace_server(f'unset PSEUDO_CLUSTER_FORKS\ncase "$*" in *zoo2.cfg*) exec {late} {server} "$@" ;; esac\nexec {server} "$@"\n')
+        for i, words in enumerate(("all", "--session SESSION", "all --refuse", "--session SESSION --refuse")):
+            with self.subTest(words), ThreadPoolExecutor() as pool:
+                folder = self.up(2, str(i))
+                first, second = self.addresses(folder)
+                old = Attempt(self, first)
+                session = old.answer()
+                command = pool.submit(self.ok, folder, "drop-clients", *words.replace("SESSION", hex(session[0])).split())
+                with gate.accept()[0]:
+                    self.assertRaises(ConnectionResetError, old.answer)
+                    new = Attempt(self, second, *session)
+                    self.assertEqual(new.answer(), session)
+                command.result()
+                self.assertEqual(new.ping(), "--refuse" not in words)
 
     def test_a_server_that_was_down_has_the_fault(self):
         folder = self.up()

@@ -56,13 +56,6 @@ class Case(launcher_case.Case):
     def left(self):
         return [name for name in os.listdir(self.folder) if name.startswith("pseudo-cluster-")]
 
-    def replace_server(self, script):
-        """Lets the trials start this shell script instead of zkserver."""
-        server = Path(self.folder, "server")
-        server.write_text("#!/bin/sh\n" + script)
-        server.chmod(0o755)
-        self.env.update(PSEUDO_CLUSTER_ZKSERVER=str(server))
-
     def seed_bug(self, name):
         self.env.update(PSEUDO_CLUSTER_ZKSERVER=seeded_program(name, "zkserver"))
 

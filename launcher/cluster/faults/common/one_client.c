@@ -7,6 +7,7 @@
 #include "base/share.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
@@ -91,6 +92,11 @@ void one_client_store(json_t *faults, const char *field, const json_t *request, 
     }
     json_decref(options);
     json_decref(chosen);
+}
+
+void one_client_limit_reset(json_t *message, const json_t *request, int64_t now_us)
+{
+    if (!FIELD(request, drop_clients_request, refuse)) FIELD_SET(message, control_message, until_us, now_us);
 }
 
 struct chosen_client one_client_rule(const json_t *chosen)

@@ -36,6 +36,10 @@ const char *one_client_check(const json_t *request);
 /* Appends the client of a request, and the targets: "process 4711 (python3) on zoo1-3". */
 void one_client_put(struct bytes *b, const json_t *request, const char *who);
 
+/* Limits the reset in a control message to the connections that exist now. The servers get the message at different
+ * times, so a client could otherwise move to a server that resets it again. With --refuse, it must not stay there. */
+void one_client_limit_reset(json_t *message, const json_t *request, int64_t now_us);
+
 /* Replaces the fault of the request's client in the list `field`. Steals the reference to the options; NULL removes the
  * fault. */
 void one_client_store(json_t *faults, const char *field, const json_t *request, json_t *options);

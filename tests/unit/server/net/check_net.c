@@ -1859,7 +1859,7 @@ TEST(clients_are_dropped_and_refused)
     put(fd, frame, FRAME);
     expect(EV_LINK_UP, LINK_CLIENT, 0, 0);
     expect(EV_LINK_FRAME, LINK_CLIENT, 0, 0);
-    ck_assert_uint_eq(net_drop_clients(net, 100), 1);
+    ck_assert_uint_eq(net_drop_clients(net, 100, INT64_MAX), 1);
     settle(); /* in the server, the request to drop them arrives in the event loop */
     expect(EV_LINK_DOWN, LINK_CLIENT, 0, REASON_RESET);
     await(fd);
