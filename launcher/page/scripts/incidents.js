@@ -1,7 +1,7 @@
 // Past incidents: their phases and their events.
 import { drawEvents, drawLanes, isLeaderless } from "./lanes.js";
 import { drawLossBadge, lossesIn } from "./losses.js";
-import { ask, dateAndTime, duration, html, prose, read, throwIfFailure, timeOfDay } from "./show.js";
+import { ask, dateAndTime, duration, html, prose, read, throwIfFailure, timeOfDay, rememberOpen } from "./show.js";
 
 /** The phases of an election, each with its end, as `help timeline` explains them. */
 const PHASES = {
@@ -73,9 +73,7 @@ function timeOf(incident) {
 function drawDetails(incident, opened) {
   const isOpen = opened.has(incident.incident);
   const fill = () => [drawLanes(incident), drawWhenOpened({}, "All events", () => [drawEvents(incident)])];
-  const details = drawWhenOpened({ class: "more", open: isOpen }, "Details", fill);
-  details.addEventListener("toggle", () => (details.open ? opened.add(incident.incident) : opened.delete(incident.incident)));
-  return details;
+  return rememberOpen(drawWhenOpened({ class: "more", open: isOpen }, "Details", fill), opened, incident.incident);
 }
 
 /** Creates an element that shows the nodes of fill() when it is opened. */

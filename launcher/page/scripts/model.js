@@ -82,11 +82,12 @@ const events = {
   "session-expired": (model, line) => model.sessions.delete(line.session),
 };
 
-/** Sets the partitioned links. Each element of cut is [from, to]. */
+/** Sets the partitioned links. Each element of cut is [from, to]. As in the status, a healthy server has no key in `faults`. */
 export function breakLinks(model, cut = []) {
   for (const server of model.servers.values()) {
     const to = cut.filter(([from]) => from === server.id).map(([, other]) => other);
-    server.faults = { ...server.faults, cut_in: [], cut_out: to };
+    const others = Object.entries(server.faults ?? {}).filter(([key]) => key !== "cut_in" && key !== "cut_out");
+    server.faults = Object.fromEntries(to.length > 0 ? [...others, ["cut_out", to]] : others);
   }
 }
 

@@ -4,7 +4,7 @@ import { refuseClick } from "./clicks.js";
 import { showOutcome, withCommands } from "./command_bar.js";
 import { isId, linkOf } from "./model.js";
 import { clientOf } from "./sessions.js";
-import { at, duration, html, prose, read } from "./show.js";
+import { at, duration, html, prose, read, rememberOpen } from "./show.js";
 
 const labelled = (name, value) => (value === null || value === undefined || value === "" ? [] : [html("dt", {}, name), html("dd", {}, String(value))]);
 
@@ -136,8 +136,8 @@ export class Panel {
   }
 
   drawGroup(title, buttons) {
-    const ontoggle = ({ target }) => (target.open ? this.opened.add(title) : this.opened.delete(title));
-    return html("details", { class: "group", open: this.opened.has(title), ontoggle }, html("summary", {}, title, html("span", { class: "hint" }, String(buttons.childElementCount))), buttons);
+    const summary = html("summary", {}, title, html("span", { class: "hint" }, String(buttons.childElementCount)));
+    return rememberOpen(html("details", { class: "group", open: this.opened.has(title) }, summary, buttons), this.opened, title);
   }
 
   /** Draws the buttons of actions. wide: one button in each row. */

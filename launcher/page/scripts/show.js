@@ -136,3 +136,15 @@ export async function askServer(id, command) {
   if (answer?.status !== 200) return null;
   return JSON.parse((await answer.text()).replace(/("session_id" : )(\d+)/g, '$1"$2"'));
 }
+
+/** Keeps a key in a set while a <details> is open, so that a redraw can restore it. The event `toggle` alone would come too late for
+ * a redraw directly after the click. Returns the element.
+ * @param {HTMLDetailsElement} details
+ * @param {Set<string | number>} opened
+ * @param {string | number} key */
+export function rememberOpen(details, opened, key) {
+  const store = (isOpen) => (isOpen ? opened.add(key) : opened.delete(key));
+  details.firstElementChild.addEventListener("click", () => store(!details.open));
+  details.addEventListener("toggle", () => store(details.open));
+  return details;
+}

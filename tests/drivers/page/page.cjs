@@ -130,7 +130,7 @@ async function reveal(page, words, root = "#chosen") {
   const button = page.locator(`${root} [data-words="${words}"]`);
   await button.waitFor({ state: "attached" });
   const group = page.locator(`${root} details:not([open]):has([data-words="${words}"]) > summary`);
-  if ((await group.count()) > 0) await group.click();
+  while ((await group.count()) > 0) await group.click(); // a redraw during the click would swallow it
   return button;
 }
 
@@ -789,6 +789,29 @@ const scenes = {
     await page.locator('[data-server="3"]:not([aria-label*="disk"])').waitFor();
     return {};
   },
+
+  /** Opens a group of zoo3 at the moment of a redraw. Then returns the buttons that zoo3 gets while another link is cut and healed. */
+  async steady(page, command, ...rest) {
+    const run = (...words) => require("node:child_process").execFileSync(command, [...rest, ...words]);
+    await page.locator('[data-server="3"]').press("Enter");
+    const isOpen = await page.evaluate(() => {
+      document.querySelector("#chosen summary").click();
+      document.getElementById("search").dispatchEvent(new Event("input"));
+      const panel = document.getElementById("chosen");
+      window.offered = new Set();
+      const look = () => panel.querySelectorAll("[data-words]").forEach(({ dataset }) => window.offered.add(dataset.words));
+      new MutationObserver(look).observe(panel, { childList: true });
+      look();
+      return panel.querySelector("details").open;
+    });
+    for (let i = 0; i < 3; i++) {
+      run("partition", "1", "/", "2");
+      await page.locator('.link.cut[data-link="1-2"]').waitFor();
+      run("heal");
+      await page.locator('[data-link="1-2"]:not(.cut)').waitFor();
+    }
+    return { isOpen, offered: await page.evaluate(() => [...window.offered]) };
+  },
 };
 
 async function play(browser, address, scene, ...rest) {
@@ -804,6 +827,9 @@ async function play(browser, address, scene, ...rest) {
     await page.goto(address);
     await page.locator(scenes[scene].ready ?? ".server.leader, .results, .verdict").first().waitFor();
     return { ...(await scenes[scene](page, ...rest)), errors };
+  } catch (error) {
+    const outcome = await page.locator("#outcome").allTextContents().catch(() => []);
+    return { errors: [...errors, error.message, ...outcome.map((text) => `result of the last action: ${text}`)] };
   } finally {
     await context.close();
   }

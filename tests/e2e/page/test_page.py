@@ -170,6 +170,12 @@ class Page(Browser):
         self.assertEqual(self.status(folder)["broken"], [])
         self.assertIn("partition", self.ok(folder, "timeline", "--json"))
 
+    def test_the_actions_of_a_server_stay_as_the_user_has_left_them(self):
+        folder = self.page(3)
+        seen = self.see("steady", program("pseudo-cluster"), "-C", folder)
+        self.assertIn("kill 3", seen["offered"])
+        self.assertEqual((seen["isOpen"], "heal 3" in seen["offered"]), (True, False))
+
     def test_znodes_at_a_past_zxid_are_text_whatever_they_say(self):
         folder = self.page(3)
         zk = self.kazoo(self.status(folder)["connect"], timeout=20.0)
