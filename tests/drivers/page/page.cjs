@@ -791,7 +791,7 @@ const scenes = {
   },
 
   /** Opens a group of zoo3 at the moment of a redraw. Then returns the buttons that zoo3 gets while another link is cut and healed. */
-  async steady(page, command, ...rest) {
+  async groups(page, command, ...rest) {
     const run = (...words) => require("node:child_process").execFileSync(command, [...rest, ...words]);
     await page.locator('[data-server="3"]').press("Enter");
     const isOpen = await page.evaluate(() => {

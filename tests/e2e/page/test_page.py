@@ -172,7 +172,7 @@ class Page(Browser):
 
     def test_the_actions_of_a_server_stay_as_the_user_has_left_them(self):
         folder = self.page(3)
-        seen = self.see("steady", program("pseudo-cluster"), "-C", folder)
+        seen = self.see("groups", program("pseudo-cluster"), "-C", folder)
         self.assertIn("kill 3", seen["offered"])
         self.assertEqual((seen["isOpen"], "heal 3" in seen["offered"]), (True, False))
 
