@@ -48,10 +48,10 @@ bool line_is_link(struct slice line)
     return has(line, "The above exception was the direct cause") || has(line, "During handling of the above exception");
 }
 
-/* A class of Python can be named "my-app.f.<locals>.Error", in any alphabet. */
+/* A class of Python can be named "my-app.f.<locals>.Error[int]". A call, and the marks below it, are no names. */
 static bool is_of_name(uint8_t c)
 {
-    return isalnum(c) || c >= 0x80 || (c && strchr("._-<>", c));
+    return !isspace(c) && !strchr(":()^~", c);
 }
 
 bool line_names_exception(struct slice line)

@@ -25,7 +25,7 @@ static const struct {
     {TRACE "Connection dropped: socket connection broken\n" LOSS, "ConnectionLoss", "kazoo.exceptions.ConnectionLoss"},
     {TRACE "    ~~~Session has expired\n~~^^^\n" LOSS, "ConnectionLoss", "kazoo.exceptions.ConnectionLoss"},
     {TRACE "    Session has expired\nclient.stop()\n" LOSS, "ConnectionLoss", "kazoo.exceptions.ConnectionLoss"},
-    {TRACE "my-app.f.<locals>.\xc3\x9c_2: no\n" LOSS, NULL, "my-app.f.<locals>.\xc3\x9c_2: no"},
+    {TRACE LOSS DURING TRACE "my-app.f.<locals>.Error[int]: no\n", NULL, "my-app.f.<locals>.Error[int]: no"},
     {LOG TRACE "AssertionError: 1 != 2\n", NULL, "AssertionError: 1 != 2"},
     {TRACE "kazoo.exceptions.SessionExpiredError\n\nThe above exception was the direct cause of the following "
            "exception:\n\n" TRACE "RuntimeError: cannot count\n",
