@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -83,4 +84,22 @@ bool spawn_pipe(int ends[2], char **why)
     fcntl(ends[0], F_SETFD, FD_CLOEXEC);
     fcntl(ends[1], F_SETFD, FD_CLOEXEC);
     return true;
+}
+
+bool spawn_preload(int fd, const void *data, size_t len)
+{
+    /* The default is 8 KiB on macOS. The system also needs a part of the buffer for its own records. */
+    int size = 0, needed = (int)(2 * len);
+    socklen_t size_len = sizeof size;
+    getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, &size_len);
+    if (size < needed) setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &needed, sizeof needed);
+
+    /* No process reads yet, so a blocked write would never end. */
+    int flags = fcntl(fd, F_GETFL);
+    fcntl(fd, F_SETFL, flags | O_NONBLOCK);
+    ssize_t written = write(fd, data, len);
+    int error = written < 0 ? errno : ENOBUFS;
+    fcntl(fd, F_SETFL, flags);
+    errno = error;
+    return written == (ssize_t)len;
 }

@@ -30,4 +30,8 @@ pid_t spawn(const struct spawn *s, char **why);
 /* Creates a pipe whose ends are closed on exec. Returns false with *why on failure. */
 bool spawn_pipe(int ends[2], char **why);
 
+/* Writes to a new socket pair whose reader has not started yet, and enlarges the buffer if necessary. Never waits.
+ * Returns false with errno if the data do not fit. */
+bool spawn_preload(int fd, const void *data, size_t len);
+
 #endif

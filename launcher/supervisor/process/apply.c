@@ -12,6 +12,7 @@
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/system/spawn.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
@@ -151,8 +152,7 @@ bool faults_preload(struct server *v, int fd)
     put_faults(&lines, v, true);
     losses_put_message(&lines, v);
     first_leader_put_message(&lines, v);
-    /* The buffer of a new socket pair is large enough. */
-    bool written = !lines.len || write(fd, lines.data, lines.len) == (ssize_t)lines.len;
+    bool written = !lines.len || spawn_preload(fd, lines.data, lines.len);
     bytes_free(&lines);
     return written;
 }

@@ -102,7 +102,8 @@ static void server_spawn(struct server *v)
     /* Injects the current faults before the process starts, so that it is never without them. */
     if (!why && (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0 || !faults_preload(v, pair[0])))
         why = xasprintf("cannot create a control channel to the server: %s", strerror(errno));
-    if (pair[1] >= 0) fcntl(pair[1], F_SETFD, FD_CLOEXEC);
+    /* A server that inherited the supervisor's end would not detect the death of the supervisor. */
+    for (size_t i = 0; i < 2 && pair[i] >= 0; i++) fcntl(pair[i], F_SETFD, FD_CLOEXEC);
     bool can_fork = !why && !kind->speak && start_place_is_plain(&v->member->place);
     bool asked = can_fork && forkserver_request(v, pair[1]);
     if (!why && !asked && kind->command) why = server_execute(v, kind->speak ? -1 : pair[1]);
