@@ -55,6 +55,8 @@ enum ledger_flag {
     LEDGER_AFTER_GAP = 1 << 1, /* BASE: writes may lie between its parent and this state */
     LEDGER_UNPROVEN = 1 << 2,  /* BASE: no file proves that this state contains its parent. DATA_CHANGED: a guess */
     LEDGER_LOST = 1 << 3,      /* a loss has counted this entry */
+
+    LEDGER_RESTORED = 1 << 4, /* BASE: the admin command `restore` has installed this tree */
 };
 
 struct ledger_entry {
@@ -72,7 +74,15 @@ struct ledger_entry {
 _Static_assert(LEDGER_PAGE % sizeof(struct ledger_entry) == 0, "no entry spans two pages");
 
 /* The reason why a leader lacks writes. */
-enum loss_cause { LOSS_EMPTY, LOSS_OLDER_DATA, LOSS_OTHER_HISTORY, LOSS_FORMER_LEADER, LOSS_CAUSES };
+enum loss_cause {
+    LOSS_EMPTY,
+    LOSS_OLDER_DATA,
+    LOSS_OTHER_HISTORY,
+    LOSS_FORMER_LEADER,
+    LOSS_SALVAGE,
+    LOSS_RESTORE,
+    LOSS_CAUSES
+};
 
 /* The reason why missing writes begin a new history, and are no loss. */
 enum loss_excuse {
@@ -125,7 +135,10 @@ struct ledger_disk {
     uint8_t state;
     uint8_t awaits_leader; /* the server has not served with a leader since that time */
     uint8_t standing;
+    uint8_t is_salvaged; /* its data are the result of a salvage, and the verdict has not seen a leader since */
+    uint32_t set_aside;  /* disk_set_aside_stamp() at its last start or exit */
 };
+_Static_assert(sizeof(struct ledger_disk) == 40, "the format fixes the size");
 
 /* The state of the supervisor's verdicts. No other process uses it. */
 struct ledger_verdicts {

@@ -24,7 +24,8 @@
 #include "runtime/call.h"
 #include "runtime/pidfile.h"
 #include "runtime/server.h"
-#include "store/check/check.h"
+#include "store/apache/apache_files.h"
+#include "store/check/salvage.h"
 #include "store/store.h"
 
 /* --- start --- */
@@ -306,7 +307,8 @@ static int salvage(const struct conf *c)
 {
     char *why = NULL, *folder = NULL, *command = call_text("start", c);
     int64_t zxid = 0;
-    int rc = store_salvage(c->data_dir, c->data_log_dir, &zxid, &folder, &why);
+    bool is_apache = !store_has_own(c->data_dir, c->data_log_dir) && store_has_apache(c->data_dir, c->data_log_dir);
+    int rc = (is_apache ? apache_salvage : store_salvage)(c->data_dir, c->data_log_dir, &zxid, &folder, &why);
     if (rc == 0)
         printf("kept the data up to zxid 0x%" PRIx64 ", without any later write; the original files are in %s\n"
                "start the server%s: %s\n",

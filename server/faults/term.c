@@ -14,6 +14,7 @@ struct term {
     int64_t base, last; /* the numbers of its first and its last entry; 0 unless the server leads */
     uint64_t digest;    /* in its last entry */
     bool is_established;
+    bool has_served; /* in any role, since the server has loaded its data */
 };
 
 static void append(struct term *t, struct ledger_entry *e, const struct tree *tree)
@@ -50,6 +51,7 @@ void term_begin(struct messages *o)
 {
     if (!o->term) return;
     end_term(o->term);
+    o->term->has_served = false;
     core_observe(o->core, on_applied, o);
 }
 
@@ -75,6 +77,9 @@ void term_update(struct messages *o)
     const struct zab *z = core_zab(o->core);
     if (!t) return;
 
+    bool is_restored = o->conf->core.restored && !t->has_served;
+    t->has_served |= zab_serving(z);
+
     enum leadership now = leadership_of(o->core);
     if (now == LEADERSHIP_NONE || (t->is_established && now != LEADERSHIP_SERVING)) end_term(t);
     if (now == LEADERSHIP_NONE || t->is_established) return;
@@ -84,6 +89,7 @@ void term_update(struct messages *o)
     if (!t->base) {
         struct ledger_entry base = {.kind = LEDGER_BASE, .zxid = tree_zxid(tree)};
         if (tree_count(tree) > ZNODES_OF_EMPTY_TREE) base.flags = LEDGER_HAS_ZNODES;
+        if (is_restored) base.flags |= LEDGER_RESTORED;
         append(t, &base, tree);
         t->base = t->last;
     }

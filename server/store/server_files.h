@@ -20,6 +20,9 @@
 #define WAL_FAILED "wal.failed"
 #define PID_FILE   "zookeeper_server.pid"
 
+/* The log in version-2 that a salvage is about to install (check/salvage.c). */
+#define LOG_SALVAGED "salvaged.sqlite"
+
 /* The kinds of files, as bits. Files are processed in this order. */
 enum server_file_kind {
     FILES_SNAPSHOT = 1 << 0,

@@ -176,9 +176,8 @@ static enum ledger_standing standing_of(const struct lineage *h, const struct li
     return stored == LEDGER_EARLIER ? LEDGER_EARLIER : LEDGER_UNSEEN;
 }
 
-/* write: one of the present history. */
-static enum presence has_write(const struct lineage *h, const struct lineage_disks *disks, size_t i,
-                               const struct ledger_entry *write)
+enum presence lineage_has_write(const struct lineage *h, const struct lineage_disks *disks, size_t i,
+                                const struct ledger_entry *write)
 {
     const enum presence logged = disks->contains(disks->arg, i, write->zxid, write->txn);
     const enum ledger_standing standing = standing_of(h, disks, i);
@@ -220,7 +219,7 @@ static const struct ledger_entry *find_write_to_keep(const struct lineage *h, co
         const struct history_end end = disks->ends[i];
         const struct ledger_entry *write = last_write_up_to(h, end.is_unknown ? INT64_MAX : end.zxid);
         if (!write || (newest && newest->zxid >= write->zxid)) continue;
-        if (has_write(h, disks, i, write) == PRESENCE_YES) newest = write;
+        if (lineage_has_write(h, disks, i, write) == PRESENCE_YES) newest = write;
     }
     return newest;
 }
@@ -238,7 +237,7 @@ struct lineage_sides lineage_sort(const struct lineage *h, const struct lineage_
         if (!keep) continue;
 
         /* A return must not lose a write, so an unknown answer is a conflict. */
-        const enum presence presence = has_write(h, disks, i, keep);
+        const enum presence presence = lineage_has_write(h, disks, i, keep);
         const struct history_end before = {.epoch = zxid_epoch(keep->zxid), .zxid = keep->zxid - 1};
         if (presence != PRESENCE_YES) sides.conflicting |= one & sides.with_lost;
         if (presence == PRESENCE_NO && history_end_is_newer(end, before)) sides.outranking |= one & disks->voters;

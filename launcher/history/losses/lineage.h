@@ -66,6 +66,10 @@ struct lineage_disks {
     enum presence (*contains)(void *arg, size_t index, int64_t zxid, uint64_t txn);
 };
 
+/* Searches a disk for a write of the present history. */
+enum presence lineage_has_write(const struct lineage *h, const struct lineage_disks *disks, size_t i,
+                                const struct ledger_entry *write);
+
 /* The disks of abandoned histories, by index. */
 struct lineage_sides {
     member_set outranking;  /* voters that can win an election, and would then replace a write */

@@ -16,6 +16,8 @@ static const struct {
     [LOSS_OLDER_DATA] = {"older-data", "was elected with older data"},
     [LOSS_OTHER_HISTORY] = {"other-history", "leads with the data of another history"},
     [LOSS_FORMER_LEADER] = {"former-leader", "was elected while the former leader was still committing"},
+    [LOSS_SALVAGE] = {"salvage", "leads with the data that a salvage has kept"},
+    [LOSS_RESTORE] = {"restore", "leads with a snapshot that the admin command `restore` has installed"},
 };
 
 static void put_count(struct bytes *b, int64_t count, bool is_exact, bool is_past)
@@ -75,7 +77,7 @@ static void put_cause(struct bytes *b, const struct ledger_loss *loss)
         if (loss->emptied[id / 8] >> id % 8 & 1) ids[n++] = id;
 
     bytes_printf(b, "zoo%" PRId64 " %s", loss->leader, causes[loss->cause % LOSS_CAUSES].text);
-    if (n == 0) return;
+    if (n == 0 || loss->cause == LOSS_SALVAGE) return;
     bytes_printf(b, ", after the data of ");
     put_server_names(b, ids, n);
     bytes_printf(b, " had been deleted or replaced");

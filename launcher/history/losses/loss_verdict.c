@@ -226,6 +226,9 @@ static void judge(struct ledger *l, int64_t former_tip, const struct loss_contex
     v->is_partial |= f.is_unproven || (m.is_partial && !f.common);
 
     enum loss_cause cause = f.has_own_writes ? LOSS_OTHER_HISTORY : LOSS_OLDER_DATA;
+    const struct ledger_entry *base = ledger_entry(l, v->term);
+    if (v->disks[(unsigned)leader->server % LEDGER_SERVERS].is_salvaged) cause = LOSS_SALVAGE;
+    if (base && base->flags & LEDGER_RESTORED) cause = LOSS_RESTORE;
     if (leader->zxid == 0) cause = LOSS_EMPTY;
 
     /* A copy of the cluster's folder changes all files too, but its history continues. */
@@ -272,6 +275,7 @@ static void take_established(struct ledger *l, const struct ledger_entry *e, con
         judge(l, former_tip, c);
         if (late && !find_fork(l, late, v->tip).is_overwritten) judge(l, late, c);
         v->excuse = EXCUSE_NONE;
+        for (size_t id = 0; id < LEDGER_SERVERS; id++) v->disks[id].is_salvaged = false;
     }
     c->judged(c->arg, e->server);
 }

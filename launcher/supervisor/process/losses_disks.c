@@ -2,8 +2,10 @@
  *
  * Only the content decides, because a copy, a query or chmod changes the metadata of a disk that keeps its history. A
  * change of all disks excuses a loss, so a disk counts as unchanged unless its content proves the change. After a
- * crash of the supervisor, there is nothing to compare. A disk then counts as changed if it lacks the last write. */
-#include "launcher/disks/disk_reader.h"
+ * crash of the supervisor, there is nothing to compare. A disk then counts as changed if it lacks the last write.
+ *
+ * A rebuild or a salvage gives up writes, so it excuses nothing. It has left a new damaged-N. */
+#include "launcher/disks/disk_repair.h"
 #include "launcher/history/losses/member_disks.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
@@ -19,6 +21,13 @@ static struct ledger_disk *disk_of(const struct server *v)
 static bool is_changed(const struct server *v)
 {
     return member_disk_is_changed(&v->of->lineage, v->member);
+}
+
+/* Returns true if `zkserver rebuild` has run since the server's last start or exit. */
+static bool is_rebuilt(const struct server *v)
+{
+    const uint32_t stamp = disk_set_aside_stamp(DISK_OF(v->member));
+    return stamp != 0 && stamp != disk_of(v)->set_aside && disk_of(v)->state != LEDGER_DISK_NEW;
 }
 
 bool disk_lacks_last_write(const struct server *v)
@@ -40,7 +49,9 @@ static enum loss_excuse find_excuse(const struct supervisor *s)
 
     enum loss_excuse excuse = EXCUSE_CHANGED;
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
-        if (v->member->membership != MEMBER_IN || is_changed(v)) continue;
+        if (v->member->membership != MEMBER_IN) continue;
+        if (is_rebuilt(v)) return EXCUSE_NONE;
+        if (is_changed(v)) continue;
         if (disk_of(v)->state != LEDGER_DISK_UNKNOWN || !disk_lacks_last_write(v)) return EXCUSE_NONE;
         excuse = EXCUSE_UNPROVEN;
     }
@@ -52,6 +63,7 @@ void disks_read_ends(struct supervisor *s)
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         struct ledger_disk *disk = disk_of(v);
         if (disk->state != LEDGER_DISK_EXITED) continue;
+        disk->set_aside = disk_set_aside_stamp(DISK_OF(v->member));
 
         /* A disk that is already empty at the exit must not count as emptied by the user afterwards. */
         if (member_has_no_log(v->member))
@@ -77,13 +89,15 @@ void losses_server_starts(struct server *v)
     if (s->losses->transcript.leader) losses_judge_if_due(s);
 
     const enum ledger_disk_state state = disk_of(v)->state;
-    bool has_changed = is_changed(v);
-    if (has_changed && state != LEDGER_DISK_NEW) note_replaced(v);
+    bool has_changed = is_changed(v), was_rebuilt = state != LEDGER_DISK_DELETED && is_rebuilt(v);
+    if ((has_changed && state != LEDGER_DISK_NEW) || was_rebuilt) note_replaced(v);
+    if (was_rebuilt) disk_of(v)->is_salvaged = !member_has_no_log(v->member);
 
     const enum loss_excuse excuse = has_changed || state == LEDGER_DISK_UNKNOWN ? find_excuse(s) : EXCUSE_NONE;
     struct ledger_entry note = {.kind = LEDGER_DATA_CHANGED, .flags = excuse == EXCUSE_UNPROVEN ? LEDGER_UNPROVEN : 0};
     if (excuse) ledger_file_append(&s->losses->file, &note);
     disk_of(v)->state = LEDGER_DISK_IN_USE;
+    disk_of(v)->set_aside = disk_set_aside_stamp(DISK_OF(v->member));
 }
 
 void losses_server_exited(struct server *v, int64_t applied)

@@ -283,13 +283,26 @@ static char *find_log(const char *log_dir, char **why)
     return path;
 }
 
+/* Returns the path of the new log if a salvage has been interrupted (salvage.c), else NULL. The caller frees it. */
+static char *find_salvaged_log(struct inspection *in)
+{
+    char *path = xasprintf("%s/" VERSION_2 "/" LOG_SALVAGED, in->log_dir);
+    if (access(path, F_OK) == 0) {
+        note_damage(in, STORE_PART_LOG, path, "a salvage has been interrupted");
+        return path;
+    }
+    free(path);
+    return NULL;
+}
+
 void inspection_run_content(struct inspection *in)
 {
     in->snapshot = -1;
     in->epochs = (struct store_epochs){-1, -1};
 
     char *problem = NULL;
-    struct checked_log log = {.path = find_log(in->log_dir, &problem)};
+    struct checked_log log = {.path = find_salvaged_log(in)};
+    if (!log.path) log.path = find_log(in->log_dir, &problem);
     char *wal = log.path ? xasprintf("%s-wal", log.path) : NULL;
     int64_t wal_size = 0;
     if (wal && dir_file_size(log.path, &log.size, &problem) == 0 && dir_file_size(wal, &wal_size, &problem) == 0)
@@ -313,6 +326,7 @@ int inspection_guard(const char *data_dir, const char *log_dir, char **why)
 {
     struct inspection in = {.data_dir = data_dir, .log_dir = log_dir};
     check_wal(&in);
+    free(find_salvaged_log(&in));
     if (!has_fault(&in.verdict)) return 0;
 
     inspection_run_content(&in);
@@ -329,18 +343,22 @@ void inspection_clear(struct inspection *in)
 }
 
 /* A lock would make a concurrent start fail, so the check only detects such a start. */
-void store_check(const char *data_dir, const char *log_dir, struct store_verdict *v)
+void inspection_run_unlocked(struct inspection *in, struct store_verdict *v)
 {
-    struct inspection in = {.data_dir = data_dir, .log_dir = log_dir};
-    bool was_used = layout_is_used(log_dir);
-    if (!was_used) inspection_run(&in);
-    if (was_used || layout_is_used(log_dir)) {
-        store_verdict_clear(&in.verdict);
-        fail_with(note_unknown(&in), "%s is in use by a server; stop that server first", log_dir);
+    bool was_used = layout_is_used(in->log_dir);
+    if (!was_used) inspection_run(in);
+    if (was_used || layout_is_used(in->log_dir)) {
+        store_verdict_clear(&in->verdict);
+        fail_with(note_unknown(in), "%s is in use by a server; stop that server first", in->log_dir);
     }
 
-    *v = in.verdict;
-    free(in.snapshot_damage);
+    *v = in->verdict;
+    free(in->snapshot_damage);
+}
+
+void store_check(const char *data_dir, const char *log_dir, struct store_verdict *v)
+{
+    inspection_run_unlocked(&(struct inspection){.data_dir = data_dir, .log_dir = log_dir}, v);
 }
 
 void store_verdict_clear(struct store_verdict *v)

@@ -48,10 +48,6 @@ struct store_verdict {
 void store_check(const char *data_dir, const char *log_dir, struct store_verdict *v);
 void store_verdict_clear(struct store_verdict *v);
 
-/* Moves damaged files to a new folder damaged-N, and replaces them with the history up to *zxid. The caller frees
- * *folder. Returns 0, or -1 with a line in *why. A disk that is not damaged, or has nothing to keep, stays as it is. */
-int store_salvage(const char *data_dir, const char *log_dir, int64_t *zxid, char **folder, char **why);
-
 /* Returns whether zxid can be the next transaction after `previous`. An epoch can begin with any counter. */
 bool log_follows(int64_t previous, int64_t zxid);
 

@@ -21,6 +21,8 @@ void inspection_run(struct inspection *in);
 /* Does the same without a check of the write-ahead log, for a caller that has passed inspection_guard(). */
 void inspection_run_content(struct inspection *in);
 void inspection_clear(struct inspection *in);
+/* Runs the check as store_check() does, and leaves only the verdict to be cleared. */
+void inspection_run_unlocked(struct inspection *in, struct store_verdict *v);
 
 /* Checks the write-ahead log, whose evidence a move of the files would delete. Returns 0, or -1 with a line in *why. */
 int inspection_guard(const char *data_dir, const char *log_dir, char **why);

@@ -6,6 +6,7 @@ import shutil
 import signal
 import sqlite3
 import subprocess
+import urllib.request
 from pathlib import Path
 
 import advice
@@ -336,6 +337,42 @@ class NewHistories(Case):
         self.empty(1, 2, 3)
         self.do("start all")
         self.assert_lost(0)
+
+    def rebuild_all(self, *options):
+        for server in 1, 2, 3:
+            subprocess.run([program("zkserver"), "rebuild", *options, f"confs/zoo{server}.cfg"], cwd=self.dir, check=True, capture_output=True)
+        self.do("restart all")
+
+    def test_a_rebuild_of_all_servers_is_a_loss(self):
+        self.begin()
+        self.do("stop all")
+        self.rebuild_all()
+        self.assert_lost(2, "/paid", "/later")
+
+    def test_a_salvage_of_all_servers_is_a_loss(self):
+        self.begin()
+        self.do("cli -server 1 sync /", "cli -server 2 sync /", "stop all")
+        for server in 1, 2, 3:
+            with contextlib.closing(sqlite3.connect(self.data(server) / "log.sqlite")) as db, db:
+                db.execute("update log set sum = 1 where path = '/later'")
+        self.rebuild_all("--salvage")
+        self.assert_lost(1, "/later")
+        self.assertEqual(self.lost()["losses"][0]["cause"], "salvage")
+
+    def test_a_restore_through_the_admin_page_is_named(self):
+        self.begin("--set", "admin.snapshot.enabled=true", "--set", "admin.restore.enabled=true", "--set", "skipACL=yes")
+        page = self.leader(self.dir)["admin"]
+
+        def call(command, body=None):
+            headers = {"Authorization": "digest root:x", "Content-Type": "application/octet-stream"}
+            with urllib.request.urlopen(urllib.request.Request(f"{page}/{command}", body, headers), timeout=DEADLINE) as answer:
+                return answer.read()
+
+        backup = call("snapshot?streaming=true")
+        self.create("/after")
+        call("restore", backup)
+        self.do("wait lost-writes = 1")
+        self.assertEqual(self.lost()["losses"][0]["cause"], "restore")
 
     def test_a_restore_after_a_crash_gives_a_warning(self):
         self.begin()

@@ -1,7 +1,9 @@
 /* Tests the reader of disks. Each row of the table runs on the files of both engines, and expects the same answers. */
 #include "control/ledger.h"
-#include "launcher/disks/disk_choice.h"
+#include "launcher/disks/disk_repair.h"
+#include "launcher/disks/disk_survey.h"
 #include "os/files/file.h"
+#include "store/check/salvage.h"
 #include "tests/lib/store_folder.h"
 #include "wire/apache_files.h"
 
@@ -231,6 +233,109 @@ TEST_LOOP(a_log_without_a_header_has_no_end, 0, FORMATS)
     put_file(logs_2, _i ? "log.1" : "log.sqlite", SLICE_OF("This file is not the log of any server."));
     const struct disk_summary s = disk_summarize(here());
     ck_assert(s.status == DISK_DAMAGED && history_end_of(&s).is_unknown);
+}
+
+CASE("recovery", setup, teardown)
+
+/* The survey passes through JSON, as it does in the supervisor. */
+static void assert_survey(struct disk_place place, enum survey_state state, int64_t end)
+{
+    struct disk_survey survey;
+    disk_survey_take(&survey, place, false);
+    json_t *sent = disk_survey_json(&survey);
+    disk_survey_read(&survey, sent);
+    json_decref(sent);
+
+    ck_assert_int_eq(survey.state, state);
+    ck_assert_int_eq(survey.end.zxid, end);
+    ck_assert_int_eq(disk_survey_find(&survey, end + 1, ledger_txn_id(txn_at(end + 1))), PRESENCE_NO);
+    if (survey.n_tail == 0 || survey.tail[survey.n_tail - 1].zxid != end) return;
+    ck_assert_int_eq(disk_survey_find(&survey, end, ledger_txn_id(txn_at(end))), PRESENCE_YES);
+    ck_assert_int_eq(disk_survey_find(&survey, end, 1), PRESENCE_NO);
+}
+
+static const struct {
+    struct content content;
+    int readable;
+} damages[] = {
+    {{.last = 9, .snapshot = 3, .flipped = 9}, 8},
+    {{.last = 9, .snapshot = 3, .flipped = 4}, 3},
+    {{.last = 9, .snapshot = 3, .missing = 6}, 5},
+    {{.base = 3, .last = 9, .snapshot = 3, .flipped = 7}, 6},
+};
+
+TEST_LOOP(a_salvage_keeps_what_the_survey_has_found, 0, FORMATS * sizeof damages / sizeof *damages)
+{
+    const int readable = damages[_i / FORMATS].readable;
+    write_disk(_i, damages[_i / FORMATS].content);
+    assert_survey(here(), SURVEY_DAMAGED, readable);
+    ck_assert_uint_eq(disk_set_aside_stamp(here()), 0);
+
+    int64_t zxid;
+    char *originals;
+    ck_assert_msg(disk_salvage(here(), &zxid, &originals, &why), "%s", why);
+    ck_assert_int_eq(zxid, readable);
+    ck_assert_uint_ne(disk_set_aside_stamp(here()), 0);
+    assert_survey(here(), SURVEY_WHOLE, readable);
+    assert_survey((struct disk_place){originals, "log/damaged-1", DISK_ANY_FORMAT}, SURVEY_DAMAGED, readable);
+    ck_assert_int_eq(disk_check(here(), DISK_TO_COPY_LOG, &why), DISK_OK);
+    free(originals);
+}
+
+TEST_LOOP(an_interrupted_salvage_can_be_repeated_or_completed, 0, 2 * FORMATS * FAULT_OPS)
+{
+    const int op = _i / FORMATS % FAULT_OPS;
+    bool completes = _i >= FORMATS * FAULT_OPS, has_failed = true;
+    for (int64_t n = 1; has_failed; n++) {
+        write_disk(_i, damages[0].content);
+        struct fault_plan plan = {.room = -1, .no_sync = true};
+        plan.fail_at[op] = n;
+        fault_set(&plan);
+        int64_t zxid;
+        char *originals;
+        has_failed = !disk_salvage(here(), &zxid, &originals, NULL);
+        free(originals);
+
+        fault_set(&(struct fault_plan){.room = -1, .no_sync = true});
+        if (completes) ck_works(store_salvage_complete(data, logs, &why));
+        struct disk_survey survey;
+        disk_survey_take(&survey, here(), false);
+        if (survey.state == SURVEY_DAMAGED) {
+            ck_assert_msg(disk_salvage(here(), &zxid, &originals, &why), "%s", why);
+            free(originals);
+        }
+        assert_survey(here(), SURVEY_WHOLE, damages[0].readable);
+
+        teardown();
+        setup();
+    }
+}
+
+TEST(the_empty_first_snapshot_of_apache_is_written_again)
+{
+    write_apache((struct content){.last = 9});
+    put_file(data_2, "snapshot.0", SLICE_OF("damaged"));
+    assert_survey(here(), SURVEY_DAMAGED, 9);
+
+    int64_t zxid;
+    char *originals;
+    ck_assert_msg(disk_salvage(here(), &zxid, &originals, &why), "%s", why);
+    assert_survey(here(), SURVEY_WHOLE, 9);
+    ck_assert_int_eq(disk_check(here(), DISK_TO_COPY_LOG, &why), DISK_OK);
+    free(originals);
+}
+
+TEST_LOOP(a_server_with_one_folder_gets_the_files_of_two, 0, FORMATS)
+{
+    write_disk(_i, (struct content){.base = 3, .last = 9, .snapshot = 3});
+    ck_assert_int_eq(mkdir("other", 0755), 0);
+    const struct disk_place other = {"other", "other", _i ? DISK_APACHE : DISK_SQLITE};
+    assert_survey(other, SURVEY_WHOLE, 0);
+
+    char *originals;
+    ck_assert_msg(disk_replace(other, here(), &originals, &why), "%s", why);
+    ck_assert_ptr_null(originals);
+    assert_survey(other, SURVEY_WHOLE, 9);
 }
 
 CASE("one engine", setup, teardown)

@@ -1,7 +1,7 @@
 /* Damages the files of a small disk, and compares the next start with that of the intact disk. */
 #include "base/cursor.h"
 #include "os/files/file.h"
-#include "store/check/check.h"
+#include "store/check/salvage.h"
 #include "store/server_files.h"
 #include "tests/lib/store_folder.h"
 

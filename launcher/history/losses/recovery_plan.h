@@ -1,0 +1,60 @@
+/* Decides how an ensemble returns from unusable disks. `heal` carries out the plan, and all other commands print it.
+ * recovery_plan.c states the rule. Servers are identified by index. Pure. */
+#ifndef LAUNCHER_RECOVERY_PLAN_H
+#define LAUNCHER_RECOVERY_PLAN_H
+
+#include "launcher/disks/disk_survey.h"
+#include "launcher/history/losses/lineage.h"
+
+/* The ensemble before a recovery. All pointers are borrowed. */
+struct recovery_scene {
+    const struct lineage *lineage;
+    const struct quorum *quorum;
+    bool is_led; /* a leader acknowledges writes. Only the states of the disks are then used */
+
+    size_t n;
+    int ids[MEMBERS_MAX];
+    const struct disk_survey *disks;
+    member_set members;   /* the other servers have been removed */
+    member_set voters;    /* the servers that can become leader */
+    member_set elsewhere; /* their votes count, but the launcher does not run them */
+    member_set managed;   /* the launcher may change their files */
+    member_set apache;    /* they have the other engine */
+    member_set changed;   /* the user has replaced their data since their exit */
+};
+
+enum recovery_loss {
+    RECOVERY_KEEPS_ALL,
+    RECOVERY_LOSES,    /* exactly `lost` writes */
+    RECOVERY_MAY_LOSE, /* at least `lost` writes */
+};
+
+enum { RECOVERY_NOBODY = -1 };
+
+struct recovery_plan {
+    /* The history to continue. It has no source if there is a leader, or if no disk has a readable transaction. */
+    int source;
+    int64_t zxid;
+
+    /* The steps, in this order. All members start afterwards, except the unknown ones. */
+    bool salvages;      /* the source keeps only the part before its damage */
+    int receiver;       /* a voter that gets the files of a source which cannot lead; or RECOVERY_NOBODY */
+    member_set rebuilt; /* these servers start empty, and copy the data of the leader */
+
+    member_set unknown; /* their disks stay as they are */
+    bool lacks_quorum;  /* the other servers cannot elect a leader, so the plan cannot be carried out */
+
+    enum recovery_loss loss;
+    int64_t lost;
+    size_t n_paths;
+    char paths[LEDGER_LOSS_PATHS][LEDGER_PATH_SIZE]; /* the first distinct paths of the lost writes */
+
+    int rival; /* a whole voter with the lost writes of an abandoned history; or RECOVERY_NOBODY */
+};
+
+void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene *scene);
+
+/* Returns the servers whose files the plan changes. */
+member_set recovery_plan_changes(const struct recovery_plan *plan);
+
+#endif
