@@ -1,8 +1,11 @@
-/* Reserves ports.
+/* Reserves ports. A reservation has two sockets, and each gets its options before bind(), as socket(7) requires.
  *
- * The first bind() is exclusive, so it fails if another program uses the port. SO_REUSEPORT is set after it. From then
- * on, only a process of the same user that sets SO_REUSEPORT can bind and listen there. SO_REUSEADDR stays off on the
- * reservation. Otherwise another program that sets it could bind the port while no server listens there. */
+ * The claim excludes other clusters. It is a UDP socket at the same address and port, without options, so the system
+ * grants it only once. A TCP socket cannot do this: the options that admit the server also admit another cluster.
+ *
+ * The holder excludes other programs. It is a TCP socket with SO_REUSEPORT, so only a process of the same user that
+ * sets this option can listen there. Such a process may be there already, so an exclusive bind() tests the port
+ * first. */
 #include "launcher/cluster/network/ports.h"
 
 #include <errno.h>
@@ -30,72 +33,116 @@ bool ports_have_loopback(void)
     return has;
 }
 
+/* --- sockets --- */
+
+struct reservation {
+    struct address at;
+    int claim, holder; /* -1: released */
+};
+
+enum { EXCLUSIVE = 0, REUSE_ADDRESS = 1, REUSE_PORT = 2 };
+
 static bool set_flag(int fd, int option, int value)
 {
     return setsockopt(fd, SOL_SOCKET, option, &value, sizeof value) == 0;
 }
 
-/* Returns a bound socket, or -1 with errno. reuse: SO_REUSEADDR is set during bind(). */
-static int bind_socket(const struct address *a, bool reuse)
+/* Closes a socket unless it is -1, and keeps errno. */
+static void release(int *fd)
 {
-    int fd = socket(a->any.sa_family, SOCK_STREAM, 0);
-    if (fd < 0) return -1;
-    fcntl(fd, F_SETFD, FD_CLOEXEC);
-    if (a->any.sa_family == AF_INET6) {
-        int only = 1;
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &only, sizeof only);
-    }
-
-    bool bound = set_flag(fd, SO_REUSEADDR, reuse) && bind(fd, &a->any, a->len) == 0;
-    if (bound && set_flag(fd, SO_REUSEADDR, 0) && set_flag(fd, SO_REUSEPORT, 1)) return fd;
     int error = errno;
-    close(fd);
+    if (*fd >= 0) close(*fd);
+    *fd = -1;
     errno = error;
-    return -1;
 }
 
-/* Returns true if a program accepts connections at this address of the machine. Nothing is sent to it. A connection to
- * the wildcard address goes to loopback. */
-static bool has_listener(const struct address *a)
+/* Returns a bound socket, or -1 with errno. reuse: EXCLUSIVE, or a sum of the REUSE_ values. */
+static int bind_socket(const struct address *a, int type, int reuse)
 {
+    int fd = socket(a->any.sa_family, type, 0);
+    if (fd < 0) return -1;
+    fcntl(fd, F_SETFD, FD_CLOEXEC);
+    if (a->any.sa_family == AF_INET6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){1}, sizeof(int));
+
+    bool ok = !(reuse & REUSE_ADDRESS) || set_flag(fd, SO_REUSEADDR, 1);
+    ok = ok && (!(reuse & REUSE_PORT) || set_flag(fd, SO_REUSEPORT, 1));
+    if (!ok || bind(fd, &a->any, a->len) != 0) release(&fd);
+    return fd;
+}
+
+/* --- one address --- */
+
+/* Returns true if a program listens at this address, although bind() with SO_REUSEADDR has succeeded there. macOS and
+ * the BSDs allow that for 127.0.0.1 beside a listener at 0.0.0.0, which would get the clients of a server that is down.
+ * Linux does not allow it (socket(7)). */
+static bool has_other_listener(const struct address *a)
+{
+#ifdef __linux__
+    (void)a;
+    return false;
+#else
     enum { ANSWER_WITHIN_MS = 200 };
     int fd = socket(a->any.sa_family, SOCK_STREAM, 0);
     if (fd < 0) return false;
     fcntl(fd, F_SETFL, O_NONBLOCK);
     int error = connect(fd, &a->any, a->len) == 0 ? 0 : errno;
 
-    /* A listener whose queue is full does not answer. */
+    /* Only an accepted connection proves a listener, because a closed port may be silent. */
     struct pollfd answer = {.fd = fd, .events = POLLOUT};
     socklen_t len = sizeof error;
     if (error == EINPROGRESS && poll(&answer, 1, ANSWER_WITHIN_MS) == 1)
         getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
     close(fd);
-    return error == 0 || error == EINPROGRESS;
+    return error == 0;
+#endif
 }
 
-/* Returns a bound socket, or -1 with errno. */
-static int reserve_address(const struct address *a)
+/* Tests whether the TCP port is free, and replaces port 0 by a free one. Returns the value of `reuse` that a bind()
+ * there needs, or -1 with errno. */
+static int test_port(struct address *a)
 {
-    int fd = bind_socket(a, false);
-    if (fd >= 0 || errno != EADDRINUSE) return fd;
+    int reuse = EXCLUSIVE, fd = bind_socket(a, SOCK_STREAM, reuse);
 
-    /* The port may only have connections of a previous server in TIME_WAIT. With SO_REUSEADDR, bind() succeeds then. */
-    fd = bind_socket(a, true);
-    if (fd < 0) return -1;
-
-    /* On macOS and the BSDs, it also succeeds for 127.0.0.1 beside a listener at 0.0.0.0, which would get the clients
-     * of a server that is down. The new socket would hide that listener, so it is closed during the check. */
-    close(fd);
-    if (!has_listener(a)) return bind_socket(a, true);
+    /* The port may only have connections of a previous server in TIME_WAIT. */
+    if (fd < 0 && errno == EADDRINUSE) {
+        reuse = REUSE_ADDRESS;
+        fd = bind_socket(a, SOCK_STREAM, reuse);
+    }
+    bool is_bound = fd >= 0 && getsockname(fd, &a->any, &a->len) == 0;
+    release(&fd); /* it would hide another listener */
+    if (!is_bound) return -1;
+    if (reuse == EXCLUSIVE || !has_other_listener(a)) return reuse;
     errno = EADDRINUSE;
     return -1;
 }
 
-static uint16_t bound_port(int fd)
+/* Opens both sockets of a reservation at r->at. Returns false with errno, and then leaves none open. */
+static bool reserve_address(struct reservation *r)
 {
-    struct address a = {.len = sizeof a.v6};
-    return getsockname(fd, &a.any, &a.len) == 0 ? address_port(&a) : 0;
+    /* A fixed port is claimed before its test, so that two clusters in a race do not both fail. */
+    bool is_fixed = address_port(&r->at) != 0;
+    r->claim = is_fixed ? bind_socket(&r->at, SOCK_DGRAM, EXCLUSIVE) : -1;
+    int reuse = is_fixed && r->claim < 0 ? -1 : test_port(&r->at);
+    if (reuse >= 0 && !is_fixed) r->claim = bind_socket(&r->at, SOCK_DGRAM, EXCLUSIVE);
+
+    r->holder = reuse >= 0 && r->claim >= 0 ? bind_socket(&r->at, SOCK_STREAM, reuse | REUSE_PORT) : -1;
+    if (r->holder < 0) {
+        release(&r->claim);
+        return false;
+    }
+
+    /* SO_REUSEADDR would admit other programs while no server listens. A system may ignore this late change. */
+    if (reuse == REUSE_ADDRESS) set_flag(r->holder, SO_REUSEADDR, 0);
+    return true;
 }
+
+static void reservation_end(struct reservation *r)
+{
+    release(&r->holder);
+    release(&r->claim);
+}
+
+/* --- all addresses of a host --- */
 
 /* Reserves the port at all addresses. Returns the port, or 0 with errno if nothing was reserved. */
 static uint16_t reserve_all(struct ports *p, const struct addresses *at, uint16_t port)
@@ -103,18 +150,17 @@ static uint16_t reserve_all(struct ports *p, const struct addresses *at, uint16_
     int before = p->count;
     int error = 0;
     for (size_t i = 0; i < at->n; i++) {
-        struct address a = at->list[i];
-        address_set_port(&a, port);
-        int fd = reserve_address(&a);
-        if (fd < 0) {
+        struct reservation r = {.at = at->list[i]};
+        address_set_port(&r.at, port);
+        if (!reserve_address(&r)) {
             error = errno;
             if (error == EADDRNOTAVAIL || error == EAFNOSUPPORT) continue;
-            while (p->count > before) close(p->fds[--p->count]);
+            ports_release_above(p, before);
             break;
         }
-        p->fds = xrealloc(p->fds, sizeof *p->fds * (size_t)(p->count + 1));
-        p->fds[p->count++] = fd;
-        port = bound_port(fd);
+        p->list = xrealloc(p->list, sizeof *p->list * (size_t)(p->count + 1));
+        p->list[p->count++] = r;
+        port = address_port(&r.at);
     }
     errno = error;
     return p->count > before ? port : 0;
@@ -139,14 +185,16 @@ uint16_t ports_reserve(struct ports *p, const char *host, uint16_t port)
 void ports_share(struct ports *p, uint16_t port)
 {
     for (int i = 0; i < p->count; i++) {
-        if (p->fds[i] < 0 || bound_port(p->fds[i]) != port) continue;
+        struct reservation *r = &p->list[i];
+        if (r->holder < 0 || address_port(&r->at) != port) continue;
+
+        /* Only on Linux does SO_REUSEADDR allow a second bind(). On other systems, the port has no holder. */
+        int shared = -1;
 #ifdef __linux__
-        set_flag(p->fds[i], SO_REUSEADDR, 1);
-#else
-        /* On other systems, SO_REUSEADDR does not allow a second bind, so the reservation must be released. */
-        close(p->fds[i]);
-        p->fds[i] = -1;
+        shared = bind_socket(&r->at, SOCK_STREAM, REUSE_ADDRESS | REUSE_PORT);
 #endif
+        release(&r->holder);
+        r->holder = shared;
     }
 }
 
@@ -155,42 +203,33 @@ void ports_confirmed(struct ports *p)
 #ifdef __linux__
     (void)p;
 #else
-    ports_release(p);
+    for (int i = 0; i < p->count; i++) release(&p->list[i].holder);
 #endif
 }
 
 void ports_give_up(struct ports *p, uint16_t port)
 {
-    for (int i = 0; i < p->count; i++) {
-        if (p->fds[i] < 0 || bound_port(p->fds[i]) != port) continue;
-        close(p->fds[i]);
-        p->fds[i] = -1;
-    }
+    for (int i = 0; i < p->count; i++)
+        if (address_port(&p->list[i].at) == port) reservation_end(&p->list[i]);
 }
 
 void ports_give_up_of_server(struct ports *p, uint16_t port, int id)
 {
     for (int i = 0; i < p->count; i++) {
         char host[ADDRESS_TEXT_MAX];
-        struct address a = {.len = sizeof a.v6};
-        if (p->fds[i] < 0 || getsockname(p->fds[i], &a.any, &a.len) != 0) continue;
-        if (address_port(&a) != port || hostnames_id(address_host(&a, host)) != id) continue;
-
-        close(p->fds[i]);
-        p->fds[i] = -1;
+        struct reservation *r = &p->list[i];
+        if (address_port(&r->at) == port && hostnames_id(address_host(&r->at, host)) == id) reservation_end(r);
     }
 }
 
 void ports_release_above(struct ports *p, int count)
 {
-    for (; p->count > count; p->count--)
-        if (p->fds[p->count - 1] >= 0) close(p->fds[p->count - 1]);
+    while (p->count > count) reservation_end(&p->list[--p->count]);
 }
 
 void ports_release(struct ports *p)
 {
-    for (int i = 0; i < p->count; i++)
-        if (p->fds[i] >= 0) close(p->fds[i]);
-    free(p->fds);
+    ports_release_above(p, 0);
+    free(p->list);
     *p = (struct ports){0};
 }

@@ -1,7 +1,8 @@
 /* Port reservations of a running cluster. The supervisor binds each port without listening. No other program can use
  * the port, and clients of a server that is down get "connection refused".
  *
- * So parallel clusters do not compete for ports. The sockets have SO_REUSEPORT, so that the servers can listen. */
+ * So parallel clusters do not compete for ports. The sockets have SO_REUSEPORT, so that the servers can listen. Each
+ * reservation also binds the UDP port with the same number, which excludes other clusters on each system. */
 #ifndef LAUNCHER_PORTS_H
 #define LAUNCHER_PORTS_H
 
@@ -14,7 +15,7 @@ bool ports_have_loopback(void);
 
 /* The sockets of the reservations. Zero-initialised is valid and empty. */
 struct ports {
-    int *fds;
+    struct reservation *list;
     int count;
 };
 
@@ -25,12 +26,12 @@ struct ports {
 uint16_t ports_reserve(struct ports *p, const char *host, uint16_t port);
 
 /* Allows a program that sets only SO_REUSEADDR, such as Java, to listen on the port. While that program does not
- * listen, another one can then use the port. */
+ * listen, another one can then use the port. Another cluster cannot. */
 void ports_share(struct ports *p, uint16_t port);
 
 /* Call this when all ports are reserved and before the first server starts. On systems where clients of a bound port
- * that does not listen would hang instead of being refused, such as macOS, this releases all ports. The port numbers
- * stay the same, but other programs could use them. */
+ * that does not listen would hang instead of being refused, such as macOS, this releases the TCP ports. Other
+ * programs can then use a port while its server is down. Other clusters cannot. */
 void ports_confirmed(struct ports *p);
 
 /* Releases one port, if it is reserved. */

@@ -24,6 +24,7 @@
 #include "launcher/system/text.h"
 #include "os/process/home.h"
 #include "tests/lib/golden.h"
+#include "tests/lib/needs.h"
 #include "tests/lib/unit.h"
 
 static char folder[64];
@@ -330,6 +331,49 @@ TEST(a_reserved_port_is_its_servers_alone)
     ck_assert_uint_eq(ports_reserve(&other, "127.0.0.1", port),
                       port); /* connections in TIME_WAIT do not prevent a reservation */
     ports_release(&other);
+}
+
+TEST(a_port_that_is_shared_with_java_excludes_other_clusters)
+{
+    struct ports ports = {0}, other = {0};
+    uint16_t port = ports_reserve(&ports, "127.0.0.1", 0);
+    ports_share(&ports, port);
+    ck_assert_uint_eq(ports_reserve(&other, "127.0.0.1", port), 0);
+    ck_assert_int_eq(errno, EADDRINUSE);
+
+    int java = listener(port, false);
+    ck_assert_int_ge(java, 0);
+    close(java);
+    ports_release(&ports);
+}
+
+/* The processes keep their reservations until all have reported. A socket in the role of a closed connection keeps the
+ * port from other tests. */
+TEST_LOOP(one_cluster_wins_a_race_for_a_port, 0, 20)
+{
+    enum { CLUSTERS = 4 };
+    struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int kept = socket(AF_INET, SOCK_STREAM, 0), begin[2], end[2], results[2], winners = 0;
+    setsockopt(kept, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    ck_assert_int_eq(bind(kept, (struct sockaddr *)&a, sizeof a), 0);
+    getsockname(kept, (struct sockaddr *)&a, &(socklen_t){sizeof a});
+    if (!machine_refuses_at_bound_port()) close(kept);
+    ck_assert(pipe(begin) == 0 && pipe(end) == 0 && pipe(results) == 0);
+
+    char won = 0;
+    for (int i = 0; i < CLUSTERS; i++) {
+        if (fork() != 0) continue;
+        struct ports ports = {0};
+        close(begin[1]);
+        close(end[1]);
+        won = read(begin[0], &won, 1) == 0 && ports_reserve(&ports, "127.0.0.1", ntohs(a.sin_port));
+        _exit(write(results[1], &won, 1) != 1 || read(end[0], &won, 1) != 0);
+    }
+
+    close(begin[1]);
+    for (int i = 0; i < CLUSTERS && read(results[0], &won, 1) == 1; i++) winners += won;
+    close(end[1]);
+    ck_assert_int_eq(winners, 1);
 }
 
 /* A server without a configured address listens on both addresses of localhost. */

@@ -8,7 +8,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "launcher/cluster/network/ports.h"
 #include "tests/lib/unit.h"
 
 #ifdef __linux__
@@ -25,6 +24,10 @@ int bind_like_bsd(int fd, const struct sockaddr *address, socklen_t len)
     return (int)syscall(SYS_bind, fd, address, len);
 }
 #endif
+
+/* Compiles the branches for those systems. */
+#undef __linux__
+#include "launcher/cluster/network/ports.c" // NOLINT(bugprone-suspicious-include)
 
 /* Returns a socket that listens at all addresses, and its address on loopback. */
 static int listen_everywhere(struct sockaddr_in *at)
@@ -63,6 +66,18 @@ TEST(a_closed_connection_does_not)
     close(client);
     close(listener);
     ck_assert_uint_eq(ports_reserve(&ports, "127.0.0.1", ntohs(at.sin_port)), ntohs(at.sin_port));
+    ports_release(&ports);
+}
+
+TEST(a_port_without_a_holder_excludes_other_clusters)
+{
+    struct ports ports = {0}, other = {0};
+    uint16_t port = ports_reserve(&ports, "127.0.0.1", 0);
+    ports_confirmed(&ports);
+    ck_assert_uint_eq(ports_reserve(&other, "127.0.0.1", port), 0);
+    ck_assert_int_eq(errno, EADDRINUSE);
+    ck_assert_uint_eq(ports_reserve(&other, "0.0.0.0", port), 0);
+    ck_assert_int_eq(errno, EADDRINUSE);
     ports_release(&ports);
 }
 
