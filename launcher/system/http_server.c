@@ -1,9 +1,11 @@
-/* Sets the limits of the supervisor's HTTP servers. */
+/* Sets the limits of the supervisor's HTTP servers, and sends their replies. */
 #include "launcher/system/http_server.h"
 
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
 #include <event2/http.h>
+#include <stdbool.h>
+#include <stdio.h>
 
 enum { HEADERS_MOST = 16 << 10, BODY_MOST = 64 << 10, UNPARSED_MOST = 2 * (HEADERS_MOST + BODY_MOST) };
 
@@ -30,4 +32,15 @@ struct evhttp *http_server_new(struct event_base *base)
     evhttp_set_max_body_size(server, BODY_MOST);
     evhttp_set_bevcb(server, new_connection, NULL);
     return server;
+}
+
+void http_server_reply(struct evhttp_request *req, int status, const char *reason, struct evbuffer *body)
+{
+    bool is_head = evhttp_request_get_command(req) == EVHTTP_REQ_HEAD;
+    if (is_head) {
+        char len[24];
+        snprintf(len, sizeof len, "%zu", evbuffer_get_length(body));
+        evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Length", len);
+    }
+    evhttp_send_reply(req, status, reason, is_head ? NULL : body);
 }

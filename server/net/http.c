@@ -197,14 +197,25 @@ void http_add_header(struct http_request *q, const char *name, const char *value
     evhttp_add_header(evhttp_request_get_output_headers(q->req), name, value);
 }
 
+/* libevent rejects a whole query if one parameter is empty or lacks "=". So it gets each parameter separately. */
 bool http_query_get(const char *query, const char *key, struct bytes *value)
 {
-    struct evkeyvalq pairs;
-    if (*query == '\0' || evhttp_parse_query_str(query, &pairs) != 0) return false;
-    const char *found = evhttp_find_header(&pairs, key);
-    if (found) bytes_put(value, found, strlen(found));
-    evhttp_clear_headers(&pairs);
-    return found != NULL;
+    bool is_found = false;
+    while (*query && !is_found) {
+        size_t len = strcspn(query, "&");
+        char *parameter = xasprintf("%.*s%s", (int)len, query, memchr(query, '=', len) ? "" : "=");
+        query += len + (query[len] == '&');
+
+        struct evkeyvalq pairs;
+        if (evhttp_parse_query_str(parameter, &pairs) == 0) {
+            const char *text = evhttp_find_header(&pairs, key);
+            is_found = text != NULL;
+            if (text) bytes_put(value, text, strlen(text));
+            evhttp_clear_headers(&pairs);
+        }
+        free(parameter);
+    }
+    return is_found;
 }
 
 /* --- accepting connections --- */

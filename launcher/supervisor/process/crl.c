@@ -39,9 +39,9 @@ static void asked(struct evhttp_request *req, void *arg)
     struct evbuffer *out = evbuffer_new();
     if (fd >= 0 && fstat(fd, &st) == 0 && evbuffer_add_file(out, fd, 0, st.st_size) == 0) {
         evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Type", "application/pkix-crl");
-        evhttp_send_reply(req, HTTP_OK, "OK", out);
+        http_server_reply(req, HTTP_OK, "OK", out);
     } else {
-        evhttp_send_error(req, HTTP_NOTFOUND, NULL);
+        http_server_reply(req, HTTP_NOTFOUND, "Not Found", out);
     }
     evbuffer_free(out);
 }

@@ -67,7 +67,7 @@ static void answer_text(struct evhttp_request *req, int status, const char *reas
     struct evbuffer *out = evbuffer_new();
     evhttp_add_header(evhttp_request_get_output_headers(req), "Content-Type", "text/plain; charset=utf-8");
     evbuffer_add_printf(out, "%s\n", text);
-    evhttp_send_reply(req, status, reason, out);
+    http_server_reply(req, status, reason, out);
     evbuffer_free(out);
 }
 

@@ -226,6 +226,20 @@ TEST(nothing_gathers)
     end();
 }
 
+CASE("queries", NULL, NULL)
+
+TEST(each_parameter_stands_alone)
+{
+    static const char *const rows[][2] = {{"a=1&x", "1"},   {"x&a=1", "1"}, {"&&=&a=%32+", "2 "}, {"a", ""},
+                                          {"a=1&a=2", "1"}, {"", NULL},     {"b=a&aa", NULL}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct bytes value = {0};
+        ck_assert_int_eq(http_query_get(rows[i][0], "a", &value), rows[i][1] != NULL);
+        if (rows[i][1]) ck_assert_str_eq(bytes_text(&value), rows[i][1]);
+        bytes_free(&value);
+    }
+}
+
 CASE("limits", NULL, NULL)
 
 #define POST    "POST /later HTTP/1.1\r\nHost: x\r\n"
