@@ -258,9 +258,10 @@ static int file_unfetch(sqlite3_file *f, sqlite3_int64 at, void *p)
     }
 
 /* Our file supports what the underlying file supports. SQLite checks the version before it uses the later methods. */
-static const sqlite3_io_methods *methods_of(int version)
+static const sqlite3_io_methods *methods_of(const sqlite3_io_methods *below)
 {
     static const sqlite3_io_methods all[] = {METHODS(1), METHODS(2), METHODS(3)};
+    int version = below->iVersion >= 2 && below->xShmMap ? below->iVersion : 1;
     return &all[version > 3 ? 2 : version - 1];
 }
 
@@ -281,7 +282,7 @@ static int vfs_open(sqlite3_vfs *v, const char *path, sqlite3_file *file, int fl
     int rc = usual->xOpen(usual, path, wrapped(file), flags, out_flags);
     if (rc == SQLITE_OK && !there) power_created(o->entry);
     power_leave();
-    if (wrapped(file)->pMethods) file->pMethods = methods_of(wrapped(file)->pMethods->iVersion);
+    if (wrapped(file)->pMethods) file->pMethods = methods_of(wrapped(file)->pMethods);
     if (!file->pMethods) free(o->entry); /* xClose is not called */
     if (rc != SQLITE_OK) return rc;
     pthread_mutex_lock(&disk.mutex);

@@ -119,6 +119,18 @@ int db_numbers(sqlite3 *db, const struct db_keyed *all, size_t n, const char *do
     return rc == SQLITE_DONE ? 0 : -1;
 }
 
+int db_require_wal(sqlite3 *db, char **why)
+{
+    /* This is SQLite's own condition. Without it, SQLite ignores journal_mode=WAL, or reports SQLITE_CANTOPEN. */
+    sqlite3_file *file = NULL;
+    sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    if (file->pMethods->iVersion >= 2 && file->pMethods->xShmMap) return 0;
+    return fail_with(why,
+                     "%s: SQLite cannot use a write-ahead log (WAL) on this file system, which may be a network share; "
+                     "move the folder to a local disk",
+                     sqlite3_db_filename(db, "main"));
+}
+
 int db_sync(sqlite3 *db, char **why)
 {
     sqlite3_file *file = NULL;

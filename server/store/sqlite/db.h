@@ -31,6 +31,8 @@ struct db_keyed {
     int64_t *value;
 };
 int db_numbers(sqlite3 *db, const struct db_keyed *all, size_t n, const char *doing, char **why);
+/* Fails if SQLite has no WAL mode for the file of this database, as on a network share of a Mac. */
+int db_require_wal(sqlite3 *db, char **why);
 /* Syncs the main database file through the VFS. */
 int db_sync(sqlite3 *db, char **why);
 /* The variant of db_sync() for a relaxed store, which does not sync. */

@@ -327,4 +327,17 @@ TEST(a_lack_of_descriptors_is_not_blamed_on_permissions)
     ck_fails(!db, "ulimit -n");
 }
 
+/* On a network share of a Mac, SQLite chooses methods without shared memory, like those of these two VFS. The second
+ * start finds the log that the first one has created. */
+TEST_LOOP(a_file_system_without_wal_is_not_blamed_on_permissions, 0, 2)
+{
+    sqlite3_vfs *usual = sqlite3_vfs_find(NULL);
+    sqlite3_vfs_register(sqlite3_vfs_find(_i ? "unix-none" : "unix-dotfile"), 1);
+    ck_fails(open_and_close() == -1, "cannot use a write-ahead log");
+    ck_fails(open_and_close() == -1, "move the folder to a local disk");
+
+    sqlite3_vfs_register(usual, 1);
+    ck_works(open_and_close());
+}
+
 UNIT("store_files")
