@@ -51,6 +51,7 @@ struct zk *zk_open(const struct zk_config *config, const char **why)
     if (*why) return NULL;
     struct zk *zk = xcalloc(1, sizeof *zk);
     zk->hosts = hosts;
+    if (config->down) hosts_parse(&zk->down, config->down); /* a malformed list stays empty */
     zk->on_state = config->on_state;
     zk->on_state_arg = config->arg;
     zk->wanted_timeout = config->timeout;
@@ -101,6 +102,7 @@ static void zk_free(struct zk *zk)
     }
     watch_free_all(zk);
     hosts_free(&zk->hosts);
+    hosts_free(&zk->down);
     free(zk->addresses);
     free(zk->server);
     free(zk->problem);

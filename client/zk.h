@@ -55,8 +55,14 @@ enum { ZK_DATA_WATCH_REMOVED = 5, ZK_CHILD_WATCH_REMOVED = 6, ZK_PERSISTENT_WATC
 typedef void zk_watch_fn(void *arg, int32_t type, const char *path);
 typedef void zk_state_fn(void *arg, enum zk_state state);
 
+/* `pseudo-cluster cli` passes zk_config.down to zkcli in this variable of the environment. */
+#define ZK_DOWN_VARIABLE "ZKCLI_SERVERS_DOWN"
+
 struct zk_config {
     const char *hosts; /* "host:port,host:port/chroot" */
+    /* The servers of `hosts` that the caller knows to be down, in the same form; may be NULL. In its first round, the
+     * client does not wait for their refusal. */
+    const char *down;
     /* A single server, instead of hosts. The client is closed when the connection cannot be opened or ends. */
     const char *host;
     uint16_t port;

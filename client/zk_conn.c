@@ -67,6 +67,30 @@ static int64_t attempt_share(const struct zk *zk, size_t n)
     return share < ATTEMPT_MIN ? ATTEMPT_MIN : share;
 }
 
+/* Returns true if the caller has reported that the server of the current attempt is down. */
+static bool is_down(const struct zk *zk)
+{
+    const struct host *h = &zk->hosts.list[zk->addresses[(zk->address_next - 1) % zk->address_count].host];
+    for (size_t i = 0; i < zk->down.count; i++)
+        if (strcmp(zk->down.list[i].name, h->name) == 0 && strcmp(zk->down.list[i].port, h->port) == 0) return true;
+    return false;
+}
+
+static bool is_loopback(const struct address *a)
+{
+    if (a->any.sa_family == AF_INET6) return IN6_IS_ADDR_LOOPBACK(&a->v6.sin6_addr);
+    return ntohl(a->v4.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
+}
+
+/* Returns the time limit in ms for connect(). On loopback, the system accepts a connection at once, but a closed port
+ * may stay silent, as in WSL2 with mirrored networking. The limit grows with each round, in case the system is slow. */
+static int64_t opening_limit(const struct zk *zk, const struct address *to)
+{
+    if (is_down(zk)) return 0;
+    int64_t share = attempt_share(zk, zk->address_count), brief = ATTEMPT_MIN + zk->backoff;
+    return zk->address_count > 1 && is_loopback(to) && brief < share ? brief : share;
+}
+
 static void attempt_failed(struct zk *zk, int error)
 {
     if (error == ECONNREFUSED) zk->refused++;
@@ -118,6 +142,7 @@ static void handshake(struct zk *zk)
 
 static void secure(struct zk *zk)
 {
+    zk->attempt_until = zk->attempt_began + attempt_share(zk, zk->address_count);
     if (!zk->tls_context) {
         send_first(zk);
         return;
@@ -134,7 +159,8 @@ static void open_next(struct zk *zk)
     zk->tried++;
     free(zk->server);
     zk->server = xasprintf("%s:%s", zk->hosts.list[a->host].name, zk->hosts.list[a->host].port);
-    zk->attempt_until = clock_ms() + attempt_share(zk, zk->address_count);
+    zk->attempt_began = clock_ms();
+    zk->attempt_until = zk->attempt_began + opening_limit(zk, &a->at);
     zk->fd = conn_socket(a->at.any.sa_family);
     if (zk->fd < 0) {
         attempt_failed(zk, errno);
@@ -150,6 +176,7 @@ static void open_next(struct zk *zk)
 static void round_over(struct zk *zk)
 {
     if (zk->once) zk_move(zk, ZK_STATE_CLOSED);
+    hosts_free(&zk->down);
     zk->tried = 0;
     zk->backoff = zk->backoff == 0 ? BACKOFF_MIN : zk->backoff * 2 > BACKOFF_MAX ? BACKOFF_MAX : zk->backoff * 2;
     zk->retry_at = clock_ms() + zk->backoff / 2 + (int64_t)rnd_below(&zk->rnd, (uint64_t)zk->backoff);
@@ -203,6 +230,7 @@ static void answer_end(struct zk *zk)
 static void serve(struct zk *zk, bool read_only)
 {
     zk->conn = CONN_READY;
+    hosts_free(&zk->down);
     zk->tried = zk->refused = 0;
     zk->backoff = 0;
     zk->last_sent = zk->last_heard = clock_ms();
@@ -373,7 +401,10 @@ static void timers_run(struct zk *zk)
     case CONN_GREETING:
     case CONN_PROVING:
         if (now < zk->attempt_until) break;
-        conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s", silence_text(zk));
+        if (zk->conn == CONN_OPENING && is_down(zk))
+            attempt_failed(zk, ECONNREFUSED);
+        else
+            conn_drop(zk, ZK_PROBLEM_CONNECTION, "%s", silence_text(zk));
         break;
     case CONN_READY:
         if (now >= zk->last_heard + zk->timeout * 2 / 3) {

@@ -80,6 +80,7 @@ struct zk {
     zk_state_fn *on_state;
     void *on_state_arg;
     struct hosts hosts;
+    struct hosts down; /* config.down; empty after the first round */
     int32_t wanted_timeout, timeout;
     bool read_only, patient, own;
     bool once;           /* config.host: the client ends with its connection */
@@ -100,6 +101,7 @@ struct zk {
     struct seek seek;
     struct bytes in, out;
     int64_t retry_at, attempt_until, last_sent, last_heard, lost_at; /* ms of the monotonic clock */
+    int64_t attempt_began;
     struct lookup *lookup;                                           /* only in LOOKING */
     size_t looking;                                                  /* index of the host that is being resolved */
     struct target *addresses;                  /* the addresses of all hosts, complete after LOOKING */

@@ -143,6 +143,7 @@ void shell_usage(struct shell *sh)
 bool shell_connect(struct shell *sh)
 {
     struct zk_config config = {.hosts = sh->hosts,
+                               .down = getenv(ZK_DOWN_VARIABLE),
                                .timeout = sh->timeout,
                                .read_only = sh->read_only,
                                .patient = sh->patient,
@@ -152,6 +153,7 @@ bool shell_connect(struct shell *sh)
                                .arg = sh};
     const char *why;
     sh->zk = zk_open(&config, &why);
+    unsetenv(ZK_DOWN_VARIABLE); /* it may be out of date at the next `connect` */
     if (!sh->zk) print_error(sh, STATUS_FAILED, "USAGE", "%s: %s", sh->hosts, why);
     if (sh->zk && hosts_chroot_doubt(sh->hosts)) print_note(sh, "%s: %s", sh->hosts, hosts_chroot_doubt(sh->hosts));
     return sh->zk != NULL;

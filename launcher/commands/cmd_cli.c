@@ -1,10 +1,12 @@
 /* Implements `pseudo-cluster cli`. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "client/zk.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/attached.h"
@@ -121,6 +123,16 @@ static void warn_without_quorum(const struct cluster_status *status, const char 
     free(line);
 }
 
+/* Lets zkcli skip the servers that have no process, because their ports may be silent instead of refusing. */
+static void export_servers_down(const struct cluster_status *status)
+{
+    struct bytes hosts = {0};
+    servers_each(server, status)
+        if (server_is_down(server)) bytes_printf(&hosts, "%s%s", hosts.len ? "," : "", server->client);
+    setenv(ZK_DOWN_VARIABLE, bytes_text(&hosts), 1);
+    bytes_free(&hosts);
+}
+
 static int run_cli(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int at = take_own(self, g, argc, argv);
@@ -147,6 +159,7 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     *end++ = status.connect;
     end = put_security(end, &ensemble.cluster);
     access_forget();
+    export_servers_down(&status);
     if (g->json) *end++ = "-json";
     while (at < argc) *end++ = argv[at++];
     execv(program, (char **)words);
