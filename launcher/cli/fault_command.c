@@ -69,6 +69,7 @@ char *whose_server(const struct cluster *c, const char *target, char **why)
     char *copy = xstrdup(target), *rest = copy;
     for (char *word; !*why && (word = strsep(&rest, ","));) {
         const struct client_word client = client_word_of(word);
+        if ((*why = client_word_problem(client, c->call))) break;
         if (client.by == CLIENT_NONE)
             bytes_printf(&b, "%s%s", b.len ? "," : "", word);
         else if (!put_servers(&b, &sessions, client) && !(*why = sessions_problem(&sessions)))

@@ -14,6 +14,14 @@
 #include <mach-o/dyld.h>
 #endif
 
+const char *platform_clients_problem(void)
+{
+#ifdef __linux__
+    if (access("/proc/self/fd", R_OK) == 0) return NULL;
+#endif
+    return "only Linux with /proc reports the process of a client";
+}
+
 #ifndef __linux__
 void platform_die_with_parent(pid_t parent)
 {

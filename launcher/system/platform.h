@@ -46,6 +46,8 @@ struct tcp_client {
     pid_t pid;
     char name[32];
 };
+/* Returns NULL if this system reports the process of a connection. Otherwise returns the reason, a literal. */
+const char *platform_clients_problem(void);
 /* Fills in pid and name of n connections. If processes share a socket since a fork, the client is their ancestor. */
 void platform_name_clients(struct tcp_client *all, size_t n);
 /* The same for connections in the network of another process. */

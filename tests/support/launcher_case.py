@@ -4,11 +4,11 @@ import os
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 
 import harness
 import jvm
+import needs
 from ensemble import ENGINE, NotAvailable, apache_command, package_flags, program
 
 
@@ -103,7 +103,7 @@ class Case(harness.Case):
         """Binds the ports of a running cluster until the test ends. Otherwise the kernel can give one to another test while the cluster is
         down, and `up` then chooses new ones. The launcher can still bind them, because these sockets do not listen.
         further: ports of the cluster that `status` does not list."""
-        if sys.platform != "linux":
+        if not needs.LINUX.present:
             return
         addresses = [server[kind] for server in self.status(folder)["servers"] for kind in ("client", "quorum", "election")]
         for address in filter(None, [*addresses, *further]):

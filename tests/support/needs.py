@@ -35,7 +35,7 @@ def can_bind(family, address):
     return True
 
 
-LINUX = Feature("Linux kernel", sys.platform == "linux")
+LINUX = Feature("Linux kernel", sys.platform == "linux" and not os.environ.get("WITHOUT_LINUX"))  # set by the profile posix of tests/systems/run
 PROC = Feature("/proc", os.path.exists("/proc/self/status"))
 DEV_FULL = Feature("/dev/full", os.path.exists("/dev/full"))
 IPV6 = Feature("IPv6", can_bind(socket.AF_INET6, "::1"))

@@ -20,6 +20,7 @@
 #include "launcher/cluster/security/security.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
+#include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 
 enum { WITHIN_MS = 3000 };
@@ -383,6 +384,14 @@ int64_t client_word_session(struct client_word w, const struct sessions *s)
     }
     owner_search_free(&search);
     return search.session;
+}
+
+char *client_word_problem(struct client_word w, const char *call)
+{
+    const char *problem = w.by == CLIENT_BY_PROCESS ? platform_clients_problem() : NULL;
+    if (!problem) return NULL;
+    return advice_after(xasprintf("cannot use client:%s: %s; use session:ID, and list the sessions", w.value, problem),
+                        advice_new(call, "sessions"));
 }
 
 bool client_word_names(struct client_word w, int64_t pid, const char *process)

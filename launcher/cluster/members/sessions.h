@@ -85,6 +85,8 @@ struct client_word {
 struct client_word client_word_of(const char *word);
 /* Returns the session that session:ID or owner:PATH (control/znode_owner.h) selects; 0 if there is none. */
 int64_t client_word_session(struct client_word w, const struct sessions *s);
+/* Returns an error message if this system cannot evaluate the word, which the caller frees; otherwise NULL. */
+char *client_word_problem(struct client_word w, const char *call);
 /* Returns true if the word is client:PID or client:NAME for this process. */
 bool client_word_names(struct client_word w, int64_t pid, const char *process);
 

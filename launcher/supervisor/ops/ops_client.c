@@ -194,6 +194,10 @@ static char *refusal(struct op *o)
     const struct following *f = following(o);
     if (*FIELD(f->request, clients_request, owner) && !f->session)
         return xstrdup("the leader exited before it answered the command");
+    if (!f->session && platform_clients_problem())
+        return xasprintf("cannot find process %" PRId64
+                         ": %s; select the client by its session, and list the sessions: %s",
+                         FIELD(f->request, clients_request, pid), platform_clients_problem(), op_advise(o, "sessions"));
     if (!choose(o))
         return f->session ? xasprintf("no client with the session 0x%" PRIx64 " is connected; list the clients: %s",
                                       (uint64_t)f->session, op_advise(o, "sessions"))

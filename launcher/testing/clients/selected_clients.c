@@ -44,6 +44,9 @@ enum match selected_clients_match(const struct selected_clients *s, int64_t sess
 
 char *selected_clients_missing(struct client_word word, const char *call)
 {
+    char *problem = client_word_problem(word, call);
+    if (problem) return problem;
+
     const char *what = "no session of the process";
     if (word.by == CLIENT_BY_SESSION) what = "no session";
     if (word.by == CLIENT_BY_OWNER) what = "no owner of";
