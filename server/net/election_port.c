@@ -164,6 +164,13 @@ static long reject(struct conn *c, int64_t sid, enum reason reason)
     return -1;
 }
 
+/* Returns true if the connection has a socket that the other side has not accepted. */
+static bool is_unanswered(const struct conn *c)
+{
+    struct address peer = {.len = sizeof peer.v6};
+    return c->fd >= 0 && getpeername(c->fd, &peer.any, &peer.len) != 0;
+}
+
 /* Handles a connect-back request from a server with a smaller sid. It has no connection to us, so any existing one is
  * closed. */
 static void connect_back_to(struct net *n, struct peer *p)
@@ -174,6 +181,10 @@ static void connect_back_to(struct net *n, struct peer *p)
         return;
     }
     if (p->channel) conn_lost(p->channel, REASON_CLOSED);
+
+    /* The request proves that the peer listens now. An attempt from the time before may have got no refusal, and the
+     * system would repeat it only after seconds. */
+    if (p->attempt && is_unanswered(p->attempt)) attempt_over(p);
     if (!p->channel) election_attempt(n, p);
 }
 

@@ -628,6 +628,23 @@ TEST(the_smaller_knocks)
     close(fd);
 }
 
+/* A listener with a full queue is silent, like a closed port in WSL2. */
+TEST_IF(a_request_replaces_an_unanswered_attempt, machine_refuses_at_bound_port(), "this machine has no Linux kernel")
+{
+    ck_assert_int_eq(listen(peer_listener[1], 0), 0);
+    int queued = connect_to(port_of(peer_listener[1]));
+    await(peer_listener[1]);
+    ask(LINK_OPEN, LINK_ELECTION, 1);
+    struct peer *smaller = peer_find(net, 1);
+    while (!smaller->attempt || smaller->attempt->fd < 0) iterate(false);
+    int unanswered = dup(smaller->attempt->fd); /* keeps its port from the next attempt */
+
+    expect_end(say_hello(1));
+    ck_assert_uint_ne(port_of(smaller->attempt->fd), port_of(unanswered));
+    close(unanswered);
+    close(queued);
+}
+
 TEST(old_hello)
 {
     static const uint8_t sid[8] = {0, 0, 0, 0, 0, 0, 0, 3};
