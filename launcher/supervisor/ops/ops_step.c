@@ -128,7 +128,10 @@ static bool await_stop(pid_t pid)
     siginfo_t info = {0};
     while (waitid(P_PID, (id_t)pid, &info, WSTOPPED | WEXITED | WNOWAIT) != 0)
         if (errno != EINTR) return false;
-    return info.si_code == CLD_STOPPED;
+
+    /* gVisor reports a stop with the si_code of a kill, so a second call asks only for an exit. */
+    info = (siginfo_t){0};
+    return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid == 0;
 }
 
 static void kill_now(struct server *v, const struct event_line *event, enum step_fault fault)
