@@ -12,7 +12,7 @@
 #include "launcher/cli/fault_result.h"
 #include "launcher/cli/fault_verdict.h"
 #include "launcher/cluster/cluster.h"
-#include "launcher/cluster/members/sessions.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/events/timeline.h"
@@ -39,13 +39,15 @@ struct show {
 static bool put_servers(struct bytes *b, const struct sessions *sessions, struct client_word word)
 {
     int64_t session = client_word_session(word, sessions);
+    struct client_processes processes = client_processes_find(word, sessions, &(struct request_counts){0});
     const struct server_listing *last = NULL;
     connections_each(c, sessions) {
-        bool is_selected = c->session == session || client_word_names(word, c->pid, c->process);
+        bool is_selected = c->session == session || client_processes_contain(&processes, c->pid, c->process);
         if (!is_selected || c->at == last) continue;
         bytes_printf(b, "%s%" PRId64, b->len ? "," : "", c->at->server->id);
         last = c->at;
     }
+    client_processes_free(&processes);
     return last != NULL;
 }
 

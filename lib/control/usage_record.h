@@ -48,6 +48,9 @@ enum usage_kind {
     USAGE_WITHHELD, /* number: 1 when it is delayed, -1 when it has been sent */
     USAGE_RELEASED, /* number: the end of its wait for the search of the process, by the clock of events */
 
+    /* In USAGE_COUNTS, for the process of a client. session: its pid; number: a pid of one of its ancestors. */
+    USAGE_ANCESTOR,
+
     USAGE_KINDS
 };
 

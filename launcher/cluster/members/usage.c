@@ -92,6 +92,7 @@ static int64_t number_of(const struct usage_record *r)
     switch (r->kind) {
     case USAGE_REQUESTS:
     case USAGE_PROCESS:
+    case USAGE_ANCESTOR:
     case USAGE_CONNECTION:
     case USAGE_MARKS:
     case USAGE_RELEASED:
@@ -175,11 +176,9 @@ static int read_clients(const char *dir, const char *name, struct usage_list *co
 static void read_counts(struct request_counts *c, const char *dir, const struct usage_list *mark)
 {
     *c = (struct request_counts){0};
-    struct usage_list *const lists[USAGE_KINDS] = {[USAGE_REQUESTS] = &c->requests,
-                                                   [USAGE_PROCESS] = &c->processes,
-                                                   [USAGE_OWN_SESSION] = &c->own,
-                                                   [USAGE_RELEASED] = &c->released,
-                                                   [USAGE_WITHHELD] = &c->withheld};
+    struct usage_list *const lists[USAGE_KINDS] = {
+        [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_ANCESTOR] = &c->ancestors,
+        [USAGE_OWN_SESSION] = &c->own,   [USAGE_RELEASED] = &c->released, [USAGE_WITHHELD] = &c->withheld};
 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
@@ -220,6 +219,7 @@ void request_counts_free(struct request_counts *c)
 {
     usage_list_free(&c->requests);
     usage_list_free(&c->processes);
+    usage_list_free(&c->ancestors);
     usage_list_free(&c->own);
     usage_list_free(&c->withheld);
     usage_list_free(&c->released);

@@ -118,6 +118,29 @@ static const struct connected *find_named(const struct following *f)
     return found;
 }
 
+/* Replaces a process without a connection, such as a start script, by its descendant that has one. Returns NULL, or an
+ * error message that the caller frees. */
+static char *choose_descendant(struct following *f)
+{
+    if (f->pid <= 1 || find_named(f)) return NULL;
+
+    pid_t *all = NULL, chosen = 0, other = 0;
+    size_t n = platform_descendants(f->pid, &all);
+    for (size_t i = 0; i < n; i++) {
+        if (find_named(&(struct following){.pid = all[i], .all = f->all, .n = f->n})) {
+            other = chosen;
+            chosen = all[i];
+        }
+    }
+    free(all);
+
+    if (other)
+        return xasprintf("several descendants of the process have connections, such as %ld and %ld; select one of them",
+                         (long)other, (long)chosen);
+    if (chosen) f->pid = chosen;
+    return NULL;
+}
+
 /* Returns the sessions of the named client, or the other sessions of a process; a new reference. */
 static json_t *sessions_of(const struct following *f, bool named, pid_t pid)
 {
@@ -191,13 +214,15 @@ static bool choose(struct op *o)
 /* Returns why the fault cannot be injected, or NULL. The caller frees the text. */
 static char *refusal(struct op *o)
 {
-    const struct following *f = following(o);
+    struct following *f = following(o);
     if (*FIELD(f->request, clients_request, owner) && !f->session)
         return xstrdup("the leader exited before it answered the command");
     if (!f->session && platform_clients_problem())
         return xasprintf("cannot find process %" PRId64
                          ": %s; select the client by its session, and list the sessions: %s",
                          FIELD(f->request, clients_request, pid), platform_clients_problem(), op_advise(o, "sessions"));
+    char *ambiguity = followed_already(o) ? NULL : choose_descendant(f);
+    if (ambiguity) return ambiguity;
     if (!choose(o))
         return f->session ? xasprintf("no client with the session 0x%" PRIx64 " is connected; list the clients: %s",
                                       (uint64_t)f->session, op_advise(o, "sessions"))

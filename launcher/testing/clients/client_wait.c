@@ -13,6 +13,7 @@
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/clients/away_clients.h"
+#include "launcher/testing/clients/crashed_clients.h"
 #include "os/clock.h"
 
 enum {
@@ -33,6 +34,18 @@ static void pause_after(const struct away_clients *away, int64_t until_us)
 static bool was_refused(const struct away_client *client)
 {
     return client->state == AWAY_ENDED && client->trail->refused_us;
+}
+
+/* Returns true if the clients must be read once more, because this is the first reading with an exit that needs a
+ * message. A client can have returned and closed its session between the reading of the events and its exit. */
+static bool has_new_exit(const struct away_clients *away, bool needs_each_exit, bool *has_seen_exit)
+{
+    if (*has_seen_exit) return false;
+
+    char *warning = crashed_clients_warning(away);
+    *has_seen_exit = warning || (needs_each_exit && away->n_exited > 0);
+    free(warning);
+    return *has_seen_exit;
 }
 
 /* --- messages --- */
@@ -147,9 +160,7 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
     bool has_seen_exit = false;
     while (away_clients_read(&away, ensemble, selected, BRIEF_RETURN_ANY, &unknown) &&
            can_recognise_returns(&away, &unknown)) {
-        /* A client can have returned and closed its session between the reading of the events and its exit. */
-        bool is_new_exit = selected.by && away.n_exited > 0 && !has_seen_exit;
-        has_seen_exit |= is_new_exit;
+        bool is_new_exit = has_new_exit(&away, selected.by != CLIENT_NONE, &has_seen_exit);
         if (!is_new_exit && (away.n == 0 || away.at_us >= until_us)) break;
         pause_after(&away, until_us);
         away_clients_free(&away);
@@ -168,6 +179,7 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
         exit = EXIT_TIMEOUT;
     } else {
         exit = judge_exits(&away, selected, why);
+        if (!*why) *why = crashed_clients_warning(&away);
     }
     free(unknown);
     away_clients_free(&away);
@@ -264,7 +276,8 @@ static void write_awaited(const struct away_clients *away, const struct map *awa
     close(fd);
 }
 
-bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pending_verdict *verdict, char **warning)
+bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pending_verdict *verdict, char **warning,
+                              char **crashes)
 {
     struct map awaited = {0};
     read_awaited(&awaited, ensemble->cluster.dir);
@@ -272,7 +285,7 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
     struct away_clients away;
     char *unknown = NULL;
     int64_t began_us = clock_us();
-    bool has_waited = false;
+    bool has_waited = false, has_seen_exit = false;
     while (away_clients_read(&away, ensemble, verdict->selected, BRIEF_RETURN_WITH_REQUEST, &unknown)) {
         keep_uncovered(&away, verdict);
         int64_t until_us = began_us;
@@ -281,7 +294,7 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
             if (limit_us > until_us) until_us = limit_us;
         }
         if (until_us > verdict->until_us) until_us = verdict->until_us;
-        if (away.at_us >= until_us) break;
+        if (!has_new_exit(&away, false, &has_seen_exit) && away.at_us >= until_us) break;
 
         has_waited = true;
         pause_after(&away, until_us);
@@ -299,6 +312,7 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
         bytes_printf(&b, ". To wait longer, use `wait clients` first");
         *warning = bytes_text(&b);
     }
+    *crashes = crashed_clients_warning(&away);
 
     /* A client can have returned during a long check. */
     bool is_outdated = has_waited || away.last_back_us > verdict->checked_us;

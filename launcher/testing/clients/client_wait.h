@@ -23,7 +23,9 @@ struct pending_verdict {
 };
 
 /* Gives each client that is away a short time to return, once for each lost connection. Returns true if the condition
- * must be checked again. *warning names the clients that it does not cover, or is NULL. The caller frees it. */
-bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pending_verdict *verdict, char **warning);
+ * must be checked again. *warning names the clients that it does not cover, and *crashes those of
+ * crashed_clients.h. Each can be NULL, and the caller frees them. */
+bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pending_verdict *verdict, char **warning,
+                              char **crashes);
 
 #endif

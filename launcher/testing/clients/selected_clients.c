@@ -2,14 +2,17 @@
 #include "launcher/testing/clients/selected_clients.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/terminal/advice.h"
 
 /* Records whether a session belongs to the selected process. Returns true if it does. */
-static bool learn_process(struct selected_clients *s, int64_t session, int64_t pid, const char *name)
+static bool learn_process(struct selected_clients *s, const struct client_processes *selected, int64_t session,
+                          int64_t pid, const char *name)
 {
-    bool is_selected = client_word_names(s->word, pid, name);
+    bool is_selected = client_processes_contain(selected, pid, name);
     if (is_selected || (pid && !map_get(&s->of_process, (uint64_t)session)))
         map_put(&s->of_process, (uint64_t)session, (void *)(uintptr_t)(is_selected ? MATCH_YES : MATCH_NO));
     return is_selected;
@@ -20,11 +23,14 @@ bool selected_clients_find(struct selected_clients *s, struct client_word word, 
 {
     bool exists = false;
     *s = (struct selected_clients){word, .session = client_word_session(word, sessions)};
+
+    struct client_processes selected = client_processes_find(word, sessions, counts);
     connections_each(connection, sessions)
-        exists |= learn_process(s, connection->session, connection->pid, connection->process) ||
+        exists |= learn_process(s, &selected, connection->session, connection->pid, connection->process) ||
                   connection->session == s->session;
     usage_each(process, &counts->processes)
-        exists |= learn_process(s, process->session, process->number, (const char *)process->text.p);
+        exists |= learn_process(s, &selected, process->session, process->number, (const char *)process->text.p);
+    client_processes_free(&selected);
     if (!s->session) return exists;
 
     return exists || usage_list_of(&counts->requests, s->session).n > 0 ||
@@ -47,9 +53,15 @@ char *selected_clients_missing(struct client_word word, const char *call)
     char *problem = client_word_problem(word, call);
     if (problem) return problem;
 
-    const char *what = "no session of the process";
-    if (word.by == CLIENT_BY_SESSION) what = "no session";
-    if (word.by == CLIENT_BY_OWNER) what = "no owner of";
+    if (word.by == CLIENT_BY_PROCESS) {
+        bool is_pid = !word.value[strspn(word.value, "0123456789")];
+        return advice_after(xasprintf("no session of the process %s%s is known. `sessions` lists the clients. To wait "
+                                      "for the first session of this process, run",
+                                      word.value, is_pid ? " or of its descendants" : ""),
+                            advice_new(call, "wait requests client:%s >= 0", word.value));
+    }
+
+    const char *what = word.by == CLIENT_BY_SESSION ? "no session" : "no owner of";
     return advice_after(xasprintf("%s %s is known; list the clients", what, word.value), advice_new(call, "sessions"));
 }
 

@@ -28,13 +28,14 @@ static void take_session_event(struct session_trails *t, const struct event_line
         trail->connected_us = event->at_us;
         trail->is_resumed = event->kind == TRACE_SESSION_RESUMED;
         trail->disconnected_us = trail->expired_us = trail->refused_us = 0;
-        trail->has_socket_end = false;
+        trail->has_socket_end = trail->is_reset = false;
     }
 
     /* The former server can report the end of its connection after the client has moved. */
     if (event->kind == TRACE_SESSION_LEFT && (event->sid == trail->server || trail->server == NO_SERVER)) {
         trail->disconnected_us = event->at_us;
         trail->has_socket_end = true;
+        trail->is_reset = strcmp(FIELD(event, TRACE_SESSION_LEFT, reason), reason_text(REASON_RESET)) == 0;
     }
 }
 

@@ -20,6 +20,7 @@ struct session_trail {
     int64_t connected_us, disconnected_us;
     bool is_resumed;     /* it is not the first one */
     bool has_socket_end; /* it has ended on its own, and not with all connections of its server */
+    bool is_reset;       /* it has ended with a reset. Faults cause one, and so does an exit with unread replies */
 };
 
 struct session_trails {

@@ -2,6 +2,7 @@
 #include "launcher/testing/scenario/assertion.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -671,8 +672,8 @@ static int recheck_with_clients(struct globals *g, struct condition *w, int64_t 
         verdict.covers_ended = true;
     }
 
-    char *uncovered = NULL;
-    if (clients_wait_for_verdict(&ensemble, &verdict, &uncovered)) {
+    char *uncovered = NULL, *crashes = NULL;
+    if (clients_wait_for_verdict(&ensemble, &verdict, &uncovered, &crashes)) {
         /* The wait must not use up the time in which the leader can answer. */
         if (w->until_us < INT64_MAX) w->until_us += clock_us() - checked_us;
         assertion_free(a);
@@ -680,6 +681,7 @@ static int recheck_with_clients(struct globals *g, struct condition *w, int64_t 
         code = check(g, w, a, why);
     }
     a->uncovered = uncovered;
+    a->crashes = crashes;
     cluster_handle_close(&ensemble);
     return code;
 }
@@ -693,6 +695,7 @@ void assertion_free(struct assertion *a)
     free(a->unknown);
     free(a->hint);
     free(a->uncovered);
+    free(a->crashes);
     free(a->expected);
     free(a->actual);
     free(a->story);
@@ -716,7 +719,7 @@ char *assertion_failure(const struct assertion *a)
 
 void assertion_warn(const struct assertion *a)
 {
-    const char *const warnings[] = {a->warning, a->uncovered};
+    const char *const warnings[] = {a->warning, a->uncovered, a->crashes};
     for (size_t i = 0; a->holds && i < sizeof warnings / sizeof *warnings; i++)
         if (warnings[i]) terminal_line(stderr, "pseudo-cluster: warning: %s holds, but %s", a->text, warnings[i]);
 }
@@ -770,16 +773,38 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
     return code;
 }
 
-void condition_suggest_wait(const struct condition *w, struct globals *g, struct assertion *a)
+/* Returns true if a false condition becomes true soon. */
+static bool becomes_true(struct condition *w, struct globals *g)
+{
+    enum { SOON_MS = 1000 };
+    const int64_t until_us = clock_us() + (int64_t)SOON_MS * US_PER_MS;
+    for (;;) {
+        bool is_last = clock_us() >= until_us;
+        struct assertion later;
+        char *why = NULL;
+        int code = condition_check(w, g, clock_us() + (int64_t)SOON_MS * US_PER_MS, &later, &why);
+        bool holds = code == EXIT_DONE && later.holds, has_printed_error = code != EXIT_DONE && !why;
+        assertion_free(&later);
+        free(why);
+
+        if (holds || is_last || has_printed_error) return holds;
+        poll(NULL, 0, RECHECK_PAUSE_MS);
+    }
+}
+
+void condition_suggest_wait(struct condition *w, struct globals *g, struct assertion *a)
 {
     struct cluster_handle ensemble;
     bool is_about_znodes = w->kind->subject == SUBJECT_ZNODE || w->id == CONDITION_EPHEMERALS;
     if (!is_about_znodes || is_about_past(w) || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
 
-    if (clients_may_be_recovering(&ensemble, clock_us() - (int64_t)KNOWN_WITHIN_MS * US_PER_MS)) {
+    /* A lost or duplicated write also follows a reconnect, and no wait repairs it. */
+    bool may_recover = clients_may_be_recovering(&ensemble, clock_us() - (int64_t)KNOWN_WITHIN_MS * US_PER_MS);
+    if (may_recover && becomes_true(w, g)) {
         char *first = a->hint;
-        a->hint = xasprintf("%s%sA client is away or has just reconnected, and may still be recovering. To check an "
-                            "effect of a client, use `wait` with this condition (`await` in Java and Go)",
+        a->hint = xasprintf("%s%sThe condition became true a moment later, so a client may still have been recovering "
+                            "from a lost connection. To check an effect of a client, use `wait` with this condition "
+                            "(`await` in Java and Go)",
                             first ? first : "", first ? ". " : "");
         free(first);
     }

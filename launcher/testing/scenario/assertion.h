@@ -47,6 +47,7 @@ struct assertion {
     bool is_growing;  /* the value is transient, because an outage has not ended */
     const char *warning;     /* why a true condition may prove less than the test intends, or NULL */
     char *uncovered;         /* a further warning, about the clients that are away; or NULL */
+    char *crashes;           /* a further warning, about the clients that have crashed; or NULL */
     char *expected, *actual; /* the parts of long data that differ, or NULL */
     char *story;             /* the sentences about the transaction that has made the condition false, or NULL */
     json_t *violation;       /* the same for --json */
@@ -68,8 +69,9 @@ json_t *assertion_json(const struct assertion *a);
  * which the caller frees; *why is NULL if a message was printed. EXIT_FAILED with *why means that the value is unknown,
  * and a later check can be successful. In each case, the caller calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
-/* Extends the hint of a false condition about znodes, if a client may still be reacting to a reconnect. */
-void condition_suggest_wait(const struct condition *w, struct globals *g, struct assertion *a);
+/* Extends the hint of a false condition about znodes, if a client has just lost its connection, and the condition
+ * becomes true within a second. Waits for at most that time. */
+void condition_suggest_wait(struct condition *w, struct globals *g, struct assertion *a);
 
 /* --- for assertion.c: reads znodes (assertion_znode.c) --- */
 

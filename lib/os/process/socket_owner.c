@@ -85,11 +85,9 @@ static bool is_socket(struct descriptor d, unsigned long inode)
     return d.pid > 0 && read_descriptor(AT_FDCWD, path, &found) && found == inode;
 }
 
-/* Sets s->described and s->parent. Returns false and changes nothing if the process has exited. */
-static bool describe(struct socket_search *s, pid_t pid)
+bool socket_owner_describe(pid_t pid, struct socket_owner *described, pid_t *its_parent)
 {
     char line[256];
-    if (s->described.pid == pid) return true;
     snprintf(line, sizeof line, "/proc/%ld/status", (long)pid);
     FILE *status = fopen(line, "re");
     if (!status) return false;
@@ -106,9 +104,15 @@ static bool describe(struct socket_search *s, pid_t pid)
     fclose(status);
     if (parent < 0) return false;
 
-    s->described = owner;
-    s->parent = parent;
+    *described = owner;
+    *its_parent = parent;
     return true;
+}
+
+/* Sets s->described and s->parent. Returns false and changes nothing if the process has exited. */
+static bool describe(struct socket_search *s, pid_t pid)
+{
+    return s->described.pid == pid || socket_owner_describe(pid, &s->described, &s->parent);
 }
 
 /* --- queries --- */

@@ -16,6 +16,9 @@ struct socket_owner {
     char name[32];
 };
 
+/* Describes any process in the same way, and finds its parent. Returns false if the process has exited. */
+bool socket_owner_describe(pid_t pid, struct socket_owner *described, pid_t *its_parent);
+
 /* The question for one socket. It must not be moved or freed while it is pending and its search exists. */
 struct socket_query {
     bool is_pending;

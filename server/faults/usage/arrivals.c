@@ -17,7 +17,8 @@ enum {
     /* A reply is held for at most this fraction of the session timeout. Clients divide that timeout by the number of
      * servers to limit one attempt, so this suits up to nine servers. */
     HOLD_PARTS = 10,
-    CONNECT_RESPONSE_BYTES = 40
+    CONNECT_RESPONSE_BYTES = 40,
+    ANCESTORS_MOST = 16 /* for each process; a build tool and its scripts need about six */
 };
 
 struct arrival {
@@ -45,6 +46,7 @@ struct arrivals {
     struct search_thread *search; /* NULL before the first connect request, like `timer` */
     int diag;                     /* see platform_peer_socket(); open only while an arrival is pending */
     struct waiter *timer;         /* starts an iteration when the next hold reaches its limit */
+    pid_t last_pid;               /* of the last process whose ancestors were recorded */
 };
 
 static struct link_client *link_at(struct arrivals *all, int64_t id)
@@ -94,6 +96,22 @@ static void record_process(struct count_file *counts, int64_t session, const str
     if (owner->inner_pid != owner->pid) count_file_append(counts, record, slice_str(owner->name));
 }
 
+/* A test may know only the pid of the script that has started a client, and select it after both have exited. */
+static void record_ancestors(struct arrivals *all, pid_t pid)
+{
+    struct socket_owner process;
+    pid_t parent = 0;
+    if (pid == all->last_pid || !socket_owner_describe(pid, &process, &parent)) return;
+    all->last_pid = pid;
+
+    for (int n = 0; n < ANCESTORS_MOST && parent > 1 && socket_owner_describe(parent, &process, &parent); n++) {
+        struct usage_record record = {USAGE_ANCESTOR, .session = pid, .number = process.pid};
+        count_file_append(all->counts, record, SLICE_OF(""));
+        record.number = process.inner_pid;
+        if (process.inner_pid != process.pid) count_file_append(all->counts, record, SLICE_OF(""));
+    }
+}
+
 /* Records the client when its session is open and its search has ended. conn can be NULL. */
 static void record_client(struct arrivals *all, struct arrival *a, const struct conn *conn)
 {
@@ -109,7 +127,10 @@ static void record_client(struct arrivals *all, struct arrival *a, const struct 
 
     a->is_recorded = true;
     if (a->kind == ARRIVAL_OWN) record_own(all->counts, a->session);
-    if (a->job.query.owner.pid) record_process(all->counts, a->session, &a->job.query.owner);
+    if (a->job.query.owner.pid) {
+        record_process(all->counts, a->session, &a->job.query.owner);
+        record_ancestors(all, a->job.query.owner.pid);
+    }
     if (conn) link_at(all, a->id)->owner = a->job.query.owner;
 }
 

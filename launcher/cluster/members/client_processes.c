@@ -1,0 +1,47 @@
+/* Finds the descendants of a process in the records of the servers, and among the running processes. */
+#include "launcher/cluster/members/client_processes.h"
+
+#include <stdlib.h>
+
+#include "launcher/system/platform.h"
+#include "launcher/system/text.h"
+
+static bool has_session(struct client_word word, const struct sessions *sessions, const struct request_counts *counts)
+{
+    connections_each(c, sessions)
+        if (client_word_names(word, c->pid, c->process)) return true;
+    usage_each(process, &counts->processes)
+        if (client_word_names(word, process->number, (const char *)process->text.p)) return true;
+    return false;
+}
+
+struct client_processes client_processes_find(struct client_word word, const struct sessions *sessions,
+                                              const struct request_counts *counts)
+{
+    struct client_processes p = {.word = word};
+
+    /* Each process descends from the pid 1, so that pid is more likely a mistake, such as the id of a server. */
+    long root = 0;
+    bool is_pid = word.by == CLIENT_BY_PROCESS && parse_number(word.value, 2, INT32_MAX, &root);
+    if (!is_pid || has_session(word, sessions, counts)) return p;
+
+    /* The records include the processes that have exited, but Apache ZooKeeper writes none. */
+    usage_each(ancestor, &counts->ancestors)
+        if (ancestor->number == root) map_put(&p.descendants, (uint64_t)ancestor->session, (void *)word.value);
+
+    pid_t *running = NULL;
+    size_t n = platform_descendants((pid_t)root, &running);
+    for (size_t i = 0; i < n; i++) map_put(&p.descendants, (uint64_t)running[i], (void *)word.value);
+    free(running);
+    return p;
+}
+
+void client_processes_free(struct client_processes *p)
+{
+    map_free(&p->descendants);
+}
+
+bool client_processes_contain(const struct client_processes *p, int64_t pid, const char *name)
+{
+    return client_word_names(p->word, pid, name) || (pid && map_get(&p->descendants, (uint64_t)pid));
+}

@@ -1,0 +1,23 @@
+/* The processes that client:PID or client:NAME selects. Tests start services through scripts and build tools, so a pid
+ * whose process has no session selects the descendants of that process. */
+#ifndef LAUNCHER_CLIENT_PROCESSES_H
+#define LAUNCHER_CLIENT_PROCESSES_H
+
+#include "base/map.h"
+#include "launcher/cluster/members/sessions.h"
+
+struct client_processes {
+    struct client_word word;
+    struct map descendants; /* the keys are pids; it is empty if the named process has a session */
+};
+
+/* Finds the selected processes. The counts add those that have no connection now, and may be empty. The caller calls
+ * client_processes_free(). */
+struct client_processes client_processes_find(struct client_word word, const struct sessions *sessions,
+                                              const struct request_counts *counts);
+void client_processes_free(struct client_processes *p);
+
+/* Returns true if the process is selected. pid: 0 if it is unknown. */
+bool client_processes_contain(const struct client_processes *p, int64_t pid, const char *name);
+
+#endif

@@ -1,0 +1,193 @@
+"""Tests the warning about a service that has exited after a fault, and the selection of a service by the pid of its start script."""
+
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+
+import harness
+import launcher_case
+import needs
+import wire
+from ensemble import wait_for
+
+CHECKS = (
+    "wait clients",
+    "assert always znode /base since:m",
+    "assert expirations since:m = 0",
+    "assert writes-without-lock /base lock:/base since:m = 0",
+)
+
+# Prints its pid and session, and executes one statement for each line of its input.
+SERVICE = """
+import os, sys, wire
+def connect():
+    return wire.Conn((sys.argv[1], int(sys.argv[2])))
+zk = connect()
+zk.connect(timeout=30000)
+zk.create(sys.argv[3], flags=int(sys.argv[4]))
+print(os.getpid(), hex(zk.session.id), flush=True)
+for line in sys.stdin:
+    try:
+        exec(line)
+    except (wire.Closed, OSError):
+        pass
+    print(flush=True)
+"""
+RESUME = "old, zk = zk, connect(); zk.resume(old.session)"
+WRAPPER = ["sh", "-c", 'sh -c \'"$@"; :\' sh "$@"; :', "sh"]
+
+
+class Service:
+    def __init__(self, case, server, path, flags, wrapper):
+        address = case.servers(case.at)[server]["client"].rsplit(":", 1)
+        command = [*wrapper, sys.executable, "-c", SERVICE, *address, path, str(flags)]
+        folder = os.path.dirname(wire.__file__)
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd=folder)
+        case.addCleanup(self.exit)
+        self.pid, self.session = self.process.stdout.readline().split()
+
+    def execute(self, statement):
+        print(statement, file=self.process.stdin, flush=True)
+        self.process.stdout.readline()
+
+    def exit(self):
+        """Lets the process exit without closing its session."""
+        if self.process.returncode is None:
+            self.process.communicate()
+
+
+@needs.LINUX.required
+class Case(launcher_case.Case):
+    def start(self, n=1):
+        self.at = self.up(n)
+        self.do("cli create /base")
+        self.do("sessions --mark m")
+
+    def do(self, command):
+        return self.ok(self.at, *command.split())
+
+    def service(self, server="zoo1", path="/service", flags=wire.EPHEMERAL, wrapper=()):
+        return Service(self, server, path, flags, wrapper)
+
+    def warnings(self, command):
+        """Returns the warnings of a successful command about processes that have exited."""
+        status, _, err = self.pc(self.at, *command.split())
+        self.assertEqual(status, 0, err)
+        return "\n".join(re.findall("warning: .*exited.*", err))
+
+    def assert_crashed(self, service, fault, checks=CHECKS[:2]):
+        for command in checks:
+            self.assertRegex(self.warnings(command), rf"{service.pid} .*{fault}.*/service .*{service.session}", command)
+
+    def assert_no_warning(self):
+        wait_for("the end of the connections", lambda: not self.objects(self.at, "sessions"))
+        self.assertEqual([self.warnings(command) for command in CHECKS[:2]], ["", ""])
+
+
+class Crashes(Case):
+    def test_each_check_warns_until_the_session_has_ended(self):
+        self.start()
+        self.do("drop-reply --no-wait --path /base")
+        service = self.service()
+        service.execute("zk.set('/base', b'')")
+        service.exit()
+        self.assert_crashed(service, "drop-reply", CHECKS[:3])
+
+        self.do(f"expire {service.session}")
+        self.assert_no_warning()
+
+    @harness.slow
+    def test_each_fault_that_cuts_a_connection(self):
+        self.start(3)
+        faults = (
+            ("kill 1", "killed", "start 1"),
+            ("drop-clients 1", "disconnected", ""),
+            ("drop-clients --cut --owner /service", "blocked", "heal"),
+            ("slow-clients 1 --silent", "slow", "heal"),
+            ("restart 1", "restarted", ""),
+        )
+        for fault, name, repair in faults:
+            with self.subTest(fault):
+                service = self.service()
+                self.do(fault)
+                service.exit()
+                self.assert_crashed(service, name, ("wait clients", CHECKS[3]))
+                if repair:
+                    self.do(repair)
+                self.do("wait serving")
+                self.do(f"expire {service.session}")
+
+    def test_a_reconnect_during_the_exit_does_not_hide_it(self):
+        self.start()
+        service = self.service()
+        self.do("drop-clients all")
+        service.execute(RESUME + "; zk.drop()")
+        service.exit()
+        self.assert_crashed(service, "disconnected")
+
+    def test_a_service_that_is_ended_while_it_is_connected(self):
+        self.start(3)
+        follower = next(name for name, server in self.servers(self.at).items() if server["role"] == "follower")
+        leader = self.leader(self.at)["name"]
+        spared, returned = self.service(leader), self.service(leader, "/other")
+        self.do(f"kill {follower}")
+        self.do(f"drop-clients --client {returned.pid}")
+        returned.execute(RESUME)
+        self.do("wait clients")
+        self.do("slow-clients all --delay 1ms")
+
+        os.kill(int(spared.pid), signal.SIGKILL)
+        spared.exit()
+        returned.exit()
+        self.assert_no_warning()
+        self.do("drop-clients all")
+        self.assert_no_warning()
+
+    def test_a_service_without_znodes_or_with_an_expired_session(self):
+        self.start()
+        plain, expired = self.service(path="/plain", flags=0), self.service()
+        self.do("drop-clients all")
+        self.do(f"expire {expired.session}")
+        expired.execute(RESUME)
+        plain.exit()
+        expired.exit()
+        self.assert_no_warning()
+
+
+class Wrappers(Case):
+    def test_the_pid_of_a_script_selects_its_descendants(self):
+        self.start()
+        self.service(path="/bystander")
+        service = self.service(wrapper=WRAPPER)
+        selected = f"client:{service.process.pid}"
+        self.do(f"wait clients {selected}")
+        self.do(f"assert ephemerals {selected} = 1")
+        self.do(f"assert ephemerals client:{os.getpid()} = 2")
+        self.assertEqual(self.objects(self.at, "status", selected)[0]["servers"][0]["id"], 1)
+
+        status, _, err = self.pc(self.at, "drop-clients", "--client", str(os.getpid()))
+        self.assertEqual((status, service.pid in err), (4, True), err)
+        self.assertEqual(self.done(self.at, "drop-clients", "--client", str(service.process.pid))["sessions"], [service.session])
+
+        service.exit()
+        status, _, err = self.pc(self.at, "wait", "clients", selected)
+        self.assertEqual((status, service.session in err), (1, True), err)
+
+    def test_a_process_with_a_session_selects_only_itself(self):
+        self.start()
+        self.service()
+        host, port = self.status(self.at)["connect"].rsplit(":", 1)
+        self.conn((host, int(port))).exists("/")
+        self.do(f"assert ephemerals client:{os.getpid()} = 0")
+
+    def test_the_advice_for_an_unknown_process_waits_for_its_session(self):
+        self.at = self.up(1)
+        status, _, err = self.pc(self.at, "wait", "clients", f"client:{os.getpid()}")
+        self.assertEqual(status, 1, err)
+        advice = shlex.split(re.search(" (wait requests .*)", err)[1])
+        self.assertEqual(self.pc(self.at, *advice, "--timeout", "50ms")[0], 5)
+        self.service()
+        self.ok(self.at, *advice)
