@@ -155,7 +155,7 @@ const struct command cmd_assert = {
         "\n"
         "Before `always`, `expirations` and `writes-without-lock` hold, they wait for the clients that are away (`help "
         "wait`). They wait once for each lost connection, for at most 3 s or half of the session timeout. If a client "
-        "is then still away, they print a warning.\n"
+        "is then still away, they print a warning. They also warn about a client that has crashed after a fault.\n"
         "\n"
         "`leader != zoo3` holds if there is no leader, with a warning. To check a failover, use `wait leader` first.\n"
         "\n"

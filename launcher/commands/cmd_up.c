@@ -13,6 +13,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cli/older_programs.h"
 #include "launcher/cli/table.h"
+#include "launcher/cluster/engine_text.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/view.h"
 #include "launcher/commands/up_private.h"
@@ -239,6 +240,8 @@ static int start(const struct globals *g, const struct up *up)
     talk_notice(end);
     if (FIELD(end, result_line, cluster)) report(g, up, end);
     older_programs_warn(up->boot.cluster, end);
+    const struct cluster_status status = cluster_status_in(end);
+    if (!given.engine && status.n > 0 && engine_count_apaches(&status) == 0) engine_warn_of_variable("up");
     exit = talk_end(end);
     control_close(&control);
     return exit;

@@ -20,6 +20,9 @@
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 
+/* The default limit for a start of Apache ZooKeeper. On a busy machine, three JVMs often need more than 30 s. */
+enum { APACHE_START_MS = 300000 };
+
 /* If two commands start the same cluster at the same time, the second one waits here and then finds it running. Returns
  * a descriptor, which holds the lock until it is closed. Returns -1 if there is no lock; the supervisor's own lock
  * makes this harmless. */
@@ -81,6 +84,7 @@ static int launch(const struct boot *b, struct control *control, json_t **end)
                                          .ephemeral = b->ephemeral,
                                          .no_start = b->no_start,
                                          .timeout_ms = b->timeout_ms};
+    if (!b->timeout_ms && b->cluster->apaches) options.timeout_ms = APACHE_START_MS;
     int fd = supervisor_launch(&options, &why);
     free(zkserver);
     if (fd < 0) return talk_fail(EXIT_FAILED, why);

@@ -59,7 +59,10 @@ int cluster_handle_start(struct cluster_handle *e, const struct globals *g, cons
         return EXIT_NO_ENSEMBLE;
     }
     e->connect = xstrdup(cluster_status_in(end).connect);
-    if (talk_end(end) == EXIT_DONE) return EXIT_DONE;
+    int exit = talk_end(end);
+    if (exit == EXIT_DONE) return EXIT_DONE;
+    if (exit == EXIT_TIMEOUT && o->timeout_option)
+        talk_fail(exit, xasprintf("to allow a slower start, set the option %s", o->timeout_option));
     cluster_handle_close(e);
     return EXIT_NO_ENSEMBLE;
 }

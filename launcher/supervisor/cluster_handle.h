@@ -31,6 +31,7 @@ struct cluster_handle_options {
     const char *engine;       /* value of --engine, or NULL */
     struct topology topology; /* the ensemble takes ownership of its content */
     long timeout_ms;          /* of the start; 0: the default */
+    const char *timeout_option; /* the option that sets it, which the message about a timeout names; or NULL */
     const char *default_tmp;  /* the folder to use if TMPDIR is not set; NULL: /tmp */
 };
 

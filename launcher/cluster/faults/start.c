@@ -21,7 +21,6 @@ const struct fault fault_start = {
                      "The cluster must be up. `up --no-start` creates a cluster in which all servers are down.\n",
              .examples = "start 2                       # after `kill 2`\n"
                          "start all                     # each server that is down\n",
-             .not_in = IN_FIXTURES,
              .blocks = true,
              .left = LEFT_RUNNING},
     .shows = SHOWS_START,

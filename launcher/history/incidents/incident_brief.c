@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text/utf8.h"
+#include "launcher/cluster/engine_text.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/incidents/incident_writes.h"
@@ -85,5 +86,6 @@ void incidents_put_brief(struct bytes *b, const struct incidents *in, const stru
     }
 
     if (n_expiries > EXPIRIES_SHOWN) bytes_printf(b, "%zu sessions expired in total\n", n_expiries);
+    engine_put_line(b, now);
     put_servers(b, now);
 }

@@ -38,8 +38,9 @@ pid_t scenario_start(const struct script *script, const char *folder, pid_t pid_
 json_t *scenario_read(const char *folder);
 
 /* Append the tests as TAP, or as a JUnit file. Their strings may contain any bytes. name and took_us describe the test
- * suite. Tests can overlap, so took_us is not the sum of their durations. */
+ * suite. Tests can overlap, so took_us is not the sum of their durations. engine: a property of the suite, or NULL. */
 void scenario_tap(struct bytes *b, const struct scenario_test *tests, size_t n);
-void scenario_junit(struct bytes *b, const char *name, int64_t took_us, const struct scenario_test *tests, size_t n);
+void scenario_junit(struct bytes *b, const char *name, const char *engine, int64_t took_us,
+                    const struct scenario_test *tests, size_t n);
 
 #endif

@@ -158,7 +158,8 @@ static void put_case(struct bytes *b, const char *suite, const struct scenario_t
     free(why);
 }
 
-void scenario_junit(struct bytes *b, const char *name, int64_t took_us, const struct scenario_test *tests, size_t n)
+void scenario_junit(struct bytes *b, const char *name, const char *engine, int64_t took_us,
+                    const struct scenario_test *tests, size_t n)
 {
     size_t failed = 0, skipped = 0, *nth = count_names(tests, n);
     for (size_t i = 0; i < n; i++) failed += !tests[i].passed;
@@ -167,6 +168,11 @@ void scenario_junit(struct bytes *b, const char *name, int64_t took_us, const st
     put_xml(b, name);
     bytes_printf(b, "\" tests=\"%zu\" failures=\"%zu\" errors=\"0\" skipped=\"%zu\" time=\"%.3f\">\n", n, failed,
                  skipped, (double)took_us / 1e6);
+    if (engine) {
+        bytes_printf(b, "    <properties>\n      <property name=\"engine\" value=\"");
+        put_xml(b, engine);
+        bytes_printf(b, "\"/>\n    </properties>\n");
+    }
     for (size_t i = 0; i < n; i++) put_case(b, name, &tests[i], nth[i]);
     bytes_printf(b, "  </testsuite>\n</testsuites>\n");
     free(nth);

@@ -20,6 +20,7 @@
 #include "os/files/text.h"
 
 #define FUNCTION_VARIABLE "PSEUDO_CLUSTER_FUNCTION"
+#define SKIP_FILE         "skipped"
 #define BLANKS            " \t"
 
 /* --- the shell --- */
@@ -202,13 +203,22 @@ static void put_function(struct bytes *b, const char *command)
     free(name);
 }
 
-static void put_functions(struct bytes *b)
+/* The file for the reason lies beside that for the failures. */
+static void put_skip_function(struct bytes *b, const struct script *s)
+{
+    const char *skip =
+        "printf '%s needs zkserver' \"${*:-the script}\" >\"${pseudo_cluster_failures%/*}/" SKIP_FILE "\"; exit 0";
+    bytes_printf(b, "needs_zkserver() { %s; }\n", s->has_other_engine ? skip : ":");
+}
+
+static void put_functions(struct bytes *b, const struct script *s)
 {
     bytes_printf(b, "# The commands of pseudo-cluster as functions, for scenarios.\n"
                     "if [ -n \"${BASH_VERSION-}\" ]; then shopt -s expand_aliases; fi\n"
                     "if [ -n \"${ZSH_VERSION-}\" ]; then setopt posix_builtins; fi\n"
                     "running() { [ -n \"$PSEUDO_CLUSTER_COMMAND\" ] && command kill -0 \"$PSEUDO_CLUSTER_COMMAND\" "
                     "2>/dev/null; }\n");
+    put_skip_function(b, s);
     put_conditions(b);
     put_failure_function(b);
     for (size_t i = 0; commands[i]; i++) put_function(b, commands[i]->name);
@@ -235,7 +245,7 @@ char **script_prepare(const struct script *s, const char *folder, char **why)
     for (; s->shell[n]; n++) argv[n] = xstrdup(s->shell[n]);
     memcpy(argv + n, rest, sizeof rest);
     struct bytes text = {0};
-    put_functions(&text);
+    put_functions(&text, s);
     bool ok = file_write(functions, &text, why) && (!s->needs_copy || file_write(path, &s->text, why));
     bytes_free(&text);
     if (ok) return argv;
@@ -271,6 +281,16 @@ int script_check_failures(const char *folder)
     text_free(&text);
     free(path);
     return exit;
+}
+
+char *script_skip_reason(const char *folder)
+{
+    char *path = xasprintf("%s/run/" SKIP_FILE, folder);
+    struct bytes text = {0};
+    char *reason = file_read(&text, path, FILE_ANY_SIZE) == 0 ? xstrdup(bytes_text(&text)) : NULL;
+    bytes_free(&text);
+    free(path);
+    return reason;
 }
 
 void script_join(void)

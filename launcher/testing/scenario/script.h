@@ -13,6 +13,7 @@ struct script {
     struct bytes text;                        /* with Unix line ends */
     bool needs_copy;                          /* it is a pipe, or has a byte order mark or Windows line ends */
     char *shell[SCRIPT_SHELL_WORDS_MOST + 1]; /* the path of the shell and its options, terminated by NULL */
+    bool has_other_engine;                    /* set by the caller: the function needs_zkserver skips the script */
 };
 
 /* Reads a script and chooses its shell. Returns false with *why if the script cannot be read, contains no command, or
@@ -28,6 +29,9 @@ void script_argv_free(char **argv);
  * assertion, a fault, `wait` or `every` has failed there, prints a message and returns EXIT_FAILED; else returns
  * EXIT_DONE. */
 int script_check_failures(const char *folder);
+
+/* Returns why the function needs_zkserver has skipped the script, which the caller frees; NULL if it has not. */
+char *script_skip_reason(const char *folder);
 
 /* Makes this process exit with its parent if a function of a script has started it. The pid in `$!` is that of the
  * subshell that runs the function, so `kill $!` would not reach this process otherwise. */

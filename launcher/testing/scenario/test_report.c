@@ -63,6 +63,7 @@ struct page_test {
     json_t *script;
     int64_t script_exit;
     json_t *failed, *output, *script_output, *why, *verdict;
+    const char *engine;
 };
 
 void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why)
@@ -73,6 +74,7 @@ void test_report_write(const char *folder, const struct test_result *r, json_t *
                          (script_exit, r->script_exit), (failed, failed_json(r->assertions)),
                          (output, output_json(r->output)), (script_output, output_json(r->script_output)),
                          (why, output_json(why)), (verdict, json_incref(verdict)));
+    if (r->engine) FIELD_SET(all, page_test, engine, r->engine);
     if (json_dump_file(all, path, JSON_COMPACT) != 0)
         terminal_line(stderr, "pseudo-cluster: cannot write %s: %s", path, strerror(errno));
     json_decref(all);

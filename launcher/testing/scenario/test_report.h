@@ -13,6 +13,8 @@ struct test_result {
     int64_t began_us, took_us;
     const char *script; /* of --faults, or NULL */
     int script_exit;
+    const char *skipped;                        /* why the script has skipped itself, or NULL */
+    const char *engine;                         /* the value of --engine; NULL if all servers run zkserver */
     const json_t *assertions;                   /* as scenario_read() returns them, or NULL */
     const struct bytes *output, *script_output; /* their last output, as it was written */
     const char *again;                          /* the command line of `run` */
@@ -25,8 +27,8 @@ void test_command_put(struct bytes *b, char *const *command);
  */
 void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why);
 /* Returns {"command", "exit", "took_us", "script", "script_exit", "failed", "output", "script_output", "why",
- * "verdict"}; NULL if the cluster is not that of a `run --report`. failed: the assertions that did not hold, each with
- * `name` and `is`. A new reference. */
+ * "verdict", "engine"}; NULL if the cluster is not that of a `run --report`. failed: the assertions that did not hold,
+ * each with `name` and `is`. A new reference. */
 json_t *test_report_read(const char *folder);
 
 #endif

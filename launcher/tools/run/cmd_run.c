@@ -12,6 +12,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
+#include "launcher/cluster/engine_text.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/output_file.h"
@@ -33,7 +34,7 @@
 
 /* The parsed command line. */
 struct run_request {
-    long n;
+    long n, start_timeout_ms;
     const char *engine, *scenario;
     struct run_report_options report;
     struct script script; /* the content of `scenario` */
@@ -83,6 +84,8 @@ static const struct option_row option_rows[] = {
         "engine", "ENGINE", &given.engine,
         "the server implementation: zkserver (built in), apache (Apache ZooKeeper), or a release such as "
         "apache@3.10.0. With apache:N, N servers run Apache ZooKeeper and the others run zkserver (default: zkserver)"),
+    OPT_MS("start-timeout", &given.start_timeout_ms,
+           "maximum time to wait until all servers serve (default: 30s; 5m with Apache ZooKeeper)"),
     {0}};
 
 /* The processes of the command and of the scenario. The signal handler reads the pids. */
@@ -239,10 +242,17 @@ static void run_both(struct run_request *w, const char *folder)
     if (scenario.capture) scenario.output = capture_end(scenario.capture);
 }
 
+/* Returns the value of --engine if a server of the ensemble does not run zkserver, else NULL. */
+static const char *other_engine(const struct run_request *w, const struct cluster_handle *ensemble)
+{
+    return ensemble->cluster.apaches != 0 ? w->engine : NULL;
+}
+
 /* Returns the exit code of `run`. */
 static int report(const struct run_request *w, struct cluster_handle *ensemble)
 {
     json_t *assertions = w->scenario ? scenario_read(ensemble->cluster.dir) : NULL;
+    char *skipped = w->scenario && !scenario.exit ? script_skip_reason(ensemble->cluster.dir) : NULL;
     const struct run_process *job = w->command ? &command : &scenario;
     const struct test_result test = {.command = w->command,
                                      .exit = command.exit,
@@ -250,6 +260,8 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .took_us = job->took_us,
                                      .script = w->scenario,
                                      .script_exit = scenario.exit,
+                                     .skipped = skipped,
+                                     .engine = other_engine(w, ensemble),
                                      .assertions = assertions,
                                      .output = &command.output,
                                      .script_output = &scenario.output,
@@ -276,6 +288,7 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
     int exit = run_report(&outcome, ensemble, &w->report);
     run_outcome_free(&outcome);
     json_decref(assertions);
+    free(skipped);
     return exit;
 }
 
@@ -327,6 +340,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     if (over) return exit;
     struct cluster_handle ensemble;
     command_doubt_settings(self, &given.topology, given.engine);
+    if (!given.engine) engine_warn_of_variable(self->name);
     if (given.original.n && (exit = run_twin(&given.original, &given.topology, &given.n, given.report.quiet)))
         return exit;
     struct access lent;
@@ -338,15 +352,22 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     }
     if (given.sandbox && (exit = run_enter_sandbox(&given.topology))) return exit;
     topology_drop_requirements(&given.topology);
-    struct cluster_handle_options options = {.n = (size_t)given.n, .engine = given.engine, .topology = given.topology};
+    struct cluster_handle_options options = {.n = (size_t)given.n,
+                                             .engine = given.engine,
+                                             .topology = given.topology,
+                                             .timeout_ms = given.start_timeout_ms,
+                                             .timeout_option = "--start-timeout"};
     exit = cluster_handle_start(&ensemble, g, &options);
     if (exit) return exit;
     access_variables(&(struct access){ensemble.cluster.dir, ensemble.connect}, set_variable, NULL);
+    const char *engine = other_engine(&given, &ensemble);
+    given.script.has_other_engine = engine != NULL;
     if (!given.report.quiet) {
         struct bytes took = {0};
         put_duration(&took, clock_us() - g->started_us);
-        fprintf(stderr, "pseudo-cluster: %ld server%s up in %.*s: %s\n", given.n, plural(given.n), (int)took.len,
-                (char *)took.data, getenv("ZOOKEEPER_CONNECT"));
+        if (engine) bytes_printf(&took, " with the engine %s", engine);
+        fprintf(stderr, "pseudo-cluster: %ld server%s up in %s: %s\n", given.n, plural(given.n), bytes_text(&took),
+                getenv("ZOOKEEPER_CONNECT"));
         bytes_free(&took);
     }
     if (given.report.html || (given.scenario && given.command))

@@ -63,7 +63,9 @@ void run_outcome_begin(struct run_outcome *o, const struct test_result *test, in
 {
     *o = (struct run_outcome){.test = test};
     add_assertions(o, script_began_us);
-    if (test->script && script_began_us)
+    if (test->skipped)
+        run_outcome_add(o, CHECK_SCRIPT, CHECK_SKIPPED, test->script, xstrdup(test->skipped));
+    else if (test->script && script_began_us)
         add_process(o, CHECK_SCRIPT, test->script, test->script_exit, script_took_us);
     else if (test->script)
         run_outcome_add(o, CHECK_SCRIPT, CHECK_SKIPPED, test->script, xstrdup("the command has not started"));

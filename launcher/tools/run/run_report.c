@@ -167,7 +167,7 @@ static void write_junit(const struct reporting *r, const char *verdict)
     const struct test_result *test = r->outcome->test;
     struct scenario_test *tests = run_outcome_tests(r->outcome, verdict);
     struct bytes text = {0};
-    scenario_junit(&text, test->script, clock_us() - test->began_us, tests, r->outcome->n);
+    scenario_junit(&text, test->script, test->engine, clock_us() - test->began_us, tests, r->outcome->n);
     char *why = NULL;
     if (output_file_write(r->options->junit, OUTPUT_FOLDERS_CREATE, &text, &why) != 0)
         run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--junit", why);
@@ -180,6 +180,7 @@ static void print_tap(const struct run_outcome *o)
     struct scenario_test *tests = run_outcome_tests(o, "");
     struct bytes text = {0};
     scenario_tap(&text, tests, o->n);
+    if (o->test->engine) bytes_printf(&text, "# engine: %s\n", o->test->engine);
     talk_print(&text);
     bytes_free(&text);
     free(tests);
@@ -190,6 +191,8 @@ static void print_messages(const struct reporting *r, const char *verdict)
 {
     const struct test_result *test = r->outcome->test;
     struct bytes text = {0};
+    if (test->skipped)
+        terminal_line(stderr, "pseudo-cluster: the scenario %s was skipped: %s", test->script, test->skipped);
     run_outcome_put_problems(&text, r->outcome, "pseudo-cluster: ");
     if (!r->options->quiet) {
         if (test->script_exit)

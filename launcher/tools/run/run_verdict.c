@@ -152,6 +152,10 @@ static void put_headline(struct bytes *b, const struct run_outcome *o)
         bytes_printf(b, "The fault script `%s` failed: exit code %d", t->script, t->script_exit);
         return;
     }
+    if (t->skipped && run_outcome_exit(o) == EXIT_DONE) {
+        bytes_printf(b, "The fault script `%s` was skipped: %s", t->script, t->skipped);
+        return;
+    }
     bytes_u8(b, '`');
     if (t->command) test_command_put(b, t->command);
     bytes_printf(b, "%s` %s", t->command ? "" : t->script, t->exit ? "failed" : "passed");

@@ -483,7 +483,7 @@ static bool write_reports(struct explore_output *o, const struct explore_ending 
     scenario_tap(&tap, o->tests, o->n_tests);
     if (o->tap && has_run) talk_print(&tap);
     bytes_free(&tap);
-    scenario_junit(&junit, "explore", e->summary->took_us, o->tests, o->n_tests);
+    scenario_junit(&junit, "explore", NULL, e->summary->took_us, o->tests, o->n_tests);
     if (o->html) explore_report_end(&html, &o->report, e);
     put_known(&known, o);
     bool ok = write_file(has_run ? o->junit : NULL, &junit);

@@ -448,7 +448,7 @@ static bool write_junit(const struct recovery_output *out)
                              FIELD(cell, trial_object, again)),
             .took_us = FIELD(cell, trial_object, took_us)};
     }
-    scenario_junit(&b, "torture --recovery", clock_us() - out->began_us, tests, n);
+    scenario_junit(&b, "torture --recovery", NULL, clock_us() - out->began_us, tests, n);
     while (n > 0) free((char *)tests[--n].why);
     free(tests);
     return write_file(out->o->junit, &b);

@@ -14,7 +14,7 @@ static void ck_report(const struct scenario_test *tests, size_t n, const char *t
     bytes_u8(&b, 0);
     ck_assert_str_eq((char *)b.data, tap);
     bytes_clear(&b);
-    scenario_junit(&b, "s", 1700 * 1000, tests, n);
+    scenario_junit(&b, "s", NULL, 1700 * 1000, tests, n);
     bytes_u8(&b, 0);
     ck_assert_str_eq((char *)b.data, junit);
     bytes_free(&b);
@@ -48,7 +48,7 @@ TEST(no_two_tests_of_a_file_have_one_name)
                                                  {.name = "b", .passed = true},
                                                  {.name = "b", .passed = true}};
     struct bytes b = {0};
-    scenario_junit(&b, "s", 0, tests, 4);
+    scenario_junit(&b, "s", NULL, 0, tests, 4);
     bytes_u8(&b, 0);
     const char *p = (char *)b.data;
     static const char *const names[] = {" name=\"b\"", " name=\"a\"", " name=\"b (2)\"", " name=\"b (3)\""};
