@@ -7,7 +7,7 @@ AM_LDFLAGS = $(PIE_LDFLAGS) $(SAN_CFLAGS)
 if DEFAULT_CFLAGS
 launcher/%.o client/shell/%.o server/admin/%.o server/cli/%.o server/conf/%.o lib/os/%.o lib/secure/%.o: CFLAGS += -O0
 server/faults/%.o launcher/history/%.o launcher/znodes/%.o launcher/testing/%.o launcher/tools/postmortem/infer/%.o: CFLAGS += -O1
-launcher/disks/%.o launcher/tools/explore/judge/%.o launcher/tools/torture/verdict/%.o: CFLAGS += -O1
+launcher/disks/%.o launcher/supervisor/core/%.o launcher/tools/explore/judge/%.o launcher/tools/torture/verdict/%.o: CFLAGS += -O1
 launcher/logs/%.o launcher/tools/postmortem/read/%.o: CFLAGS += -O2
 endif
 

@@ -236,6 +236,8 @@ static int start(const struct globals *g, const struct up *up)
     int exit = boot_cluster(&up->boot, &control, &end);
     if (exit) return exit;
 
+    /* A harness may send its signal as soon as it has read the first line. */
+    if (given.foreground) up_foreground_block_signals();
     if (op_outcome_in(end) == OUTCOME_ALREADY_UP) up_print_notices(up->boot.cluster);
     talk_notice(end);
     if (FIELD(end, result_line, cluster)) report(g, up, end);
@@ -243,7 +245,7 @@ static int start(const struct globals *g, const struct up *up)
     const struct cluster_status status = cluster_status_in(end);
     if (!given.engine && status.n > 0 && engine_count_apaches(&status) == 0) engine_warn_of_variable("up");
     exit = talk_end(end);
-    control_close(&control);
+    if (!given.foreground) control_close(&control);
     return exit;
 }
 
@@ -257,6 +259,7 @@ static int run_up(const struct command *self, struct globals *g, int argc, char 
     struct cluster cluster;
     struct up *up = &given.up;
     exit = plan(up, &cluster, self, g);
+    up->boot.foreground = given.foreground;
     if (exit == EXIT_DONE) {
         exit = up->is_dry ? up_dry_run(g, up) : start(g, up);
         if (!up->has_source) up_suggest_files(&cluster, g);

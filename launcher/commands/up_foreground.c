@@ -13,6 +13,8 @@
 #include "os/clock.h"
 #include "os/process/child.h"
 
+static const int awaited[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
+
 /* This handler is needed because some systems discard blocked signals without one. */
 static void on_signal(int signal)
 {
@@ -42,20 +44,30 @@ static int call(const char *verb, const char *option, struct globals *g)
     return c->run(c, g, option ? 2 : 1, argv);
 }
 
-int up_foreground(struct globals *g)
+/* Returns the signals that up_foreground() waits for. */
+static sigset_t awaited_signals(void)
 {
-    static const int awaited[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
-    const struct sigaction handler = {.sa_handler = on_signal};
-    sigset_t set, former;
+    sigset_t set;
     sigemptyset(&set);
     for (size_t i = 0; i < sizeof awaited / sizeof *awaited; i++) sigaddset(&set, awaited[i]);
-    sigprocmask(SIG_BLOCK, &set, &former);
+    return set;
+}
 
+void up_foreground_block_signals(void)
+{
+    const sigset_t set = awaited_signals();
+    sigprocmask(SIG_BLOCK, &set, NULL);
+}
+
+int up_foreground(struct globals *g)
+{
+    const struct sigaction handler = {.sa_handler = on_signal};
+    const sigset_t set = awaited_signals();
     fflush(stdout);
     pid_t watcher = fork();
     if (watcher < 0) return talk_fail(EXIT_FAILED, xasprintf("cannot start a process: %s", strerror(errno)));
     if (watcher == 0) {
-        sigprocmask(SIG_SETMASK, &former, NULL);
+        sigprocmask(SIG_UNBLOCK, &set, NULL);
         exit(call("watch", "--lines", g));
     }
 

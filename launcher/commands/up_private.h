@@ -34,6 +34,8 @@ void up_print_notices(const struct cluster *c);
 /* Prints the plan without carrying it out. Returns an exit code. */
 int up_dry_run(const struct globals *g, const struct up *up);
 
+/* Keeps the signals for up_foreground() pending until it is called. */
+void up_foreground_block_signals(void);
 /* Prints the events of the running cluster like `watch --lines`. SIGINT, SIGTERM and SIGHUP stop the cluster. Returns
  * the exit code of `down` after such a signal, or 0 if another command has stopped the cluster. */
 int up_foreground(struct globals *g);

@@ -82,6 +82,7 @@ static int launch(const struct boot *b, struct control *control, json_t **end)
                                          .n = n,
                                          .zkserver = zkserver,
                                          .ephemeral = b->ephemeral,
+                                         .foreground = b->foreground,
                                          .no_start = b->no_start,
                                          .timeout_ms = b->timeout_ms};
     if (!b->timeout_ms && b->cluster->apaches) options.timeout_ms = APACHE_START_MS;

@@ -8,6 +8,7 @@ struct boot {
     struct cluster *cluster;
     size_t n; /* number of voters; 0: as in the configurations, else 3. cluster->topology contains the other options */
     bool ephemeral;
+    bool foreground; /* a new supervisor exits when the connection of its boot is closed */
     long timeout_ms;
     const char *engine; /* value of --engine; NULL: zkserver, or the engine of a running cluster */
     bool no_start;      /* only the supervisor starts, and the servers stay down */

@@ -18,6 +18,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/view.h"
 #include "launcher/system/exits.h"
+#include "launcher/system/fork_guard.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
@@ -363,7 +364,9 @@ static void delete_members(struct replacement *r)
 static void *release(void *replacement)
 {
     struct replacement *r = replacement;
+    fork_guard_enter();
     delete_members(r);
+    fork_guard_leave();
     bytes_free(&r->image.log);
     free(r->name);
     free(r->save);

@@ -342,7 +342,7 @@ plant_includes() {
     plant launcher/cluster/cluster.c '#include "launcher/commands/planted.h"'
     plant launcher/tools/explore/planted.h '#include "launcher/supervisor/ops/ops.h"'
     plant launcher/tools/ui/ui.c '#include "launcher/tools/explore/planted.h"'
-    plant launcher/supervisor/process/supervisor.c '#include "launcher/tools/explore/planted.h"'
+    plant launcher/supervisor/supervisor.c '#include "launcher/tools/explore/planted.h"'
     plant launcher/cluster/setup/plan/ports.c '#include "launcher/cluster/setup/write/write.h"'
     plant launcher/cluster/setup/write/confs.c '#include "net/planted.h"'
     plant client/zk.c '#include "launcher/commands/planted.h"'

@@ -9,7 +9,7 @@
  * status requests are answered with an error.
  *
  * These servers have no process that the supervisor could start or stop. It starts and stops their monitoring instead
- * (supervisor/process/supervise.h, AWAY). */
+ * (supervisor/core/supervise.h, AWAY). */
 #ifndef LAUNCHER_FOREIGN_MEMBER_H
 #define LAUNCHER_FOREIGN_MEMBER_H
 

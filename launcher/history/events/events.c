@@ -16,6 +16,7 @@
 #include "launcher/history/events/events_schema.h"
 #include "launcher/history/events/fates_table.h"
 #include "launcher/history/events/model.h"
+#include "launcher/system/fork_guard.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
@@ -430,10 +431,12 @@ static void *run_thread(void *arg)
         uint64_t upto = e->added, lost = e->lost;
         pthread_mutex_unlock(&e->lock);
 
+        fork_guard_enter();
         bool wanted = !over || e->why;
         bool ok = wanted && write_pending(e, lost);
         if (ok) free_entries(&e->pending);
         if (ok && over) end_run(e);
+        fork_guard_leave();
 
         pthread_mutex_lock(&e->lock);
         if (ok) e->unwritten = 0;

@@ -11,13 +11,12 @@
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/history/why/damage_remedy.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
-#include "os/clock.h"
 #include "store/store.h"
 
 /* The field of the last line of `heal`. */
@@ -26,16 +25,6 @@ struct repair_result {
 };
 
 /* --- reports --- */
-
-void op_report_step(struct op *o, const struct server *v, char *text)
-{
-    struct supervisor *s = o->supervisor;
-    s->acting = o;
-    SEND_EVENT(s, TRACE_FAULT, clock_us(), NO_SERVER, (verb, o->name), (text, text),
-               (targets, json_pack("[i]", v->member->id)), (cut, cut_links(s)));
-    s->acting = NULL;
-    free(text);
-}
 
 void damaged_server_put(struct bytes *b, const struct server *v)
 {
@@ -107,15 +96,14 @@ static void fail_unmoved(struct op *o, const char *reason)
     op_advise_on_damage(o);
 }
 
-/* Returns false with o->error. */
-static bool move_data(struct op *o, struct server *v)
+static bool move_data(struct op *o, struct server *v, char **why)
 {
     const struct member *m = v->member;
     const struct store_config folders = {.data_dir = m->data_dir, .data_log_dir = m->log_dir};
     char *folder = NULL;
     size_t files = 0;
     losses_before_deletion(v);
-    bool ok = store_quarantine(&folders, &folder, &files, &o->error) == 0;
+    bool ok = store_quarantine(&folders, &folder, &files, why) == 0;
     if (files > 0) losses_after_deletion(v);
 
     if (ok) {
@@ -128,22 +116,38 @@ static bool move_data(struct op *o, struct server *v)
     return ok;
 }
 
-/* Returns the servers whose data have moved. */
+static member_set movable_targets(const struct op *o)
+{
+    member_set movable = 0;
+    targets_each(v, o) {
+        if (server_is_damaged(v) && member_has_managed_data(v->member)) movable |= server_bit(v);
+    }
+    return movable;
+}
+
+static bool move_all(void *arg, char **why)
+{
+    struct op *o = arg;
+    const member_set movable = movable_targets(o);
+    targets_each(v, o) {
+        if ((movable & server_bit(v)) && !move_data(o, v, why)) return false;
+    }
+    return true;
+}
+
+/* Returns the servers whose data have moved. The targets are down and claimed, so the job does not wait. */
 static member_set move_and_start(struct op *o, member_set damaged)
 {
-    member_set moved = 0;
-    targets_each(v, o) {
-        const member_set own = member_bit((int)server_index(v));
-        bool may_move = (damaged & own) && member_has_managed_data(v->member) && !o->error;
-        if (may_move && move_data(o, v)) moved |= own;
-    }
+    const member_set movable = movable_targets(o);
+    const struct job job = {.kind = JOB_CHANGE,
+                            .servers = movable,
+                            .signal = SUPERVISE_KILL,
+                            .start = {.start = movable, .policy = START_KEEP_DATA},
+                            .starts_after_failure = true};
+    if (movable) op_submit(o, job, &(struct job_steps){.act = move_all});
 
-    o->supervisor->acting = o;
-    if (moved) start_order_run(o->supervisor, moved, START_KEEP_DATA);
-    o->supervisor->acting = NULL;
-
-    if (moved != damaged && !o->error) fail_unmoved(o, "they are outside the cluster's folder");
-    return moved;
+    if (movable != damaged && !o->error) fail_unmoved(o, "they are outside the cluster's folder");
+    return movable;
 }
 
 bool op_repair_damaged(struct op *o, member_set *moved)
@@ -160,6 +164,7 @@ bool op_repair_damaged(struct op *o, member_set *moved)
         bool accepts_writes = has_leader(s) && !s->measuring && availability_now(s).cause == OUTAGE_NONE;
         if (!accepts_writes && (outage_ends_soon(s) || !has_leader(s))) return false;
 
+        if (accepts_writes && !op_claim(o, damaged, SCOPE_SERVERS)) return false;
         if (accepts_writes)
             *moved |= move_and_start(o, damaged);
         else

@@ -4,9 +4,6 @@
 
 #include "launcher/supervisor/ops/ops.h"
 
-/* Records and sends a line about a step that the operation has just taken for one server. Frees the text. */
-void op_report_step(struct op *o, const struct server *v, char *text);
-
 /* Appends "zoo3 does not start: its log is damaged after zxid 0x100000005". */
 void damaged_server_put(struct bytes *b, const struct server *v);
 

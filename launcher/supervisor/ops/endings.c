@@ -6,6 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/terminal/fields.h"
@@ -19,6 +20,7 @@ struct ending {
     char *client;              /* the one client that the fault follows, or "" */
     int64_t lasts_us;
     struct event *due;
+    bool is_due; /* its time has passed */
 };
 
 static void ending_free(struct ending *e)
@@ -56,11 +58,17 @@ static bool lasts(const struct ending *e, const struct server *v)
     return *e->client || fault_is_in(e->fault, v->of->faults.faults[v - v->of->servers]);
 }
 
-static void on_due(evutil_socket_t fd, short what, void *arg)
+/* An owner may start the server itself, which cancels the ending. So the request is sent only when it need not wait. */
+static bool must_wait(const struct ending *e)
 {
-    (void)fd;
-    (void)what;
-    struct ending *e = arg;
+    member_set starting = 0;
+    for (size_t i = 0; i < e->of->n; i++)
+        if (e->target[i] && strcmp(e->fault->verb.reverts_by, "restart") == 0) starting |= member_bit((int)i);
+    return start_must_wait(e->of, NULL, starting);
+}
+
+static void revert(struct ending *e)
+{
     struct supervisor *s = e->of;
     struct bytes targets = {0};
     for (size_t i = 0; i < s->n; i++) {
@@ -86,6 +94,27 @@ static void on_due(evutil_socket_t fd, short what, void *arg)
         ending_free(e);
     }
     free(who);
+}
+
+static void on_due(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct ending *e = arg;
+    e->is_due = true;
+    if (!must_wait(e)) revert(e);
+}
+
+/* A reversion can cancel other endings, so each iteration begins at most one. */
+void endings_end_iteration(struct supervisor *s)
+{
+    list_each(l, &s->endings) {
+        struct ending *e = list_entry(l, struct ending, link);
+        if (!e->is_due || must_wait(e)) continue;
+        revert(e);
+        supervisor_end_iteration_soon(s);
+        return;
+    }
 }
 
 void endings_server_starts(const struct server *v)

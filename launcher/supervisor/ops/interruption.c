@@ -3,7 +3,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
-#include "launcher/supervisor/process/start_order.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/status.h"
 
 /* A server also refuses a leader that has been replaced. So the refusal is final only if that leader commits writes. */
@@ -30,9 +30,9 @@ bool op_finds_excluded(struct op *o)
 
 char *op_overtaken(struct op *o, const struct server *v)
 {
-    char *refusal = start_order_failure(o, v);
+    char *refusal = op_start_failure(o, v);
     if (!refusal) refusal = exclusion_text(o, v);
-    if (refusal || start_order_will_resume(v)) return refusal;
+    if (refusal || (o->supervisor->lifecycle.resuming & server_bit(v))) return refusal;
 
     if (v->state != SERVER_DOWN && v->state != SERVER_PAUSED) return NULL;
     if (!v->begun_us) return xasprintf("zoo%d was not started", v->member->id);
@@ -64,6 +64,8 @@ void interruption_take_event(struct interruption *at_step, const struct op *o, c
 
 bool op_is_interrupted(struct op *o, const struct interruption *at_step)
 {
+    if (o->error) return true;
+
     /* A requested fault does not excuse a crash. */
     if (!at_step->has_happened || op_any_target_is(o, SERVER_CRASHED)) return op_targets_failed(o);
 

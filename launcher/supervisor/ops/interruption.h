@@ -16,8 +16,8 @@ struct interruption {
 /* Stores the fault if the event reports that a target has reached its step. */
 void interruption_take_event(struct interruption *at_step, const struct op *o, const struct event_line *event);
 
-/* Returns true if the operation must end for any of the three reasons, and sets its result. A fault at a step is not an
- * error, because the user has requested it. */
+/* Returns true if the operation must end for any of the three reasons, or because its job has failed, and sets its
+ * result. A fault at a step is not an error, because the user has requested it. */
 bool op_is_interrupted(struct op *o, const struct interruption *at_step);
 
 /* Fails the operation and returns true if a target has crashed, or if op_overtaken() reports it. */

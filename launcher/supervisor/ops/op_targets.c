@@ -5,9 +5,10 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/targets.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -120,7 +121,7 @@ static char *wrong_state_text(struct op *o, const struct server *v, enum supervi
     struct bytes text = {0};
     bytes_printf(&text, "zoo%d %s", v->member->id, supervise_next(v->state, event).why);
     if (event == SUPERVISE_RESUME && !supervise_alive(v->state)) {
-        char *advice = start_order_advice(o, v);
+        char *advice = op_advise_start(o, v);
         bytes_printf(&text, "; %s", advice);
         free(advice);
     } else if (n > 0) {
@@ -171,26 +172,27 @@ void op_signal_targets(struct op *o, enum supervise_event event)
 
     /* The times that the command prints count from the signal. */
     o->since_us = clock_us();
-    targets_each(v, o) {
-        const char *ignored;
-        server_event(v, event, &ignored);
-    }
+    op_submit(o, (struct job){.kind = JOB_SIGNAL, .servers = op_target_set(o), .signal = event}, NULL);
     measure_outage(o, loses_leader);
 }
 
-void op_apply_plan(struct op *o, const struct start_plan *plan)
+void op_start_targets(struct op *o, struct start_request request)
 {
     bool loses_leader = op_targets_leader(o);
     o->since_us = clock_us();
-    start_order_apply(o->supervisor, plan);
+    op_submit_start(o, request);
     measure_outage(o, loses_leader);
 }
 
-void op_plan_restart(struct op *o, struct start_plan *plan)
+void op_change_targets(struct op *o, struct job description, const struct job_steps *steps)
 {
-    plan->policy = START_KEEP_DATA;
-    start_order_plan(o->supervisor, plan);
-    if (!plan->has_data || plan->decision.contested) plan->policy = START_ACCEPT_LOSS;
+    bool loses_leader = op_targets_leader(o);
+    o->since_us = clock_us();
+    description.kind = JOB_CHANGE;
+    description.servers = op_target_set(o);
+    description.signal = SUPERVISE_KILL;
+    op_submit(o, description, steps);
+    measure_outage(o, loses_leader);
 }
 
 /* --- what the engine of a server supports --- */
@@ -247,7 +249,7 @@ struct server *op_next_target(const struct op *o, const struct server *after)
 member_set op_target_set(const struct op *o)
 {
     member_set set = 0;
-    targets_each(v, o) set |= member_bit((int)server_index(v));
+    targets_each(v, o) set |= server_bit(v);
     return set;
 }
 

@@ -25,6 +25,8 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/events.h"
+#include "launcher/history/losses/loss_text.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
@@ -107,7 +109,8 @@ static char *no_quorum_text(const struct supervisor *s)
 static char *missing_text(const struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    char *own = o->verb->missing ? o->verb->missing(o) : NULL;
+    char *own = op_owner_text(o);
+    if (!own && o->verb->missing && o->phase != PHASE_AWAITING_OWNER) own = o->verb->missing(o);
     if (own) return own;
     char *who = not_serving_text(s), *quorum = quorum_is_possible(s) ? NULL : no_quorum_text(s);
     char *text = *who && quorum ? xasprintf("%s; %s", who, quorum) : xstrdup(*who ? who : quorum ? quorum : "");
@@ -123,7 +126,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     struct op *o = arg;
-    if (o->phase != PHASE_WAITING) return;
+    if (o->phase != PHASE_WAITING && o->phase != PHASE_AWAITING_OWNER) return;
     char *missing = missing_text(o);
     client_send(o->client, OBJECT(progress_line, (waiting, missing), (since_us, o->since_us)));
     free(missing);
@@ -135,7 +138,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg);
  * neither. */
 static void op_arm(struct op *o, long timeout_ms)
 {
-    if (!o->verb->done) return;
+    if (!o->verb->done && o->phase != PHASE_AWAITING_OWNER) return;
     if (timeout_ms > 0) arm(o, &o->deadline, on_deadline, timeout_ms, 0);
     arm(o, &o->tick, on_tick, 1000, EV_PERSIST);
 }
@@ -216,10 +219,10 @@ enum miss { MISS_NO_EFFECT, MISS_UNDETECTED, MISS_FAILED };
 
 static void record_miss(struct op *o, enum miss miss, const char *reason)
 {
-    o->supervisor->acting = o;
+    const struct op *former = supervisor_act_for(o->supervisor, o);
     SEND_EVENT(o->supervisor, TRACE_MISSED, clock_us(), NO_SERVER, (reason, reason),
                (undetected, miss == MISS_UNDETECTED), (failed, miss == MISS_FAILED));
-    o->supervisor->acting = NULL;
+    supervisor_act_for(o->supervisor, former);
 }
 
 static const char *keep_advice(struct op *o, enum advice_place place, struct advice advice)
@@ -281,15 +284,44 @@ static json_t *suggested_commands(const struct op *o)
     return commands;
 }
 
-/* Sends the last line and frees the operation. */
+/* Adds the losses during an operation to its result, and fails an operation that promises to keep the data. */
+static void report_losses(struct op *o)
+{
+    json_t *all = losses_since(o->supervisor, o->losses_before), *loss;
+    if (!all) return;
+
+    struct bytes notice = {0};
+    int64_t count = 0;
+    bool is_exact = true;
+    size_t i;
+    bytes_printf(&notice, "%s", FIELD(o->fields, result_line, notice));
+    json_array_foreach(all, i, loss)
+    {
+        bytes_printf(&notice, "warning: %s\n", FIELD(loss, status_loss, text));
+        count += FIELD(loss, status_loss, count);
+        is_exact &= FIELD(loss, status_loss, exact);
+    }
+    FIELDS_SET(o->fields, result_line, (notice, bytes_text(&notice)),
+               (lost_writes, OBJECT(status_losses, (count, count), (exact, is_exact), (losses, all))));
+    bytes_free(&notice);
+
+    if (!o->keeps_data || o->exit_code != EXIT_DONE) return;
+    struct bytes error = {0};
+    loss_put_count(&error, count, is_exact);
+    free(o->error);
+    o->error = bytes_text(&error);
+    o->exit_code = EXIT_FAILED;
+}
+
+/* Sends the last line and ends the operation. */
 static void op_end(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct command_client *c = o->client;
     bool reports = o->verb->flags & VERB_REPORT;
     if (o->phase == PHASE_ASKING_STATUS && !o->exit_code && o->verb->confirm) o->verb->confirm(o);
-    if (!o->refused && (reports || strcmp(o->name, "wait") == 0)) losses_report(o);
-    if (o->caller == CALLER_HAS_LEFT && o->error) record_miss(o, MISS_FAILED, o->error);
+    if (!o->refused && (reports || strcmp(o->name, "wait") == 0)) report_losses(o);
+    if (o->caller == CALLER_HAS_LEFT && o->error) op_record_failure(o, o->error);
 
     /* Released versions fix the order of the keys: a notice precedes the report. */
     json_t *line = OBJECT(result_line, (end, o->name), (exit, o->exit_code), (error, o->error));
@@ -304,6 +336,9 @@ static void op_end(struct op *o)
      * ensemble, which may be deleted before. */
     bool in_passing = c->owner && s->ephemeral;
     if (reports && s->events && !in_passing) events_commit_now(s->events);
+
+    /* After a failed start, `up --foreground` exits, and the servers keep running. */
+    if (o->exit_code && !s->ephemeral) c->keeps_alive = false;
 
     op_drop(o);
     client_send(c, line);
@@ -336,13 +371,18 @@ void op_undetected(struct op *o, const char *reason)
     record_miss(o, MISS_UNDETECTED, reason);
 }
 
+void op_record_failure(struct op *o, const char *reason)
+{
+    record_miss(o, MISS_FAILED, reason);
+}
+
 /* Returns true when the servers have applied the control messages, and the signalled processes have exited. */
 static bool has_begun(const struct op *o)
 {
     targets_each(v, o) {
         if (v->state == SERVER_KILLING || v->state == SERVER_STOPPING || v->state == SERVER_RESTARTING) return false;
     }
-    return messages_answered(o->supervisor);
+    return !o->n_jobs && messages_answered(o->supervisor);
 }
 
 /* Answers a command with --no-wait. The operation gets another connection, because it may have further steps. */
@@ -367,6 +407,7 @@ static void release_caller(struct op *o)
 static void op_request_status(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    op_withdraw(o);
     if (!o->ends_with_status) {
         op_end(o);
         return;
@@ -415,6 +456,14 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
         return;
     }
     char *missing = missing_text(o);
+    if (o->phase == PHASE_AWAITING_OWNER) {
+        /* `up` has no exit code for a refusal. */
+        op_refuse(o, strcmp(o->name, "up") == 0 ? EXIT_TIMEOUT : EXIT_REFUSED,
+                  xasprintf("timeout: %s; try again when it is done", missing));
+        free(missing);
+        return;
+    }
+    free(o->error);
     o->exit_code = EXIT_TIMEOUT;
     o->outcome = OUTCOME_TIMEOUT;
     op_fail_with_hint(o, xasprintf("timeout: %s", missing));
@@ -435,8 +484,6 @@ static bool check_cluster(struct op *o)
 {
     const struct supervisor *s = o->supervisor;
     bool is_always_allowed = o->verb->flags & VERB_ALWAYS;
-    if (s->resetting && !is_always_allowed)
-        return op_refuse(o, EXIT_REFUSED, xstrdup("a reset is in progress; try again when it is done"));
     if (s->ending && !is_always_allowed)
         return op_refuse(o, strcmp(o->name, "up") == 0 ? EXIT_FAILED : EXIT_REFUSED,
                          xstrdup("the cluster is stopping"));
@@ -445,14 +492,45 @@ static bool check_cluster(struct op *o)
     return true;
 }
 
-/* Calls `begin`. The events that it causes get the id of the operation. Returns false if the operation has ended. */
-static bool call_begin(struct op *o, const json_t *request)
+/* Ends the turn that the operation has waited for, after the call that has used it. */
+static void end_turn(struct op *o)
+{
+    if (o->turn && !o->has_new_turn) job_withdraw(o->turn);
+}
+
+/* Calls `begin`, unless a reset is in progress. The events that it causes name the operation. Returns false if the
+ * operation has ended. */
+static bool call_begin(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    s->acting = o;
-    bool waits = o->verb->begin(o, request);
-    s->acting = NULL;
-    return waits;
+    o->phase = PHASE_WAITING;
+    o->has_new_turn = false;
+    if (o->request && !check_cluster(o)) return false;
+
+    supervisor_act_for(s, o);
+    bool may_begin = (o->verb->flags & VERB_ALWAYS) || op_claim(o, 0, SCOPE_SERVERS);
+    bool waits = !may_begin || o->verb->begin(o, o->request);
+    supervisor_act_for(s, NULL);
+    if (!waits) return false;
+
+    /* `done` must be called once even if no event follows. */
+    end_turn(o);
+    supervisor_end_iteration_soon(s);
+    if (o->has_new_turn)
+        o->phase = PHASE_AWAITING_OWNER;
+    else if (o->request && !(o->verb->flags & VERB_REVERTS))
+        ending_plan(o, FIELD(o->request, any_request, for_ms), "");
+    return true;
+}
+
+/* The operation is not the cause of what has happened during its wait. */
+static void begin_again(struct op *o)
+{
+    memset(o->target, 0, sizeof o->target);
+    o->unavailable_before_us = o->supervisor->unavailable_us;
+    losses_judge_if_due(o->supervisor);
+    o->losses_before = losses_count(o->supervisor);
+    call_begin(o);
 }
 
 /* Returns true for the commands that promise to keep the data. `heal --armed` ends a test, which may intend a loss. */
@@ -486,12 +564,8 @@ void op_begin(struct command_client *c, const json_t *request)
     op_assign_to_test(o, request);
     o->keeps_data = keeps_data(name, request);
     if (o->fault && o->fault->verb.blocks && FIELD(request, any_request, no_wait)) o->caller = CALLER_WILL_LEAVE;
-    if (!check_cluster(o) || !call_begin(o, request)) return;
-
-    /* `done` must be called once even if no event follows. */
-    if (!(verb->flags & VERB_REVERTS)) ending_plan(o, FIELD(request, any_request, for_ms), "");
-    op_arm(o, (long)FIELD_OR(request, any_request, timeout_ms, TIMEOUT_MS));
-    supervisor_end_iteration_soon(o->supervisor);
+    o->request = json_incref((json_t *)request);
+    if (call_begin(o)) op_arm(o, (long)FIELD_OR(request, any_request, timeout_ms, TIMEOUT_MS));
 }
 
 void op_begin_boot(struct command_client *c, const struct supervisor_options *options)
@@ -499,22 +573,26 @@ void op_begin_boot(struct command_client *c, const struct supervisor_options *op
     const struct op_type *verb = c->of->cluster->attached ? &op_boot_attached : &op_boot;
     if (options->no_start) verb = &op_boot_no_start;
     struct op *o = op_new(c, verb->name, verb);
-    o->keeps_data = true;
-    if (call_begin(o, NULL)) op_arm(o, options->timeout_ms > 0 ? options->timeout_ms : TIMEOUT_MS);
+    o->keeps_data = c->of->booting = true;
+    c->keeps_alive = options->ephemeral || options->foreground;
+    if (call_begin(o)) op_arm(o, options->timeout_ms > 0 ? options->timeout_ms : TIMEOUT_MS);
 }
 
-void op_drop(struct op *o)
+/* Frees as much of an operation without a caller as the core allows. */
+static void op_sweep(struct op *o)
 {
-    struct event *events[] = {o->deadline, o->tick, o->again};
-    for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
-        if (events[i]) event_free(events[i]);
-    }
-    if (o->verb->drop) o->verb->drop(o);
-    o->client->op = NULL;
+    struct supervisor *s = o->supervisor;
+    if (o->n_jobs) return;
+    if (o->phase == PHASE_FINISHING_JOB && o->verb->drop) o->verb->drop(o);
+    o->phase = PHASE_ENDED;
+    if (lifecycle_mentions(&s->lifecycle, o)) return;
+
+    if (s->acting == o) supervisor_act_for(s, NULL);
     list_remove(&o->link);
     free(o->error);
     free(o->note);
     json_decref(o->fields);
+    json_decref(o->request);
     free(o->hint);
     for (size_t i = 0; i < o->n_advice; i++) advice_free(&o->advice[i].advice);
     free(o->advice);
@@ -524,30 +602,21 @@ void op_drop(struct op *o)
     free(o);
 }
 
-void ops_sign(const struct supervisor *s, json_t *event)
+void op_drop(struct op *o)
 {
-    if (!s->acting) return;
-    FIELD_SET(event, any_event, op, s->acting->serial);
-    FIELD_SET(event, any_event, verb, s->acting->name);
-    if (s->acting->line && *s->acting->line) FIELD_SET(event, any_event, command, s->acting->line);
-    if (s->acting->test) FIELD_SET(event, any_event, test, s->acting->test);
-}
-
-void ops_on_event(struct supervisor *s, const struct event_line *event)
-{
-    list_each(l, &s->ops) {
-        struct op *o = list_entry(l, struct op, link);
-        if (o->verb->on_event) o->verb->on_event(o, event);
+    struct event **events[] = {&o->deadline, &o->tick, &o->again};
+    for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
+        if (*events[i]) event_free(*events[i]);
+        *events[i] = NULL;
     }
-}
-
-void ops_on_answer(struct supervisor *s, const json_t *answer)
-{
-    at_request_take_answer(s, answer);
-    list_each(l, &s->ops) {
-        struct op *o = list_entry(l, struct op, link);
-        (o->verb->on_answer ? o->verb->on_answer : op_on_answer)(o, answer);
-    }
+    if (o->client->owner) o->supervisor->booting = false;
+    o->client->op = NULL;
+    o->client = NULL;
+    o->phase = PHASE_FINISHING_JOB;
+    list_remove(&o->link);
+    list_append(&o->supervisor->former_ops, &o->link);
+    op_withdraw(o);
+    op_sweep(o);
 }
 
 /* The result of an operation depends on the check of a target's files, and the operation may change these files. */
@@ -559,16 +628,33 @@ static bool awaits_check(const struct op *o)
     return false;
 }
 
+/* Returns true if the operation is complete. The events that `done` causes name the operation. */
+static bool call_done(struct op *o)
+{
+    if (!o->verb->done || o->n_jobs || op_awaits_owner(o) || awaits_check(o)) return false;
+
+    o->has_new_turn = false;
+    supervisor_act_for(o->supervisor, o);
+    bool is_done = o->verb->done(o);
+    supervisor_act_for(o->supervisor, NULL);
+    end_turn(o);
+    return is_done;
+}
+
 void ops_end_iteration(struct supervisor *s)
 {
+    list_each_safe(l, &s->former_ops) op_sweep(list_entry(l, struct op, link));
+    endings_end_iteration(s);
     list_each_safe(l, &s->ops) {
         struct op *o = list_entry(l, struct op, link);
         make_current(o->client);
-        if (o->phase == PHASE_ASKING_STATUS) {
+        if (o->phase == PHASE_AWAITING_OWNER) {
+            if (!op_awaits_owner(o)) begin_again(o);
+        } else if (o->phase == PHASE_ASKING_STATUS) {
             if (status_answered(o)) op_end(o);
         } else if (o->phase == PHASE_CLOSING_PROBE) {
             if (!s->probe_is_closing) op_request_status(o);
-        } else if (o->verb->done && !awaits_check(o) && o->verb->done(o)) {
+        } else if (call_done(o)) {
             op_complete(o);
         } else if (o->caller == CALLER_WILL_LEAVE && has_begun(o)) {
             release_caller(o);

@@ -1,7 +1,9 @@
 /* Operations: the requests of commands while they are executed.
  *
  * The supervisor has one thread, so an operation never blocks. ops.c calls its `begin` once, and then its `done` at the
- * end of each loop iteration. When `done` returns true, ops.c sends the result. ops_kill.c is the example to read. */
+ * end of each loop iteration. When `done` returns true, ops.c sends the result. ops_kill.c is the example to read.
+ *
+ * An operation stops, changes and starts servers only through jobs (op_jobs.h). */
 #ifndef LAUNCHER_OPS_H
 #define LAUNCHER_OPS_H
 
@@ -12,9 +14,14 @@
 
 /* The phases that all operations pass. */
 enum op_phase {
-    PHASE_WAITING,       /* `done` has not returned true yet */
-    PHASE_CLOSING_PROBE, /* the session of the test write still exists */
-    PHASE_ASKING_STATUS, /* the servers have been asked for the status in the last line */
+    PHASE_WAITING,        /* `done` has not returned true yet */
+    PHASE_AWAITING_OWNER, /* `begin` is called again when another command has finished */
+    PHASE_CLOSING_PROBE,  /* the session of the test write still exists */
+    PHASE_ASKING_STATUS,  /* the servers have been asked for the status in the last line */
+
+    /* The operation has no caller any more. */
+    PHASE_FINISHING_JOB, /* a job must complete */
+    PHASE_ENDED,         /* a later event can still name its command */
 };
 
 /* The receiver of an operation's result. */
@@ -45,6 +52,13 @@ struct op {
     struct event *deadline, *tick, *again;
     bool ends_with_status; /* VERB_STATUS, except for the boot of a temporary ensemble */
     int64_t status_id;
+    json_t *request; /* NULL for a boot */
+    /* The state of op_jobs.c. */
+    size_t n_jobs;       /* that have not ended */
+    struct job *hold;    /* reserves its scope, or NULL */
+    struct job *turn;    /* waits for an owner, and then reserves the servers for one call of `begin` or `done` */
+    bool has_new_turn;   /* op_claim() has returned false during this call */
+    bool has_failed;     /* a job has failed, or another command has ended a job or the hold */
     /* The answers to its control messages. */
     struct {
         int64_t first, last; /* ids of the messages */
@@ -70,7 +84,7 @@ enum {
     VERB_STATUS = 1,    /* the last line has the status of the servers, requested at the end */
     VERB_QUIET = 2,     /* the command receives no events */
     VERB_REPORT = 4,    /* the last line has targets, outcome and the length of the outage */
-    VERB_ALWAYS = 8,    /* allowed during a reset */
+    VERB_ALWAYS = 8,    /* it never waits for a reset, and is allowed while the cluster stops */
     VERB_FOREIGN = 16,  /* read-only: allowed for an attached ensemble */
     VERB_INJECTS = 32,  /* its state is a struct injecting (ops_inject.h) */
     VERB_CHANGES = 64,  /* its state is a struct changing (ops_members.h) */
@@ -118,18 +132,14 @@ extern const struct op_type *const op_tables[]; /* terminated by NULL; generated
 
 /* --- for the event loop --- */
 
+extern const struct supervisor_hooks op_hooks;
+
 /* Starts the operation that a command requests. */
 void op_begin(struct command_client *c, const json_t *request);
 /* Starts the boot for the command that started the supervisor. */
 void op_begin_boot(struct command_client *c, const struct supervisor_options *options);
-/* Adds the id and the verb of the operation being started, if any, to an event. */
-void ops_sign(const struct supervisor *s, json_t *event);
-/* Frees the operation without sending anything. */
+/* Ends the operation without sending anything. */
 void op_drop(struct op *o);
-/* Passes the answer to a control message to the operations. */
-void ops_on_answer(struct supervisor *s, const json_t *answer);
-/* Passes an event to the operations. */
-void ops_on_event(struct supervisor *s, const struct event_line *event);
 /* Ends the operations whose conditions hold. */
 void ops_end_iteration(struct supervisor *s);
 /* Whether an operation is about to send its last line. */
@@ -179,10 +189,16 @@ json_t *cut_links(const struct supervisor *s);
 void op_headline(struct op *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Does the same for a fault that follows one client. sessions: an array with its sessions, which is borrowed. */
 void op_headline_of_client(struct op *o, const char *text, json_t *sessions);
+/* Records and sends a line about a step that the operation has just taken for one server, or for all its targets if v
+ * is NULL. Frees the text. */
+void op_report_step(struct op *o, const struct server *v, char *text);
 /* Records that the fault has had no effect, and makes the command print a warning. reason: why it has had none. */
 void op_missed(struct op *o, const char *reason);
 /* Does the same for a fault that has ended before any server detected it. */
 void op_undetected(struct op *o, const char *reason);
+
+/* Records that the operation has failed after its caller has left. */
+void op_record_failure(struct op *o, const char *reason);
 
 /* --- op_targets.c: a function that selects or checks targets returns false if it has refused the request --- */
 
@@ -198,11 +214,11 @@ bool op_begin_running(struct op *o, const json_t *request);
 bool op_choose_for_signal(struct op *o, const json_t *request, enum supervise_event event);
 /* Applies the event to each target whose state allows it. Starts to measure an outage if this causes one. */
 void op_signal_targets(struct op *o, enum supervise_event event);
-/* Does the same for the start of servers (start_order.h). */
-struct start_plan;
-void op_apply_plan(struct op *o, const struct start_plan *plan);
-/* Sets the policy of a plan for `restart`, and its results. The user gives up the data of servers that stay away. */
-void op_plan_restart(struct op *o, struct start_plan *plan);
+/* Does the same for the start of servers. */
+void op_start_targets(struct op *o, struct start_request request);
+/* Does the same for a JOB_CHANGE that kills the targets. The operation must have claimed them (op_jobs.h). */
+struct job_steps;
+void op_change_targets(struct op *o, struct job description, const struct job_steps *steps);
 
 /* Checks that the engines of these servers, given by index, have the ability. For a fault of links, it also checks the
  * servers at their other ends. */
@@ -238,6 +254,8 @@ char *op_targets_text(const struct op *o);
 void ending_plan(struct op *o, int64_t lasts_ms, const char *client);
 /* A new process ends the faults of the previous one, so this cancels their reversion. */
 void endings_server_starts(const struct server *v);
+/* Reverts the faults whose time has passed while another command owned their servers. */
+void endings_end_iteration(struct supervisor *s);
 /* Returns a new array with a struct status_ending for each fault of a server that waits for its reversion. */
 json_t *endings_json(struct supervisor *s);
 
@@ -276,11 +294,6 @@ void usage_clear(struct supervisor *s);
 
 /* Writes the names and the present addresses of the servers, if the cluster has host names and they have changed. */
 void hostnames_publish(struct supervisor *s);
-
-/* --- ops_rolling.c --- */
-
-/* Returns true while a `restart` stops and changes servers. */
-bool ops_are_rolling(const struct supervisor *s);
 
 /* --- ops_traffic.c --- */
 

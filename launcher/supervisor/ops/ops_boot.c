@@ -6,7 +6,9 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_inject.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
@@ -28,10 +30,10 @@ void op_start_all(struct op *o)
     usage_clear(s);
     for (size_t i = 0; i < s->n; i++) o->target[i] = true;
 
-    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true};
-    start_order_plan(s, &plan);
-    if (!s->cluster->attached) first_leader_begin(s, plan.decision.winners);
-    start_order_apply(s, &plan);
+    struct start_request start = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true};
+    const struct start_preview preview = start_order_preview(s, &start);
+    if (!s->cluster->attached) first_leader_begin(s, preview.decision.winners);
+    op_submit_start(o, start);
     forks_end(s);
 }
 
@@ -65,7 +67,7 @@ static enum boot_phase phase_now(struct op *o)
 
     bool accepts_writes = has_leader(s) && !outage_ends_soon(s);
     bool is_ready = accepts_writes && all_running_serve(s) && op_settled(o);
-    bool has_failure = op_any_target_is(o, SERVER_CRASHED) || (op_target_set(o) & s->start_order.refused);
+    bool has_failure = op_any_target_is(o, SERVER_CRASHED) || (op_target_set(o) & s->lifecycle.refused);
     if (!has_failure) return is_ready ? BOOT_SERVING : BOOT_STARTING;
 
     /* The report must show the final state. The others may still elect a leader, or exit for the same reason. */
@@ -100,9 +102,11 @@ static void drop_rejected_settings(struct op *o)
 bool op_boot_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    if (o->error) return true;
+
     enum boot_phase phase = phase_now(o);
     if (phase == BOOT_STARTING) return op_finds_excluded(o);
-    if (phase == BOOT_FAILED && op_targets_failed(o)) start_order_offer_choice(o);
+    if (phase == BOOT_FAILED && op_targets_failed(o)) op_offer_choice(o);
 
     /* Servers can serve without their Kerberos KDC, but no client could then log in. */
     if (!o->error) o->error = kdc_problem(s);

@@ -6,10 +6,10 @@
 #include "conf/conf.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
-#include "launcher/supervisor/ops/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/certificates.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 
@@ -80,13 +80,6 @@ static void put_checking(struct op *o, enum certificate_use use)
 }
 
 /* --- control messages: they name a file --- */
-
-enum certificate_fault certificate_of(const struct server *v, enum certificate_use use)
-{
-    static const char *const fields[] = {
-        [CERTIFICATE_FOR_CLIENTS] = "certificate", [CERTIFICATE_FOR_SERVERS] = "quorum_certificate"};
-    return certificate_fault_named(field_string(v->of->faults.faults[v - v->of->servers], fields[use]));
-}
 
 /* Returns the message, and records that the server gets it. */
 static json_t *message_for(struct server *v, enum certificate_use use)

@@ -294,9 +294,7 @@ static void inject(struct op *o)
     o->note = note_text(f, chosen);
     op_inject(o, f->request);
     fault_headline(&headline, o->fault, who, f->request);
-    o->supervisor->acting = o;
     op_headline_of_client(o, bytes_text(&headline), sessions);
-    o->supervisor->acting = NULL;
     o->messages.first = o->supervisor->message_id + 1;
     faults_apply(o->supervisor);
     if (o->fault->act && !FIELD(f->request, drop_clients_request, cut)) reset_connections(o, chosen);

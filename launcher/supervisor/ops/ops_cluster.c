@@ -147,10 +147,7 @@ static bool begin_down(struct op *o, const json_t *request)
 
 static bool down_done(struct op *o)
 {
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        if (supervise_alive(o->supervisor->servers[i].state)) return false;
-    }
-    return true;
+    return lifecycle_has_ended(&o->supervisor->lifecycle);
 }
 
 /* --- wait --- */

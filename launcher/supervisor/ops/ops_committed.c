@@ -72,8 +72,8 @@ static bool collect_answer(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct committed_reading *r = reading(o);
-    struct server *leader = s->resetting ? NULL : leader_now(s);
-    bool is_outside = !leader && !s->resetting && has_leader(s);
+    struct server *leader = leader_now(s);
+    bool is_outside = !leader && has_leader(s);
     if (is_outside || (leader && !has_channel(leader))) return true;
     if (!leader && !r->waits) {
         o->exit_code = EXIT_FAILED;

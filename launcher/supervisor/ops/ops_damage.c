@@ -8,20 +8,14 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_restart.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 
-enum damage_phase {
-    KILLING,  /* a target may still write to its files */
-    STARTING, /* the files are damaged, and the killed targets have been started */
-};
-
 struct damaging {
-    enum damage_phase phase;
     enum store_part part;
     bool cuts;
     member_set killed;
@@ -38,7 +32,66 @@ struct damaged_file {
     const char *file;
 };
 
-/* --- check and kill --- */
+/* The result of the job's child process. */
+struct damage_work {
+    json_t *files; /* a struct damaged_file for each target before the first failure */
+    const char *error;
+};
+
+/* --- the job --- */
+
+/* The supervisor still needs the intact logs for its account of the last writes. */
+static bool read_intact(void *arg, char **why)
+{
+    (void)why;
+    struct op *o = arg;
+    targets_each(v, o) {
+        unfinished_read(v);
+        losses_before_deletion(v);
+        data_health_clear(v);
+    }
+    return true;
+}
+
+static json_t *damage_files(const void *arg, char **why)
+{
+    const struct op *o = arg;
+    const struct damaging *d = o->state;
+    json_t *files = json_array();
+    targets_each(v, o) {
+        struct damage_site site;
+        if (!damage_inflict(v->member, d->part, d->cuts, &site, why)) break;
+        json_array_append_new(files,
+                              OBJECT(damaged_file, (id, v->member->id), (file, site.path), (offset, site.offset)));
+    }
+    return OBJECT(damage_work, (files, files), (error, *why));
+}
+
+static bool take_damage(void *arg, const json_t *result, char **why)
+{
+    struct op *o = arg;
+    const struct damaging *d = o->state;
+    const json_t *files = FIELD(result, damage_work, files);
+    FIELD_SET(o->fields, damage_result, damaged, json_deep_copy(files));
+
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        const json_t *file = json_array_get(files, i);
+        const char *path = FIELD(file, damaged_file, file);
+        struct server *v = server_by_id(o->supervisor, FIELD(file, damaged_file, id));
+        if (d->part == STORE_PART_LOG) losses_after_deletion(v);
+        op_report_step(o, v,
+                       d->cuts ? xasprintf("cut %s to %" PRId64 " bytes", path, FIELD(file, damaged_file, offset))
+                               : xasprintf("flipped one bit in %s", path));
+
+        /* No start will report the damage of a server that stays down. */
+        if (!(d->killed & server_bit(v))) data_health_check(v);
+    }
+
+    if (*FIELD(result, damage_work, error)) *why = xstrdup(FIELD(result, damage_work, error));
+    return !*why;
+}
+
+/* --- check and submit --- */
 
 /* Returns why the file of this server cannot be damaged, or NULL. The caller frees the text. */
 static char *refusal_text(struct op *o, const struct server *v, enum store_part part)
@@ -66,56 +119,16 @@ static bool begin(struct op *o, const json_t *request)
     d->cuts = FIELD(request, damage_request, cut);
 
     if (!op_begin_targets(o, request)) return false;
+    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
     targets_each(v, o) {
         char *refusal = refusal_text(o, v, d->part);
         if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
-        if (!supervise_down(v->state)) d->killed |= member_bit((int)server_index(v));
+        if (!supervise_down(v->state)) d->killed |= server_bit(v);
     }
 
-    op_signal_targets(o, SUPERVISE_KILL);
+    const struct job job = {.start = {.start = d->killed, .policy = START_ACCEPT_LOSS}, .starts_after_failure = true};
+    op_change_targets(o, job, &(struct job_steps){.act = read_intact, .run = damage_files, .take = take_damage});
     return true;
-}
-
-/* --- damage and start --- */
-
-/* Damages the file of a stopped server, and adds it to `files`. Sets o->error on failure. */
-static void damage_server(struct op *o, struct server *v, json_t *files)
-{
-    /* The supervisor still needs the intact log for its account of the last writes. */
-    unfinished_read(v);
-    losses_before_deletion(v);
-    data_health_clear(v);
-
-    const struct damaging *d = o->state;
-    struct damage_site site;
-    if (damage_inflict(v->member, d->part, d->cuts, &site, &o->error)) {
-        if (d->part == STORE_PART_LOG) losses_after_deletion(v);
-        json_array_append_new(files,
-                              OBJECT(damaged_file, (id, v->member->id), (file, site.path), (offset, site.offset)));
-        op_report_step(o, v,
-                       d->cuts ? xasprintf("cut %s to %" PRId64 " bytes", site.path, site.offset)
-                               : xasprintf("flipped one bit in %s", site.path));
-    }
-    free(site.path);
-
-    /* No start will report the damage of a server that stays down. */
-    if (!(d->killed & member_bit((int)server_index(v)))) data_health_check(v);
-}
-
-/* The killed servers start even after a failure. */
-static void damage_and_start(struct op *o)
-{
-    json_t *files = json_array();
-    targets_each(v, o) {
-        if (!o->error) damage_server(o, v, files);
-    }
-    FIELD_SET(o->fields, damage_result, damaged, files);
-    if (o->error) o->exit_code = EXIT_FAILED;
-
-    const struct damaging *d = o->state;
-    o->supervisor->acting = o;
-    if (d->killed) start_order_run(o->supervisor, d->killed, START_ACCEPT_LOSS);
-    o->supervisor->acting = NULL;
 }
 
 /* --- wait and report --- */
@@ -181,16 +194,7 @@ static void report(struct op *o)
 
 static bool done(struct op *o)
 {
-    struct damaging *d = o->state;
-    if (d->phase == KILLING) {
-        targets_each(v, o) {
-            if (supervise_alive(v->state)) return false;
-        }
-        damage_and_start(o);
-        d->phase = STARTING;
-        return o->error != NULL;
-    }
-
+    if (o->error) return true;
     if (!have_settled(o)) return false;
     if (!o->note) report(o);
     return true;

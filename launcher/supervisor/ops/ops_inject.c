@@ -11,7 +11,9 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/data_health.h"
@@ -117,7 +119,7 @@ bool op_begin_fault(struct op *o, const json_t *request)
 static void revive(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    struct start_plan plan = {.policy = START_KEEP_DATA};
+    struct start_request plan = {.policy = START_KEEP_DATA};
     for (size_t i = 0; i < s->n; i++) {
         if (!injecting(o)->revives[i] || !server_disk_failed(&s->servers[i])) continue;
         injecting(o)->revives[i] = false;
@@ -128,13 +130,13 @@ static void revive(struct op *o)
     /* A resumed server can fail before it receives the repair. The targets that needed its data then stayed down. */
     targets_each(v, o) {
         if (injecting(o)->returns && v->state == SERVER_DOWN && !server_is_damaged(v))
-            plan.start |= s->start_order.refused & member_bit((int)server_index(v));
+            plan.start |= s->lifecycle.refused & server_bit(v);
     }
 
     /* A server that the rule refuses stays crashed. `heal --all` then starts it together with the complete voters. */
-    start_order_plan(s, &plan);
-    plan.start &= ~plan.decision.refuse;
-    start_order_apply(s, &plan);
+    const member_set refused = start_order_preview(s, &plan).decision.refuse;
+    plan.start &= ~refused;
+    op_submit_start(o, plan);
 }
 
 bool ops_will_revive(const struct supervisor *s)
@@ -166,6 +168,7 @@ bool op_fault_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     revive(o);
+    if (o->n_jobs || o->has_failed) return o->has_failed;
     if (!messages_answered(s)) return false;
     if (injecting(o)->repairs && quorum_is_possible(s) && (!targets_serve(o) || outage_ends_soon(s))) return false;
     for (size_t i = 0; i < s->n && o->error; i++)
@@ -245,11 +248,9 @@ static bool choose_returning(struct op *o, bool all)
 {
     struct supervisor *s = o->supervisor;
     bool away[MEMBERS_MOST] = {false};
-    if (ops_are_rolling(s)) return false; /* that command starts its servers itself */
     for (size_t i = 0; i < s->n; i++) away[i] = (all || o->target[i]) && is_away(&s->servers[i]);
     if (!memchr(away, true, s->n)) return false;
 
-    injecting(o)->returns = true;
     memcpy(o->target, away, sizeof o->target);
     return true;
 }
@@ -265,23 +266,24 @@ static bool has_damaged(const struct op *o, bool all)
  * the refused servers only stay down, and op_repair_damaged() reports the choice. */
 static bool return_servers(struct op *o)
 {
-    struct start_plan plan = {.policy = START_KEEP_DATA};
+    struct start_request plan = {.policy = START_KEEP_DATA};
     targets_each(v, o) {
         if (v->state == SERVER_PAUSED)
-            plan.resume |= member_bit((int)server_index(v));
+            plan.resume |= server_bit(v);
         else if (!server_is_damaged(v))
-            plan.start |= member_bit((int)server_index(v));
+            plan.start |= server_bit(v);
     }
+    if (!op_claim(o, op_target_set(o) & ~plan.resume, SCOPE_SERVERS)) return true;
 
-    start_order_plan(o->supervisor, &plan);
-    char *refusal = has_damaged(o, false) ? NULL : start_order_refusal(o, &plan);
+    injecting(o)->returns = true;
+    char *refusal = has_damaged(o, false) ? NULL : op_start_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
     char *who = op_targets_text(o);
     op_headline(o, "healing: %s", who);
     free(who);
 
-    start_order_apply(o->supervisor, &plan);
+    op_submit_start(o, plan);
     return true;
 }
 
@@ -310,12 +312,17 @@ static bool begin_heal(struct op *o, const json_t *request)
 
     /* A script may remove a network fault while a server is down on purpose. So without --all, processes come back only
      * if the command would otherwise do nothing, or if a damaged server needs their data. */
+    any |= injecting(o)->has_healed;
+    injecting(o)->has_healed = any;
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
     may_return |= FIELD(request, heal_request, processes) && has_damaged(o, all);
     bool returns = may_return && choose_returning(o, all);
-    if (!returns && !any) refuse_whole(o, who);
+
+    /* The owner for which the command has waited may have started the servers. They must still serve. */
+    bool has_effect = any || o->turn;
+    if (!returns && !has_effect) refuse_whole(o, who);
     free(who);
-    return returns ? return_servers(o) : any;
+    return returns ? return_servers(o) : has_effect;
 }
 
 bool op_settled(struct op *o)
@@ -344,6 +351,7 @@ static bool heal_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     revive(o);
+    if (o->n_jobs || o->has_failed) return o->has_failed;
     if (injecting(o)->returns && !op_repair_damaged(o, &injecting(o)->moved)) return false;
     if (injecting(o)->returns && op_targets_failed(o)) return true;
     if (injecting(o)->returns && !op_targets_reported(o)) return false;

@@ -11,6 +11,7 @@ struct injecting {
     int64_t epoch;              /* of the leader that the fault separates from its quorum, or 0 */
     bool repairs;               /* the request removes a fault that ends servers */
     bool revives[MEMBERS_MOST]; /* restart it if it exited because of its disk */
+    bool has_healed;            /* `heal` has removed a fault, possibly before it waited for an owner */
     bool returns;               /* `heal` has started or resumed its targets */
     member_set moved;           /* `heal` has moved their damaged data */
 };

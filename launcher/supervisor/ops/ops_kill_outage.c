@@ -85,13 +85,6 @@ static bool begin(struct op *o, const json_t *request)
         if (!o->target[i]) block_votes(o, i);
     faults_apply(s);
     outage->phase = CUTTING_LINKS;
-
-    struct bytes headline = {0};
-    op_put_targets(&headline, o);
-    bytes_printf(&headline, " killed, and no leader is elected for ");
-    put_duration(&headline, outage->length_us);
-    op_headline(o, "%s", bytes_text(&headline));
-    bytes_free(&headline);
     return true;
 }
 
@@ -100,9 +93,14 @@ static void kill_after_cut(struct op *o, struct planned_outage *outage)
     struct supervisor *s = o->supervisor;
     if (!messages_answered(s)) return;
 
-    s->acting = o;
+    struct bytes headline = {0};
+    op_put_targets(&headline, o);
+    bytes_printf(&headline, " killed, and no leader is elected for ");
+    put_duration(&headline, outage->length_us);
+    op_headline(o, "%s", bytes_text(&headline));
+    bytes_free(&headline);
+
     op_signal_targets(o, outage->event);
-    s->acting = NULL;
     outage->phase = LEADERLESS;
 }
 

@@ -6,26 +6,39 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_restart.h"
 #include "launcher/supervisor/process/losses.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
 
-enum loss_phase {
-    KILLING,   /* a target may still write to its files */
-    REJOINING, /* the data are deleted, and the targets have been started */
-};
+/* --- the job --- */
 
-struct data_loss {
-    enum loss_phase phase;
-    struct interruption at_step;
-};
+static bool delete_data(void *arg, char **why)
+{
+    struct op *o = arg;
+    targets_each(v, o) {
+        losses_before_deletion(v);
+        struct failure f = failure_new();
+        bool is_deleted = member_drop_data(o->supervisor->cluster, v->member, &f);
+        losses_after_deletion(v);
+        if (is_deleted && write_folders(v->member, &f)) continue;
+
+        *why = failure_take_message(&f);
+        return false;
+    }
+
+    char *names = op_targets_text(o);
+    op_report_step(o, NULL, xasprintf("data deleted: %s", names));
+    free(names);
+    return true;
+}
 
 static bool begin(struct op *o, const json_t *request)
 {
     if (!op_begin_targets(o, request)) return false;
+    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
 
     /* A folder elsewhere may belong to a real installation. */
     targets_each(v, o) {
@@ -41,34 +54,20 @@ static bool begin(struct op *o, const json_t *request)
     }
 
     char *names = op_targets_text(o);
-    op_headline(o, "data deleted: %s", names);
+    op_headline(o, "deleting data: %s", names);
     free(names);
     targets_each(v, o) losses_expect_deletion(v);
-    op_signal_targets(o, SUPERVISE_KILL);
+
+    const struct start_request start = {.start = op_target_set(o), .policy = START_ACCEPT_LOSS};
+    op_change_targets(o, (struct job){.start = start}, &(struct job_steps){.act = delete_data});
     return true;
 }
+
+/* --- wait for the service, and report --- */
 
 static void on_event(struct op *o, const struct event_line *event)
 {
-    struct data_loss *loss = o->state;
-    interruption_take_event(&loss->at_step, o, event);
-}
-
-/* Deletes the data of the targets, which are down, and starts them. Returns false with o->error. */
-static bool start_empty(struct op *o)
-{
-    targets_each(v, o) {
-        losses_before_deletion(v);
-        struct failure f = failure_new();
-        bool is_deleted = member_drop_data(o->supervisor->cluster, v->member, &f);
-        losses_after_deletion(v);
-        if (is_deleted && write_folders(v->member, &f)) continue;
-
-        o->error = failure_take_message(&f);
-        return false;
-    }
-    start_order_run(o->supervisor, op_target_set(o), START_ACCEPT_LOSS);
-    return true;
+    interruption_take_event(o->state, o, event);
 }
 
 /* Returns "zoo2 serves again after 71 ms", which the caller frees. */
@@ -89,25 +88,13 @@ static char *report_text(const struct op *o)
 
 static bool done(struct op *o)
 {
-    struct data_loss *loss = o->state;
-    if (loss->phase == KILLING) {
-        targets_each(v, o) {
-            if (supervise_alive(v->state)) return false;
-        }
-        if (!start_empty(o)) {
-            o->exit_code = EXIT_FAILED;
-            return true;
-        }
-        loss->phase = REJOINING;
-    }
-
-    if (op_is_interrupted(o, &loss->at_step)) return true;
+    if (op_is_interrupted(o, o->state)) return true;
     if (!restart_await_service(o)) return false;
     o->note = report_text(o);
     return true;
 }
 
 const struct op_type lose_data_ops[] = {
-    {"lose-data", begin, done, .flags = VERB_REPORT, .state_size = sizeof(struct data_loss), .on_event = on_event},
+    {"lose-data", begin, done, .flags = VERB_REPORT, .state_size = sizeof(struct interruption), .on_event = on_event},
     {0},
 };

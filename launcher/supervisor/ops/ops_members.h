@@ -12,7 +12,7 @@ struct changing {
     bool starts_last;      /* the new server has not started yet, and waits for the restarts of the others */
     struct server *moving; /* the server being stopped, started or restarted */
     size_t total;          /* how many servers need the new list */
-    struct quorum before;  /* of the previous list */
+    char *headline;        /* of that step, until its job begins */
     /* If members change without restarts: the leader that was asked, its epoch, and when to ask again. */
     const struct server *asked;
     int64_t asked_epoch, again_us;
@@ -22,25 +22,25 @@ struct changing {
 /* The fields of an op_type with this state. */
 #define OP_CHANGING(more_flags)                                                                                        \
     .flags = VERB_REPORT | VERB_CHANGES | (more_flags), .state_size = sizeof(struct changing),                         \
-    .on_answer = op_reconfig_on_answer
+    .on_answer = op_reconfig_on_answer, .drop = op_change_drop
 
 /* Returns the state of an operation with VERB_CHANGES. */
 struct changing *changing(const struct op *o);
 
 /* --- ops_members.c: add, remove --- */
 
-/* Whether a change was interrupted, so that a server still has a previous list; `up` completes it. */
-bool op_change_is_pending(const struct supervisor *s);
+/* Returns true if a server still has a previous list. If no other command has SCOPE_MEMBERS, the change was
+ * interrupted, and `up` completes it. */
+bool members_are_changing(const struct supervisor *s);
 void op_begin_finish(struct op *o);
 bool op_change_done(struct op *o);
 /* Fails the operation if the process of this server has exited. */
 bool op_change_crashed(struct op *o, const struct server *v);
-/* Stops and removes the leaving server. False until that is done, or with an exit code on failure. */
+/* Stops and removes the leaving server. Returns false until that is done. */
 bool op_change_leave(struct op *o);
 /* Reports the completed change. Returns true. */
 bool op_change_ends(struct op *o);
-/* The quorum according to the list of members that this server has: until it restarts, the one before a change. */
-const struct quorum *quorum_seen_by(const struct server *v);
+void op_change_drop(struct op *o);
 
 /* --- ops_reconfig.c: add and remove without restarts --- */
 

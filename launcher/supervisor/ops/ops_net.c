@@ -16,6 +16,7 @@
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
+#include "os/clock.h"
 
 json_t *cut_links(const struct supervisor *s)
 {
@@ -54,6 +55,15 @@ void op_headline(struct op *o, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     op_headline_of_client(o, text, NULL);
+}
+
+void op_report_step(struct op *o, const struct server *v, char *text)
+{
+    struct supervisor *s = o->supervisor;
+    json_t *targets = v ? json_pack("[i]", v->member->id) : op_target_ids(o);
+    SEND_EVENT(s, TRACE_FAULT, clock_us(), NO_SERVER, (verb, o->name), (text, text), (targets, targets),
+               (cut, cut_links(s)));
+    free(text);
 }
 
 /* --- cut links --- */

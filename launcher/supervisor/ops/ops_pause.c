@@ -1,7 +1,6 @@
 /* `pause` freezes servers with SIGSTOP. `resume` continues them with SIGCONT, and waits until they serve. */
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/ops_restart.h"
-#include "launcher/supervisor/process/start_order.h"
 
 /* --- pause --- */
 
@@ -23,9 +22,7 @@ static bool begin_resume(struct op *o, const json_t *request)
 {
     if (!op_choose_for_signal(o, request, SUPERVISE_RESUME)) return false;
 
-    struct start_plan plan = {.resume = op_target_set(o), .policy = START_ACCEPT_LOSS};
-    start_order_plan(o->supervisor, &plan);
-    op_apply_plan(o, &plan);
+    op_start_targets(o, (struct start_request){.resume = op_target_set(o), .policy = START_ACCEPT_LOSS});
     return true;
 }
 

@@ -71,7 +71,7 @@ bool op_reconfig_done(struct op *o)
         return o->exit_code != 0;
     }
     if (!leader || outage_ends_soon(s)) return false;
-    if (stay == MEMBER_OUT && (leader == v || !op_change_leave(o))) return o->exit_code != 0;
+    if (stay == MEMBER_OUT && (leader == v || !op_change_leave(o))) return false;
     /* A new observer reconnects to the leader when it receives the new list, so this is waited for. */
     bool knows = !v || changing(o)->leaves || v->members_version >= s->members_version;
     return knows && all_running_serve(s) && op_change_ends(o);

@@ -4,8 +4,8 @@
 #include "launcher/supervisor/ops/ops_restart.h"
 
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 
 /* --- choose and signal --- */
@@ -13,12 +13,11 @@
 static bool begin(struct op *o, const json_t *request)
 {
     if (!op_choose_for_signal(o, request, SUPERVISE_RESTART)) return false;
+    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
 
     /* A server that is down starts at once. A running one gets SIGTERM, and starts after its exit. The table in
      * supervise.c takes these steps, so the restart completes even after Ctrl-C. */
-    struct start_plan plan = {.start = op_target_set(o)};
-    op_plan_restart(o, &plan);
-    op_apply_plan(o, &plan);
+    op_start_targets(o, (struct start_request){.start = op_target_set(o), .restarts = true, .gives_up_absent = true});
     return true;
 }
 

@@ -1,15 +1,17 @@
 /* The variant of `restart` that is rolling, or that changes the servers (cluster/changes/member_change.h).
  *
- * The operation consists of steps. A step stops its servers, changes them, starts them, and waits until the ensemble is
- * complete and acknowledges writes. With --rolling, each step has one server. Otherwise one step has all targets. */
+ * The operation consists of steps. The job of a step stops its servers, changes them and starts them. The next step
+ * waits until the ensemble is complete and acknowledges writes. With --rolling, each step has one server. Otherwise one
+ * step has all targets. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/changes/member_change.h"
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_members.h"
-#include "launcher/supervisor/process/last_copy.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
@@ -50,30 +52,10 @@ static size_t count(const struct op *o, enum progress progress)
     return (size_t)member_count(servers_at(o, progress));
 }
 
-/* A rolling restart keeps the data. Otherwise the policy is that of a plain `restart`. */
-static struct start_plan plan_start(struct op *o, member_set servers)
-{
-    struct start_plan plan = {.start = servers, .policy = START_KEEP_DATA};
-    if (rolling(o)->one_by_one)
-        start_order_plan(o->supervisor, &plan);
-    else
-        op_plan_restart(o, &plan);
-    return plan;
-}
-
 static bool takes_rolling(const json_t *request)
 {
     return FIELD(request, restart_request, rolling) || FIELD(request, restart_request, set) ||
            FIELD_HAS(request, restart_request, engine) || FIELD(request, restart_request, new_address);
-}
-
-bool ops_are_rolling(const struct supervisor *s)
-{
-    list_each(l, &s->ops) {
-        const struct op *o = list_entry(l, struct op, link);
-        if (o->verb->takes == takes_rolling && rolling(o)->steps) return true;
-    }
-    return false;
 }
 
 /* --- checks before the first step --- */
@@ -107,9 +89,7 @@ static char *refusal(struct op *o)
 {
     const struct supervisor *s = o->supervisor;
     const struct member_change *change = &rolling(o)->change;
-    if (ops_are_rolling(s))
-        return xstrdup("another `restart` is still changing the servers; try again when it is done");
-    if (op_change_is_pending(s))
+    if (members_are_changing(s))
         return xasprintf("a membership change is not complete; to complete it: %s", op_advise(o, "up"));
     char *why = change->has_engine ? member_kind_missing(change->engine, change->home) : NULL;
     for (size_t i = 0; i < s->n && !why; i++) {
@@ -119,8 +99,7 @@ static char *refusal(struct op *o)
     }
     if (why || !rolling(o)->one_by_one) return why;
 
-    const struct start_plan plan = plan_start(o, op_target_set(o));
-    return start_order_refusal(o, &plan);
+    return op_start_refusal(o, &(struct start_request){.start = op_target_set(o), .policy = START_KEEP_DATA});
 }
 
 /* --- a step --- */
@@ -131,7 +110,7 @@ static size_t next_server(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     const member_set waiting = servers_at(o, SERVER_WAITS);
-    const struct start_decision data = plan_start(o, waiting).decision;
+    const struct start_decision data = start_order_preview(s, &(struct start_request){.start = waiting}).decision;
     const member_set first = data.winners & waiting ? data.winners : data.complete;
 
     const struct server *leader = leader_now(s), *down = NULL, *running = NULL;
@@ -161,62 +140,62 @@ static void announce(struct op *o, const struct server *v)
     bytes_free(&text);
 }
 
-static void step_begin(struct op *o)
+static void step_announce(void *arg)
 {
+    struct op *o = arg;
     struct supervisor *s = o->supervisor;
     struct rolling *r = rolling(o);
-    const struct server *leader = leader_now(s);
-    size_t next = next_server(o);
-    o->serial = ++s->op_serial; /* `timeline` shows the events of one number as one incident */
     r->since_us = clock_us();
     r->unavailable_before_us = s->unavailable_us;
-    if (o->deadline) event_add(o->deadline, &r->timeout);
     for (size_t i = 0; i < s->n; i++) {
         struct server *v = &s->servers[i];
-        if (r->progress[i] != SERVER_WAITS || (r->one_by_one && i != next)) continue;
+        if (r->progress[i] != SERVER_STOPS) continue;
         announce(o, v);
-        r->progress[i] = SERVER_STOPS;
         r->role[i] = supervise_alive(v->state) ? v->view.role : ROLE_NONE;
-        if (v == leader) outage_begin(s, r->since_us);
+        if (v == leader_now(s)) outage_begin(s, r->since_us);
     }
 }
 
-/* Stops the servers of the step. Returns true when none has a process. */
-static bool step_stop(struct op *o)
+/* Changes the servers of the step, which have no process. */
+static bool step_change(void *arg, char **why)
 {
-    bool stopped = true;
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        struct server *v = &o->supervisor->servers[i];
-        const char *refused; /* ignored: the server is stopping or down already */
-        if (rolling(o)->progress[i] != SERVER_STOPS) continue;
-        server_event(v, SUPERVISE_STOP, &refused);
-        stopped &= !supervise_alive(v->state);
-    }
-    return stopped;
-}
-
-/* Changes and starts the servers of the step. Returns false with o->error on failure. */
-static bool step_start(struct op *o)
-{
+    struct op *o = arg;
     struct supervisor *s = o->supervisor;
-    const member_set stopped = servers_at(o, SERVER_STOPS);
     for (size_t i = 0; i < s->n; i++) {
-        if (!(stopped & member_bit((int)i))) continue;
+        if (rolling(o)->progress[i] != SERVER_STOPS) continue;
         unfinished_read(&s->servers[i]); /* before its data may be moved */
         member_change_add_undo(&s->servers[i].undo, s->servers[i].member, &rolling(o)->change);
         struct failure f = failure_new();
         if (!member_change_apply(s->cluster, i, &rolling(o)->change, &s->ports, &f)) {
-            o->error = failure_take_message(&f);
+            *why = failure_take_message(&f);
             return false;
         }
         relays_start(&s->relays, s->base, &s->links);
+        rolling(o)->progress[i] = SERVER_STARTS;
     }
-
-    for (size_t i = 0; i < s->n; i++)
-        if (stopped & member_bit((int)i)) rolling(o)->progress[i] = SERVER_STARTS;
-    const struct start_plan plan = plan_start(o, stopped);
-    start_order_apply(s, &plan);
     return true;
+}
+
+static void step_begin(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    struct rolling *r = rolling(o);
+    size_t next = next_server(o);
+    o->serial = ++s->op_serial; /* `timeline` shows the events of one number as one incident */
+    if (o->deadline) event_add(o->deadline, &r->timeout);
+    for (size_t i = 0; i < s->n; i++)
+        if (r->progress[i] == SERVER_WAITS && (!r->one_by_one || i == next)) r->progress[i] = SERVER_STOPS;
+
+    /* A rolling restart keeps the data. Otherwise the policy is that of a plain `restart`. A change of the engine moves
+     * the data away, so lost writes are copied before it. */
+    const member_set servers = servers_at(o, SERVER_STOPS);
+    const struct job job = {.kind = JOB_CHANGE,
+                            .servers = servers,
+                            .signal = SUPERVISE_STOP,
+                            .copies_first = true,
+                            .start = {.start = servers, .policy = START_KEEP_DATA, .gives_up_absent = !r->one_by_one},
+                            .starts_after_failure = true};
+    op_submit(o, job, &(struct job_steps){.begin = step_announce, .act = step_change});
 }
 
 /* Returns false with o->error if a server of the step has exited, or if a server of an earlier step has crashed. */
@@ -318,11 +297,14 @@ static bool begin_rolling(struct op *o, const json_t *request)
     char *why = NULL;
     r->one_by_one = FIELD(request, restart_request, rolling);
     r->timeout = (struct timeval){(time_t)(timeout_ms / 1000), (suseconds_t)(timeout_ms % 1000 * 1000)};
+    member_change_free(&r->change);
+    r->change = (struct member_change){0};
     if (!member_change_read(&r->change, request, &why)) {
         op_refuse(o, EXIT_USAGE, why);
         return false;
     }
     if (!op_begin_targets(o, request)) return false;
+    if (!op_claim(o, 0, SCOPE_SETTINGS)) return true;
     if ((why = refusal(o))) {
         op_refuse(o, EXIT_REFUSED, why);
         return false;
@@ -341,54 +323,30 @@ static bool begin_rolling(struct op *o, const json_t *request)
 /* Does all that is possible now. Returns true if the operation is complete or has failed. */
 static bool advance(struct op *o)
 {
-    if (o->supervisor->ending || o->supervisor->resetting) {
-        o->error = xstrdup(o->supervisor->ending ? "the cluster is stopping" : "`reset` has interrupted the restart");
-        return true;
-    }
+    if (o->error) return true;
     if (count(o, SERVER_STARTS) > 0) {
         if (!step_survives(o)) return true;
         if (!step_is_complete(o)) return false;
         step_end(o);
     }
-    if (count(o, SERVER_STOPS) == 0) {
-        if (count(o, SERVER_WAITS) == 0) return true;
-        step_begin(o);
-    }
-    if (!step_stop(o)) return false;
-
-    /* A change of the engine moves the data away before the start. */
-    for (size_t i = 0; i < o->supervisor->n; i++) {
-        if (rolling(o)->progress[i] != SERVER_STOPS) continue;
-        const enum last_copy_state copy = last_copy_secure(&o->supervisor->servers[i], &o->error);
-        if (copy == LAST_COPY_FAILED) rolling(o)->progress[i] = SERVER_WAITS; /* rolling_drop() must not start it */
-        if (copy != LAST_COPY_SAFE) return copy == LAST_COPY_FAILED;
-    }
-    return !step_start(o);
+    if (count(o, SERVER_WAITS) == 0) return true;
+    step_begin(o);
+    return false;
 }
 
 static bool rolling_done(struct op *o)
 {
-    struct supervisor *s = o->supervisor;
     struct bytes *report = &rolling(o)->report;
-    s->acting = o;
-    bool done = advance(o);
-    s->acting = NULL;
-    if (!done) return false;
+    if (!advance(o)) return false;
     if (o->error) o->exit_code = EXIT_FAILED;
     if (!o->error) o->outcome = op_outcome_after(o, IMPACT_RESTORES);
     if (report->len) o->note = xasprintf("%.*s", (int)report->len - 1, (const char *)report->data);
     return true;
 }
 
-/* After Ctrl-C or a timeout, a server that is stopping starts again without the change. */
 static void rolling_drop(struct op *o)
 {
     struct rolling *r = rolling(o);
-    const member_set stopping = servers_at(o, SERVER_STOPS);
-    if (stopping && !o->supervisor->ending && !o->supervisor->resetting) {
-        const struct start_plan plan = plan_start(o, stopping);
-        start_order_apply(o->supervisor, &plan);
-    }
     member_change_free(&r->change);
     free(r->description);
     bytes_free(&r->report);

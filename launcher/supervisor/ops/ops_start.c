@@ -3,8 +3,9 @@
 
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/interruption.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_restart.h"
-#include "launcher/supervisor/process/start_order.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
@@ -61,12 +62,12 @@ static bool begin(struct op *o, const json_t *request)
     }
     bytes_free(&skipped);
 
-    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA};
-    start_order_plan(o->supervisor, &plan);
-    char *refusal = start_order_refusal(o, &plan);
+    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
+    struct start_request start = {.start = op_target_set(o), .policy = START_KEEP_DATA};
+    char *refusal = op_start_refusal(o, &start);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
-    op_apply_plan(o, &plan);
+    op_start_targets(o, start);
     return true;
 }
 

@@ -13,6 +13,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/jobs.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
@@ -136,13 +137,12 @@ static bool await_stop(pid_t pid)
 
 static void kill_now(struct server *v, const struct event_line *event, enum step_fault fault)
 {
-    const char *why;
     char *how =
         xasprintf("%s, at step %s", fault == STRIKE_KILL ? "SIGKILL" : "a loss of power", FIELD(event, TRACE_STEP, at));
     SEND_EVENT(v->of, TRACE_KILLED, event->at_us, v->member->id, (signal, how), (role, role_name(v->view.role)),
                (pid, v->pid));
     free(how);
-    server_event(v, SUPERVISE_DYING, &why);
+    server_report(v, SUPERVISE_DYING);
     kill(v->pid, SIGKILL);
 }
 
@@ -166,7 +166,6 @@ static void isolate_now(struct server *v, const struct event_line *event)
 void step_strike(struct server *v, const struct event_line *event)
 {
     struct supervisor *s = v->of;
-    const char *why;
     enum step_fault fault = at_step_of(event->line).fault;
     /* zkserver cuts its own links. The links of a server with an adapter pass through relays. */
     bool stops = fault != STRIKE_ISOLATE || v->member_adapter;
@@ -179,7 +178,8 @@ void step_strike(struct server *v, const struct event_line *event)
         if (stops && v->state != SERVER_PAUSED) kill(v->pid, SIGCONT);
     } else if (fault != STRIKE_PAUSE) {
         kill_now(v, event, fault);
-    } else if (!server_event(v, SUPERVISE_PAUSE, &why) && v->state != SERVER_PAUSED) {
-        kill(v->pid, SIGCONT); /* a command is stopping the server, which must be able to exit */
+    } else {
+        server_signal(v, SUPERVISE_PAUSE);
+        if (v->state != SERVER_PAUSED) kill(v->pid, SIGCONT); /* a command is stopping it, so it must be able to exit */
     }
 }

@@ -3,9 +3,10 @@
 #include <inttypes.h>
 
 #include "base/xalloc.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_members.h"
+#include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/kdc.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -62,16 +63,21 @@ static bool begin(struct op *o, const json_t *request)
     for (size_t i = 0; i < s->n; i++)
         o->target[i] = s->servers[i].member->membership == MEMBER_IN && supervise_down(s->servers[i].state);
 
-    struct start_plan plan = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = o->keeps_data};
-    start_order_plan(s, &plan);
-    char *refusal = start_order_refusal(o, &plan);
+    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
+    struct start_request start = {
+        .start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = o->keeps_data};
+    char *refusal = op_start_refusal(o, &start);
     if (refusal) return op_refuse(o, EXIT_FAILED, refusal);
 
-    bool has_started = start_order_apply(s, &plan) != 0;
+    op_submit_start(o, start);
     kdc_start(s);
-    o->outcome = has_started ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
+    if (o->outcome != OUTCOME_STARTED) o->outcome = start.start ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
 
-    if (op_change_is_pending(s)) op_begin_finish(o);
+    /* The servers are started first, because an `add` or `remove` that is still running may need them. */
+    if (members_are_changing(s)) {
+        if (!op_claim(o, 0, SCOPE_MEMBERS)) return true;
+        op_begin_finish(o);
+    }
     if (!o->hint) o->hint = xasprintf("find out why: %s", op_advise_in(o, IN_HINT, "why"));
     return true;
 }

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/control_message.h"
-#include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
@@ -72,20 +72,14 @@ static void put_faults(struct bytes *b, struct server *v, bool starts)
         json_t *message = injected_message(&s->faults, fault_list[i], self, false);
         if (message) server_put_message(b, v, message);
     }
-    op_types_each(t)
-    {
-        if (t->put_messages) t->put_messages(b, v, starts);
-    }
+    s->hooks->put_messages(b, v, starts);
 }
 
 void faults_apply(struct supervisor *s)
 {
     injected_affect(&s->faults, &s->links);
     relays_apply(&s->relays);
-    op_types_each(t)
-    {
-        if (t->apply) t->apply(s);
-    }
+    s->hooks->apply_faults(s);
     for (size_t i = 0; i < s->n; i++) {
         struct server *v = &s->servers[i];
         struct bytes lines = {0};

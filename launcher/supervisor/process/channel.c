@@ -8,12 +8,11 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/changes/reconfig.h"
-#include "launcher/supervisor/ops/ops.h"
-#include "launcher/supervisor/ops/ops_step.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/data_health.h"
+#include "launcher/supervisor/process/jobs.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
@@ -25,7 +24,7 @@
  * an immediate one has been recorded before. */
 static void take_last_words(struct server *v, const json_t *event)
 {
-    const char *at = FIELD(event, TRACE_DYING, at), *why;
+    const char *at = FIELD(event, TRACE_DYING, at);
     bool powerless = FIELD(event, TRACE_DYING, power_loss);
     if (leader_now(v->of) == v) outage_begin(v->of, FIELD(event, any_event, t));
     if (strcmp(at, "now") != 0) {
@@ -35,15 +34,14 @@ static void take_last_words(struct server *v, const json_t *event)
                    (role, role_name(v->view.role)), (pid, v->pid));
         free(how);
     }
-    server_event(v, SUPERVISE_DYING, &why);
+    server_report(v, SUPERVISE_DYING);
 }
 
 /* Processes a clean shutdown that the supervisor has not requested, for example after `zkserver stop`. */
 static void take_outside_stop(struct server *v, int64_t at_us)
 {
-    const char *why;
     bool led = leader_now(v->of) == v;
-    server_event(v, SUPERVISE_QUITS, &why);
+    server_report(v, SUPERVISE_QUITS);
     if (led) outage_begin(v->of, at_us);
     SEND_EVENT(v->of, TRACE_STOPPED, at_us, v->member->id, (signal, "a signal of another program"),
                (role, role_name(v->view.role)), (pid, v->pid), (outside, true));
@@ -52,12 +50,11 @@ static void take_outside_stop(struct server *v, int64_t at_us)
 /* Processes the event that a server cannot be reached. */
 static void take_loss(struct server *v, json_t *event)
 {
-    const char *why;
     FIELD_SET(event, TRACE_UNREACHABLE, role, role_name(v->view.role));
     view_reset(&v->view);
     free(v->last_words);
     v->last_words = xstrdup(FIELD(event, any_event, reason));
-    server_event(v, SUPERVISE_LOST, &why);
+    server_report(v, SUPERVISE_LOST);
 }
 
 /* Processes a new list of members, whatever caused the change. If the list does not contain the leader, there will be
@@ -93,15 +90,14 @@ static void take_warning(struct server *v, const char *text)
 static void take_event(struct server *v, const struct event_line *event)
 {
     struct supervisor *s = v->of;
-    const char *why;
     switch (event->kind) {
     case TRACE_READY:
         if (v->state == SERVER_UP) faults_resend(v); /* it has restored a snapshot */
-        server_event(v, SUPERVISE_READY, &why);
+        server_report(v, SUPERVISE_READY);
         start_succeeded(v);
         relays_watch(&s->relays, (size_t)(v - s->servers), true);
         break;
-    case TRACE_REACHABLE: server_event(v, SUPERVISE_READY, &why); break;
+    case TRACE_REACHABLE: server_report(v, SUPERVISE_READY); break;
     case TRACE_UNREACHABLE: take_loss(v, event->line); break;
     case TRACE_DYING: take_last_words(v, event->line); break;
     case TRACE_WARNING: take_warning(v, FIELD(event, TRACE_WARNING, text)); break;
@@ -143,10 +139,10 @@ static void take_line(struct server *v, const char *text, size_t len)
     if (s->cluster->attached && led && leader_now(s) != led) outage_leader_replaced(s, event.at_us);
     supervisor_end_iteration_soon(s);
     if (event.kind == TRACE_ANSWER)
-        ops_on_answer(s, line);
+        s->hooks->on_answer(s, line);
     else if (event.kind != TRACE_STATUS && event.kind != TRACE_WARNING) /* these are not recorded as events */
         tell(s, &event);
-    if (event.kind == TRACE_STEP) step_strike(v, &event);
+    if (event.kind == TRACE_STEP) s->hooks->on_step(v, &event);
     json_decref(line);
 }
 

@@ -19,12 +19,11 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/supervisor/extension.h"
-#include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/data_health.h"
+#include "launcher/supervisor/process/jobs.h"
 #include "launcher/supervisor/process/kdc.h"
-#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
@@ -37,21 +36,7 @@
 #include "os/clock.h"
 #include "os/process/child.h"
 
-/* A server that does not stop within this time is killed. */
-enum { STOP_WITHIN_S = 5 };
-/* Timeout for a simulated power failure. It is long, because a kill during this would leave files in a state that no
- * disk can have. */
-enum { LOSE_WITHIN_S = 60 };
-
 /* --- start --- */
-
-static void on_late(evutil_socket_t fd, short what, void *arg)
-{
-    (void)fd;
-    (void)what;
-    const char *why;
-    server_event(arg, SUPERVISE_LATE, &why);
-}
 
 /* Returns true if a change is expected: the ensemble is recovering, or an operation is waiting. For an attached
  * ensemble, only for a limited time after the begin of an outage. */
@@ -80,8 +65,15 @@ static size_t reset_links(void *server)
     return server_reset_links(server);
 }
 
-/* Starts the process of a server in the state SERVER_STARTING, or the monitoring of an attached one. */
-static void server_spawn(struct server *v)
+void server_fail_spawn(struct server *v, char *why)
+{
+    fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
+    v->last_words = why;
+    v->ended = false; /* the exit of the previous process is not the cause */
+    server_report(v, SUPERVISE_EXITED);
+}
+
+void server_spawn(struct server *v)
 {
     const struct adapter_host host = {hurried, reach_clients, depose, reset_links, v};
     struct supervisor *s = v->of;
@@ -91,14 +83,12 @@ static void server_spawn(struct server *v)
     unfinished_read(v);
     losses_server_starts(v);
     char *why = start_prepare(v);
-    endings_server_starts(v);
-    hostnames_publish(s);
+    s->hooks->on_spawn(v);
     v->begun_us = clock_us();
     view_reset(&v->view);
     v->zxid_read = false;
     free(v->last_words);
     v->last_words = NULL;
-    if (!v->late) v->late = evtimer_new(s->base, on_late, v);
     /* Injects the current faults before the process starts, so that it is never without them. */
     if (!why && (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0 || !faults_preload(v, pair[0])))
         why = xasprintf("cannot create a control channel to the server: %s", strerror(errno));
@@ -110,10 +100,7 @@ static void server_spawn(struct server *v)
     if (why) {
         if (pair[0] >= 0) close(pair[0]);
         if (pair[1] >= 0) close(pair[1]);
-        fprintf(stderr, "zoo%d cannot start: %s\n", v->member->id, why);
-        v->last_words = why;
-        v->ended = false; /* the exit of the previous process is not the cause */
-        v->state = SERVER_CRASHED;
+        server_fail_spawn(v, why);
         return;
     }
     channel_open(v, pair[0]);
@@ -205,7 +192,6 @@ static void let_go(struct server *v)
 static void ended(struct server *v, int status)
 {
     struct supervisor *s = v->of;
-    const char *why;
     let_go(v);
     relays_watch(&s->relays, (size_t)(v - s->servers), false);
     v->pid = 0;
@@ -228,53 +214,45 @@ static void ended(struct server *v, int status)
     unfinished_exited(v, now_us, event);
     losses_server_exited(v, FIELD(event, TRACE_EXITED, applied));
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
-    server_event(v, SUPERVISE_EXITED, &why);
+    server_report(v, SUPERVISE_EXITED);
     if (now == SERVER_CRASHED && WIFEXITED(status)) data_health_take_crash(v);
 }
 
-/* --- actions of state changes --- */
+/* --- signals --- */
 
 static void send_signal(struct server *v, int signal)
 {
     if (v->pid > 0) kill(v->pid, signal);
 }
 
-static void act(struct server *v, const struct supervise_move *move, enum supervise_event e)
+static void act(struct server *v, enum supervise_action action)
 {
-    struct timeval within = {STOP_WITHIN_S, 0};
-    const char *why;
-    switch (move->action) {
+    switch (action) {
     case ACTION_NONE:
-    case ACTION_REFUSE: break;
-    case ACTION_SPAWN: server_spawn(v); break;
+    case ACTION_REFUSE:
+    case ACTION_SPAWN: abort();
     case ACTION_CONT_TERM:
         send_signal(v, SIGTERM);
         send_signal(v, SIGCONT);
-        event_add(v->late, &within);
         break;
     case ACTION_TERM:
+        send_signal(v, SIGTERM);
         if (!v->pid) { /* there is no process to wait for */
             let_go(v);
-            server_event(v, SUPERVISE_EXITED, &why);
-            break;
+            server_report(v, SUPERVISE_EXITED);
         }
-        send_signal(v, SIGTERM);
-        event_add(v->late, &within);
         break;
     case ACTION_KILL: send_signal(v, SIGKILL); break;
     case ACTION_CUT_POWER:
         server_message(v, OBJECT(control_message, (cmd, "die"), (at, "now"), (power_loss, true)));
         send_signal(v, SIGCONT); /* a stopped process could not read the message */
-        within.tv_sec = LOSE_WITHIN_S;
-        event_add(v->late, &within);
         break;
     case ACTION_STOP: send_signal(v, SIGSTOP); break;
     case ACTION_CONT: send_signal(v, SIGCONT); break;
     }
-    if (e == SUPERVISE_EXITED && v->late) event_del(v->late);
 }
 
-static void report_signal(struct server *v, enum supervise_event e, const char *role, pid_t pid, int64_t at_us)
+void server_send_signal(struct server *v, enum supervise_action action, enum supervise_event e)
 {
     static const struct {
         enum trace_kind event;
@@ -288,42 +266,14 @@ static void report_signal(struct server *v, enum supervise_event e, const char *
         [SUPERVISE_LATE] = {TRACE_KILLED, "SIGKILL"},
         [SUPERVISE_POWER_LOSS] = {TRACE_KILLED, "a loss of power"},
     };
-    if (!events[e].signal) return;
+    const int64_t at_us = clock_us();
+    act(v, action);
+    if (!v->pid) return;
     send_own(v->of, events[e].event, at_us, v->member->id,
-             OBJECT(TRACE_KILLED, (signal, events[e].signal), (role, role), (pid, pid)));
+             OBJECT(TRACE_KILLED, (signal, events[e].signal), (role, role_name(v->view.role)), (pid, v->pid)));
 }
 
-/* --- state changes --- */
-
-bool server_event(struct server *v, enum supervise_event e, const char **why)
-{
-    struct supervise_move move = supervise_next(v->state, e);
-
-    /* The command may go on to change the files of the server. */
-    if (e == SUPERVISE_STOP || e == SUPERVISE_KILL || e == SUPERVISE_POWER_LOSS) last_copy_cancel(v);
-
-    /* A command that began before `down` must not start a process, because the supervisor would wait for its exit. */
-    if (v->of->ending && (e == SUPERVISE_START || e == SUPERVISE_RESTART))
-        move = (struct supervise_move){.action = ACTION_REFUSE, .why = "stays down, because the cluster is stopping"};
-    if (move.action == ACTION_REFUSE) {
-        *why = move.why;
-        return false;
-    }
-
-    /* A server creates version-2 at some time before it listens. */
-    if (e == SUPERVISE_READY || e == SUPERVISE_EXITED) made_note_run(".", v->member);
-
-    char role[16];
-    snprintf(role, sizeof role, "%s", supervise_alive(v->state) ? role_name(v->view.role) : "-");
-    pid_t pid = v->pid;
-    int64_t at_us = clock_us();
-    v->state = move.next;
-    act(v, &move, e);
-    bool signalled = move.action != ACTION_NONE && move.action != ACTION_SPAWN;
-    if (signalled && pid) report_signal(v, e, role, pid, at_us);
-    supervisor_end_iteration_soon(v->of);
-    return true;
-}
+/* --- the state of a process --- */
 
 void server_request_status(struct server *v, int64_t id)
 {
@@ -381,7 +331,7 @@ void children_reap(struct supervisor *s)
             if (s->servers[i].pid == pid) ended(&s->servers[i], status);
         }
         kdc_reap(s, pid, status);
-        last_copy_reap(s, pid, status);
+        runner_reap(s, pid);
         extension_reap(pid, status);
     }
 }

@@ -8,7 +8,6 @@
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/view.h"
-#include "launcher/supervisor/process/supervise.h"
 #include "launcher/supervisor/process/supervisor.h"
 
 /* The descriptor of the server's end of its channel, and the environment variable that contains it. */
@@ -20,7 +19,7 @@ enum { CHANNEL_FD = 3 };
 struct server {
     struct supervisor *of;
     const struct member *member;
-    enum server_state state;
+    enum server_state state; /* as of the last executed output of the core */
     struct view view;
     pid_t pid;                   /* 0 without a process */
     int64_t begun_us;            /* when the process was requested, or 0; its first events may come before its pid */
@@ -29,7 +28,6 @@ struct server {
     } armed; /* when it has last received a fault that waits for each of these */
     struct bufferevent *channel; /* NULL without a process */
     struct member_adapter *member_adapter; /* translates for a server without a channel; else NULL */
-    struct event *late;                    /* the deadline of a stop */
     bool ended;                            /* a process has exited; wait_status is from waitpid() */
     int wait_status;
     int64_t last_message;                 /* id of the last control message sent to it */
@@ -43,14 +41,15 @@ struct server {
     bool stale;              /* its process was started with a previous list of members */
     int64_t members_version; /* version of its list of members, as last reported; from its files until then */
 
+    char *copy_error;       /* why the copy of its lost writes has failed, until that is reported */
     json_t *tried_settings; /* of its source at the last attempt to start it (setup/conf_text.h); NULL before */
     bool has_bad_source;    /* member_reload() has failed for tried_settings */
 
     /* The state of data_health.c. */
     struct {
-        json_t *reason;           /* the fields of the event `load-failed`, or NULL */
-        uint64_t stamp;           /* of the files for which the reason is valid */
-        struct data_check *check; /* NULL unless a thread is reading the files */
+        json_t *reason;    /* the fields of the event `load-failed`, or NULL */
+        uint64_t stamp;    /* of the files for which the reason is valid */
+        struct job *check; /* NULL unless a check of the files is pending */
     } data;
 };
 
@@ -60,11 +59,20 @@ static inline size_t server_index(const struct server *v)
     return (size_t)(v - v->of->servers);
 }
 
+static inline member_set server_bit(const struct server *v)
+{
+    return member_bit((int)server_index(v));
+}
+
 /* --- children.c --- */
 
-/* Applies an event to the state machine of a server (supervise.h). False if the event is refused in this state; *why is
- * then a text that follows the server's name. */
-bool server_event(struct server *v, enum supervise_event e, const char **why);
+/* Starts the process of a server, or the monitoring of an attached one. Only jobs.c calls this and the next function. */
+void server_spawn(struct server *v);
+/* Applies an action of supervise.h to the process, and records the event. */
+void server_send_signal(struct server *v, enum supervise_action action, enum supervise_event e);
+/* Reports that its process could not start. Takes ownership of why. */
+void server_fail_spawn(struct server *v, char *why);
+
 void server_request_status(struct server *v, int64_t id);
 void children_reap(struct supervisor *s);
 

@@ -17,7 +17,6 @@
 #include "launcher/cluster/control_socket.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/events/timeline.h"
-#include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
@@ -76,7 +75,7 @@ void control_keep_socket(struct supervisor *s)
 
 static void client_free(struct command_client *c)
 {
-    if (c->op) op_drop(c->op);
+    if (c->op) c->of->hooks->leave(c->op);
     if (c->call == c->of->cluster->call) c->of->cluster->call = c->of->boot_call;
     free(c->call);
     list_remove(&c->link);
@@ -91,7 +90,7 @@ static void on_line(struct bufferevent *wire, void *arg)
     struct evbuffer *in = bufferevent_get_input(wire);
     size_t len;
     if (c->samples) {
-        samples_take(c);
+        c->of->hooks->take_samples(c);
         return;
     }
     char *line = evbuffer_readln(in, &len, EVBUFFER_EOL_LF);
@@ -106,7 +105,7 @@ static void on_line(struct bufferevent *wire, void *arg)
         client_leave(c);
     } else {
         sleep_observe(c->of); /* the answer may contain an age */
-        op_begin(c, request);
+        c->of->hooks->begin(c, request);
     }
     json_decref(request);
 }
@@ -128,7 +127,7 @@ static void on_gone(struct bufferevent *wire, short what, void *arg)
     struct command_client *c = arg;
     struct supervisor *s = c->of;
     bool unfinished_boot = c->owner && c->op;
-    bool end = unfinished_boot || (c->owner && s->ephemeral);
+    bool end = unfinished_boot || c->keeps_alive;
     client_free(c);
     if (end) supervisor_end(s, "the command that started the cluster has exited");
     if (s->ending) supervisor_end_iteration_soon(s);
@@ -213,9 +212,8 @@ void client_leave(struct command_client *c)
 {
     bufferevent_enable(c->wire, EV_WRITE); /* ends a batch */
 
-    /* The command that owns an ephemeral ensemble stays connected, because the ensemble ends with it. */
     c->listening = false;
-    c->leaving = !c->owner || !c->of->ephemeral;
+    c->leaving = !c->keeps_alive;
     if (c->leaving && evbuffer_get_length(bufferevent_get_output(c->wire)) == 0)
         bufferevent_trigger(c->wire, EV_WRITE, 0);
 }
@@ -242,7 +240,7 @@ void tell(struct supervisor *s, const struct event_line *event)
     bool traffic = trace_is_traffic(event->kind) && !sample && event->kind != TRACE_SESSION_EXPIRED &&
                    event->kind != TRACE_PEER_REJECTED;
     sleep_observe(s);
-    ops_on_event(s, event);
+    s->hooks->on_event(s, event);
     s->has_new_session |= event->kind == TRACE_SESSION_OPENED;
     if (s->events) events_add(s->events, event);
     list_each(l, &s->clients) {
@@ -262,8 +260,7 @@ void send_own(struct supervisor *s, enum trace_kind kind, int64_t at_us, int64_t
     FIELD_SET(all, any_event, fact, trace_name(kind));
     json_object_update(all, more);
     json_decref(more);
-    ops_sign(s, all);
-    s->is_disturbed |= s->acting && s->acting->serial > 1;
+    if (s->acting) s->hooks->sign(s->acting, all);
     const struct event_line event = {.kind = kind, .at_us = at_us, .sid = sid, .line = all};
     struct bytes line = {0};
     struct timespec now;

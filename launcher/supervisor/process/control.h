@@ -22,6 +22,7 @@ struct command_client {
     bool samples;       /* it runs `traffic`: its lines after the request are samples */
     bool hears_now;     /* events contain the state of their server */
     bool owner;         /* the command that started the supervisor */
+    bool keeps_alive;   /* the supervisor exits when this connection ends */
     bool leaving;       /* the connection is freed when all output is sent */
 };
 

@@ -12,10 +12,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "launcher/supervisor/ops/certificates.h"
+#include "launcher/supervisor/process/certificates.h"
 #include "launcher/system/http_server.h"
+#include "launcher/terminal/fields.h"
 
 enum { BACKLOG = 64 };
+
+enum certificate_fault certificate_of(const struct server *v, enum certificate_use use)
+{
+    static const char *const fields[] = {
+        [CERTIFICATE_FOR_CLIENTS] = "certificate", [CERTIFICATE_FOR_SERVERS] = "quorum_certificate"};
+    return certificate_fault_named(field_string(v->of->faults.faults[v - v->of->servers], fields[use]));
+}
 
 void certificates_revoke(struct supervisor *s)
 {

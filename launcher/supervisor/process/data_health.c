@@ -1,8 +1,7 @@
 /* Receives or finds the reason why a server cannot load its data. */
 #include "launcher/supervisor/process/data_health.h"
 
-#include <pthread.h>
-#include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -12,27 +11,16 @@
 #include "launcher/disks/data_files.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/supervisor/process/control.h"
+#include "launcher/supervisor/process/jobs.h"
 #include "os/clock.h"
-
-enum { POLL_US = 2000 };
-
-struct data_check {
-    struct member member; /* a copy for the thread */
-    pthread_t thread;
-    bool has_thread;
-    struct event *poll;
-    json_t *result;
-    atomic_bool has_result;
-};
 
 /* --- the check --- */
 
-static void *run_check(void *arg)
+static json_t *run_check(const void *server, char **why)
 {
-    struct data_check *check = arg;
-    check->result = damage_diagnose(member_engine_disk(&check->member));
-    check->has_result = true;
-    return NULL;
+    (void)why;
+    const struct server *v = server;
+    return damage_diagnose(member_engine_disk(v->member));
 }
 
 static bool proves_damage(const json_t *reason)
@@ -40,50 +28,41 @@ static bool proves_damage(const json_t *reason)
     return FIELD_HAS(reason, TRACE_LOAD_FAILED, part);
 }
 
-static void end_check(struct server *v)
+static bool take_check(void *server, const json_t *result, char **why)
 {
-    struct data_check *check = v->data.check;
-    if (check->has_thread) pthread_join(check->thread, NULL);
-    v->data.check = NULL;
+    (void)why;
+    struct server *v = server;
+    if (!proves_damage(result)) return true;
 
-    if (proves_damage(check->result)) {
-        json_decref(v->data.reason);
-        v->data.reason = json_incref(check->result);
-    }
-    if (v->data.reason) send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, json_copy(v->data.reason));
-
-    json_decref(check->result);
-    event_free(check->poll);
-    member_free(&check->member);
-    free(check);
-    supervisor_end_iteration_soon(v->of);
+    json_decref(v->data.reason);
+    v->data.reason = json_deep_copy(result);
+    return true;
 }
 
-static void on_poll(evutil_socket_t fd, short what, void *arg)
+static void end_check(void *server, const struct job *job, char *why)
 {
-    (void)fd;
-    (void)what;
-    struct server *v = arg;
-    if (v->data.check->has_result) end_check(v);
+    struct server *v = server;
+    v->data.check = NULL;
+    if (why) fprintf(stderr, "cannot check the files of zoo%d: %s\n", v->member->id, why);
+    if (v->data.reason && job->result != JOB_CANCELLED)
+        send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, json_copy(v->data.reason));
+    free(why);
 }
 
 void data_health_check(struct server *v)
 {
-    struct data_check *check = v->data.check = xcalloc(1, sizeof *check);
+    static const struct job_steps steps = {.run = run_check, .take = take_check};
     v->data.stamp = data_files_stamp(DISK_OF(v->member));
-    member_copy(&check->member, v->member);
-    check->has_thread = pthread_create(&check->thread, NULL, run_check, check) == 0;
-    if (!check->has_thread) run_check(check);
+    if (v->data.check) return;
 
-    check->poll = event_new(v->of->base, -1, EV_PERSIST, on_poll, v);
-    event_add(check->poll, &(struct timeval){.tv_usec = POLL_US});
+    v->data.check = job_new(v->of, (struct job){.kind = JOB_READ, .servers = server_bit(v)}, &steps, end_check, v);
+    job_submit(v->data.check);
 }
 
 /* --- the reason --- */
 
 void data_health_clear(struct server *v)
 {
-    if (v->data.check) end_check(v);
     json_decref(v->data.reason);
     v->data.reason = NULL;
 }

@@ -1,7 +1,7 @@
 /* Stores why the data of a stopped server prevent its start.
  *
  * zkserver reports the reason before it exits. For Apache ZooKeeper, and for a server that stays down after `damage`,
- * a thread checks the files. The user can repair the files at any time, so a reason is valid only until they change. */
+ * a job checks the files. The user can repair the files at any time, so a reason is valid only until they change. */
 #ifndef LAUNCHER_DATA_HEALTH_H
 #define LAUNCHER_DATA_HEALTH_H
 
@@ -13,7 +13,7 @@ void data_health_take_report(struct server *v, const json_t *event);
 void data_health_take_crash(struct server *v);
 /* Begins a check of the files. v->data.check is set until its end. */
 void data_health_check(struct server *v);
-/* Waits for the end of a check, and deletes the reason. Called before the files are used or changed. */
+/* Deletes the reason. Called before the files are used or changed. */
 void data_health_clear(struct server *v);
 
 /* Returns OBSTACLE_DAMAGED if damage is proven, OBSTACLE_UNREADABLE after another failure to load the data, or else

@@ -55,6 +55,7 @@ bool forkserver_request(struct server *v, int channel)
     if (log >= 0) close(log);
     if (!ok) return false;
     f->asked[f->n].server = v;
+    f->asked[f->n].starter = v->of->acting;
     f->asked[f->n++].channel = fcntl(channel, F_DUPFD_CLOEXEC, 0);
     return true;
 }
@@ -69,10 +70,13 @@ void forks_end(struct supervisor *s)
         struct server *v = f->asked[i].server;
         int32_t pid = 0;
         answers = answers && read(f->fd, &pid, sizeof pid) == sizeof pid;
+        const struct op *former = supervisor_act_for(s, f->asked[i].starter);
+        char *why = NULL;
         if (answers && pid > 0)
             server_started(v, (pid_t)pid);
-        else if ((v->last_words = server_execute(v, f->asked[i].channel)))
-            v->state = SERVER_CRASHED;
+        else if ((why = server_execute(v, f->asked[i].channel)))
+            server_fail_spawn(v, why);
+        supervisor_act_for(s, former);
         close(f->asked[i].channel);
     }
     if (f->fd >= 0) close(f->fd);

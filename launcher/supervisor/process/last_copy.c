@@ -1,26 +1,17 @@
 /* Keeps a copy of lost writes before their server starts or is removed. */
 #include "launcher/supervisor/process/last_copy.h"
 
-#include <assert.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/history/losses/member_disks.h"
+#include "launcher/supervisor/process/jobs.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/starts.h"
-#include "launcher/system/spawn.h"
 #include "os/files/folder.h"
-#include "os/process/child.h"
-#include "os/process/platform.h"
 #include "store/quarantine.h"
 #include "store/server_files.h"
-
-/* The child's message fits into a pipe, so the supervisor can read it after the exit. */
-enum { MESSAGE_MOST = 2048 };
 
 /* A copy that this supervisor has made. Its files cannot prove their content if the writes are only in a snapshot. */
 struct own_copy {
@@ -31,10 +22,9 @@ struct own_copy {
 
 /* Only one copy is in progress at a time, because it can make the copy for the next server unnecessary. */
 struct last_copies {
-    struct server *source; /* of the copy that is in progress or has just failed; or NULL */
-    pid_t pid;             /* 0 after a failure */
-    int pipe;
-    char *error;
+    struct server *source; /* of the copy that is in progress, or NULL */
+    struct runner_task *task;
+    member_set waiting; /* their copy follows */
 
     struct own_copy made[MEMBERS_MOST];
     member_set secured;
@@ -118,131 +108,133 @@ static char *find_copy(const struct server *v)
     return found;
 }
 
+/* Returns true if the server needs no new copy. */
+static bool is_safe(struct server *v)
+{
+    struct supervisor *s = v->of;
+    losses_judge(s);
+    copies_of(s)->secured &= ~server_bit(v);
+    const enum presence presence = member_has_lost_writes(&s->lineage, v->member);
+    if (presence == PRESENCE_NO) return true;
+
+    char *folder = find_copy(v);
+    if (!folder) return false;
+
+    char *path = cluster_path(s->cluster, folder);
+    starts_notify_all(s, xasprintf("zoo%d %s lost writes; a copy of them is in %s", v->member->id,
+                                   presence == PRESENCE_YES ? "contains" : "may contain", path));
+    copies_of(s)->secured |= server_bit(v);
+    free(path);
+    free(folder);
+    return true;
+}
+
 /* --- a new copy --- */
 
-/* Runs in the child, whose standard output is the pipe. */
-static void copy_and_exit(const void *server)
+static json_t *copy_files(const void *server, char **why)
 {
     const struct server *v = server;
     const char *name = copies_of(v->of)->made[server_index(v)].name;
-    platform_close_from(STDERR_FILENO + 1);
+    return quarantine_copy_stopped(v->member->data_dir, v->member->log_dir, name, why) == 0 ? json_object() : NULL;
+}
 
-    char *why = NULL;
-    if (quarantine_copy_stopped(v->member->data_dir, v->member->log_dir, name, &why) == 0) _exit(EXIT_SUCCESS);
-    dprintf(STDOUT_FILENO, "%.*s", MESSAGE_MOST, why);
-    _exit(EXIT_FAILURE);
+/* Removes the traces of a copy that has not succeeded. */
+static void copy_discard(struct server *v)
+{
+    struct own_copy *own = &copies_of(v->of)->made[server_index(v)];
+    quarantine_drop_drafts(v->member->data_dir, v->member->log_dir);
+    free(own->name);
+    own->name = NULL;
+}
+
+/* Frees the cause. */
+static void copy_fail(struct server *v, char *cause)
+{
+    copy_discard(v);
+    server_report_copy(
+        v, xasprintf("zoo%d stays as it is, because its lost writes cannot be copied: %s", v->member->id, cause));
+    free(cause);
+}
+
+static void copy_next(struct supervisor *s);
+
+static void take_copy(void *server, const json_t *result, char *why)
+{
+    struct server *v = server;
+    struct supervisor *s = v->of;
+    copies_of(s)->source = NULL;
+    s->losses->described_us = 0;
+
+    if (!result)
+        copy_fail(v, why);
+    else
+        last_copy_begin(v); /* it finds the copy, unless further writes have been lost meanwhile */
+    copy_next(s);
 }
 
 static void copy_begin(struct last_copies *c, struct server *v)
 {
-    assert(!c->source);
     struct own_copy *own = &c->made[server_index(v)];
     free(own->name);
     own->name = quarantine_next_name(v->member->data_dir, v->member->log_dir);
     own->losses = losses_count(v->of);
     member_read_end(v->member, &own->end);
-    c->source = v;
 
-    int ends[2];
-    if (!spawn_pipe(ends, &c->error)) return;
-    const struct spawn child = {.out = ends[1], .dies_with_parent = true, .prepare = copy_and_exit, .arg = v};
-    const pid_t pid = spawn(&child, &c->error);
-    close(ends[1]);
-    if (pid < 0) {
-        close(ends[0]);
-        return;
-    }
-    c->pid = pid;
-    c->pipe = ends[0];
+    char *why = NULL;
+    c->task = runner_begin(v->of, copy_files, take_copy, v, &why);
+    if (c->task)
+        c->source = v;
+    else
+        copy_fail(v, why);
 }
 
-/* Removes the traces of a copy whose process has not succeeded. */
-static void copy_discard(struct last_copies *c)
+static void copy_next(struct supervisor *s)
 {
-    struct own_copy *own = &c->made[server_index(c->source)];
-    quarantine_drop_drafts(c->source->member->data_dir, c->source->member->log_dir);
-    supervisor_end_iteration_soon(c->source->of);
-    free(own->name);
-    free(c->error);
-    own->name = c->error = NULL;
-    c->source = NULL;
+    struct last_copies *c = copies_of(s);
+    for (struct server *v = s->servers; v < s->servers + s->n && !c->source; v++) {
+        if (!(c->waiting & server_bit(v))) continue;
+        c->waiting &= ~server_bit(v);
+        last_copy_begin(v);
+    }
 }
 
 /* --- public functions --- */
 
-enum last_copy_state last_copy_secure(struct server *v, char **why)
+void last_copy_begin(struct server *v)
 {
     struct supervisor *s = v->of;
-    if (!s->losses || !lineage_may_have_forked(&s->lineage)) return LAST_COPY_SAFE;
     if (!s->losses->copies) s->losses->copies = xcalloc(1, sizeof *s->losses->copies);
 
     struct last_copies *c = copies_of(s);
-    if (c->source != v) {
-        losses_judge(s);
-        c->secured &= ~member_bit((int)server_index(v));
-        const enum presence presence = member_has_lost_writes(&s->lineage, v->member);
-        if (presence == PRESENCE_NO) return LAST_COPY_SAFE;
+    if (is_safe(v))
+        server_report_copy(v, NULL);
+    else if (c->source)
+        c->waiting |= server_bit(v);
+    else
+        copy_begin(c, v);
+}
 
-        char *folder = find_copy(v);
-        if (folder) {
-            char *path = cluster_path(s->cluster, folder);
-            starts_notify_all(s, xasprintf("zoo%d %s lost writes; a copy of them is in %s", v->member->id,
-                                           presence == PRESENCE_YES ? "contains" : "may contain", path));
-            c->secured |= member_bit((int)server_index(v));
-            free(path);
-            free(folder);
-            return LAST_COPY_SAFE;
-        }
-        if (!c->source && !s->ending && !s->resetting) copy_begin(c, v);
-    }
-    if (c->source != v || !c->error) return LAST_COPY_PENDING;
+static void end_task(struct last_copies *c)
+{
+    runner_abort(c->task);
+    copy_discard(c->source);
+    c->source = NULL;
+}
 
-    *why = xasprintf("zoo%d stays as it is, because its lost writes cannot be copied: %s", v->member->id, c->error);
-    copy_discard(c);
-    return LAST_COPY_FAILED;
+void last_copy_abort(struct server *v)
+{
+    struct last_copies *c = copies_of(v->of);
+    c->waiting &= ~server_bit(v);
+    if (c->source != v) return;
+
+    end_task(c);
+    copy_next(v->of);
 }
 
 bool last_copy_exists(const struct server *v)
 {
     const struct last_copies *c = copies_of(v->of);
-    return c && ledger_of(v->of)->verdicts.lost > 0 && c->secured & member_bit((int)server_index(v));
-}
-
-void last_copy_cancel(struct server *v)
-{
-    struct last_copies *c = copies_of(v->of);
-    if (!c || c->source != v || !c->pid) return;
-
-    kill(c->pid, SIGKILL);
-    child_wait(c->pid);
-    close(c->pipe);
-    c->pid = 0;
-    copy_discard(c);
-}
-
-void last_copy_reap(struct supervisor *s, pid_t pid, int status)
-{
-    struct last_copies *c = copies_of(s);
-    if (!c || c->pid != pid) return;
-
-    char message[MESSAGE_MOST];
-    const ssize_t len = read(c->pipe, message, sizeof message);
-    close(c->pipe);
-    c->pid = 0;
-
-    if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS)
-        c->source = NULL;
-    else
-        c->error =
-            len > 0 ? xasprintf("%.*s", (int)len, message) : xstrdup("the copying process was killed; try again");
-    s->losses->described_us = 0;
-    supervisor_end_iteration_soon(s);
-}
-
-void last_copy_end_iteration(struct supervisor *s)
-{
-    struct last_copies *c = copies_of(s);
-    if (c && c->error) copy_discard(c);
+    return c && ledger_of(v->of)->verdicts.lost > 0 && c->secured & server_bit(v);
 }
 
 void last_copy_close(struct supervisor *s)
@@ -250,9 +242,8 @@ void last_copy_close(struct supervisor *s)
     struct last_copies *c = copies_of(s);
     if (!c) return;
 
-    if (c->source) last_copy_cancel(c->source);
+    if (c->source) end_task(c);
     for (size_t i = 0; i < MEMBERS_MOST; i++) free(c->made[i].name);
-    free(c->error);
     free(c);
     s->losses->copies = NULL;
 }

@@ -107,10 +107,9 @@ static void on_lost(void *arg, const struct ledger_loss *loss)
     s->losses->described = NULL;
 
     /* An event with the id of a command would begin an incident of its own. */
-    const struct op *acting = s->acting;
-    s->acting = NULL;
+    const struct op *acting = supervisor_act_for(s, NULL);
     send_own(s, TRACE_WRITES_LOST, clock_us(), loss->leader, event);
-    s->acting = acting;
+    supervisor_act_for(s, acting);
     s->is_disturbed = true; /* the end of the test must read the event, even if the test has run no command */
 }
 
@@ -184,7 +183,8 @@ void losses_judge_if_due(struct supervisor *s)
 
 void losses_end_iteration(struct supervisor *s)
 {
-    if (s->losses && s->losses->is_due && !s->resetting && !outage_ends_soon(s)) losses_judge(s);
+    bool is_due = s->losses && s->losses->is_due;
+    if (is_due && !lifecycle_is_resetting(&s->lifecycle) && !outage_ends_soon(s)) losses_judge(s);
 }
 
 /* Marks the applied writes in the event `truncated`, and warns of their deletion. A killed server does not store which
@@ -297,34 +297,10 @@ int64_t losses_count(const struct supervisor *s)
     return ledger_of(s) ? ledger_of(s)->verdicts.n_losses : 0;
 }
 
-void losses_report(struct op *o)
+json_t *losses_since(struct supervisor *s, int64_t count)
 {
-    struct supervisor *s = o->supervisor;
     losses_judge(s);
-    if (losses_count(s) <= o->losses_before || ledger_of(s)->verdicts.lost == 0) return;
-
-    json_t *all = describe_from(s, o->losses_before), *loss;
-    struct bytes notice = {0};
-    int64_t count = 0;
-    bool is_exact = true;
-    size_t i;
-    bytes_printf(&notice, "%s", FIELD(o->fields, result_line, notice));
-    json_array_foreach(all, i, loss)
-    {
-        bytes_printf(&notice, "warning: %s\n", FIELD(loss, status_loss, text));
-        count += FIELD(loss, status_loss, count);
-        is_exact &= FIELD(loss, status_loss, exact);
-    }
-    FIELDS_SET(o->fields, result_line, (notice, bytes_text(&notice)),
-               (lost_writes, OBJECT(status_losses, (count, count), (exact, is_exact), (losses, all))));
-    bytes_free(&notice);
-
-    if (!o->keeps_data || o->exit_code != EXIT_DONE) return;
-    struct bytes error = {0};
-    loss_put_count(&error, count, is_exact);
-    free(o->error);
-    o->error = bytes_text(&error);
-    o->exit_code = EXIT_FAILED;
+    return losses_count(s) > count && ledger_of(s)->verdicts.lost > 0 ? describe_from(s, count) : NULL;
 }
 
 /* --- the ledger --- */

@@ -9,7 +9,8 @@
 #ifndef LAUNCHER_LOSSES_H
 #define LAUNCHER_LOSSES_H
 
-#include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/control.h"
 #include "store/ledger_file.h"
 
 /* The term of a leader that appends nothing to the ledger. */
@@ -63,8 +64,8 @@ void losses_put_message(struct bytes *b, struct server *v);
 json_t *losses_json(struct supervisor *s);
 /* Returns the number of losses that have ever been found, for op.losses_before. */
 int64_t losses_count(const struct supervisor *s);
-/* Adds the losses during an operation to its result, and fails an operation that promises to keep the data. */
-void losses_report(struct op *o);
+/* Makes a verdict. Returns the losses since losses_count() had this value as a new array, or NULL if there are none. */
+json_t *losses_since(struct supervisor *s, int64_t count);
 
 /* --- losses_disks.c --- */
 

@@ -6,7 +6,6 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/network/zk_run.h"
 #include "launcher/cluster/security/security.h"
-#include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -64,7 +63,7 @@ static bool is_replaced_by(struct supervisor *s, enum outage_cause cause)
 {
     if (s->outage_cause == OUTAGE_NONE || cause == OUTAGE_NONE || cause == s->outage_cause || s->ending) return false;
     if (cause == OUTAGE_DISK || cause == OUTAGE_NO_CLIENTS) return true;
-    return !quorum_is_possible(s) && !ops_will_revive(s);
+    return !quorum_is_possible(s) && !s->hooks->will_revive(s);
 }
 
 static void begin_with(struct supervisor *s, enum outage_cause cause, int64_t at_us)

@@ -14,8 +14,7 @@ void sleep_observe(struct supervisor *s)
     const int64_t before_us = s->awake.last.event_us;
     const struct awake_clocks now = awake_clocks();
     const struct awake_change c = awake_check(&s->awake, now);
-    const struct op *acting = s->acting;
-    s->acting = NULL; /* no command has caused this */
+    const struct op *acting = supervisor_act_for(s, NULL); /* no command has caused this */
     if (outage_since(s)) s->outage_slept_us += c.missed_us;
     if (c.slept_us) {
         int64_t at_us = now.event_us - BEFORE_US > before_us ? now.event_us - BEFORE_US : before_us;
@@ -26,5 +25,5 @@ void sleep_observe(struct supervisor *s)
     int64_t set_us = c.moved_us - c.missed_us;
     if (c.moved_us && (set_us >= SET_LEAST_US || set_us <= -SET_LEAST_US))
         SEND_EVENT(s, TRACE_CLOCK_SET, now.event_us, NO_SERVER, (by_us, set_us), (wall_us, now.wall_us));
-    s->acting = acting;
+    supervisor_act_for(s, acting);
 }

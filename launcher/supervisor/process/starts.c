@@ -9,27 +9,14 @@
 #include "launcher/cluster/changes/restart.h"
 #include "launcher/cluster/setup/read/read.h"
 #include "launcher/cluster/setup/records/start_record.h"
-#include "launcher/supervisor/ops/ops.h"
 #include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 
-static bool has_line(struct slice lines, struct slice wanted)
+bool notice_has_line(struct slice lines, struct slice wanted)
 {
     for (struct slice line; text_line(&lines, &line);)
         if (slice_equal(line, wanted)) return true;
     return false;
-}
-
-/* Adds lines to the result of a command. A line that several servers cause appears once. */
-static void add_notice(struct op *o, struct slice lines)
-{
-    struct bytes all = {0};
-    bytes_printf(&all, "%s", FIELD(o->fields, result_line, notice));
-    for (struct slice line; text_line(&lines, &line);)
-        if (!has_line(bytes_slice(&all), line)) bytes_printf(&all, "%.*s\n", SLICE_ARG(line));
-
-    FIELD_SET(o->fields, result_line, notice, bytes_text(&all));
-    bytes_free(&all);
 }
 
 /* Sends lines to each command that starts the server, and to the log of the supervisor. Frees the lines. */
@@ -37,28 +24,16 @@ static void send_notice(const struct server *v, struct bytes *notice)
 {
     if (notice->len == 0) return;
 
-    struct supervisor *s = v->of;
     fwrite(notice->data, 1, notice->len, stderr);
-    list_each(l, &s->ops) {
-        /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
-        struct op *o = list_entry(l, struct op, link);
-        if (o == s->acting || o->target[v - s->servers]) add_notice(o, bytes_slice(notice));
-    }
+    v->of->hooks->notify(v->of, v, bytes_slice(notice));
     bytes_free(notice);
 }
 
 void starts_notify_all(struct supervisor *s, char *line)
 {
     fprintf(stderr, "%s\n", line);
-    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
-    list_each(l, &s->ops) add_notice(list_entry(l, struct op, link), slice_str(line));
+    s->hooks->notify(s, NULL, slice_str(line));
     free(line);
-}
-
-static bool is_booting(const struct supervisor *s)
-{
-    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
-    return !list_empty(&s->ops) && list_first(&s->ops, struct op, link)->serial == 1;
 }
 
 /* Returns true if the command has printed this warning when it read its options. */
@@ -69,7 +44,7 @@ static bool is_of_options(const struct topology *t, const char *warning)
 
     struct bytes doubts = {0};
     topology_put_doubts(&doubts, t);
-    bool is_printed = has_line(bytes_slice(&doubts), slice_str(warning + strlen(option)));
+    bool is_printed = notice_has_line(bytes_slice(&doubts), slice_str(warning + strlen(option)));
     bytes_free(&doubts);
     return is_printed;
 }
@@ -119,10 +94,10 @@ void start_take_warning(struct server *v, const char *warning)
     char *text = start_report_warning(s->cluster, v->member, warning);
 
     /* A warning can fail a test. So a temporary ensemble reports only the warnings that are new since its boot. */
-    bool is_known = is_booting(s) && is_of_options(&s->cluster->topology, text);
+    bool is_known = s->booting && is_of_options(&s->cluster->topology, text);
     if (s->ephemeral) {
-        if (is_booting(s)) bytes_printf(&s->boot_warnings, "%s\n", text);
-        is_known = has_line(bytes_slice(&s->boot_warnings), slice_str(text));
+        if (s->booting) bytes_printf(&s->boot_warnings, "%s\n", text);
+        is_known = notice_has_line(bytes_slice(&s->boot_warnings), slice_str(text));
     }
 
     struct bytes notice = {0};

@@ -12,6 +12,8 @@ char *start_prepare(struct server *v);
 void start_take_warning(struct server *v, const char *warning);
 /* Sends a line to each running command, and to the log of the supervisor. Frees the line. */
 void starts_notify_all(struct supervisor *s, char *line);
+/* Returns true if one of the lines equals `wanted`. */
+bool notice_has_line(struct slice lines, struct slice wanted);
 /* Records that the server has accepted its files. */
 void start_succeeded(struct server *v);
 /* Writes the server's record to its file, unless the ensemble is temporary. */

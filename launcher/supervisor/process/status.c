@@ -17,7 +17,6 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/disks/disk_reader.h"
-#include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
@@ -150,6 +149,13 @@ member_set failing_disks(const struct supervisor *s)
 static bool serves(const struct server *v)
 {
     return v->state == SERVER_UP && v->view.serving;
+}
+
+/* Returns the quorum of the list of members that this server has: until it restarts, the one before a change. */
+static const struct quorum *quorum_seen_by(const struct server *v)
+{
+    bool has_former = v->stale || v->member->membership == MEMBER_LEAVING;
+    return has_former ? &v->of->former_quorum : &v->of->cluster->quorum;
 }
 
 /* Returns true if a quorum acknowledges a proposal before a client gives up its connection. A client with a session

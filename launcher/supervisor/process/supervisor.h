@@ -20,6 +20,8 @@
 #include "launcher/cluster/faults/common/injected.h"
 #include "launcher/cluster/network/relay.h"
 #include "launcher/history/losses/lineage.h"
+#include "launcher/supervisor/core/lifecycle.h"
+#include "launcher/supervisor/process/hooks.h"
 #include "launcher/system/awake.h"
 
 struct events;
@@ -40,6 +42,7 @@ struct forks {
     struct {
         struct server *server;
         int channel;
+        const struct op *starter;
     } asked[MEMBERS_MOST];
 };
 
@@ -50,13 +53,11 @@ struct first_leader {
     member_set held;
 };
 
-/* The state of start_order.c. The sets contain indexes. */
-struct start_order {
-    struct history_end ends[MEMBERS_MOST]; /* at the last request to start servers; zeros if they were not read */
-    member_set keeping;                    /* the last request for these servers had the policy START_KEEP_DATA */
-    member_set resuming;                   /* paused servers that are deferred */
-    member_set refused;                    /* the rule has refused the last request for these servers */
-    struct lineage_sides sides;            /* at the last request to start servers */
+/* The state of jobs.c. */
+struct jobs {
+    struct lifecycle_update update; /* the outputs that are being executed */
+    bool is_executing;
+    struct event *deadline;
 };
 
 /* The Kerberos KDC. Zero-initialised: the cluster has none. */
@@ -72,6 +73,7 @@ struct supervisor_options {
     size_t n;
     const char *zkserver;
     bool ephemeral;  /* exits and deletes the folder when the command that started it exits */
+    bool foreground; /* after a successful boot, it exits when the command that started it exits */
     bool no_start;   /* the boot starts no server */
     long timeout_ms; /* of the first boot */
 };
@@ -84,19 +86,25 @@ struct supervisor {
     struct server *servers;
     size_t n;
     struct list clients;
+    const struct supervisor_hooks *hooks;
     struct list ops;
+    struct list former_ops; /* they have no caller, but the core still mentions them */
+    struct list tasks;      /* of runner.c */
     struct list endings; /* faults that --for reverts */
     struct rnd rnd;
     const char *zkserver;
     bool ephemeral;
-    bool keep;      /* do not delete the folder of an ephemeral cluster */
-    bool records;   /* each server records the requests of its clients; see ops_requests.c */
-    bool resetting; /* `reset` is killing the servers in order to replace their data */
-    bool ending;    /* the servers are being stopped; the supervisor exits after them */
+    bool keep;    /* do not delete the folder of an ephemeral cluster */
+    bool records; /* each server records the requests of its clients; see ops_requests.c */
+    bool booting; /* the first operation has not ended yet */
+    bool ending;  /* the servers are being stopped; the supervisor exits after them */
     int lock_fd, listen_fd;
     struct forks forks;
     struct first_leader first_leader;
-    struct start_order start_order;
+    struct lifecycle lifecycle;
+    struct jobs jobs;
+    struct lineage_sides sides;  /* at the last reading of the disks for a start */
+    struct quorum former_quorum; /* of the list of members before the last `add` or `remove` */
     struct lineage lineage;
     struct event *iteration_end, *listener, *sigchld, *sigterm, *sigint, *folder_due;
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
@@ -120,7 +128,7 @@ struct supervisor {
     struct links links; /* the network as these faults change it */
     struct relays relays;
     int64_t message_id;      /* id of the last control message */
-    const struct op *acting; /* the operation being started, or NULL; its events contain its id */
+    const struct op *acting; /* the operation that causes the present events, or NULL */
     int64_t op_serial;
     bool is_disturbed;     /* a command has caused an event since the boot, or since `heal --armed` */
     bool has_new_session;  /* a client has opened a session in the same time */
@@ -138,6 +146,14 @@ struct supervisor {
 
 /* Starts a supervisor, which boots the servers. Returns the connection on which it answers `up`; -1 with *why. */
 int supervisor_launch(const struct supervisor_options *o, char **why);
+
+static inline bool supervisor_deletes_folder(const struct supervisor *s)
+{
+    return s->ephemeral && !s->keep;
+}
+
+/* Makes the following events name this operation, or none. Returns the previous one, which the caller restores. */
+const struct op *supervisor_act_for(struct supervisor *s, const struct op *o);
 
 /* Stops all servers, then the event loop. why is logged. */
 void supervisor_end(struct supervisor *s, const char *why);

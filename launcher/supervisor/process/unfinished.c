@@ -102,7 +102,7 @@ static void add_last_writes(struct server *v, const json_t *unfinished)
 void unfinished_read(struct server *v)
 {
     int64_t at_us = v->unread_us;
-    if (!at_us || v->of->ending || v->of->resetting) return;
+    if (!at_us || v->of->ending || lifecycle_is_resetting(&v->of->lifecycle)) return;
     v->unread_us = 0;
     struct disk_reader reader;
     disk_open(&reader, DISK_OF(v->member), DISK_BOUNDED, NULL);

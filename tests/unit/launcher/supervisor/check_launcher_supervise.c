@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "launcher/supervisor/process/supervise.h"
+#include "launcher/supervisor/core/supervise.h"
 #include "tests/lib/unit.h"
 
 static enum server_state state;

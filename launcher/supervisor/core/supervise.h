@@ -8,7 +8,7 @@
  *    |  EXITED        STOP        |  KILL, POWER_LOSS, DYING      RESTART            EXITED (unexpected)
  *    +------------- STOPPING, or KILLING, or RESTARTING (EXITED leads to DEFERRED), or CRASHED (as DOWN)
  *
- * Only RELEASE starts a process, and only start_order.c sends it. Usually it follows at once.
+ * Only RELEASE starts a process, and only lifecycle_starts.c sends it. Usually it follows at once.
  *
  * A server that has crashed is not restarted automatically, so that users notice the crash.
  *

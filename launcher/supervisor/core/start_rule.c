@@ -24,7 +24,7 @@
  * are refused if the others cannot elect one. If one of them already runs, no start may complete a quorum.
  *
  * The rule cannot foresee everything: servers that already run can elect a leader without any start. */
-#include "launcher/supervisor/process/start_rule.h"
+#include "launcher/supervisor/core/start_rule.h"
 
 #include <assert.h>
 #include <limits.h>

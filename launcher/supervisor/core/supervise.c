@@ -1,5 +1,5 @@
 /* The table of states and events of a supervised server. */
-#include "launcher/supervisor/process/supervise.h"
+#include "launcher/supervisor/core/supervise.h"
 
 #include <assert.h>
 #include <stddef.h>
