@@ -19,7 +19,8 @@ list_all() {
             sub("/[^/]*$", "", folder)
             split(folder, part, "/")
             folder = part[1] ~ /^(client|launcher)$/ ? part[1] : part[1] "_" part[2]
-            if (folder == "tests_sim" && part[3] == "store") folder = "tests_sim_store"
+            if (folder == "tests_sim" && part[3] != "") folder = folder "_" part[3]
+            if (part[2] == "supervisor" && part[3] == "core") files["supervisor_core"] = files["supervisor_core"] " " $0
             files[folder] = files[folder] " " $0
         } END { for (folder in files) print folder " =" files[folder] }' | sort
     echo "UI_PAGES =" launcher/page/*.html launcher/page/*.json launcher/page/*.svg launcher/page/styles/*.css launcher/page/scripts/*.js launcher/page/scripts/reports/*.js

@@ -40,6 +40,11 @@ libsim_a_SOURCES = $(tests_sim) \
 sim_SOURCES = tests/sim/main.c
 sim_LDADD = libsim.a libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
 
+# The simulator of the supervisor's core. It also links only with pure code.
+TEST_HELPERS += sim_supervisor
+sim_supervisor_SOURCES = tests/sim/supervisor/main.c $(tests_sim_supervisor) $(supervisor_core) launcher/disks/disk_choice.c
+sim_supervisor_LDADD = libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
+
 # For tests/bugs/build: links PROGRAM with the copies of the PATCHED files in the folder WORK. The copies find their headers at the originals.
 seeded-program:
 	@$(foreach file,$(PATCHED),$(COMPILE) $(seeded_flags) -iquote $(srcdir)/$(dir $(file)) -w -O0 -g0 -c -o $(WORK)/$(file:.c=.o) $(WORK)/$(file) &&) \

@@ -27,6 +27,7 @@ QUICK_TESTS = \
 	tests/sim/check_restarts.sh \
 	tests/sim/check_seeds.sh \
 	tests/sim/check_sim.sh \
+	tests/sim/check_supervisor.sh \
 	tests/sim/check_sweep.sh \
 	tests/unit/launcher/page/check_log_layout.sh tests/unit/launcher/page/check_series.sh
 PEERS_TESTS = \
