@@ -54,11 +54,11 @@ struct op {
     int64_t status_id;
     json_t *request; /* NULL for a boot */
     /* The state of op_jobs.c. */
-    size_t n_jobs;       /* that have not ended */
-    struct job *hold;    /* reserves its scope, or NULL */
-    struct job *turn;    /* waits for an owner, and then reserves the servers for one call of `begin` or `done` */
-    bool has_new_turn;   /* op_claim() has returned false during this call */
-    bool has_failed;     /* a job has failed, or another command has ended a job or the hold */
+    size_t n_jobs;     /* that have not ended */
+    struct job *hold;  /* reserves its scope, or NULL */
+    struct job *turn;  /* waits for an owner, and then reserves the servers for one call of `begin` or `done` */
+    bool has_new_turn; /* op_claim() has returned false during this call */
+    bool has_failed;   /* a job has failed, or another command has ended a job or the hold */
     /* The answers to its control messages. */
     struct {
         int64_t first, last; /* ids of the messages */

@@ -64,8 +64,7 @@ static bool begin(struct op *o, const json_t *request)
         o->target[i] = s->servers[i].member->membership == MEMBER_IN && supervise_down(s->servers[i].state);
 
     if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
-    struct start_request start = {
-        .start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = o->keeps_data};
+    struct start_request start = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = o->keeps_data};
     char *refusal = op_start_refusal(o, &start);
     if (refusal) return op_refuse(o, EXIT_FAILED, refusal);
 

@@ -66,7 +66,8 @@ static inline member_set server_bit(const struct server *v)
 
 /* --- children.c --- */
 
-/* Starts the process of a server, or the monitoring of an attached one. Only jobs.c calls this and the next function. */
+/* Starts the process of a server, or the monitoring of an attached one. Only jobs.c calls this and the next function.
+ */
 void server_spawn(struct server *v);
 /* Applies an action of supervise.h to the process, and records the event. */
 void server_send_signal(struct server *v, enum supervise_action action, enum supervise_event e);

@@ -230,9 +230,9 @@ json_t *start_order_status(struct supervisor *s)
     json_t *copy = is_led(s) ? NULL : loss_find_rescue(s);
     if (!repair.is_at_risk && !repair.abandoned && !copy) return NULL;
 
-    json_t *all =
-        OBJECT(status_newest_data, (servers, servers_json(s, repair.complete)), (rivals, servers_json(s, repair.rivals)),
-               (abandoned, servers_json(s, repair.abandoned)), (can_win, repair.can_win));
+    json_t *all = OBJECT(status_newest_data, (servers, servers_json(s, repair.complete)),
+                         (rivals, servers_json(s, repair.rivals)), (abandoned, servers_json(s, repair.abandoned)),
+                         (can_win, repair.can_win));
     if (repair.sides.source) {
         bool is_conflict = (repair.sides.source & repair.sides.conflicting) != 0;
         FIELDS_SET(all, status_newest_data, (source, start_order_source(s, &repair.sides)), (conflict, is_conflict));
