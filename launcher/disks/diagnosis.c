@@ -19,6 +19,7 @@ json_t *damage_diagnose(struct disk_place place)
     if (v.health == STORE_DAMAGED)
         FIELDS_SET(fields, TRACE_LOAD_FAILED, (part, v.part == STORE_PART_LOG ? "log" : "snapshot"), (file, v.file),
                    (intact, v.intact_zxid > 0 ? v.intact_zxid : 0), (can_salvage, v.can_salvage));
+    if (v.health == STORE_DAMAGED && v.may_be_copy) FIELD_SET(fields, TRACE_LOAD_FAILED, may_be_copy, true);
     store_verdict_clear(&v);
     return fields;
 }
@@ -28,6 +29,9 @@ char *damage_text(const json_t *fields)
     const char *part = FIELD(fields, TRACE_LOAD_FAILED, part);
     if (!*part) return xstrdup("it cannot load its data");
     if (strcmp(part, "snapshot") == 0) return xstrdup("a snapshot that it needs is damaged or missing");
-    if (!FIELD(fields, TRACE_LOAD_FAILED, intact)) return xstrdup("its log is damaged");
-    return xasprintf("its log is damaged after zxid %s", FIELD_TEXT(fields, TRACE_LOAD_FAILED, intact));
+
+    const char *copy =
+        FIELD(fields, TRACE_LOAD_FAILED, may_be_copy) ? ", or was copied while the server was running" : "";
+    if (!FIELD(fields, TRACE_LOAD_FAILED, intact)) return xasprintf("its log is damaged%s", copy);
+    return xasprintf("its log is damaged after zxid %s%s", FIELD_TEXT(fields, TRACE_LOAD_FAILED, intact), copy);
 }

@@ -112,6 +112,7 @@ static void load_failed(struct supervision *s, const struct store_verdict *v)
         FIELD_PUT(line, TRACE_LOAD_FAILED, file, v->file);
         FIELD_PUT(line, TRACE_LOAD_FAILED, intact, v->intact_zxid > 0 ? v->intact_zxid : 0);
         FIELD_PUT(line, TRACE_LOAD_FAILED, can_salvage, v->can_salvage);
+        if (v->may_be_copy) FIELD_PUT(line, TRACE_LOAD_FAILED, may_be_copy, true);
     }
     control_end(line);
     control_flush(faults_of(s)->control);

@@ -12,6 +12,7 @@
 #include "os/mark.h"
 #include "runtime/log.h"
 #include "runtime/server_private.h"
+#include "store/check/check.h"
 #include "store/quarantine.h"
 
 void iteration_report(struct zkserver *s, const struct trace_event *f)
@@ -125,6 +126,11 @@ void iteration_repeat(struct zkserver *s)
 static void disk_failed(struct zkserver *s, const char *error)
 {
     server_fail(s, EXIT_DISK, "%s", error);
+
+    struct store_verdict verdict = {0};
+    if (s->supervision && store_explain_failure(s->store, &verdict))
+        s->supervision->load_failed(s->supervision, &verdict);
+    store_verdict_clear(&verdict);
     _exit(EXIT_DISK); /* nothing more may be acknowledged, and no data can be saved */
 }
 

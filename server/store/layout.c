@@ -12,6 +12,7 @@
 #include "base/xalloc.h"
 #include "os/files/lock.h"
 #include "store/check/check_private.h"
+#include "store/check/wal_check.h"
 #include "store/dir.h"
 #include "store/links.h"
 #include "store/server_files.h"
@@ -254,6 +255,30 @@ static int arrange(const struct folder_survey *s, enum folder_action action, str
     return rc;
 }
 
+/* Gives a deleted write-ahead log its name again. A reader may have created an empty file and an index meanwhile. */
+static int relink_wal(const char *log_dir, const struct store_listener *listener, char **why)
+{
+    char *folder = layout_folder(log_dir);
+    if (!wal_is_unlinked(folder)) {
+        free(folder);
+        return 0;
+    }
+
+    char *second = xasprintf("%s/" WAL_LINK, folder), *wal = xasprintf("%s/" LOG_FILE "-wal", folder);
+    char *index = xasprintf("%s/" LOG_FILE "-shm", folder);
+    int rc = dir_remove(index, why) == 0 ? dir_move(second, wal, why) : -1;
+    if (rc == 0) links_open_log(log_dir);
+
+    char *line = xasprintf("%s was missing. The server has restored it from " WAL_LINK, wal);
+    if (rc == 0 && listener->report) listener->report(listener->arg, line);
+    free(line);
+    free(index);
+    free(wal);
+    free(second);
+    free(folder);
+    return rc;
+}
+
 int layout_open(const struct store_config *config, struct layout_locks *locks, char **warning, char **why)
 {
     const char *data_dir = config->data_dir, *log_dir = config->data_log_dir;
@@ -268,6 +293,7 @@ int layout_open(const struct store_config *config, struct layout_locks *locks, c
     if (examine_folder("dataDir", data_dir, &in_data, why) != 0) return -1;
     if (are_separate && examine_folder("dataLogDir", log_dir, &in_log, why) != 0) return -1;
     if (inspection_guard(data_dir, log_dir, why) != 0) return -1;
+    if (relink_wal(log_dir, &config->listener, why) != 0) return -1;
 
     /* A refusal comes before version-2 is created. Otherwise the next start would not find the same state. */
     struct folder_survey s;

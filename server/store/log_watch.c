@@ -123,9 +123,13 @@ static bool is_overwritten(struct log *l)
 
 /* --- names and ages --- */
 
-static void keep_fresh(const char *path, const struct stat *st)
+static void keep_fresh(const struct log *l, const char *path, const struct stat *st)
 {
-    if (time(NULL) - st->st_mtime > FRESH_S) utimensat(AT_FDCWD, path, NULL, 0);
+    if (time(NULL) - st->st_mtime <= FRESH_S) return;
+
+    synced_begin_change(l);
+    utimensat(AT_FDCWD, path, NULL, 0);
+    synced_end_change(l);
 }
 
 enum name_state {
@@ -137,7 +141,7 @@ enum name_state {
 
 /* Compares a name with the open file. A network share can change all its inode numbers at any time, so both numbers
  * are read together. After an error that does not prove a deletion, the name is examined again at the next check. */
-static enum name_state compare_name(const char *path, int fd)
+static enum name_state compare_name(const struct log *l, const char *path, int fd)
 {
     struct stat named, held;
     if (stat(path, &named) != 0) return errno == ENOENT ? NAME_DELETED : NAME_OURS;
@@ -147,7 +151,7 @@ static enum name_state compare_name(const char *path, int fd)
     bool may_lack_number = named.st_size == 0 && held.st_size == 0 && held.st_nlink > 0;
     if (named.st_ino != held.st_ino && !may_lack_number) return named.st_size == 0 ? NAME_EMPTY : NAME_REPLACED;
 
-    keep_fresh(path, &named);
+    keep_fresh(l, path, &named);
     return NAME_OURS;
 }
 
@@ -158,8 +162,8 @@ static enum name_state check_name(struct log *l, enum watched_file which)
     if (*fd < 0) *fd = open(path, O_RDONLY | O_CLOEXEC);
 
     /* The numbers can change between the two calls of one comparison. */
-    enum name_state state = *fd >= 0 ? compare_name(path, *fd) : NAME_OURS;
-    if (state != NAME_OURS) state = compare_name(path, *fd);
+    enum name_state state = *fd >= 0 ? compare_name(l, path, *fd) : NAME_OURS;
+    if (state != NAME_OURS) state = compare_name(l, path, *fd);
     free(path);
     return state;
 }
@@ -182,7 +186,7 @@ static void tend_snapshots(struct store *s)
     }
 
     char *newest = snapshot_path(s->snapshot_dir, w->snapshot, "");
-    if (stat(newest, &st) == 0) keep_fresh(newest, &st);
+    if (stat(newest, &st) == 0) keep_fresh(&s->log, newest, &st);
     free(newest);
 }
 

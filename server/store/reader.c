@@ -13,6 +13,8 @@
 #include "os/files/mapped.h"
 #include "store/check/wal_check.h"
 #include "store/dir.h"
+#include "store/faults.h"
+#include "store/sqlite/vfs_pair.h"
 #include "store/store_private.h"
 
 /* The identity of a file's content; zeros if the file is missing. */
@@ -27,6 +29,8 @@ struct store_reader {
     size_t n_snapshots;
     bool shared; /* a server uses log.db, so SQLite's locks are needed */
     sqlite3 *db; /* NULL: there is no log.db */
+    struct db_pair pair;         /* the VFS of that connection, which deletes no file */
+    char *wal;                   /* the path of the write-ahead log if no server uses it */
     sqlite3_stmt *cursor;        /* of reader_seek(); NULL at the end of its range */
     int64_t passed, upto;        /* the rest of that range */
     int64_t logged;              /* the zxid of the last row */
@@ -56,22 +60,33 @@ static void read_stamps(const struct store_reader *r, struct file_stamp stamps[2
     }
 }
 
-/* When SQLite closes a database, it deletes a write-ahead log without a valid frame, even if it may only read. That
- * file is the evidence of a damage. */
-static sqlite3 *keeping_wal(sqlite3 *db)
+static void close_log(struct store_reader *r)
 {
+    if (r->db != r->pair.db) sqlite3_close(r->db);
+    if (r->pair.below) db_pair_close(&r->pair);
+    free(r->wal);
+    r->pair = (struct db_pair){0};
+    r->wal = NULL;
+    r->db = NULL;
+}
+
+/* Opens the log of a running server. When SQLite closes a database, it deletes a write-ahead log without a valid frame,
+ * even if it may only read. That file is the evidence of a damage. */
+static sqlite3 *open_shared_log(struct store_reader *r, char **why)
+{
+    sqlite3 *db = db_open_by(db_pair_protect(&r->pair, disk_vfs()), r->path, SQLITE_OPEN_READONLY, why);
     if (db) sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
     return db;
 }
 
-/* Opens the log of a folder that no server uses, with a write-ahead log that the server could not move into log.db.
- * SQLite would create files in the folder, also if it may only read. It does not if it needs neither locks nor an index
- * that other processes share. */
-static sqlite3 *open_left_log(const struct store_reader *r, char **why)
+/* Opens the log of a folder that no server uses, with a write-ahead log that the server could not move into log.db. */
+static sqlite3 *open_left_log(struct store_reader *r, char **why)
 {
-    sqlite3 *db = keeping_wal(db_open_by("unix-none", r->path, SQLITE_OPEN_READONLY, why));
-    if (!db || db_exec(db, "PRAGMA locking_mode = exclusive", "read it", why) == 0) return db;
-    sqlite3_close(db);
+    int rc = db_pair_open(&r->pair, r->path, r->wal);
+    if (rc == SQLITE_OK) return r->pair.db;
+
+    r->has_seen_damage = rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB;
+    db_error(r->pair.db, rc, r->path, "read it", why);
     return NULL;
 }
 
@@ -124,15 +139,13 @@ static sqlite3 *open_log(struct store_reader *r, char **why)
                   r->path);
         return NULL;
     }
-    if (r->shared) return keeping_wal(db_open(r->path, SQLITE_OPEN_READONLY, why));
+    if (r->shared) return open_shared_log(r, why);
 
     read_stamps(r, r->stamps);
     check_end(r);
     int64_t wal_size;
-    char *wal = xasprintf("%s-wal", r->path);
-    int rc = dir_file_size(wal, &wal_size, why);
-    free(wal);
-    if (rc != 0) return NULL;
+    r->wal = wal_locate(r->path);
+    if (dir_file_size(r->wal, &wal_size, why) != 0) return NULL;
     if (wal_size > 0) return open_left_log(r, why);
 
     struct bytes uri = {0};
@@ -166,7 +179,8 @@ bool reader_detect_change(const struct store_reader *r, char **why)
 static int note_failure(struct store_reader *r, char **why)
 {
     const int code = r->db ? sqlite3_errcode(r->db) & 0xff : SQLITE_OK;
-    bool is_damaged = r->has_seen_damage || r->end_damage || code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
+    bool is_invalid = code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR; /* a table is missing */
+    bool is_damaged = r->has_seen_damage || r->end_damage || is_invalid;
     r->has_seen_damage = false;
     r->failure = is_damaged ? DISK_DAMAGED : DISK_UNREADABLE;
     if (reader_detect_change(r, why)) r->failure = DISK_CHANGED;
@@ -250,8 +264,8 @@ static int look_at_present(struct store_reader *r, char **why)
         free(problem);
         if (current) return rc;
         if (attempt == ATTEMPTS) return fail_with(why, "%s " DISK_CHANGED_TEXT, r->path);
+        close_log(r);
         if (locate(r, why) != 0) return -1;
-        sqlite3_close(r->db);
         r->db = open_log(r, why);
         if (!r->db) return -1;
     }
@@ -395,7 +409,7 @@ void reader_close(struct store_reader *r)
 {
     if (!r) return;
     end_cursor(r);
-    sqlite3_close(r->db);
+    close_log(r);
     free(r->data_dir);
     free(r->log_dir);
     free(r->snapshot_dir);
@@ -417,9 +431,9 @@ int reader_refresh(struct store_reader *r, char **why)
 
     /* Without locks, SQLite does not detect changes. A server may have created or written the log meanwhile. */
     int64_t size = 0;
+    if (!r->shared) close_log(r);
     if (!r->shared && (locate(r, why) != 0 || dir_file_size(r->path, &size, why) != 0)) return note_failure(r, why);
     if (size > 0) {
-        sqlite3_close(r->db);
         r->db = open_log(r, why);
         if (!r->db) return note_failure(r, why);
     }

@@ -44,7 +44,11 @@ static int put_in_place(struct log *l, const char *path, char **why)
 {
     assert(!l->renewal); /* it would copy from the connection that is about to be closed */
     static const char *const beside[] = {"-wal", "-shm"};
-    if (dir_move(path, l->path, why) != 0) return -1;
+    synced_begin_change(l);
+    int moved = dir_move(path, l->path, why);
+    synced_end_change(l);
+    if (moved != 0) return -1;
+
     for (size_t i = 0; i < 2; i++) {
         char *old = xasprintf("%s%s", l->path, beside[i]);
         int rc = dir_remove(old, why);
@@ -126,27 +130,9 @@ static int copy_used(struct log *l, const char *path, char **why)
     return synced;
 }
 
-/* Moves all pages to log.db, and makes the empty write-ahead log durable. Returns like log_shrink(). */
-static int empty_wal(struct log *l, char **why)
-{
-    if (log_prepare_close(l, why) != 0) return -1;
-
-    /* The record must not describe a file that is written from its beginning again. */
-    synced_close(l);
-    synced_remove(l);
-    if (dir_sync(l->dir, why) != 0) return -1;
-
-    int rc = sqlite3_wal_checkpoint_v2(l->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
-    if (rc == SQLITE_BUSY) {
-        fail_with(why, "another program has an open SQLite transaction on the file");
-        return 1;
-    }
-    return rc == SQLITE_OK ? wal_sync(l, why) : db_error(l->db, rc, NULL, "checkpoint", why);
-}
-
 int log_shrink(struct log *l, char **why)
 {
-    int emptied = empty_wal(l, why);
+    int emptied = log_prepare_close(l, why) == 0 ? wal_empty(l, why) : -1;
     if (emptied != 0) return emptied;
 
     char *path = xasprintf("%s.tmp", l->path);

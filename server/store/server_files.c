@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "store/check/wal_check.h"
 #include "store/dir.h"
 #include "store/quarantine.h"
 
@@ -41,6 +42,7 @@ static const struct known_name {
     {WAL_FAILED, IN_VERSION_2, FILES_SCRATCH, 0},
     {WAL_SYNCED, IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_SALVAGED, IN_VERSION_2, FILES_SCRATCH, 0},
+    {DAMAGE_FOUND, IN_VERSION_2, FILES_SCRATCH, 0},
     {LOG_FILE ".new", IN_VERSION_2, FILES_DRAFT, 0},
 
     {LOG_LINK, IN_TOP, FILES_LOG, 0},
@@ -290,6 +292,23 @@ static int transfer(transfer_fn *fn, const char *dir, unsigned kinds, const char
     return rc;
 }
 
+/* Transfers a write-ahead log of which only the name wal.link is left. In another folder, nothing proves that it
+ * belongs to the database, so it gets its usual name there. */
+static int transfer_unlinked_wal(transfer_fn *fn, const char *dir, unsigned kinds, const char *to, char **why)
+{
+    char *folder = xasprintf("%s/" VERSION_2, dir), *source = xasprintf("%s/" WAL_LINK, folder);
+    char *parent = xasprintf("%s/" VERSION_2, to), *target = xasprintf("%s/" LOG_FILE "-wal", parent);
+    int rc = 0;
+    if ((kinds & FILES_WAL) && wal_is_unlinked(folder))
+        rc = dir_make("folder", parent, why) == 0 ? fn(source, target, why) : -1;
+
+    free(folder);
+    free(source);
+    free(parent);
+    free(target);
+    return rc;
+}
+
 /* --- public functions --- */
 
 bool server_files_exist(const char *dir, unsigned kinds)
@@ -322,6 +341,7 @@ int server_files_delete(const char *dir, unsigned kinds, char **why)
 
 int server_files_move(const char *dir, unsigned kinds, const char *to, size_t *moved, char **why)
 {
+    if (transfer_unlinked_wal(move_one, dir, kinds, dir, why) != 0) return -1;
     if (transfer(move_one, dir, kinds, to, moved, why) != 0) return -1;
 
     /* The folders that have become empty are removed. */
@@ -336,5 +356,6 @@ int server_files_move(const char *dir, unsigned kinds, const char *to, size_t *m
 int server_files_copy(const char *dir, unsigned kinds, const char *to, char **why)
 {
     size_t copied = 0;
-    return transfer(copy_one, dir, kinds, to, &copied, why);
+    if (transfer(copy_one, dir, kinds, to, &copied, why) != 0) return -1;
+    return transfer_unlinked_wal(copy_one, dir, kinds, to, why);
 }

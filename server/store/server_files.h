@@ -19,6 +19,8 @@
 #define WAL_SYNCED "wal.synced"
 #define WAL_FAILED "wal.failed"
 #define PID_FILE   "zookeeper_server.pid"
+/* An empty file in version-2: a running server has found damage, so the next check reads the whole log. */
+#define DAMAGE_FOUND "damage.found"
 
 /* The log in version-2 that a salvage is about to install (check/salvage.c). */
 #define LOG_SALVAGED "salvaged.sqlite"

@@ -42,6 +42,9 @@ struct synced {
     uint64_t sum;  /* of the fields from `size` to `boot` */
 };
 
+/* The modification time of wal.synced while the server changes log.db (synced_begin_change()). */
+enum { SYNCED_CHANGING_S = INT32_MAX - 1 };
+
 /* A transaction as a row of the table log. */
 struct log_row {
     bool whole; /* the record has a header; otherwise only `record` and `sum` are set */
@@ -98,6 +101,7 @@ struct log {
     bool folded;             /* log.db has all pages of the write-ahead log and is synced */
     bool distrusted;         /* a checkpoint was interrupted: log.db must be rebuilt before the next one */
     bool sound;              /* no operation has failed */
+    _Atomic bool has_damage; /* an operation has failed because of invalid content */
     bool staying;            /* log_stay() keeps a read transaction open */
     bool relaxed;            /* from struct store_config */
     int synced_fd;           /* descriptor of wal.synced, or -1 */
@@ -109,8 +113,11 @@ struct log {
 
 /* Opens the log in the folder dir, or creates it if it is missing. Returns 0, or -1 with a line in *why. */
 int log_open(struct log *l, const char *dir, const struct store_config *config, char **why);
-/* Closes the log after a last checkpoint. After a failure the files stay as they are. */
-void log_close(struct log *l);
+/* Closes the log after a last checkpoint. After a failure the files stay as they are. Returns false if the write-ahead
+ * log still has frames. */
+bool log_close(struct log *l);
+/* To be called after a failed operation. If damage is the cause, the next check of the files reads the whole log. */
+void log_note_failure(struct log *l);
 /* Closes the log. Returns 0 if log.db alone contains all of it and is synced, or -1 with a line in *why. */
 int log_close_whole(struct log *l, char **why);
 /* Opens log.db again after another file has been renamed to it. Returns 0, or -1 with a line in *why. */
@@ -187,6 +194,13 @@ int wal_sync(struct log *l, char **why);
 int log_force(const struct log *l, char **why);
 /* Moves the pages of the write-ahead log to log.db. Returns 0, or -1 with a line in *why. */
 int log_checkpoint(struct log *l, char **why);
+/* Runs one checkpoint in an SQLITE_CHECKPOINT_* mode. The counts may be NULL. Returns an SQLite result code. */
+int wal_move_pages(struct log *l, int mode, int *all, int *moved);
+/* Moves all pages to log.db, and makes the empty write-ahead log durable. To be called after log_prepare_close().
+ * Returns 0; 1 if another program stays in a transaction; or -1. *why has a line unless the result is 0. */
+int wal_empty(struct log *l, char **why);
+/* Ensures that the close leaves no frames, even if other programs have the log open. Returns like wal_empty(). */
+int wal_finish(struct log *l, char **why);
 /* Returns whether the write-ahead log has exceeded its limit because a reader stays in a transaction. */
 bool log_is_held_up(const struct log *l);
 /* To be called before the connection is closed, because closing runs a last checkpoint. Returns 0, or -1 with a line in
@@ -206,6 +220,10 @@ void synced_close(struct log *l);
 void synced_remove(const struct log *l);
 /* Has the same effect on the next start, but keeps the record as evidence of damage, in wal.failed. */
 void synced_retire(const struct log *l);
+/* The check takes a log.db that has changed later than wal.synced for a restored backup. So the server encloses each
+ * change of that file, or of its times, in these two calls. */
+void synced_begin_change(const struct log *l);
+void synced_end_change(const struct log *l);
 /* Returns whether the write-ahead log is unchanged since synced_note(). */
 bool synced_to_end(const struct log *l, const char *wal);
 

@@ -190,6 +190,14 @@ int log_force(const struct log *l, char **why)
     return rc == 0 ? dir_sync(l->dir, why) : rc;
 }
 
+int wal_move_pages(struct log *l, int mode, int *all, int *moved)
+{
+    synced_begin_change(l);
+    int rc = sqlite3_wal_checkpoint_v2(l->db, NULL, mode, all, moved);
+    synced_end_change(l);
+    return rc;
+}
+
 int log_checkpoint(struct log *l, char **why)
 {
     int all = 0, moved = 0;
@@ -197,7 +205,7 @@ int log_checkpoint(struct log *l, char **why)
     assert(!l->renewal); /* a rebuild replaces log.db */
     if (wal_sync_where_needed(l, why) != 0) return -1;
     if (log_note_checkpoint(l, CHECKPOINT_BEGUN, why) != 0) return -1;
-    int rc = sqlite3_wal_checkpoint_v2(l->db, NULL, SQLITE_CHECKPOINT_PASSIVE, &all, &moved);
+    int rc = wal_move_pages(l, SQLITE_CHECKPOINT_PASSIVE, &all, &moved);
     if (rc != SQLITE_OK && rc != SQLITE_BUSY) return db_error(l->db, rc, NULL, "checkpoint", why);
     /* log.db is synced only if all pages were moved. The write-ahead log then starts again with the next commit, unless
      * a reader still uses it; in that case the next attempt waits for some more pages. */
@@ -225,7 +233,67 @@ int log_prepare_close(struct log *l, char **why)
     int rc = wal ? wal->pMethods->xFileSize(wal, &size) : SQLITE_OK;
     if (rc != SQLITE_OK) return db_error(NULL, rc, l->path, "examine its write-ahead log", why);
     if (size > 0) rc = l->distrusted ? log_rebuild(l, why) : log_note_checkpoint(l, CHECKPOINT_LAST, why);
-    return rc == 0 ? wal_sync_where_needed(l, why) : -1;
+    if (rc != 0) return -1;
+
+    synced_note(l);
+    return wal_sync_where_needed(l, why);
+}
+
+int wal_empty(struct log *l, char **why)
+{
+    /* The record protects the frames until log.db has all of them, and must not describe the truncated file. */
+    int rc = wal_move_pages(l, SQLITE_CHECKPOINT_RESTART, NULL, NULL);
+    if (rc == SQLITE_OK) {
+        synced_close(l);
+        synced_remove(l);
+        if (dir_sync(l->dir, why) != 0) return -1;
+        rc = wal_move_pages(l, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    }
+
+    if (rc == SQLITE_BUSY) {
+        fail_with(why, "another program has an open SQLite transaction on the file");
+        return 1;
+    }
+    return rc == SQLITE_OK ? wal_sync(l, why) : db_error(l->db, rc, NULL, "checkpoint", why);
+}
+
+/* The index of the write-ahead log lasts as long as any connection. It contains the size of log.db, which a restore
+ * changes. SQLite builds the index again if its header is invalid: https://www.sqlite.org/walformat.html#recovery. */
+static void invalidate_index(sqlite3_file *db)
+{
+    enum { REGION = 32768, HEADER_WORDS = 12 };
+    volatile void *region = NULL;
+    if (db->pMethods->xShmMap(db, 0, REGION, 0, &region) != SQLITE_OK || !region) return;
+
+    volatile uint32_t *header = region;
+    for (int i = 0; i < HEADER_WORDS; i++) header[i] = 0;
+}
+
+static sqlite3_file *db_file(const struct log *l)
+{
+    sqlite3_file *db = NULL;
+    sqlite3_file_control(l->db, "main", SQLITE_FCNTL_FILE_POINTER, &db);
+    return db;
+}
+
+/* SQLite runs its checkpoint at a close only for the last connection. Remaining frames would undo a restore of log.db.
+ */
+int wal_finish(struct log *l, char **why)
+{
+    enum { READER_MS = 300 }; /* a supervisor kills a server that needs seconds to stop */
+    if (take_alone(db_file(l))) return 0;
+    db_file(l)->pMethods->xUnlock(db_file(l), SQLITE_LOCK_SHARED);
+
+    sqlite3_busy_timeout(l->db, READER_MS);
+    int rc = wal_empty(l, why);
+
+    /* A program that stays in its transaction keeps the old file. */
+    if (rc > 0 && log_rebuild(l, why) == 0) {
+        sqlite3_busy_timeout(l->db, READER_MS);
+        rc = log_prepare_close(l, why) == 0 ? wal_empty(l, why) : -1;
+    }
+    if (rc == 0) invalidate_index(db_file(l));
+    return l->sound ? rc : -1;
 }
 
 sqlite3_file *wal_file(const struct log *l)
@@ -338,24 +406,50 @@ void synced_retire(const struct log *l)
     free(failed);
 }
 
+static void set_note_time(const struct log *l, const struct timespec *times)
+{
+    char *name = xasprintf("%s/" WAL_SYNCED, l->dir);
+    utimensat(AT_FDCWD, name, times, 0);
+    free(name);
+}
+
+void synced_begin_change(const struct log *l)
+{
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = SYNCED_CHANGING_S}};
+    set_note_time(l, times);
+}
+
+void synced_end_change(const struct log *l)
+{
+    set_note_time(l, NULL);
+}
+
+/* Returns whether a frame belongs to the recorded round. `otherwise` is the result after a read error. */
+static bool has_frame(int fd, const struct synced *record, int64_t index, bool otherwise)
+{
+    uint8_t salts[WAL_SALTS];
+    off_t at = WAL_HEADER + index * (WAL_FRAME + (off_t)be32_get(record->round)) + WAL_FRAME_SALTS_AT;
+    ssize_t n = pread(fd, salts, WAL_SALTS, at);
+    if (n < 0) return otherwise;
+    return n == WAL_SALTS && memcmp(salts, record->round + WAL_ROUND - WAL_SALTS, WAL_SALTS) == 0;
+}
+
 /* A commit writes its frames in order, so the salts of the next frame show whether there was another commit. A
  * different file size means that log_prefill() has not synced it. */
 bool synced_to_end(const struct log *l, const char *wal)
 {
     struct synced was;
     struct stat st;
-    uint8_t round[WAL_ROUND], salts[WAL_SALTS];
+    uint8_t round[WAL_ROUND];
     int fd = open(wal, O_RDONLY | O_CLOEXEC);
     bool told = fd >= 0 && synced_read(l->dir, WAL_SYNCED, &was) && fstat(fd, &st) == 0;
     bool relaxed = told && l->relaxed && st.st_ino == ~was.inode;
     bool same = told && st.st_ino == was.inode && st.st_size == was.size &&
                 pread(fd, round, WAL_ROUND, WAL_ROUND_AT) == WAL_ROUND && memcmp(round, was.round, WAL_ROUND) == 0;
-    if (same) {
-        off_t next = WAL_HEADER + was.frames * (WAL_FRAME + (off_t)be32_get(was.round)) + WAL_FRAME_SALTS_AT;
-        ssize_t n = pread(fd, salts, WAL_SALTS, next);
-        bool continues = n == WAL_SALTS && memcmp(salts, round + WAL_ROUND - WAL_SALTS, WAL_SALTS) == 0;
-        same = n >= 0 && !continues;
-    }
+    if (same) same = !has_frame(fd, &was, was.frames, true);
+
+    /* After a restore, the file can end before the record, which must then be replaced. */
+    bool is_known = (same || relaxed) && has_frame(fd, &was, was.frames - 1, false);
     if (fd >= 0) close(fd);
-    return same || relaxed;
+    return is_known;
 }

@@ -75,7 +75,8 @@ static void complete_line(struct store_verdict *v)
     if (v->health != STORE_DAMAGED) return;
 
     v->can_salvage = v->intact_zxid > 0;
-    if (v->part == STORE_PART_LOG) fail_with(&v->line, "%s: %s; %s", v->file, v->line, db_damaged());
+    if (v->part == STORE_PART_LOG)
+        fail_with(&v->line, "%s: %s%s%s", v->file, v->line, v->may_be_copy ? ". Otherwise " : "; ", db_damaged());
     fail_with(&v->line, "%s. The last intact zxid is 0x%" PRIx64 "%s", v->line, (uint64_t)v->intact_zxid,
               v->can_salvage ? ". If no server and no backup is intact, `zkserver rebuild --salvage` keeps the data up "
                                "to that zxid"
@@ -95,11 +96,22 @@ static void check_wal(struct inspection *in)
         dir_failed(note_unknown(in), found.error, "%s cannot be read", path);
     else if (found.health != STORE_DAMAGED)
         in->verdict.health = found.health;
+    else if (found.is_unlinked)
+        note_damage(in, STORE_PART_LOG, path,
+                    "this is the only name of the write-ahead log. If you have restored " LOG_FILE
+                    ", delete this file. Otherwise rename it to " LOG_FILE "-wal");
     else if (found.valid_end == 0)
         note_damage(in, STORE_PART_LOG, path, "the header%s is invalid", alias);
     else
         note_damage(in, STORE_PART_LOG, path, "only %" PRId64 " of %" PRId64 " stored bytes%s are valid",
                     found.valid_end, found.durable_end, alias);
+
+    in->verdict.may_be_copy = found.health == STORE_DAMAGED && found.may_be_copy;
+    if (in->verdict.may_be_copy)
+        fail_with(&in->verdict.line,
+                  "%s. If you have restored a copy that was made while the server was running, delete %s/%s to start "
+                  "with the data of that copy",
+                  in->verdict.line, folder, found.record_name);
     free(path);
     free(folder);
 }
@@ -166,7 +178,7 @@ static void check_structure(struct inspection *in, struct checked_log *log)
         note_damage(in, STORE_PART_LOG, log->path, "the header is invalid");
 
     int64_t is_valid = 1;
-    if (log->size <= STRUCTURE_BYTES_MOST)
+    if (log->size <= STRUCTURE_BYTES_MOST || in->is_thorough)
         read_number(in, log, "SELECT quick_check = 'ok' FROM pragma_quick_check LIMIT 1", &is_valid);
     if (!is_valid) note_damage(in, STORE_PART_LOG, log->path, "SQLite has found an invalid page");
 }
@@ -205,6 +217,17 @@ static void check_rows(struct inspection *in, const struct checked_log *log)
                             .last = in->verdict.intact_zxid};
     int rc = rows_scan(&scan);
     in->verdict.intact_zxid = scan.last;
+    if (*scan.fault)
+        note_damage(in, STORE_PART_LOG, log->path, "%s", scan.fault);
+    else
+        note_result(in, log, rc);
+}
+
+/* A start does not need the rows that its snapshot covers, but a repair of the running log reads them. */
+static void check_covered_rows(struct inspection *in, const struct checked_log *log)
+{
+    struct row_scan scan = {.db = log->db, .format = log->format, .unsummed = log->unsummed, .last = log->base};
+    int rc = rows_scan(&scan);
     if (*scan.fault)
         note_damage(in, STORE_PART_LOG, log->path, "%s", scan.fault);
     else
@@ -265,6 +288,7 @@ static void check_files(struct inspection *in, struct checked_log *log, const ch
         log->db = NULL;
     }
     check_history(in, log);
+    if (in->is_thorough && log->db && !has_fault(&in->verdict)) check_covered_rows(in, log);
     db_pair_close(&pair);
 }
 
@@ -300,10 +324,14 @@ void inspection_run_content(struct inspection *in)
     in->snapshot = -1;
     in->epochs = (struct store_epochs){-1, -1};
 
+    char *mark = xasprintf("%s/" VERSION_2 "/" DAMAGE_FOUND, in->log_dir);
+    if (access(mark, F_OK) == 0) in->is_thorough = true;
+    free(mark);
+
     char *problem = NULL;
     struct checked_log log = {.path = find_salvaged_log(in)};
     if (!log.path) log.path = find_log(in->log_dir, &problem);
-    char *wal = log.path ? xasprintf("%s-wal", log.path) : NULL;
+    char *wal = log.path ? wal_locate(log.path) : NULL;
     int64_t wal_size = 0;
     if (wal && dir_file_size(log.path, &log.size, &problem) == 0 && dir_file_size(wal, &wal_size, &problem) == 0)
         check_files(in, &log, wal_size > 0 ? wal : NULL);

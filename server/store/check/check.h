@@ -18,6 +18,8 @@
  *   5. That history reaches `committed` and each snapshot. A transaction is logged before it is applied, and a
  *      truncation lowers `committed` and voids the snapshots in the same commit.
  *
+ * A large log is checked only above the snapshot, unless a running server has found damage in it.
+ *
  * A disk that equals one of its earlier states satisfies all five, as a restored backup must.
  * docs/reference/storage.md lists the damage that is therefore undetectable. */
 #ifndef STORE_CHECK_H
@@ -41,12 +43,19 @@ struct store_verdict {
     char *file;           /* STORE_DAMAGED: its path, or that of its folder if it is missing */
     int64_t intact_zxid;  /* the history can be read up to this zxid; 0: not at all */
     bool can_salvage;     /* store_salvage() would keep at least one transaction */
+    bool may_be_copy;     /* STORE_DAMAGED: a restored copy of a running server has the same fault */
     char *line;           /* STORE_DAMAGED, STORE_UNKNOWN: the cause and the fix */
 };
 
 /* Checks the folders, in any layout, and changes no file. The caller calls store_verdict_clear(). */
 void store_check(const char *data_dir, const char *log_dir, struct store_verdict *v);
 void store_verdict_clear(struct store_verdict *v);
+
+/* Checks the files of a store that has reported STORE_FAILED, if invalid content was the cause. Returns true if *v
+ * proves damage. The check releases SQLite's locks, so the process must exit afterwards. The caller calls
+ * store_verdict_clear(). */
+struct store;
+bool store_explain_failure(const struct store *s, struct store_verdict *v);
 
 /* Returns whether zxid can be the next transaction after `previous`. An epoch can begin with any counter. */
 bool log_follows(int64_t previous, int64_t zxid);

@@ -8,6 +8,7 @@
 struct inspection {
     const char *data_dir, *log_dir;
     const struct store_sink *sink; /* receives the intact records above the snapshot; may be NULL */
+    bool is_thorough;              /* the whole log is read; the check sets this itself if DAMAGE_FOUND exists */
 
     /* Results: */
     struct store_verdict verdict;

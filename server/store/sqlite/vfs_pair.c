@@ -34,20 +34,26 @@ static int pair_delete(sqlite3_vfs *vfs, const char *path, int syncs_folder)
     return SQLITE_OK;
 }
 
+const char *db_pair_protect(struct db_pair *p, const char *vfs)
+{
+    sqlite3_vfs *below = sqlite3_vfs_find(vfs);
+    *p = (struct db_pair){.vfs = *below, .below = below};
+    snprintf(p->name, sizeof p->name, "pair-%p", (void *)p);
+    p->vfs.zName = p->name;
+    p->vfs.xDelete = pair_delete;
+    sqlite3_vfs_register(&p->vfs, 0);
+    return p->name;
+}
+
 int db_pair_open(struct db_pair *p, const char *path, const char *wal)
 {
     /* The simulator has a default VFS of its own, which has no locks. */
-    sqlite3_vfs *below = sqlite3_vfs_find(NULL);
-    if (sqlite3_strglob("unix*", below->zName) == 0) below = sqlite3_vfs_find("unix-none");
-
-    *p = (struct db_pair){.vfs = *below, .below = below, .path = path, .wal = wal};
-    snprintf(p->name, sizeof p->name, "pair-%p", (void *)p);
-    p->vfs.zName = p->name;
+    db_pair_protect(p, sqlite3_strglob("unix*", sqlite3_vfs_find(NULL)->zName) == 0 ? "unix-none" : NULL);
+    p->path = path;
+    p->wal = wal;
     p->vfs.xFullPathname = pair_full_path;
     p->vfs.xOpen = pair_open;
     p->vfs.xAccess = pair_access;
-    p->vfs.xDelete = pair_delete;
-    sqlite3_vfs_register(&p->vfs, 0);
 
     const char *uri = wal ? "file:pair" : "file:pair?immutable=1";
     int rc = sqlite3_open_v2(uri, &p->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, p->name);

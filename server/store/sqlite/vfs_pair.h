@@ -17,4 +17,9 @@ struct db_pair {
 int db_pair_open(struct db_pair *p, const char *path, const char *wal);
 void db_pair_close(struct db_pair *p);
 
+/* Registers a VFS that works like the one of this name, but deletes no file. SQLite deletes the write-ahead log of a
+ * database that looks empty, even if it may only read. NULL names the default VFS. Returns the new name. The caller
+ * calls db_pair_close() after it has closed its connection. */
+const char *db_pair_protect(struct db_pair *p, const char *vfs);
+
 #endif

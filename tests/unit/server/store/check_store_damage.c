@@ -361,6 +361,145 @@ TEST(a_zeroed_last_commit_is_damage)
     ck_assert_int_eq(health(), STORE_DAMAGED);
 }
 
+/* Gives the write-ahead log the valid header of a round that is this many rounds later. */
+static void shift_header(int32_t rounds)
+{
+    uint8_t header[WAL_HEADER];
+    int fd = open(paths[WAL], O_RDONLY);
+    ck_assert_int_eq(read(fd, header, sizeof header), sizeof header);
+    close(fd);
+    be32_put(header + 16, be32_get(header + 16) + (uint32_t)rounds);
+    header[20] ^= 1;
+
+    uint32_t words[6], a = 0, b = 0;
+    memcpy(words, header, sizeof words);
+    for (int i = 0; i < 6; i += 2) {
+        a += words[i] + b;
+        b += words[i + 1] + a;
+    }
+    be32_put(header + 24, a);
+    be32_put(header + 28, b);
+    overwrite(WAL, 0, header, sizeof header);
+}
+
+/* Returns a store whose last three commits are only in the write-ahead log. */
+static struct store *open_and_write(void)
+{
+    make_disk(STOPPED);
+    struct store *s = open_store();
+    for (int i = 1; i <= 3; i++) append_now(s, last_zxid + i);
+    synced_note(&s->log);
+    return s;
+}
+
+static void kill_store(struct store *s)
+{
+    s->log.sound = false;
+    store_close(s);
+}
+
+static const struct {
+    int32_t rounds;
+    bool has_checkpoint;
+    enum store_health health;
+} headers[] = {
+    {-1, false, STORE_DAMAGED},      {1, false, STORE_DAMAGED}, {2, false, STORE_DAMAGED},
+    {1 << 30, false, STORE_DAMAGED}, {1, true, STORE_WHOLE},
+};
+
+TEST_LOOP(the_header_of_another_round_hides_no_recorded_frames, 0, sizeof headers / sizeof *headers)
+{
+    struct store *s = open_and_write();
+    if (headers[_i].has_checkpoint) ck_works(log_checkpoint(&s->log, &why));
+    synced_note(&s->log);
+    kill_store(s);
+
+    shift_header(headers[_i].rounds);
+    ck_assert_int_eq(health(), headers[_i].health);
+    ck_assert_int_eq(start().last, headers[_i].has_checkpoint ? last_zxid + 3 : 0);
+}
+
+/* Changes the times of the database, until they differ from those of the record on a file system with a coarse clock.
+ */
+static void touch_database(void)
+{
+    struct stat db, note;
+    do {
+        ck_assert(utimensat(AT_FDCWD, paths[DB], NULL, 0) == 0);
+        ck_assert(stat(paths[DB], &db) == 0 && stat(paths[NOTE], &note) == 0);
+#ifdef __APPLE__
+    } while (db.st_ctime == note.st_ctime && db.st_ctimespec.tv_nsec == note.st_ctimespec.tv_nsec);
+#else
+    } while (db.st_ctime == note.st_ctime && db.st_ctim.tv_nsec == note.st_ctim.tv_nsec);
+#endif
+}
+
+enum toucher { BY_SERVER, BY_KILLED_SERVER, BY_RESTORE, TOUCHERS };
+
+/* Leaves the files of a killed server, whose database has changed after its last commit. Returns the size of the
+ * write-ahead log. */
+static off_t kill_after_touch(enum toucher toucher)
+{
+    struct store *s = open_and_write();
+    if (toucher != BY_RESTORE) synced_begin_change(&s->log);
+    touch_database();
+    if (toucher == BY_SERVER) synced_end_change(&s->log);
+    kill_store(s);
+    return size_of(paths[WAL]);
+}
+
+TEST_LOOP(zeros_are_an_earlier_state_only_after_a_restore, 0, TOUCHERS)
+{
+    static const uint8_t zeros[FRAME];
+    overwrite(WAL, (size_t)kill_after_touch(_i) - FRAME, zeros, FRAME);
+    ck_assert_int_eq(start().last, _i == BY_RESTORE ? last_zxid + 2 : 0);
+}
+
+TEST_LOOP(wal_link_is_ignored_only_after_a_restore, 0, TOUCHERS)
+{
+    kill_after_touch(_i);
+    unlink(paths[WAL]);
+    if (_i == BY_KILLED_SERVER) {
+        ck_fails(!store_open(&config, &why), "rename it to log.sqlite-wal");
+        ck_assert_int_eq(rename("data/version-2/wal.link", paths[WAL]), 0);
+    }
+    ck_assert_int_eq(start().last, _i == BY_RESTORE ? last_zxid : last_zxid + 3);
+}
+
+TEST_LOOP(a_copy_or_a_move_keeps_a_write_ahead_log_without_its_name, 0, 2)
+{
+    kill_after_touch(BY_SERVER);
+    unlink(paths[WAL]);
+    size_t moved = 0;
+    ck_works(_i ? server_files_move(data, FILES_DATA, "other", &moved, &why)
+                : server_files_copy(data, FILES_DATA, "other", &why));
+    ck_assert(rename(data, "original") == 0 && rename("other", data) == 0);
+    ck_assert_int_eq(start().last, last_zxid + 3);
+}
+
+TEST_LOOP(the_record_outlasts_a_close_whose_checkpoint_fails, 0, 2)
+{
+    struct store *s = open_and_write();
+    ck_works(log_prepare_close(&s->log, &why));
+    sqlite3_db_config(s->log.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    store_close(s);
+
+    if (_i == 1) overwrite(WAL, WAL_HEADER + 100, "damage", 6);
+    ck_assert_int_eq(start().last, _i == 1 ? 0 : last_zxid + 3);
+}
+
+TEST(the_whole_log_is_checked_after_a_server_has_found_damage)
+{
+    make_disk(STOPPED);
+    put_file(data_2, DAMAGE_FOUND, SLICE_OF(""));
+    ck_assert(!start().is_refused && access("data/version-2/" DAMAGE_FOUND, F_OK) != 0);
+
+    sql(paths[DB], "UPDATE log SET sum = 1 WHERE zxid = 0x100000002");
+    ck_assert_int_eq(health(), STORE_WHOLE);
+    put_file(data_2, DAMAGE_FOUND, SLICE_OF(""));
+    ck_assert_int_eq(health(), STORE_DAMAGED);
+}
+
 static const struct {
     const char *change;
     enum store_health health;
