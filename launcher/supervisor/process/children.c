@@ -86,7 +86,7 @@ void server_spawn(struct server *v)
     s->hooks->on_spawn(v);
     v->begun_us = clock_us();
     view_reset(&v->view);
-    v->zxid_read = false;
+    v->disk_stamp = 0;
     free(v->last_words);
     v->last_words = NULL;
     /* Injects the current faults before the process starts, so that it is never without them. */

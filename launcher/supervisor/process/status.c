@@ -15,6 +15,7 @@
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/disks/data_files.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/disks/disk_reader.h"
 #include "launcher/supervisor/process/children.h"
@@ -366,7 +367,7 @@ json_t *server_json(const struct server *v, bool silent)
     FIELD_SET(row, status_server, metrics, NULL_UNLESS(*v->view.metrics, v->view.metrics));
     FIELD_SET(row, status_server, pid, NULL_UNLESS(alive && v->pid, v->pid));
     FIELD_SET(row, status_server, epoch, w->epoch);
-    FIELD_SET(row, status_server, zxid, w->zxid);
+    FIELD_SET(row, status_server, zxid, !alive && v->disk_stamp ? v->disk_zxid : w->zxid);
     FIELD_SET(row, status_server, reach, server_reach(v));
     FIELD_SET(row, status_server, leader, SERVER_OR_NULL(w->leader));
     FIELD_SET(row, status_server, vote, NULL_UNLESS(alive && w->vote != NO_SERVER, w->vote));
@@ -395,18 +396,18 @@ json_t *server_json(const struct server *v, bool silent)
     return row;
 }
 
-/* Reads the last zxid from the files of a server that is down, because the last one it reported may be older. Does
- * this only once. */
+/* Reads the last zxid from the files of a server that is down. The last reported one may be older, and the user can
+ * replace the files at any time. */
 static void read_last_zxid(struct server *v)
 {
-    if (v->zxid_read || supervise_alive(v->state) || v->of->cluster->attached) return;
+    if (supervise_alive(v->state) || v->of->cluster->attached) return;
 
-    /* The transcript of a term counts the leader's zxid as committed. */
-    if (v->of->losses && v->of->losses->transcript.leader == v) return;
+    const uint64_t stamp = data_files_stamp(DISK_OF(v->member));
+    if (stamp != v->disk_stamp) v->disk_zxid = disk_summarize(DISK_OF(v->member)).extent.last;
+    v->disk_stamp = stamp;
 
-    v->zxid_read = true;
-    const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
-    if (disk.status == DISK_OK && disk.extent.last > 0) v->view.zxid = disk.extent.last;
+    /* A summary reads only the end of the log, which can lie beyond a damage. */
+    if (server_is_damaged(v)) v->disk_zxid = FIELD(v->data.reason, TRACE_LOAD_FAILED, intact);
 }
 
 /* The advice on damage compares the ends of the logs. A running server reports only the zxid that it has applied. */
