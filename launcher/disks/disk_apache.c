@@ -176,6 +176,25 @@ static void take_snapshots(struct disk_summary *s, const struct apache_disk *a)
     s->has_uncertain_end |= e->last > a->logged && zxid_counter(e->last) == 0;
 }
 
+/* A purge deletes the oldest snapshots, but keeps the log that reaches the oldest remaining one. So that log can have
+ * the gap of a deleted snapshot. Returns the zxid after which it has none. A later read reports any damage. */
+static int64_t find_purged_gap(const struct apache_disk *a, int64_t beginning)
+{
+    if (a->snapshots.n == 0 || a->logs.n == 0 || a->snapshots.list[0].zxid <= beginning) return beginning;
+
+    const int64_t oldest = a->snapshots.list[0].zxid;
+    struct apache_records *records = apache_records_new(&a->logs);
+    int64_t covered = beginning, previous = beginning, zxid;
+    struct slice txn;
+    while (previous < oldest && apache_records_next(records, &zxid, &txn, NULL) == 1) {
+        bool begins_epoch = zxid_epoch(zxid) > zxid_epoch(previous) && zxid_counter(zxid) <= 1;
+        if (zxid - 1 != previous && !begins_epoch && zxid - 1 <= oldest) covered = zxid - 1;
+        previous = zxid;
+    }
+    apache_records_free(records);
+    return covered;
+}
+
 /* Returns the zxid above which the logs have no gap. A server has received each snapshot whose zxid it has not logged.
  */
 static int64_t find_covered(const struct disk_reader *d, int64_t beginning)
@@ -188,7 +207,7 @@ static int64_t find_covered(const struct disk_reader *d, int64_t beginning)
         uint64_t id = 0;
         if (zxid != zxid_make(1, 0) && (!read_id(d, zxid, &id) || id == 0)) return zxid;
     }
-    return beginning;
+    return find_purged_gap(a, beginning);
 }
 
 static void summarize(struct disk_reader *d)

@@ -170,6 +170,24 @@ static void missing(json_t *history, const char *in, const struct marks *m, size
                                  (count, m->n - from)));
 }
 
+/* Returns the zxid up to which a side's log proves nothing. Apache ZooKeeper keeps its old log when it receives a
+ * snapshot, and a purge can delete that snapshot. If the gap ends at the beginning of an epoch, it is invisible. */
+static int64_t find_unproven(const struct side *s)
+{
+    size_t n = 0;
+    int64_t *zxids = s->state.disk.summary.format == DISK_APACHE ? disk_snapshots(&s->state.disk, &n) : NULL;
+    const int64_t oldest = n > 0 ? zxids[0] : 0;
+    free(zxids);
+    return oldest;
+}
+
+/* Returns whether a side that has not logged a transaction may have it in a snapshot. Apache ZooKeeper writes a
+ * snapshot while the tree changes, so it can contain more than the log and than its name. */
+static bool is_in_snapshot(const struct side *s, int64_t zxid, int64_t unproven)
+{
+    return zxid <= s->state.zxid && (zxid <= unproven || zxid > s->state.extent.last);
+}
+
 /* Compares the logs in the range that both contain, and finds the first different transaction. */
 static json_t *compare_histories(const struct side *a, const struct side *b, char **why)
 {
@@ -178,21 +196,31 @@ static json_t *compare_histories(const struct side *a, const struct side *b, cha
     if (a->state.remote || b->state.remote) return history;
     int64_t from = a->state.disk.summary.covered;
     if (b->state.disk.summary.covered > from) from = b->state.disk.summary.covered;
-    size_t at = 0;
     if (disk_records(&a->state.disk, from, a->state.zxid, add_mark, &x, why) != DISK_OK ||
         disk_records(&b->state.disk, from, b->state.zxid, add_mark, &y, why) != DISK_OK) {
         json_decref(history);
         history = NULL;
     } else {
-        while (at < x.n && at < y.n && x.list[at].zxid == y.list[at].zxid && x.list[at].hash == y.list[at].hash) at++;
-        if (at < x.n && at < y.n) {
-            FIELD_SET(history, diff_history, parts_at,
-                      OBJECT(diff_parting, (zxid, x.list[at].zxid),
-                             (transactions,
-                              json_pack("[o, o]", record_at(a, x.list[at].zxid), record_at(b, y.list[at].zxid)))));
+        const int64_t of_a = find_unproven(a), of_b = find_unproven(b), unproven = of_a > of_b ? of_a : of_b;
+        size_t i = 0, k = 0;
+        for (;;) {
+            const int64_t in_a = i < x.n ? x.list[i].zxid : INT64_MAX, in_b = k < y.n ? y.list[k].zxid : INT64_MAX;
+            bool is_same = i < x.n && in_a == in_b && x.list[i].hash == y.list[k].hash;
+            bool passes_a = is_same || (in_a < in_b && is_in_snapshot(b, in_a, unproven));
+            bool passes_b = is_same || (in_b < in_a && is_in_snapshot(a, in_b, unproven));
+            if (!passes_a && !passes_b) break;
+            i += passes_a;
+            k += passes_b;
         }
-        missing(history, b->name, &x, at);
-        missing(history, a->name, &y, at);
+
+        if (i < x.n && k < y.n) {
+            FIELD_SET(history, diff_history, parts_at,
+                      OBJECT(diff_parting, (zxid, x.list[i].zxid),
+                             (transactions,
+                              json_pack("[o, o]", record_at(a, x.list[i].zxid), record_at(b, y.list[k].zxid)))));
+        }
+        missing(history, b->name, &x, i);
+        missing(history, a->name, &y, k);
     }
     free(x.list);
     free(y.list);

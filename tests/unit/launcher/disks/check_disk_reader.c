@@ -154,7 +154,6 @@ static const struct {
     {{.last = 8, .snapshot = 6}, "1 2 3 4 5 6 7 8 OK", "5 6 OK", "5 8 OK OK"},
     {{.base = 2, .last = 8, .snapshot = 4}, "3 4 5 6 7 8 OK", "5 6 OK", "5 8 OK OK"},
     {{.base = 5, .last = 5, .snapshot = 5}, "OK", "OK", "5 5 OK OK"},
-    {{.base = 1, .last = 8, .snapshot = 4, .missing = 2}, "DAMAGED", "5 6 OK", "5 8 OK DAMAGED"},
     {{.last = 8, .snapshot = 4, .missing = 2}, "1 DAMAGED", "5 6 OK", "5 8 OK DAMAGED"},
     {{.last = 8, .snapshot = 4, .missing = 5}, "1 2 3 4 DAMAGED", "DAMAGED", "DAMAGED DAMAGED DAMAGED DAMAGED"},
     {{.last = 8, .snapshot = 4, .missing = 6}, "1 2 3 4 5 DAMAGED", "5 DAMAGED", "5 DAMAGED DAMAGED DAMAGED"},
@@ -371,6 +370,19 @@ TEST(a_snapshot_transfer_leaves_a_gap_in_the_logs_of_apache)
     struct disk_reader d;
     ck_assert(disk_open(&d, here(), DISK_UNBOUNDED, &why) && d.summary.covered == 6);
     ck_assert_str_eq(read_range(&d, 0, INT64_MAX), "1 2 7 8 OK");
+    disk_close(&d);
+}
+
+/* The purge of Apache ZooKeeper may have deleted the snapshot of a transfer. zkserver deletes the earlier rows instead.
+ */
+TEST_LOOP(a_gap_before_the_oldest_snapshot_is_damage_only_in_our_log, 0, FORMATS)
+{
+    write_disk(_i, (struct content){.base = 1, .last = 8, .snapshot = 4, .missing = 2});
+    struct disk_reader d;
+    ck_assert(disk_open(&d, here(), DISK_UNBOUNDED, &why) && d.summary.covered == (_i ? 2 : 1));
+    ck_assert_str_eq(read_range(&d, -1, INT64_MAX), _i ? "3 4 5 6 7 8 OK" : "DAMAGED");
+    ck_assert_str_eq(read_range(&d, 4, 6), "5 6 OK");
+    ck_assert_str_eq(read_whole(&d), _i ? "5 8 OK OK" : "5 8 OK DAMAGED");
     disk_close(&d);
 }
 
