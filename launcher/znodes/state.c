@@ -70,7 +70,8 @@ int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
                                         .name = xasprintf("zoo%d", m->id),
                                         .data_dir = cluster_path(cluster, m->data_dir),
                                         .log_dir = cluster_path(cluster, m->log_dir),
-                                        .observer = m->observer};
+                                        .observer = m->observer,
+                                        .is_weightless = m->group && m->weight == 0};
     }
     return 0;
 }
@@ -148,13 +149,38 @@ int source_of_folder(struct source *s, const char *path, char **why)
     return 0;
 }
 
+static void read_roles(const struct sources *s, struct candidate *all)
+{
+    for (size_t i = 0; i < s->n; i++) all[i] = (struct candidate){.id = s->list[i].id};
+    control_roles(&s->cluster, all, s->n);
+}
+
+bool sources_have_running_quorum(const struct sources *s)
+{
+    struct candidate all[MEMBERS_MOST];
+    read_roles(s, all);
+
+    member_set running = 0;
+    for (size_t i = 0; i < s->n; i++)
+        if (!all[i].down) running |= member_bit((int)i);
+    return is_quorum(&s->quorum, running);
+}
+
+const struct source *sources_leader(const struct sources *s)
+{
+    struct candidate all[MEMBERS_MOST];
+    read_roles(s, all);
+    for (size_t i = 0; i < s->n; i++)
+        if (all[i].role == ROLE_LEADER || all[i].role == ROLE_STANDALONE) return &s->list[i];
+    return NULL;
+}
+
 /* Chooses the leader. Without a leader, chooses any server that serves, even in read-only mode. */
 static int choose_leader(const struct sources *s, const struct cluster *cluster, const struct source **chosen,
                          char **why)
 {
     struct candidate all[MEMBERS_MOST];
-    for (size_t i = 0; i < s->n; i++) all[i] = (struct candidate){.id = s->list[i].id};
-    control_roles(cluster, all, s->n);
+    read_roles(s, all);
     *chosen = NULL;
     for (size_t i = 0; i < s->n; i++) {
         bool leads = all[i].role == ROLE_LEADER || all[i].role == ROLE_STANDALONE;
@@ -247,14 +273,14 @@ static bool is_fit(const struct source *s, enum disk_use use, char **why)
     return status == DISK_OK;
 }
 
-static bool has_files(const struct source *s)
+bool source_has_files(const struct source *s)
 {
     return disk_find_format(place_of(s)) != DISK_ANY_FORMAT;
 }
 
 int source_check(const struct source *s, char **why)
 {
-    if (!s->host && !has_files(s)) {
+    if (!s->host && !source_has_files(s)) {
         fail_with(why, "%s has no data in %s; restore its files, or choose another server", s->name, s->data_dir);
         return EXIT_FAILED;
     }
@@ -264,11 +290,31 @@ int source_check(const struct source *s, char **why)
     return is_fit(s, DISK_TO_COPY_TREE, why) ? 0 : EXIT_FAILED;
 }
 
+/* Returns the newest candidate with which a server can start, or else the newest one, which can still show a part. */
+static int choose_startable(const struct sources *s, const struct history_end *ends, member_set candidates)
+{
+    const int newest = disk_choose_newest(ends, candidates);
+    if (member_count(candidates) < 2) return newest;
+
+    for (int i; (i = disk_choose_newest(ends, candidates)) >= 0; candidates &= ~member_bit(i)) {
+        /* The check for DISK_TO_SHOW has already read all files of Apache ZooKeeper. */
+        bool is_checked = disk_find_format(place_of(&s->list[i])) != DISK_SQLITE;
+        if (!is_checked && !is_fit(&s->list[i], DISK_TO_COPY_TREE, NULL)) continue;
+        if (ends[i].zxid == 0) break;
+
+        if (history_end_is_newer(ends[newest], ends[i]))
+            terminal_line(stderr, "pseudo-cluster: skipped %s, which has newer data, but is damaged",
+                          s->list[newest].name);
+        return i;
+    }
+    return newest;
+}
+
 const struct source *sources_newest(const struct sources *s, enum disk_use use, bool needs_quorum, char **why)
 {
     assert(s->n <= MEMBERS_MOST);
     struct history_end ends[MEMBERS_MOST] = {{0}};
-    member_set fit = 0, empty = 0, unfit = 0, with_files = 0;
+    member_set fit = 0, empty = 0, unfit = 0, with_files = 0, cannot_lead = 0;
     char *problem = NULL;
     for (size_t i = 0; i < s->n; i++) {
         const struct source *one = &s->list[i];
@@ -277,6 +323,7 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
         const struct disk_summary disk = source_summarize(one, &problem);
         ends[i] = history_end_of(&disk);
         if (disk.format != DISK_ANY_FORMAT) with_files |= member_bit((int)i);
+        if (one->observer || one->is_weightless) cannot_lead |= member_bit((int)i);
         if (disk_is_known(&disk) && is_fit(one, use, &problem)) {
             fit |= member_bit((int)i);
             if (ends[i].zxid == 0) empty |= member_bit((int)i);
@@ -289,9 +336,17 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
     }
 
     /* Missing files are not an empty tree, and must not replace an earlier copy. */
-    member_set candidates = use == DISK_TO_SHOW ? fit : fit & with_files;
+    bool accepts_empty = use == DISK_TO_SHOW || (s->may_lack_files && !with_files);
+    member_set candidates = accepts_empty ? fit : fit & with_files;
     if (with_files & ~s->abandoned) candidates &= ~s->abandoned;
-    const int newest = disk_choose_newest(ends, candidates);
+    if (candidates & with_files & ~cannot_lead) candidates &= ~cannot_lead;
+    const int newest =
+        use == DISK_TO_SHOW ? choose_startable(s, ends, candidates) : disk_choose_newest(ends, candidates);
+
+    for (size_t i = 0; i < s->n && use != DISK_TO_SHOW; i++)
+        if (s->abandoned & with_files & ~candidates & member_bit((int)i))
+            terminal_line(stderr, "pseudo-cluster: skipped %s, whose data belong to an abandoned history",
+                          s->list[i].name);
 
     /* An emptied or abandoned disk does not prove that a damaged one has no newer write. */
     if (unfit & ~s->abandoned) fit &= ~(empty | s->abandoned);

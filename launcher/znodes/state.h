@@ -20,6 +20,7 @@ struct source {
     char *name; /* "zoo2", or the folder as the user typed it */
     char *data_dir, *log_dir;
     bool observer;
+    bool is_weightless;      /* a voter with weight 0 */
     enum disk_format format; /* DISK_ANY_FORMAT for a member */
     const char *host; /* only for an attached server, else NULL; borrowed */
     uint16_t port;
@@ -34,6 +35,7 @@ struct sources {
     bool attached;
     struct quorum quorum; /* of the servers in list, by index */
     member_set abandoned; /* their disks belong to an abandoned history; see sources_with_lineage() */
+    bool may_lack_files;  /* if no server has files, the tree is empty, and the files are not lost */
 };
 
 /* Lists all servers of a cluster, running or not. Returns -1 with *why on failure. */
@@ -51,6 +53,9 @@ int sources_authenticate(struct sources *s, struct remote_auth *auth, char **why
 int source_of_folder(struct source *s, const char *path, char **why);
 /* Finds the servers of a target, as indexes of the list. Returns an exit code, with *why on failure. */
 int sources_select(const struct sources *s, const char *target, member_set *selected, char **why);
+bool sources_have_running_quorum(const struct sources *s);
+/* Returns the leader, or NULL if there is none. */
+const struct source *sources_leader(const struct sources *s);
 /* Finds the source that the user specified: an id, zooN, a role, or a folder. For an attached ensemble,
  * text can be NULL, which means the leader. If *chosen is `made`, the caller frees it with source_free(). Returns an
  * exit code, with *why on failure. */
@@ -58,8 +63,8 @@ int sources_choose(const struct sources *s, const char *text, const struct sourc
                    char **why);
 
 /* Returns the server with the latest data, among those whose files are fit for this use. needs_quorum: a quorum must be
- * fit, so that the result has every write that was acknowledged before the call. An abandoned history is chosen
- * only if no other disk has files. Returns NULL with *why on failure. */
+ * fit, so that the result has every write that was acknowledged before the call. A disk that cannot win an
+ * election is chosen only if no other disk has files. Returns NULL with *why on failure. */
 const struct source *sources_newest(const struct sources *s, enum disk_use use, bool needs_quorum, char **why);
 /* Returns the server that best shows the history of `newest` at a zxid, or at DISK_WHOLE_LOG. After a snapshot
  * transfer, `newest` itself has only the end of it. */
@@ -72,6 +77,7 @@ int64_t sources_agreed(const struct sources *s, int64_t epoch);
 bool source_open(const struct source *s, struct disk_reader *d, char **why);
 /* Returns the summary of such a reader, with a line in *why unless disk_is_known(). */
 struct disk_summary source_summarize(const struct source *s, char **why);
+bool source_has_files(const struct source *s);
 /* Checks the files of a source that the user has named, before state_read() reads the newest state for a copy. Returns
  * an exit code, with *why on failure. */
 int source_check(const struct source *s, char **why);

@@ -158,12 +158,31 @@ struct abandoned_disks cluster_find_abandoned(const struct cluster *c)
     return (struct abandoned_disks){sides.outranking, sides.with_lost, sides.conflicting};
 }
 
+/* A server leaves its lock file, which the deletion of version-2 spares. The ledger outlasts the whole folders. */
+static bool has_never_run(const struct sources *s)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (server_files_exist(s->list[i].data_dir, FILES_LOCK | FILES_DATA | FILES_QUARANTINED)) return false;
+
+    struct ledger_file file = {0};
+    char *path = cluster_path(&s->cluster, LEDGER_PATH);
+    bool is_unused = ledger_file_open(&file, path) == 0 ? file.ledger->last == 0 : access(path, F_OK) != 0;
+    ledger_file_close(&file);
+    free(path);
+    return is_unused;
+}
+
 int sources_with_lineage(struct sources *s, const struct globals *g, char **why)
 {
     if (sources_of_cluster(s, g, why) != 0) return -1;
     if (s->attached) return 0;
 
+    s->may_lack_files = has_never_run(s);
+
     const struct abandoned_disks found = cluster_find_abandoned(&s->cluster);
-    s->abandoned = found.outranking | found.with_lost;
+    s->abandoned = found.outranking | found.conflicting;
+
+    /* The next start can still return to lost writes, unless the running servers continue without them. */
+    if (found.with_lost & ~s->abandoned && sources_have_running_quorum(s)) s->abandoned |= found.with_lost;
     return 0;
 }

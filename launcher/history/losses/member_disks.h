@@ -22,7 +22,7 @@ enum presence member_has_lost_writes(const struct lineage *h, const struct membe
 /* Works in any directory, and without a supervisor. Changes no file. */
 struct abandoned_disks cluster_find_abandoned(const struct cluster *c);
 
-/* Calls sources_of_cluster(), and marks the disks of abandoned histories. */
+/* Calls sources_of_cluster(), and marks the disks whose data neither a leader nor the next `up` would serve. */
 struct sources;
 int sources_with_lineage(struct sources *s, const struct globals *g, char **why);
 

@@ -114,9 +114,10 @@ static int go_back(struct side *sides, const struct source *const *from, struct 
     /* If the log does not reach back to that zxid, the current states are compared. */
     if (disk->summary.extent.oldest > both || disk->summary.covered > both) return 0;
     const struct disk_summary other = source_summarize(from[!ahead], NULL);
-    if (disk_is_known(&other) && other.extent.last < newest) {
+    const int64_t reached = other.extent.last > both ? other.extent.last : both;
+    if (disk_is_known(&other) && reached < newest) {
         lag->name = sides[!ahead].name;
-        if (disk_records(disk, other.extent.last, newest, count_record, lag, why) != DISK_OK) return EXIT_FAILED;
+        if (disk_records(disk, reached, newest, count_record, lag, why) != DISK_OK) return EXIT_FAILED;
     }
     state_free(&sides[ahead].state);
     return state_read(&sides[ahead].state, from[ahead], both, why);
@@ -175,7 +176,8 @@ static void put_lag(struct bytes *out, const struct lag *lag)
     bytes_printf(out, "; compared at the highest zxid that both have\n");
 }
 
-static int show(const struct globals *g, const struct side *sides, const struct lag *lag)
+/* is_one_of_many: equal data get only one line. */
+static int show(const struct globals *g, const struct side *sides, const struct lag *lag, bool is_one_of_many)
 {
     char *why = NULL;
     size_t settled = 0;
@@ -198,55 +200,110 @@ static int show(const struct globals *g, const struct side *sides, const struct 
         talk_json(all);
     } else {
         struct bytes out = {0};
-        for (int i = 0; i < 2; i++) put_side(&out, &sides[i]);
+        for (int i = 0; i < 2 && !(equal && is_one_of_many); i++) put_side(&out, &sides[i]);
         put_lag(&out, lag);
         differences_put(&out, all, sides[0].name, sides[1].name);
         if (settled)
             bytes_printf(&out, "%zu znode%s differed at first, but matched when read again\n", settled,
                          plural(settled));
-        bytes_printf(&out, "%s\n", equal ? "equal" : "different");
+        if (!is_one_of_many)
+            bytes_printf(&out, "%s\n", equal ? "equal" : "different");
+        else if (equal)
+            bytes_printf(&out, "%s equals %s at zxid 0x%" PRIx64 "\n", sides[1].name, sides[0].name,
+                         (uint64_t)sides[1].state.zxid);
+        else
+            bytes_printf(&out, "%s differs from %s\n", sides[1].name, sides[0].name);
         talk_print(&out);
     }
     json_decref(all);
     return equal ? EXIT_EQUAL : EXIT_DIFFERS;
 }
 
-static int run_diff(const struct command *self, struct globals *g, int argc, char **argv)
+/* Compares two sources, and prints the result or the failure. Returns an exit code. */
+static int compare(const struct globals *g, const struct source *const *from, bool is_one_of_many)
 {
+    for (int i = 0; i < 2; i++)
+        if (from[i]->host && (given.common || given.newest))
+            return talk_fail(EXIT_REFUSED, source_has_no_past(from[i]));
+
     char *why = NULL;
-    int exit = EXIT_DONE;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    if (argc - optind < 2) return command_usage(self, "two servers are needed, for example: diff leader 1");
-    if (given.common + given.newest + (given.at != STATE_NEWEST) > 1)
-        return command_usage(self, "--at, --common and --newest cannot be combined");
-    struct selection chosen = {.names = {argv[optind], argv[optind + 1]}, .n = 2, .auth = &given.auth};
-    const struct source *const *from = chosen.from;
     struct side sides[2] = {{0}};
     struct lag lag = {0};
-    exit = selection_open(&chosen, g, &why);
-    bool files = !exit && !from[0]->host && !from[1]->host;
-    for (int i = 0; i < 2 && !exit && (given.common || given.newest); i++) {
-        if (!from[i]->host) continue;
-        exit = EXIT_REFUSED;
-        why = source_has_no_past(from[i]);
-    }
-    if (!exit) exit = read_both(sides, from, given.at, files && !given.newest ? &lag : NULL, &why);
-    exit = exit ? talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why) : show(g, sides, &lag);
+    bool files = !from[0]->host && !from[1]->host;
+    int exit = read_both(sides, from, given.at, files && !given.newest ? &lag : NULL, &why);
+    if (exit && is_one_of_many) fail_with(&why, "cannot compare %s with %s: %s", from[1]->name, from[0]->name, why);
+    exit = exit ? talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why) : show(g, sides, &lag, is_one_of_many);
     for (int i = 0; i < 2; i++) state_free(&sides[i].state);
+    return exit;
+}
+
+/* Compares each server with the leader, or else with the default server of the selection. A difference takes precedence
+ * over a server that cannot be read. */
+static int compare_all(const struct globals *g, const struct selection *chosen)
+{
+    const struct sources *all = &chosen->sources;
+
+    const struct source *leader = sources_leader(all), *reference = leader ? leader : chosen->from[0];
+    if (!g->json) {
+        struct bytes out = {0};
+        const char *without_leader = all->attached ? "is serving without a leader" : "has the newest data";
+        if (all->n == 1)
+            bytes_printf(&out, "%s is the only server, so there is nothing to compare\n", reference->name);
+        else
+            bytes_printf(&out, "comparing each server with %s, which %s\n", reference->name,
+                         leader ? "is the leader" : without_leader);
+        talk_print(&out);
+    }
+
+    bool differs = false, has_failed = false;
+    for (const struct source *other = all->list; other < all->list + all->n; other++) {
+        if (other == reference) continue;
+        const struct source *const pair[] = {reference, other};
+        const int exit = compare(g, pair, true);
+        differs |= exit == EXIT_DIFFERS;
+        has_failed |= exit != EXIT_DIFFERS && exit != EXIT_EQUAL;
+    }
+    if (differs) return EXIT_DIFFERS;
+    return has_failed ? EXIT_REFUSED : EXIT_EQUAL;
+}
+
+static int run_diff(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    bool is_all = argc - optind == 1 && strcmp(argv[optind], "all") == 0;
+    if (argc - optind < 2 && !is_all)
+        return command_usage(self, "two servers are needed, for example: diff leader 1. `diff all` compares all");
+    if (given.common + given.newest + (given.at != STATE_NEWEST) > 1)
+        return command_usage(self, "--at, --common and --newest cannot be combined");
+
+    struct selection chosen = {.n = 1, .auth = &given.auth};
+    if (!is_all) chosen = (struct selection){.names = {argv[optind], argv[optind + 1]}, .n = 2, .auth = &given.auth};
+
+    char *why = NULL;
+    exit = selection_open(&chosen, g, &why);
+    if (exit)
+        exit = talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why);
+    else
+        exit = is_all ? compare_all(g, &chosen) : compare(g, chosen.from, false);
     selection_close(&chosen);
     return exit;
 }
 
 const struct command cmd_diff = {
     .name = "diff",
-    .args = "SERVER SERVER [--at ZXID | --newest] [--auth CRED]",
+    .args = "SERVER SERVER | all [--at ZXID | --newest]",
     .summary = "Show the differences between the data of two servers.",
     .help = "Compares znodes (data, ACL, stat), sessions and transaction logs. Ignores /zookeeper/config. SERVER is an "
             "id, a name, a role, or the dataDir of zkserver or of a stopped Apache ZooKeeper. In an attached ensemble, "
             "only znodes "
-            "are compared.\n",
+            "are compared.\n"
+            "\n"
+            "`all` compares each server with the leader, or else with the newest disk. A server that is only behind "
+            "counts as equal, except with --newest.\n",
     .options = option_rows,
     .notes = "Examples\n"
+             "  pseudo-cluster diff all\n"
              "  pseudo-cluster diff leader 1\n"
              "  pseudo-cluster diff 1 /backup/zookeeper/data\n"
              "  pseudo-cluster diff /backup/monday /backup/tuesday\n"

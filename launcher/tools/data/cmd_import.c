@@ -180,6 +180,7 @@ static int install_whole_state(struct file_import *job, bool is_replacing, char 
     struct sources sources;
     struct state former = {0}, made = {0};
     if (sources_with_lineage(&sources, job->g, why) != 0) return EXIT_FAILED;
+    sources.may_lack_files |= is_replacing;
     struct reset r = {.cluster = &sources.cluster,
                       .name = is_replacing ? IMPORTED : SAVE_CONTINUED,
                       .unseen = true,

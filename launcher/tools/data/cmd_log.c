@@ -74,13 +74,13 @@ struct log_printing {
     int64_t skipped; /* the number of matching transactions that are still to be omitted */
     struct log_snapshots snapshots;
     int64_t shown_snapshot; /* the zxid of the last printed one, or -1 */
+    bool shows_snapshots;
     bool awaits_match;      /* no snapshot is printed until a transaction matches */
 };
 
-/* Programs read each line of --json as a transaction, so only the text has snapshots. */
 static void print_snapshots(struct log_printing *p, int64_t before)
 {
-    if (p->g->json || p->awaits_match) return;
+    if (!p->shows_snapshots || p->awaits_match) return;
 
     for (; log_snapshots_peek(&p->snapshots) < before; p->snapshots.next++) {
         p->shown_snapshot = log_snapshots_peek(&p->snapshots);
@@ -204,13 +204,18 @@ static int print_log(const struct globals *g, const struct log_options *opts, co
     if (check_beginning(opts, from, beginning_of(disk)) != EXIT_DONE) return EXIT_REFUSED;
     if (disk_is_known(disk) && disk->covered > beginning_of(disk) && disk->covered > opts->above)
         terminal_line(stderr,
-                      "pseudo-cluster: the log of %s may lack transactions before its snapshot at zxid 0x%" PRIx64,
-                      from->name, (uint64_t)disk->covered);
+                      "pseudo-cluster: a snapshot has the transactions up to zxid 0x%" PRIx64
+                      ", so the log of %s may lack some of them",
+                      (uint64_t)disk->covered, from->name);
 
-    /* A failure during the count occurs again during the output, which reports it. */
+    /* Programs take each line of --json for a transaction, and each line of a selection for a match. */
     struct log_printing p = {.g = g, .filter = &opts->filter, .shown_snapshot = -1};
     struct log_range range = range_of(opts);
     p.awaits_match = log_range_is_selective(&range);
+    bool is_whole = !p.awaits_match && range.last == LOG_RANGE_ALL;
+    p.shows_snapshots = !g->json && (is_whole || isatty(STDOUT_FILENO));
+
+    /* A failure during the count occurs again during the output, which reports it. */
     if (range.last != LOG_RANGE_ALL) {
         log_range_narrow(&range, r, disk->extent.last);
         disk_records(r, range.above, INT64_MAX, count_record, &p, NULL);
@@ -324,7 +329,8 @@ const struct command cmd_log = {
     .help = "Prints zxid, time (UTC), session, type, path and value of each transaction. If the log begins after a "
             "purge or a snapshot transfer, standard error names the zxid. The "
             "newest transactions may be uncommitted. Works while the server runs or is down. Each snapshot has a line "
-            "at its zxid, except with --json. TARGET is short for --server TARGET.\n"
+            "at its zxid, except with --json, or if a part of one log goes to a pipe. TARGET is short for --server "
+            "TARGET.\n"
             "\n"
             "With several servers, prints each transaction once, with a column for each server. A column shows whether "
             "the transaction is in that log (+), missing (-), or before the beginning of the log (<). Different "

@@ -27,7 +27,9 @@ int selection_read(struct selection *s, int64_t at, char **why)
     if (is_default && at != STATE_NEWEST) s->from[0] = sources_covering(&s->sources, s->from[0], at);
 
     /* With a zxid, the user can still copy the part before a damage. */
-    bool needs_check = s->use != DISK_TO_SHOW && !is_default && at == STATE_NEWEST;
+    const struct source *from = s->from[0];
+    bool is_new = s->sources.may_lack_files && from->id != NO_SERVER && !source_has_files(from);
+    bool needs_check = s->use != DISK_TO_SHOW && !is_default && at == STATE_NEWEST && !is_new;
     int exit = needs_check ? source_check(s->from[0], why) : 0;
     return exit ? exit : state_read(&s->states[0], s->from[0], at, why);
 }

@@ -2,11 +2,14 @@
 import contextlib
 import itertools
 import os
+import pty
 import re
 import shutil
 import sqlite3
+import subprocess
 
 import data_case
+from ensemble import DEADLINE, program
 
 
 class Columns(data_case.Case):
@@ -22,6 +25,18 @@ class Columns(data_case.Case):
         status, out, err = self.pc(folder, "log", "--server", "all", "--path", "/")
         self.assertEqual(status, code, err)
         return {words[5]: "".join(words[1:4]) for words in map(str.split, out.splitlines()) if words[0].startswith("0x") and words[-1] != "(snapshot)"}
+
+    def on_terminal(self, folder, *words):
+        """Returns the output of a command, which must fit into the buffer of a terminal."""
+        master, slave = pty.openpty()
+        self.addCleanup(os.close, master)
+        self.addCleanup(os.close, slave)
+        subprocess.run([program("pseudo-cluster"), "-C", folder, *words], stdout=slave, env=self.env, timeout=DEADLINE, check=True)
+        os.write(slave, b"END")
+        shown = b""
+        while not shown.endswith(b"END"):
+            shown += os.read(master, 4096)
+        return shown.decode()
 
     def ends(self, folder, count):
         return self.lines(folder, "log", "--server", "all", "--ends", str(count))[0]
@@ -46,8 +61,9 @@ class Columns(data_case.Case):
         self.assertEqual(shown("all"), "/a,S,S,S,snapshot,/b,S,snapshot,/c")
         self.assertEqual(shown("1", "3", "--path", "/b"), "S,S,snapshot,/b,S,snapshot")
         self.assertEqual(shown("all", "-n", "2"), "S,S,snapshot,S,snapshot,/c")
-        self.assertEqual(shown("3", "--path", "/b"), "snapshot,/b,snapshot")
-        self.assertEqual(shown("3", "-n", "2"), "snapshot,/c")
+        self.assertEqual(shown("3"), "/a,snapshot,/b,snapshot,/c")
+        self.assertEqual((shown("3", "--path", "/b"), shown("3", "-n", "2")), ("/b", "/c"))
+        self.assertEqual(self.on_terminal(folder, "log", "3", "--path", "/b").count("(snapshot)"), 2)
         self.assertIn("S snapshot", self.ok(folder, "log", "all").splitlines()[-1])
         for nothing in ("--path", "/never"), ("--session", "0x1"), ("--since", "0x900000000"), ("--tail", "0"):
             self.assertEqual((self.ok(folder, "log", *nothing), shown("all", *nothing)), ("", ""))
