@@ -7,13 +7,13 @@
 
 struct wal_finding {
     enum store_health health;
-    const char *name;    /* the name of the examined file in its folder; a constant */
+    const char *name;        /* the name of the examined file in its folder; a constant */
     const char *record_name; /* that of the record */
     bool may_be_copy;        /* STORE_DAMAGED: the file ends as a copy does that was made before the record */
     bool is_unlinked;        /* STORE_DAMAGED: only wal.link is left, and the database may or may not belong to it */
-    int error;           /* STORE_UNKNOWN: the errno value */
-    int64_t valid_end;   /* the offset of the first invalid frame; 0 if the header is invalid */
-    int64_t durable_end; /* the offset after the last frame that wal.synced records; 0 if no record applies */
+    int error;               /* STORE_UNKNOWN: the errno value */
+    int64_t valid_end;       /* the offset of the first invalid frame; 0 if the header is invalid */
+    int64_t durable_end;     /* the offset after the last frame that wal.synced records; 0 if no record applies */
 };
 
 /* Examines the log in this folder version-2, and changes no file. The result is STORE_WHOLE if no record applies. */

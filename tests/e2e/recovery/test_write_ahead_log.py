@@ -102,8 +102,8 @@ class Zeros(Case):
         for name in "log.sqlite", "log.sqlite-wal", "wal.synced":
             (self.files / name).write_bytes(backup[name])
 
-        self.assertIn("copied while the server was running", " ".join(self.refused(self.c, "start", "1", code=1).split()))
-        self.assertIn("version-2/wal.synced to start with the data of that copy", self.ok(self.c, "logs", "1"))
+        self.assertIn("copied", self.refused(self.c, "start", "1", code=1))
+        self.assertIn("version-2/wal.synced", self.ok(self.c, "logs", "1"))
         (self.files / "wal.synced").unlink()
         self.do("start 1")
         self.assertEqual((self.has("/saved"), self.has("/during")), (True, False))

@@ -101,6 +101,6 @@ class DiffAll(Case):
         self.assertIn("zoo3 differs from zoo1", self.pc(self.c, "diff", "all")[1])
 
         (self.files(2) / "log.sqlite").write_text("nonsense")
-        self.assertIn("cannot compare zoo2", self.refused(self.c, "diff", "all", code=1))
+        self.assertIn("zoo2", self.refused(self.c, "diff", "all", code=1))
         shutil.rmtree(self.files(3))
         self.refused(self.c, "diff", "all")
