@@ -773,7 +773,7 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
     return code;
 }
 
-/* Returns true if a false condition becomes true soon. */
+/* Returns true if a false condition becomes true within a second. */
 static bool becomes_true(struct condition *w, struct globals *g)
 {
     enum { SOON_MS = 1000 };
@@ -792,6 +792,30 @@ static bool becomes_true(struct condition *w, struct globals *g)
     }
 }
 
+static int64_t count_all_requests(const char *dir)
+{
+    struct request_counts counts;
+    int64_t n = 0;
+    request_counts_read(&counts, dir);
+    usage_each(item, &counts.requests) n += item->number;
+    request_counts_free(&counts);
+    return n;
+}
+
+/* Returns true if a false condition becomes true while clients send requests, or within a second. A recovery can
+ * consist of many slow requests. */
+static bool becomes_true_by_clients(struct condition *w, struct globals *g, const char *dir)
+{
+    const int64_t until_us = clock_us() + (int64_t)KNOWN_WITHIN_MS * US_PER_MS;
+    int64_t before, after = count_all_requests(dir);
+    do {
+        if (becomes_true(w, g)) return true;
+        before = after;
+        after = count_all_requests(dir);
+    } while (after > before && clock_us() < until_us);
+    return false;
+}
+
 void condition_suggest_wait(struct condition *w, struct globals *g, struct assertion *a)
 {
     struct cluster_handle ensemble;
@@ -800,7 +824,7 @@ void condition_suggest_wait(struct condition *w, struct globals *g, struct asser
 
     /* A lost or duplicated write also follows a reconnect, and no wait repairs it. */
     bool may_recover = clients_may_be_recovering(&ensemble, clock_us() - (int64_t)KNOWN_WITHIN_MS * US_PER_MS);
-    if (may_recover && becomes_true(w, g)) {
+    if (may_recover && becomes_true_by_clients(w, g, ensemble.cluster.dir)) {
         char *first = a->hint;
         a->hint = xasprintf("%s%sThe condition became true a moment later, so a client may still have been recovering "
                             "from a lost connection. To check an effect of a client, use `wait` with this condition "

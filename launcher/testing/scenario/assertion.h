@@ -70,7 +70,7 @@ json_t *assertion_json(const struct assertion *a);
  * and a later check can be successful. In each case, the caller calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
 /* Extends the hint of a false condition about znodes, if a client has just lost its connection, and the condition
- * becomes true within a second. Waits for at most that time. */
+ * becomes true within a second. While clients send requests, it waits for up to KNOWN_WITHIN_MS. */
 void condition_suggest_wait(struct condition *w, struct globals *g, struct assertion *a);
 
 /* --- for assertion.c: reads znodes (assertion_znode.c) --- */

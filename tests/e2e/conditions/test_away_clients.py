@@ -127,6 +127,21 @@ class Advice(Case):
                 self.assertIn("`wait`", check.communicate()[1])
             self.assertEqual(check.returncode, 1)
 
+    @harness.slow
+    def test_a_long_recovery_names_wait_while_it_sends_requests(self):
+        zk = self.start()
+        self.do("drop-clients all")
+        zk = self.reconnect(zk)
+        self.do("slow-clients all --delay 50ms")
+        command = [program("pseudo-cluster"), "-C", self.at, "assert", "znode", "/b"]
+        report = os.path.join(self.status(self.at)["dir"], "run/usage/1.report")
+        with subprocess.Popen(command, env=self.env, stderr=subprocess.PIPE, text=True) as check:
+            wait_for("the end of the first check", lambda: os.path.exists(report))
+            for _ in range(30):
+                zk.exists("/a")
+            zk.create("/b")
+            self.assertIn("`wait`", check.communicate()[1])
+
     def test_the_example_for_a_missing_server_works(self):
         self.start().close_session()
         without_relation = "assert sessions 0", "assert state serving"
