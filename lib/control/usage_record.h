@@ -51,6 +51,10 @@ enum usage_kind {
     /* In USAGE_COUNTS, for the process of a client. session: its pid; number: a pid of one of its ancestors. */
     USAGE_ANCESTOR,
 
+    /* The number is a time by the clock of events. */
+    USAGE_ACTIVE, /* in USAGE_COUNTS: a client has sent its first request after a reconnect */
+    USAGE_CHECK,  /* in USAGE_AWAITED: a command has finished its wait for the clients */
+
     USAGE_KINDS
 };
 

@@ -93,6 +93,8 @@ static int64_t number_of(const struct usage_record *r)
     case USAGE_REQUESTS:
     case USAGE_PROCESS:
     case USAGE_ANCESTOR:
+    case USAGE_ACTIVE:
+    case USAGE_CHECK:
     case USAGE_CONNECTION:
     case USAGE_MARKS:
     case USAGE_RELEASED:
@@ -178,7 +180,8 @@ static void read_counts(struct request_counts *c, const char *dir, const struct 
     *c = (struct request_counts){0};
     struct usage_list *const lists[USAGE_KINDS] = {
         [USAGE_REQUESTS] = &c->requests, [USAGE_PROCESS] = &c->processes, [USAGE_ANCESTOR] = &c->ancestors,
-        [USAGE_OWN_SESSION] = &c->own,   [USAGE_RELEASED] = &c->released, [USAGE_WITHHELD] = &c->withheld};
+        [USAGE_ACTIVE] = &c->active,     [USAGE_OWN_SESSION] = &c->own,   [USAGE_RELEASED] = &c->released,
+        [USAGE_WITHHELD] = &c->withheld};
 
     /* The folder is listed, because the requests to a server that was removed still count. */
     char *folder = xasprintf("%s/" USAGE_FOLDER, dir);
@@ -220,6 +223,7 @@ void request_counts_free(struct request_counts *c)
     usage_list_free(&c->requests);
     usage_list_free(&c->processes);
     usage_list_free(&c->ancestors);
+    usage_list_free(&c->active);
     usage_list_free(&c->own);
     usage_list_free(&c->withheld);
     usage_list_free(&c->released);

@@ -46,6 +46,7 @@ struct request_counts {
     struct usage_list requests;  /* merged; the server of all items is 0 */
     struct usage_list processes; /* the known processes of the sessions */
     struct usage_list ancestors; /* of those processes; see USAGE_ANCESTOR */
+    struct usage_list active;    /* see USAGE_ACTIVE */
     struct usage_list own;       /* merged; the sessions of the launcher */
     struct usage_list withheld;  /* merged; the sessions that have not been sent to their clients */
     struct usage_list released;  /* merged; see USAGE_RELEASED */

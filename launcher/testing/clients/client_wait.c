@@ -166,6 +166,7 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
         away_clients_free(&away);
     }
 
+    crashed_clients_note_check(&away);
     int exit = EXIT_DONE;
     if (unknown) {
         *why = xasprintf("cannot wait for the clients, because %s", unknown);
@@ -313,6 +314,7 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
         *warning = bytes_text(&b);
     }
     *crashes = crashed_clients_warning(&away);
+    crashed_clients_note_check(&away);
 
     /* A client can have returned during a long check. */
     bool is_outdated = has_waited || away.last_back_us > verdict->checked_us;

@@ -2,9 +2,11 @@
  * also ends a connection, so a fault during that connection is not enough. */
 #include "launcher/testing/clients/crashed_clients.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
@@ -16,15 +18,65 @@ enum {
     NAMED_MOST = 5, /* the number of clients that a warning names */
 
     /* The events of the supervisor and of a server about the same moment differ by at most this time. */
-    SAME_MOMENT_US = BACK_AFTER_MS * US_PER_MS
+    SAME_MOMENT_US = BACK_AFTER_MS * US_PER_MS,
+
+    /* The time that a crashed process can need to exit on a busy machine. After a hit, a request has failed for
+     * certain, so silence is more suspicious. Otherwise a test has more likely ended an idle service. */
+    EXIT_MS = 750,
+    EXIT_AFTER_HIT_MS = 5000
 };
 
 /* The events about faults during a connection of a client. */
 struct faults_met {
-    const struct event_line *hit; /* the last request that a fault such as `drop-reply` has hit, or NULL */
-    bool is_aimed_at;             /* a fault can have reset or blocked the connection */
-    bool ends_with_repair;        /* a block has hidden the end of the connection until `heal` or `resume` */
+    const struct event_line *hit;         /* the request at which a fault such as `drop-reply` has ended it, or NULL */
+    const struct event_line *earlier_hit; /* the same for the connection before it */
+    bool is_aimed_at;                     /* a fault can have reset or blocked the connection */
+    bool ends_with_repair;                /* a block has hidden the end of the connection until `heal` or `resume` */
 };
+
+/* --- signs of life --- */
+
+static bool has_time_between(const struct usage_list *list, int64_t session, int64_t from_us, int64_t until_us)
+{
+    usage_each(item, list)
+        if (item->session == session && item->number >= from_us && item->number <= until_us) return true;
+    return false;
+}
+
+/* Returns true if the client has resumed its session, but its service has not shown that it has survived. */
+static bool has_returned_briefly(const struct away_clients *away, const struct away_client *client, bool was_hit)
+{
+    const struct session_trail *trail = client->trail;
+    if (!trail->is_resumed) return false;
+    if (client->earlier_us) return true;
+
+    int64_t exit_us = (int64_t)(was_hit ? EXIT_AFTER_HIT_MS : EXIT_MS) * US_PER_MS;
+    if (!trail->has_socket_end || client->lost_us - trail->connected_us > exit_us) return false;
+    if (has_time_between(&away->counts.active, trail->session, trail->connected_us, client->lost_us)) return false;
+
+    struct usage_list checks = {0};
+    usage_file_read(away->status.dir, USAGE_AWAITED, NO_SERVER,
+                    (struct usage_list *[USAGE_KINDS]){[USAGE_CHECK] = &checks});
+    bool was_seen = has_time_between(&checks, 0, trail->connected_us + SAME_MOMENT_US, client->lost_us);
+    usage_list_free(&checks);
+    return !was_seen;
+}
+
+void crashed_clients_note_check(const struct away_clients *away)
+{
+    if (!away->last_back_us) return;
+
+    char *path = xasprintf("%s/" USAGE_FOLDER "/" USAGE_AWAITED, away->status.dir);
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    free(path);
+    if (fd < 0) return;
+
+    /* A failure can cause only an unnecessary warning. */
+    const struct usage_record check = {USAGE_CHECK, .number = away->at_us};
+    ssize_t written = write(fd, &check, sizeof check);
+    (void)written;
+    close(fd);
+}
 
 /* --- the fault --- */
 
@@ -46,29 +98,23 @@ static bool selects(const struct event_line *fault, const struct session_trail *
     return has_session && (json_array_size(targets) == 0 || numbers_contain(targets, trail->server));
 }
 
-/* Returns true if the client has resumed its session, but has lost that connection before it was back. A library
- * reconnects in its own thread while the service exits. */
-static bool has_returned_briefly(const struct away_client *client)
-{
-    return client->earlier_us && client->trail->is_resumed;
-}
-
 static struct faults_met find_faults(const struct away_client *client, const struct events_log *log)
 {
     const struct session_trail *trail = client->trail;
-    bool has_returned = has_returned_briefly(client);
-    int64_t since_us = has_returned ? client->earlier_us : trail->connected_us;
     int64_t until_us = client->lost_us ? client->lost_us + SAME_MOMENT_US : INT64_MAX;
 
     struct faults_met met = {0};
     bool may_be_blocked = false;
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (event->run + 1 != log->n_runs || event->at_us < since_us || event->at_us > until_us) continue;
-        bool is_of_server = event->sid == trail->server;
+        if (event->run + 1 != log->n_runs || event->at_us > until_us) continue;
 
-        /* A hit resets the connection at once. After a brief return, the trail lacks the earlier connection. */
+        /* A hit resets the connection at once. */
+        if (event->kind == TRACE_HIT && llabs(event->at_us - trail->earlier_end_us) <= SAME_MOMENT_US)
+            met.earlier_hit = event;
+        if (event->at_us < trail->connected_us) continue;
+        bool is_of_server = event->sid == trail->server;
         bool is_at_end = is_of_server && event->at_us >= client->lost_us - SAME_MOMENT_US;
-        if (event->kind == TRACE_HIT && (is_at_end || has_returned)) met.hit = event;
+        if (event->kind == TRACE_HIT && is_at_end) met.hit = event;
 
         bool is_repair = is_fault_of(event, "heal") || (event->kind == TRACE_RESUMED && is_of_server);
         met.ends_with_repair |= may_be_blocked && is_repair && event->at_us >= client->lost_us - SAME_MOMENT_US;
@@ -87,7 +133,7 @@ static bool was_cut(const struct away_clients *away, const struct away_client *c
 {
     /* Without the end of its socket, the server has stopped serving, or an active fault hides that end. */
     const struct session_trail *trail = client->trail;
-    if (has_returned_briefly(client) || !trail->has_socket_end || met->ends_with_repair) return true;
+    if (!trail->has_socket_end || met->ends_with_repair) return true;
     if (trail->is_reset && (met->hit || met->is_aimed_at)) return true;
 
     /* A client closes its connection if it receives no replies. */
@@ -104,7 +150,8 @@ static char *cut_text(const struct away_clients *away, const struct away_client 
 {
     const struct events_log *log = &away->trails.log;
     const struct faults_met met = find_faults(client, log);
-    if (!was_cut(away, client, &met)) return NULL;
+    bool has_returned = has_returned_briefly(away, client, met.earlier_hit != NULL);
+    if (!has_returned && !was_cut(away, client, &met)) return NULL;
 
     /* A server detects some faults late, so the fault can be older than the connection. */
     const struct incident *last = NULL;
@@ -113,8 +160,8 @@ static char *cut_text(const struct away_clients *away, const struct away_client 
         if (incident->run == &log->runs[log->n_runs - 1] && is_earlier && incident_is_fault(incident)) last = incident;
     }
 
-    if (met.hit && (!last || last->at_us <= met.hit->at_us))
-        return xasprintf("%s hit %s", FIELD(met.hit, TRACE_HIT, verb), FIELD(met.hit, TRACE_HIT, request));
+    const struct event_line *hit = has_returned && !met.hit ? met.earlier_hit : met.hit;
+    if (hit) return xasprintf("%s hit %s", FIELD(hit, TRACE_HIT, verb), FIELD(hit, TRACE_HIT, request));
     return last ? xstrdup(last->what) : NULL;
 }
 

@@ -91,6 +91,10 @@ static void begin_counting(struct messages *o, struct usage_link *link, int64_t 
     if (core_client_status(o->core, id, &client)) link->session = client.session;
     link->state = LINK_IS_COUNTED;
     arrivals_take_request(o->usage->arrivals, o->net, id);
+
+    if (link->is_first || link->is_own) return;
+    const struct usage_record active = {USAGE_ACTIVE, .session = link->session, .number = clock_us()};
+    count_file_append(&o->usage->counts, active, SLICE_OF(""));
 }
 
 void usage_end_iteration(struct messages *o)

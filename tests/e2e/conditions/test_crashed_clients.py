@@ -128,6 +128,27 @@ class Crashes(Case):
         service.exit()
         self.assert_crashed(service, "disconnected")
 
+    @harness.slow
+    def test_a_slow_exit_after_a_failed_request(self):
+        self.start()
+        for sign_of_life in None, "request", "wait":
+            service = self.service()
+            self.do("drop-reply --no-wait --path /base")
+            service.execute("zk.set('/base', b'')")
+            service.execute(RESUME + "; import time; time.sleep(0.25)")  # the client is back after 200 ms
+            if sign_of_life == "request":
+                service.execute("zk.exists('/base')")
+            if sign_of_life == "wait":
+                self.do("wait clients")
+            service.exit()
+
+            if sign_of_life:
+                self.assert_no_warning()
+            else:
+                wait_for("the end of the connection", lambda: not self.objects(self.at, "sessions"))
+                self.assert_crashed(service, "drop-reply")
+            self.do(f"expire {service.session}")
+
     def test_a_service_that_is_ended_while_it_is_connected(self):
         self.start(3)
         follower = next(name for name, server in self.servers(self.at).items() if server["role"] == "follower")
