@@ -15,6 +15,8 @@ running_server="server/net server/admin server/runtime server/faults server/cli"
 launcher="system terminal logs disks cluster znodes history supervisor cli testing twin page tools commands"
 # The folders of launcher/cluster/setup, in the same order.
 stages="records read plan write clean"
+# The folders of launcher/supervisor, in the same order.
+parts="core process ops"
 
 main() {
     expect_quiet "includes stay in their layer or below" check_includes "$src"
@@ -29,6 +31,10 @@ main() {
     expect_quiet "the pure layers keep no state of their own" check_state "$tmp/objects"
     expect_quiet "the stage that reads changes no file" check_reading $(objects_of launcher/cluster/setup/read)
     expect_quiet "the plan calls only pure functions" check_plan $(objects_of launcher/cluster/setup/plan launcher/cluster/setup/conf_text.c)
+    objects_of launcher/supervisor/core >"$tmp/core-objects"
+    expect_quiet "the core of the supervisor calls nothing that has effects" check_calls "$tmp/core-objects"
+    expect_quiet "the core of the supervisor keeps no state of its own" check_state "$tmp/core-objects"
+    expect_quiet "only the core of the supervisor stops and starts servers" check_owner "$src"
     expect_quiet "the stages report a failure as one value" check_failures "$src"
     expect_quiet "external names are unique across the archives" check_names $archives
     expect_quiet "the server links without server/faults" check_left_out $(objects_of server/runtime) libadmin.a libnet.a libstore.a libcore.a libconf.a
@@ -43,7 +49,7 @@ main() {
 
 check_includes() {
     (cd "$1" && find lib server client launcher -name '*.[ch]' -print | sort) |
-        awk -v top="$1" -v pure="$pure" -v common="$common" -v running="$running_server" -v launcher="$launcher" -v stages="$stages" '
+        awk -v top="$1" -v pure="$pure" -v common="$common" -v running="$running_server" -v launcher="$launcher" -v stages="$stages" -v parts="$parts" '
         function add_layers(prefix, names,    name, i, n) {
             n = split(names, name, " ")
             for (i = 1; i <= n; i++) rank[prefix name[i]] = ++layers
@@ -56,6 +62,7 @@ check_includes() {
             add_layers("", "client")
             add_layers("launcher/", launcher " main.c")
             add_layers("launcher/cluster/setup/", stages " setup.h")
+            add_layers("launcher/supervisor/", parts)
         }
         # Returns the first n parts of the path.
         function head_of(path, n,    part, i, head) {
@@ -97,6 +104,8 @@ check_includes() {
                 complain("the parts of the supervisor are private; use cluster_handle.h instead of \"" name "\"")
             else if (head_of(file, 4) in rank && head_of(target, 4) in rank && rank[head_of(target, 4)] > rank[head_of(file, 4)])
                 complain("\"" name "\" belongs to a later stage of up")
+            else if (head_of(file, 3) in rank && head_of(target, 3) in rank && rank[head_of(target, 3)] > rank[head_of(file, 3)])
+                complain("\"" name "\" belongs to a higher part of the supervisor")
             else if (from == "server/net" && to == "server/store") complain("net and store never include each other: \"" name "\"")
         }
         function judge_system(name) {
@@ -166,6 +175,15 @@ check_disk_readers() {
         cd "$1" || exit
         grep -rnE --include='*.[ch]' "include *[\"<]($headers)\.h|[^_a-z](store_check|store_open|apache_log_open)\([^)]" launcher |
             grep -vE '^launcher/disks/[a-z_]*\.c:'
+    ) || :
+}
+
+# Prints each statement that bypasses the core of the supervisor, except in the file that executes its outputs.
+check_owner() {
+    (
+        cd "$1/launcher/supervisor" || exit
+        grep -rnE --include='*.c' '^ .*((server_spawn|server_send_signal|lifecycle_step)\(|->acting = |(v->|\]\.)state = )' process ops ./*.c |
+            grep -v '^process/jobs\.c:'
     ) || :
 }
 
@@ -345,6 +363,9 @@ plant_includes() {
     plant launcher/supervisor/supervisor.c '#include "launcher/tools/explore/planted.h"'
     plant launcher/cluster/setup/plan/ports.c '#include "launcher/cluster/setup/write/write.h"'
     plant launcher/cluster/setup/write/confs.c '#include "net/planted.h"'
+    plant launcher/supervisor/process/children.c '#include "launcher/supervisor/ops/ops.h"'
+    plant launcher/supervisor/core/lifecycle.c '#include "launcher/supervisor/process/children.h"'
+    plant launcher/supervisor/ops/ops_start.c '    server_spawn(v);'
     plant client/zk.c '#include "launcher/commands/planted.h"'
     plant lib/base/buf.c '#include "net/planted.h"'
     plant server/net/planted.c '#include "store/planted.h"'
@@ -371,6 +392,10 @@ plant_includes() {
     expect_found 'trace_event.c:.*<sqlite3.h>'
     expect_found 'store/clock.c:.*<event2/event.h>'
     expect_found 'plan/ports.c:.*later stage'
+    expect_found 'process/children.c:.*higher part of the supervisor'
+    expect_found 'core/lifecycle.c:.*higher part of the supervisor'
+    look check_owner "$tmp"
+    expect_found 'ops_start.c:.*server_spawn'
     plant launcher/cluster/setup/plan/plan.h 'int planted(char **why);'
     look check_failures "$tmp"
     expect_found 'plan.h:.*planted'

@@ -2,7 +2,8 @@
 
 The judge is a client. It keeps the list of its acknowledged writes, and reads the tree of each leader that it finds. The checks are:
 
-- a write of the list has been missing if and only if a loss has been reported, and the numbers and paths agree;
+- a write of the list has been missing if and only if a loss has been reported, and the numbers and paths agree. A write may also be
+  reported if a server without it has led, and has been replaced before the client could read its tree;
 - `up`, `start`, `heal` and `restart --rolling` exit with 1 if they report a loss;
 - `assert lost-writes = 0` agrees with the client;
 - `down` and `up` after a loss lose no further write while a disk has all of them, and both choices that `up` offers work;
@@ -17,11 +18,12 @@ import json
 import os
 import shutil
 import subprocess
+import time
 from collections.abc import Callable, Sequence
 
 import advice
 import wire
-from sequence_base import DONE, FAILED, PACE, REFUSED, TIMEOUT, Base, Json, address_of, require
+from sequence_base import DONE, FAILED, PACE, REFUSED, TIMEOUT, Base, Json, address_of, events_of, require
 
 STEPS = 10
 
@@ -31,6 +33,11 @@ PATIENCE = ["--timeout", "1s"]
 
 def is_down(server: Json) -> bool:
     return not server["pid"]
+
+
+def now_us() -> int:
+    """Returns the time on the clock of the events."""
+    return time.monotonic_ns() // 1000
 
 
 def promises_data(words: Sequence[object]) -> bool:
@@ -50,6 +57,9 @@ class DiskRun(Base):
         self.missing: set[str] = set()  # acknowledged, and then absent from the tree of a leader
         self.unanswered: set[str] = set()  # a server may have applied these
         self.on_disk: dict[int, set[str]] = {i: set() for i in self.ids}  # the writes that each disk has for certain
+        self.began_us = now_us()
+        self.looks: list[tuple[int, dict[int, set[str]]]] = []  # when the client has looked, and the writes that each disk may have lacked
+        self.reads_us: list[int] = []  # when it has read the tree of a leader
         self.backups: dict[int, set[str]] = {}
         self.replaced: set[int] = set()  # the user has changed their files since they last ran
         self.cut_off: set[int] = set()  # isolated, or with a full disk
@@ -99,6 +109,7 @@ class DiskRun(Base):
     def look(self) -> bool:
         """Reads the tree of the leader, and writes one more znode. Returns false if no leader has answered."""
         self.refresh()
+        self.looks.append((now_us(), {i: self.acknowledged - self.on_disk[i] for i in self.ids}))
         leaders = [s for s in self.status["servers"] if s["role"] == "leader" and s["serving"] and s["state"] != "paused"]
         if not leaders or self.status["stopped_us"]:
             return False
@@ -108,6 +119,7 @@ class DiskRun(Base):
         with contextlib.suppress(OSError, wire.Closed), wire.Conn(address_of(leaders[0]), timeout=3) as c:
             c.connect(timeout=2000)
             found = set(c.children("/"))
+            self.reads_us.append(now_us())
             self.missing |= self.acknowledged - found
             self.unanswered.add(name)
             zxid = c.ok(wire.CREATE, wire.create("/" + name)).zxid
@@ -127,13 +139,24 @@ class DiskRun(Base):
         require(report["count"] or not self.missing, f"{sorted(self.missing)} are missing, and no loss is reported")
         require(report["count"] >= len(self.missing) or not report["exact"], f"{sorted(self.missing)} are missing, but the report is {report}")
 
+    def lacked_by_unseen_leaders(self) -> set[str]:
+        """The terms come from the servers' own events, and not from the verdict."""
+        self.ask("timeline")
+        terms = [e for e in events_of(self.folder) if e["kind"] == "serving" and e["state"] == "leading" and e["t"] > self.began_us]
+        lacked: set[str] = set()
+        for term, successor in zip(terms, terms[1:]):
+            if not any(term["t"] < read_us < successor["t"] for read_us in self.reads_us):
+                lacked |= next(writes for at_us, writes in self.looks if at_us > term["t"])[term["server"]]
+        return lacked
+
     def require_no_false_alarm(self) -> None:
-        report, possible = self.status["lost_writes"], self.missing | self.unanswered
+        uncertain = self.unanswered | self.lacked_by_unseen_leaders()
+        report, possible = self.status["lost_writes"], self.missing | uncertain
         paths = {path.lstrip("/") for loss in report["losses"] for path in loss["paths"]}
         require(report["count"] <= len(possible) and paths <= possible, f"only {sorted(self.missing)} are missing, but the report is {report}")
 
         code, _ = self.ask("assert", "lost-writes", "=", "0")
-        require((code == DONE) == (not self.missing) or self.unanswered, f"`assert lost-writes = 0` exits with {code}")
+        require((code == DONE) == (not self.missing) or uncertain, f"`assert lost-writes = 0` exits with {code}")
 
     # -- advice --
 

@@ -8,6 +8,7 @@ import os
 import random
 import shlex
 import shutil
+import sqlite3
 import subprocess
 import tempfile
 from collections.abc import Callable, Sequence
@@ -39,6 +40,13 @@ def require(condition: object, problem: str) -> None:
 def address_of(server: Json) -> tuple[str, int]:
     host, port = server["client"].rsplit(":", 1)
     return host, int(port)
+
+
+def events_of(folder: str) -> list[Json]:
+    """Returns the events that have been written to the event log, with their fields."""
+    with contextlib.closing(sqlite3.connect(f"file:{folder}/run/events.db?mode=ro", uri=True)) as db:
+        rows = db.execute("select id, run, t, kind, server, more from fact order by id").fetchall()
+    return [{**json.loads(more), "id": number, "run": run, "t": t, "kind": kind, "server": server} for number, run, t, kind, server, more in rows]
 
 
 class Base:

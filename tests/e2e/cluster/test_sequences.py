@@ -4,6 +4,7 @@ import disk_sequences
 import harness
 import launcher_case
 import needs
+import overlap_sequences
 import sequences
 
 
@@ -33,6 +34,14 @@ class Sequences(launcher_case.Case):
     @harness.slow
     def test_disks_are_emptied_and_restored(self):
         self.run_seeds(range(8), disk_sequences.DiskRun)
+
+    @harness.slow
+    def test_commands_overlap_and_are_interrupted(self):
+        self.run_seeds(range(12), overlap_sequences.OverlapRun)
+
+    @harness.slow
+    def test_a_loss_under_a_leader_that_the_client_never_saw(self):
+        self.run_seeds([830112], disk_sequences.DiskRun)
 
     @harness.slow
     def test_advice_after_a_loss(self):
