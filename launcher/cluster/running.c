@@ -104,9 +104,9 @@ static char *read_folder(const char *list, const char *pid)
 {
     char dir[PATH_MAX] = "", *path = xasprintf("%s/%s", list, pid);
     FILE *f = fopen(path, "r");
-    if (f && !fgets(dir, sizeof dir, f)) *dir = '\0';
+    size_t len = f ? fread(dir, 1, sizeof dir - 1, f) : 0;
     if (f) fclose(f);
-    dir[strcspn(dir, "\n")] = '\0';
+    if (len > 0 && dir[len - 1] == '\n') dir[len - 1] = '\0'; /* further line breaks belong to the name */
 
     /* The supervisor updates the list within a second of a rename. Linux has the new path at once. */
     char *link = xasprintf("/proc/%s/cwd", pid);
