@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#ifdef __linux__
+#if __has_include(<sys/syscall.h>)
 #include <sys/syscall.h>
 #endif
 

@@ -12,6 +12,8 @@
 
 #ifdef __APPLE__
 #include <mach-o/dyld.h>
+#elif __has_include(<sys/auxv.h>)
+#include <sys/auxv.h>
 #endif
 
 const char *platform_clients_problem(void)
@@ -70,6 +72,8 @@ char *platform_own_path(void)
     char path[PATH_MAX];
     uint32_t size = sizeof path;
     return _NSGetExecutablePath(path, &size) == 0 ? realpath(path, NULL) : NULL;
+#elif defined(AT_EXECFN)
+    return realpath((const char *)getauxval(AT_EXECFN), NULL); /* configure --disable-linux */
 #else
     return NULL;
 #endif

@@ -246,7 +246,7 @@ class Ports:
     """Reserves ports that no parallel run uses. They are below the ephemeral range, and a lock file for each is held while this process
     runs."""
 
-    FIRST, LAST = 11000, 31000
+    FIRST, LAST = 11000, 21000  # without Linux, the launcher chooses ports from 22000 on
 
     def __init__(self):
         self.folder = os.path.join(tempfile.gettempdir(), "pseudo-cluster-e2e-ports-%d" % os.getuid())

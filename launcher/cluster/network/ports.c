@@ -16,8 +16,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/map.h"
+#include "base/rnd.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/network/hostnames.h"
+#include "os/clock.h"
 #include "os/names/names.h"
 
 /* Connecting a UDP socket sends nothing and only looks for a route. */
@@ -166,6 +169,20 @@ static uint16_t reserve_all(struct ports *p, const struct addresses *at, uint16_
     return p->count > before ? port : 0;
 }
 
+/* Returns the next port to try for a server without a fixed one; 0 lets the system choose. Without a holder, the system
+ * could assign the port to any other socket, so it is then taken from below the ephemeral ports of macOS. */
+static uint16_t propose_port(void)
+{
+#ifdef __linux__
+    return 0;
+#else
+    enum { FIRST = 22000, END = 32768 };
+    static struct rnd rnd;
+    if (!rnd.state) rnd.state = hash_u64((uint64_t)clock_us() ^ (uint64_t)getpid() << 32);
+    return (uint16_t)(FIRST + rnd_below(&rnd, END - FIRST));
+#endif
+}
+
 /* A server listens at each address of its host (names/names.h), so all of them are reserved. An address that this
  * machine does not have is ignored if there is another one. */
 uint16_t ports_reserve(struct ports *p, const char *host, uint16_t port)
@@ -178,7 +195,8 @@ uint16_t ports_reserve(struct ports *p, const char *host, uint16_t port)
     }
     uint16_t got = 0;
     /* With port 0, a port that is free at one address may be used at another. */
-    for (int tries = 0; got == 0 && tries < (port == 0 ? TRIES : 1); tries++) got = reserve_all(p, &at, port);
+    for (int tries = 0; got == 0 && tries < (port == 0 ? TRIES : 1); tries++)
+        got = reserve_all(p, &at, port ? port : propose_port());
     return got;
 }
 
