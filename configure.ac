@@ -57,6 +57,8 @@ AC_ARG_ENABLE([tsan],
   [AS_HELP_STRING([--enable-tsan], [build with ThreadSanitizer])])
 AC_ARG_ENABLE([fuzzers],
   [AS_HELP_STRING([--enable-fuzzers], [build the libFuzzer programs, and everything with their sanitizers (needs CC=clang)])])
+AC_ARG_ENABLE([linux],
+  [AS_HELP_STRING([--disable-linux], [on Linux, compile the code for other systems instead (tests/systems/run does)])])
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat warnings as errors (CI does)])])
 
@@ -138,7 +140,7 @@ AC_PREPROC_IFELSE([AC_LANG_SOURCE([[
 #ifndef __linux__
 #error
 #endif]])], [linux=yes], [linux=no])
-AM_CONDITIONAL([LINUX], [test "x$linux" = xyes])
+AM_CONDITIONAL([LINUX], [test "x$linux" = xyes && test "x$enable_linux" != xno])
 AM_CONDITIONAL([HAVE_CHECK], [test "x$have_check" = xyes])
 AC_CHECK_FUNC([swapcontext])
 AM_CONDITIONAL([HAVE_SWAPCONTEXT], [test "x$linux$ac_cv_func_swapcontext" = xyesyes])
@@ -161,6 +163,7 @@ dnl same request, but the build must not depend on them.
 FEATURE_CPPFLAGS=
 AS_IF([test "x$linux" = xyes], [
   FEATURE_CPPFLAGS='-D_DEFAULT_SOURCE -D_XOPEN_SOURCE=600'
+  AS_IF([test "x$enable_linux" = xno], [FEATURE_CPPFLAGS="$FEATURE_CPPFLAGS -U__linux__"])
   NCURSES_CFLAGS=`echo "$NCURSES_CFLAGS" | sed -e 's/-D_DEFAULT_SOURCE//' -e 's/-D_XOPEN_SOURCE=[[0-9]]*//'`])
 AC_SUBST([FEATURE_CPPFLAGS])
 

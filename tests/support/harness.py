@@ -65,6 +65,10 @@ def kazoo_client(hosts, timeout=8.0, **kw):
                                   connection_retry=dict(max_tries=-1, delay=0.02, backoff=1, max_delay=0.1),
                                   command_retry=dict(max_tries=-1, delay=0.02, backoff=1, deadline=DEADLINE, ignore_expire=False), **kw)
     zk._connection.__class__ = Connection
+    if os.environ.get("SILENT_PORTS"):
+        # In the profile no-refusal, kazoo would wait at a stopped server until its session expires.
+        connect = zk.handler.create_connection
+        zk.handler.create_connection = lambda *args, **options: connect(*args, **{**options, "timeout": 1})
     zk.start(timeout=DEADLINE)
     return zk
 

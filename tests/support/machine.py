@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import tempfile
 
+import needs
 from ensemble import DEADLINE, NotAvailable, with_parent
 
 BEGIN = """
@@ -30,6 +31,8 @@ while True:
 class Machine:
     def __init__(self, hosts):
         """`hosts` is the content of /etc/hosts."""
+        if not needs.PROC.present:
+            raise NotAvailable("this machine has no /proc")
         self.folder = tempfile.mkdtemp(prefix="pseudo-cluster-machine-")
         self.helpers = []
         self.set_hosts(hosts)

@@ -10,6 +10,7 @@ import struct
 import advice
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, ports, wait_for
 from zkserver_case import zkserver
 
@@ -308,7 +309,8 @@ class Remedies(Case):
         self.assertEqual(zkserver("stop", "confs/zoo2.cfg", cwd=self.dir)[0], 0)
         wait_for("the exit", lambda: self.servers(self.dir)["zoo2"]["state"] == "down")
         self.assertEqual([c["cause"] for c in self.why()["causes"]], ["stopped"])
-        self.assertRegex(zkserver("start", "confs/zoo2.cfg", cwd=self.dir)[2], "pseudo-cluster'? -C .* restart zoo2")
+        if needs.LINUX.present:  # on other systems, the ports of a stopped server are free, so it starts
+            self.assertRegex(zkserver("start", "confs/zoo2.cfg", cwd=self.dir)[2], "pseudo-cluster'? -C .* restart zoo2")
         self.repair()
 
     def test_a_damaged_log(self):

@@ -68,6 +68,7 @@ class Boot(Case):
         self.assertEqual(done.returncode, 3)
         self.assertIn(folder, done.stderr)
 
+    @needs.PROC.required
     @unittest.skipUnless(hasattr(resource, "prlimit"), "the limits of another process cannot be set here")
     def test_a_supervisor_without_a_descriptor_left(self):
         folder = self.up(1)

@@ -143,6 +143,7 @@ class Signals(Case):
                        stderr=subprocess.DEVNULL)
         self.assertEqual(p.wait(DEADLINE), 2)
 
+    @needs.LINUX.required
     @unittest.skipUnless(os.getuid() == 0 and shutil.which("unshare"), "a PID namespace needs root and unshare")
     def test_a_signal_from_outside_the_container_reaches_the_command(self):
         ready = os.path.join(self.folder, "ready")

@@ -90,13 +90,15 @@ class Always(Case):
         self.holds(*ANY_PROVIDER)
 
         zk = self.client()
-        wait_for("the process", lambda: self.pc(self.at, "assert", "requests", f"client:{os.getpid()}", ">=", "0")[0] == 0)
+        pid = os.getpid() if needs.LINUX.present else None
+        if pid:
+            wait_for("the process", lambda: self.pc(self.at, "assert", "requests", f"client:{pid}", ">=", "0")[0] == 0)
         deleted = zk.ok(wire.DELETE, wire.versioned("/providers/a")).zxid
         created = zk.ok(wire.CREATE, wire.create("/providers/a")).zxid
         result = self.fails(*ANY_PROVIDER)
         found = result["violation"]
-        self.assertEqual((result["is"], found["zxid"], found["until"], found["session"], found["pid"], found["operation"]),
-                         ("0", hex(deleted), hex(created), hex(zk.session.id), os.getpid(), "delete /providers/a"))
+        self.assertEqual((result["is"], found["zxid"], found["until"], found["session"], found.get("pid"), found["operation"]),
+                         ("0", hex(deleted), hex(created), hex(zk.session.id), pid, "delete /providers/a"))
         self.assertIn("killed", found["fault"])
         self.assertEqual(found["time"] + found["false_ms"], zk.exists("/providers/a").ctime)
 
@@ -366,6 +368,7 @@ class Expirations(Case):
         self.ok(self.at, "reset")
         self.holds("expirations", "=", "0")
 
+    @needs.LINUX.required
     def test_the_process_of_a_session_without_requests(self):
         self.start()
         me = f"client:{os.getpid()}"

@@ -77,7 +77,7 @@ class Width(launcher_case.Case):
     def test_only_lines_with_a_command_are_longer_than_80_columns(self):
         folder = self.cluster()
         for words in ("up 3", "kill next-leader --at sync-sent", "status", "kill leader", "why"):
-            long = [line for line in self.ok(folder, *words.split()).splitlines() if len(line) > 80]
+            long = [line for line in self.ok(folder, *words.split()).splitlines() if len(line.replace(folder, "FOLDER")) > 80]
             self.assertEqual([line for line in long if program("pseudo-cluster") not in line and program("zkcli") not in line], [], words)
 
 
