@@ -11,7 +11,7 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
-#include "launcher/history/why/damage_remedy.h"
+#include "launcher/history/why/recovery_advice.h"
 #include "launcher/history/why/return.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
@@ -47,7 +47,7 @@ static void put_remedy(struct bytes *b, const json_t *end, const struct cluster 
     const struct votes votes = votes_of(end);
     json_t *status = control_status(c);
     const struct cluster_status cluster = cluster_status_of(status);
-    if (damage_remedy_put(b, &cluster, c->call)) {
+    if (recovery_advice_put(b, &cluster, c->call)) {
         json_decref(status);
         return;
     }

@@ -51,7 +51,6 @@ static struct server_status server_status_of(const json_t *row)
         .leader = FIELD_SERVER(row, status_server, leader),
         .epoch = FIELD(row, status_server, epoch),
         .zxid = FIELD(row, status_server, zxid),
-        .logged_zxid = FIELD(row, status_server, logged_zxid),
         .reach = FIELD(row, status_server, reach),
 
         .exit = (int)FIELD_OR(row, status_server, exit, -1),
@@ -96,6 +95,7 @@ struct cluster_status cluster_status_of(const json_t *object)
         .faults = FIELD(object, status_cluster, faults),
         .broken = FIELD(object, status_cluster, broken),
         .newest_data = FIELD(object, status_cluster, newest_data),
+        .recovery = FIELD(object, status_cluster, recovery),
     };
 
     const json_t *lost = FIELD(object, status_cluster, lost_writes);

@@ -48,7 +48,6 @@ struct server_status {
     enum role role;
     bool serving;
     int64_t pid, leader, epoch, zxid;
-    int64_t logged_zxid;       /* the end of the log, or 0 if it was not read */
     int64_t reach;             /* the voters that exchange packets with it, in the unit of the votes */
     STATUS_NUMBERS(VIEW_FIELD) /* -1: unknown */
 
@@ -83,6 +82,7 @@ struct cluster_status {
     const json_t *faults; /* a sentence for each active fault */
     const json_t *broken; /* an object for each active fault */
     const json_t *newest_data; /* a struct status_newest_data if a start could lose writes, else NULL */
+    const json_t *recovery;    /* a struct status_recovery, or NULL */
 
     struct {
         int64_t count;

@@ -9,7 +9,7 @@ struct status_cluster {
     bool sasl, kerberos, probe, leader_outside;
     int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us, stopped_slept_us;
     json_t *servers, *quorum, *faults, *broken;
-    json_t *newest_data, *lost_writes;
+    json_t *newest_data, *recovery, *lost_writes;
     json_t *notes; /* only after `attach` */
 };
 
@@ -71,6 +71,21 @@ struct status_newest_data {
 struct status_copy {
     int64_t server;
     const char *folder, *script;
+};
+
+/* The field `recovery`, and an element of its `steps`. */
+struct status_recovery {
+    json_t *steps, *paths, *unusable;
+    const char *loss;
+    int64_t count, source, rival;
+    struct hex zxid;
+    bool possible;
+};
+
+struct status_step {
+    int64_t server;
+    const char *step;
+    bool by_hand;
 };
 
 /* An element of `broken`. */

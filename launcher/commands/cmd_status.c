@@ -12,7 +12,7 @@
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/losses/loss_text.h"
-#include "launcher/history/why/damage_remedy.h"
+#include "launcher/history/why/recovery_advice.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/talk.h"
 
@@ -101,7 +101,7 @@ static void print_status(const struct cluster_status *cluster, const char *call)
     losses_put(&b, cluster);
     bytes_printf(&b, "\n");
     servers_put(&b, cluster);
-    damage_remedy_put(&b, cluster, call);
+    recovery_advice_put(&b, cluster, call);
     addresses_put(&b, cluster);
     put_guarantees(&b, cluster);
     talk_print(&b);

@@ -172,7 +172,8 @@ static int run_why(const struct command *self, struct globals *g, int argc, char
 
     /* A supervisor that cannot be reached may still run its servers. */
     json_t *end = NULL;
-    if (cluster_request_if_running(&cluster, OBJECT(any_request, (cmd, "status")), &end, &why) == EXIT_FAILED) {
+    json_t *request = OBJECT(status_request, (cmd, "status"), (survey, true));
+    if (cluster_request_if_running(&cluster, request, &end, &why) == EXIT_FAILED) {
         cluster_free(&cluster);
         return talk_fail(EXIT_FAILED, why);
     }

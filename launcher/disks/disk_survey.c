@@ -6,6 +6,7 @@
 #include "control/ledger.h"
 #include "launcher/terminal/fields.h"
 #include "store/check/salvage.h"
+#include "store/server_files.h"
 #include "wire/proto.h"
 
 struct survey_object {
@@ -34,6 +35,13 @@ static void take_tail(struct disk_survey *s, const struct tail_ring *ring)
 /* Sets the state, and the part of the history that the check has read. */
 static void check_files(struct disk_survey *s, struct disk_place place)
 {
+    /* The deletion of version-2 leaves broken links, which a start removes before its check. */
+    const unsigned kinds = FILES_DATA | FILES_SCRATCH | FILES_APACHE;
+    if (!server_files_exist(place.data_dir, kinds) && !server_files_exist(place.log_dir, kinds)) {
+        s->state = SURVEY_WHOLE;
+        return;
+    }
+
     /* zkserver converts the files of Apache ZooKeeper at its start. */
     bool is_apache = place.format == DISK_APACHE;
     place.format = DISK_ANY_FORMAT;

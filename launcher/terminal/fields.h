@@ -169,6 +169,7 @@ struct result_line {
     json_t *targets, *servers;
     json_t *cluster; /* the status */
     json_t *lost_writes; /* the losses during the command, as in the status */
+    json_t *error_lines; /* `error` as several lines, for a terminal */
     json_t *commands;  /* those that `error` suggests (advice.h) */
     int64_t unwritten; /* after `flush`: the number of events that the event log lacks */
     const char *write_error;

@@ -44,10 +44,13 @@ REQUEST(expire_request, "expire", KEY(HEX, session) KEY(TEXT, owner) KEY(FLAG, a
 REQUEST(stepdown_request, "stepdown", KEY(TEXT, to))
 REQUEST(heal_request, "heal",
         KEY(TEXT, target) KEY(FLAG, all) KEY(TEXT, only) KEY(TEXT, client) KEY(NUMBER, after_us) KEY(FLAG, processes)
-        KEY(FLAG, armed) KEY(FLAG, allow_missed) KEY(TEXT, defer) KEY(TEXT, scope) KEY(FLAG, own))
+        KEY(FLAG, armed) KEY(FLAG, allow_missed) KEY(TEXT, defer) KEY(TEXT, scope) KEY(FLAG, own)
+        KEY(FLAG, accept_loss))
 
 /* --- other commands --- */
 
+/* survey: the answer waits for the plan of a recovery. */
+REQUEST(status_request, "status", KEY(FLAG, survey))
 REQUEST(up_request, "up", KEY(NUMBER, n) KEY(FLAG, engine) KEY(FLAG, topology) KEY(JSON, options))
 REQUEST(attach_request, "attach", KEY(TEXT, to) KEY(FLAG, probe))
 REQUEST(down_request, "down", KEY(FLAG, keep))

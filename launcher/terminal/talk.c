@@ -30,7 +30,12 @@ int talk_end(json_t *end)
         return talk_fail(EXIT_FAILED, xstrdup("the supervisor exited before it answered; see logs/supervisor.log"));
     talk_notice(end);
     int code = (int)FIELD_OR(end, result_line, exit, EXIT_FAILED);
-    if (code) talk_fail(code, xstrdup(*FIELD(end, result_line, error) ? FIELD(end, result_line, error) : "failed"));
+    const json_t *lines = FIELD(end, result_line, error_lines);
+    const char *error = json_string_value(json_array_get(lines, 0));
+    if (!error) error = FIELD(end, result_line, error);
+    if (code) talk_fail(code, xstrdup(*error ? error : "failed"));
+    for (size_t i = 1; code && json_is_string(json_array_get(lines, i)); i++)
+        terminal_line(stderr, "%s", json_string_value(json_array_get(lines, i)));
     json_decref(end);
     return code;
 }

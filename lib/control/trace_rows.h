@@ -116,7 +116,7 @@ EVENT(TRACE_DIGEST_MISMATCH, "digest-mismatch", 'w', SERVER,
 EVENT(TRACE_APPLIED_REPLACED, "applied-replaced", 'w', SERVER,
       VALUE(NUMBER, leader) VALUE(HEX, zxid) VALUE(HEX, applied) VALUE(REASON, reason),
       "the leader sent a TRUNC to `zxid`, below the zxid `applied`, or a SNAP in its place. The server "
-      "[replaces its data](storage.md#members-whose-data-differ)")
+      "[replaces its data](storage.md#recovery)")
 EVENT(TRACE_RECONFIG, "reconfig", 'i', SERVER, VALUE(HEX, version) VALUE(NUMBER, voters) VALUE(NUMBER, observers),
       "a reconfiguration that changes the members was proposed")
 EVENT(TRACE_RECONFIGURED, "reconfigured", 'i', SERVER,

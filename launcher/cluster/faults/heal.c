@@ -22,6 +22,7 @@ static const char *check(json_t *request)
     bool is_armed = FIELD(request, heal_request, armed), has_target = *target && strcmp(target, "all") != 0;
     if (is_armed && (has_target || FIELD(request, heal_request, all)))
         return "--armed cannot be combined with TARGET or --all";
+    if (is_armed && FIELD(request, heal_request, accept_loss)) return "--armed cannot be combined with --accept-loss";
     if (!is_armed && FIELD(request, heal_request, allow_missed)) return "--allow-missed-faults needs --armed";
 
     bool defers = *FIELD(request, heal_request, defer), has_scope = *FIELD(request, heal_request, scope);
@@ -49,9 +50,9 @@ const struct fault fault_heal = {
              "every server that can reach the leader is serving. If there is nothing to do, the exit code is 0. If "
              "acknowledged writes are lost during the command, it is 1.\n"
              "\n"
-             "If a server has damaged data, `heal` first starts the intact servers. When they serve, it moves these "
-             "data to the folder damaged-N, and the server copies the leader's data. Without a quorum, it moves "
-             "nothing, prints the remaining choice, and exits with 1.\n"
+             "`heal` moves damaged data to the folder damaged-N, and the server copies the leader's data. Without a "
+             "leader, it checks all disks, and continues the longest readable history. If that can lose an "
+             "acknowledged write, it changes no disk, lists the writes, and exits with 1.\n"
              "\n"
              "A fault that is injected while the variable PSEUDO_CLUSTER_TEST is set belongs to the test with that "
              "name. `heal --armed` includes such a fault only if the variable has the same value.\n",
@@ -61,6 +62,8 @@ const struct fault fault_heal = {
          .params = PARAMS(
              {"all", "all", PARAM_FLAG,
               .help = "remove the faults, and then resume paused servers and start servers that are down"},
+             {"accept-loss", "accept_loss", PARAM_FLAG, .preset = PARAM_ABSENT,
+              .help = "recover from damaged disks even if that loses acknowledged writes"},
              {"armed", "armed", PARAM_FLAG, .preset = PARAM_ABSENT,
               .help = "cancel only the faults that wait for a step or a request. Fail if a fault since the previous "
                       "`heal --armed` was never triggered. Use this between tests that share an ensemble"},

@@ -90,15 +90,6 @@ struct advice choice_run_zkserver(const struct data_choice *c, const json_t *ids
     return a;
 }
 
-struct advice choice_rebuild(const struct data_choice *c, const json_t *emptied, const json_t *salvaged)
-{
-    struct advice a = {0};
-    add_zkserver(&a, c, salvaged, "rebuild --salvage");
-    add_zkserver(&a, c, emptied, "rebuild");
-    add_start(&a, c);
-    return a;
-}
-
 struct advice choice_return(const struct data_choice *c, int64_t source)
 {
     struct advice a = {0};

@@ -15,8 +15,6 @@ struct data_choice {
 
 /* Stops these servers, and runs zkserver with a verb for each of them. */
 struct advice choice_run_zkserver(const struct data_choice *c, const json_t *ids, const char *verb);
-/* Empties some stopped servers, salvages the data of others, and starts all servers. Each array may be NULL. */
-struct advice choice_rebuild(const struct data_choice *c, const json_t *emptied, const json_t *salvaged);
 /* Gives all servers the data of one. */
 struct advice choice_return(const struct data_choice *c, int64_t source);
 /* Gives all servers the data of a copy (struct status_copy). */

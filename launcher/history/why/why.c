@@ -160,7 +160,7 @@ static void add_newest_data(struct why *w, const struct why_scene *s)
 
 void why_bring_back(struct why *w, const struct why_scene *s, enum return_scope scope)
 {
-    if (return_restores(s->cluster)) {
+    if (return_restores(s->cluster) && !why_has_plan(s)) {
         why_restore(w, s);
         return;
     }
@@ -230,7 +230,11 @@ static void explain_down(struct why *w, const struct why_scene *s)
             const struct event_line *f = &s->log->events[at];
             if (events_run_of(s->log, f) != run || f->kind != TRACE_EXITED) continue;
             int code = (int)FIELD(f, TRACE_EXITED, exit);
-            if (code)
+
+            /* The message about damage has advice for a server without a supervisor. */
+            const size_t load = why_last(s->log, TRACE_LOAD_FAILED, f->sid, SIZE_MAX);
+            bool is_damaged = load != SIZE_MAX && FIELD_HAS(&s->log->events[load], TRACE_LOAD_FAILED, part);
+            if (code && !is_damaged)
                 why_add(w, "exit", f->sid, f->at_us,
                         xasprintf("exited with code %d, %s: %s", code, server_exit_text(code),
                                   FIELD(f, TRACE_EXITED, last)));
@@ -239,6 +243,10 @@ static void explain_down(struct why *w, const struct why_scene *s)
 
     why_warn_before_up(w, s);
     if (why_failed_loads(w, s)) return;
+
+    bool has_failed_start = w->n > 1 && why_last(s->log, TRACE_READY, NO_SERVER, SIZE_MAX) == SIZE_MAX;
+    if (has_failed_start) why_add_once(&w->advice, "`up` fails in the same way until you correct these errors");
+    w->needs_advice = has_failed_start;
     struct advice up = advice_new(s->call, "up");
     if (s->voters_of_up) advice_add(&up, "%zu", s->voters_of_up);
     why_suggest(w, s, up);

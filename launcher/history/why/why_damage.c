@@ -6,7 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
-#include "launcher/history/why/damage_remedy.h"
+#include "launcher/history/why/recovery_advice.h"
 
 void why_add_damage(struct why *w, const struct why_scene *s, const struct server_status *row)
 {
@@ -22,22 +22,71 @@ void why_add_damage(struct why *w, const struct why_scene *s, const struct serve
     why_add(w, "damaged", row->id, why_time(s, since), bytes_text(&text));
 }
 
+bool why_has_plan(const struct why_scene *s)
+{
+    const json_t *recovery = s->cluster->recovery;
+    if (!FIELD_HAS(recovery, status_recovery, source) || !FIELD(recovery, status_recovery, possible)) return false;
+
+    /* A copy in damaged-N can prevent the loss. */
+    return FIELD(recovery, status_recovery, count) == 0 || !FIELD(s->cluster->newest_data, status_newest_data, copy);
+}
+
+/* A command that can lose writes is the user's choice, and never the fix. */
+static void offer_loss(struct why *w, const struct recovery_advice *a)
+{
+    why_add_once(&w->advice, "if you have a newer backup of the damaged files, restore it");
+
+    struct bytes text = {0};
+    bytes_printf(&text, "to accept the loss:");
+    for (size_t i = 0; i < a->n; i++)
+        bytes_printf(&text, "%s%s", a->n > 1 ? "\n  " : " ", advice_text(&a->commands[i]));
+    free(w->alternative);
+    w->alternative = bytes_text(&text);
+}
+
+static bool has_damage(const struct cluster_status *cluster)
+{
+    servers_each(row, cluster)
+        if (row->damage) return true;
+    return false;
+}
+
 bool why_repair_damage(struct why *w, const struct why_scene *s)
 {
-    const struct damage_remedy remedy = damage_remedy_of(&(struct data_choice){s->cluster, s->call, s->zkserver});
-    if (remedy.kind == REMEDY_NONE) return false;
+    /* There is no plan during an election. `heal` waits for its end, and loses nothing by itself. */
+    const json_t *recovery = s->cluster->recovery;
+    if (!recovery && has_damage(s->cluster)) why_remedy(w, s, "heal");
+    if (!recovery) return has_damage(s->cluster);
 
-    /* A command that can lose writes is the user's choice, and never the fix. */
-    if (remedy.kind == REMEDY_SALVAGE) {
-        why_add_once(&w->advice, "no quorum of intact servers has the data. Restore the damaged files from a backup");
-        free(w->alternative);
-        w->alternative = advice_after(remedy.effect, remedy.commands);
-        return true;
+    struct recovery_advice a;
+    const struct data_choice choice = {s->cluster, s->call, s->zkserver};
+    recovery_advise(&a, &choice, true);
+    bool is_possible = FIELD(recovery, status_recovery, possible);
+    for (size_t i = 0; i < json_array_size(a.sentences) && (a.can_lose || !is_possible); i++)
+        why_add(w, "newest-data", NO_SERVER, 0, xstrdup(json_string_value(json_array_get(a.sentences, i))));
+
+    /* Without a leader, `heal` would fail because of the other obstacles, so their advice comes first. */
+    bool is_fix = is_possible && !a.can_lose && (a.is_complete || !why_has_plan(s));
+    for (size_t i = 0; i < a.n && is_fix; i++) {
+        why_suggest(w, s, a.commands[i]);
+        a.commands[i] = (struct advice){0};
     }
 
-    why_suggest(w, s, remedy.commands);
-    free(remedy.effect);
-    return remedy.kind == REMEDY_HEAL;
+    if (a.can_lose) {
+        offer_loss(w, &a);
+    } else if (FIELD_HAS(recovery, status_recovery, rival)) {
+        free(w->alternative);
+        w->alternative = choice_return_text(&choice, FIELD(recovery, status_recovery, rival));
+    }
+
+    /* A start of the other servers could elect a leader with less than the plan keeps. */
+    bool is_complete = a.is_complete;
+    if (a.can_lose && !is_complete)
+        servers_each(row, s->cluster)
+            if (!row->damage) why_remove_obstacle(w, s, row);
+    is_complete |= a.can_lose;
+    recovery_advice_free(&a);
+    return is_complete;
 }
 
 static bool has_cause(const struct why *w, int64_t server)
@@ -49,7 +98,7 @@ static bool has_cause(const struct why *w, int64_t server)
 
 bool why_failed_loads(struct why *w, const struct why_scene *s)
 {
-    bool is_seen[SERVER_IDS] = {false}, has_failure = false;
+    bool is_seen[SERVER_IDS] = {false}, has_failure = false, is_damage = false;
     for (size_t at = SIZE_MAX; (at = why_last(s->log, TRACE_LOAD_FAILED, NO_SERVER, at)) != SIZE_MAX;) {
         const struct event_line *event = &s->log->events[at];
         if (event->sid < 0 || event->sid > SERVER_ID_MOST || is_seen[event->sid]) continue;
@@ -59,6 +108,7 @@ bool why_failed_loads(struct why *w, const struct why_scene *s)
         if (ready != SIZE_MAX && ready > at) continue;
 
         has_failure = true;
+        is_damage |= FIELD_HAS(event, TRACE_LOAD_FAILED, part);
         if (has_cause(w, event->sid)) continue;
 
         const char *file = FIELD(event, TRACE_LOAD_FAILED, file);
@@ -68,8 +118,11 @@ bool why_failed_loads(struct why *w, const struct why_scene *s)
         free(text);
     }
 
-    if (has_failure)
-        why_add_once(&w->advice, "`up` fails until these data are repaired. Run `up --no-start` and then `heal`, which "
-                                 "copies the data of the intact servers, or prints the remaining choice");
+    if (has_failure) why_add_once(&w->advice, "`up` fails until you repair these data, or restore them from a backup");
+    if (is_damage) {
+        struct advice heal = advice_new(s->call, "up --no-start");
+        advice_then(&heal, s->call, "heal");
+        w->alternative = advice_after(xstrdup("to repair them, or to list the writes that a repair would lose"), heal);
+    }
     return has_failure;
 }

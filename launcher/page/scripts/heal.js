@@ -22,7 +22,8 @@ function commandFor(verb, model, matches) {
 const STEPS = [
   () => "heal",
   (model) => commandFor("resume", model, ({ state }) => state === "paused"),
-  (model) => commandFor("restart", model, (server) => !runs(server) && !server.damage), // only `heal` starts a damaged server
+  // With a damaged disk, only `heal` starts the servers without a loss.
+  (model) => ([...model.servers.values()].some(({ damage }) => damage) ? null : commandFor("restart", model, (server) => !runs(server))),
 ];
 
 /** Returns true if all servers serve, writes are available, and no fault is active. */

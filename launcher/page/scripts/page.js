@@ -377,10 +377,12 @@ function drawRemedies({ remedies: texts, causes }) {
   return [panel.drawButtons(texts.map(actionOf).filter((action) => action && !omitted.includes(action.words)), true), ...texts.filter((text) => !actionOf(text)).map((text) => command(text))];
 }
 
-/** Draws an advice of `why`. A command at its end can lose data, so it can only be copied. */
-function drawAdvice(text) {
+/** Draws an advice of `why`. A command at its end, or on a line of its own, can lose data, so it can only be copied. */
+function drawAdvice(advice) {
+  const [text, ...lines] = advice.split("\n  ");
   const end = Math.min(...[call, "sh -c"].map((program) => text.indexOf(`: ${program} `)).filter((index) => index >= 0));
-  return [html("p", {}, ...prose(text.slice(0, end + 1), true)), ...(end < text.length ? [command(text.slice(end + 2))] : [])];
+  const commands = end < text.length ? [text.slice(end + 2)] : lines;
+  return [html("p", {}, ...prose(text.slice(0, end + 1), true)), ...commands.map((line) => command(line))];
 }
 
 /** Returns each fault once: { names, text }. Servers with the same text share an entry. A partition is listed for the ensemble, and not

@@ -1,30 +1,16 @@
-/* Reports damaged servers, and lets them copy the data of the leader.
- *
- * A server without its data could help to elect a leader that lacks acknowledged writes. So its data move only while a
- * quorum of the other servers acknowledges writes. */
+/* Reports damaged servers, and the plan of their recovery. */
 #include "launcher/supervisor/ops/damaged_servers.h"
 
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/setup/records/made.h"
-#include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/disks/diagnosis.h"
-#include "launcher/history/why/damage_remedy.h"
-#include "launcher/supervisor/ops/op_jobs.h"
+#include "launcher/history/why/recovery_advice.h"
 #include "launcher/supervisor/process/data_health.h"
-#include "launcher/supervisor/process/losses.h"
-#include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
-#include "store/store.h"
-
-/* The field of the last line of `heal`. */
-struct repair_result {
-    json_t *moved;
-};
-
-/* --- reports --- */
 
 void damaged_server_put(struct bytes *b, const struct server *v)
 {
@@ -33,144 +19,66 @@ void damaged_server_put(struct bytes *b, const struct server *v)
     free(text);
 }
 
-static struct damage_remedy find_remedy(struct op *o)
-{
-    struct supervisor *s = o->supervisor;
-    json_t *status = cluster_json(s, 0);
-    const struct cluster_status cluster = cluster_status_of(status);
-    const struct damage_remedy remedy =
-        damage_remedy_of(&(struct data_choice){&cluster, s->cluster->call, s->zkserver});
-    json_decref(status);
-    return remedy;
-}
-
-bool op_can_heal_damage(struct op *o)
-{
-    struct damage_remedy remedy = find_remedy(o);
-    bool can_heal = remedy.kind == REMEDY_HEAL;
-    damage_remedy_free(&remedy);
-    return can_heal;
-}
-
-static member_set damaged_targets(const struct op *o)
+member_set op_damaged_targets(const struct op *o)
 {
     member_set damaged = 0;
     targets_each(v, o) {
-        if (server_is_damaged(v)) damaged |= member_bit((int)server_index(v));
+        if (server_is_damaged(v)) damaged |= server_bit(v);
     }
     return damaged;
 }
 
-void op_advise_on_damage(struct op *o)
+bool op_awaits_survey(const struct op *o)
 {
-    if (!damaged_targets(o)) return;
+    return op_damaged_targets(o) && recovery_prepare(o->supervisor) == RECOVERY_SURVEYS;
+}
 
-    /* The commands need a supervisor, which exits if its boot has started no server. */
+/* The caller frees the advice. */
+static void find_advice(struct recovery_advice *advice, struct op *o)
+{
+    /* A supervisor exits if its boot has started no server. */
+    struct supervisor *s = o->supervisor;
     bool has_supervisor = o->verb != &op_boot;
     targets_each(v, o) has_supervisor |= supervise_alive(v->state);
 
-    struct damage_remedy remedy = has_supervisor ? find_remedy(o) : (struct damage_remedy){0};
-    char *cause = o->error;
-    if (remedy.commands.commands)
-        o->error = xasprintf("%s; %s: %s", cause, remedy.effect, op_suggest(o, remedy.commands));
-    else
-        o->error = xasprintf("%s; find out how to continue: %s", cause, op_advise(o, "why"));
-    free(remedy.effect);
-    free(cause);
+    json_t *status = cluster_json(s, 0);
+    const struct cluster_status cluster = cluster_status_of(status);
+    recovery_advise(advice, &(struct data_choice){&cluster, s->cluster->call, s->zkserver}, has_supervisor);
+    json_decref(status);
 }
 
-/* --- the repair --- */
-
-static void fail_unmoved(struct op *o, const char *reason)
+void op_put_plan(struct bytes *note, struct op *o)
 {
-    struct bytes text = {0};
-    targets_each(v, o) {
-        if (!server_is_damaged(v)) continue;
-        damaged_server_put(&text, v);
-        bytes_printf(&text, ". ");
-    }
-    bytes_printf(&text, "The damaged data stay in place, because %s", reason);
-
-    o->error = bytes_text(&text);
-    o->outcome = op_outcome_after(o, IMPACT_RESTORES);
-    op_advise_on_damage(o);
+    struct recovery_advice advice;
+    find_advice(&advice, o);
+    json_t *lines = recovery_advice_lines(&advice);
+    for (size_t i = 0; i < json_array_size(lines); i++)
+        bytes_printf(note, "\n%s", json_string_value(json_array_get(lines, i)));
+    json_decref(lines);
+    recovery_advice_free(&advice);
 }
 
-static bool move_data(struct op *o, struct server *v, char **why)
+void op_fail_with_plan(struct op *o)
 {
-    const struct member *m = v->member;
-    const struct store_config folders = {.data_dir = m->data_dir, .data_log_dir = m->log_dir};
-    char *folder = NULL;
-    size_t files = 0;
-    losses_before_deletion(v);
-    bool ok = store_quarantine(&folders, &folder, &files, why) == 0;
-    if (files > 0) losses_after_deletion(v);
+    struct recovery_advice advice;
+    find_advice(&advice, o);
+    json_t *lines = recovery_advice_lines(&advice);
+    if (o->error) json_array_insert_new(lines, 0, word_json(o->error));
+    FIELD_SET(o->fields, result_line, error_lines, lines);
 
-    if (ok) {
-        start_record_emptied(o->supervisor->cluster, m->id);
-        if (!FIELD(o->fields, repair_result, moved)) FIELD_SET(o->fields, repair_result, moved, json_array());
-        json_array_append_new(FIELD(o->fields, repair_result, moved), field_from_text(folder));
-        op_report_step(o, v, xasprintf("moved the damaged data of zoo%d to %s", m->id, folder));
-    }
-    free(folder);
-    return ok;
-}
-
-static member_set movable_targets(const struct op *o)
-{
-    member_set movable = 0;
-    targets_each(v, o) {
-        if (server_is_damaged(v) && member_has_managed_data(v->member)) movable |= server_bit(v);
-    }
-    return movable;
-}
-
-static bool move_all(void *arg, char **why)
-{
-    struct op *o = arg;
-    const member_set movable = movable_targets(o);
-    targets_each(v, o) {
-        if ((movable & server_bit(v)) && !move_data(o, v, why)) return false;
-    }
-    return true;
-}
-
-/* Returns the servers whose data have moved. The targets are down and claimed, so the job does not wait. */
-static member_set move_and_start(struct op *o, member_set damaged)
-{
-    const member_set movable = movable_targets(o);
-    const struct job job = {.kind = JOB_CHANGE,
-                            .servers = movable,
-                            .signal = SUPERVISE_KILL,
-                            .start = {.start = movable, .policy = START_KEEP_DATA},
-                            .starts_after_failure = true};
-    if (movable) op_submit(o, job, &(struct job_steps){.act = move_all});
-
-    if (movable != damaged && !o->error) fail_unmoved(o, "they are outside the cluster's folder");
-    return movable;
-}
-
-bool op_repair_damaged(struct op *o, member_set *moved)
-{
-    struct supervisor *s = o->supervisor;
-    const member_set damaged = damaged_targets(o) & ~*moved;
-    if (!damaged) return true;
-
-    /* Another target may still report damage. */
-    if (op_any_target_is(o, SERVER_STARTING)) return false;
-    if (!quorum_is_possible(s)) {
-        fail_unmoved(o, "no quorum of intact servers is running");
-    } else {
-        bool accepts_writes = has_leader(s) && !s->measuring && availability_now(s).cause == OUTAGE_NONE;
-        if (!accepts_writes && (outage_ends_soon(s) || !has_leader(s))) return false;
-
-        if (accepts_writes && !op_claim(o, damaged, SCOPE_SERVERS)) return false;
-        if (accepts_writes)
-            *moved |= move_and_start(o, damaged);
-        else
-            fail_unmoved(o, "the other servers acknowledge no writes");
+    /* Programs get the same as one line. */
+    struct bytes error = {0};
+    if (o->error) bytes_printf(&error, "%s; ", o->error);
+    for (size_t i = 0; i < json_array_size(advice.sentences); i++)
+        bytes_printf(&error, "%s; ", json_string_value(json_array_get(advice.sentences, i)));
+    bytes_printf(&error, "%s: ", advice.label);
+    for (size_t i = 0; i < advice.n; i++) {
+        bytes_printf(&error, "%s%s", i ? " && " : "", op_suggest(o, advice.commands[i]));
+        advice.commands[i] = (struct advice){0};
     }
 
-    if (o->error) o->exit_code = EXIT_FAILED;
-    return true;
+    free(o->error);
+    o->error = bytes_text(&error);
+    o->exit_code = EXIT_FAILED;
+    recovery_advice_free(&advice);
 }

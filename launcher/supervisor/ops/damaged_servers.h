@@ -1,20 +1,45 @@
-/* The servers with damaged data in an operation: their report, and their repair by `heal`. */
+/* The servers with damaged data in an operation: their report, and their recovery by `heal`. */
 #ifndef LAUNCHER_DAMAGED_SERVERS_H
 #define LAUNCHER_DAMAGED_SERVERS_H
 
+#include "launcher/history/losses/recovery_plan.h"
 #include "launcher/supervisor/ops/ops.h"
+
+/* --- damaged_servers.c --- */
 
 /* Appends "zoo3 does not start: its log is damaged after zxid 0x100000005". */
 void damaged_server_put(struct bytes *b, const struct server *v);
 
-/* Returns true if `heal` can repair each damaged server. */
-bool op_can_heal_damage(struct op *o);
-/* Appends the way out to o->error, if a target is damaged. */
-void op_advise_on_damage(struct op *o);
+member_set op_damaged_targets(const struct op *o);
+/* Returns true if the result of the operation must wait for a survey, because it contains the plan. */
+bool op_awaits_survey(const struct op *o);
 
-/* Moves the data of the damaged targets to damaged-N as soon as the other servers serve, and starts these targets.
- * Returns false while it waits for that. Fails the operation if they cannot be repaired.
- * *moved: the servers whose data this operation has moved. */
-bool op_repair_damaged(struct op *o, member_set *moved);
+/* Appends the plan and its commands to a note, each line after a line break. */
+void op_put_plan(struct bytes *note, struct op *o);
+/* Appends the same to o->error, which may be NULL. */
+void op_fail_with_plan(struct op *o);
+
+/* --- heal_disks.c --- */
+
+/* The state of a `heal`. The operation sets the first three fields. */
+struct recovering {
+    bool accepts_loss;
+    bool has_all_servers; /* the command has no TARGET */
+    bool has_started;     /* the start of the intact targets has been requested */
+
+    struct recovery_plan plan; /* of the last job */
+    member_set changed;        /* the servers whose files the jobs have changed */
+    member_set postponed;      /* the unknown servers of the plan, which start after the election */
+    int64_t accepted;          /* the number of lost writes of the ledger up to which the command succeeds */
+    bool promises_data;        /* it fails above that number */
+};
+
+/* Returns true if no target may start before op_recover() has a plan. */
+bool op_must_plan(struct op *o, const struct recovering *r);
+/* Carries out the plan, and starts the targets. Returns false while it waits. Fails the operation, and changes no disk,
+ * if the plan needs consent or steps by hand. */
+bool op_recover(struct op *o);
+/* Lets the operation succeed if it has lost only the writes that the plan has announced. */
+void op_excuse_loss(struct op *o, const struct recovering *r);
 
 #endif

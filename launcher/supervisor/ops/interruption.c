@@ -44,7 +44,7 @@ bool op_targets_failed(struct op *o)
 {
     if (!o->error && op_any_target_is(o, SERVER_CRASHED)) {
         o->error = not_serving_text(o->supervisor);
-        op_advise_on_damage(o);
+        if (op_damaged_targets(o)) op_fail_with_plan(o);
     }
     targets_each(v, o) {
         if (!o->error) o->error = op_overtaken(o, v);

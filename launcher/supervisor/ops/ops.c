@@ -26,6 +26,7 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/losses/loss_text.h"
+#include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
@@ -34,6 +35,7 @@
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -110,6 +112,7 @@ static char *missing_text(const struct op *o)
 {
     struct supervisor *s = o->supervisor;
     char *own = op_owner_text(o);
+    if (!own) own = recovery_progress_text(s);
     if (!own && o->verb->missing && o->phase != PHASE_AWAITING_OWNER) own = o->verb->missing(o);
     if (own) return own;
     char *who = not_serving_text(s), *quorum = quorum_is_possible(s) ? NULL : no_quorum_text(s);
@@ -322,6 +325,8 @@ static void op_end(struct op *o)
     if (o->phase == PHASE_ASKING_STATUS && !o->exit_code && o->verb->confirm) o->verb->confirm(o);
     if (!o->refused && (reports || strcmp(o->name, "wait") == 0)) report_losses(o);
     if (o->caller == CALLER_HAS_LEFT && o->error) op_record_failure(o, o->error);
+
+    if (!o->error) json_object_del(o->fields, FIELD_KEY(result_line, error_lines));
 
     /* Released versions fix the order of the keys: a notice precedes the report. */
     json_t *line = OBJECT(result_line, (end, o->name), (exit, o->exit_code), (error, o->error));
@@ -625,7 +630,7 @@ static bool awaits_check(const struct op *o)
     targets_each(v, o) {
         if (v->data.check) return true;
     }
-    return false;
+    return op_awaits_survey(o);
 }
 
 /* Returns true if the operation is complete. The events that `done` causes name the operation. */

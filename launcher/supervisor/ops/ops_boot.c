@@ -93,6 +93,7 @@ static void drop_rejected_settings(struct op *o)
     for (size_t i = 0; i < t->n_members; i++) setting_map_free(&t->members[i].changes);
 
     char *why = NULL, *cause = o->error;
+    json_object_del(o->fields, FIELD_KEY(result_line, error_lines));
     bool stored = topology_store(t, ".", &why);
     o->error = xasprintf("%s; %s", cause, stored ? "the next `up` will not reuse these settings" : why);
     free(cause);

@@ -9,6 +9,7 @@
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
@@ -228,8 +229,22 @@ static char *wait_missing(const struct op *o)
     return text;
 }
 
+/* --- the status for `why` --- */
+
+static bool takes_survey(const json_t *request)
+{
+    return FIELD(request, status_request, survey);
+}
+
+static bool has_plan(struct op *o)
+{
+    return !recovery_damaged(o->supervisor) || recovery_prepare(o->supervisor) != RECOVERY_SURVEYS;
+}
+
 const struct op_type cluster_ops[] = {
     {"status", begin_nothing, op_at_once, .flags = VERB_STATUS | VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN},
+    {"status", begin_nothing, has_plan, .flags = VERB_STATUS | VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN,
+     .takes = takes_survey},
     {"wait", begin_wait, wait_done, .flags = VERB_STATUS | VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN,
      .state_size = sizeof(struct waiting), .missing = wait_missing},
     {"watch", begin_watch, NULL, .flags = VERB_ALWAYS | VERB_FOREIGN},

@@ -78,7 +78,7 @@ static bool take_damage(void *arg, const json_t *result, char **why)
         const json_t *file = json_array_get(files, i);
         const char *path = FIELD(file, damaged_file, file);
         struct server *v = server_by_id(o->supervisor, FIELD(file, damaged_file, id));
-        if (d->part == STORE_PART_LOG) losses_after_deletion(v);
+        if (d->part == STORE_PART_LOG) losses_after_damage(v);
         op_report_step(o, v,
                        d->cuts ? xasprintf("cut %s to %" PRId64 " bytes", path, FIELD(file, damaged_file, offset))
                                : xasprintf("flipped one bit in %s", path));
@@ -180,9 +180,9 @@ static void report(struct op *o)
     }
     if (o->outcome == OUTCOME_NO_QUORUM && servers_in(o->supervisor) > 1) bytes_printf(&note, "\nthere is no quorum");
 
-    if (has_damage && op_can_heal_damage(o))
-        bytes_printf(&note, "\nto fix: %s", op_advise_in(o, IN_NOTE, "heal"));
-    else if (has_damage || has_other_problem)
+    if (has_damage)
+        op_put_plan(&note, o);
+    else if (has_other_problem)
         bytes_printf(&note, "\nfind out how to continue: %s", op_advise_in(o, IN_NOTE, "why"));
     o->note = bytes_text(&note);
 

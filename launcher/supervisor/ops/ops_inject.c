@@ -263,7 +263,7 @@ static bool has_damaged(const struct op *o, bool all)
 }
 
 /* Resumes or starts the intact targets. Returns false with o->error if that would lose data. If a target is damaged,
- * the refused servers only stay down, and op_repair_damaged() reports the choice. */
+ * the refused servers only stay down, and op_recover() continues. */
 static bool return_servers(struct op *o)
 {
     struct start_request plan = {.policy = START_KEEP_DATA};
@@ -276,14 +276,16 @@ static bool return_servers(struct op *o)
     if (!op_claim(o, op_target_set(o) & ~plan.resume, SCOPE_SERVERS)) return true;
 
     injecting(o)->returns = true;
-    char *refusal = has_damaged(o, false) ? NULL : op_start_refusal(o, &plan);
+    struct recovering *recovery = &injecting(o)->recovery;
+    recovery->has_started = !op_must_plan(o, recovery);
+    char *refusal = has_damaged(o, false) || !recovery->has_started ? NULL : op_start_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
     char *who = op_targets_text(o);
     op_headline(o, "healing: %s", who);
     free(who);
 
-    op_submit_start(o, plan);
+    if (recovery->has_started) op_submit_start(o, plan);
     return true;
 }
 
@@ -317,6 +319,8 @@ static bool begin_heal(struct op *o, const json_t *request)
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
     may_return |= FIELD(request, heal_request, processes) && has_damaged(o, all);
     bool returns = may_return && choose_returning(o, all);
+    injecting(o)->recovery =
+        (struct recovering){.accepts_loss = FIELD(request, heal_request, accept_loss), .has_all_servers = all};
 
     /* The owner for which the command has waited may have started the servers. They must still serve. */
     bool has_effect = any || o->turn;
@@ -352,7 +356,8 @@ static bool heal_done(struct op *o)
     struct supervisor *s = o->supervisor;
     revive(o);
     if (o->n_jobs || o->has_failed) return o->has_failed;
-    if (injecting(o)->returns && !op_repair_damaged(o, &injecting(o)->moved)) return false;
+    if (injecting(o)->returns && !op_recover(o)) return false;
+    op_excuse_loss(o, &injecting(o)->recovery);
     if (injecting(o)->returns && op_targets_failed(o)) return true;
     if (injecting(o)->returns && !op_targets_reported(o)) return false;
     if (!messages_answered(s) || !op_settled(o)) return false;
@@ -380,4 +385,10 @@ static bool heal_done(struct op *o)
     return true;
 }
 
-const struct op_type inject_ops[] = {{"heal", begin_heal, heal_done, OP_INJECTING}, {0}};
+static char *heal_missing(const struct op *o)
+{
+    bool is_changing = o->n_jobs > 0 && injecting(o)->recovery.changed;
+    return is_changing ? xstrdup("the damaged data are still being salvaged or moved") : NULL;
+}
+
+const struct op_type inject_ops[] = {{"heal", begin_heal, heal_done, OP_INJECTING, .missing = heal_missing}, {0}};

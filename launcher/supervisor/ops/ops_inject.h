@@ -2,7 +2,7 @@
 #ifndef LAUNCHER_OPS_INJECT_H
 #define LAUNCHER_OPS_INJECT_H
 
-#include "launcher/supervisor/ops/ops.h"
+#include "launcher/supervisor/ops/damaged_servers.h"
 
 struct injecting {
     int ways;                   /* it cuts links, see fault.cuts; 0: it does not */
@@ -13,7 +13,7 @@ struct injecting {
     bool revives[MEMBERS_MOST]; /* restart it if it exited because of its disk */
     bool has_healed;            /* `heal` has removed a fault, possibly before it waited for an owner */
     bool returns;               /* `heal` has started or resumed its targets */
-    member_set moved;           /* `heal` has moved their damaged data */
+    struct recovering recovery;
 };
 
 /* The fields of an op_type with this state. */

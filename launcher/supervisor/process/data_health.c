@@ -74,6 +74,13 @@ void data_health_take_report(struct server *v, const json_t *event)
     v->data.stamp = data_files_stamp(DISK_OF(v->member));
 }
 
+void data_health_take_finding(struct server *v, const json_t *fields)
+{
+    if (!proves_damage(fields)) return;
+    data_health_take_report(v, fields);
+    send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, json_copy(v->data.reason));
+}
+
 void data_health_take_crash(struct server *v)
 {
     const struct member_kind *kind = member_kind(v->member->engine);

@@ -9,6 +9,8 @@
 
 /* Takes the server's event `load-failed`. */
 void data_health_take_report(struct server *v, const json_t *event);
+/* Takes the result of damage_diagnose() for the present files, and reports it if it proves damage. */
+void data_health_take_finding(struct server *v, const json_t *fields);
 /* Called after a process has exited by itself with an exit code. */
 void data_health_take_crash(struct server *v);
 /* Begins a check of the files. v->data.check is set until its end. */

@@ -164,6 +164,7 @@ static void take_copy(void *server, const json_t *result, char *why)
     struct supervisor *s = v->of;
     copies_of(s)->source = NULL;
     s->losses->described_us = 0;
+    losses_after_copy(v);
 
     if (!result)
         copy_fail(v, why);

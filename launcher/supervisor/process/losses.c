@@ -368,6 +368,7 @@ void losses_close(struct supervisor *s)
     s->lineage.ledger = NULL;
     ledger_file_close(&s->losses->file);
     json_decref(s->losses->described);
+    free(s->losses->surveys);
     free(s->losses);
     s->losses = NULL;
 }

@@ -27,7 +27,8 @@ struct losses {
     /* By index: the number of times that the server has reported that it leads, minus that of its judged terms. */
     int64_t unjudged[MEMBERS_MOST];
     struct transcript transcript;
-    struct last_copies *copies; /* the state of last_copy.c, or NULL */
+    struct last_copies *copies;  /* the state of last_copy.c, or NULL */
+    struct survey_slot *surveys; /* the state of recovery.c, or NULL */
 
     json_t *described; /* the losses of the status, or NULL; a search for their copies reads files */
     int64_t described_us;
@@ -77,6 +78,12 @@ void losses_expect_deletion(struct server *v);
 /* Called before and after a command deletes the data of a stopped server. */
 void losses_before_deletion(struct server *v);
 void losses_after_deletion(struct server *v);
+/* Called instead if a part of the same history remains on the disk. */
+void losses_after_damage(struct server *v);
+/* Called in addition if the new data are the result of a salvage. */
+void losses_after_salvage(struct server *v);
+/* Called after a command has created a damaged-N, so that it is no evidence of `zkserver rebuild`. */
+void losses_after_copy(struct server *v);
 
 /* Stores the end of the history of each server that has exited. This reads files, so it does not happen at the exit,
  * where it would delay the election. */

@@ -89,7 +89,7 @@ void losses_server_starts(struct server *v)
     if (s->losses->transcript.leader) losses_judge_if_due(s);
 
     const enum ledger_disk_state state = disk_of(v)->state;
-    bool has_changed = is_changed(v), was_rebuilt = state != LEDGER_DISK_DELETED && is_rebuilt(v);
+    bool has_changed = is_changed(v), was_rebuilt = is_rebuilt(v);
     if ((has_changed && state != LEDGER_DISK_NEW) || was_rebuilt) note_replaced(v);
     if (was_rebuilt) disk_of(v)->is_salvaged = !member_has_no_log(v->member);
 
@@ -125,6 +125,24 @@ void losses_after_deletion(struct server *v)
     note_replaced(v);
     disk_of(v)->state = LEDGER_DISK_DELETED;
     v->of->losses->described_us = 0;
+}
+
+void losses_after_damage(struct server *v)
+{
+    if (!ledger_of(v->of)) return;
+    const uint8_t standing = disk_of(v)->standing;
+    losses_after_deletion(v);
+    disk_of(v)->standing = standing;
+}
+
+void losses_after_salvage(struct server *v)
+{
+    disk_of(v)->is_salvaged = true;
+}
+
+void losses_after_copy(struct server *v)
+{
+    disk_of(v)->set_aside = disk_set_aside_stamp(DISK_OF(v->member));
 }
 
 /* --- the verdict that is still to come --- */

@@ -22,6 +22,7 @@
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
@@ -410,7 +411,7 @@ static void read_last_zxid(struct server *v)
     if (server_is_damaged(v)) v->disk_zxid = FIELD(v->data.reason, TRACE_LOAD_FAILED, intact);
 }
 
-/* The advice on damage compares the ends of the logs. A running server reports only the zxid that it has applied. */
+/* A running server reports only the zxid that it has applied. */
 static void set_logged_zxid(json_t *row, const struct server *v)
 {
     if (server_is_damaged(v)) return;
@@ -419,20 +420,13 @@ static void set_logged_zxid(json_t *row, const struct server *v)
     if (disk.status == DISK_OK) FIELD_SET(row, status_server, logged_zxid, disk.extent.last);
 }
 
-static bool has_damaged_server(const struct supervisor *s)
-{
-    for (size_t i = 0; i < s->n; i++)
-        if (server_is_damaged(&s->servers[i])) return true;
-    return false;
-}
-
 json_t *cluster_json(struct supervisor *s, int64_t status_id)
 {
     /* Not during an election, because reading files would delay the event loop, which measures the outage. */
     bool is_electing = outage_ends_soon(s) && quorum_is_possible(s);
     for (size_t i = 0; i < s->n && !is_electing; i++) read_last_zxid(&s->servers[i]);
     struct server *leader = leader_now(s);
-    bool needs_logs = !leader && !is_electing && has_damaged_server(s);
+    bool needs_logs = !leader && !is_electing && recovery_damaged(s);
     json_t *rows = json_array();
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
@@ -465,6 +459,7 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
 
     json_t *newest_data = is_electing ? NULL : start_order_status(s);
     if (newest_data) FIELD_SET(all, status_cluster, newest_data, newest_data);
+    FIELD_SET(all, status_cluster, recovery, recovery_status(s));
 
     const char *tls = tls_mode_name(s->cluster->topology.tls);
     if (tls) FIELD_SET(all, status_cluster, tls, tls);

@@ -1,4 +1,6 @@
 """Tests in a browser that the rows of the logs and the steps explain a recovery. The scenes are in page_logs.cjs."""
+import contextlib
+import sqlite3
 import subprocess
 
 import browser
@@ -101,10 +103,14 @@ class Logs(browser.Browser):
         self.assertRegex(seen["after"][0]["note"], f"^SNAP .*create {MARKUP}")
         self.assertRegex("\n".join(seen["steps"]), f"Synchronise.*zoo1 discarded .*{MARKUP}.*SNAP")
 
-    def test_the_advice_for_a_damaged_majority_works(self):
+    def test_the_advice_that_loses_a_write_can_only_be_copied(self):
         folder = self.page(3)
-        for line in ("cli create /a", "damage 1,2 log"):
+        for line in ("cli create /a", "cli create /lost", "stop all"):
             self.ok(folder, *line.split())
+        for sid in 1, 2, 3:
+            with contextlib.closing(sqlite3.connect(f"{folder}/data/zoo{sid}/log.db")) as db, db:
+                db.execute("update log set sum = 1 where path = '/lost'")
+        self.assertEqual(self.pc(folder, "heal")[0], 1)
         seen = self.see("advice")
         self.assertEqual(seen["buttons"], 0)
         subprocess.run(["sh", "-c", seen["command"]], env=self.env, capture_output=True, timeout=DEADLINE, check=True)

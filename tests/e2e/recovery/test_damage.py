@@ -1,5 +1,6 @@
 """Tests `damage`, the report of damaged data, and their repair by `heal`."""
 import contextlib
+import json
 import os
 import shutil
 import sqlite3
@@ -8,6 +9,7 @@ from pathlib import Path
 import advice
 import harness
 import launcher_case
+import recovery_trial
 
 
 class Case(launcher_case.Case):
@@ -164,54 +166,134 @@ class Heal(Case):
         self.assertEqual((self.moved(), self.row(1)["obstacle"]), ([], "unreadable"))
         self.assertNotIn("fix:", self.pc(self.c, "why")[1])
 
-    def choose(self, salvages):
-        failure = self.done(self.c, "heal", code=1)
-        self.assertEqual((self.moved(), self.why()["remedies"]), ([], []))
-        self.assertEqual("--salvage" in str(failure["commands"]), salvages)
-        self.follow(failure)
+
+class Plan(Case):
+    def steps(self):
+        return [(step["server"], step["step"]) for step in self.status(self.c)["recovery"]["steps"]]
+
+    def assert_no_loss(self, *steps):
+        self.assertEqual(([words[-1] for words in self.why()["commands"]], self.steps()), (["heal"], list(steps)))
+        self.do("heal", "assert lost-writes = 0")
         self.assert_whole()
 
-    def test_without_a_quorum_the_user_chooses(self):
-        self.start("3", "--fast")
-        self.do("damage followers log")
-        self.choose(salvages=False)
+    def spoil(self, path, *sids):
+        for sid in sids:
+            with contextlib.closing(sqlite3.connect(self.files(sid) / "log.sqlite")) as db, db:
+                self.assertEqual(db.execute("update log set sum = 1 where path = ?", [path]).rowcount, 1)
 
-    def test_an_empty_and_a_lagging_server_are_no_quorum(self):
-        self.start("3", "--fast")
-        self.do("cli -server 1 sync /kept", "stop 1", "cli create /late", "damage 3 log", "lose-data 2")
-        self.choose(salvages=True)
+    def accept_loss(self, *paths):
+        """The variable of the fixtures is no consent."""
+        before = self.contents(1)
+        self.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = "1"
+        failure = self.done(self.c, "heal", code=1)
+        del self.env["PSEUDO_CLUSTER_ALLOW_LOSS"]
+        self.assertEqual((self.moved(), self.why()["remedies"], self.contents(1)), ([], [], before))
+        self.assertEqual(self.status(self.c)["recovery"]["paths"], list(paths))
+        self.assertEqual(failure["commands"][-1][-1], "--accept-loss")
 
-    def test_it_advises_a_salvage_that_keeps_more_than_the_intact_voter(self):
+        self.follow(failure)
+        self.assert_whole()
+        self.assertEqual(self.status(self.c)["lost_writes"]["losses"][0]["paths"], list(paths))
+
+    def test_one_intact_voter_is_enough(self):
         self.start("3", "--fast")
-        self.do("cli -server 1 sync /kept", "kill 1", "cli create /late", "cli create /later", "kill 2,3", "damage 2,3 log")
-        self.choose(salvages=True)
+        self.do("cli -server 3 sync /kept", "damage 1,2 log")
+        self.assert_no_loss((1, "rebuild"), (2, "rebuild"))
+
+    def test_a_salvage_keeps_more_than_an_empty_and_a_lagging_server(self):
+        self.start("3", "--fast")
+        self.do("cli -server 1 sync /kept", "stop 1", "cli create /late", "cli ls /", "damage 3 log", "lose-data 2")
+        self.assert_no_loss((3, "salvage"))
         self.do("cli get /late")
+
+    def test_only_the_observer_has_each_write(self):
+        self.start("3", "--observers", "1", "--fast")
+        self.do("cli create /late", *(f"cli -server {sid} sync /" for sid in (1, 2, 4)), "stop 1,2,3")
+        self.spoil("/late", 1, 2, 3)
+        self.done(self.c, "start", "1", code=1)
+        self.assert_no_loss((1, "copy"), (2, "rebuild"), (3, "rebuild"))
+        self.do("cli get /late")
+
+    def test_a_loss_needs_consent(self):
+        self.start("3", "--fast")
+        self.do("cli create /second", "cli create /third", "cli -server 1 sync /", "cli -server 2 sync /", "stop all")
+        self.spoil("/second", 1, 3)
+        self.spoil("/third", 2)
+        self.accept_loss("/third")
+        self.assertEqual(self.status(self.c)["lost_writes"]["losses"][0]["cause"], "salvage")
+
+    def test_no_server_starts_before_the_survey_if_each_voter_lacks_a_write(self):
+        self.start("3", "--fast")
+        self.do("cli -server 1 sync /kept", "stop 1", "cli create /late", "kill all")
+        shutil.rmtree(self.files(2))
+        wal = self.files(3) / "log.sqlite-wal"
+        with wal.open("r+b") as file:
+            os.pwrite(file.fileno(), b".", wal.read_bytes().index(b"/kept"))
+        self.accept_loss("/late")
+
+    def test_a_disk_that_cannot_be_checked_is_not_intact(self):
+        self.start("3", "--fast")
+        self.do("cli create /late", "cli -server 1 sync /", "cli -server 2 sync /", "stop all")
+        self.spoil("/late", 1, 2)
+        with contextlib.closing(sqlite3.connect(self.files(3) / "log.sqlite")) as db, db:
+            db.execute("update meta set value = 99 where key = 'format'")
+        self.done(self.c, "heal", code=1)
+        plan = self.status(self.c)["recovery"]
+        self.assertEqual((self.moved(), plan["unusable"], plan["count"]), ([], [3], 1))
+
+        before = self.contents(3)
+        self.done(self.c, "heal", "--accept-loss", code=1)
+        self.do("assert serving = 2", "cli get /kept")
+        self.assertEqual(self.contents(3), before)
+
+    def test_folders_outside_the_cluster_get_their_own_commands(self):
+        self.start("3", "--fast")
+        self.do("cli create /late", "cli -server 1 sync /", "cli -server 2 sync /", "stop all")
+        self.spoil("/late", 1, 2, 3)
+        for sid in 1, 2, 3:
+            inside = self.files(sid).parent
+            inside.symlink_to(shutil.move(inside, Path(self.folder, f"outside{sid}")))
+        code, _, err = self.pc(self.c, "heal", "--accept-loss")
+        lines = [line for line in err.splitlines() if line.startswith("  ")]
+        self.assertEqual((code, self.moved(), len(lines)), (1, [], 4), err)
+
+        self.assertIn("\n".join(lines), self.ok(self.c, "why"))
+        for line in lines:
+            self.assertEqual(advice.paste(line, self.env).returncode, 0, line)
+        self.assert_whole()
+        self.do("assert lost-writes = 1")
 
     def test_up_and_heal_give_the_same_advice(self):
         self.start("3", "--fast")
-        self.do("damage followers log --cut")
-        commands = self.done(self.c, "heal", code=1)["commands"]
-        self.do("down")
-        self.assertEqual(self.objects(self.c, "up", code=1)[-1]["commands"], commands)
-        self.assertEqual(self.done(self.c, "heal", code=1)["commands"], commands)
+        self.do("cli -server 3 sync /kept", "damage 1,2 log --cut", "down")
+        self.assertEqual(self.objects(self.c, "up", code=1)[-1]["commands"], self.why()["commands"])
+        self.assert_no_loss((1, "rebuild"), (2, "rebuild"))
 
     def test_without_any_data_it_mentions_a_save(self):
         self.start("1")
         self.do("save s", "reset s", "damage 1 snapshot")
         self.assertIn("reset NAME", self.done(self.c, "heal", code=1)["error"])
 
-    def test_without_an_intact_voter_it_advises_a_salvage(self):
-        self.start("3", "--fast")
-        self.do("cli create /later", "damage all log")
-        self.choose(salvages=True)
-
     def test_the_only_server(self):
         self.start("1")
         self.do("cli create /later", "damage 1 log", "down")
+        code, out, err = self.pc(self.c, "--json", "up")
+        self.assertEqual((code, self.why()["remedies"]), (1, []))
+        self.assertEqual([words[3] for words in json.loads(out)["commands"]], ["up", "heal"])
+        advice.follow(err, self.env)
+        self.assert_whole()
+
+    def test_why_does_not_repeat_an_up_that_has_failed(self):
+        self.start("1")
+        self.do("down")
+        conf = Path(self.c, "confs/zoo1.cfg")
+        conf.write_text(conf.read_text().split("\n", 1)[1] + f"dataLogDir={self.folder}/txn\n")
         self.assertEqual(self.pc(self.c, "up")[0], 1)
-        self.assertEqual(self.why()["remedies"], [])
-        self.do("up --no-start")
-        self.choose(salvages=True)
+        self.assertNotIn("fix:", self.ok(self.c, "why"))
+
+    @harness.slow
+    def test_random_damage_of_several_disks(self):
+        self.assertEqual({recovery_trial.run(seed).lost > 0 for seed in range(8)}, {False, True})
 
 
 class Apache(Case):

@@ -1,0 +1,236 @@
+/* Keeps the surveys of the disks, and gathers the other facts for the plan of a recovery. */
+#include "launcher/supervisor/process/recovery.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/file_damage.h"
+#include "launcher/cluster/setup/records/made.h"
+#include "launcher/disks/data_files.h"
+#include "launcher/disks/diagnosis.h"
+#include "launcher/history/losses/member_disks.h"
+#include "launcher/history/why/recovery_advice.h"
+#include "launcher/supervisor/process/data_health.h"
+#include "launcher/supervisor/process/first_leader.h"
+#include "launcher/supervisor/process/losses.h"
+#include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/runner.h"
+#include "launcher/supervisor/process/start_order.h"
+#include "launcher/supervisor/process/status.h"
+#include "launcher/terminal/fields.h"
+#include "store/check/salvage.h"
+
+/* The last survey of one server. */
+struct survey_slot {
+    struct server *server; /* NULL before the first one */
+    bool is_running;
+    uint64_t stamp; /* of the files at its beginning */
+    pid_t pid;      /* of the server at that time, or 0 */
+    struct disk_survey result;
+};
+
+/* The result of the child process. */
+struct survey_work {
+    json_t *survey;
+    json_t *damage; /* the fields of the event `load-failed` */
+};
+
+static bool is_member(const struct server *v)
+{
+    return v->member->membership == MEMBER_IN;
+}
+
+static bool can_lead(const struct server *v)
+{
+    return member_can_lead(v->member) || v->member->standalone;
+}
+
+static bool acknowledges_writes(struct supervisor *s)
+{
+    return has_leader(s) && !s->measuring && availability_now(s).cause == OUTAGE_NONE;
+}
+
+/* --- the surveys --- */
+
+static bool is_current(const struct survey_slot *slot, const struct server *v)
+{
+    if (!slot->server || slot->is_running) return false;
+    return slot->pid == v->pid && slot->stamp == data_files_stamp(DISK_OF(v->member));
+}
+
+static json_t *run_survey(const void *arg, char **why)
+{
+    (void)why;
+    const struct survey_slot *slot = arg;
+    const struct disk_place place = member_engine_disk(slot->server->member);
+    struct disk_survey survey;
+    disk_survey_take(&survey, place, slot->pid != 0);
+
+    bool is_news = survey.state == SURVEY_DAMAGED && !server_is_damaged(slot->server);
+    return OBJECT(survey_work, (survey, disk_survey_json(&survey)), (damage, is_news ? damage_diagnose(place) : NULL));
+}
+
+static void take_survey(void *arg, const json_t *result, char *why)
+{
+    struct survey_slot *slot = arg;
+    struct server *v = slot->server;
+    if (why) fprintf(stderr, "cannot check the files of zoo%d: %s\n", v->member->id, why);
+    free(why);
+
+    slot->is_running = false;
+    disk_survey_read(&slot->result, FIELD(result, survey_work, survey));
+    if (is_current(slot, v)) data_health_take_finding(v, FIELD(result, survey_work, damage));
+    supervisor_end_iteration_soon(v->of);
+}
+
+static void begin_survey(struct survey_slot *slot, struct server *v)
+{
+    *slot = (struct survey_slot){v, true, data_files_stamp(DISK_OF(v->member)), v->pid, {0}};
+    char *why = NULL;
+    if (!runner_begin(v->of, run_survey, take_survey, slot, &why)) take_survey(slot, NULL, why);
+}
+
+static bool has_surveys(const struct supervisor *s)
+{
+    const struct survey_slot *slots = s->losses->surveys;
+    for (size_t i = 0; slots && i < s->n; i++)
+        if (is_member(&s->servers[i]) && !is_current(&slots[i], &s->servers[i])) return false;
+    return slots != NULL;
+}
+
+static bool awaits_election(struct supervisor *s)
+{
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++)
+        if (v->state == SERVER_STARTING || v->state == SERVER_RESTARTING) return true;
+    return quorum_is_possible(s) && (!has_leader(s) || outage_ends_soon(s));
+}
+
+enum recovery_stage recovery_prepare(struct supervisor *s)
+{
+    if (acknowledges_writes(s)) return RECOVERY_HAS_FACTS;
+    if (awaits_election(s) || s->ending) return RECOVERY_AWAITS_ELECTION;
+    if (!s->losses->surveys) s->losses->surveys = xcalloc(MEMBERS_MOST, sizeof *s->losses->surveys);
+
+    bool has_all = true;
+    for (struct server *v = s->servers; v < s->servers + s->n; v++) {
+        struct survey_slot *slot = &s->losses->surveys[server_index(v)];
+        if (!is_member(v)) continue;
+
+        /* These files are about to change. */
+        const struct job reading = {.kind = JOB_READ, .servers = server_bit(v)};
+        bool is_busy = v->state == SERVER_STOPPING || v->state == SERVER_KILLING;
+        is_busy |= lifecycle_blocker(&s->lifecycle, &reading) != NULL;
+        if (!is_busy && !slot->is_running && !is_current(slot, v)) begin_survey(slot, v);
+        has_all &= !is_busy && !slot->is_running;
+    }
+    return has_all ? RECOVERY_HAS_FACTS : RECOVERY_SURVEYS;
+}
+
+char *recovery_progress_text(const struct supervisor *s)
+{
+    member_set checked = 0;
+    for (size_t i = 0; s->losses && s->losses->surveys && i < s->n; i++)
+        if (s->losses->surveys[i].is_running) checked |= member_bit((int)i);
+    if (!checked) return NULL;
+
+    char *names = servers_text(s, checked), *text = xasprintf("the files of %s are still being checked", names);
+    free(names);
+    return text;
+}
+
+/* --- the plan --- */
+
+/* Adds the facts that the files do not show. */
+static void describe_disk(struct disk_survey *disk, const struct server *v, bool is_led)
+{
+    if (!is_led) *disk = v->of->losses->surveys[server_index(v)].result;
+
+    /* A running server can find damage in files that a start does not read. */
+    const enum obstacle obstacle = server_obstacle(v);
+    if (obstacle == OBSTACLE_DAMAGED && (is_led || disk->state == SURVEY_WHOLE)) disk->state = SURVEY_DAMAGED;
+
+    /* No plan can rely on a server that does not start for another reason. */
+    bool has_other_obstacle = obstacle != OBSTACLE_NONE && obstacle != OBSTACLE_DAMAGED && !server_disk_failed(v);
+    if (has_other_obstacle || obstacle == OBSTACLE_LOCKED) *disk = (struct disk_survey){0};
+}
+
+json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan)
+{
+    /* The newest writes of an Apache leader are only in its log. */
+    bool is_led = acknowledges_writes(s);
+    s->losses->is_due |= !is_led;
+    losses_judge(s);
+
+    struct disk_survey *disks = xcalloc(s->n, sizeof *disks);
+    struct recovery_scene scene = {.lineage = &s->lineage,
+                                   .quorum = &s->cluster->quorum,
+                                   .is_led = is_led,
+                                   .n = s->n,
+                                   .disks = disks,
+                                   .elsewhere = s->cluster->unlisted};
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        const size_t i = server_index(v);
+        scene.ids[i] = v->member->id;
+        if (!is_member(v)) continue;
+
+        describe_disk(&disks[i], v, is_led);
+        scene.members |= server_bit(v);
+        if (can_lead(v)) scene.voters |= server_bit(v);
+        if (member_has_managed_data(v->member)) scene.managed |= server_bit(v);
+        if (member_engine_disk(v->member).format == DISK_APACHE) scene.apache |= server_bit(v);
+        if (disks[i].state == SURVEY_WHOLE && member_disk_is_changed(&s->lineage, v->member))
+            scene.changed |= server_bit(v);
+    }
+
+    recovery_plan_make(plan, &scene);
+    json_t *described = recovery_json(plan, &scene);
+    free(disks);
+    return described;
+}
+
+member_set recovery_damaged(const struct supervisor *s)
+{
+    member_set damaged = 0;
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++)
+        if (is_member(v) && server_is_damaged(v)) damaged |= server_bit(v);
+    return damaged;
+}
+
+bool recovery_misses_write(struct supervisor *s)
+{
+    losses_judge(s);
+    const struct ledger_entry *write = lineage_last_write(&s->lineage);
+    for (const struct server *v = s->servers; write && v < s->servers + s->n; v++) {
+        if (!can_lead(v)) continue;
+        const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
+        if (disk.status == DISK_OK && disk.extent.last >= write->zxid) return false;
+    }
+    return write != NULL;
+}
+
+json_t *recovery_status(struct supervisor *s)
+{
+    if (!s->losses) return NULL;
+
+    /* Without damage, only the surveys of a `heal` can show that files must change. */
+    bool has_damage = recovery_damaged(s) != 0;
+    if (!has_damage && (has_leader(s) || !has_surveys(s))) return NULL;
+    if (recovery_prepare(s) != RECOVERY_HAS_FACTS) return NULL;
+
+    struct recovery_plan plan;
+    json_t *described = recovery_decide(s, &plan);
+    if (has_damage || recovery_plan_changes(&plan)) return described;
+    json_decref(described);
+    return NULL;
+}
+
+void recovery_continue(struct supervisor *s)
+{
+    for (size_t i = 0; !s->cluster->attached && i < s->cluster->n; i++) {
+        const struct member *m = &s->cluster->members[i];
+        char *why = NULL;
+        if (m->log_dir && store_salvage_complete(m->data_dir, m->log_dir, &why) != 0) fprintf(stderr, "%s\n", why);
+        free(why);
+    }
+}

@@ -1,0 +1,259 @@
+"""One trial with several damaged disks: each is damaged at a known write, and the trial then runs `heal` and the printed advice.
+
+The trial reads the files itself to find the longest readable history. It uses neither the plan nor the store's code."""
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import json
+import os
+import random
+import shutil
+import signal
+import sqlite3
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+import advice
+import jvm
+import wire
+from ensemble import DEADLINE, ENGINE, package_flags, program
+
+IS_APACHE = ENGINE == "apache"
+
+
+@dataclasses.dataclass
+class Outcome:
+    story: str
+    lost: int
+
+
+def check(condition: object, story: list[str], problem: str) -> None:
+    if not condition:
+        raise AssertionError(f"{problem}, after: {', '.join(story)}")
+
+
+def path_of(number: int) -> str:
+    return f"/write{number:03}"
+
+
+class Cluster:
+    """A cluster of the launcher. `zxids` has the zxid of each acknowledged write."""
+
+    def __init__(self, folder: str) -> None:
+        self.folder = Path(folder, "c")
+        self.folder.mkdir()
+        self.zxids: list[int] = []
+        self.story: list[str] = []
+        self.env = {key: value for key, value in os.environ.items() if not key.startswith(("PSEUDO_CLUSTER", "ZOOKEEPER_"))}
+        self.env.update(HOME=folder, XDG_STATE_HOME=folder, XDG_RUNTIME_DIR=folder, PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
+        if IS_APACHE:
+            self.env.update(jvm.launcher_variables(package_flags()))
+
+    def command(self, line: str) -> list[str]:
+        return [program("pseudo-cluster"), "-C", str(self.folder), *line.split()]
+
+    def run(self, line: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(self.command(line), env=self.env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
+
+    def do(self, line: str) -> None:
+        self.story.append(line)
+        done = self.run(line)
+        check(done.returncode == 0, self.story, done.stdout + done.stderr)
+
+    def status(self) -> Any:
+        return json.loads(self.run("status --json").stdout)
+
+    def connect(self, row: Any) -> wire.Conn:
+        host, port = row["client"].split(":")
+        client = wire.Conn((host, int(port)))
+        client.connect(timeout=60000)
+        return client
+
+    def write(self, count: int) -> None:
+        rows = [row for row in self.status()["servers"] if row["serving"]]
+        with self.connect(rows[0]) as client:
+            for _ in range(count):
+                client.create(path_of(len(self.zxids)))
+                self.zxids.append(client.exists(path_of(len(self.zxids))).czxid)
+        self.story.append(f"{count} writes")
+
+    def files(self, server: int) -> Path:
+        return self.folder / f"data/zoo{server}/version-2"
+
+    def in_snapshot(self, server: int) -> int:
+        """Returns the number of writes in the newest snapshot."""
+        newest = max((int(file.name.split(".")[1], 16) for file in self.files(server).glob("snapshot.*") if file.suffix != ".tmp"), default=0)
+        return sum(zxid <= newest for zxid in self.zxids)
+
+    def logged(self, server: int) -> set[str]:
+        """Returns the paths of the writes that the logs show. SQLite ends a write-ahead log at its first invalid frame."""
+        if IS_APACHE:
+            content = b"".join(file.read_bytes() for file in self.files(server).glob("log.*"))
+            return {path_of(n) for n in range(len(self.zxids)) if path_of(n).encode() in content}
+
+        with tempfile.TemporaryDirectory() as copy:
+            for file in self.files(server).glob("log.sqlite*"):
+                if not file.name.endswith("-shm"):
+                    shutil.copy(file, copy)
+            with contextlib.closing(sqlite3.connect(Path(copy, "log.sqlite"))) as db:
+                try:
+                    return {path for path, in db.execute("select path from log where sum != 1")}
+                except sqlite3.DatabaseError:
+                    return set()
+
+    def readable(self, server: int) -> int:
+        """Returns the number of writes before the first one that is missing or damaged."""
+        count, logged = self.in_snapshot(server), self.logged(server)
+        while path_of(count) in logged:
+            count += 1
+        return count
+
+    def damage(self, server: int, number: int, cuts: bool) -> None:
+        """Damages the record of a write, in the file that has it first."""
+        path = path_of(number)
+        self.story.append(f"{'cut' if cuts else 'flip'} zoo{server} at {path}")
+        for file in self.files(server).glob("log.*" if IS_APACHE else "log.sqlite-wal"):
+            at = file.read_bytes().find(path.encode())
+            if at < 0:
+                continue
+            with file.open("r+b") as opened:
+                os.pwrite(opened.fileno(), b".", at)
+                if cuts:
+                    opened.truncate(at + 1)
+            return
+
+        with contextlib.closing(sqlite3.connect(self.files(server) / "log.sqlite")) as db, db:
+            db.execute("update log set sum = 1 where path = ?", [path])
+
+    def contents(self, servers: list[int]) -> dict[Path, bytes]:
+        return {file: file.read_bytes() for server in servers for file in self.files(server).glob("log.*") if not file.name.endswith("-shm") and file.stat().st_size}
+
+
+def prepare(cluster: Cluster, rnd: random.Random) -> int:
+    """Writes a history, and stops all servers. Returns their number."""
+    voters, observers = 3 if IS_APACHE else rnd.choice([3, 3, 5]), int(rnd.random() < 0.3)
+    options = "--engine apache --timeout 180s --set preAllocSize=64" if IS_APACHE else rnd.choice(["--fast", "--fast", ""])
+    cluster.do(f"up {voters} --observers {observers} {options}")
+    cluster.write(rnd.randint(2, 15))
+    if rnd.random() < 0.3:
+        cluster.do("restart all --timeout 180s")
+    if not IS_APACHE and rnd.random() < 0.3:
+        cluster.do("snapshot")
+    cluster.write(rnd.randint(3, 10))
+    if rnd.random() < 0.6:
+        cluster.do("stop follower")
+    cluster.write(rnd.randint(3, 10))
+    cluster.do(rnd.choice(["kill all", "kill all", "stop all"]))
+    return voters + observers
+
+
+def spoil(cluster: Cluster, servers: int, rnd: random.Random) -> tuple[list[int], bool]:
+    """Damages at least two disks. Returns their servers, and whether it has emptied a further one."""
+    damaged = []
+    order = rnd.sample(range(1, servers + 1), servers)
+    wanted = rnd.randint(2, servers)
+    for server in order:
+        first, end = cluster.in_snapshot(server), cluster.readable(server)
+        if len(damaged) < wanted and first < end:
+            cluster.damage(server, rnd.randrange(first, end), cuts=not IS_APACHE and rnd.random() < 0.3)
+            damaged.append(server)
+
+    intact = [server for server in order if server not in damaged]
+    empties = bool(intact) and rnd.random() < 0.25
+    if empties:
+        cluster.story.append(f"empty zoo{intact[0]}")
+        shutil.rmtree(cluster.files(intact[0]))
+    return damaged, empties
+
+
+def heal_and_crash(cluster: Cluster, rnd: random.Random) -> None:
+    """Kills the supervisor after it has announced its plan, and a random number of changes have appeared in the folders."""
+    supervisor, changes = cluster.status()["supervisor"], rnd.randrange(12)
+    cluster.story.append(f"heal --accept-loss, crash after {changes} changes")
+    with subprocess.Popen(cluster.command("heal --accept-loss"), env=cluster.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as heal:
+        before: list[Any] = []
+        while changes and heal.poll() is None:
+            now = list(os.walk(cluster.folder / "data"))
+            changes -= now != before and any("damaged" in folder for folder, _, _ in now)
+            before = now
+        os.kill(supervisor, signal.SIGKILL)
+    cluster.run("down")
+
+
+def follow(cluster: Cluster, source: str, printed: str) -> None:
+    """Runs the last command that `why` or `status` prints, or that of a failed command."""
+    cluster.story.append(f"the advice of {source}")
+    lines = advice.lines_of(cluster.run(source).stdout if source in ("why", "status") else printed)
+    check(lines, cluster.story, f"there is no advice in {printed!r}")
+    done = advice.paste(lines[-1], cluster.env)
+    check(done.returncode == 0, cluster.story, f"`{lines[-1]}` fails: {done.stdout}{done.stderr}")
+
+
+def recover(cluster: Cluster, damaged: list[int], lost: int, rnd: random.Random) -> None:
+    """Runs `heal`, which must either suffice, or announce the loss and change no disk."""
+    before = cluster.contents(damaged)
+    cluster.story.append("heal")
+    healed = cluster.run("heal --timeout 180s")
+    check(healed.returncode == (lost > 0), cluster.story, f"{lost} writes are unreadable, but: {healed.stdout}{healed.stderr}")
+    if not lost:
+        return
+
+    check(cluster.contents(damaged) == before and not list(cluster.folder.glob("data/*/damaged-*")), cluster.story, "a disk has changed")
+    plan = cluster.status()["recovery"]
+    check((plan["loss"], plan["count"]) == ("known", lost), cluster.story, f"{lost} writes are unreadable, but the plan is {plan}")
+    follow(cluster, rnd.choice(["heal", "why", "status"]), healed.stderr)
+
+
+def verify(cluster: Cluster, kept: int) -> None:
+    status = cluster.status()
+    for row in status["servers"]:
+        check(row["serving"], cluster.story, f"{row['name']} is {row['state']}")
+        with cluster.connect(row) as client:
+            client.sync()
+            found = [bool(client.exists(path_of(n))) for n in range(len(cluster.zxids))]
+        check(found == [n < kept for n in range(len(found))], cluster.story, f"{kept} writes were readable, but {row['name']} has {sum(found)}")
+
+    verdict, lost = status["lost_writes"], len(cluster.zxids) - kept
+    check((verdict["count"], verdict["exact"]) == (lost, True), cluster.story, f"{lost} writes are lost, but the verdict is {verdict}")
+
+
+def play(cluster: Cluster, rnd: random.Random) -> Outcome:
+    servers = prepare(cluster, rnd)
+    damaged, has_empty = spoil(cluster, servers, rnd)
+    kept = max(cluster.readable(server) for server in range(1, servers + 1))
+    if rnd.random() < 0.5:  # as in the fixtures; it is no consent
+        cluster.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = "1"
+
+    # `up` checks no disk in advance, so an empty and a lagging server would elect a leader.
+    way = rnd.choice(["heal", "heal", "crash", "heal" if has_empty else "up"])
+    if way == "crash":
+        heal_and_crash(cluster, rnd)
+    if way == "up":
+        cluster.do("down")
+
+    if way == "heal":
+        recover(cluster, damaged, len(cluster.zxids) - kept, rnd)
+    elif has_empty:
+        cluster.do("up --no-start")
+        cluster.do("heal --accept-loss --timeout 180s")
+    else:
+        cluster.story.append("up")
+        started = cluster.run("up --timeout 180s")
+        if started.returncode != 0 and advice.lines_of(started.stderr):
+            follow(cluster, "up", started.stderr)
+
+    verify(cluster, kept)
+    return Outcome(", ".join(cluster.story), len(cluster.zxids) - kept)
+
+
+def run(seed: int) -> Outcome:
+    """Raises AssertionError if a check fails."""
+    with tempfile.TemporaryDirectory(prefix="pseudo-cluster-recovery-") as folder:
+        cluster = Cluster(folder)
+        try:
+            return play(cluster, random.Random(seed))
+        finally:
+            cluster.run("down")
