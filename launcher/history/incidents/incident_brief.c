@@ -6,10 +6,12 @@
 
 #include "base/text/utf8.h"
 #include "launcher/cluster/engine_text.h"
+#include "launcher/cluster/faults/fault.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/incidents/incident_writes.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/fields.h"
 
 /* Thousands of sessions can expire together, and would hide the failure of the test. */
 enum { EXPIRIES_SHOWN = 20 };
@@ -29,9 +31,16 @@ static void put_write(void *b, const char *sentence)
     bytes_u8(b, '\n');
 }
 
+/* Appends a text about a fault, and the name of its command unless the text contains it. */
+static void put_with_command(struct bytes *b, const char *text, const char *command)
+{
+    line_put(b, text, strlen(text));
+    if (fault_find(command) && !strstr(text, command)) bytes_printf(b, " (`%s`)", command);
+}
+
 static void put_incident(struct bytes *b, const struct incident *incident, const struct events_log *log)
 {
-    line_put(b, incident->what, strlen(incident->what));
+    put_with_command(b, incident->what, incident->kind);
     if (incident_outage_us(incident) > 0) {
         bytes_printf(b, "; no writes for ");
         put_duration(b, incident_outage_us(incident));
@@ -48,10 +57,26 @@ static void put_event(struct bytes *b, const struct event_line *event)
 {
     struct bytes sentence = {0};
     if (event->sid != NO_SERVER) bytes_printf(&sentence, "zoo%" PRId64 ": ", event->sid);
-    trace_sentence(&sentence, event, false, DETAIL_SESSIONS);
-    line_put(b, sentence.data, sentence.len);
+    if (event->kind == TRACE_FAULT)
+        bytes_printf(&sentence, "%s", FIELD(event, TRACE_FAULT, text));
+    else
+        trace_sentence(&sentence, event, false, DETAIL_SESSIONS);
+    put_with_command(b, bytes_text(&sentence), FIELD(event, any_event, verb));
     bytes_u8(b, '\n');
     bytes_free(&sentence);
+}
+
+/* Returns true if the event is the action of a command, and the line of its incident does not describe it. An incident
+ * includes all faults until the end of its outage. */
+static bool is_further_action(const struct event_line *event, const struct event_line *cause)
+{
+    int64_t op = FIELD(event, any_event, op);
+    bool is_of_cause = event == cause || (op && op == FIELD(cause, any_event, op));
+    if (event->kind == TRACE_FAULT) return !is_of_cause || strcmp(FIELD(event, any_event, verb), "damage") == 0;
+
+    bool is_about_process = event->kind == TRACE_KILLED || event->kind == TRACE_STOPPED ||
+                            event->kind == TRACE_PAUSED || event->kind == TRACE_RESUMED || event->kind == TRACE_STARTED;
+    return is_about_process && op && !is_of_cause;
 }
 
 static void put_servers(struct bytes *b, const struct cluster_status *now)
@@ -79,6 +104,7 @@ void incidents_put_brief(struct bytes *b, const struct incidents *in, const stru
         bool is_expiry = event->kind == TRACE_SESSION_EXPIRED;
         bool is_listed =
             is_expiry || event->kind == TRACE_HIT || event->kind == TRACE_MISSED || event->kind == TRACE_WRITES_LOST;
+        is_listed |= next > 0 && is_further_action(event, &log->events[in->all[next - 1].cause]);
         if (!is_listed || wall_us < since_us) continue;
         if (is_expiry && ++n_expiries > EXPIRIES_SHOWN) continue;
         put_time(b, wall_us);

@@ -119,12 +119,43 @@ static const struct event_line *hit_of(const struct events_log *log, const struc
     return NULL;
 }
 
+/* Appends the servers whose files the incident's command has damaged: "zoo2 (leader) damaged". Returns false if there
+ * are none. The command kills a server first, so its first event does not name the fault. */
+static bool put_damaged(struct bytes *b, const struct events_log *log, const struct incident *i)
+{
+    if (strcmp(i->kind, "damage") != 0) return false;
+
+    int64_t op = FIELD(&log->events[i->cause], any_event, op);
+    for (const struct event_line *f = &log->events[i->cause]; f < &log->events[i->end]; f++) {
+        if (f->kind != TRACE_FAULT || FIELD(f, any_event, op) != op) continue;
+        int64_t sid = json_integer_value(json_array_get(FIELD(f, TRACE_FAULT, targets), 0));
+        bool is_leader = sid == i->leader_before && i->run->servers > 1;
+        bytes_printf(b, "%szoo%" PRId64 "%s", b->len ? ", " : "", sid, is_leader ? " (leader)" : "");
+    }
+    if (b->len > 0) bytes_printf(b, " damaged");
+    return b->len > 0;
+}
+
+/* Returns true if the process that has exited at this event could not load its data. */
+static bool has_failed_to_load(const struct events_log *log, size_t at)
+{
+    int64_t sid = log->events[at].sid;
+    while (at-- > 0) {
+        const struct event_line *f = &log->events[at];
+        if (f->sid == sid && (f->kind == TRACE_LOAD_FAILED || f->kind == TRACE_STARTED))
+            return f->kind == TRACE_LOAD_FAILED;
+    }
+    return false;
+}
+
 static char *what_text(const struct events_log *log, const struct incident *i)
 {
     const struct event_line *f = &log->events[i->cause];
     int64_t sid = f->sid;
     const struct event_word *word = word_of(f);
     struct bytes b = {0};
+    if (put_damaged(&b, log, i)) return bytes_text(&b);
+
     if (*FIELD(f, inferred_event, brief)) {
         bytes_printf(&b, "%s", FIELD(f, inferred_event, brief));
     } else if (strcmp(i->kind, "boot") == 0) {
@@ -152,6 +183,7 @@ static char *what_text(const struct events_log *log, const struct incident *i)
             bytes_printf(&b, "crashed with %s", FIELD(f, TRACE_EXITED, signal));
         else
             bytes_printf(&b, "crashed with exit code %" PRId64, FIELD(f, TRACE_EXITED, exit));
+        if (has_failed_to_load(log, i->cause)) bytes_printf(&b, ", because it could not load its data");
     } else if (word) {
         put_hit(&b, log, i);
         bool again = strcmp(FIELD(f, any_event, verb), "restart") == 0;
