@@ -150,8 +150,8 @@ def prepare(cluster: Cluster, rnd: random.Random) -> int:
     return voters + observers
 
 
-def spoil(cluster: Cluster, servers: int, rnd: random.Random) -> tuple[list[int], bool]:
-    """Damages at least two disks. Returns their servers, and whether it has emptied a further one."""
+def spoil(cluster: Cluster, servers: int, rnd: random.Random) -> list[int]:
+    """Damages at least two disks, and sometimes empties a further one. Returns the damaged servers."""
     damaged = []
     order = rnd.sample(range(1, servers + 1), servers)
     wanted = rnd.randint(2, servers)
@@ -162,11 +162,10 @@ def spoil(cluster: Cluster, servers: int, rnd: random.Random) -> tuple[list[int]
             damaged.append(server)
 
     intact = [server for server in order if server not in damaged]
-    empties = bool(intact) and rnd.random() < 0.25
-    if empties:
+    if intact and rnd.random() < 0.3:
         cluster.story.append(f"empty zoo{intact[0]}")
         shutil.rmtree(cluster.files(intact[0]))
-    return damaged, empties
+    return damaged
 
 
 def heal_and_crash(cluster: Cluster, rnd: random.Random) -> None:
@@ -222,13 +221,12 @@ def verify(cluster: Cluster, kept: int) -> None:
 
 def play(cluster: Cluster, rnd: random.Random) -> Outcome:
     servers = prepare(cluster, rnd)
-    damaged, has_empty = spoil(cluster, servers, rnd)
+    damaged = spoil(cluster, servers, rnd)
     kept = max(cluster.readable(server) for server in range(1, servers + 1))
     if rnd.random() < 0.5:  # as in the fixtures; it is no consent
         cluster.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = "1"
 
-    # `up` checks no disk in advance, so an empty and a lagging server would elect a leader.
-    way = rnd.choice(["heal", "heal", "crash", "heal" if has_empty else "up"])
+    way = rnd.choice(["heal", "heal", "crash", "up"])
     if way == "crash":
         heal_and_crash(cluster, rnd)
     if way == "up":
@@ -236,9 +234,6 @@ def play(cluster: Cluster, rnd: random.Random) -> Outcome:
 
     if way == "heal":
         recover(cluster, damaged, len(cluster.zxids) - kept, rnd)
-    elif has_empty:
-        cluster.do("up --no-start")
-        cluster.do("heal --accept-loss --timeout 180s")
     else:
         cluster.story.append("up")
         started = cluster.run("up --timeout 180s")

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/history/why/recovery_advice.h"
+#include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/status.h"
@@ -38,7 +40,7 @@ static void find_advice(struct recovery_advice *advice, struct op *o)
 {
     /* A supervisor exits if its boot has started no server. */
     struct supervisor *s = o->supervisor;
-    bool has_supervisor = o->verb != &op_boot;
+    bool has_supervisor = o->verb != &op_boot || o->awaits_plan;
     targets_each(v, o) has_supervisor |= supervise_alive(v->state);
 
     json_t *status = cluster_json(s, 0);
@@ -81,4 +83,23 @@ void op_fail_with_plan(struct op *o)
     o->error = bytes_text(&error);
     o->exit_code = EXIT_FAILED;
     recovery_advice_free(&advice);
+}
+
+bool op_start_after_plan(struct op *o)
+{
+    if (!o->awaits_plan) return true;
+    if (recovery_prepare(o->supervisor) == RECOVERY_SURVEYS) return false;
+
+    json_t *plan = recovery_status(o->supervisor);
+    bool needs_heal = FIELD_HAS(plan, status_recovery, source);
+    json_decref(plan);
+    if (needs_heal) {
+        o->error = xstrdup("no server was started, because no intact voter has each acknowledged write");
+        op_fail_with_plan(o);
+    } else {
+        o->awaits_plan = false;
+        op_submit_start(
+            o, (struct start_request){.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true});
+    }
+    return needs_heal;
 }

@@ -19,6 +19,10 @@ void op_put_plan(struct bytes *note, struct op *o);
 /* Appends the same to o->error, which may be NULL. */
 void op_fail_with_plan(struct op *o);
 
+/* Starts the targets of an `up` after the survey, or fails it with the plan if files must change first. Does nothing
+ * unless o->awaits_plan is set. Returns false while it waits. */
+bool op_start_after_plan(struct op *o);
+
 /* --- heal_disks.c --- */
 
 /* The state of a `heal`. The operation sets the first three fields. */

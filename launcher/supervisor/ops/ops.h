@@ -47,6 +47,7 @@ struct op {
     int64_t since_us;
     int64_t unavailable_before_us; /* supervisor.unavailable_us when it started */
     int64_t losses_before;         /* losses_count() when it started */
+    bool awaits_plan;              /* `up` has started no server (op_start_after_plan()) */
     bool keeps_data;               /* it fails if writes are lost while it runs */
     bool target[MEMBERS_MOST];     /* by index */
     struct event *deadline, *tick, *again;

@@ -5,6 +5,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
+#include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_inject.h"
@@ -12,7 +13,9 @@
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/start_order.h"
+#include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/terminal/fields.h"
 
@@ -29,6 +32,14 @@ void op_start_all(struct op *o)
     struct supervisor *s = o->supervisor;
     usage_clear(s);
     for (size_t i = 0; i < s->n; i++) o->target[i] = true;
+
+    o->awaits_plan = recovery_precedes_start(s);
+    if (o->awaits_plan) {
+        targets_each(v, o) start_defer(v);
+        forks_end(s);
+        supervisor_end_iteration_soon(s);
+        return;
+    }
 
     struct start_request start = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true};
     const struct start_preview preview = start_order_preview(s, &start);
@@ -103,6 +114,7 @@ static void drop_rejected_settings(struct op *o)
 bool op_boot_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    if (!op_start_after_plan(o)) return false;
     if (o->error) return true;
 
     enum boot_phase phase = phase_now(o);
@@ -147,6 +159,7 @@ void op_boot_confirm(struct op *o)
 static void end_if_none_runs(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    if (o->awaits_plan) return; /* `heal` is the next command */
     for (size_t i = 0; i < s->n; i++)
         if (supervise_alive(s->servers[i].state)) return;
 

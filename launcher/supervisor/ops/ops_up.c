@@ -7,6 +7,7 @@
 #include "launcher/supervisor/ops/ops_members.h"
 #include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/kdc.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -68,7 +69,9 @@ static bool begin(struct op *o, const json_t *request)
     char *refusal = op_start_refusal(o, &start);
     if (refusal) return op_refuse(o, EXIT_FAILED, refusal);
 
-    op_submit_start(o, start);
+    bool may_elect = o->keeps_data && start.start && !quorum_is_possible(s) && !members_are_changing(s);
+    o->awaits_plan = may_elect && recovery_precedes_start(s);
+    if (!o->awaits_plan) op_submit_start(o, start);
     kdc_start(s);
     if (o->outcome != OUTCOME_STARTED) o->outcome = start.start ? OUTCOME_STARTED : OUTCOME_ALREADY_UP;
 

@@ -197,16 +197,45 @@ member_set recovery_damaged(const struct supervisor *s)
     return damaged;
 }
 
+/* The result of a look at the ends of the files. */
+struct glance {
+    bool misses_write; /* no voter reaches the last acknowledged write; else the other fields are incomplete */
+    member_set readable, reaching, damaged;
+    bool has_voter_with_data;
+};
+
+static struct glance glance_at_disks(struct supervisor *s)
+{
+    struct glance g = {0};
+    losses_judge(s);
+    const struct ledger_entry *write = s->losses ? lineage_last_write(&s->lineage) : NULL;
+    for (const struct server *v = s->servers; write && v < s->servers + s->n; v++) {
+        if (!is_member(v)) continue;
+
+        const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
+        bool reaches = disk.status == DISK_OK && disk.extent.last >= write->zxid;
+        if (reaches && can_lead(v)) return g;
+        if (reaches) g.reaching |= server_bit(v);
+        if (disk_is_known(&disk)) g.readable |= server_bit(v);
+        g.has_voter_with_data |= can_lead(v) && disk.status == DISK_OK && disk.extent.last > 0;
+        if (disk.status == DISK_DAMAGED) g.damaged |= server_bit(v);
+    }
+    g.misses_write = write != NULL;
+    return g;
+}
+
 bool recovery_misses_write(struct supervisor *s)
 {
-    losses_judge(s);
-    const struct ledger_entry *write = lineage_last_write(&s->lineage);
-    for (const struct server *v = s->servers; write && v < s->servers + s->n; v++) {
-        if (!can_lead(v)) continue;
-        const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
-        if (disk.status == DISK_OK && disk.extent.last >= write->zxid) return false;
-    }
-    return write != NULL;
+    return glance_at_disks(s).misses_write;
+}
+
+bool recovery_precedes_start(struct supervisor *s)
+{
+    const struct glance g = glance_at_disks(s);
+
+    /* The rule for starts already gives empty servers no quorum beside a damaged one. */
+    bool may_have_more = g.reaching || (g.damaged && g.has_voter_with_data);
+    return g.misses_write && may_have_more && is_quorum(&s->cluster->quorum, g.readable);
 }
 
 json_t *recovery_status(struct supervisor *s)

@@ -24,6 +24,8 @@ json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan);
 member_set recovery_damaged(const struct supervisor *s);
 /* Returns true if the ends of the files show that no voter reaches the last acknowledged write. */
 bool recovery_misses_write(struct supervisor *s);
+/* Returns true if, in addition, a start would elect a leader, while a damaged disk or an observer may have more. */
+bool recovery_precedes_start(struct supervisor *s);
 
 /* Returns the field `recovery` of the status, a new reference, or NULL. It never waits for a survey. */
 json_t *recovery_status(struct supervisor *s);

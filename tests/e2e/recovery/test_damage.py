@@ -214,6 +214,22 @@ class Plan(Case):
         self.assert_no_loss((1, "copy"), (2, "rebuild"), (3, "rebuild"))
         self.do("cli get /late")
 
+    def test_up_does_not_elect_empty_voters_beside_an_observer_with_each_write(self):
+        self.start("3", "--observers", "1", "--fast")
+        self.do("cli -server 4 sync /", "down")
+        for sid in 1, 2, 3:
+            shutil.rmtree(self.files(sid))
+        for _ in "the boot", "the running cluster":
+            self.assertEqual(self.objects(self.c, "up", code=1)[-1]["commands"][0][-1], "heal")
+        self.assert_no_loss((1, "copy"))
+
+    def test_a_damaged_present_history_keeps_both_choices(self):
+        self.start("3", "--fast")
+        self.do("cli -server 1 sync /kept", "stop 1", "cli create /paid", "kill 3", "lose-data 2", "restart 1", "cli create /after", "cli ls /", "damage 1,2 log")
+        self.assertEqual(self.status(self.c)["recovery"]["rival"], 3)
+        self.assertIn("return", advice.choices_of(self.ok(self.c, "why")))
+        self.do("heal", "cli get /after", "assert lost-writes = 1")
+
     def test_a_loss_needs_consent(self):
         self.start("3", "--fast")
         self.do("cli create /second", "cli create /third", "cli -server 1 sync /", "cli -server 2 sync /", "stop all")
