@@ -134,6 +134,9 @@ static int explain(const struct cluster *cluster, enum connect_result *reach, ch
 
 static void show_waiting(const json_t *line)
 {
+    static const char dropped[] = "interrupted while waiting for another command; this command does not continue";
+    interrupt_replace(FIELD(line, progress_line, awaits_owner) ? dropped : NULL);
+
     const char *what = *FIELD(line, progress_line, waiting) ? FIELD(line, progress_line, waiting) : "waiting";
     if (progress_on()) /* the line of the command stays and shows this text */
         progress_begin("%s", what);
@@ -268,6 +271,7 @@ json_t *control_await(struct control *c, const struct event_listener *l)
         }
         if (!line || FIELD_HAS(line, result_line, end)) {
             progress_hide();
+            interrupt_replace(NULL);
             return line;
         }
         if (FIELD_HAS(line, progress_line, waiting)) {

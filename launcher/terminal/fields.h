@@ -158,6 +158,7 @@ struct inferred_event {
 struct progress_line {
     const char *waiting;
     int64_t since_us;
+    bool awaits_owner; /* the request is dropped if the command exits now */
 };
 
 /* The last line. docs/reference/json.md describes the fields that users see. */

@@ -35,6 +35,7 @@ static struct {
 static volatile sig_atomic_t heard;
 static const char *volatile last_words; /* NULL: Ctrl-C only sets `heard` */
 static char *reported;                  /* the text of interrupt_report(), owned */
+static const char *volatile replaced;   /* the text of interrupt_replace(), or NULL */
 static bool on_terminal;                /* standard error is a terminal, which may show a progress line */
 
 static atomic_bool is_visible;
@@ -150,7 +151,7 @@ static void hear(int signal)
     const char *words = last_words;
     heard = 1;
     if (!words) return;
-    bool said = say(words);
+    bool said = say(replaced && words == reported ? replaced : words);
     if (words != reported) _exit(said ? EXIT_INTERRUPTED : EXIT_FAILED);
     raise(signal); /* SA_RESETHAND has restored the default action, which follows when this function returns */
 }
@@ -176,6 +177,11 @@ void interrupt_report(char *words)
     free(reported);
     last_words = reported = words;
     set(hear);
+}
+
+void interrupt_replace(const char *words)
+{
+    replaced = words;
 }
 
 void interrupt_print(const char *words)

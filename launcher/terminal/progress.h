@@ -30,6 +30,8 @@ void interrupt_print(const char *words);
  * script. For a command that waits while another process does the work. Takes ownership of words. An ignored signal
  * stays ignored. */
 void interrupt_report(char *words);
+/* Replaces the words of interrupt_report() by a constant text. NULL restores them. */
+void interrupt_replace(const char *words);
 /* Makes the first Ctrl-C only set interrupted(), so that the operation can end cleanly. The second one ends the
  * process. */
 void interrupt_note(void);

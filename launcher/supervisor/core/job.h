@@ -17,11 +17,12 @@ enum job_kind {
     JOB_HOLD,   /* reserves the servers for further jobs of its command, until it is withdrawn */
 };
 
-/* What a job owns besides its servers. Only one command at a time has a scope other than SCOPE_SERVERS. */
+/* What a job owns besides its servers. Only one command at a time has one of the last three scopes. */
 enum job_scope {
     SCOPE_SERVERS,
+    SCOPE_DATA,     /* it destroys data, which a change of the members may need for a quorum of its new list */
     SCOPE_SETTINGS, /* it restarts servers in steps. The ensemble is whole between two steps */
-    SCOPE_MEMBERS,  /* it changes the list of members */
+    SCOPE_MEMBERS,  /* it changes the list of members, or needs all of them with their data */
     SCOPE_CLUSTER,  /* it replaces all data, and ends a hold with SCOPE_SETTINGS instead of waiting for it */
 };
 

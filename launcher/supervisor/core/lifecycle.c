@@ -22,6 +22,12 @@ static bool is_reset(const struct job *job)
     return job->kind == JOB_CHANGE && job->scope == SCOPE_CLUSTER && job->phase != JOB_WAITS;
 }
 
+static bool scopes_conflict(enum job_scope a, enum job_scope b)
+{
+    if (a == SCOPE_DATA || b == SCOPE_DATA) return a == SCOPE_MEMBERS || b == SCOPE_MEMBERS;
+    return a != SCOPE_SERVERS && b != SCOPE_SERVERS;
+}
+
 static bool blocks(const struct job *owner, const struct job *job)
 {
     if (owner == job || owner->phase == JOB_WAITS) return false;
@@ -32,8 +38,7 @@ static bool blocks(const struct job *owner, const struct job *job)
 
     if (is_reset(owner)) return job->kind != JOB_SIGNAL;
 
-    const bool shares_scope = owner->scope != SCOPE_SERVERS && job->scope != SCOPE_SERVERS;
-    return shares_scope || (job_claim(owner) & job_claim(job));
+    return scopes_conflict(owner->scope, job->scope) || (job_claim(owner) & job_claim(job));
 }
 
 const struct job *lifecycle_blocker(const struct lifecycle *l, const struct job *job)

@@ -6,7 +6,8 @@
  * The rules, and why they hold:
  *
  * 1. One owner. A job begins only if no other job owns one of its servers, and owns them until its result. A job that
- *    starts servers owns them too. A signal needs no owner, because it starts no server and changes no file.
+ *    starts servers owns them too, and a scope (job.h) extends that to the ensemble. A signal needs no owner, because
+ * it starts no server and changes no file.
  * 2. No file changes while its process lives. A change first signals its servers, which also cancels their pending
  *    starts. By rule 1, no other start is requested before its result. So each server exits at most once, the work
  *    follows that exit, and no process appears during the work.

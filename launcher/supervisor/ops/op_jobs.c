@@ -24,6 +24,11 @@ static void fail(struct op *o, char *why)
     o->exit_code = EXIT_FAILED;
 }
 
+static bool is_of_servers(enum job_scope scope)
+{
+    return scope == SCOPE_SERVERS || scope == SCOPE_DATA;
+}
+
 /* --- holds --- */
 
 /* The operation clears its pointer before it withdraws a hold. Any other end is an interruption. */
@@ -55,15 +60,8 @@ bool op_claim(struct op *o, member_set servers, enum job_scope scope)
         replace_hold(o, &o->turn, hold);
         return false;
     }
-    if (scope != SCOPE_SERVERS) replace_hold(o, &o->hold, hold);
+    if (!is_of_servers(scope)) replace_hold(o, &o->hold, hold);
     return true;
-}
-
-void op_release(struct op *o)
-{
-    struct job *hold = o->hold;
-    o->hold = NULL;
-    if (hold) job_withdraw(hold);
 }
 
 bool start_must_wait(const struct supervisor *s, const struct op *o, member_set servers)
@@ -123,17 +121,18 @@ void op_withdraw(struct op *o)
 static char *owner_text(const struct supervisor *s, const struct job *owner, member_set wanted)
 {
     static const char *const activities[] = {[SCOPE_SETTINGS] = "restarting servers",
-                                             [SCOPE_MEMBERS] = "changing the members",
+                                             [SCOPE_MEMBERS] = "changing the ensemble",
                                              [SCOPE_CLUSTER] = "replacing the data"};
     const struct op *command = owner->command;
-    char *names = servers_text(s, job_claim(owner) & wanted), *text;
+    const member_set shared = job_claim(owner) & wanted;
+    char *names = servers_text(s, shared ? shared : job_claim(owner)), *text;
     if (!command) {
         text = xasprintf("the files of %s are still being checked", names);
     } else {
         const char *line = command->line && *command->line ? command->line : command->name;
         const char *activity = owner->kind == JOB_CHANGE ? "changing" : "using";
-        text = owner->scope == SCOPE_SERVERS ? xasprintf("`%s` is still %s %s", line, activity, names)
-                                             : xasprintf("`%s` is still %s", line, activities[owner->scope]);
+        text = is_of_servers(owner->scope) ? xasprintf("`%s` is still %s %s", line, activity, names)
+                                           : xasprintf("`%s` is still %s", line, activities[owner->scope]);
     }
     free(names);
     return text;

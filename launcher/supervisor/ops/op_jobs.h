@@ -9,12 +9,11 @@
 #include "launcher/supervisor/process/jobs.h"
 
 /* Returns true if no other command owns the servers or the scope. A job that is submitted next then begins at once. A
- * scope other than SCOPE_SERVERS stays reserved with these servers until op_release() or the end of the operation.
+ * scope of the whole ensemble stays reserved with these servers, until the next such claim or the end of the operation.
  *
  * After false, `begin` must return true, and `done` false. The same function is called again when the owner has
  * finished, so that it decides with fresh facts. */
 bool op_claim(struct op *o, member_set servers, enum job_scope scope);
-void op_release(struct op *o);
 /* Returns true if a start of these servers would have to wait for another command. o may be NULL. */
 bool start_must_wait(const struct supervisor *s, const struct op *o, member_set servers);
 

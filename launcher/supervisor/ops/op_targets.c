@@ -190,6 +190,7 @@ void op_change_targets(struct op *o, struct job description, const struct job_st
     o->since_us = clock_us();
     description.kind = JOB_CHANGE;
     description.servers = op_target_set(o);
+    description.scope = SCOPE_DATA;
     description.signal = SUPERVISE_KILL;
     op_submit(o, description, steps);
     measure_outage(o, loses_leader);

@@ -124,15 +124,21 @@ static char *missing_text(const struct op *o)
     return xstrdup(outage_cause_text(s->outage_cause ? s->outage_cause : OUTAGE_UNANSWERED));
 }
 
+/* Frees the text. */
+static void send_progress(struct op *o, char *missing)
+{
+    json_t *line = OBJECT(progress_line, (waiting, missing), (since_us, o->since_us));
+    if (o->phase == PHASE_AWAITING_OWNER) FIELD_SET(line, progress_line, awaits_owner, true);
+    client_send(o->client, line);
+    free(missing);
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     struct op *o = arg;
-    if (o->phase != PHASE_WAITING && o->phase != PHASE_AWAITING_OWNER) return;
-    char *missing = missing_text(o);
-    client_send(o->client, OBJECT(progress_line, (waiting, missing), (since_us, o->since_us)));
-    free(missing);
+    if (o->phase == PHASE_WAITING || o->phase == PHASE_AWAITING_OWNER) send_progress(o, missing_text(o));
 }
 
 static void on_deadline(evutil_socket_t fd, short what, void *arg);
@@ -158,6 +164,11 @@ bool op_past(struct op *o, int64_t at_us)
     int64_t left_us = at_us - clock_us();
     if (left_us > 0) arm(o, &o->again, on_again, (long)(left_us / 1000) + 1, 0);
     return left_us <= 0;
+}
+
+void op_begin_incident(struct op *o)
+{
+    o->serial = ++o->supervisor->op_serial;
 }
 
 bool op_writes_known(const struct op *o)
@@ -508,7 +519,6 @@ static void end_turn(struct op *o)
 static bool call_begin(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    o->phase = PHASE_WAITING;
     o->has_new_turn = false;
     if (o->request && !check_cluster(o)) return false;
 
@@ -521,10 +531,14 @@ static bool call_begin(struct op *o)
     /* `done` must be called once even if no event follows. */
     end_turn(o);
     supervisor_end_iteration_soon(s);
-    if (o->has_new_turn)
+    if (o->has_new_turn) {
+        /* The command would print the events of the owner as if they were its own. */
         o->phase = PHASE_AWAITING_OWNER;
-    else if (o->request && !(o->verb->flags & VERB_REVERTS))
+        o->client->listening = false;
+        send_progress(o, missing_text(o));
+    } else if (o->request && !(o->verb->flags & VERB_REVERTS)) {
         ending_plan(o, FIELD(o->request, any_request, for_ms), "");
+    }
     return true;
 }
 
@@ -535,6 +549,10 @@ static void begin_again(struct op *o)
     o->unavailable_before_us = o->supervisor->unavailable_us;
     losses_judge_if_due(o->supervisor);
     o->losses_before = losses_count(o->supervisor);
+
+    o->phase = PHASE_WAITING;
+    o->client->listening = !(o->verb->flags & VERB_QUIET);
+    send_progress(o, xstrdup(""));
     call_begin(o);
 }
 

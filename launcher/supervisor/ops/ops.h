@@ -168,6 +168,9 @@ void op_fail_with_hint(struct op *o, char *error);
  * false. */
 void op_nothing(struct op *o, char *note);
 
+/* Gives the operation a new number for its next step. `timeline` shows the events of one number as one incident. */
+void op_begin_incident(struct op *o);
+
 /* Whether a write was acknowledged since it started, or a permanent fault prevents writes. */
 bool op_writes_known(const struct op *o);
 
@@ -217,7 +220,8 @@ bool op_choose_for_signal(struct op *o, const json_t *request, enum supervise_ev
 void op_signal_targets(struct op *o, enum supervise_event event);
 /* Does the same for the start of servers. */
 void op_start_targets(struct op *o, struct start_request request);
-/* Does the same for a JOB_CHANGE that kills the targets. The operation must have claimed them (op_jobs.h). */
+/* Does the same for a JOB_CHANGE with SCOPE_DATA, which kills the targets. The operation must have claimed them
+ * (op_jobs.h). */
 struct job_steps;
 void op_change_targets(struct op *o, struct job description, const struct job_steps *steps);
 

@@ -119,7 +119,7 @@ static bool begin(struct op *o, const json_t *request)
     d->cuts = FIELD(request, damage_request, cut);
 
     if (!op_begin_targets(o, request)) return false;
-    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
+    if (!op_claim(o, op_target_set(o), SCOPE_DATA)) return true;
     targets_each(v, o) {
         char *refusal = refusal_text(o, v, d->part);
         if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);

@@ -16,7 +16,7 @@
 
 /* The state of `reset`. */
 struct resetting {
-    enum { RESET_COPYING, RESET_KILLING, RESET_DRAFTED } phase;
+    enum { RESET_COPYING, RESET_KILLING, RESET_DRAFTED, RESET_STARTING } phase;
     struct replacement *data; /* the new data, installed when all servers have exited; NULL after a failure */
     char *why;                /* of that failure */
     int64_t epoch;            /* the highest one that a server has reported */
@@ -121,7 +121,6 @@ static void replace_data(struct op *o)
                             .signal = SUPERVISE_KILL,
                             .start = {.start = servers_with(s, true), .disks = DISKS_ALL_EQUAL}};
     op_submit(o, job, &(struct job_steps){.act = install});
-    op_release(o);
 
     /* The servers exit in the meantime. */
     draft(o);
@@ -148,6 +147,9 @@ static bool begin_reset(struct op *o, const json_t *request)
 
 static bool reset_done(struct op *o)
 {
+    /* Other commands may start servers again. But the data must not change before the command has seen them served. */
+    if (resetting(o)->phase == RESET_DRAFTED && !o->error && op_claim(o, 0, SCOPE_MEMBERS))
+        resetting(o)->phase = RESET_STARTING;
     if (resetting(o)->phase != RESET_COPYING) return op_boot_done(o);
 
     if (!o->error) o->error = find_obstacle(o->supervisor, o->request);

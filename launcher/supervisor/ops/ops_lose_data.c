@@ -38,7 +38,7 @@ static bool delete_data(void *arg, char **why)
 static bool begin(struct op *o, const json_t *request)
 {
     if (!op_begin_targets(o, request)) return false;
-    if (!op_claim(o, op_target_set(o), SCOPE_SERVERS)) return true;
+    if (!op_claim(o, op_target_set(o), SCOPE_DATA)) return true;
 
     /* A folder elsewhere may belong to a real installation. */
     targets_each(v, o) {

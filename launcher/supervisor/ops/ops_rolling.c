@@ -181,7 +181,7 @@ static void step_begin(struct op *o)
     struct supervisor *s = o->supervisor;
     struct rolling *r = rolling(o);
     size_t next = next_server(o);
-    o->serial = ++s->op_serial; /* `timeline` shows the events of one number as one incident */
+    op_begin_incident(o);
     if (o->deadline) event_add(o->deadline, &r->timeout);
     for (size_t i = 0; i < s->n; i++)
         if (r->progress[i] == SERVER_WAITS && (!r->one_by_one || i == next)) r->progress[i] = SERVER_STOPS;

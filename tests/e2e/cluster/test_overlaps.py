@@ -76,6 +76,12 @@ class LateExit(Case):
         self.assertEqual((owner.wait(DEADLINE), waiter.wait(DEADLINE), self.is_deleted()), (0, 0, True))
         self.assertEqual([event["verb"] for event in self.events("started") if event["server"] == 2], ["up", "lose-data"])
 
+    def test_a_waiting_command_prints_no_event_of_the_owner(self):
+        with self.while_zoo2_exits("lose-data", "2"):
+            waiter = self.spawn("--json", "start", "2", "--timeout", "500ms")
+            self.ok(self.dir, "restart", "1")
+            self.assertEqual((waiter.wait(DEADLINE), '"fact"' in waiter.stdout.read()), (REFUSED, False))
+
     def test_other_servers_and_the_status_do_not_wait(self):
         with self.while_zoo2_exits("lose-data", "2") as owner:
             self.ok(self.dir, "restart", "1")
@@ -129,6 +135,18 @@ class SlowStarts(Case):
         self.assertEqual((remove.wait(DEADLINE), self.states()), (0, ["serving"] * 2))
         self.ok(self.dir, "assert", "znode", "/a", "=", "absent")
 
+    def test_lose_data_waits_for_a_change_of_the_members(self):
+        add = self.spawn_until("joins", "add")
+        self.ok(self.dir, "lose-data", "3")
+        self.assertEqual(add.wait(DEADLINE), 0)
+        self.assertEqual([event["verb"] for event in self.events("started")][3:], ["add"] * 4 + ["lose-data"])
+
+    def test_a_second_reset_waits_until_the_first_one_has_served(self):
+        first = self.spawn("reset")
+        wait_for("the starts", lambda: len(self.events("started")) == 6)
+        self.ok(self.dir, "reset")
+        self.assertEqual((first.wait(DEADLINE), [event["state"] for event in self.events("serving")].count("leading")), (0, 3))
+
     def test_reset_ends_a_rolling_restart(self):
         rolling = self.spawn_until("restarts", "restart", "all", "--rolling", "--set", "startWait=1500")
         self.ok(self.dir, "reset")
@@ -156,6 +174,11 @@ class Starts(Case):
             self.ok(self.dir, *command.split())
         verbs = [event.get("verb") for event in self.events("started") if event["server"] == 1]
         self.assertEqual(verbs, ["up", "restart", "lose-data", "restart", "reset", "add"])
+
+    def test_each_step_of_a_change_of_the_members_is_an_incident(self):
+        self.begin()
+        self.ok(self.dir, "add")
+        self.assertEqual(len({event["op"] for event in self.events("started") if event["verb"] == "add"}), 4)
 
     def test_no_signal_leaves_the_servers_of_the_foreground_running(self):
         self.dir = self.cluster()

@@ -55,8 +55,9 @@ static void invent_lose_data(struct model *m, struct model_command *c)
 {
     const member_set servers = some_servers(m);
     const struct start_request start = {.start = model_chance(m, 50) ? servers : 0, .policy = START_ACCEPT_LOSS};
-    add_job(c, (struct job){.kind = JOB_CHANGE, .servers = servers, .signal = SUPERVISE_KILL, .start = start},
-            WORK_DELETES);
+    const struct job job = {
+        .kind = JOB_CHANGE, .servers = servers, .scope = SCOPE_DATA, .signal = SUPERVISE_KILL, .start = start};
+    add_job(c, job, WORK_DELETES);
 }
 
 static void invent_repair(struct model *m, struct model_command *c)

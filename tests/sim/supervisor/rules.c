@@ -37,8 +37,11 @@ static void judge_begin(struct model *m, struct model_job *job)
         if (!is_active(j) || mine->kind == JOB_SIGNAL) continue;
         if (theirs->kind == JOB_HOLD && (theirs->command == mine->command || mine->kind == JOB_READ)) continue;
 
-        require(m, mine->scope == SCOPE_SERVERS || theirs->scope == SCOPE_SERVERS,
+        require(m, mine->scope < SCOPE_SETTINGS || theirs->scope < SCOPE_SETTINGS,
                 "rule 1: two commands change the whole ensemble at once");
+        const bool deletes = job->work == WORK_DELETES || j->work == WORK_DELETES;
+        require(m, !deletes || (mine->scope != SCOPE_MEMBERS && theirs->scope != SCOPE_MEMBERS),
+                "rule 1: data are deleted during a change of the members");
         require(m, !(touched_by(m, mine) & touched_by(m, theirs)),
                 "rule 1: a job begins on a server that has an owner");
     }
