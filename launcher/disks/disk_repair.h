@@ -15,7 +15,7 @@ bool disk_salvage(struct disk_place place, int64_t *zxid, char **folder, char **
 /* Gives a disk the files of another one, whose server has the same engine. */
 bool disk_replace(struct disk_place place, struct disk_place source, char **folder, char **why);
 
-/* Returns a number that changes if the server gets a new damaged-N, or 0 if it has none. */
+/* Returns an odd number that changes if the server gets a new damaged-N, or 0 if it has none. */
 uint32_t disk_set_aside_stamp(struct disk_place place);
 
 #endif

@@ -23,11 +23,19 @@ static bool is_changed(const struct server *v)
     return member_disk_is_changed(&v->of->lineage, v->member);
 }
 
+/* The ledger of an earlier release has 0 in this field, which proves nothing. */
+static void record_set_aside(const struct server *v)
+{
+    enum { NO_FOLDER = 2 };
+    const uint32_t stamp = disk_set_aside_stamp(DISK_OF(v->member));
+    disk_of(v)->set_aside = stamp ? stamp : NO_FOLDER;
+}
+
 /* Returns true if `zkserver rebuild` has run since the server's last start or exit. */
 static bool is_rebuilt(const struct server *v)
 {
     const uint32_t stamp = disk_set_aside_stamp(DISK_OF(v->member));
-    return stamp != 0 && stamp != disk_of(v)->set_aside && disk_of(v)->state != LEDGER_DISK_NEW;
+    return stamp != 0 && disk_of(v)->set_aside != 0 && stamp != disk_of(v)->set_aside;
 }
 
 bool disk_lacks_last_write(const struct server *v)
@@ -63,7 +71,7 @@ void disks_read_ends(struct supervisor *s)
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         struct ledger_disk *disk = disk_of(v);
         if (disk->state != LEDGER_DISK_EXITED) continue;
-        disk->set_aside = disk_set_aside_stamp(DISK_OF(v->member));
+        record_set_aside(v);
 
         /* A disk that is already empty at the exit must not count as emptied by the user afterwards. */
         if (member_has_no_log(v->member))
@@ -90,14 +98,18 @@ void losses_server_starts(struct server *v)
 
     const enum ledger_disk_state state = disk_of(v)->state;
     bool has_changed = is_changed(v), was_rebuilt = is_rebuilt(v);
+    const uint8_t standing = disk_of(v)->standing;
     if ((has_changed && state != LEDGER_DISK_NEW) || was_rebuilt) note_replaced(v);
+
+    /* A copy of the cluster's folder also has new times, and a salvage keeps a part of the same history. */
+    if (!has_changed && !member_has_no_log(v->member)) disk_of(v)->standing = standing;
     if (was_rebuilt) disk_of(v)->is_salvaged = !member_has_no_log(v->member);
 
     const enum loss_excuse excuse = has_changed || state == LEDGER_DISK_UNKNOWN ? find_excuse(s) : EXCUSE_NONE;
     struct ledger_entry note = {.kind = LEDGER_DATA_CHANGED, .flags = excuse == EXCUSE_UNPROVEN ? LEDGER_UNPROVEN : 0};
     if (excuse) ledger_file_append(&s->losses->file, &note);
     disk_of(v)->state = LEDGER_DISK_IN_USE;
-    disk_of(v)->set_aside = disk_set_aside_stamp(DISK_OF(v->member));
+    record_set_aside(v);
 }
 
 void losses_server_exited(struct server *v, int64_t applied)
@@ -142,7 +154,7 @@ void losses_after_salvage(struct server *v)
 
 void losses_after_copy(struct server *v)
 {
-    disk_of(v)->set_aside = disk_set_aside_stamp(DISK_OF(v->member));
+    record_set_aside(v);
 }
 
 /* --- the verdict that is still to come --- */
