@@ -8,6 +8,7 @@ import logging
 import os
 import re
 import signal
+import socket
 import sys
 import threading
 import time
@@ -30,6 +31,7 @@ from kazoo.exceptions import ConnectionLoss, ConnectionClosedError, OperationTim
 from kazoo.handlers.threading import KazooTimeoutError
 
 import ensemble
+import needs
 import spread
 import wire
 from ensemble import DEADLINE, ENGINE, wait_for
@@ -65,7 +67,7 @@ def kazoo_client(hosts, timeout=8.0, **kw):
                                   connection_retry=dict(max_tries=-1, delay=0.02, backoff=1, max_delay=0.1),
                                   command_retry=dict(max_tries=-1, delay=0.02, backoff=1, deadline=DEADLINE, ignore_expire=False), **kw)
     zk._connection.__class__ = Connection
-    if os.environ.get("SILENT_PORTS"):
+    if not needs.REFUSALS.present:
         # In the profile no-refusal, kazoo would wait at a stopped server until its session expires.
         connect = zk.handler.create_connection
         zk.handler.create_connection = lambda *args, **options: connect(*args, **{**options, "timeout": 1})
@@ -78,6 +80,17 @@ def end_kazoo(zk):
         zk.stop()
     with contextlib.suppress(Exception):
         zk.close()
+
+
+def port_is_closed(address):
+    """Returns true if the address refuses a connection. Where no port refuses, a second of silence has the same meaning."""
+    try:
+        socket.create_connection(address, DEADLINE if needs.REFUSALS.present else 1).close()
+    except (ConnectionRefusedError, ConnectionResetError):
+        return True
+    except socket.timeout:
+        return not needs.REFUSALS.present
+    return False
 
 
 class Watched:

@@ -36,6 +36,7 @@ def can_bind(family, address):
 
 
 LINUX = Feature("Linux kernel", sys.platform == "linux" and not os.environ.get("WITHOUT_LINUX"))  # set by the profile posix of tests/systems/run
+REFUSALS = Feature("closed ports that refuse a connection", not os.environ.get("SILENT_PORTS"))  # set by the profile no-refusal
 PROC = Feature("/proc", os.path.exists("/proc/self/status"))
 DEV_FULL = Feature("/dev/full", os.path.exists("/dev/full"))
 IPV6 = Feature("IPv6", can_bind(socket.AF_INET6, "::1"))

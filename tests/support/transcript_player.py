@@ -8,6 +8,7 @@ import sys
 import time
 
 import launcher_case
+import needs
 from ensemble import DEADLINE, ports, program
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -130,6 +131,8 @@ class Player(launcher_case.Case):
             self.assertEqual(status, 0, "%s: %s" % (command, out))
             return expected
         self.look()
+        if not needs.REFUSALS.present and any("Connection refused" in line for line in expected):
+            out = out.replace(": no answer", ": Connection refused")
         return self.compare(command, expected, status, out)
 
     def compare(self, command, expected, status, out):

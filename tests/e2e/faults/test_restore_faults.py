@@ -1,9 +1,9 @@
 """Tests injected faults during the admin page `restore`, which replaces the core and the network of a running server."""
 import concurrent.futures
 import os
-import socket
 import urllib.request
 
+import harness
 import launcher_case
 from ensemble import DEADLINE, wait_for
 
@@ -26,8 +26,7 @@ class RestoreWithFaults(launcher_case.Case):
 
     def refuses_clients(self):
         host, port = self.server["client"].rsplit(":", 1)
-        with socket.socket() as s:
-            return s.connect_ex((host, int(port))) != 0
+        return harness.port_is_closed((host, int(port)))
 
     def test_a_fault_that_arrives_during_the_restore(self):
         self.ok(self.zoo, "disk", "1", "slow", "50ms")

@@ -8,6 +8,7 @@ import unittest
 
 import certs
 import harness
+import needs
 import revoked
 from ensemble import ENGINE, since, wait_for
 from load import check, start_writer
@@ -89,7 +90,8 @@ class TestQuorumTls(harness.Case):
             out.wait_serving(timeout=3)
         self.assertEqual(sorted(m.mode() for m in others), ["follower", "leader"])
         for m in others if ENGINE == "ours" else ():
-            self.assertLessEqual(len(self.lines(m, cause)), 1)
+            # Without refusals, a connection attempt from before the start can arrive, which gives a line for the other direction.
+            self.assertLessEqual(len(self.lines(m, cause)), 1 if needs.REFUSALS.present else 2)
         self.reconfigure(ens, out, **usual)
         ens.wait_serving()
 

@@ -211,8 +211,7 @@ class Moving(ReconfigCase):
     """Tests ports that change while the server runs."""
 
     def refuses(self, port):
-        with socket.socket() as s:
-            return s.connect_ex(("127.0.0.1", port)) != 0
+        return harness.port_is_closed(("127.0.0.1", port))
 
     def test_a_client_port(self):
         ens = self.start(3)

@@ -281,8 +281,7 @@ class TestHttps(harness.Case):
         ens = self.ensemble(1, options={"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": port,
                                         "admin.forceHttps": "true"}).start()
         self.assertEqual(self.conn(ens[1].address).get("/")[0], b"")
-        with self.assertRaises(ConnectionRefusedError):
-            socket.create_connection(("127.0.0.1", port))
+        self.assertTrue(harness.port_is_closed(("127.0.0.1", port)))
 
     @harness.slow
     def test_large_pages(self):

@@ -395,9 +395,10 @@ class Scripts(harness.Case):
 
     def test_nobody_there(self):
         port = ensemble.ports.take()
-        status, out, err = zkcli("127.0.0.1:%d" % port, "ls", "/")
+        options, cause = ((), "Connection refused") if needs.REFUSALS.present else (("-timeout", "1s"), "no answer")
+        status, out, err = zkcli("127.0.0.1:%d" % port, *options, "ls", "/")
         self.assertEqual((status, out), (3, ""))
-        self.assertIn("127.0.0.1:%d: Connection refused" % port, err)
+        self.assertIn("127.0.0.1:%d: %s" % (port, cause), err)
         self.assertIn("KeeperErrorCode = ConnectionLoss for /", err)
 
     def test_credential_refused(self):
@@ -864,8 +865,11 @@ class AtATerminal(harness.Case):
         t.see(r"CONNECTED\) 0\] ")
         ens[1].kill()
         t.see(r"session 0x\w+ .*%s" % re.escape(ens.hosts))
-        t.line("ls /")
-        t.see(r"KeeperErrorCode = ConnectionLoss for /\n")
+        if needs.REFUSALS.present:
+            t.line("ls /")
+            t.see(r"KeeperErrorCode = ConnectionLoss for /\n")
+        else:
+            t.line("history")  # a request would wait for the whole session timeout
         t.see(r"CONNECTING\) 1\] ")
         ens[1].start()
         t.see(r"session 0x\w+ .*%s\n" % re.escape(ens.hosts))
