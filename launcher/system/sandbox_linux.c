@@ -347,12 +347,6 @@ void sandbox_set_variables(void)
 
 /* --- process ids --- */
 
-int64_t sandbox_pid_space(void)
-{
-    struct stat space;
-    return stat("/proc/self/ns/pid", &space) == 0 ? (int64_t)space.st_ino : 0;
-}
-
 /* Returns the pid that a process has in its own namespace, which is the last number of NSpid; 0 if it is unknown. */
 static pid_t innermost_pid(const char *process)
 {
@@ -364,6 +358,13 @@ static pid_t innermost_pid(const char *process)
     bytes_free(&status);
     free(path);
     return pid;
+}
+
+/* gVisor has no NSpid, and gives the same namespace another inode in each process. */
+int64_t sandbox_pid_space(void)
+{
+    struct stat space;
+    return innermost_pid("self") && stat("/proc/self/ns/pid", &space) == 0 ? (int64_t)space.st_ino : 0;
 }
 
 pid_t sandbox_outer_pid(int64_t space, pid_t pid)
