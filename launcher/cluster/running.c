@@ -15,6 +15,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/sandbox.h"
+#include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"
 #include "store/dir.h"
@@ -103,9 +104,10 @@ static bool sweep(const char *dir)
 static char *read_folder(const char *list, const char *pid)
 {
     char dir[PATH_MAX] = "", *path = xasprintf("%s/%s", list, pid);
-    FILE *f = fopen(path, "r");
-    size_t len = f ? fread(dir, 1, sizeof dir - 1, f) : 0;
-    if (f) fclose(f);
+    struct bytes note = {0};
+    if (file_read(&note, path, sizeof dir) == 0) snprintf(dir, sizeof dir, "%s", bytes_text(&note));
+    bytes_free(&note);
+    size_t len = strlen(dir);
     if (len > 0 && dir[len - 1] == '\n') dir[len - 1] = '\0'; /* further line breaks belong to the name */
 
     /* The supervisor updates the list within a second of a rename. Linux has the new path at once. */
