@@ -14,9 +14,12 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/targets.h"
+#include "launcher/disks/diagnosis.h"
 #include "launcher/terminal/advice.h"
+#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/znodes/apache.h"
@@ -70,6 +73,7 @@ int sources_of_cluster(struct sources *s, const struct globals *g, char **why)
                                         .name = xasprintf("zoo%d", m->id),
                                         .data_dir = cluster_path(cluster, m->data_dir),
                                         .log_dir = cluster_path(cluster, m->log_dir),
+                                        .cluster = cluster,
                                         .observer = m->observer,
                                         .is_weightless = m->group && m->weight == 0};
     }
@@ -290,22 +294,50 @@ int source_check(const struct source *s, char **why)
     return is_fit(s, DISK_TO_COPY_TREE, why) ? 0 : EXIT_FAILED;
 }
 
-/* Returns the newest candidate with which a server can start, or else the newest one, which can still show a part. */
+void source_advise_repair(const struct source *s, char **why)
+{
+    if (!s->cluster || !why) return;
+
+    json_t *status = control_status(s->cluster);
+    const struct cluster_status now = cluster_status_of(status);
+    const struct server_status *server = cluster_status_server(&now, s->id);
+    bool has_supervisor = status != NULL, is_running = server && !server_is_down(server);
+    json_decref(status);
+    if (is_running) return;
+
+    struct disk_place place = place_of(s);
+    place.format = disk_find_format(place);
+    json_t *damage = damage_diagnose(place);
+    if (json_object_size(damage) > 0) {
+        /* `heal` needs a supervisor. */
+        struct advice heal = {0};
+        if (!has_supervisor) advice_then(&heal, s->cluster->call, "up --no-start");
+        advice_then(&heal, s->cluster->call, "heal");
+
+        char *cause = damage_text(damage);
+        free(*why);
+        *why = advice_after(xasprintf("%s cannot start, because %s (%s); to repair it, or to list the writes that a "
+                                      "repair would lose",
+                                      s->name, cause, FIELD(damage, TRACE_LOAD_FAILED, file)),
+                            heal);
+        free(cause);
+    }
+    json_decref(damage);
+}
+
+/* Returns the newest candidate. Among equally new ones, it prefers one with which a server can start. An older disk is
+ * no substitute for a damaged one, because it lacks writes. */
 static int choose_startable(const struct sources *s, const struct history_end *ends, member_set candidates)
 {
     const int newest = disk_choose_newest(ends, candidates);
     if (member_count(candidates) < 2) return newest;
 
     for (int i; (i = disk_choose_newest(ends, candidates)) >= 0; candidates &= ~member_bit(i)) {
+        if (history_end_is_newer(ends[newest], ends[i])) break;
+
         /* The check for DISK_TO_SHOW has already read all files of Apache ZooKeeper. */
         bool is_checked = disk_find_format(place_of(&s->list[i])) != DISK_SQLITE;
-        if (!is_checked && !is_fit(&s->list[i], DISK_TO_COPY_TREE, NULL)) continue;
-        if (ends[i].zxid == 0) break;
-
-        if (history_end_is_newer(ends[newest], ends[i]))
-            terminal_line(stderr, "pseudo-cluster: skipped %s, which has newer data, but is damaged",
-                          s->list[newest].name);
-        return i;
+        if (is_checked || is_fit(&s->list[i], DISK_TO_COPY_TREE, NULL)) return i;
     }
     return newest;
 }
@@ -316,6 +348,7 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
     struct history_end ends[MEMBERS_MOST] = {{0}};
     member_set fit = 0, empty = 0, unfit = 0, with_files = 0, cannot_lead = 0;
     char *problem = NULL;
+    const struct source *last_unfit = NULL;
     for (size_t i = 0; i < s->n; i++) {
         const struct source *one = &s->list[i];
         if (one->observer && needs_quorum) continue;
@@ -329,6 +362,7 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
             if (ends[i].zxid == 0) empty |= member_bit((int)i);
         } else if (disk.format != DISK_ANY_FORMAT) {
             unfit |= member_bit((int)i);
+            last_unfit = one;
             bool may_lose_writes = use != DISK_TO_SHOW && !needs_quorum;
             if (may_lose_writes)
                 terminal_line(stderr, "pseudo-cluster: skipped %s, which may have newer data: %s", one->name, problem);
@@ -351,6 +385,7 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
     /* An emptied or abandoned disk does not prove that a damaged one has no newer write. */
     if (unfit & ~s->abandoned) fit &= ~(empty | s->abandoned);
     bool is_found = newest >= 0 && (!needs_quorum || is_quorum(&s->quorum, fit));
+    if (!is_found && last_unfit) source_advise_repair(last_unfit, &problem);
     if (newest < 0)
         fail_with(why, "%s",
                   problem ? problem : "no voter has data on its disk; restore the files, or start the cluster");
@@ -359,6 +394,68 @@ const struct source *sources_newest(const struct sources *s, enum disk_use use, 
                   member_count(fit & s->quorum.voters), member_count(s->quorum.voters), problem);
     free(problem);
     return is_found ? &s->list[newest] : NULL;
+}
+
+/* Searches an open disk for the last acknowledged write. */
+static enum presence find_last_write(const struct sources *s, const struct disk_reader *disk)
+{
+    if (s->last_write_zxid == 0) return PRESENCE_UNKNOWN;
+    if (disk_is_known(&disk->summary) && s->last_write_zxid > disk->summary.extent.last) return PRESENCE_NO;
+    if (s->last_write_zxid <= disk->summary.covered) return PRESENCE_YES;
+    return disk_find(disk, s->last_write_zxid, s->last_write_txn);
+}
+
+static bool has_leader(const struct sources *s, const struct source *server)
+{
+    struct candidate all[MEMBERS_MOST];
+    read_roles(s, all);
+    const enum role role = all[server - s->list].role;
+    return role == ROLE_LEADER || role == ROLE_FOLLOWER || role == ROLE_STANDALONE;
+}
+
+bool sources_confirm_newest(const struct sources *s, const struct source *shown, char **why)
+{
+    if (has_leader(s, shown)) return true;
+
+    struct disk_reader reader;
+    source_open(shown, &reader, NULL);
+    const struct history_end shown_end = history_end_of(&reader.summary);
+    const enum presence last_write = find_last_write(s, &reader);
+    disk_close(&reader);
+
+    const struct source *suspect = NULL;
+    member_set intact = 0;
+    bool has_evidence = false;
+    for (const struct source *one = s->list; one < s->list + s->n && !has_evidence; one++) {
+        const member_set bit = member_bit((int)(one - s->list));
+        if (one->observer || one->is_weightless || s->abandoned & bit || !source_has_files(one)) continue;
+
+        const struct disk_summary disk = source_summarize(one, NULL);
+        bool is_newer = history_end_is_newer(history_end_of(&disk), shown_end);
+        if (!is_newer && last_write == PRESENCE_YES) continue;
+
+        if (disk_is_known(&disk) && is_fit(one, DISK_TO_COPY_TREE, NULL)) {
+            if (disk.extent.last > 0) intact |= bit;
+            continue;
+        }
+
+        /* In a log of Apache ZooKeeper, damage can look like the end. */
+        bool has_known_end = disk_is_known(&disk) && disk.format == DISK_SQLITE;
+        has_evidence = is_newer || last_write == PRESENCE_NO;
+        if (has_evidence || !has_known_end) suspect = one;
+    }
+
+    /* Each acknowledged write is on one disk of every quorum. */
+    if (!suspect || (!has_evidence && is_quorum(&s->quorum, intact))) return true;
+
+    char *problem = NULL;
+    source_summarize(suspect, &problem);
+    if (!problem && is_fit(suspect, DISK_TO_COPY_TREE, &problem)) return true; /* it was only changing */
+
+    source_advise_repair(suspect, &problem);
+    fail_with(why, "the newest writes may be only on a disk that cannot be read: %s", problem);
+    free(problem);
+    return false;
 }
 
 const struct source *sources_covering(const struct sources *s, const struct source *newest, int64_t at)
@@ -378,8 +475,13 @@ const struct source *sources_covering(const struct sources *s, const struct sour
         const struct store_extent *e = &disks[i].extent;
         if (e->current_epoch == own.extent.current_epoch || e->committed >= upto) same_history |= member_bit((int)i);
     }
-    const int chosen = disk_choose_covering(disks, same_history, at, upto);
-    return chosen < 0 ? newest : &s->list[chosen];
+
+    /* A damaged disk can still have an earlier tree, but not the whole log. */
+    for (int i; (i = disk_choose_covering(disks, same_history, at, upto)) >= 0; same_history &= ~member_bit(i)) {
+        const struct source *one = &s->list[i];
+        if (one == newest || at != DISK_WHOLE_LOG || is_fit(one, DISK_TO_COPY_TREE, NULL)) return one;
+    }
+    return newest;
 }
 
 struct voter_log {

@@ -22,6 +22,10 @@ struct source {
     bool observer;
     bool is_weightless;      /* a voter with weight 0 */
     enum disk_format format; /* DISK_ANY_FORMAT for a member */
+
+    /* Only for a member with files, else NULL; borrowed */
+    const struct cluster *cluster;
+
     const char *host; /* only for an attached server, else NULL; borrowed */
     uint16_t port;
     const struct remote_auth *auth; /* credentials for an attached server; borrowed */
@@ -36,6 +40,10 @@ struct sources {
     struct quorum quorum; /* of the servers in list, by index */
     member_set abandoned; /* their disks belong to an abandoned history; see sources_with_lineage() */
     bool may_lack_files;  /* if no server has files, the tree is empty, and the files are not lost */
+
+    /* The last acknowledged write according to the ledger; zeros if it is unknown. */
+    int64_t last_write_zxid;
+    uint64_t last_write_txn;
 };
 
 /* Lists all servers of a cluster, running or not. Returns -1 with *why on failure. */
@@ -66,6 +74,8 @@ int sources_choose(const struct sources *s, const char *text, const struct sourc
  * fit, so that the result has every write that was acknowledged before the call. A disk that cannot win an
  * election is chosen only if no other disk has files. Returns NULL with *why on failure. */
 const struct source *sources_newest(const struct sources *s, enum disk_use use, bool needs_quorum, char **why);
+/* Returns false with *why if a disk that cannot be read has, or may have, writes that `shown` lacks. */
+bool sources_confirm_newest(const struct sources *s, const struct source *shown, char **why);
 /* Returns the server that best shows the history of `newest` at a zxid, or at DISK_WHOLE_LOG. After a snapshot
  * transfer, `newest` itself has only the end of it. */
 const struct source *sources_covering(const struct sources *s, const struct source *newest, int64_t at);
@@ -81,6 +91,9 @@ bool source_has_files(const struct source *s);
 /* Checks the files of a source that the user has named, before state_read() reads the newest state for a copy. Returns
  * an exit code, with *why on failure. */
 int source_check(const struct source *s, char **why);
+/* Call this after a failed read. If the source is a stopped member that `heal` can repair, replaces *why by a message
+ * with that advice. */
+void source_advise_repair(const struct source *s, char **why);
 void source_free(struct source *s);
 void sources_free(struct sources *s);
 

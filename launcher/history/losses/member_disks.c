@@ -172,12 +172,43 @@ static bool has_never_run(const struct sources *s)
     return is_unused;
 }
 
+/* Sets the last write, unless the ledger may lack later ones. */
+static void read_last_write(struct sources *s)
+{
+    struct ledger_file file = {0};
+    char *path = cluster_path(&s->cluster, LEDGER_PATH);
+    bool is_intact = ledger_file_open(&file, path) == 0 && ledger_file_is_intact(&file);
+    const struct lineage h = {.ledger = is_intact ? ledger_file_copy(&file) : NULL};
+    ledger_file_close(&file);
+    free(path);
+    if (!h.ledger) return;
+
+    /* The supervisor copies the writes of an Apache leader from its log, so they are complete only after its exit. */
+    bool is_complete = !has_unread_reset(h.ledger);
+    for (size_t i = 0; i < s->n; i++) {
+        const struct member *m = &s->cluster.members[i];
+        bool is_leading = m->id == lineage_leader(&h) && disk_of(&h, m)->state == LEDGER_DISK_IN_USE;
+        if (is_leading && disk_find_format(DISK_OF(&s->list[i])) != DISK_SQLITE) is_complete = false;
+    }
+
+    /* Entries of a later term are not followed. */
+    advance_tip(h.ledger);
+    is_complete &= h.ledger->verdicts.read == h.ledger->last || h.ledger->verdicts.tip == h.ledger->last;
+    const struct ledger_entry *write = is_complete ? lineage_last_write(&h) : NULL;
+    if (write) {
+        s->last_write_zxid = write->zxid;
+        s->last_write_txn = write->txn;
+    }
+    free(h.ledger);
+}
+
 int sources_with_lineage(struct sources *s, const struct globals *g, char **why)
 {
     if (sources_of_cluster(s, g, why) != 0) return -1;
     if (s->attached) return 0;
 
     s->may_lack_files = has_never_run(s);
+    read_last_write(s);
 
     const struct abandoned_disks found = cluster_find_abandoned(&s->cluster);
     s->abandoned = found.outranking | found.conflicting;

@@ -129,6 +129,7 @@ static int read_both(struct side *sides, const struct source *const *from, int64
     for (int i = 0; i < 2; i++) {
         sides[i].name = from[i]->name;
         int exit = state_read(&sides[i].state, from[i], at, why);
+        if (exit == EXIT_FAILED) source_advise_repair(from[i], why);
         if (exit) return exit;
     }
     return lag && sides[0].state.zxid != sides[1].state.zxid ? go_back(sides, from, lag, why) : 0;
@@ -219,6 +220,29 @@ static int show(const struct globals *g, const struct side *sides, const struct 
     return equal ? EXIT_EQUAL : EXIT_DIFFERS;
 }
 
+/* Returns true if a state precedes the first transaction of an ensemble, and has only the built-in znodes. */
+static bool has_no_data(const struct state *s)
+{
+    if (s->zxid != 0 && s->zxid != zxid_make(1, 0)) return false;
+
+    struct state fresh = {.tree = tree_new(1)};
+    bool is_empty = state_znodes(s) <= state_znodes(&fresh);
+    state_free(&fresh);
+    return is_empty;
+}
+
+/* Returns an exit code, with *why if a comparison would cover no data. */
+static int require_data(const struct side *sides, const struct lag *lag, char **why)
+{
+    const struct side *empty = has_no_data(&sides[1].state) ? &sides[1] : &sides[0];
+    if (!has_no_data(&empty->state)) return 0;
+
+    /* The state of the server that is ahead has been read at the other's zxid. */
+    fail_with(why, "%s has no data%s", lag->name ? lag->name : empty->name,
+              given.at == STATE_NEWEST ? "" : " at that zxid");
+    return EXIT_REFUSED;
+}
+
 /* Compares two sources, and prints the result or the failure. Returns an exit code. */
 static int compare(const struct globals *g, const struct source *const *from, bool is_one_of_many)
 {
@@ -231,6 +255,7 @@ static int compare(const struct globals *g, const struct source *const *from, bo
     struct lag lag = {0};
     bool files = !from[0]->host && !from[1]->host;
     int exit = read_both(sides, from, given.at, files && !given.newest ? &lag : NULL, &why);
+    if (!exit && is_one_of_many) exit = require_data(sides, &lag, &why);
     if (exit && is_one_of_many) fail_with(&why, "cannot compare %s with %s: %s", from[1]->name, from[0]->name, why);
     exit = exit ? talk_fail(exit == EXIT_USAGE ? exit : EXIT_REFUSED, why) : show(g, sides, &lag, is_one_of_many);
     for (int i = 0; i < 2; i++) state_free(&sides[i].state);
@@ -255,7 +280,9 @@ static int compare_all(const struct globals *g, const struct selection *chosen)
         talk_print(&out);
     }
 
-    bool differs = false, has_failed = false;
+    char *why = NULL;
+    bool differs = false, has_failed = !leader && selection_confirm(chosen, &why) != 0;
+    if (has_failed) talk_fail(EXIT_REFUSED, why);
     for (const struct source *other = all->list; other < all->list + all->n; other++) {
         if (other == reference) continue;
         const struct source *const pair[] = {reference, other};
@@ -300,7 +327,7 @@ const struct command cmd_diff = {
             "are compared.\n"
             "\n"
             "`all` compares each server with the leader, or else with the newest disk. A server that is only behind "
-            "counts as equal, except with --newest.\n",
+            "counts as equal, except with --newest. A server without data makes the exit code 4.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster diff all\n"

@@ -104,7 +104,7 @@ static int authenticate(struct zk *zk, const char *const *auths, size_t n, char 
         char *scheme = xasprintf("%.*s", (int)(colon - auths[i]), auths[i]);
         struct zk_answer a = {0};
         zk_auth(zk, scheme, slice_str(colon + 1), zk_answer_take, &a);
-        int32_t err = zk_await(zk, &a);
+        int32_t err = zk_await_within(zk, &a, SESSION_MS);
         zk_answer_free(&a);
         if (err != ZK_OK) *why = xasprintf("the servers rejected the %s credential: %s", scheme, zk_error_text(err));
         free(scheme);
@@ -113,10 +113,41 @@ static int authenticate(struct zk *zk, const char *const *auths, size_t n, char 
     return 0;
 }
 
+/* Returns true if no server has been started, as after `up --no-start`, and nothing is known to prevent a start. */
+static bool awaits_start(const struct cluster *cluster)
+{
+    json_t *object = control_status(cluster);
+    const struct cluster_status status = cluster_status_of(object);
+    bool awaits = status.n > 0;
+    for (const struct server_status *server = status.servers; server < status.servers + status.n; server++) {
+        bool has_exited = server->exit >= 0 || *server->signal;
+        awaits &= server_is_down(server) && !has_exited && server->obstacle == OBSTACLE_NONE;
+    }
+    json_decref(object);
+    return awaits;
+}
+
+/* Returns the message for a client that has never had a session, and so has written nothing. The caller frees it. */
+static char *explain_no_session(const struct cluster *cluster, const char *problem)
+{
+    if (awaits_start(cluster))
+        return advice_after(xstrdup("no server is running, so nothing was imported; start the servers first"),
+                            advice_new(cluster->call, "start all"));
+    return advice_after(
+        xasprintf("no server has accepted a session (%s), so nothing was imported; find out why", problem),
+        advice_new(cluster->call, "why"));
+}
+
 /* Imports the file as a client. If it is too large for one transaction but can be installed as a new state, does
  * nothing and sets *whole_state. */
 static int import_by_client(struct file_import *job, const char *connect, bool *whole_state, char **why)
 {
+    /* Credentials would wait for a connection until their timeout. */
+    if (job->n_auths > 0 && awaits_start(&job->ensemble.cluster)) {
+        *why = explain_no_session(&job->ensemble.cluster, "all servers were down");
+        return EXIT_FAILED;
+    }
+
     const char *problem = NULL;
     struct zk_config config = {
         .hosts = connect, .tls = cluster_tls(&job->ensemble.cluster), .timeout = SESSION_MS, .own = true};
@@ -136,6 +167,12 @@ static int import_by_client(struct file_import *job, const char *connect, bool *
         if (unfit) exit = replace_in_steps(job, zk, why);
         free(unfit);
         if (!exit && !*whole_state) ledger_file_note(job->ensemble.cluster.dir, LEDGER_TREE_REPLACED);
+    }
+
+    bool was_unreachable = zk_session_id(zk) == 0 && *zk_problem(zk);
+    if (exit == EXIT_FAILED && was_unreachable) {
+        free(*why);
+        *why = explain_no_session(&job->ensemble.cluster, zk_problem(zk));
     }
     zk_close(zk, 1000);
     return exit;

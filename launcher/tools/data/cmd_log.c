@@ -195,6 +195,12 @@ static int follow(struct disk_reader *r, struct log_printing *p, const struct so
     }
 }
 
+static int fail_to_read(const struct source *from, char *why)
+{
+    source_advise_repair(from, &why);
+    return talk_fail(EXIT_FAILED, why);
+}
+
 static int print_log(const struct globals *g, const struct log_options *opts, const struct source *from,
                      struct disk_reader *r)
 {
@@ -231,14 +237,14 @@ static int print_log(const struct globals *g, const struct log_options *opts, co
     if (ok) print_snapshots(&p, LOG_NO_SNAPSHOT);
     talk_print(&p.out);
     log_snapshots_free(&p.snapshots);
-    return ok ? EXIT_DONE : talk_fail(EXIT_FAILED, why);
+    return ok ? EXIT_DONE : fail_to_read(from, why);
 }
 
 static int show(const struct globals *g, const struct log_options *opts, const struct source *from)
 {
     char *why = NULL;
     struct disk_reader reader;
-    int exit = source_open(from, &reader, &why) ? print_log(g, opts, from, &reader) : talk_fail(EXIT_FAILED, why);
+    int exit = source_open(from, &reader, &why) ? print_log(g, opts, from, &reader) : fail_to_read(from, why);
     disk_close(&reader);
     return exit;
 }
@@ -297,6 +303,7 @@ static int show_selected(struct globals *g)
         why = xasprintf("--follow reads the log of one server: %s", cause);
         free(cause);
     }
+    if (!exit) exit = selection_confirm(&chosen, &why);
     const struct source *from = chosen.from[0];
     if (!exit && !given.server) from = sources_covering(&chosen.sources, from, DISK_WHOLE_LOG);
     exit = exit ? talk_fail(exit, why) : show(g, &given, from);

@@ -249,9 +249,11 @@ int log_columns_print(struct log_merge *m, struct log_range range, bool as_json)
         print_table(m, &range, is_selective);
 
     int exit = EXIT_DONE;
-    for (const struct merged_log *log = m->logs; log < m->logs + m->n; log++)
-        if (log->problem)
-            exit = talk_fail(EXIT_FAILED, xasprintf("cannot read the log of %s: %s", log->source->name, log->problem));
+    for (struct merged_log *log = m->logs; log < m->logs + m->n; log++) {
+        if (!log->problem) continue;
+        source_advise_repair(log->source, &log->problem);
+        exit = talk_fail(EXIT_FAILED, xasprintf("cannot read the log of %s: %s", log->source->name, log->problem));
+    }
     return exit;
 }
 

@@ -21,8 +21,17 @@ int selection_open(struct selection *s, const struct globals *g, char **why)
     return exit;
 }
 
+int selection_confirm(const struct selection *s, char **why)
+{
+    /* The source of a copy has been chosen from a quorum of intact disks. */
+    bool is_unproven = !s->names[0] && !s->sources.attached && s->use == DISK_TO_SHOW && s->sources.n > 1;
+    return is_unproven && !sources_confirm_newest(&s->sources, s->from[0], why) ? EXIT_FAILED : 0;
+}
+
 int selection_read(struct selection *s, int64_t at, char **why)
 {
+    if (at == STATE_NEWEST && selection_confirm(s, why) != 0) return EXIT_FAILED;
+
     bool is_default = !s->names[0] && !s->sources.attached;
     if (is_default && at != STATE_NEWEST) s->from[0] = sources_covering(&s->sources, s->from[0], at);
 
@@ -31,7 +40,11 @@ int selection_read(struct selection *s, int64_t at, char **why)
     bool is_new = s->sources.may_lack_files && from->id != NO_SERVER && !source_has_files(from);
     bool needs_check = s->use != DISK_TO_SHOW && !is_default && at == STATE_NEWEST && !is_new;
     int exit = needs_check ? source_check(s->from[0], why) : 0;
-    return exit ? exit : state_read(&s->states[0], s->from[0], at, why);
+    if (!exit) exit = state_read(&s->states[0], from, at, why);
+    if (exit == EXIT_FAILED) source_advise_repair(from, why);
+
+    /* A zxid that this disk lacks may be on a damaged one. */
+    return exit == EXIT_REFUSED && selection_confirm(s, why) != 0 ? EXIT_FAILED : exit;
 }
 
 void selection_close(struct selection *s)

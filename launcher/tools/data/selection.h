@@ -23,6 +23,8 @@ struct selection {
 /* Finds the cluster and the source of each name. Returns an exit code, with *why on failure. The caller closes the
  * selection in both cases. */
 int selection_open(struct selection *s, const struct globals *g, char **why);
+/* Returns an exit code, with *why if no server was named, and a damaged disk may have writes that from[0] lacks. */
+int selection_confirm(const struct selection *s, char **why);
 /* Reads states[0] at a zxid or at STATE_NEWEST. If the default server lacks that zxid, from[0] becomes one that has it.
  * Returns an exit code, with *why on failure. */
 int selection_read(struct selection *s, int64_t at, char **why);

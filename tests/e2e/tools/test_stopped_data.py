@@ -4,7 +4,9 @@ import pathlib
 import shutil
 import sqlite3
 
+import advice
 import data_case
+import harness
 
 
 class Case(data_case.Case):
@@ -32,6 +34,17 @@ class NewCluster(Case):
         seed = pathlib.Path(self.folder, "seed.json")
         seed.write_text('{"/app": "seeded"}')
         self.do(f"import {seed} --replace", "start all", "wait znode /app = seeded")
+
+    def test_an_import_as_a_client_names_the_command_that_starts_the_servers(self):
+        self.after("up 3 --no-start")
+        seed = pathlib.Path(self.folder, "seed.json")
+        seed.write_text('{"/app": "seeded"}')
+        for options in ("--merge", "--auth", "digest:joe:secret"), ():
+            error = self.refused(self.c, "import", str(seed), *options, code=1)
+            self.assertEqual([line.split()[-2:] for line in advice.lines_of(error)], [["start", "all"]])
+        advice.follow(error, self.env)
+        self.do(f"import {seed}", "kill all")
+        self.assertIn("no leader", advice.follow(self.refused(self.c, "import", str(seed), "--merge", code=1), self.env))
 
     def test_deleted_folders_are_not_a_new_cluster(self):
         self.after("up 1", "cli create /kept", "save s", "down")
@@ -83,6 +96,54 @@ class StoppedCluster(Case):
         self.assertEqual(zxid(), old)
 
 
+class DamagedMajority(Case):
+    READERS = ("tree",), ("tree", "/b"), ("log", "--path", "/b"), ("export", "-"), ("save", "s")
+
+    def damage(self, *options):
+        """Leaves /b only on the damaged disks of zoo2 and zoo3."""
+        self.after(" ".join(("up 3", *options)), "cli -server 1 create /a", "stop 1", "cli create /b", "kill 2,3", "damage 2,3 log")
+
+    def refusal(self, *further):
+        """Returns the error of the last reader. All readers must fail with the same advice."""
+        errors = [self.refused(self.c, *command, code=1) for command in self.READERS + further]
+        self.assertEqual(len({tuple(advice.lines_of(error)) for error in errors}), 1, errors)
+        self.assertNotIn("rebuild", "".join(errors))
+        return errors[-1]
+
+    def test_an_older_disk_is_no_substitute_and_the_advice_works(self):
+        self.damage()
+        self.assertRegex(self.refusal(), r"would lose: [^&]* heal\n")
+        self.do("down", "tree /a --server 1", "tree /a --at " + self.lines(self.c, "log", "1", "--path", "/a")[0]["zxid"])
+        advice.follow(self.refusal(("tree", "--server", "2"), ("log", "2")), self.env)
+        self.assertEqual(self.shows("/b"), [True] * 3)
+
+    def test_disks_whose_end_is_unknown(self):
+        self.after("up 3", "cli -server 1 create /a", "stop 1", "cli create /b", "down")
+        for server in 2, 3:
+            (self.files(server) / "log.sqlite").write_text("nonsense")
+        self.refusal()
+        pathlib.Path(self.c, "run/ledger").unlink()
+        self.refusal()
+
+    @harness.peers
+    def test_the_files_of_apache(self):
+        self.need_apache()
+        self.damage("--engine apache --timeout 90s")
+        self.refusal()
+
+    def test_damaged_disks_without_newer_writes_block_nothing(self):
+        self.after("up 3", "cli -server 1 create /a", "down")
+        for server in 2, 3:
+            (self.files(server) / "log.sqlite").write_text("nonsense")
+        self.do("tree /a", "log")
+
+    def test_an_intact_quorum_needs_no_ledger(self):
+        self.after("up 3", "cli create /a", "down")
+        (self.files(3) / "log.sqlite").write_text("nonsense")
+        pathlib.Path(self.c, "run/ledger").unlink()
+        self.do("tree /a", "log")
+
+
 class DiffAll(Case):
     def compared(self, *options, code=0):
         return [(*result["zxids"], result["equal"]) for result in self.objects(self.c, "diff", "all", *options, code=code)]
@@ -94,6 +155,13 @@ class DiffAll(Case):
         self.assertIn("zoo1 is behind", self.ok(self.c, "diff", "all"))
         self.do("down")
         self.assertEqual(self.compared("--newest", code=1), [("zoo2", "zoo1", False), ("zoo2", "zoo3", True)])
+
+    def test_a_server_without_data_is_not_equal(self):
+        self.after("up 3", "cli create /a", "down")
+        shutil.rmtree(self.files(1))
+        self.assertRegex(self.refused(self.c, "diff", "all"), r": zoo1 .*no data")
+        self.assertEqual([set(row) for row in self.compared(code=4)], [{"zoo2", "zoo3", True}])
+        self.do("diff 1 2")
 
     def test_a_different_or_unreadable_server_is_no_success(self):
         self.after("up 3", "cli -server 3 create /old", "kill 3", "lose-data 1,2", "cli create /new", "down")
