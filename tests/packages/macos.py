@@ -18,6 +18,9 @@ import tempfile
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LIBRARIES = ("event2", "event*.h", "evutil.h", "openssl", "sqlite3.h", "zlib.h", "zconf.h", "snappy*.h", "jansson*.h", "yaml.h", "gsasl*.h",
              "curses.h", "ncurses*.h", "unctrl.h", "editline/readline.h", "histedit.h")
+# The first two are libraries that only Linux builds. The others need headers that ziglang lacks.
+OMITTED = ("launcher/cluster/apache/wallclock", "launcher/cluster/network/resolver.c", "lib/os/names/services.c",
+           "lib/secure/kerberos_error.c", "lib/secure/sasl_gssapi.c")
 # Macros that newer compilers define for the system.
 SYSTEM = "#define TARGET_OS_MAC 1\n#define TARGET_OS_OSX 1\n#define TARGET_CPU_ARM64 1\n#define TARGET_OS_IPHONE 0\n"
 
@@ -34,11 +37,13 @@ def main(python: str, build: str, *files: str) -> int:
         command = ["clang", "-target", "arm64-apple-macosx13.0", "-std=gnu11", "-fsyntax-only", "-Werror", "-Wall", "-Wextra", "-nostdlibinc",
                    "-isystem", headers, "-isystem", libc + "include/any-darwin-any", "-isystem", libc + "darwin",
                    "-DHAVE_CONFIG_H", "-D_DARWIN_C_SOURCE", "-I" + build, "-Ilib", "-Iserver", "-I."]
-        sources = files or [os.path.relpath(path, TOP) for folder in ("lib", "server", "client", "launcher")
-                            for path in sorted(glob.glob(os.path.join(glob.escape(TOP), folder, "**/*.c"), recursive=True))]
+        wanted = files or [os.path.relpath(path, TOP) for folder in ("lib", "server", "client", "launcher")
+                           for path in sorted(glob.glob(os.path.join(glob.escape(TOP), folder, "**/*.c"), recursive=True))]
+        sources = [path for path in wanted if not path.startswith(OMITTED)]
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             bad = [path for path, good in zip(sources, pool.map(lambda path: reads(command, path), sources)) if not good]
     print(f"macOS: {len(sources) - len(bad)} of {len(sources)} files compile")
+    print("not checked: " + ", ".join(OMITTED))
     return 1 if bad or not sources else 0
 
 
