@@ -224,6 +224,8 @@ int fault_request(const struct command *self, const struct globals *g, json_t *r
         json_decref(request);
         return exit;
     }
+    if (json_object_get(request, FIELD_KEY(any_request, line))) client_processes_note_killed(ensemble.cluster.dir);
+
     char *why = NULL;
     if (!name_servers(&ensemble.cluster, request, &why)) {
         json_decref(request);

@@ -41,6 +41,12 @@ bool platform_process_exists(pid_t pid, const char *name)
     return kill(pid, 0) == 0 || errno != ESRCH;
 }
 
+bool platform_process_is_killed(pid_t pid)
+{
+    (void)pid;
+    return false;
+}
+
 pid_t platform_parent_of(pid_t pid)
 {
     (void)pid;

@@ -20,6 +20,8 @@ pid_t platform_parent_of(pid_t pid);
 
 /* Returns true if the process exists. On Linux, it must be no zombie, and must have this name unless that is NULL. */
 bool platform_process_exists(pid_t pid, const char *name);
+/* Returns true if the process has received SIGKILL, and has not been reaped; false if this is unknown. */
+bool platform_process_is_killed(pid_t pid);
 
 /* Returns the number of descendants of a process, and their pids in *pids, which the caller frees. The number is 0 if
  * the system does not provide them. */

@@ -61,6 +61,19 @@ bool platform_process_exists(pid_t pid, const char *name)
     return !is_zombie && (!name || strcmp(name, real_name) == 0);
 }
 
+bool platform_process_is_killed(pid_t pid)
+{
+    static const char key[] = "ShdPnd:"; /* the pending signals of the whole process */
+    char line[256];
+    unsigned long long pending = 0;
+    snprintf(line, sizeof line, "/proc/%d/status", (int)pid);
+    FILE *f = fopen(line, "re");
+    while (f && fgets(line, sizeof line, f))
+        if (strncmp(line, key, strlen(key)) == 0) pending = strtoull(line + strlen(key), NULL, 16);
+    if (f) fclose(f);
+    return (pending & (1ULL << (SIGKILL - 1))) != 0;
+}
+
 pid_t platform_parent_of(pid_t pid)
 {
     char line[256];

@@ -20,7 +20,8 @@
 /* The state of the clients when the server answered the last control message "usage". */
 #define USAGE_REPORT ".report"
 /* The whole name of a file that commands write. It has a record USAGE_CONNECTION for each lost connection for which a
- * condition has waited in vain. Its number is the start of that connection, by the clock of events. */
+ * condition has waited in vain. Its number is the start of that connection, by the clock of events. A record
+ * USAGE_PROCESS names a process that had received SIGKILL before a fault. */
 #define USAGE_AWAITED "awaited"
 
 enum { USAGE_FORMAT = 2 };
@@ -53,7 +54,7 @@ enum usage_kind {
 
     /* The number is a time by the clock of events. */
     USAGE_ACTIVE, /* in USAGE_COUNTS: a client has sent its first request after a reconnect */
-    USAGE_CHECK,  /* in USAGE_AWAITED: a command has finished its wait for the clients */
+    USAGE_CHECK,  /* in USAGE_AWAITED: a command has waited in vain for a recovery */
 
     USAGE_KINDS
 };

@@ -45,3 +45,27 @@ bool client_processes_contain(const struct client_processes *p, int64_t pid, con
 {
     return client_word_names(p->word, pid, name) || (pid && map_get(&p->descendants, (uint64_t)pid));
 }
+
+void client_processes_note_killed(const char *dir)
+{
+    struct map seen = {0};
+    client_processes_read_killed(&seen, dir);
+
+    struct request_counts counts;
+    request_counts_read_clients(&counts, dir);
+    usage_each(process, &counts.processes) {
+        bool is_new = !map_put(&seen, (uint64_t)process->number, &seen);
+        if (is_new && platform_process_is_killed((pid_t)process->number))
+            usage_awaited_add(dir, (struct usage_record){USAGE_PROCESS, .number = process->number});
+    }
+    request_counts_free(&counts);
+    map_free(&seen);
+}
+
+void client_processes_read_killed(struct map *pids, const char *dir)
+{
+    struct usage_list killed = {0};
+    usage_file_read(dir, USAGE_AWAITED, NO_SERVER, (struct usage_list *[USAGE_KINDS]){[USAGE_PROCESS] = &killed});
+    usage_each(process, &killed) map_put(pids, (uint64_t)process->number, pids);
+    usage_list_free(&killed);
+}

@@ -20,4 +20,10 @@ void client_processes_free(struct client_processes *p);
 /* Returns true if the process is selected. pid: 0 if it is unknown. */
 bool client_processes_contain(const struct client_processes *p, int64_t pid, const char *name);
 
+/* Records the processes of clients that have received SIGKILL. Their sockets can outlast the start of the next fault,
+ * which must not count as the cause of their exit. */
+void client_processes_note_killed(const char *dir);
+/* Adds the pids of those processes to the keys of a map. */
+void client_processes_read_killed(struct map *pids, const char *dir);
+
 #endif

@@ -129,6 +129,18 @@ int usage_file_read(const char *dir, const char *name, int64_t server, struct us
     return read_after_mark(dir, name, server, 0, lists);
 }
 
+void usage_awaited_add(const char *dir, struct usage_record record)
+{
+    char *path = xasprintf("%s/" USAGE_FOLDER "/" USAGE_AWAITED, dir);
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    free(path);
+    if (fd < 0) return;
+
+    ssize_t written = write(fd, &record, sizeof record);
+    (void)written;
+    close(fd);
+}
+
 /* --- requests --- */
 
 /* Returns the number of a mark in the file of a server; 0 if that file is younger than the mark. */

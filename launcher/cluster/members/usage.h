@@ -38,6 +38,8 @@ const char *watch_kind_name(enum watch_kind kind);
 /* Reads a file of records in USAGE_FOLDER, and adds each record to the list for its kind. lists: by enum usage_kind;
  * records whose list is NULL are skipped. Returns 0, or the errno of the failure. */
 int usage_file_read(const char *dir, const char *name, int64_t server, struct usage_list *const lists[USAGE_KINDS]);
+/* Appends a record without a text to USAGE_AWAITED. Ignores a failure, which causes only a needless wait or warning. */
+void usage_awaited_add(const char *dir, struct usage_record record);
 
 /* --- requests --- */
 

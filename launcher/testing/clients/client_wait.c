@@ -1,14 +1,13 @@
 /* Polls the clients that are away, and describes those that have not returned. */
 #include "launcher/testing/clients/client_wait.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/members/usage.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
@@ -161,12 +160,12 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
     while (away_clients_read(&away, ensemble, selected, BRIEF_RETURN_ANY, &unknown) &&
            can_recognise_returns(&away, &unknown)) {
         bool is_new_exit = has_new_exit(&away, selected.by != CLIENT_NONE, &has_seen_exit);
-        if (!is_new_exit && (away.n == 0 || away.at_us >= until_us)) break;
+        bool is_done = away.n == 0 && !crashed_clients_known_us(&away);
+        if (!is_new_exit && (is_done || away.at_us >= until_us)) break;
         pause_after(&away, until_us);
         away_clients_free(&away);
     }
 
-    crashed_clients_note_check(&away);
     int exit = EXIT_DONE;
     if (unknown) {
         *why = xasprintf("cannot wait for the clients, because %s", unknown);
@@ -189,6 +188,30 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
 
 /* --- the hint of a false condition --- */
 
+void clients_note_recovered(const char *dir)
+{
+    int64_t began_us = clock_us() - ((int64_t)RECOVERY_PAUSE_MS * US_PER_MS);
+    usage_awaited_add(dir, (struct usage_record){USAGE_CHECK, .number = began_us});
+}
+
+/* Returns true if the recovery of the clients that are back can still be in progress. */
+static bool is_recovery_open(const struct away_clients *away, int64_t since_us)
+{
+    if (away->n_connected == 0 || !away->last_back_us || away->last_back_us < since_us) return false;
+
+    struct usage_list checks = {0};
+    usage_file_read(away->status.dir, USAGE_AWAITED, NO_SERVER,
+                    (struct usage_list *[USAGE_KINDS]){[USAGE_CHECK] = &checks});
+    bool has_ended = checks.n > 0 && checks.items[checks.n - 1].number >= away->last_back_us;
+    usage_list_free(&checks);
+    if (has_ended) return false;
+
+    bool has_requests = false;
+    usage_each(item, &away->counts.active)
+        has_requests |= item->number >= since_us - ((int64_t)BACK_AFTER_MS * US_PER_MS);
+    return has_requests || away->at_us < away->last_back_us + ((int64_t)RECOVERY_PAUSE_MS * US_PER_MS);
+}
+
 bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us)
 {
     /* The files show without a request to the servers whether there can be any evidence. */
@@ -201,7 +224,7 @@ bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us
     struct away_clients away;
     char *unknown = NULL;
     away_clients_read(&away, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &unknown);
-    bool may_be = away.n_connected > 0 && away.last_back_us && away.last_back_us >= since_us;
+    bool may_be = is_recovery_open(&away, since_us);
     away_each(client, &away) may_be |= client->access == ACCESS_OPEN;
     free(unknown);
     away_clients_free(&away);
@@ -260,11 +283,6 @@ static int64_t patience_us(const struct away_client *client, const struct map *a
 /* Records the lost connections that have had their whole time. After a failure, the next command only waits again. */
 static void write_awaited(const struct away_clients *away, const struct map *awaited, int64_t began_us)
 {
-    char *path = xasprintf("%s/" USAGE_FOLDER "/" USAGE_AWAITED, away->status.dir);
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    free(path);
-    if (fd < 0) return;
-
     away_each(client, away) {
         int64_t patience = patience_us(client, awaited);
         bool was_lost_before = client->state != AWAY_RECONNECTED && client->trail->connected_us < began_us;
@@ -272,9 +290,8 @@ static void write_awaited(const struct away_clients *away, const struct map *awa
 
         const struct usage_record record = {USAGE_CONNECTION, .session = client->trail->session,
                                             .number = client->trail->connected_us};
-        if (write(fd, &record, sizeof record) != sizeof record) break;
+        usage_awaited_add(away->status.dir, record);
     }
-    close(fd);
 }
 
 bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pending_verdict *verdict, char **warning,
@@ -289,7 +306,11 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
     bool has_waited = false, has_seen_exit = false;
     while (away_clients_read(&away, ensemble, verdict->selected, BRIEF_RETURN_WITH_REQUEST, &unknown)) {
         keep_uncovered(&away, verdict);
-        int64_t until_us = began_us;
+
+        /* A client that loses one request after another must not prolong the wait without a limit. */
+        int64_t until_us = crashed_clients_known_us(&away);
+        int64_t latest_us = began_us + ((int64_t)2 * VERDICT_WAIT_MS * US_PER_MS);
+        if (until_us > latest_us) until_us = latest_us;
         away_each(client, &away) {
             int64_t limit_us = began_us + patience_us(client, &awaited);
             if (limit_us > until_us) until_us = limit_us;
@@ -314,7 +335,6 @@ bool clients_wait_for_verdict(struct cluster_handle *ensemble, const struct pend
         *warning = bytes_text(&b);
     }
     *crashes = crashed_clients_warning(&away);
-    crashed_clients_note_check(&away);
 
     /* A client can have returned during a long check. */
     bool is_outdated = has_waited || away.last_back_us > verdict->checked_us;

@@ -2,14 +2,13 @@
  * also ends a connection, so a fault during that connection is not enough. */
 #include "launcher/testing/clients/crashed_clients.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/cluster/members/client_processes.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
@@ -20,62 +19,64 @@ enum {
     /* The events of the supervisor and of a server about the same moment differ by at most this time. */
     SAME_MOMENT_US = BACK_AFTER_MS * US_PER_MS,
 
-    /* The time that a crashed process can need to exit on a busy machine. After a hit, a request has failed for
-     * certain, so silence is more suspicious. Otherwise a test has more likely ended an idle service. */
-    EXIT_MS = 750,
-    EXIT_AFTER_HIT_MS = 5000
+    /* The time that a crashed process can need to exit on a busy machine. */
+    EXIT_US = 2000 * US_PER_MS
 };
 
 /* The events about faults during a connection of a client. */
 struct faults_met {
-    const struct event_line *hit;         /* the request at which a fault such as `drop-reply` has ended it, or NULL */
-    const struct event_line *earlier_hit; /* the same for the connection before it */
-    bool is_aimed_at;                     /* a fault can have reset or blocked the connection */
-    bool ends_with_repair;                /* a block has hidden the end of the connection until `heal` or `resume` */
+    const struct event_line *hit; /* the request at which a fault such as `drop-reply` has ended it, or NULL */
+    bool is_aimed_at;             /* a fault can have reset or blocked the connection */
+    bool ends_with_repair;        /* a long block has hidden the end of the connection until `heal` or `resume` */
 };
 
 /* --- signs of life --- */
 
-static bool has_time_between(const struct usage_list *list, int64_t session, int64_t from_us, int64_t until_us)
+/* Returns the hit that has failed a request, and has reset the connection before the last one; or NULL. */
+static const struct event_line *earlier_hit(const struct events_log *log, const struct session_trail *trail)
 {
-    usage_each(item, list)
-        if (item->session == session && item->number >= from_us && item->number <= until_us) return true;
-    return false;
+    for (size_t i = log->n_events; trail->earlier_reset_us && i-- > 0;) {
+        const struct event_line *event = &log->events[i];
+        if (event->kind == TRACE_HIT && llabs(event->at_us - trail->earlier_reset_us) <= SAME_MOMENT_US) return event;
+    }
+    return NULL;
+}
+
+/* Returns true if the client has resumed its session, and has sent no request since then. */
+static bool is_silent(const struct away_clients *away, const struct session_trail *trail)
+{
+    if (!trail->is_resumed) return false;
+
+    usage_each(item, &away->counts.active)
+        if (item->session == trail->session && item->number >= trail->connected_us) return false;
+    return true;
 }
 
 /* Returns true if the client has resumed its session, but its service has not shown that it has survived. */
-static bool has_returned_briefly(const struct away_clients *away, const struct away_client *client, bool was_hit)
+static bool has_returned_briefly(const struct away_clients *away, const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
-    if (!trail->is_resumed) return false;
+    if (!is_silent(away, trail)) return false;
     if (client->earlier_us) return true;
-
-    int64_t exit_us = (int64_t)(was_hit ? EXIT_AFTER_HIT_MS : EXIT_MS) * US_PER_MS;
-    if (!trail->has_socket_end || client->lost_us - trail->connected_us > exit_us) return false;
-    if (has_time_between(&away->counts.active, trail->session, trail->connected_us, client->lost_us)) return false;
-
-    struct usage_list checks = {0};
-    usage_file_read(away->status.dir, USAGE_AWAITED, NO_SERVER,
-                    (struct usage_list *[USAGE_KINDS]){[USAGE_CHECK] = &checks});
-    bool was_seen = has_time_between(&checks, 0, trail->connected_us + SAME_MOMENT_US, client->lost_us);
-    usage_list_free(&checks);
-    return !was_seen;
+    return trail->has_socket_end && client->lost_us < trail->connected_us + EXIT_US &&
+           earlier_hit(&away->trails.log, trail);
 }
 
-void crashed_clients_note_check(const struct away_clients *away)
+int64_t crashed_clients_known_us(const struct away_clients *away)
 {
-    if (!away->last_back_us) return;
+    int64_t known_us = 0;
+    for (size_t i = 0; i < away->trails.n; i++) {
+        const struct session_trail *trail = away->trails.all[i];
+        int64_t until_us = trail->connected_us + EXIT_US;
+        if (until_us <= away->at_us || until_us <= known_us) continue;
 
-    char *path = xasprintf("%s/" USAGE_FOLDER "/" USAGE_AWAITED, away->status.dir);
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    free(path);
-    if (fd < 0) return;
+        /* The events are newer than the lists of connections, so a later end needs another reading. */
+        if (trail->closed_us || (trail->disconnected_us && trail->disconnected_us < away->at_us)) continue;
 
-    /* A failure can cause only an unnecessary warning. */
-    const struct usage_record check = {USAGE_CHECK, .number = away->at_us};
-    ssize_t written = write(fd, &check, sizeof check);
-    (void)written;
-    close(fd);
+        bool has_znodes = usage_list_of(&away->sessions.ephemerals, trail->session).n > 0;
+        if (has_znodes && is_silent(away, trail) && earlier_hit(&away->trails.log, trail)) known_us = until_us;
+    }
+    return known_us;
 }
 
 /* --- the fault --- */
@@ -103,27 +104,32 @@ static struct faults_met find_faults(const struct away_client *client, const str
     const struct session_trail *trail = client->trail;
     int64_t until_us = client->lost_us ? client->lost_us + SAME_MOMENT_US : INT64_MAX;
 
-    struct faults_met met = {0};
-    bool may_be_blocked = false;
-    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
-        if (event->run + 1 != log->n_runs || event->at_us > until_us) continue;
+    /* A client pings after a third of its session timeout, and gives up after two thirds. */
+    const int64_t tolerated_us = trail->timeout_ms * US_PER_MS / 3;
 
-        /* A hit resets the connection at once. */
-        if (event->kind == TRACE_HIT && llabs(event->at_us - trail->earlier_end_us) <= SAME_MOMENT_US)
-            met.earlier_hit = event;
-        if (event->at_us < trail->connected_us) continue;
+    struct faults_met met = {0};
+    int64_t blocked_us = 0; /* when the present block began; 0 if there is none */
+    for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
+        if (event->run + 1 != log->n_runs || event->at_us > until_us || event->at_us < trail->connected_us) continue;
+
         bool is_of_server = event->sid == trail->server;
         bool is_at_end = is_of_server && event->at_us >= client->lost_us - SAME_MOMENT_US;
         if (event->kind == TRACE_HIT && is_at_end) met.hit = event;
 
         bool is_repair = is_fault_of(event, "heal") || (event->kind == TRACE_RESUMED && is_of_server);
-        met.ends_with_repair |= may_be_blocked && is_repair && event->at_us >= client->lost_us - SAME_MOMENT_US;
+        bool was_long = blocked_us && event->at_us - blocked_us >= tolerated_us;
+        met.ends_with_repair |= is_repair && was_long && event->at_us >= client->lost_us - SAME_MOMENT_US;
         if (client->lost_us && event->at_us > client->lost_us) continue;
+
+        /* The connection has outlasted the earlier faults. */
+        if (is_repair) blocked_us = 0;
+        if (is_fault_of(event, "heal")) met.is_aimed_at = false;
 
         bool is_dropped = is_fault_of(event, "drop-clients") && selects(event, trail);
         bool is_slowed = is_fault_of(event, "slow-clients") && selects(event, trail);
         bool has_new_credentials = is_fault_of(event, "certificate") || is_fault_of(event, "kerberos");
-        may_be_blocked |= is_dropped || (event->kind == TRACE_PAUSED && is_of_server);
+        bool may_block = is_dropped || (event->kind == TRACE_PAUSED && is_of_server);
+        if (may_block && !blocked_us) blocked_us = event->at_us;
         met.is_aimed_at |= is_dropped || is_slowed || (has_new_credentials && selects(event, trail));
     }
     return met;
@@ -150,7 +156,7 @@ static char *cut_text(const struct away_clients *away, const struct away_client 
 {
     const struct events_log *log = &away->trails.log;
     const struct faults_met met = find_faults(client, log);
-    bool has_returned = has_returned_briefly(away, client, met.earlier_hit != NULL);
+    bool has_returned = has_returned_briefly(away, client);
     if (!has_returned && !was_cut(away, client, &met)) return NULL;
 
     /* A server detects some faults late, so the fault can be older than the connection. */
@@ -160,7 +166,7 @@ static char *cut_text(const struct away_clients *away, const struct away_client 
         if (incident->run == &log->runs[log->n_runs - 1] && is_earlier && incident_is_fault(incident)) last = incident;
     }
 
-    const struct event_line *hit = has_returned && !met.hit ? met.earlier_hit : met.hit;
+    const struct event_line *hit = has_returned && !met.hit ? earlier_hit(log, client->trail) : met.hit;
     if (hit) return xasprintf("%s hit %s", FIELD(hit, TRACE_HIT, verb), FIELD(hit, TRACE_HIT, request));
     return last ? xstrdup(last->what) : NULL;
 }
@@ -180,30 +186,47 @@ static const char *ephemeral_of(const struct away_clients *away, const struct aw
     return NULL;
 }
 
+/* Returns the number of sessions with ephemeral znodes that the process of a client has left. */
+static size_t count_sessions(const struct away_clients *away, int64_t pid)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < away->n_exited; i++) n += away->exited[i].pid == pid && ephemeral_of(away, &away->exited[i]);
+    return n;
+}
+
 char *crashed_clients_warning(const struct away_clients *away)
 {
+    if (away->n_exited == 0) return NULL;
+
+    struct map skipped = {0}; /* the pids that the test has killed before a fault, or that the warning covers */
+    client_processes_read_killed(&skipped, away->status.dir);
+
     struct incidents in = {0};
     struct bytes b = {0};
     size_t n = 0;
     for (size_t i = 0; i < away->n_exited; i++) {
         const struct away_client *client = &away->exited[i];
         const char *znode = ephemeral_of(away, client);
-        if (!znode) continue;
+        if (!znode || map_get(&skipped, (uint64_t)client->pid)) continue;
 
         if (!in.all) incidents_find(&in, &away->trails.log);
         char *fault = cut_text(away, client, &in);
+        if (fault) map_put(&skipped, (uint64_t)client->pid, &skipped);
         if (fault && ++n <= NAMED_MOST) {
             bytes_printf(&b, "%s %" PRId64 " (%s) has exited after a fault had cut its connection. The fault was: %s. ",
                          n == 1 ? "process" : "Process", client->pid, client->process, fault);
             bytes_printf(&b, "Its znode %s will disappear when the session 0x%" PRIx64 " expires. ", znode,
                          (uint64_t)client->trail->session);
+            size_t sessions = count_sessions(away, client->pid);
+            if (sessions > 1) bytes_printf(&b, "It has left %zu sessions with ephemeral znodes. ", sessions);
         }
         free(fault);
     }
     incidents_free(&in);
+    map_free(&skipped);
     if (n == 0) return NULL;
 
-    if (n > NAMED_MOST) bytes_printf(&b, "In total, %zu such sessions remain. ", n);
+    if (n > NAMED_MOST) bytes_printf(&b, "In total, %zu such processes have exited. ", n);
     bytes_printf(&b, "Look for an uncaught ConnectionLoss in the output of the process. If the test intends this exit, "
                      "end the session with `expire`");
     return bytes_text(&b);

@@ -4,8 +4,8 @@
  * so the service looks healthy until that session expires.
  *
  * A library reconnects in its own thread while the service exits, so a brief reconnect does not show that the service
- * has survived. It has if the client was back (away_clients.h), and has then sent a request, has been seen by a check
- * of the test, or has stayed connected for longer than an exit takes. */
+ * has survived. A request after the reconnect shows it. A silent client must stay connected until it is back
+ * (away_clients.h), or for longer than an exit takes if a fault has failed one of its requests. */
 #ifndef LAUNCHER_CRASHED_CLIENTS_H
 #define LAUNCHER_CRASHED_CLIENTS_H
 
@@ -13,7 +13,8 @@
 
 /* Returns a warning about the selected clients that have crashed, which the caller frees; NULL if there are none. */
 char *crashed_clients_warning(const struct away_clients *away);
-/* Records that the test has seen the clients that are back. It can end their processes now without a warning. */
-void crashed_clients_note_check(const struct away_clients *away);
+/* Returns when each connected client will have shown that it has survived, or 0 if each has. A wait for the clients
+ * lasts until then, so that the test can end their processes afterwards without a warning. */
+int64_t crashed_clients_known_us(const struct away_clients *away);
 
 #endif

@@ -27,7 +27,7 @@ static void take_session_event(struct session_trails *t, const struct event_line
         trail->timeout_ms = FIELD(event, TRACE_SESSION_RESUMED, timeout);
         trail->connected_us = event->at_us;
         trail->is_resumed = event->kind == TRACE_SESSION_RESUMED;
-        trail->earlier_end_us = trail->disconnected_us;
+        trail->earlier_reset_us = trail->is_reset ? trail->disconnected_us : 0;
         trail->disconnected_us = trail->expired_us = trail->refused_us = 0;
         trail->has_socket_end = trail->is_reset = false;
     }

@@ -18,10 +18,10 @@ struct session_trail {
     /* The last connection. */
     int64_t server; /* its id, or NO_SERVER */
     int64_t connected_us, disconnected_us;
-    int64_t earlier_end_us; /* when the socket of the connection before it has ended */
-    bool is_resumed;        /* it is not the first one */
-    bool has_socket_end;    /* it has ended on its own, and not with all connections of its server */
-    bool is_reset;          /* it has ended with a reset. Faults cause one, and so does an exit with unread replies */
+    int64_t earlier_reset_us; /* when the connection before it has ended with a reset */
+    bool is_resumed;          /* it is not the first one */
+    bool has_socket_end;      /* it has ended on its own, and not with all connections of its server */
+    bool is_reset;            /* it has ended with a reset, caused by a fault or by an exit with unread replies */
 };
 
 struct session_trails {

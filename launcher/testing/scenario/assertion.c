@@ -776,13 +776,12 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
 /* Returns true if a false condition becomes true within a second. */
 static bool becomes_true(struct condition *w, struct globals *g)
 {
-    enum { SOON_MS = 1000 };
-    const int64_t until_us = clock_us() + (int64_t)SOON_MS * US_PER_MS;
+    const int64_t until_us = clock_us() + (int64_t)RECOVERY_PAUSE_MS * US_PER_MS;
     for (;;) {
         bool is_last = clock_us() >= until_us;
         struct assertion later;
         char *why = NULL;
-        int code = condition_check(w, g, clock_us() + (int64_t)SOON_MS * US_PER_MS, &later, &why);
+        int code = condition_check(w, g, clock_us() + (int64_t)RECOVERY_PAUSE_MS * US_PER_MS, &later, &why);
         bool holds = code == EXIT_DONE && later.holds, has_printed_error = code != EXIT_DONE && !why;
         assertion_free(&later);
         free(why);
@@ -813,6 +812,8 @@ static bool becomes_true_by_clients(struct condition *w, struct globals *g, cons
         before = after;
         after = count_all_requests(dir);
     } while (after > before && clock_us() < until_us);
+
+    clients_note_recovered(dir);
     return false;
 }
 

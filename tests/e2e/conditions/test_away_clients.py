@@ -107,6 +107,19 @@ class Advice(Case):
         status, _, err = self.pc(self.at, "assert", "znode", "/b")
         self.assertEqual((status, "`wait`" in err), (1, False), err)
 
+    def test_only_the_first_false_condition_waits_for_a_recovery(self):
+        zk = self.start()
+        self.do("drop-clients all")
+        zk = self.reconnect(zk)
+        zk.exists("/a")
+        self.do("wait clients")
+        awaited = os.path.join(self.status(self.at)["dir"], "run/usage/awaited")
+        sizes = set()
+        for _ in range(2):
+            self.assertEqual(self.pc(self.at, "assert", "znode", "/b")[0], 1)
+            sizes.add(os.path.getsize(awaited))  # each wait in vain appends a record
+        self.assertEqual(len(sizes), 1)
+
     def test_a_condition_that_becomes_true_fails_and_names_wait(self):
         zk = self.start()
         report = os.path.join(self.status(self.at)["dir"], "run/usage/1.report")

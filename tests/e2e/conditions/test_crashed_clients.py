@@ -149,6 +149,50 @@ class Crashes(Case):
                 self.assert_crashed(service, "drop-reply")
             self.do(f"expire {service.session}")
 
+    def test_a_wait_does_not_return_before_a_slow_exit(self):
+        self.start()
+        service = self.service()
+        self.do("drop-reply --no-wait --path /base")
+        service.execute("zk.set('/base', b'')")
+        service.execute(RESUME + "; import threading; threading.Timer(0.7, os._exit, [1]).start()")
+        self.assert_crashed(service, "drop-reply")
+
+    def test_a_request_after_the_reconnect_shows_that_the_service_has_survived(self):
+        self.start()
+        service = self.service()
+        self.do("drop-clients all")
+        service.execute(RESUME + "; zk.create('/done'); zk.drop()")
+        service.exit()
+        self.assert_no_warning()
+
+    def test_a_fault_that_the_connection_has_outlasted(self):
+        self.start()
+        for fault, repair in ("pause all", "resume all"), ("drop-clients --cut --owner /service", "heal"):
+            service = self.service()
+            self.do(fault)
+            self.do(repair)
+            service.exit()
+            self.assert_no_warning()
+            self.do(f"expire {service.session}")
+
+    def test_a_killed_process_whose_socket_outlasts_the_start_of_a_fault(self):
+        self.start()
+        service = self.service()
+        service.execute("os.fork() or (os.read(0, 1), os._exit(0))")  # the child keeps the socket open
+        os.kill(int(service.pid), signal.SIGKILL)
+        self.do("drop-clients all")
+        service.exit()
+        self.assert_no_warning()
+
+    def test_a_process_with_many_sessions_is_named_once(self):
+        self.start()
+        service = self.service()
+        service.execute("other = connect(); other.connect(timeout=30000); other.create('/other', flags=wire.EPHEMERAL)")
+        self.do("drop-clients all")
+        service.exit()
+        warning = self.warnings("wait clients")
+        self.assertEqual((warning.count("has exited"), "2 sessions" in warning), (1, True), warning)
+
     def test_a_service_that_is_ended_while_it_is_connected(self):
         self.start(3)
         follower = next(name for name, server in self.servers(self.at).items() if server["role"] == "follower")
