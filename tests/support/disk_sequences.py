@@ -183,6 +183,11 @@ class DiskRun(Base):
         require(done.returncode == DONE or has_lost, f"the advice exits with {done.returncode}")
         self.look()
 
+    def commands_of(self, why: Json) -> list[str]:
+        """The user accepts a loss if `why` has no other command. without_loss() checks that it was necessary."""
+        consent = [line.partition(": ")[2] for line in why["advice"] if line.startswith("to accept the loss: ")]
+        return advice.lines_of(why) or consent
+
     def is_well(self, why: Json) -> bool:
         self.refresh()
         return not self.status["stopped_us"] and all(s["serving"] and not s["faults"] for s in self.status["servers"])

@@ -125,13 +125,16 @@ class Base:
         def silence() -> str | None:
             code, answers = self.ask("why")
             require(code == DONE, f"`why` exits with {code}")
-            lines[:] = advice.lines_of(answers[0])
+            lines[:] = self.commands_of(answers[0])
             return None if lines or self.is_well(answers[0]) else f"`why` has no command for this: {answers[0]}"
 
         self.eventually(silence)
         while lines:
             self.take_step(list(lines), steps, "`why`")
             self.eventually(silence)
+
+    def commands_of(self, why: Json) -> list[str]:
+        return advice.lines_of(why)
 
     def is_well(self, why: Json) -> bool:
         return bool(why["well"])

@@ -34,7 +34,7 @@ bool why_has_plan(const struct why_scene *s)
 /* A command that can lose writes is the user's choice, and never the fix. */
 static void offer_loss(struct why *w, const struct recovery_advice *a)
 {
-    why_add_once(&w->advice, "if you have a newer backup of the damaged files, restore it");
+    why_add_once(&w->advice, "if you have a backup with these writes, restore it");
 
     struct bytes text = {0};
     bytes_printf(&text, "to accept the loss:");

@@ -250,8 +250,9 @@ static bool carry_out(struct op *o, const json_t *described)
     const member_set source = plan->receiver != RECOVERY_NOBODY ? member_bit(plan->source) : 0;
     const member_set used = recovery_plan_changes(plan) | source;
 
-    /* If no disk needs a change, the user has already given up the missing writes. The verdict reports them. */
-    bool only_starts = !is_led && !used && !r->has_started;
+    /* An election without a write loses it, even if no disk needs a change. */
+    bool lacks_consent = plan->lost > 0 && !r->accepts_loss && !disks_begin_new_history(s);
+    bool only_starts = !is_led && !used && !r->has_started && !lacks_consent;
     bool may_proceed = is_led ? used || !r->has_started : only_starts || (used && is_allowed(o, used));
     if (!may_proceed) {
         refuse(o);

@@ -238,7 +238,7 @@ static bool takes_survey(const json_t *request)
 
 static bool has_plan(struct op *o)
 {
-    return !recovery_damaged(o->supervisor) || recovery_prepare(o->supervisor) != RECOVERY_SURVEYS;
+    return !recovery_is_needed(o->supervisor) || recovery_prepare(o->supervisor) != RECOVERY_SURVEYS;
 }
 
 const struct op_type cluster_ops[] = {

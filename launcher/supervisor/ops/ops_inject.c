@@ -18,6 +18,7 @@
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/outage.h"
+#include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -313,11 +314,11 @@ static bool begin_heal(struct op *o, const json_t *request)
     }
 
     /* A script may remove a network fault while a server is down on purpose. So without --all, processes come back only
-     * if the command would otherwise do nothing, or if a damaged server needs their data. */
+     * if the command would otherwise do nothing, or if a recovery needs their data. */
     any |= injecting(o)->has_healed;
     injecting(o)->has_healed = any;
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
-    may_return |= FIELD(request, heal_request, processes) && has_damaged(o, all);
+    may_return |= FIELD(request, heal_request, processes) && (has_damaged(o, all) || (all && recovery_is_needed(s)));
     bool returns = may_return && choose_returning(o, all);
     injecting(o)->recovery =
         (struct recovering){.accepts_loss = FIELD(request, heal_request, accept_loss), .has_all_servers = all};

@@ -92,6 +92,9 @@ void disks_read_ends(struct supervisor *s);
  * writes. Returns false if the present leader and a quorum of running servers have kept their data. */
 bool disks_await_verdict(struct supervisor *s);
 
+/* Returns true if the user has replaced the data of all servers, so that the verdict ignores the earlier writes. */
+bool disks_begin_new_history(const struct supervisor *s);
+
 /* Finds the disks of abandoned histories. Reads no file unless the history may have forked. */
 struct lineage_sides disks_sort(struct supervisor *s);
 /* Returns true if the files of the server lack the last write of the present history for certain. */

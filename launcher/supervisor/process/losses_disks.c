@@ -66,6 +66,11 @@ static enum loss_excuse find_excuse(const struct supervisor *s)
     return excuse;
 }
 
+bool disks_begin_new_history(const struct supervisor *s)
+{
+    return find_excuse(s) != EXCUSE_NONE;
+}
+
 void disks_read_ends(struct supervisor *s)
 {
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {

@@ -226,7 +226,7 @@ static struct glance glance_at_disks(struct supervisor *s)
 
 bool recovery_misses_write(struct supervisor *s)
 {
-    return glance_at_disks(s).misses_write;
+    return glance_at_disks(s).misses_write && !disks_begin_new_history(s);
 }
 
 bool recovery_precedes_start(struct supervisor *s)
@@ -238,18 +238,23 @@ bool recovery_precedes_start(struct supervisor *s)
     return g.misses_write && may_have_more && is_quorum(&s->cluster->quorum, g.readable);
 }
 
+bool recovery_is_needed(struct supervisor *s)
+{
+    return s->losses && (recovery_damaged(s) || (!quorum_is_possible(s) && recovery_misses_write(s)));
+}
+
 json_t *recovery_status(struct supervisor *s)
 {
     if (!s->losses) return NULL;
 
-    /* Without damage, only the surveys of a `heal` can show that files must change. */
-    bool has_damage = recovery_damaged(s) != 0;
-    if (!has_damage && (has_leader(s) || !has_surveys(s))) return NULL;
+    /* Otherwise only the surveys of a `heal` can show that files must change. */
+    bool is_needed = recovery_is_needed(s);
+    if (!is_needed && (has_leader(s) || !has_surveys(s))) return NULL;
     if (recovery_prepare(s) != RECOVERY_HAS_FACTS) return NULL;
 
     struct recovery_plan plan;
     json_t *described = recovery_decide(s, &plan);
-    if (has_damage || recovery_plan_changes(&plan)) return described;
+    if (recovery_damaged(s) || recovery_plan_changes(&plan) || (is_needed && plan.lost > 0)) return described;
     json_decref(described);
     return NULL;
 }

@@ -22,11 +22,15 @@ json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan);
 
 /* Returns the servers with proven damage. */
 member_set recovery_damaged(const struct supervisor *s);
-/* Returns true if the ends of the files show that no voter reaches the last acknowledged write. */
+/* Returns true if the ends of the files show that no voter reaches the last acknowledged write, unless the user has
+ * begun a new history. */
 bool recovery_misses_write(struct supervisor *s);
-/* Returns true if, in addition, a start would elect a leader, while a damaged disk or an observer may have more. */
+/* Returns true if a start would elect a leader without that write, while a damaged disk or an observer may have more.
+ */
 bool recovery_precedes_start(struct supervisor *s);
 
+/* Returns true if a disk is damaged, or if no quorum runs and no voter has the last write. */
+bool recovery_is_needed(struct supervisor *s);
 /* Returns the field `recovery` of the status, a new reference, or NULL. It never waits for a survey. */
 json_t *recovery_status(struct supervisor *s);
 /* Returns a line about the surveys in progress, which the caller frees; NULL if there are none. */

@@ -238,6 +238,29 @@ class Plan(Case):
         self.accept_loss("/third")
         self.assertEqual(self.status(self.c)["lost_writes"]["losses"][0]["cause"], "salvage")
 
+    def test_a_loss_by_emptied_disks_needs_consent(self):
+        self.start("3", "--fast")
+        self.do("cli -server 1 sync /kept", "stop 1", "cli create /late", "stop 2,3")
+        for sid in 2, 3:
+            shutil.rmtree(self.files(sid))
+        self.assertEqual(self.why()["remedies"], [])
+        self.accept_loss("/late")
+
+    def test_a_new_history_needs_no_consent(self):
+        self.start("3", "--fast")
+        self.do("stop all")
+        for sid in 1, 2, 3:
+            shutil.rmtree(self.files(sid))
+        self.do("heal", "assert lost-writes = 0")
+
+    def test_why_does_not_advise_the_start_of_empty_voters_beside_an_observer(self):
+        self.start("3", "--observers", "1", "--fast")
+        self.do("cli -server 4 sync /", "stop all")
+        for sid in 1, 2, 3:
+            shutil.rmtree(self.files(sid))
+        advice.follow(self.why(), self.env, self.folder)
+        self.do("cli get /kept", "assert lost-writes = 0")
+
     def test_no_server_starts_before_the_survey_if_each_voter_lacks_a_write(self):
         self.start("3", "--fast")
         self.do("cli -server 1 sync /kept", "stop 1", "cli create /late", "kill all")

@@ -101,7 +101,7 @@ class Reports(Case):
         self.pc(self.dir, "lose-data", "2,3")
         self.do("wait running = 0")
         self.restore(1)
-        self.pc(self.dir, "heal", "--all")
+        self.pc(self.dir, "heal", "--all", "--accept-loss")
         self.assert_lost(1, "/newest")
 
     def test_each_view_shows_a_loss_until_reset(self):
@@ -127,7 +127,7 @@ class Reports(Case):
 
     def test_a_command_that_promises_the_data_fails(self):
         self.begin()
-        for n, command in enumerate(("up", "start all", "heal --all", "restart all --rolling")):
+        for n, command in enumerate(("up", "start all", "restart all --rolling")):
             with self.subTest(command):
                 self.do("stop 1")
                 self.create(f"/{n}")
