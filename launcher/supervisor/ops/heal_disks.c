@@ -290,10 +290,12 @@ bool op_recover(struct op *o)
         r->postponed = 0;
         return false;
     }
-    if (r->has_started && !(op_damaged_targets(o) & ~r->changed)) return true;
 
-    /* Another target may still report damage. */
-    if (op_any_target_is(o, SERVER_STARTING) || recovery_prepare(o->supervisor) != RECOVERY_HAS_FACTS) return false;
+    /* A target that is starting may still report damage. The crash of another one must not end the command before. */
+    bool is_starting = op_any_target_is(o, SERVER_STARTING);
+    if (is_starting && op_any_target_is(o, SERVER_CRASHED)) return false;
+    if (r->has_started && !(op_damaged_targets(o) & ~r->changed)) return true;
+    if (is_starting || recovery_prepare(o->supervisor) != RECOVERY_HAS_FACTS) return false;
 
     json_t *described = recovery_decide(o->supervisor, &r->plan);
     bool is_over = carry_out(o, described);
