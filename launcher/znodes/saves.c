@@ -560,6 +560,18 @@ json_t *saves_list(const struct cluster *c)
     return list;
 }
 
+static bool has_only_empty_disks(const struct cluster *c)
+{
+    bool is_empty = c->n > 0;
+    for (size_t i = 0; i < c->n && is_empty; i++) {
+        char *data_dir = cluster_path(c, c->members[i].data_dir), *log_dir = cluster_path(c, c->members[i].log_dir);
+        is_empty = disk_summarize((struct disk_place){data_dir, log_dir, DISK_ANY_FORMAT}).extent.last <= 0;
+        free(data_dir);
+        free(log_dir);
+    }
+    return is_empty;
+}
+
 char *save_missing(const struct cluster *c, const char *name)
 {
     struct bytes b = {0};
@@ -569,7 +581,10 @@ char *save_missing(const struct cluster *c, const char *name)
         bytes_printf(&b, "%s%s", i ? ", " : "; existing saves: ", field_string(json_array_get(list, i), "name"));
     if (!json_array_size(list)) {
         bytes_printf(&b, "; create one: ");
-        advice_put(&b, advice_new(c->call, "save %s", name));
+        struct advice save = {0};
+        if (has_only_empty_disks(c)) advice_then(&save, c->call, "up"); /* `save` refuses emptied disks */
+        advice_then(&save, c->call, "save %s", name);
+        advice_put(&b, save);
     }
     json_decref(list);
     return bytes_text(&b);
