@@ -40,6 +40,7 @@ static void end_hold(void *arg, const struct job *job, char *why)
     if (job != o->hold) return;
 
     o->hold = NULL;
+    if (o->phase != PHASE_WAITING) return; /* its work is complete */
     fail(o, xstrdup(o->supervisor->ending ? "the cluster is stopping" : "`reset` has interrupted the command"));
 }
 

@@ -423,7 +423,6 @@ static void release_caller(struct op *o)
 static void op_request_status(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    op_withdraw(o);
     if (!o->ends_with_status) {
         op_end(o);
         return;
@@ -484,6 +483,7 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     o->outcome = OUTCOME_TIMEOUT;
     op_fail_with_hint(o, xasprintf("timeout: %s", missing));
     free(missing);
+    op_withdraw(o);
     op_request_status(o);
 }
 
