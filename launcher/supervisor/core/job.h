@@ -11,13 +11,13 @@
 enum job_kind {
     JOB_SIGNAL, /* sends `signal` to the servers. It owns none, so it never waits */
     JOB_START,  /* only has the request `start` */
-    JOB_READ,   /* its work reads the files of the servers, which may run. None of them starts meanwhile */
+    JOB_READ,   /* its work reads the files of the servers, which may run. Their starts wait for its end */
     JOB_COPY,   /* copies the lost writes of the servers that are down */
     JOB_CHANGE, /* ends the servers with `signal`, changes their files in its work, and requests `start` */
     JOB_HOLD,   /* reserves the servers for further jobs of its command, until it is withdrawn */
 };
 
-/* What a job owns besides its servers. Only one command at a time has one of the last three scopes. */
+/* The part of the ensemble that a job owns besides its servers. The last three scopes exclude each other. */
 enum job_scope {
     SCOPE_SERVERS,
     SCOPE_DATA,     /* it destroys data, which a change of the members may need for a quorum of its new list */
@@ -80,5 +80,12 @@ struct job {
     enum job_result result;
     member_set started; /* the servers whose state has allowed the request */
 };
+
+/* Returns the job of a link in the core's list. */
+static inline struct job *job_at(const struct list *link)
+{
+    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
+    return list_entry(link, struct job, link);
+}
 
 #endif

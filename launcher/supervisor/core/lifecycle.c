@@ -3,12 +3,6 @@
 
 #include "launcher/supervisor/core/lifecycle_private.h"
 
-static struct job *job_at(const struct list *link)
-{
-    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
-    return list_entry(link, struct job, link);
-}
-
 /* --- ownership --- */
 
 member_set job_claim(const struct job *job)
@@ -32,7 +26,7 @@ static bool blocks(const struct job *owner, const struct job *job)
 {
     if (owner == job || owner->phase == JOB_WAITS) return false;
 
-    /* A hold changes no file by itself, and its command may need the result of a reading. */
+    /* A hold changes no file, and its command may need the result of a reading. */
     const bool is_own = job->command && owner->command == job->command;
     if (owner->kind == JOB_HOLD && (is_own || job->kind == JOB_READ)) return false;
 

@@ -5,9 +5,9 @@
  *
  * The rules, and why they hold:
  *
- * 1. One owner. A job begins only if no other job owns one of its servers, and owns them until its result. A job that
- *    starts servers owns them too, and a scope (job.h) extends that to the ensemble. A signal needs no owner, because
- * it starts no server and changes no file.
+ * 1. One owner. A job begins only if no other job owns its servers or its scope (job.h), and owns them until its
+ *    result. This includes the servers that it starts. A signal needs no owner, because it starts no server and changes
+ *    no file.
  * 2. No file changes while its process lives. A change first signals its servers, which also cancels their pending
  *    starts. By rule 1, no other start is requested before its result. So each server exits at most once, the work
  *    follows that exit, and no process appears during the work.
@@ -45,7 +45,7 @@ struct disk_facts {
     struct history_end ends[MEMBERS_MAX]; /* zeros unless the source is ENDS_READ */
     int64_t acknowledged;                 /* a zxid that is known to be committed, or 0 */
     member_set abandoned;                 /* voters of an abandoned history that can win an election */
-    member_set conflicting;               /* each of their history and the present one has writes of its own */
+    member_set conflicting;               /* their history and the present one each lack writes of the other */
 };
 
 /* --- input --- */

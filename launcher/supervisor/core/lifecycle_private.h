@@ -30,7 +30,7 @@ member_set lifecycle_alive(const struct lifecycle *l);
 
 /* Applies an event to the table in supervise.c. Returns false if the state refuses it. */
 bool lifecycle_move(struct lifecycle_call *c, int server, enum supervise_event event, const void *command);
-/* Gives a deadline to a server that has announced its exit by itself. */
+/* Gives a deadline to a server that has announced its exit without a signal. */
 void lifecycle_expect_exit(struct lifecycle_call *c, int server, const void *command);
 void lifecycle_check_deadlines(struct lifecycle_call *c);
 

@@ -6,12 +6,6 @@
 #include "base/xalloc.h"
 #include "launcher/supervisor/process/start_order.h"
 
-static struct job *job_at(const struct list *link)
-{
-    /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
-    return list_entry(link, struct job, link);
-}
-
 /* Takes ownership of why. */
 static void fail(struct op *o, char *why)
 {

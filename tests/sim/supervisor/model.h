@@ -27,7 +27,7 @@ struct model_server {
     int64_t copy_us;
 };
 
-/* What the work of a job does to the disks. */
+/* The effect of a job's work on the disks. */
 enum model_work { WORK_KEEPS, WORK_DELETES, WORK_RESETS, WORK_REMOVES };
 
 struct model_job {
