@@ -14,11 +14,12 @@ static volatile sig_atomic_t seen;
 static bool typed;             /* the shell is interactive, so a signal ends only the current command */
 static int bell[2] = {-1, -1}; /* a pipe, so that poll() also returns if a signal arrives just before it */
 
-/* A second signal during the handling of the first ends a script immediately. */
+/* A second Ctrl-C during the handling of the first ends a script immediately. A second SIGTERM does not, because
+ * timeout(1) sends it to the process and then to its group. */
 static void signal_arrived(int number)
 {
     int kept = errno;
-    if (seen != 0 && !typed) _exit(STATUS_SIGNAL + number);
+    if (seen == SIGINT && number == SIGINT && !typed) _exit(STATUS_SIGNAL + number);
     seen = number;
     ssize_t n = write(bell[1], "", 1);
     (void)n;

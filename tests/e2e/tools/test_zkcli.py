@@ -525,6 +525,17 @@ class Scripts(harness.Case):
         p.stdout.close()
         p.stderr.close()
 
+    def test_a_further_signal_does_not_prevent_the_clean_end(self):
+        """timeout(1) sends its signal twice. Two different signals are not merged, and both arrive when the process continues."""
+        with subprocess.Popen([ensemble.program("zkcli"), "-server", self.ens.hosts], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL, text=True) as p:
+            print("create -e /twice", file=p.stdin, flush=True)
+            wait_for("the znode", lambda: zkcli(self.ens.hosts, "stat", "/twice")[0] == 0)
+            for number in signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT:
+                p.send_signal(number)
+            self.assertIn(p.wait(ensemble.DEADLINE), (130, 143))
+        self.assertNotIn("twice", zkcli(self.ens.hosts, "ls", "/")[1])
+
     def handles(self, pid, number):
         try:
             with open("/proc/%d/status" % pid) as f:
