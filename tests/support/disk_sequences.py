@@ -139,18 +139,19 @@ class DiskRun(Base):
         require(report["count"] or not self.missing, f"{sorted(self.missing)} are missing, and no loss is reported")
         require(report["count"] >= len(self.missing) or not report["exact"], f"{sorted(self.missing)} are missing, but the report is {report}")
 
-    def lacked_by_unseen_leaders(self) -> set[str]:
-        """The terms come from the servers' own events, and not from the verdict."""
+    def lacked_by_unseen_leaders(self, before_us: int) -> set[str]:
+        """Returns the writes that a leader may have lacked if the client has not read its tree before this time. The terms come from the
+        servers' own events, and not from the verdict."""
         self.ask("timeline")
-        terms = [e for e in events_of(self.folder) if e["kind"] == "serving" and e["state"] == "leading" and e["t"] > self.began_us]
+        terms = [e for e in events_of(self.folder) if e["kind"] == "serving" and e["state"] == "leading" and self.began_us < e["t"] < before_us]
         lacked: set[str] = set()
-        for term, successor in zip(terms, terms[1:]):
-            if not any(term["t"] < read_us < successor["t"] for read_us in self.reads_us):
-                lacked |= next(writes for at_us, writes in self.looks if at_us > term["t"])[term["server"]]
+        for term, end_us in zip(terms, [*(successor["t"] for successor in terms[1:]), before_us]):
+            if not any(term["t"] < read_us < end_us for read_us in self.reads_us):
+                lacked |= next((writes[term["server"]] for at_us, writes in self.looks if at_us > term["t"]), set())
         return lacked
 
     def require_no_false_alarm(self) -> None:
-        uncertain = self.unanswered | self.lacked_by_unseen_leaders()
+        uncertain = self.unanswered | self.lacked_by_unseen_leaders(now_us())
         report, possible = self.status["lost_writes"], self.missing | uncertain
         paths = {path.lstrip("/") for loss in report["losses"] for path in loss["paths"]}
         require(report["count"] <= len(possible) and paths <= possible, f"only {sorted(self.missing)} are missing, but the report is {report}")
@@ -170,12 +171,14 @@ class DiskRun(Base):
 
     def without_loss(self, follow: Callable[[], None]) -> None:
         self.look()
-        must_keep, before = self.can_keep_all(), set(self.missing)
+        must_keep, before, began_us = self.can_keep_all(), set(self.missing), now_us()
         self.counts["problems with all writes on a disk"] += must_keep
         follow()
         self.cut_off &= set(self.servers(lambda s: s["faults"]))
         self.look()
-        require(not must_keep or self.missing == before, f"the advice has lost {sorted(self.missing - before)}")
+        if must_keep and self.missing != before:
+            lost = self.missing - before - self.lacked_by_unseen_leaders(began_us)
+            require(not lost, f"the advice has lost {sorted(lost)}")
 
     def check_advice(self, done: subprocess.CompletedProcess[str]) -> None:
         """A command fails if it reports a loss, or finds a server that cannot join after a loss."""
