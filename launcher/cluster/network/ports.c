@@ -119,6 +119,17 @@ static int test_port(struct address *a)
     return -1;
 }
 
+/* Lets the system refuse datagrams to a claimed port, as for a closed one. Otherwise a Kerberos client waits for a KDC
+ * that is down. A socket that is connected to itself accepts no other sender. At a wildcard address, connect() would
+ * narrow the claim to one address. */
+static void refuse_datagrams(const struct reservation *r)
+{
+    const struct address *a = &r->at;
+    bool is_wildcard = a->any.sa_family == AF_INET6 ? IN6_IS_ADDR_UNSPECIFIED(&a->v6.sin6_addr)
+                                                    : a->v4.sin_addr.s_addr == htonl(INADDR_ANY);
+    if (!is_wildcard) (void)connect(r->claim, &a->any, a->len);
+}
+
 /* Opens both sockets of a reservation at r->at. Returns false with errno, and then leaves none open. */
 static bool reserve_address(struct reservation *r)
 {
@@ -133,6 +144,8 @@ static bool reserve_address(struct reservation *r)
         release(&r->claim);
         return false;
     }
+
+    refuse_datagrams(r);
 
     /* SO_REUSEADDR would admit other programs while no server listens. A system may ignore this late change. */
     if (reuse == REUSE_ADDRESS) set_flag(r->holder, SO_REUSEADDR, 0);
