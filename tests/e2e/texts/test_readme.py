@@ -14,13 +14,9 @@ from doc_pages import read_page
 from ensemble import ports
 from transcript_player import TOP
 
-OWN_TESTS = "./bootstrap check"  # this command runs the tests, so a test cannot run it
 LIMIT_S = 1500  # the test builds the programs beside other tests
-PAUSE = "(pseudo-cluster wait sessions"  # the beginning of the command that pauses both followers
-# A reader may wait for any time after this command. The test waits until the leader has stepped down.
-READS_ON = "pseudo-cluster wait role 2 looking --timeout 60s"
 # The exit codes of the commands that show a failure, in the order of the pages.
-FAILURES = (("./pseudo-cluster explore", 1), (PAUSE, 124), ("python3 -m pytest -q --tb=line shop", 1))
+FAILURES = (("./pseudo-cluster explore", 1), ("pseudo-cluster isolate", 3), ("python3 -m pytest -q --tb=line shop", 1))
 # The guide expects that zoo2 wins an election against zoo1. A script can kill the leader before zoo2 has read the last transaction.
 EQUAL_LOGS = "until pseudo-cluster diff 1 2 --newest >/dev/null; do :; done"
 PORT = re.compile(r"(?<=[:=])(218\d|[23]66\d)\b")
@@ -39,7 +35,7 @@ def commands_of(page):
         text = "\n".join(lines)
         if sign == "file":
             commands.append("printf '%%s\\n' %s >%s" % (shlex.quote(text), more[0]))
-        elif sign and text != OWN_TESTS:
+        elif sign:
             commands.append(text)
     return commands
 
@@ -52,8 +48,6 @@ def script(commands):
         if command == "pseudo-cluster kill leader":
             lines.append(EQUAL_LOGS)
         lines += [command, "[ $? = %d ] || { echo failed: %s; exit 1; }" % (expected, shlex.quote(command))]
-        if command.startswith(PAUSE):
-            lines.append(READS_ON + " || exit 1")
     assert not failures, "the pages lack %s" % failures
     return "\n".join(lines)
 
@@ -89,5 +83,5 @@ class Readme(launcher_case.Case):
         if done.returncode == 77:
             self.skipTest("the guide needs the program sqlite3")
         self.assertEqual(done.returncode, 0, done.stdout[-4000:])
-        for printed in ("3 servers up", "loaded snapshot", "1 passed", "reply lost", "step sync-sent", "synchronised: SNAP", "assert 2 == 1"):
+        for printed in ("3 servers up", "loaded snapshot", "1 passed", "reply lost", "step sync-sent", "synchronised: TRUNC", "assert 2 == 1"):
             self.assertIn(printed, done.stdout)
