@@ -32,10 +32,12 @@ class Names(launcher_case.Case):
         self.at = self.cluster()
         self.ok(self.at, "up", "3", "--tick", "200ms", *options)
         self.assertTrue(rows)
-        for command, end, _ in rows:
+        for command, end, need in rows:
             verb = command.split()[0]
             with self.subTest(command):
                 self.do("cli create -s /write-")
+                if need == "snapshot":
+                    self.do(need)
                 if verb == "expire" or "--owner" in command:
                     host, _, port = self.leader(self.at)["client"].rpartition(":")
                     client = self.conn((host, int(port)))

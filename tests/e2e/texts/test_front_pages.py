@@ -11,6 +11,7 @@ from pathlib import Path
 import harness
 import launcher_case
 import needs
+from doc_pages import read_page
 from ensemble import DEADLINE, wait_for
 from kazoo.retry import KazooRetry
 from page_links import anchors, dead_links, links
@@ -51,6 +52,16 @@ class Links(launcher_case.Case):
         self.assertEqual(examples - set(re.findall(r"<!-- file: (\S+)", text)), {"conftest.py", "order.py"})
 
 
+class HiddenSteps(launcher_case.Case):
+    def test_they_only_wait_or_check(self) -> None:
+        waits = r"until \./pseudo-cluster diff [\w -]+; do :; done|pseudo-cluster wait [\w /=-]+"
+        checks = r"(command -v \w+|python3 -c 'import \w+' 2>&-) \|\| \{ echo [\w ]+; exit 77; \}"
+        pages = [Path(TOP, "README.md"), *DOCS.glob("*.md")]
+        hidden = [lines[0] for page in pages for sign, lines, _ in read_page(page.read_text(encoding="utf-8")) if sign == "%"]
+        self.assertTrue(hidden)
+        self.assertEqual([command for command in hidden if not re.fullmatch(f"{waits}|{checks}", command)], [])
+
+
 class Tables(launcher_case.Case):
     def listed_in_help(self, heading: str) -> set[str]:
         section = self.ok(None, "--help").split(f"\n{heading}\n")[1].split("\n\n")[0]
@@ -70,6 +81,8 @@ class Tables(launcher_case.Case):
         self.ok(folder, "up", "3", "--fast", "--tick", "500ms")
         self.ok(folder, "cli", "create", "/orders")
         for words, end, need in fault_rows():
+            if need == "snapshot":
+                self.ok(folder, need)
             if not need.startswith("up "):
                 self.inject_and_end(folder, words, end)
 
