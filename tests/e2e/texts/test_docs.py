@@ -5,7 +5,7 @@ In a fenced block, "$ COMMAND" is typed into a shell, "> MORE" is its next line,
 A line "..." omits a part of the output, or the rest. Blocks without such a command are not run. The following comments are not visible to
 readers:
 
-    <!-- % COMMAND -->        a command that must exit with 0, for example one that waits
+    <!-- % COMMAND -->        a command that must exit with 0. On the front pages, it only waits or checks
     <!-- file: NAME -->       the next block is the content of this file. A program without a folder is also a file in examples/
     <!-- not run: REASON -->  excludes the next block
 
@@ -150,7 +150,7 @@ class Docs(transcript_player.Player):
     def test_the_front_takes_an_hour(self):
         words = {page.name: len(page.read_text(encoding="utf-8").split()) for page in pathlib.Path(TOP, "docs").glob("*.md")}
         self.assertLessEqual(words["guide.md"], 4000)
-        self.assertLessEqual(sum(words.values()) - words["design.md"], 11000)
+        self.assertLessEqual(sum(words.values()) - words["design.md"], 8000)
 
     def with_free_ports(self, text):
         return re.sub(r"\b(%s)\b" % "|".join(PORTS), lambda m: self.free_ports[m[0]], text)
