@@ -27,7 +27,8 @@ void talk_notice(json_t *end)
 int talk_end(json_t *end)
 {
     if (!end)
-        return talk_fail(EXIT_FAILED, xstrdup("the supervisor exited before it answered; see logs/supervisor.log"));
+        return talk_fail(EXIT_FAILED,
+                         xstrdup("the supervisor closed the connection without an answer; see logs/supervisor.log"));
     talk_notice(end);
     int code = (int)FIELD_OR(end, result_line, exit, EXIT_FAILED);
     const json_t *lines = FIELD(end, result_line, error_lines);

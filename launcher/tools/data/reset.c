@@ -20,7 +20,7 @@
 static int answer_exit(json_t *end, char **why)
 {
     if (!end) {
-        *why = xstrdup("the supervisor exited before it answered; its log is logs/supervisor.log");
+        *why = xstrdup("the supervisor closed the connection without an answer; its log is logs/supervisor.log");
         return EXIT_FAILED;
     }
     talk_notice(end);
