@@ -18,6 +18,7 @@
 #include "os/files/mapped.h"
 #include "os/process/loan.h"
 #include "os/process/process.h"
+#include "os/screen.h"
 
 static int unknown_verb(const char *verb)
 {
@@ -52,7 +53,7 @@ static int run_command(int argc, char **argv)
     /* The command changes its arguments while it parses them. */
     const char *advice = guess_advice_for_arguments(argc, argv);
     exit = c->run(c, &g, argc, argv);
-    if (exit == EXIT_USAGE && advice) fprintf(stderr, "hint: %s\n", advice);
+    if (exit == EXIT_USAGE && advice) screen_print(stderr, "hint: %s\n", advice);
     return exit;
 }
 
@@ -64,6 +65,7 @@ int main(int argc, char **argv)
     mapped_copy_when_full();
     int exit = run_command(argc, argv);
     if (process_flush()) return exit;
-    fprintf(stderr, "pseudo-cluster: the output is incomplete: cannot write to standard output: %s\n", strerror(errno));
+    screen_print(stderr, "pseudo-cluster: the output is incomplete: cannot write to standard output: %s\n",
+                 strerror(errno));
     return exit == EXIT_DONE ? EXIT_FAILED : exit;
 }

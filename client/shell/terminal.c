@@ -6,6 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "os/screen.h"
 
 bool terminal_is(FILE *to)
 {
@@ -24,6 +25,17 @@ void terminal_write(FILE *to, const void *text, size_t len)
         len = b.len;
     }
     if (len > 0) fwrite(text, 1, len, to);
+    bytes_free(&b);
+}
+
+void terminal_text(FILE *to, const void *text, size_t len)
+{
+    struct bytes b = {0};
+    if (terminal_is(to))
+        terminal_put(&b, text, len);
+    else
+        bytes_put(&b, text, len);
+    screen_write(to, b.data, b.len);
     bytes_free(&b);
 }
 
@@ -60,7 +72,7 @@ void terminal_vline(FILE *to, const char *format, va_list args)
     struct bytes line = {0};
     line_put(&line, text, strlen(text));
     bytes_u8(&line, '\n');
-    fwrite(line.data, 1, line.len, to);
+    screen_write(to, line.data, line.len);
     bytes_free(&line);
     free(text);
 }

@@ -11,11 +11,14 @@
 /* Returns true if text for this stream is escaped. */
 bool terminal_is(FILE *to);
 
+/* Print data, whose lines stay as they are. */
 void terminal_write(FILE *to, const void *text, size_t len);
 void terminal_print(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void terminal_vprint(FILE *to, const char *format, va_list args);
-/* Prints one line. Line feeds inside the text are escaped, so that untrusted text cannot add lines. Use it for
- * messages. */
+/* Prints lines for people, which are fitted into a terminal (os/screen.h). */
+void terminal_text(FILE *to, const void *text, size_t len);
+/* Does the same for one line. Line feeds inside the text are escaped, so that untrusted text cannot add lines.
+ * Use it for messages. */
 void terminal_line(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void terminal_vline(FILE *to, const char *format, va_list args);
 

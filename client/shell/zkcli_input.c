@@ -180,8 +180,15 @@ void shell_print_notice(FILE *to, const char *format, ...)
     if (editing && prompt_shown) fputs("\n", to);
 #endif
     fflush(stdout);
-    terminal_vprint(to, format, ap);
+    char *text = xvasprintf(format, ap);
     va_end(ap);
+
+    /* Standard output has the watch events, which are data. */
+    if (to == stdout)
+        terminal_write(to, text, strlen(text));
+    else
+        terminal_text(to, text, strlen(text));
+    free(text);
     fflush(to);
 #ifdef HAVE_LIBEDIT
     if (!editing || !prompt_shown) return;

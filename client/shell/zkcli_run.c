@@ -11,6 +11,7 @@
 #include "client/shell/terminal.h"
 #include "client/shell/zkcli.h"
 #include "client/shell/zkcli_result.h"
+#include "os/screen.h"
 
 enum { CLOSE_WAIT = 2000, COMMANDS_MOST = 64 };
 
@@ -131,12 +132,12 @@ void shell_usage(struct shell *sh)
         return;
     }
     fflush(stdout);
-    fprintf(stderr,
-            "zkcli [-server host:port[,host:port...][/chroot]] [-timeout ms] [-r] [-waitforconnection] "
-            "[-client-configuration properties-file] [-Dkey=value ...] [--tls] [--tls-ca file] [--tls-cert file] "
-            "[--tls-key file] [--json] [cmd args]\n");
+    screen_print(stderr,
+                 "zkcli [-server host:port[,host:port...][/chroot]] [-timeout ms] [-r] [-waitforconnection] "
+                 "[-client-configuration properties-file] [-Dkey=value ...] [--tls] [--tls-ca file] [--tls-cert file] "
+                 "[--tls-key file] [--json] [cmd args]\n");
     for (const struct shell_command *c = shell_commands; c->name; c++) {
-        if (!(c->flags & COMMAND_OLD)) fprintf(stderr, "\t%s %s\n", c->name, c->usage);
+        if (!(c->flags & COMMAND_OLD)) screen_print(stderr, "\t%s %s\n", c->name, c->usage);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "client/shell/terminal.h"
 #include "client/shell/zkcli.h"
 #include "client/shell/zkcli_result.h"
+#include "os/screen.h"
 
 void say(struct shell *sh, const char *format, ...)
 {
@@ -68,7 +69,7 @@ void print_usage(struct shell *sh, const char *lines)
 {
     if (error_fields(sh, "USAGE", lines)) return;
     fflush(stdout);
-    fprintf(stderr, "%s\n", lines);
+    screen_print(stderr, "%s\n", lines);
 }
 
 void json_field(struct shell *sh, const char *key, json_t *value)

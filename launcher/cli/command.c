@@ -21,6 +21,7 @@
 #include "launcher/terminal/verb.h"
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/state.h"
+#include "os/screen.h"
 
 enum { ENTRIES_MOST = 64, VERBS_MOST = 48 };
 const struct command *commands[ENTRIES_MOST + VERBS_MOST];
@@ -224,10 +225,12 @@ int command_usage(const struct command *c, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    fprintf(stderr, "pseudo-cluster%s%s: ", c ? " " : "", c ? c->name : "");
-    terminal_vline(stderr, format, args);
+    char *problem = xvasprintf(format, args);
     va_end(args);
-    if (c) fprintf(stderr, "usage: pseudo-cluster %s %s\n", c->name, c->args);
+    terminal_line(stderr, "pseudo-cluster%s%s: %s", c ? " " : "", c ? c->name : "", problem);
+    free(problem);
+
+    if (c) screen_print(stderr, "usage: pseudo-cluster %s %s\n", c->name, c->args);
     command_more("more", c);
     return EXIT_USAGE;
 }
@@ -246,6 +249,6 @@ void command_doubt_settings(const struct command *c, const struct topology *t, c
 void command_more(const char *label, const struct command *c)
 {
     char *program = program_call("pseudo-cluster");
-    fprintf(stderr, "%s: %s help%s%s\n", label, program, c ? " " : "", c ? c->name : "");
+    screen_print(stderr, "%s: %s help%s%s\n", label, program, c ? " " : "", c ? c->name : "");
     free(program);
 }

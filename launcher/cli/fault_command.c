@@ -26,6 +26,7 @@
 #include "launcher/terminal/verb.h"
 #include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
+#include "os/screen.h"
 
 struct show {
     const struct globals *g;
@@ -192,7 +193,7 @@ static void warn_of_miss(const struct event_line *event)
 {
     struct bytes sentence = {0};
     trace_sentence(&sentence, event, false, DETAIL_ALL);
-    fprintf(stderr, "pseudo-cluster: warning: %s\n", bytes_text(&sentence));
+    screen_print(stderr, "pseudo-cluster: warning: %s\n", bytes_text(&sentence));
     bytes_free(&sentence);
 }
 

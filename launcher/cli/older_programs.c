@@ -13,6 +13,7 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
+#include "os/screen.h"
 #include "store/dir.h"
 
 enum program_age { PROGRAM_UNKNOWN, PROGRAM_CURRENT, PROGRAM_OLDER };
@@ -70,7 +71,8 @@ void older_programs_warn(const struct cluster *c, const json_t *end)
 
     struct advice again = advice_new(c->call, "down");
     if (!status.attached) advice_then(&again, c->call, "up");
-    fprintf(stderr, "warning: the cluster runs older programs than this command. To use the new ones, run `%s`, %s\n",
-            advice_text(&again), status.attached ? "and attach again" : "which keeps the data");
+    screen_print(stderr,
+                 "warning: the cluster runs older programs than this command. To use the new ones, run `%s`, %s\n",
+                 advice_text(&again), status.attached ? "and attach again" : "which keeps the data");
     advice_free(&again);
 }

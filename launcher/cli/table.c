@@ -8,6 +8,7 @@
 #include "base/text/quote.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/cli/table_fit.h"
 #include "launcher/cluster/availability.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/security/security.h"
@@ -17,6 +18,7 @@
 #include "launcher/cluster/votes.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
+#include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
 #include "os/clock.h"
 
@@ -41,6 +43,26 @@ void table_put(struct bytes *out, const char *const *cells, size_t columns, size
     free(widths);
 }
 
+void table_put_for_output(struct bytes *out, const char *const *cells, size_t columns, size_t rows)
+{
+    size_t width = width_of_output();
+    if (width == 0) {
+        table_put(out, cells, columns, rows);
+        return;
+    }
+
+    char **escaped = xcalloc(rows * columns, sizeof *escaped);
+    for (size_t i = 0; i < rows * columns; i++) {
+        struct bytes text = {0};
+        line_put(&text, cells[i], strlen(cells[i]));
+        escaped[i] = bytes_text(&text);
+    }
+    table_fit(out, (const char *const *)escaped, columns, rows, width);
+
+    for (size_t i = 0; i < rows * columns; i++) free(escaped[i]);
+    free(escaped);
+}
+
 struct text_table text_table_begin(const char *headings)
 {
     struct text_table t = {0};
@@ -60,7 +82,7 @@ void text_table_add(struct text_table *t, char *text)
 bool text_table_end(struct text_table *t, struct bytes *out)
 {
     bool has_rows = t->n > t->columns;
-    if (has_rows) table_put(out, (const char *const *)t->cells, t->columns, t->n / t->columns);
+    if (has_rows) table_put_for_output(out, (const char *const *)t->cells, t->columns, t->n / t->columns);
 
     while (t->n > 0) free(t->cells[--t->n]);
     free(t->cells);
@@ -193,7 +215,7 @@ static void put_server_table(struct bytes *out, const struct cluster_status *clu
     for (size_t i = 0; i < columns; i++) cells[n++] = xstrdup(headings[shown[i]]);
     servers_each(server, cluster)
         for (size_t i = 0; i < columns; i++) cells[n++] = cell(server, shown[i]);
-    table_put(out, (const char *const *)cells, columns, cluster->n + 1);
+    table_put_for_output(out, (const char *const *)cells, columns, cluster->n + 1);
 
     while (n > 0) free(cells[--n]);
     free(cells);

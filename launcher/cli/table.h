@@ -8,6 +8,8 @@
 /* Appends rows with the given number of cells. Rows are indented by two blanks, and cells are separated by two. The
  * last column is not padded. Control characters in a cell are escaped. */
 void table_put(struct bytes *out, const char *const *cells, size_t columns, size_t rows);
+/* Does the same for a table with headings that goes to standard output. It is fitted into a terminal (table_fit.h). */
+void table_put_for_output(struct bytes *out, const char *const *cells, size_t columns, size_t rows);
 
 /* A table that is filled cell by cell, and owns its cells. */
 struct text_table {

@@ -366,7 +366,7 @@ static int print_offers(const char *line, bool (*put)(struct bytes *out, const s
     const char *last = begun ? w.list[--w.count] : "";
     take_apart(&t, &w, last);
     bool found = put(&out, &t);
-    talk_print(&out);
+    talk_data(&out);
     if (begun) w.count++;
     words_free(&w);
     return found ? EXIT_DONE : EXIT_REFUSED;
@@ -388,7 +388,7 @@ static int run_completion(const struct command *self, struct globals *g, int arg
         if (strcmp(shells[i].name, argv[optind]) != 0) continue;
         struct bytes b = {0};
         shells[i].put(&b);
-        talk_print(&b);
+        talk_data(&b);
         return EXIT_DONE;
     }
     return command_usage(self, "specify a shell: bash, zsh or fish");

@@ -105,7 +105,7 @@ static int run_env(const struct command *self, struct globals *g, int argc, char
     if (g->json)
         talk_json(o.all);
     else if (end)
-        talk_print(&o.text);
+        talk_data(&o.text);
     bytes_free(&o.text);
     json_decref(o.all);
     cluster_handle_close(&ensemble);

@@ -174,7 +174,7 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
         *cell++ = number_cell(f.n_requests);
     }
 
-    table_put(b, (const char *const *)cells, COLUMNS, s->n + 1);
+    table_put_for_output(b, (const char *const *)cells, COLUMNS, s->n + 1);
     while (cell > cells) free(*--cell);
     free(cells);
 }
@@ -240,7 +240,7 @@ static void print_disconnected(const struct globals *g, const struct sessions *s
 
     struct bytes b = {0};
     size_t rows = (size_t)(cell - cells) / COLUMNS;
-    if (!g->json && rows > 1) table_put(&b, (const char *const *)cells, COLUMNS, rows);
+    if (!g->json && rows > 1) table_put_for_output(&b, (const char *const *)cells, COLUMNS, rows);
     if (!g->json && rows == 1) bytes_printf(&b, "each session has a connection\n");
     talk_print(&b);
     while (cell > cells) free(*--cell);

@@ -179,7 +179,7 @@ static int show(const struct wish *w, const struct globals *g, const struct even
         bytes_printf(&b, "%zu incident%s", in->n, plural(in->n));
         if (rows < in->n) bytes_printf(&b, ", the last %zu of them", rows);
         bytes_printf(&b, "; times in ms\n\n");
-        incidents_table(&b, in->all + in->n - rows, rows);
+        incidents_table(&b, in->all + in->n - rows, rows, width_of_output());
         bytes_printf(&b, "\n");
         put_losses(&b, cluster, log);
         first = in->n - 1;

@@ -19,6 +19,7 @@
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/assertion_usage.h"
 #include "os/clock.h"
+#include "os/screen.h"
 
 static long limit_ms = 30000; /* 0: no limit */
 static struct condition_options options;
@@ -100,10 +101,11 @@ static int wait_for_condition(const struct command *self, struct globals *g, int
 static void print_broken(const struct cluster_status *cluster)
 {
     const json_t *faults = cluster->faults;
+    struct bytes list = {0};
     for (size_t i = 0; i < json_array_size(faults); i++)
-        fprintf(stderr, "%s%s%s",
-                i ? "; " : "pseudo-cluster: active faults: ", json_string_value(json_array_get(faults, i)),
-                i + 1 == json_array_size(faults) ? "\n" : "");
+        bytes_printf(&list, "%s%s", i ? "; " : "", json_string_value(json_array_get(faults, i)));
+    if (list.len > 0) screen_print(stderr, "pseudo-cluster: active faults: %s\n", bytes_text(&list));
+    bytes_free(&list);
 }
 
 static void print_end(const struct globals *g, const json_t *end)

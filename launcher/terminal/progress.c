@@ -12,10 +12,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/text/fit.h"
+#include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
 #include "os/clock.h"
+#include "os/screen.h"
 
 #define ERASE_LINE "\r\033[K"
 
@@ -33,9 +36,10 @@ static struct {
 } line = {.lock = PTHREAD_MUTEX_INITIALIZER, .over_now = PTHREAD_COND_INITIALIZER};
 
 static volatile sig_atomic_t heard;
-static const char *volatile last_words; /* NULL: Ctrl-C only sets `heard` */
-static char *reported;                  /* the text of interrupt_report(), owned */
-static const char *volatile replaced;   /* the text of interrupt_replace(), or NULL */
+/* The messages are complete and owned, because a signal handler cannot format them. */
+static char *volatile last_words;       /* NULL: Ctrl-C only sets `heard` */
+static char *volatile replaced;         /* the message of interrupt_replace(), or NULL */
+static volatile bool raises;            /* the process ends by the signal, as interrupt_report() describes */
 static bool on_terminal;                /* standard error is a terminal, which may show a progress line */
 
 static atomic_bool is_visible;
@@ -46,13 +50,17 @@ void progress_show(const char *format, ...)
 
     va_list args;
     va_start(args, format);
+    char *text = xvasprintf(format, args);
+    va_end(args);
+
+    /* A line that wraps could not be erased. The last column stays free for the cursor. */
     flockfile(stderr);
     fputs(ERASE_LINE, stderr);
-    terminal_vprint(stderr, format, args);
+    terminal_write(stderr, text, fit_beginning(text, screen_width(stderr) - 1));
     fflush(stderr);
     atomic_store(&is_visible, true);
     funlockfile(stderr);
-    va_end(args);
+    free(text);
 }
 
 void progress_hide(void)
@@ -138,12 +146,26 @@ void progress_end(void)
 
 /* --- Ctrl-C --- */
 
-static bool say(const char *words)
+/* Replaces a message of the signal handler. words may be NULL. */
+static void prepare(char *volatile *message, const char *words)
 {
-    static const char clear[] = ERASE_LINE, who[] = "pseudo-cluster: ";
+    struct bytes fitted = {0};
+    if (words) {
+        char *text = xasprintf("pseudo-cluster: %s\n", words);
+        fit_text(&fitted, slice_str(text), screen_width(stderr));
+        free(text);
+    }
+
+    char *previous = *message;
+    *message = words ? bytes_text(&fitted) : NULL;
+    free(previous);
+}
+
+static bool say(const char *message)
+{
+    static const char clear[] = ERASE_LINE;
     bool said = !on_terminal || write(STDERR_FILENO, clear, sizeof clear - 1) > 0;
-    return said && write(STDERR_FILENO, who, sizeof who - 1) > 0 && write(STDERR_FILENO, words, strlen(words)) > 0 &&
-           write(STDERR_FILENO, "\n", 1) > 0;
+    return said && write(STDERR_FILENO, message, strlen(message)) > 0;
 }
 
 static void hear(int signal)
@@ -151,8 +173,8 @@ static void hear(int signal)
     const char *words = last_words;
     heard = 1;
     if (!words) return;
-    bool said = say(replaced && words == reported ? replaced : words);
-    if (words != reported) _exit(said ? EXIT_INTERRUPTED : EXIT_FAILED);
+    bool said = say(replaced && raises ? replaced : words);
+    if (!raises) _exit(said ? EXIT_INTERRUPTED : EXIT_FAILED);
     raise(signal); /* SA_RESETHAND has restored the default action, which follows when this function returns */
 }
 
@@ -174,25 +196,27 @@ static void set(void (*handler)(int))
 void interrupt_report(char *words)
 {
     set(SIG_DFL);
-    free(reported);
-    last_words = reported = words;
+    prepare(&last_words, words);
+    free(words);
+    raises = true;
     set(hear);
 }
 
 void interrupt_replace(const char *words)
 {
-    replaced = words;
+    prepare(&replaced, words);
 }
 
 void interrupt_print(const char *words)
 {
-    last_words = words;
+    raises = false;
+    prepare(&last_words, words);
     set(hear);
 }
 
 void interrupt_note(void)
 {
-    last_words = NULL;
+    prepare(&last_words, NULL);
     set(hear);
 }
 

@@ -50,6 +50,13 @@ void talk_json(const json_t *v)
 
 void talk_print(struct bytes *text)
 {
+    terminal_text(stdout, text->data, text->len);
+    fflush(stdout);
+    bytes_free(text);
+}
+
+void talk_data(struct bytes *text)
+{
     terminal_write(stdout, text->data, text->len);
     fflush(stdout);
     bytes_free(text);

@@ -23,7 +23,9 @@ int talk_end(json_t *end);
  * (client/shell/terminal.h). */
 void talk_json(const json_t *v);
 
-/* Prints a text and empties it. */
+/* Prints a text for people, and empties it. Its lines are fitted into a terminal (os/screen.h). */
 void talk_print(struct bytes *text);
+/* Does the same for users' data and for code, whose lines stay as they are. */
+void talk_data(struct bytes *text);
 
 #endif

@@ -1,14 +1,19 @@
-/* Measures the terminal. */
+/* Adapts text to the width of standard output. */
 #include "launcher/terminal/width.h"
 
-#include <sys/ioctl.h>
-#include <unistd.h>
-
+#include "base/text/fit.h"
 #include "launcher/terminal/wrap.h"
+#include "os/screen.h"
 
 size_t width_of_output(void)
 {
-    if (!isatty(STDOUT_FILENO)) return 0;
-    struct winsize size = {0};
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : WRAP_COLUMNS;
+    return screen_width(stdout);
+}
+
+void put_wrapped_advice(struct bytes *b, const char *text, int at, int indent)
+{
+    if (width_of_output() > 0 && fit_has_command(text))
+        bytes_printf(b, "%s\n", text);
+    else
+        put_wrapped(b, text, at, indent);
 }

@@ -13,6 +13,7 @@
 #include "os/files/deployment.h"
 #include "os/files/mapped.h"
 #include "os/process/process.h"
+#include "os/screen.h"
 #include "runtime/call.h"
 #include "runtime/forkserver.h"
 #include "runtime/log.h"
@@ -47,45 +48,50 @@ enum { N_VERBS = sizeof verbs / sizeof verbs[0] };
 
 static void usage(FILE *to)
 {
-    fprintf(to, "usage: zkserver [--config DIR] start|start-foreground|stop|restart|status|version [zoo.cfg]\n"
-                "       zkserver [--config DIR] rebuild [zoo.cfg] [--salvage]\n"
-                "       zkserver [--config DIR] purge [zoo.cfg] [-n KEEP]\n"
-                "       zkserver [--config DIR] import [zoo.cfg] [--no-logs]\n"
-                "       zkserver --from-env [COMMAND [ARGUMENT...]]\n");
+    screen_print(to, "usage: zkserver [--config DIR] start|start-foreground|stop|restart|status|version [zoo.cfg]\n"
+                     "       zkserver [--config DIR] rebuild [zoo.cfg] [--salvage]\n"
+                     "       zkserver [--config DIR] purge [zoo.cfg] [-n KEEP]\n"
+                     "       zkserver [--config DIR] import [zoo.cfg] [--no-logs]\n"
+                     "       zkserver --from-env [COMMAND [ARGUMENT...]]\n");
 }
 
 static void help(void)
 {
     usage(stdout);
-    printf("\nRun a ZooKeeper server: standalone, or as a member of an ensemble.\n"
-           "The configuration file is zoo.cfg in DIR (default: the current folder).\n\n"
-           "commands\n");
-    for (size_t i = 0; i < N_VERBS; i++) printf("  %-18s%s\n", verbs[i].name, verbs[i].help);
-    printf("  %-18s%s\n", "rebuild",
-           "Move a stopped server's data aside. The next start copies all data from the leader.");
-    printf("  %-18s%s\n", "purge", "Delete old snapshots and log records of a stopped server.");
-    printf("  %-18s%s\n", "import", "Import the data of Apache ZooKeeper from dataDir into a stopped server.");
-    printf("\noptions\n"
-           "  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n",
-           "--from-env",
-           "write zoo.cfg and myid from ZOO_SERVERS, ZOO_MY_ID and the other variables of the\n"
-           "                    container image `zookeeper`, then run COMMAND: a program, or a command of zkserver\n"
-           "                    (default: start-foreground)",
-           "--config DIR", "folder of the configuration file (default: the current folder)", "-n KEEP",
-           "purge: number of snapshots to keep (default: 3)", "--no-logs",
-           "import: import only the newest snapshot, without the transaction logs");
-    printf("  %-18s%s\n", "--salvage", "rebuild: keep the transactions before the damage; use it if no server is intact");
-    printf("\nenvironment variables, also read from zookeeper-env.sh and java.env next to the configuration file\n"
-           "  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n",
-           DEPLOYMENT_FOLDER, "the same as --config", DEPLOYMENT_CONF,
-           "name of the configuration file (default: zoo.cfg)", PIDFILE_VARIABLE,
-           "pid file (default: zookeeper_server.pid in dataDir)", CONF_LISTEN,
-           "listen address, such as 0.0.0.0, for ports without a configured address (default: localhost)",
-           LOG_FOLDER_VARIABLE, "folder of zkserver.log, the log of a background server (default: dataDir)",
-           CONF_SERVER_FLAGS,
-           "options -Dzookeeper.KEY=VALUE, which act like lines of zoo.cfg; also read from " CONF_FLAGS);
-    printf("\nexit codes\n");
-#define EXIT_CODE_LINE(name, number, text) printf("  %-4d%s\n", number, text);
+    screen_print(stdout, "\nRun a ZooKeeper server: standalone, or as a member of an ensemble.\n"
+                         "The configuration file is zoo.cfg in DIR (default: the current folder).\n\n"
+                         "commands\n");
+    for (size_t i = 0; i < N_VERBS; i++) screen_print(stdout, "  %-18s%s\n", verbs[i].name, verbs[i].help);
+    screen_print(stdout, "  %-18s%s\n", "rebuild",
+                 "Move a stopped server's data aside. The next start copies all data from the leader.");
+    screen_print(stdout, "  %-18s%s\n", "purge", "Delete old snapshots and log records of a stopped server.");
+    screen_print(stdout, "  %-18s%s\n", "import",
+                 "Import the data of Apache ZooKeeper from dataDir into a stopped server.");
+    screen_print(
+        stdout,
+        "\noptions\n"
+        "  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n",
+        "--from-env",
+        "write zoo.cfg and myid from ZOO_SERVERS, ZOO_MY_ID and the other variables of the\n"
+        "                    container image `zookeeper`, then run COMMAND: a program, or a command of zkserver\n"
+        "                    (default: start-foreground)",
+        "--config DIR", "folder of the configuration file (default: the current folder)", "-n KEEP",
+        "purge: number of snapshots to keep (default: 3)", "--no-logs",
+        "import: import only the newest snapshot, without the transaction logs");
+    screen_print(stdout, "  %-18s%s\n", "--salvage",
+                 "rebuild: keep the transactions before the damage; use it if no server is intact");
+    screen_print(
+        stdout,
+        "\nenvironment variables, also read from zookeeper-env.sh and java.env next to the configuration file\n"
+        "  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n  %-18s%s\n",
+        DEPLOYMENT_FOLDER, "the same as --config", DEPLOYMENT_CONF, "name of the configuration file (default: zoo.cfg)",
+        PIDFILE_VARIABLE, "pid file (default: zookeeper_server.pid in dataDir)", CONF_LISTEN,
+        "listen address, such as 0.0.0.0, for ports without a configured address (default: localhost)",
+        LOG_FOLDER_VARIABLE, "folder of zkserver.log, the log of a background server (default: dataDir)",
+        CONF_SERVER_FLAGS,
+        "options -Dzookeeper.KEY=VALUE, which act like lines of zoo.cfg; also read from " CONF_FLAGS);
+    screen_print(stdout, "\nexit codes\n");
+#define EXIT_CODE_LINE(name, number, text) screen_print(stdout, "  %-4d%s\n", number, text);
     EXIT_CODES(EXIT_CODE_LINE)
 }
 
@@ -141,7 +147,7 @@ static int run_purge(int argc, char **argv)
         free(whole);
         return code;
     }
-    fprintf(stderr, "usage: zkserver purge [zoo.cfg] [-n KEEP]; KEEP must be at least 1\n");
+    screen_print(stderr, "usage: zkserver purge [zoo.cfg] [-n KEEP]; KEEP must be at least 1\n");
     return EXIT_CONF;
 }
 
@@ -160,7 +166,7 @@ static int run_with_flag(const char *verb, const char *flag, int (*run)(const ch
         }
     }
     if (!good) {
-        fprintf(stderr, "usage: zkserver %s [zoo.cfg] [%s]\n", verb, flag);
+        screen_print(stderr, "usage: zkserver %s [zoo.cfg] [%s]\n", verb, flag);
         return EXIT_CONF;
     }
     char *whole = conf_path(path);
@@ -175,7 +181,7 @@ static int run_verb(const struct server_command *v, const char *name)
     script_set_log();
     if (v->run == verb_start || v->run == verb_restart) script_check_env_file();
     if (script_called() && v->run == verb_start_foreground) {
-        fprintf(stderr, "Using config: %s\n", path);
+        screen_print(stderr, "Using config: %s\n", path);
         log_to_stdout();
     }
     int code = v->run(path);
@@ -214,10 +220,10 @@ static int run_command(const char *name, int argc, char **argv)
     for (size_t i = 0; i < N_VERBS && argc <= 3; i++)
         if (strcmp(verbs[i].name, name) == 0) return run_verb(&verbs[i], argc > 2 ? argv[2] : NULL);
     if (script_called()) return script_usage(argv[0]);
-    if (*name && !is_command(name)) fprintf(stderr, "unknown command '%s'\n", name);
+    if (*name && !is_command(name)) screen_print(stderr, "unknown command '%s'\n", name);
     usage(stderr);
     char *more = call_text("--help", NULL);
-    fprintf(stderr, "For help, run: %s\n", more);
+    screen_print(stderr, "For help, run: %s\n", more);
     free(more);
     return EXIT_CONF;
 }

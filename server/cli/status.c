@@ -12,6 +12,7 @@
 #include "control/exit_code.h"
 #include "net/socket.h"
 #include "os/names/names.h"
+#include "os/screen.h"
 #include "secure/tls.h"
 #include "wire/properties.h"
 
@@ -107,8 +108,8 @@ int status_show(const struct conf *c)
     int port = secure ? c->secure_port : c->client_port;
     char answer[ANSWER_MOST] = "", *why = NULL;
     if (port == 0) {
-        fprintf(stderr, "%s=0 in %s selects a free port; see the server's log for the port number\n",
-                secure ? "secureClientPort" : "clientPort", c->path);
+        screen_print(stderr, "%s=0 in %s selects a free port; see the server's log for the port number\n",
+                     secure ? "secureClientPort" : "clientPort", c->path);
         return EXIT_UNEXPECTED;
     }
     printf("Client port found: %d. Client address: %s. Client SSL: %s.\n", port, *host ? host : "localhost",
@@ -124,11 +125,11 @@ int status_show(const struct conf *c)
         printf("Error contacting service. It is probably not running.\n");
     fflush(stdout);
     if (asked && !mode) /* for example, the server has no quorum, or the whitelist lacks srvr */
-        fprintf(stderr, "The server runs, and answers: %.*s\n", (int)strcspn(answer, "\n"), answer);
+        screen_print(stderr, "The server runs, and answers: %.*s\n", (int)strcspn(answer, "\n"), answer);
     if (!mode && (why || (t && *tls_problem(t))))
-        fprintf(stderr,
-                "TLS connection failed: %s; if the admin pages are enabled, use http://HOST:PORT/commands/srvr\n",
-                why ? why : tls_problem(t));
+        screen_print(stderr,
+                     "TLS connection failed: %s; if the admin pages are enabled, use http://HOST:PORT/commands/srvr\n",
+                     why ? why : tls_problem(t));
     free(why);
     tls_conn_free(t);
     tls_context_free(context);

@@ -12,6 +12,7 @@
 #include "base/xalloc.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
+#include "os/screen.h"
 #include "runtime/call.h"
 #include "runtime/pidfile.h"
 #include "store/dir.h"
@@ -87,8 +88,8 @@ void supervised_print_hint(const struct conf *c)
     struct owner owner = find_owner(c);
     if (owner.supervisor && getsid(0) != owner.supervisor) {
         fflush(stdout);
-        fprintf(stderr, "pseudo-cluster runs this ensemble and reserves its ports; to start the server: %s\n",
-                owner.restart);
+        screen_print(stderr, "pseudo-cluster runs this ensemble and reserves its ports; to start the server: %s\n",
+                     owner.restart);
     }
     free(owner.restart);
 }
@@ -101,8 +102,8 @@ bool supervised_refuse_restart(const struct conf *c)
 
     bool is_supervised = server > 0 && getsid(server) == owner.supervisor;
     if (is_supervised)
-        fprintf(stderr, "nothing was stopped, because pseudo-cluster runs this server; to restart it: %s\n",
-                owner.restart);
+        screen_print(stderr, "nothing was stopped, because pseudo-cluster runs this server; to restart it: %s\n",
+                     owner.restart);
 
     free(pid_path);
     free(owner.restart);

@@ -21,6 +21,7 @@
 #include "os/files/text.h"
 #include "os/process/child.h"
 #include "os/process/platform.h"
+#include "os/screen.h"
 #include "runtime/call.h"
 #include "runtime/pidfile.h"
 #include "runtime/server.h"
@@ -57,8 +58,8 @@ static int open_log(const struct conf *c)
     if (dir) folder_create(dir);
     int log = path ? open(path, HOW, 0644) : -1;
     if (path && log < 0)
-        fprintf(stderr, "cannot write the log %s: %s; logging to %s/zkserver.log instead\n", path, strerror(errno),
-                c->data_dir);
+        screen_print(stderr, "cannot write the log %s: %s; logging to %s/zkserver.log instead\n", path, strerror(errno),
+                     c->data_dir);
     free(path);
     if (log >= 0) return log;
     mkdir(c->data_dir, 0777); /* if this fails, store_open() reports the error */
@@ -126,12 +127,12 @@ static int start(struct conf *c)
         printf("already running as process %ld.\n", (long)holder);
     } else if (conf_take_myid(c, &why) != 0) {
         printf("FAILED TO START\n");
-        fprintf(stderr, "%s\n", why);
+        screen_print(stderr, "%s\n", why);
         code = EXIT_CONF;
     } else if (pipe(ready) != 0 || (child = fork()) < 0) {
         printf("FAILED TO START\n");
-        fprintf(stderr, "zkserver: cannot create a process: %s; increase the limits of processes and open files\n",
-                strerror(errno));
+        screen_print(stderr, "zkserver: cannot create a process: %s; increase the limits of processes and open files\n",
+                     strerror(errno));
     } else if (child == 0) {
         exit(daemon_run(c, ready[1]));
     } else {
@@ -155,7 +156,8 @@ static void pause_ms(long ms)
 static int not_allowed(pid_t pid)
 {
     printf("FAILED TO STOP\n");
-    fprintf(stderr, "cannot stop process %ld: %s; stop it as the user who started it\n", (long)pid, strerror(errno));
+    screen_print(stderr, "cannot stop process %ld: %s; stop it as the user who started it\n", (long)pid,
+                 strerror(errno));
     return EXIT_UNEXPECTED;
 }
 
@@ -163,12 +165,12 @@ static int not_allowed(pid_t pid)
 static int nothing_to_stop(const char *path, int why)
 {
     if (why == ENOENT || why == ENOTDIR) {
-        printf("no zookeeper to stop (could not find file %s)\n", path);
+        screen_print(stdout, "no zookeeper to stop (could not find file %s)\n", path);
     } else if (why == ESRCH) {
-        printf("no zookeeper to stop (the process that wrote %s has exited)\n", path);
+        screen_print(stdout, "no zookeeper to stop (the process that wrote %s has exited)\n", path);
     } else {
         printf("FAILED TO STOP\n");
-        fprintf(stderr, "cannot read %s: %s; stop the server as the user who started it\n", path, strerror(why));
+        screen_print(stderr, "cannot read %s: %s; stop the server as the user who started it\n", path, strerror(why));
         return EXIT_UNEXPECTED;
     }
     return EXIT_FINISHED;
@@ -190,8 +192,8 @@ static int stop(const struct conf *c)
     for (; pidfile_holder(path) == pid && waited < LIMIT_MS; waited += STEP_MS) pause_ms(STEP_MS);
     if (waited >= LIMIT_MS) {
         printf("FAILED TO STOP\n");
-        fprintf(stderr, "process %ld is still running after %d s; see its log, or kill it: kill -9 %ld\n", (long)pid,
-                LIMIT_MS / 1000, (long)pid);
+        screen_print(stderr, "process %ld is still running after %d s; see its log, or kill it: kill -9 %ld\n",
+                     (long)pid, LIMIT_MS / 1000, (long)pid);
         code = EXIT_UNEXPECTED;
     } else {
         /* The server has closed its files. The process may remain as a zombie if its parent does not wait for it. */
@@ -221,7 +223,7 @@ static void pass_over_record(void *arg, int64_t zxid, int64_t committed, struct 
 static void print_store_report(void *arg, const char *line)
 {
     (void)arg;
-    fprintf(stderr, "warning: %s\n", line);
+    screen_print(stderr, "warning: %s\n", line);
 }
 
 static int purge(const struct conf *c, int keep)
@@ -238,14 +240,15 @@ static int purge(const struct conf *c, int keep)
     pid_t holder = pidfile_holder(pid_path);
     free(pid_path);
     if (holder != 0) {
-        fprintf(stderr,
-                "the server is running as process %ld: stop it first, or set autopurge.purgeInterval in zoo.cfg so "
-                "that the server purges its data while it runs\n",
-                (long)holder);
+        screen_print(
+            stderr,
+            "the server is running as process %ld: stop it first, or set autopurge.purgeInterval in zoo.cfg so "
+            "that the server purges its data while it runs\n",
+            (long)holder);
         return EXIT_UNEXPECTED;
     }
     if (access(c->data_dir, F_OK) != 0) {
-        fprintf(stderr, "dataDir %s: %s; nothing to purge\n", c->data_dir, strerror(errno));
+        screen_print(stderr, "dataDir %s: %s; nothing to purge\n", c->data_dir, strerror(errno));
         return EXIT_DATA_DIR;
     }
     suggest_fix(c);
@@ -261,13 +264,13 @@ static int purge(const struct conf *c, int keep)
         printf("deleted %zu snapshots, kept %d\n", before, keep);
     if (good && done.unused > 0) {
         char *again = call_text("purge", c);
-        fprintf(stderr,
-                "cannot release %" PRId64 " KB of unused space in log.db, because a temporary copy of log.db "
-                "could not be written to %s: %s. Fix this error, then run: %s -n %d\n",
-                done.unused / 1024, c->data_log_dir, why, again, keep);
+        screen_print(stderr,
+                     "cannot release %" PRId64 " KB of unused space in log.db, because a temporary copy of log.db "
+                     "could not be written to %s: %s. Fix this error, then run: %s -n %d\n",
+                     done.unused / 1024, c->data_log_dir, why, again, keep);
         free(again);
     } else if (!good) {
-        fprintf(stderr, "%s\n", why);
+        screen_print(stderr, "%s\n", why);
     }
     free(why);
     return good && done.unused == 0 ? EXIT_FINISHED : EXIT_DATA_DIR;
@@ -281,7 +284,7 @@ static int rebuild(const struct conf *c)
     const struct store_config config = {.data_dir = c->data_dir, .data_log_dir = c->data_log_dir};
     size_t moved = 0;
     if (c->core.standalone) {
-        fprintf(
+        screen_print(
             stderr,
             "this server runs standalone, so it cannot copy the data from other servers; restore %s from a backup\n",
             c->data_dir);
@@ -289,13 +292,14 @@ static int rebuild(const struct conf *c)
     }
     int rc = store_quarantine(&config, &folder, &moved, &why);
     if (rc != 0)
-        fprintf(stderr, "%s\n", why);
+        screen_print(stderr, "%s\n", why);
     else if (moved == 0)
-        printf("%s contains no data: nothing to move\n", c->data_dir);
+        screen_print(stdout, "%s contains no data: nothing to move\n", c->data_dir);
     if (rc == 0 && moved > 0) {
         char *command = call_text("start", c);
-        printf("moved the data to %s; start the server while a majority of the other servers is serving: %s\n", folder,
-               command);
+        screen_print(stdout,
+                     "moved the data to %s; start the server while a majority of the other servers is serving: %s\n",
+                     folder, command);
         free(command);
     }
     free(folder);
@@ -310,11 +314,13 @@ static int salvage(const struct conf *c)
     bool is_apache = !store_has_own(c->data_dir, c->data_log_dir) && store_has_apache(c->data_dir, c->data_log_dir);
     int rc = (is_apache ? apache_salvage : store_salvage)(c->data_dir, c->data_log_dir, &zxid, &folder, &why);
     if (rc == 0)
-        printf("kept the data up to zxid 0x%" PRIx64 ", without any later write; the original files are in %s\n"
-               "start the server%s: %s\n",
-               (uint64_t)zxid, folder, c->core.standalone ? "" : " after each server that has newer data", command);
+        screen_print(stdout,
+                     "kept the data up to zxid 0x%" PRIx64 ", without any later write; the original files are in %s\n"
+                     "start the server%s: %s\n",
+                     (uint64_t)zxid, folder, c->core.standalone ? "" : " after each server that has newer data",
+                     command);
     else
-        fprintf(stderr, "%s\n", why);
+        screen_print(stderr, "%s\n", why);
     free(command);
     free(folder);
     free(why);
@@ -333,7 +339,7 @@ int verb_start_foreground(const char *path)
         code = server_run(&c, -1);
         if (code == EXIT_CLIENT_PORT || code == EXIT_PEER_PORT) supervised_print_hint(&c);
     } else {
-        fprintf(stderr, "%s\n", why);
+        screen_print(stderr, "%s\n", why);
     }
     free(why);
     conf_free(&c);
@@ -343,9 +349,9 @@ int verb_start_foreground(const char *path)
 static bool read_conf(struct conf *c, const char *path)
 {
     char *why = NULL;
-    fprintf(stderr, "Using config: %s\n", path);
+    screen_print(stderr, "Using config: %s\n", path);
     if (conf_read(c, path, &why) == 0) return true;
-    fprintf(stderr, "%s\n", why);
+    screen_print(stderr, "%s\n", why);
     free(why);
     return false;
 }

@@ -20,6 +20,7 @@
 #include "os/files/text.h"
 #include "os/process/child.h"
 #include "os/process/home.h"
+#include "os/screen.h"
 
 #define COPY "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
 
@@ -214,7 +215,7 @@ static bool fetch(const char *version, const char *draft, char **why)
     bool written = f && fputs(project, f) >= 0;
     if (f && fclose(f) != 0) written = false;
     if (!written) *why = xasprintf("cannot write %s: %s", pom, strerror(errno));
-    if (written) fprintf(stderr, "downloading Apache ZooKeeper %s with Maven (only once)\n", version);
+    if (written) screen_print(stderr, "downloading Apache ZooKeeper %s with Maven (only once)\n", version);
     int status = written ? run_maven(version, folder, why) : -1;
     bool ran = status != -1;
     if (ran && WIFEXITED(status) && WEXITSTATUS(status) == 127) {
@@ -247,9 +248,10 @@ char *release_home(const char *version, char **why)
             bool fetched = fetch(version, draft, why) && put_in_place(draft, home, version, why);
             remove_tree(draft);
             if (there && !fetched)
-                fprintf(stderr,
-                        "some optional jars of %s could not be downloaded, so features such as TLS may not work: %s\n",
-                        home, *why);
+                screen_print(
+                    stderr,
+                    "some optional jars of %s could not be downloaded, so features such as TLS may not work: %s\n",
+                    home, *why);
             there |= fetched;
         }
     }

@@ -101,25 +101,39 @@ static void put_cell(struct bytes *b, int width, int64_t us)
     bytes_printf(b, "%*s", width, text);
 }
 
-void incidents_table(struct bytes *b, const struct incident *all, size_t n)
+void incidents_table(struct bytes *b, const struct incident *all, size_t n, size_t width)
 {
-    bytes_printf(b, "    #  AT        WHAT                     OUTAGE DETECT  VOTE ELECT   DISC  SYNC WRITE\n");
+    static const struct table_layout {
+        const char *headings;
+        int number, gap, outage, phases[INCIDENT_MARKS];
+    } wide = {"    #  AT        WHAT                     OUTAGE DETECT  VOTE ELECT   DISC  SYNC WRITE",
+              5,
+              2,
+              8,
+              {7, 6, 6, 7, 6, 6}},
+      narrow = {"  # AT       WHAT                    OUTAGE DETECT  VOTE ELECT  DISC  SYNC WRITE",
+                3,
+                1,
+                6,
+                {7, 6, 6, 6, 6, 6}};
+    const struct table_layout *t = width > 0 && width < strlen(wide.headings) ? &narrow : &wide;
+
+    bytes_printf(b, "%s\n", t->headings);
     for (size_t k = 0; k < n; k++) {
         const struct incident *i = &all[k];
         struct bytes clock = {0};
         put_clock(&clock, events_wall_us(i->run, i->at_us));
-        bytes_printf(b, "%5d  %.8s  ", i->number, (char *)clock.data);
+        bytes_printf(b, "%*d%*s%.8s%*s", t->number, i->number, t->gap, "", (char *)clock.data, t->gap, "");
         bytes_free(&clock);
         put_brief(b, i->what);
         if (i->stopped && !i->over)
-            bytes_printf(b, "%8s", "no end");
+            bytes_printf(b, "%*s", t->outage, "no end");
         else if (!i->stopped)
-            bytes_printf(b, "%8s", "none");
+            bytes_printf(b, "%*s", t->outage, "none");
         else
-            put_cell(b, 8, incident_outage_us(i));
-        static const int widths[INCIDENT_MARKS] = {7, 6, 6, 7, 6, 6};
+            put_cell(b, t->outage, incident_outage_us(i));
         for (enum incident_mark m = 0; m < INCIDENT_MARKS && i->stopped; m++)
-            put_cell(b, widths[m], incident_phase(i, m));
+            put_cell(b, t->phases[m], incident_phase(i, m));
         bytes_printf(b, "\n");
     }
 }

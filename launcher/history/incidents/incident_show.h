@@ -8,8 +8,8 @@
 #include "launcher/history/events/events.h"
 #include "launcher/history/incidents/incidents.h"
 
-/* Appends a table with a row for each incident. */
-void incidents_table(struct bytes *b, const struct incident *all, size_t n);
+/* Appends a table with a row for each incident. width: of the terminal, or 0. */
+void incidents_table(struct bytes *b, const struct incident *all, size_t n, size_t width);
 
 /* Appends an incident: its events, the length of each phase, and the effect on clients. call: the command line prefix
  * for suggested commands.

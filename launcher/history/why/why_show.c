@@ -8,6 +8,7 @@
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
 
 /* The logs of a day can have thousands of causes. */
@@ -95,7 +96,7 @@ static void put_labelled(struct bytes *b, const char *label, const json_t *texts
 {
     for (size_t i = 0; i < json_array_size(texts) && i < LOGGED_CAUSES_SHOWN; i++) {
         bytes_printf(b, "%s", label);
-        put_wrapped(b, json_string_value(json_array_get(texts, i)), (int)strlen(label), 2);
+        put_wrapped_advice(b, json_string_value(json_array_get(texts, i)), (int)strlen(label), 2);
     }
 }
 

@@ -17,6 +17,7 @@
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
+#include "os/screen.h"
 
 #define REPORT_VARIABLE "PSEUDO_CLUSTER_REPORT"
 
@@ -37,7 +38,7 @@ void scenario_report(const char *name, bool passed, const char *is)
     char *dumped = json_dumps(line, JSON_COMPACT), *text = xasprintf("%s\n", dumped);
     /* A single write(), because several assertions can run at the same time. */
     if (write(fd, text, strlen(text)) < 0)
-        fprintf(stderr, "pseudo-cluster: cannot write %s: %s\n", path, strerror(errno));
+        screen_print(stderr, "pseudo-cluster: cannot write %s: %s\n", path, strerror(errno));
     free(dumped);
     free(text);
     json_decref(line);

@@ -9,6 +9,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "os/clock.h"
+#include "os/screen.h"
 
 enum {
     WAIT_MOST_MS = 1000,
@@ -54,7 +55,7 @@ static void open_session(struct client_slot *s)
     o->workload->begin_session(o->arg, s->i);
     s->zk = zk_open(&config, &why); /* the connect string comes from the supervisor, so it is valid */
     if (!s->zk) {
-        fprintf(stderr, "pseudo-cluster: %s: %s\n", o->connect, why);
+        screen_print(stderr, "pseudo-cluster: %s: %s\n", o->connect, why);
         abort();
     }
 }

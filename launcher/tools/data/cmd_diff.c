@@ -214,7 +214,7 @@ static int show(const struct globals *g, const struct side *sides, const struct 
                          (uint64_t)sides[1].state.zxid);
         else
             bytes_printf(&out, "%s differs from %s\n", sides[1].name, sides[0].name);
-        talk_print(&out);
+        talk_data(&out);
     }
     json_decref(all);
     return equal ? EXIT_EQUAL : EXIT_DIFFERS;

@@ -115,7 +115,7 @@ static void print_record(void *arg, int64_t zxid, struct slice record)
         return;
     }
     txn_put(&p->out, record);
-    if (p->out.len > 1 << 16) talk_print(&p->out);
+    if (p->out.len > 1 << 16) talk_data(&p->out);
 }
 
 /* Returns the zxid before the first transaction of a log, or 0 if the log begins with the history. */
@@ -185,7 +185,7 @@ static int follow(struct disk_reader *r, struct log_printing *p, const struct so
         /* If the server has started meanwhile, the next read continues with its lock. */
         const enum disk_status status = disk_records(r, p->shown, INT64_MAX, print_record, p, why);
         if (status == DISK_OK) print_snapshots(p, LOG_NO_SNAPSHOT);
-        talk_print(&p->out);
+        talk_data(&p->out);
         if (status != DISK_OK && status != DISK_CHANGED) return -1;
         disk_rest(r);
         wait_for_more(watch, &looks);
@@ -235,7 +235,7 @@ static int print_log(const struct globals *g, const struct log_options *opts, co
     bool ok = opts->following ? follow(r, &p, from, &why) == 0
                               : disk_records(r, range.above, INT64_MAX, print_record, &p, &why) == DISK_OK;
     if (ok) print_snapshots(&p, LOG_NO_SNAPSHOT);
-    talk_print(&p.out);
+    talk_data(&p.out);
     log_snapshots_free(&p.snapshots);
     return ok ? EXIT_DONE : fail_to_read(from, why);
 }

@@ -60,7 +60,7 @@ static void put_row(void *arg, const struct znode *n, int depth)
         stored_acl_put(b, znode_acl(l->state->tree, n));
     }
     bytes_u8(b, '\n');
-    if (b->len > 1 << 16) talk_print(b);
+    if (b->len > 1 << 16) talk_data(b);
 }
 
 /* The field that --json adds to the result of znode_json(). */
@@ -138,7 +138,7 @@ static int show(const struct globals *g, const struct state *s, const struct sou
     bytes_printf(&l.out, "\n");
     znode_walk(top, put_row, &l);
     progress_end();
-    talk_print(&l.out);
+    talk_data(&l.out);
     return EXIT_DONE;
 }
 

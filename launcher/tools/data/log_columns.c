@@ -58,7 +58,7 @@ static void put_row(struct log_table *t, const struct merged_txn *txn)
         t->has_cell[cell] = true;
     }
     txn_put_operation(&t->out, txn->record, (int)(t->out.len - begin));
-    if (t->out.len > FLUSH_BYTES) talk_print(&t->out);
+    if (t->out.len > FLUSH_BYTES) talk_data(&t->out);
 }
 
 /* Appends a row for each zxid below `before` at which a server has a snapshot. */
@@ -115,7 +115,7 @@ static void print_table(struct log_merge *m, const struct log_range *range, bool
     }
     if (has_match || !is_selective) put_snapshots(&table, LOG_NO_SNAPSHOT);
     put_legend(&table);
-    talk_print(&table.out);
+    talk_data(&table.out);
     for (size_t i = 0; i < m->n; i++) log_snapshots_free(&table.snapshots[i]);
 }
 

@@ -40,7 +40,7 @@ static struct slice first_paragraph(struct slice text)
 
 static void print(struct pager *p, struct slice text)
 {
-    terminal_write(stdout, text.p, (size_t)text.len);
+    terminal_text(stdout, text.p, (size_t)text.len);
     fflush(stdout);
     p->used += count_lines(text);
 }

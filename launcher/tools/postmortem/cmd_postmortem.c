@@ -186,6 +186,7 @@ static int print_answer(const struct globals *g, const struct story *s, const st
         answer_text(&b, s, log, &q);
         if (given.sessions) answer_sessions(&b, s, log);
     }
+    if (given.scenario) talk_data(&b);
     if (b.len > 0) talk_print(&b);
     bytes_free(&again);
     return exit;

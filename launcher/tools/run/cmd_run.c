@@ -31,6 +31,7 @@
 #include "launcher/tools/run/run_twin.h"
 #include "os/clock.h"
 #include "os/process/child.h"
+#include "os/screen.h"
 
 /* The parsed command line. */
 struct run_request {
@@ -366,8 +367,8 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
         struct bytes took = {0};
         put_duration(&took, clock_us() - g->started_us);
         if (engine) bytes_printf(&took, " with the engine %s", engine);
-        fprintf(stderr, "pseudo-cluster: %ld server%s up in %s: %s\n", given.n, plural(given.n), bytes_text(&took),
-                getenv("ZOOKEEPER_CONNECT"));
+        screen_print(stderr, "pseudo-cluster: %ld server%s up in %s: %s\n", given.n, plural(given.n), bytes_text(&took),
+                     getenv("ZOOKEEPER_CONNECT"));
         bytes_free(&took);
     }
     if (given.report.html || (given.scenario && given.command))

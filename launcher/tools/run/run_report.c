@@ -181,7 +181,7 @@ static void print_tap(const struct run_outcome *o)
     struct bytes text = {0};
     scenario_tap(&text, tests, o->n);
     if (o->test->engine) bytes_printf(&text, "# engine: %s\n", o->test->engine);
-    talk_print(&text);
+    talk_data(&text);
     bytes_free(&text);
     free(tests);
 }
@@ -200,7 +200,7 @@ static void print_messages(const struct reporting *r, const char *verdict)
                           test->script_exit);
         wrap_lines(&text, verdict);
     }
-    if (text.len > 0) terminal_write(stderr, text.data, text.len);
+    if (text.len > 0) terminal_text(stderr, text.data, text.len);
     if (!r->options->quiet && run_outcome_exit(r->outcome) != EXIT_DONE) print_weak_guarantees(&r->log);
     bytes_free(&text);
 }

@@ -15,7 +15,7 @@ static void print_rows(const struct twin *t, const struct twin_source *source, e
     bytes_printf(&b, "pseudo-cluster: ");
     twin_put_summary(&b, t, source);
     twin_put_rows(&b, t, which);
-    terminal_write(stderr, b.data, b.len);
+    terminal_text(stderr, b.data, b.len);
     bytes_free(&b);
 }
 

@@ -28,6 +28,7 @@
 #include "launcher/tools/torture/torture_report.h"
 #include "launcher/tools/torture/torture_round.h"
 #include "launcher/tools/torture/verdict/history_read.h"
+#include "os/screen.h"
 
 struct torture_options {
     long seconds_ms, round_ms, n, clients, rate, seed;
@@ -209,8 +210,8 @@ static int read_member_list(struct torture *t)
     for (size_t i = 0; i < t->n && t->limits.recover_us == 0; i++)
         t->limits = probe_limits(t->hosts[i], cluster_tls(&t->ensemble.cluster), voters);
     if (t->limits.recover_us == 0)
-        fprintf(stderr, "pseudo-cluster: no server answers `conf`, so timeouts and outages are not checked; add "
-                        "`conf` to 4lw.commands.whitelist\n");
+        screen_print(stderr, "pseudo-cluster: no server answers `conf`, so timeouts and outages are not checked; add "
+                             "`conf` to 4lw.commands.whitelist\n");
 
     /* The history lacks the faults from before the run, so any further one may cost the quorum. */
     if (!is_healthy) t->limits.tolerated = 0;
@@ -266,8 +267,8 @@ static void print_round(const struct torture *t, size_t of)
         json_decref(line);
         return;
     }
-    fprintf(stderr, "pseudo-cluster: round %zu of %zu, seed %" PRIu64 ": %zu operations, %zu faults: %s\n",
-            t->tally.rounds, of, t->last_seed, r->history.n_ops, r->history.n_faults, verdict);
+    screen_print(stderr, "pseudo-cluster: round %zu of %zu, seed %" PRIu64 ": %zu operations, %zu faults: %s\n",
+                 t->tally.rounds, of, t->last_seed, r->history.n_ops, r->history.n_faults, verdict);
 }
 
 /* Checks each round separately and then frees its history, so that memory and the time for the check do not depend on
@@ -293,8 +294,8 @@ static void run_rounds(struct torture *t)
                              .before = t->g->json ? NULL : &t->tally,
                              .interrupts = &interrupts};
     if (!t->g->json)
-        fprintf(stderr, "pseudo-cluster: %zu servers under load for %ld s, seed %" PRIu64 ": %s\n", t->n, o->seconds,
-                (uint64_t)o->seed, t->connect);
+        screen_print(stderr, "pseudo-cluster: %zu servers under load for %ld s, seed %" PRIu64 ": %s\n", t->n,
+                     o->seconds, (uint64_t)o->seed, t->connect);
     for (size_t i = 0; i < rounds; i++) {
         long left = o->seconds - (long)i * o->round;
         c.seed = t->last_seed = (uint64_t)o->seed + i;

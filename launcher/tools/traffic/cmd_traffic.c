@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/fit.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/zk.h"
@@ -22,6 +23,7 @@
 #include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/traffic/traffic.h"
 #include "os/clock.h"
+#include "os/screen.h"
 
 enum { SESSIONS_MOST = 500, RATE_MOST = 1000000, ROW_SAMPLES = 10 };
 
@@ -158,12 +160,16 @@ static void show_row(struct traffic_report *r, const struct sample *s)
     r->counts[r->n_counts++] = sample_operations(s);
     if (sample_operations(s) > r->most) r->most = sample_operations(s);
     bool full = r->n_counts == ROW_SAMPLES;
-    /* A line that is updated must not wrap in a narrow terminal. */
-    bytes_printf(&b, "\r\033[K%s", full ? "" : "\033[?7l");
     put_bars(&b, r);
     put_sample(&b, &r->row);
-    bytes_printf(&b, "%s", full ? "\n" : "\033[?7h");
-    fwrite(b.data, 1, b.len, stdout); /* there is no text of users in it */
+
+    /* A line that is updated must not wrap in a narrow terminal. */
+    const char *row = bytes_text(&b);
+    printf("\r\033[K");
+    if (full)
+        screen_print(stdout, "%s\n", row);
+    else
+        printf("%.*s", (int)fit_beginning(row, screen_width(stdout) - 1), row);
     fflush(stdout);
     bytes_free(&b);
     if (!full) return;

@@ -18,16 +18,13 @@ import importlib.util
 import os
 import pathlib
 import re
-import shlex
-import sys
 
 import harness
 import transcript_player
 from doc_pages import read_page, write_page
-from ensemble import ports, program
+from page_player import PagePlayer
 from transcript_player import TOP
 
-PORTS = ("2181", "2182", "2183", "2184", "2666", "2667", "2668", "3666", "3667", "3668", "2888", "3888")
 PROGRAMS = (".py", ".sh", ".java", ".js", ".go", ".c")
 # The slow pages run `explore` or many commands.
 SLOW_PAGES = ("docs/tools/explore", "docs/tools/torture", "docs/testing-your-service", "docs/guide", "docs/reference/recipes")
@@ -41,7 +38,6 @@ WINNER = re.compile(r"(zoo\d+) +(?:elected by|leads epoch) ")  # the masks of a 
 # On a busy machine, a client pauses more often. Each pause gets faults, which `explore` either tries or lists as left out.
 RUNS = re.compile(r"\d+ faults in \d+(?= runs, about)|(?<=Left out by --faults \()\d+\): killed; session expired; [^;]+(?=; and more)")
 PURGED = re.compile(r"\d+(?= log records)")  # the supervisor repeats its test write on a busy machine
-BOOTSTRAP = '#!/bin/sh\nexec ./pseudo-cluster "$@"\n'  # stands for `./bootstrap up 3`
 
 
 def line_mask(line):
@@ -84,42 +80,7 @@ def with_numbers_of(old, new):
     return KEPT.sub(lambda m: numbers.pop(0), new) if len(numbers) == len(KEPT.findall(new)) else new
 
 
-def consecutive_ports(count):
-    """Reserves ports without a gap, because `up --port` also uses the ports after the given one."""
-    taken = [ports.take()]
-    while len(taken) < count:
-        port = ports.take()
-        taken = taken + [port] if port == taken[-1] + 1 else [port]
-    return taken
-
-
-class Docs(transcript_player.Player):
-    def prepare(self):
-        """Creates links to the programs as in a checkout after the build. `bootstrap` has nothing to install or build."""
-        self.shell_env["PSEUDO_CLUSTER_DIR"] = self.place
-        self.shell_env.pop("JOBS", None)  # it is meant for tests/run, but the workers of the pages also read it
-        for name in ("pseudo-cluster", "zkserver", "zkcli"):
-            os.symlink(program(name), os.path.join(self.place, name))
-        os.symlink(os.path.join(TOP, "docs"), os.path.join(self.place, "docs"))
-        os.symlink(os.path.join(TOP, "examples"), os.path.join(self.place, "examples"))
-        self.free_ports = dict(zip(PORTS, map(str, consecutive_ports(len(PORTS)))))
-        self.save("data/README", pathlib.Path(TOP, "data/README").read_text(encoding="utf-8"))
-        for conf in pathlib.Path(TOP, "confs").glob("zoo?.cfg"):
-            self.save("confs/" + conf.name, conf.read_text())
-        with open(os.path.join(self.place, "bootstrap"), "w") as f:
-            f.write(BOOTSTRAP)
-        os.chmod(f.name, 0o755)
-        # The Python interpreter that has kazoo. Through a link, it would not find its virtual environment.
-        os.mkdir(os.path.join(self.place, ".bin"))
-        python = pathlib.Path(self.place, ".bin/python3")
-        python.write_text('#!/bin/sh\nexec %s "$@"\n' % shlex.quote(sys.executable))
-        python.chmod(0o755)
-        self.shell_env["PATH"] = os.path.join(self.place, ".bin") + ":" + self.shell_env["PATH"]
-        # Makes the library for pytest available as if pip had installed it.
-        self.shell_env.update(PYTHONPATH=os.path.join(TOP, "fixtures/pytest"), PYTHONDONTWRITEBYTECODE="1",
-                              PYTEST_ADDOPTS="-p pytest_pseudo_cluster -p no:cacheprovider")
-        self.addCleanup(self.shell, "for conf in *.cfg confs/*.cfg; do test ! -e $conf || zkserver stop $conf; done")
-
+class Docs(PagePlayer):
     def step(self, sign, command, expected):
         if sign and "-m pytest" in command and not importlib.util.find_spec("pytest"):
             self.skipTest("the page needs pytest")
@@ -128,11 +89,6 @@ class Docs(transcript_player.Player):
         self.check_example(expected[0], command + "\n")
         self.save(expected[0], command + "\n")
         return expected
-
-    def save(self, name, text):
-        file = pathlib.Path(self.place, name)
-        file.parent.mkdir(exist_ok=True)
-        file.write_text(self.with_free_ports(text), encoding="utf-8")
 
     def check_example(self, name, text):
         example = pathlib.Path(TOP, "examples", name)
@@ -151,9 +107,6 @@ class Docs(transcript_player.Player):
         words = {page.name: len(page.read_text(encoding="utf-8").split()) for page in pathlib.Path(TOP, "docs").glob("*.md")}
         self.assertLessEqual(words["guide.md"], 4000)
         self.assertLessEqual(sum(words.values()) - words["design.md"], 8000)
-
-    def with_free_ports(self, text):
-        return re.sub(r"\b(%s)\b" % "|".join(PORTS), lambda m: self.free_ports[m[0]], text)
 
     def shell(self, command):
         status, out = super().shell(self.with_free_ports(command))

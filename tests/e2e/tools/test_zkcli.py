@@ -844,7 +844,7 @@ class AtATerminal(harness.Case):
         mine = wait_for("the server that has the session", lambda: next(
             (m for m in ens.members if "\n" in (m.word("cons") or "") and re.search(r"sid=0x", m.word("cons"))), None))
         mine.kill()
-        lost = t.see(r"session (0x\w+) .*%s: .*%s\n" % (re.escape(mine.hosts),
+        lost = t.see(r"session (0x\w+) .*%s: .*\n .*%s\n" % (re.escape(mine.hosts),
                                                                                            re.escape(ens.hosts)))
         t.see(r"session %s .*(127.0.0.1:\d+)\n" % lost.group(1))
         t.line("get /eph")

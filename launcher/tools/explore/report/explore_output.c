@@ -38,7 +38,7 @@ static void print_bytes(FILE *to, struct bytes *text)
 {
     flockfile(stderr);
     progress_hide();
-    terminal_write(to, text->data, text->len);
+    terminal_text(to, text->data, text->len);
     fflush(to);
     funlockfile(stderr);
     bytes_free(text);
@@ -92,17 +92,17 @@ static void put_fault_options(struct bytes *b, const struct explored *x)
     }
 }
 
-/* Returns a command line with these options, which the caller frees. gap: the blank before each of its parts. */
-static char *command_with(const struct explore_output *o, struct slice options, const char *gap)
+/* Returns a command line with these options, which the caller frees. */
+static char *command_with(const struct explore_output *o, struct slice options)
 {
     struct bytes b = {0};
     char *program = program_call("pseudo-cluster");
     bytes_printf(&b, "%s explore%.*s", program, SLICE_ARG(bytes_slice(&o->repeat)));
     while (options.len > 0) {
         struct slice option = slice_take_line(&options);
-        bytes_printf(&b, "%s%.*s", gap, SLICE_ARG(option));
+        bytes_printf(&b, " %.*s", SLICE_ARG(option));
     }
-    bytes_printf(&b, "%s-- ", gap);
+    bytes_printf(&b, " -- ");
     put_command(&b, o);
     free(program);
     return bytes_text(&b);
@@ -113,7 +113,7 @@ static char *repeating_command(const struct explore_output *o, const struct expl
 {
     struct bytes options = {0};
     put_fault_options(&options, x);
-    char *command = command_with(o, bytes_slice(&options), " ");
+    char *command = command_with(o, bytes_slice(&options));
     bytes_free(&options);
     return command;
 }
@@ -179,14 +179,9 @@ static void put_variations(struct bytes *b, const struct defect *d)
     bytes_free(&text);
 }
 
-/* In a file, the command stays in one line, where a script can find it. */
 static void put_again(struct bytes *b, const struct explore_output *o, const struct defect *d)
 {
-    char *again = command_with(o, bytes_slice(&d->options), " ");
-    if (strlen("  again: ") + strlen(again) > WRAP_COLUMNS && isatty(fileno(o->stream))) {
-        free(again);
-        again = command_with(o, bytes_slice(&d->options), " \\\n    ");
-    }
+    char *again = command_with(o, bytes_slice(&d->options));
     bytes_printf(b, "  again: %s\n", again);
     free(again);
 }
@@ -481,7 +476,7 @@ static bool write_reports(struct explore_output *o, const struct explore_ending 
     struct bytes tap = {0}, junit = {0}, html = {0}, known = {0};
     bool has_run = e->summary->has_run;
     scenario_tap(&tap, o->tests, o->n_tests);
-    if (o->tap && has_run) talk_print(&tap);
+    if (o->tap && has_run) talk_data(&tap);
     bytes_free(&tap);
     scenario_junit(&junit, "explore", NULL, e->summary->took_us, o->tests, o->n_tests);
     if (o->html) explore_report_end(&html, &o->report, e);

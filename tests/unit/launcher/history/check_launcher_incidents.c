@@ -557,7 +557,7 @@ TEST(nonsense)
     incidents_find(&in, &events);
     ck_assert_uint_gt(in.n, 0);
     struct bytes b = {0};
-    incidents_table(&b, in.all, in.n);
+    incidents_table(&b, in.all, in.n, 0);
     for (size_t i = 0; i < in.n; i++) {
         incident_text(&b, &in.all[i], &events, "pseudo-cluster", 80);
         json_decref(incident_json(&in.all[i], &events, "pseudo-cluster"));
