@@ -100,9 +100,11 @@ const struct command cmd_watch = {
     .name = "watch",
     .args = "[--lines | --json]",
     .summary = "Show events of all servers live, until Ctrl-C.",
-    .help = "On a terminal, `watch` shows the servers, the faults, a timeline and the clients of `traffic`. Keyboard "
-            "shortcuts inject faults. Press ? to list the shortcuts, or q to quit. In a pipe or with TERM=dumb, "
-            "`watch` prints one line per event.\n",
+    .help =
+        "On a terminal, `watch` shows the servers, the faults, a timeline and the clients of `traffic`. Keys "
+        "inject faults, w writes once, and t starts traffic until the next t or the exit. Press ? to list the keys, "
+        "or q to quit. A finished election shrinks to one line; `timeline` has its steps. In a pipe or with TERM=dumb, "
+        "`watch` prints one line per event.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster watch\n"

@@ -59,9 +59,10 @@ struct watch_server {
     int64_t epoch, zxid, pid;  /* pid: 0 if there is no process */
     int64_t sessions, clients; /* clients: number of connections; -1 if unknown */
     int64_t lag;               /* number of transactions behind the leader, by the last reported zxids; -1 if unknown */
-    int64_t latency_us;        /* mean latency of the last requests; -1 if there were none */
+    int64_t latency_us;        /* mean latency of the last requests; -1 if there were none for some seconds */
     char links[64];            /* "ok", "cut 1,2", "cut-in", "cut-out", "latency +50 ms", "disk full" */
     bool seen;
+    int64_t answered_us;                /* when latency_us was measured */
     int64_t requests, latency_total_us; /* values of the last status, if `seen` */
 };
 
@@ -115,6 +116,19 @@ void watch_lines_free(struct watch_line *lines, size_t n);
  * none. */
 char *watch_dead(const struct watch_model *m);
 char *watch_paused(const struct watch_model *m);
+
+/* --- finished elections (watch_elections.c) --- */
+
+/* Both arrays have the indexes of the model's events. */
+struct watch_elections {
+    bool hidden[WATCH_FACTS]; /* the event is a routine step of a finished election */
+    /* For the write that has finished an election: the event with which the leader began to serve. Otherwise NULL. */
+    const struct event_line *leaders[WATCH_FACTS];
+};
+void watch_elections_find(const struct watch_model *m, struct watch_elections *found);
+
+/* Returns a new note about the outage that a write has ended, or NULL if there was none. leader: see above. */
+json_t *watch_outage_note(const struct event_line *write, const struct event_line *leader);
 
 /* --- the screen as an array of cells (watch_cells.c) --- */
 

@@ -354,25 +354,43 @@ static void put_bar(const struct watch_model *m, struct cells *c)
     if (c->width > 20) put_all(c, 0, c->width - 9, STYLE_BAR, clock);
 }
 
-/* Returns a key by its index: those of the verbs, which an attached ensemble does not have, then those that change
- * nothing; NULL at the end. */
+/* Returns a key by its index: those of the verbs and of the clients, which an attached ensemble does not have, then
+ * those that change nothing; NULL at the end. */
 static const struct watch_key *key_at(const struct watch_model *m, size_t index)
 {
+    static const struct watch_key clients[] = {{'w', "", .help = "write once, to an ephemeral znode", .brief = "write"},
+                                               {'t', "", .help = "start or stop traffic", .brief = "traffic"}};
     static const struct watch_key own[] = {{'?', "", .help = "back to the timeline", .brief = "help"},
                                            {'q', "", .help = "quit; the cluster keeps running", .brief = "quit"}};
     for (size_t i = 0; verb_table[i] && !m->attached; i++)
         for (const struct watch_key *k = verb_table[i]->keys; k && k->key; k++)
             if (k->help && index-- == 0) return k;
+    for (size_t i = 0; i < sizeof clients / sizeof *clients && !m->attached; i++)
+        if (index-- == 0) return &clients[i];
     return index < sizeof own / sizeof *own ? &own[index] : NULL;
+}
+
+/* Returns the width of a key in the last line, with the gap behind it. */
+static int brief_width(const struct watch_key *k)
+{
+    return k->brief ? (int)(strlen("k ") + strlen(k->brief) + strlen("  ")) : 0;
 }
 
 static void put_keys(const struct watch_model *m, struct cells *c)
 {
-    int row = c->height - 1, column = 1;
+    enum { OWN_KEYS = 4 }; /* the last ones of key_at() */
+    int row = c->height - 1, column = 1, needed = 0;
     const struct watch_key *k;
+
+    /* A narrow screen omits the last keys of the verbs. */
+    size_t n = 0;
+    for (; (k = key_at(m, n)); n++) needed += brief_width(k);
+    size_t n_verbs = n > OWN_KEYS ? n - OWN_KEYS : 0, n_shown = n_verbs;
+    while (n_shown > 0 && needed > c->width) needed -= brief_width(key_at(m, --n_shown));
+
     for (int i = 0; i < c->width; i++) put_all(c, row, i, STYLE_PLAIN, " ");
     for (size_t i = 0; (k = key_at(m, i)); i++) {
-        if (!k->brief) continue;
+        if (!k->brief || (i >= n_shown && i < n_verbs)) continue;
         column = put_all(c, row, column, STYLE_STRONG, (char[]){k->key, '\0'});
         column = put_all(c, row, column + 1, STYLE_DIM, k->brief) + 2;
     }
@@ -383,7 +401,7 @@ static void put_help(const struct watch_model *m, struct cells *c)
     enum { SECOND = 32 }; /* the column of the second key in a line */
     static const char *const lines[] = {
         "LAG       number of transactions by which the server lags behind the leader",
-        "LATENCY   mean latency of requests since the last update",
+        "LATENCY   mean latency of the server's latest requests",
         "LINKS     cut: all packets are dropped; cut-in or cut-out: only incoming or",
         "          outgoing packets. The column also lists the server's other faults",
         "TRAFFIC   throughput of `traffic`, one bar per 0.5 s; red bars mean errors",

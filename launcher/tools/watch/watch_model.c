@@ -42,8 +42,9 @@ static void take_state(struct watch_server *v, const json_t *now)
     v->zxid = FIELD(now, status_server, zxid);
 }
 
-static void take_server(struct watch_server *v, const struct server_status *row)
+static void take_server(struct watch_server *v, const struct server_status *row, int64_t now_us)
 {
+    enum { LATENCY_SHOWN_US = 5000000 }; /* so that the latency of a single request can be read */
     v->id = (int)row->id;
     v->role = row->role;
     v->state = row->state;
@@ -56,7 +57,12 @@ static void take_server(struct watch_server *v, const struct server_status *row)
 
     int64_t requests = row->requests, total = row->latency_us;
     bool answered = v->seen && v->requests >= 0 && requests > v->requests && total >= v->latency_total_us;
-    v->latency_us = answered ? (total - v->latency_total_us) / (requests - v->requests) : -1;
+    if (answered) {
+        v->latency_us = (total - v->latency_total_us) / (requests - v->requests);
+        v->answered_us = now_us;
+    } else if (!v->seen || requests < v->requests || now_us - v->answered_us >= LATENCY_SHOWN_US) {
+        v->latency_us = -1;
+    }
     v->seen = true;
     v->requests = requests;
     v->latency_total_us = total;
@@ -127,7 +133,7 @@ static void take_cluster(struct watch_model *m, const json_t *object)
     bytes_free(&running);
     m->n = cluster->n;
     for (size_t i = 0; i < m->n; i++) {
-        take_server(&m->servers[i], &cluster->servers[i]);
+        take_server(&m->servers[i], &cluster->servers[i], m->now_us);
         take_links(&m->servers[i], cluster->servers[i].faults, m->n - 1);
     }
     set_lags(m);
@@ -194,11 +200,12 @@ static void add_line(void *arg, int64_t at_us, const char *names, const char *te
 /* Returns true if the event begins a new incident: a key was pressed, a command was executed, or a server crashed. */
 static bool begins(const struct event_line *event, int64_t *op, int64_t last_us)
 {
-    enum { QUIET_US = 5000000 };
+    enum { QUIET_US = 5000000, KEY_US = 1000000 };
     int64_t its = FIELD(event, any_event, op);
     bool other = its && its != *op && event->kind != TRACE_NOTE;
     if (other) {
-        bool first = *op != -1; /* operations that a key has started belong to its line */
+        /* An operation that a key has started belongs to its line. */
+        bool first = *op != -1 || event->at_us - last_us > KEY_US;
         *op = its;
         return first;
     }
@@ -215,15 +222,25 @@ size_t watch_lines(const struct watch_model *m, size_t most, struct watch_line *
     struct timeline *t = timeline_new(0);
     int64_t op = 0, last_us = 0;
     timeline_detail(t, DETAIL_INCIDENT);
+    struct watch_elections elections;
+    watch_elections_find(m, &elections);
+
     for (size_t i = 0; i < m->n_events; i++) {
         const struct event_line *f = &m->events[i];
-        if (begins(f, &op, last_us)) {
+        bool is_folded = elections.hidden[i] || elections.leaders[i];
+        if (!is_folded && begins(f, &op, last_us)) {
             timeline_lines(t, INT64_MAX, add_line, &c);
             c.zero_us = 0;
         }
         /* These steps of an election are shown only by `timeline`. */
-        if (f->kind != TRACE_EPOCH_PROPOSED && f->kind != TRACE_EPOCH_ACKED) timeline_add(t, f);
+        if (!is_folded && f->kind != TRACE_EPOCH_PROPOSED && f->kind != TRACE_EPOCH_ACKED) timeline_add(t, f);
         last_us = f->at_us;
+
+        json_t *note = f->kind == TRACE_WRITE ? watch_outage_note(f, elections.leaders[i]) : NULL;
+        if (!note) continue;
+        const struct event_line summary = event_line_of(note);
+        timeline_add(t, &summary);
+        json_decref(note);
     }
     timeline_lines(t, INT64_MAX, add_line, &c);
     timeline_free(t);
@@ -302,12 +319,6 @@ void watch_model_take(struct watch_model *m, const json_t *line)
     }
     apply(m, &event);
     keep(m, json_incref(event.line));
-    int64_t us = FIELD(&event, TRACE_WRITE, unavailable_us);
-    if (event.kind != TRACE_WRITE || us <= 0) return;
-    struct bytes text = {0};
-    put_unavailable_for(&text, us);
-    keep(m, OBJECT(TRACE_NOTE, (t, event.at_us), (sid, 0), (fact, trace_name(TRACE_NOTE)), (text, bytes_text(&text))));
-    bytes_free(&text);
 }
 
 void watch_model_note(struct watch_model *m, const char *text)

@@ -41,6 +41,7 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
+#include "launcher/tools/watch/watch_child.h"
 #include "os/clock.h"
 
 /* Maximum interval between two updates of the screen, in milliseconds. It is shorter during an outage, to show its
@@ -49,6 +50,11 @@ enum { DRAW_IDLE_MS = 1000, DRAW_STOPPED_MS = 50, VERBS_AT_ONCE = 8 };
 
 /* A key that is pressed again within this time, or held down, has no second effect. In microseconds. */
 enum { KEY_AGAIN_US = 600 * 1000 };
+
+/* The commands of the keys w and t. The znode of the write is deleted when its session ends. */
+#define WRITE_COMMAND   "cli create -e -s /watch-"
+#define TRAFFIC_COMMAND "traffic --quiet --rate 200"
+enum { CHILD_WRITE, CHILD_TRAFFIC, CHILDREN };
 
 /* A request that a key has sent, on its own connection. */
 struct running_verb {
@@ -61,6 +67,7 @@ struct screen {
     struct cluster_handle *ensemble;
     struct watch_model model;
     struct running_verb running_verbs[VERBS_AT_ONCE];
+    struct watch_child children[CHILDREN];
     SCREEN *terminal;
     int last_key;
     int64_t last_key_us;
@@ -134,6 +141,7 @@ static void finish(struct screen *s)
 {
     endwin();
     delscreen(s->terminal);
+    for (size_t i = 0; i < CHILDREN; i++) watch_child_end(&s->children[i]);
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (s->running_verbs[i].open) cluster_handle_close(&s->running_verbs[i].ensemble);
     watch_model_free(&s->model);
@@ -173,11 +181,13 @@ static void draw(struct screen *s)
 
 static void wait_a_while(struct screen *s)
 {
-    struct pollfd fds[VERBS_AT_ONCE + 3] = {
+    struct pollfd fds[VERBS_AT_ONCE + CHILDREN + 3] = {
         {s->ensemble->control.fd, POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}, {wake_pipe[0], POLLIN, 0}};
     nfds_t n = 3;
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (s->running_verbs[i].open) fds[n++] = (struct pollfd){s->running_verbs[i].ensemble.control.fd, POLLIN, 0};
+    for (size_t i = 0; i < CHILDREN; i++)
+        if (s->children[i].pid) fds[n++] = (struct pollfd){s->children[i].output, POLLIN, 0};
     poll(fds, n, s->model.stopped_us ? DRAW_STOPPED_MS : DRAW_IDLE_MS);
     char signals[16];
     if (read(wake_pipe[0], signals, sizeof signals) > 0) s->over = true;
@@ -220,7 +230,42 @@ static void take_answers(struct screen *s)
     }
 }
 
+static void take_output(struct screen *s)
+{
+    s->model.now_us = clock_us();
+    for (size_t i = 0; i < CHILDREN; i++)
+        for (char *line; (line = watch_child_line(&s->children[i])); free(line)) watch_model_note(&s->model, line);
+}
+
 /* --- keys --- */
+
+/* Starts the command of the key w or t. A second t stops the traffic. */
+static void take_client_key(struct screen *s, int key)
+{
+    if (s->model.attached) {
+        watch_model_note(&s->model, "`watch` does not write to an attached ensemble");
+        return;
+    }
+
+    bool is_write = key == 'w';
+    struct watch_child *child = &s->children[is_write ? CHILD_WRITE : CHILD_TRAFFIC];
+    if (child->pid && is_write) {
+        watch_model_note(&s->model, "key w: the previous write still waits for its reply");
+        return;
+    }
+    if (child->pid) {
+        watch_model_note(&s->model, "key t: stop the traffic");
+        watch_child_stop(child);
+        return;
+    }
+
+    const char *line = is_write ? WRITE_COMMAND : TRAFFIC_COMMAND;
+    char *why = NULL, *text = xasprintf("key %c: %s", key, line);
+    watch_model_note(&s->model, text);
+    if (!watch_child_begin(child, s->ensemble->cluster.dir, line, &why)) watch_model_note(&s->model, why);
+    free(text);
+    free(why);
+}
 
 /* Executes a command line. Its effects arrive with the other events. */
 static void give(struct screen *s, int key, const char *line)
@@ -291,6 +336,8 @@ static void take_keys(struct screen *s)
         switch (key) {
         case 'q':
         case 'Q': s->over = true; break;
+        case 'w':
+        case 't': take_client_key(s, key); break;
         case '?': s->model.help = !s->model.help; break;
         case 27: s->model.help = false; break;
         case 12: clearok(stdscr, TRUE); break; /* Ctrl-L */
@@ -364,6 +411,7 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
         wait_a_while(&s);
         take_lines(&s);
         take_answers(&s);
+        take_output(&s);
         take_keys(&s);
     }
     finish(&s);

@@ -141,7 +141,8 @@ class Screen(Case):
         t.see(self.heading(r"zoo\d", 2))
         t.see(r"(?m)^ \d\d:\d\d:\d\d\.\d{3} .*\bkill leader$")
         t.see(r"(?m)^ +\+[\d.]+ ms  %s        .*\bSIGKILL\b" % old)
-        t.see(r"(?m)^ +\+[\d.]+ ms  zoo\d        .* 2$")
+        t.see(r"(?m)^ +\+[\d.]+ ms  zoo\d        leads epoch 2; writes were unavailable for [\d.]+ m?s$")
+        t.see(r"\A(?![\s\S]*(votes? for|elected))", "an election in one line")
         screen = t.see(r"(?m)^ %s +- +down" % old)
         t.keys("r")
         t.see(r"\br: restart %s" % old[3:])
@@ -165,6 +166,54 @@ class Screen(Case):
         t.see("exit=0")
         # After `watch` has ended, the cluster keeps running.
         self.assertEqual(len(self.servers(folder)), 3)
+
+    def test_the_key_for_one_write(self):
+        folder = self.up(3)
+        t = self.watch(folder)
+        t.see(r"w write  t traffic .* q quit")
+        t.keys("w")
+        t.see(r"Created /watch-\d+")
+        t.see(r"(?m)^ zoo\d .* serving .* [\d.]+ (us|ms|s) +\d+$", "a latency")
+        wait_for("the end of the write's session", lambda: "watch-" not in self.ok(folder, "cli", "ls", "/"))
+
+    def start_traffic(self, t, folder):
+        """Presses the key, and returns the process id of the traffic."""
+        t.keys("t")
+        t.see(r"TRAFFIC +[1-9]\d* operations/s")
+        return int(re.search(r"traffic-(\d+)", self.ok(folder, "cli", "ls", "/"))[1])
+
+    @harness.slow
+    def test_traffic_ends_with_its_key_and_with_watch(self):
+        folder = self.up(3)
+        for end in ("t", "q", "C-c", signal.SIGHUP):
+            t = self.watch(folder)
+            pid = self.start_traffic(t, folder)
+            if end == "t":
+                # A key that is repeated at once has no effect, unless another one is in between.
+                t.keys("x", "t")
+                t.see(r"\d+ operations in ")
+                t.see(r"\A(?![\s\S]*TRAFFIC)")
+            elif isinstance(end, str):
+                t.keys(end)
+                t.see("exit=0")
+            else:
+                os.kill(t.pid(), end)
+                t.see("exit=0")
+            self.assertRaises(ProcessLookupError, os.kill, pid, 0)
+            self.assertNotIn("traffic-", self.ok(folder, "cli", "ls", "/"))
+            t.end()
+
+    @harness.slow
+    def test_it_exits_while_its_clients_wait_for_a_quorum(self):
+        folder = self.up(3)
+        t = self.watch(folder)
+        pid = self.start_traffic(t, folder)
+        self.ok(folder, "kill", "1,2")
+        t.keys("w")
+        t.see("there is no quorum")
+        t.keys("C-c")
+        t.see("exit=0")
+        self.assertRaises(ProcessLookupError, os.kill, pid, 0)
 
     @harness.slow
     def test_a_key_that_is_pressed_twice_acts_once(self):

@@ -187,6 +187,44 @@ TEST(events_are_sooner_than_the_next_status)
     ck_screen("another leader");
 }
 
+/* Adds an event of zoo2 at this time. */
+static void take_at(int at_ms, const char *fields)
+{
+    char event[200];
+    snprintf(event, sizeof event, "{\"t\":%d000,\"sid\":2,%s}", at_ms, fields);
+    take(&model, event);
+}
+
+static void ck_lines(const char *expected)
+{
+    struct watch_line *lines;
+    struct bytes b = {0};
+    size_t n = watch_lines(&model, 20, &lines);
+    for (size_t i = 0; i < n; i++) bytes_printf(&b, "%.12s|", lines[i].text);
+    ck_assert_str_eq(bytes_text(&b), expected);
+    watch_lines_free(lines, n);
+    bytes_free(&b);
+}
+
+TEST(only_the_routine_of_a_finished_election_is_hidden)
+{
+    take_cluster(&model, 3, "{}", "");
+    take_at(1000, "\"fact\":\"vote\",\"leader\":1");
+    take_at(3000, "\"fact\":\"vote\",\"leader\":2");
+    take_at(3005, "\"fact\":\"synced\",\"mode\":\"TRUNC\"");
+    take_at(3010, "\"fact\":\"serving\",\"state\":\"leading\",\"epoch\":3");
+    ck_lines("votes for zo|votes for zo|synchronised|");
+
+    take_at(3020, "\"fact\":\"write\",\"unavailable_us\":20000");
+    take_at(3030, "\"fact\":\"synced\",\"mode\":\"DIFF\"");
+    ck_lines("votes for zo|synchronised|leads epoch |");
+
+    /* An outage without an election keeps its lines. */
+    take_at(3040, "\"fact\":\"unavailable\"");
+    take_at(3050, "\"fact\":\"write\",\"unavailable_us\":10000");
+    ck_lines("votes for zo|synchronised|leads epoch |writes are u|first write |writes were |");
+}
+
 TEST(a_key_s_line_heads_what_comes_of_it)
 {
     take_cluster(&model, 3, "{}", "");
@@ -241,6 +279,12 @@ TEST(latency_is_of_the_requests_since_the_last_look)
     take(&model, "{\"fact\":\"cluster\",\"servers\":[{\"id\":1,\"state\":\"serving\",\"requests\":14,\"latency_us\":"
                  "3000,\"zxid\":\"0x1\"}]}");
     ck_assert_int_eq(model.servers[0].latency_us, 250);
+
+    /* The value stays long enough to be read. */
+    model.now_us += 1000000;
+    take(&model, "{\"fact\":\"cluster\",\"servers\":[{\"id\":1,\"requests\":14,\"latency_us\":3000}]}");
+    ck_assert_int_eq(model.servers[0].latency_us, 250);
+    model.now_us += 5000000;
     take(&model, "{\"fact\":\"cluster\",\"servers\":[{\"id\":1,\"state\":\"serving\",\"requests\":14,\"latency_us\":"
                  "3000,\"zxid\":\"0x1\"}]}");
     ck_assert_int_eq(model.servers[0].latency_us, -1);
