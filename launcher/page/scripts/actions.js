@@ -1,6 +1,6 @@
 // The actions for servers, links and sessions. Each is a command line; most buttons come from the launcher's table of
 // verbs.
-import { runs } from "./model.js";
+import { isId, runs } from "./model.js";
 import { ask } from "./show.js";
 
 const verbs = await (await fetch("verbs")).json();
@@ -12,6 +12,19 @@ const mends = (words) => verbs.some(({ reverts_by: by }) => by === words.split("
 
 /** Returns the question that must be answered before a command deletes data; undefined for other commands. */
 const questionFor = (words) => verbOf(words)?.asks;
+
+/** Returns why a command cannot work in this state of present.js; undefined if it can, or if that is unknown. */
+export function obstacleOf(words, { servers, leader, connected }) {
+  const [verb, ...operands] = words.split(" ");
+  const server = servers.get(Number(operands[0]));
+  const needsLeader = operands.includes("leader") || ["snapshot", "expire", "stepdown"].includes(verb);
+  if (!connected) return "The cluster is not running.";
+  if (needsLeader && !isId(leader)) return "There is no leader.";
+  if (verb === "damage" && operands[1] === "snapshot" && server?.disk?.snapshot === null) return `${server.name} has no snapshot.`;
+  if (verb === "snapshot" && server && !server.serving) return `${server.name} does not serve.`;
+  if (verb === "snapshot" && server && server.engine !== "zkserver") return `${server.name} is an Apache server.`;
+  if (words === "expire --all" && [...servers.values()].every((one) => !runs(one) || one.sessions === 0)) return "No client has a session.";
+}
 
 /** Creates an action. words: the command line. */
 export const newAction = (label, words) => ({ label, words, asks: questionFor(words), kind: mends(words) ? "mend" : verbOf(words)?.gentle ? "" : "break" });

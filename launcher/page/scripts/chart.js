@@ -5,7 +5,9 @@ import { causesOf, decadesOf, errorsOf, outagesIn, placeNames, roundUp, spanArou
 
 // Sizes in pixels. PLOTS_HEIGHT: of the rates and the latencies together, unless the chart fills a given height.
 const [MARGIN, END_MARGIN, NAME_HEIGHT, PLOTS_HEIGHT, PLOTS_LEAST, ERROR_HEIGHT, ROW_HEIGHT, AXIS_HEIGHT, TITLE_HEIGHT] = [74, 4, 16, 180, 60, 16, 17, 22, 22];
-const RATE_PART = 0.42; // of the plots
+/** The panels in their order. part: the share of the plots' height. */
+const PANELS = { rate: { title: "Operations per second", part: 0.42 }, latency: { title: "Latency", part: 0.58 }, failures: { title: "Errors and outages", part: 0 } };
+const ALL_PANELS = Object.keys(PANELS);
 const JOINED_US = 300e3; // a longer time without samples interrupts the lines
 const LATENCIES = [["median", "median latency"], ["p99", "99th percentile"], ["max", "maximum"]];
 const POWERS = ["1 µs", "0.01 ms", "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s", "1000 s"];
@@ -85,47 +87,53 @@ function drawIntervals(intervals, kind, name, x, top, [from, to], width, unlabel
 }
 
 /** Draws a series between two times. width, height: in pixels; the height is optional. zero: Unix time minus the time of the samples. levels: see placeNames().
- * stated: the outage whose length another part of the page states. */
-function drawChart(series, { from, to, width, height, zero = 0, levels, stated }) {
+ * stated: the outage whose length another part of the page states. panels: keys of PANELS. chosen: the numbers of the incidents to emphasise. */
+function drawChart(series, { from, to, width, height, zero = 0, levels, stated, panels = ALL_PANELS, chosen = [] }) {
   const inside = (t) => t >= from && t <= to;
   const x = (t) => Number((MARGIN + ((Math.min(Math.max(t, from), to) - from) / (to - from)) * (width - MARGIN - END_MARGIN)).toFixed(1));
   const points = series.points.filter((point) => point.at > from && point.since < to);
-  const faults = [...series.incidents.values()].filter(({ at }) => inside(at)).sort((a, b) => a.at - b.at);
+  const faults = [...series.incidents].map(([number, fault]) => ({ ...fault, isChosen: chosen.includes(number) })).filter(({ at }) => inside(at)).sort((a, b) => a.at - b.at);
   const names = placeNames(faults.map(({ at, what }) => ({ x: x(at), text: what })), MARGIN, width - END_MARGIN, levels);
 
   // The upper edges of the names, of each panel, and of the time axis.
   const named = NAME_HEIGHT * Math.max(0, ...names.map(({ level, lines }) => (level === null ? 0 : level + lines.length)));
   const failures = ERROR_HEIGHT + 2 + 2 * ROW_HEIGHT;
-  const plots = height ? Math.max(PLOTS_LEAST, height - named - 3 * TITLE_HEIGHT - failures - AXIS_HEIGHT) : PLOTS_HEIGHT;
+  const fixed = named + panels.length * TITLE_HEIGHT + (panels.includes("failures") ? failures : 0) + AXIS_HEIGHT;
+  const parts = panels.reduce((sum, name) => sum + PANELS[name].part, 0);
+  const plots = height ? Math.max(PLOTS_LEAST * parts, height - fixed) : PLOTS_HEIGHT;
   const top = named + TITLE_HEIGHT;
-  const latencies = top + RATE_PART * plots + TITLE_HEIGHT;
-  const errors = latencies + (1 - RATE_PART) * plots + TITLE_HEIGHT;
-  const rows = errors + ERROR_HEIGHT + 4;
-  const bottom = errors + failures;
-  const panels = [["Operations per second", top, RATE_PART * plots], ["Latency", latencies, (1 - RATE_PART) * plots], ["Errors and outages", errors, failures]];
+  let bottom = named;
+  const places = Object.fromEntries(panels.map((name) => {
+    const place = { title: PANELS[name].title, y: bottom + TITLE_HEIGHT, high: (plots * PANELS[name].part) / parts || failures };
+    bottom = place.y + place.high;
+    return [name, place];
+  }));
+  const { rate, latency, failures: errors } = places;
+  const rows = errors?.y + ERROR_HEIGHT + 4;
 
   const outages = outagesIn(series, { from, to });
-  return svg("svg", { class: "chart", viewBox: `0 0 ${width} ${bottom + AXIS_HEIGHT}`, role: "img", "aria-label": "Operations per second, errors and latency of the clients" },
-    ...panels.map(([, y, high]) => svg("rect", { class: "panel", x: MARGIN, y, width: width - MARGIN - END_MARGIN, height: high })),
+  return svg("svg", { class: "chart", viewBox: `0 0 ${width} ${bottom + AXIS_HEIGHT}`, role: "img", "aria-label": `The clients: ${panels.map((name) => PANELS[name].title).join(", ")}` },
+    ...Object.values(places).map(({ y, high }) => svg("rect", { class: "panel", x: MARGIN, y, width: width - MARGIN - END_MARGIN, height: high })),
     ...outages.map(({ since, until }) => svg("rect", { class: "band", x: x(since), y: top, width: Math.max(x(until ?? to) - x(since), 3), height: bottom - top })),
-    ...drawRates(points, x, top, width, RATE_PART * plots), ...drawErrors(points, x, errors), ...drawLatencies(points, x, latencies, width, (1 - RATE_PART) * plots),
-    ...names.map(({ x: at, text, level }) => svg("g", { class: "fault" }, svg("title", {}, text), lineAt("", at, level === null ? top : level * NAME_HEIGHT + 4, bottom))),
-    ...drawIntervals(outages, "outage", "no writes", x, rows, [from, to], width, stated),
-    ...drawIntervals(waitsOf(series), "wait", "client waits", x, rows + ROW_HEIGHT, [from, to], width),
+    ...(rate ? drawRates(points, x, rate.y, width, rate.high) : []), ...(errors ? drawErrors(points, x, errors.y) : []), ...(latency ? drawLatencies(points, x, latency.y, width, latency.high) : []),
+    ...names.map(({ x: at, text, level }, i) => svg("g", { class: faults[i].isChosen ? "fault chosen" : "fault" }, svg("title", {}, text), lineAt("", at, level === null ? top : level * NAME_HEIGHT + 4, bottom))),
+    ...(errors ? drawIntervals(outages, "outage", "no writes", x, rows, [from, to], width, stated) : []),
+    ...(errors ? drawIntervals(waitsOf(series), "wait", "client waits", x, rows + ROW_HEIGHT, [from, to], width) : []),
     across(width, bottom),
     ...ticksOf(from, to, (width - MARGIN) / 84, zero).filter((t) => x(t) < width - 28).flatMap((t) => [lineAt("tick", x(t), bottom, bottom + 4), svg("text", { class: "time", x: x(t), y: bottom + 17 }, timeOfDay(new Date((t + zero) / 1000)))]),
     // A title or a name hides the lines behind it.
-    ...panels.map(([title, y]) => svg("text", { class: "panel-title", x: 0, y: y - 6 }, title)),
+    ...Object.values(places).map(({ title, y }) => svg("text", { class: "panel-title", x: 0, y: y - 6 }, title)),
     ...names.filter(({ level }) => level !== null).map(({ lines, start, end, level }) => svg("rect", { class: "behind", x: start - 2, y: level * NAME_HEIGHT + 2, width: end - start + 4, height: lines.length * NAME_HEIGHT })),
     ...names.filter(({ level }) => level !== null).map(({ lines, start, end, before, level }) => svg("text", { class: before ? "fault before" : "fault" }, ...lines.map((line, i) => svg("tspan", { x: before ? end : start, y: (level + i) * NAME_HEIGHT + 14 }, i + 1 < lines.length ? `${line} ` : line)))));
 }
 
 /** Explains the colours, and lists the errors and the causes of the outages between two times. stated: see causesOf(). */
-export function drawLegend(series, { from, to, stated }) {
-  const errors = errorsOf(series.points.filter((point) => point.at > from && point.since < to));
-  const causes = causesOf(series, { from, to, stated }).map((cause) => cause || "unknown cause");
-  return html("ul", { class: "legend" }, html("li", { class: "rate" }, "operations/s"),
-    ...LATENCIES.map(([name, text]) => html("li", { class: name }, text)),
+export function drawLegend(series, { from, to, stated, panels = ALL_PANELS }) {
+  const hasFailures = panels.includes("failures");
+  const errors = hasFailures ? errorsOf(series.points.filter((point) => point.at > from && point.since < to)) : [];
+  const causes = hasFailures ? causesOf(series, { from, to, stated }).map((cause) => cause || "unknown cause") : [];
+  return html("ul", { class: "legend" }, panels.includes("rate") ? html("li", { class: "rate" }, "operations/s") : null,
+    ...(panels.includes("latency") ? LATENCIES : []).map(([name, text]) => html("li", { class: name }, text)),
     ...errors.map(([name, n]) => html("li", { class: errorClass(name) }, `${name} `, html("b", {}, String(n)))),
     causes.length > 0 ? html("li", { class: "cause" }, `no writes: ${causes.join("; ")}`) : null);
 }

@@ -1,6 +1,8 @@
 // The section "Logs": one row for each server, with the newest transactions in its files. It shows the present, also during a replay.
+// Its readings provide the zxids of the present.
 import { chooseColumns, isLogged, labelOf, markSyncs, widthOf } from "./log_layout.js";
 import { runs } from "./model.js";
+import { withoutTransit } from "./present.js";
 import { describeMode, lastSync, nameDiscarded } from "./recoveries.js";
 import { at, html, prose, read, setText, timeOfDay } from "./show.js";
 
@@ -8,9 +10,9 @@ import { at, html, prose, read, setText, timeOfDay } from "./show.js";
 /** @typedef {import("./log_layout.js").Txn} Txn */
 /** @typedef {import("./log_layout.js").Column} Column */
 /** @typedef {import("./recoveries.js").Sync} Sync */
-/** @typedef {{state: string, role: string, serving: boolean, zxid?: string, pid?: number, writes?: object[], damage?: {text: string}}} Server */
-/** @typedef {{leader: number, first: string, last: string}} Loss */
-/** @typedef {{servers: Map<number, Server>, leader: ?number, cluster: ?{attached?: unknown, lost_writes?: {losses: Loss[]}}}} Model */
+/** @typedef {import("./present.js").Server} Server */
+/** @typedef {import("./present.js").State} Model */
+/** @typedef {import("./present.js").Reading} Reading */
 
 const READ = 48; // transactions at the end of each log
 const IDLE_MS = 2000; // files can change without an event
@@ -139,7 +141,8 @@ function drawTable({ logs, columns: txns }, syncs, model, width) {
     const name = html("th", { scope: "row" }, `zoo${log.id} `, html("span", { class: `state ${kind}` }, state));
     const unknown = html("td", { colspan: columns.length + 2, class: "unknown", title: log.problem }, ...prose(damages[row]?.text ?? `unknown: ${log.problem}`));
     const nothing = damages[row] ? "unknown" : "empty";
-    const zxid = html("td", { class: "zxid" }, log.last === "0x0" ? nothing : log.last);
+    const last = (model.reading && model.servers.get(log.id)?.zxid) || log.last;
+    const zxid = html("td", { class: "zxid" }, last === "0x0" ? nothing : last);
     const cells = columns.map((column) => (column.txn ? drawTxn(column.txn, column.txn.cells[row], log, isLost(column.txn, logs, model)) : drawBetween(column, log)));
     return html("tr", { "data-log": log.id }, name, ...(log.problem ? [unknown] : [zxid, ...cells, notes[row]]));
   });
@@ -150,8 +153,11 @@ function drawTable({ logs, columns: txns }, syncs, model, width) {
 }
 
 export class LogRows {
-  /** @type {?{logs: Log[], columns: Txn[]}} */
+  /** The last reading, which stays on the screen if the next one fails.
+   * @type {?Reading} */
   ends = null;
+  isCurrent = false; // the last attempt to read has succeeded
+  drawn = ""; // the state of the servers in the table
   /** The last synchronisation of each server, by id.
    * @type {Map<number, ?Sync>} */
   syncs = new Map();
@@ -159,9 +165,13 @@ export class LogRows {
   seen = ""; // the state of the servers at the last reading
   earliest = 0; // the time of the next reading if that state has changed; Infinity during a reading
 
-  /** @param {Model} model */
-  constructor(model) {
+  /** @param {Model} model Its changes cause a reading.
+   * @param {Model} present The state that is drawn.
+   * @param {() => void} onChange Is called when current() has another result. */
+  constructor(model, present, onChange) {
     this.model = model;
+    this.present = present;
+    this.onChange = onChange;
     new ResizeObserver(() => this.draw()).observe(part("log-rows"));
     // A tooltip does not appear on a touch screen, or while the cells move.
     part("log-rows").addEventListener("pointerover", ({ target }) => setText(part("log-detail"), /** @type {Element} */ (target).closest("[title]")?.getAttribute("title") ?? ""));
@@ -172,6 +182,12 @@ export class LogRows {
   takeIncidents(incidents) {
     this.syncs = new Map([...this.model.servers.keys()].map((id) => [id, lastSync(id, incidents)]));
     this.seen = "";
+    this.draw();
+  }
+
+  /** Returns the reading that describes the present, or null. */
+  current() {
+    return this.isCurrent ? this.ends : null;
   }
 
   /** Delays the next reading, so that it does not compete with an election. */
@@ -185,6 +201,7 @@ export class LogRows {
     const state = JSON.stringify([...servers.values()].map((server) => [server.state, server.pid, server.zxid, server.writes]));
     const began = performance.now();
     const isShown = cluster && !cluster.attached && part("logs").offsetHeight > 0;
+    if (!isShown && this.isCurrent) this.showStale("the logs are being read");
     if (!isShown || began < this.earliest + (state === this.seen ? IDLE_MS : 0)) return;
 
     this.seen = state;
@@ -192,10 +209,11 @@ export class LogRows {
     try {
       const [ends] = await read("log", { server: "all", ends: READ });
       if (!ends) throw new Error("the reading was interrupted");
-      this.ends = ends;
-      this.readAt = new Date();
+      const reading = withoutTransit(ends, this.current(), this.model);
+      if (reading.columns.length < ends.columns.length) this.seen = ""; // the next reading shows the transactions in transit
+      Object.assign(this, { ends: reading, isCurrent: true, readAt: new Date() });
       setText(part("log-age"), "");
-      this.draw();
+      this.onChange();
     } catch (error) {
       this.showStale(/** @type {Error} */ (error).message);
     }
@@ -206,11 +224,24 @@ export class LogRows {
    * @param {string} cause */
   showStale(cause) {
     setText(part("log-age"), `${this.ends ? `as of ${timeOfDay(this.readAt)}` : "unknown"}: ${cause}`);
-    this.draw();
+    this.isCurrent = false;
+    this.seen = "";
+    this.onChange();
+  }
+
+  /** Draws the present if its logs or its servers have changed. */
+  show() {
+    const { servers, leader, cluster, reading } = this.present;
+    const state = JSON.stringify([leader, cluster?.lost_writes, [...servers.values()].map((server) => [stateOf(server), server.zxid, server.damage])]);
+    if (state !== this.drawn || reading !== this.reading) this.draw();
+    this.drawn = state;
+    /** @type {?Reading | undefined} */
+    this.reading = reading;
   }
 
   draw() {
-    const { ends, model } = this;
+    const model = this.present;
+    const ends = model.reading ?? this.ends;
     const width = part("log-rows").clientWidth;
     if (!ends || width === 0) return;
     const table = drawTable(ends, ends.logs.map(({ id }) => this.syncs.get(id) ?? null), model, width);

@@ -102,9 +102,10 @@ export function nearest(known, seen) {
 export const runs = (server) => !["down", "crashed", "unreachable"].includes(server.state.split(" ")[0]);
 
 /** Returns the zxid with which a server votes: the highest one in its log, committed or not. Returns null if that is unknown. In a
- * replay, it is unknown until the server votes or synchronises. */
+ * replay, it is unknown until the server votes or synchronises. In the present, presentOf() has set it. */
 export function zxidOf(server) {
   if (!runs(server)) return null;
+  if (server.logged) return server.logged;
   const write = server.writes?.at(-1);
   const known = [server.highest, write && !write.committed && write.zxid].filter(Boolean);
   return known.reduce((a, b) => (BigInt(b) > BigInt(a ?? -1) ? b : a), null);
@@ -125,9 +126,9 @@ export function linkOf(a, b) {
 /** Returns each fault of a server in a few words. Partitioned links are not included, because the diagram shows them. */
 export const illsOf = (server) => server.brief ?? [];
 
-/** Returns the number of transactions by which a server is behind the leader; null if it is unknown. Both are rows of the
- * same status. */
-function lagOf(leader, server) {
+/** Returns the number of transactions by which a server is behind the leader; null if it is unknown. Both zxids are of the
+ * same moment. */
+export function lagOf(leader, server) {
   if (!leader?.zxid || !server.zxid) return null;
   const [top, own] = [BigInt(leader.zxid), BigInt(server.zxid)];
   return top >> 32n === own >> 32n ? Number(top > own ? top - own : 0n) : null;

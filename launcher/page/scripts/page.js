@@ -3,33 +3,37 @@ import { giveUp, newAction, ofCommand, takeAnswer } from "./actions.js";
 import { watchPlaces } from "./clicks.js";
 import { beginCommandBar, withCommands } from "./command_bar.js";
 import { hasElection, hasSteps, showSteps } from "./election.js";
+import { episodesOf } from "./episodes.js";
 import { followTogether } from "./events.js";
 import { beginFollow } from "./follow.js";
 import { beginFrames, requestFrame } from "./frames.js";
 import { beginHeal, isHealthy } from "./heal.js";
 import { drawIncident, lengthOf, readIncidents, saveIncidents } from "./incidents.js";
+import { showLatest } from "./latest.js";
 import { beginLessons } from "./lessons.js";
 import { LogRows } from "./log_rows.js";
 import { describeLosses, lossesIn } from "./losses.js";
 import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
+import { presentOf } from "./present.js";
 import { findPage } from "./rejoin.js";
 import { countSessions, nameSessions } from "./sessions.js";
 import { Stage } from "./stage.js";
-import { Gone, at, command, copyText, duration, html, prose, read, setText, timeOfDay } from "./show.js";
+import { beginStrip, showStrip } from "./strip.js";
+import { Gone, at, command, copyText, duration, html, prose, read, setText } from "./show.js";
 import { beginTraffic, markIncidents, showTraffic, takeTraffic } from "./traffic.js";
 import { Tree } from "./tree.js";
-import { drawChange } from "./verdict.js";
 
 const call = (await (await fetch("call")).text()).trim(); // the command line prefix for this cluster
 const secret = (await (await fetch("secret")).text()).trim();
-const model = newModel();
+const model = newModel(); // follows each event
+const present = newModel(); // the state on the screen; see showPresent()
 const stage = new Stage(choose, showLive);
 const { picture } = stage;
-const panel = new Panel(model, stage);
+const panel = new Panel(present, stage, (words, began) => words.startsWith("snapshot") && addAction("snapshot written", began, words));
 const follower = beginFollow(stage);
 const tree = new Tree(model);
-const logs = new LogRows(model);
+const logs = new LogRows(model, present, redraw);
 let snapshotWords = null; // the command line of the button "Write a snapshot", or null without the button
 let connected = false;
 let due = null; // timer of the next update from the event log
@@ -48,8 +52,7 @@ function hear(line) {
   take(model, line);
   if (stage.isAutomatic && isNews(line)) stage.stop();
   stage.showCommand(line);
-  changed = true;
-  requestFrame();
+  redraw();
   if (line.says && line.fact !== "cluster") tell(line);
   if (stage.replay || document.hidden || performance.now() < heldUntil) return;
   picture.send(model, line, picture.turn(line, performance.now()));
@@ -125,8 +128,7 @@ function lose() {
   logs.showStale("the cluster is not running");
   tree.showStale();
   heldUntil = 0; // no election will follow
-  picture.draw(model);
-  showHead();
+  showPresent();
   const restart = ["Start it, and this page reconnects:", command(`${call} up`)];
   const hint = html("p", {}, ...prose("After `down --clean`, run `ui` to get a new page."));
   const attached = model.cluster?.attached;
@@ -136,7 +138,7 @@ function lose() {
 // --- the automatic replay of an election ---
 
 const HOLD_MS = 1200; // an election and the reading of its incident usually take less
-let heldUntil = 0; // until this time, the diagram does not follow the events
+let heldUntil = 0; // until this time, the screen does not follow the events
 let lastPlayed = null; // the number of the last election that was played, or that is older than the page
 
 /** Returns true if the page may start a replay. A speaker and a lesson start their own, and a user may have asked for less motion. */
@@ -145,10 +147,11 @@ function mayPlay() {
   return !isBusy && !document.hidden && !picture.still.matches;
 }
 
-/** Keeps the diagram at the beginning of an election. It would otherwise show the winner for a moment, and then jump back. */
+/** Keeps the screen at the beginning of an election. It would otherwise show the winner for a moment, and then jump back. */
 function holdDiagram() {
   if (!mayPlay() || performance.now() < heldUntil) return;
-  picture.draw(model);
+  changed = true;
+  showPresent();
   heldUntil = performance.now() + HOLD_MS;
 }
 
@@ -170,37 +173,91 @@ function playNewElection([newest]) {
   if (mayPlay() && !model.stopped && !isRepair(newest) && lossesIn(newest).length === 0) stage.playOnce(newest, [...model.servers.keys()]);
 }
 
-/** Explains the incident of the replay, or else the last election or recovery. */
-function explainSteps() {
-  const { replay } = stage;
-  if (replay) return showSteps([replay.incident], replay, play);
-  const isOutage = ({ writes_stopped: stopped, over }) => stopped && !over;
-  const last = recent.findIndex((incident) => hasSteps(incident) || isOutage(incident));
-  showSteps(recent.slice(0, last + 1).reverse(), null, play);
+// --- the episode that the cards explain ---
+
+const ACTIONS_KEPT = 4;
+let actions = []; // those of this tab that have caused no incident
+let episodes = []; // oldest first
+let selected = null; // the key of an episode, or null for the last one
+
+/** Updates the episodes. A new one, or a new command in the last one, ends the selection. */
+function findEpisodes() {
+  const before = episodes.at(-1)?.last.t;
+  episodes = episodesOf(recent.toReversed(), actions);
+  if (episodes.at(-1)?.last.t !== before) selected = null;
+  showEpisode();
 }
 
-// --- animation frames ---
+function addAction(what, date, words) {
+  actions = [...actions.slice(1 - ACTIONS_KEPT), { t: date.getTime(), at: date, what, command: words }];
+  findEpisodes();
+}
 
-let changed = false; // since the diagram was drawn
-function frame(now, elapsed) {
-  if (stage.replay) stage.advance(elapsed);
-  else if (model.cluster && now >= heldUntil) {
-    if (changed) picture.draw(model);
+function select(key) {
+  selected = key;
+  stage.stop();
+  const outage = outageOf(shownEpisode());
+  if (outage?.over) stage.offer(outage, [...model.servers.keys()]);
+  showMoment();
+}
+
+const hasIncident = ({ incidents }, number) => incidents.some(({ incident }) => incident === number);
+const outageOf = (episode) => episode?.incidents.findLast(({ writes_stopped: stopped }) => stopped);
+
+/** Returns the episode of the replay, or else the selected one, or else the last one. */
+function shownEpisode() {
+  const played = stage.replay?.incident;
+  if (played) return episodes.find((episode) => hasIncident(episode, played.incident)) ?? episodesOf([played], [])[0];
+  return episodes.find(({ key }) => key === selected) ?? episodes.at(-1);
+}
+
+/** Draws the strip, and the cards of its episode: the verdict, and the steps of an election or a recovery. */
+function showEpisode() {
+  const episode = shownEpisode();
+  showStrip(episodes, episode);
+  if (!episode || !present.cluster) return;
+  showLatest(episode, present, episode === episodes.at(-1), () => drawReplayButton(() => outageOf(shownEpisode())));
+
+  // A recovery can continue in later incidents.
+  const { replay } = stage;
+  const explained = episode.incidents.findLast(hasElection) ?? episode.incidents.findLast(hasSteps);
+  showSteps(replay ? [replay.incident] : recent.slice(0, recent.indexOf(explained) + 1).reverse(), replay, play);
+}
+
+// --- drawing ---
+
+let changed = false; // the model or the logs have changed since the present was computed
+function redraw() {
+  changed = true;
+  requestFrame();
+}
+
+/** Draws the header, the diagram, the rows and the cards. They use only `present`, which changes only here. */
+function showPresent() {
+  if (changed && performance.now() >= heldUntil) {
     changed = false;
-    picture.fly(now);
+    Object.assign(present, presentOf(model, logs.current()), { connected });
+    if (present.cluster && !stage.replay) picture.draw(present);
+    logs.show();
+    if (present.cluster) panel.show();
   }
   showHead();
-  explainSteps();
+  showEpisode();
+}
+
+function frame(now, elapsed) {
+  if (stage.replay) stage.advance(elapsed);
+  showPresent();
+  if (!stage.replay && now >= heldUntil) picture.fly(now);
   return stage.replay ? stage.replay.playing : changed || picture.flights.length > 0;
 }
 
 let clock = -Infinity; // clock of events minus that of the page, in microseconds
-let present = 0; // the time for which header and chart show the length of an outage, by the clock of events
-function showPresent() {
-  present = performance.now() * 1000 + clock;
-  if (!stage.replay) showHead();
-  showVerdict(recent);
-  showTraffic(present);
+let moment = 0; // the time for which header and chart show the length of an outage, by the clock of events
+function showMoment() {
+  moment = performance.now() * 1000 + clock;
+  showPresent();
+  showTraffic(moment, shownEpisode()?.incidents.map(({ incident }) => incident));
 }
 
 /** Describes how many voters run, or if the leader has no quorum, how many it reaches. */
@@ -235,35 +292,35 @@ function showSnapshotButton() {
 }
 
 function showHead() {
-  const cluster = model.cluster;
+  const { cluster } = present;
   if (!cluster) return setText(at("writes"), "Connecting …", "");
   // The ensemble of the lessons has the name of a temporary folder.
   const name = document.body.classList.contains("lessons") ? "Lessons" : cluster.name.split("/").at(-1);
   setText(at("name"), name);
-  const title = model.stopped || !connected ? `No writes – ${name}` : `${name} – pseudo-cluster`;
+  const title = present.stopped || !connected ? `No writes – ${name}` : `${name} – pseudo-cluster`;
   if (document.title !== title) document.title = title;
   document.body.classList.toggle("attached", Boolean(cluster.attached));
   document.body.classList.toggle("disconnected", !connected);
   at("heal").hidden = Boolean(cluster.attached);
   showSnapshotButton();
-  at("heal").classList.toggle("primary", connected && !isHealthy(model));
+  at("heal").classList.toggle("primary", connected && !isHealthy(present));
   showConnectString(cluster.connect ?? "");
-  document.body.style.setProperty("--servers", model.servers.size);
+  document.body.style.setProperty("--servers", present.servers.size);
   setText(at("lost"), describeLosses(cluster.lost_writes ? [cluster.lost_writes] : []));
   at("lost").title = cluster.lost_writes?.losses.at(-1)?.text ?? "";
 
   // The header describes the same moment as the diagram below it.
   const { replay } = stage;
-  const seen = replay ? replay.model : model;
-  const stopped = seen.stopped ? (replay ? seen.now : present) - seen.stopped : null;
+  const seen = replay ? replay.model : present;
+  const stopped = seen.stopped ? (replay || performance.now() < heldUntil ? seen.now : moment) - seen.stopped : null;
   if (!connected) setText(at("writes"), "Disconnected: the cluster is not running", "bad");
   else if (stopped === null) setText(at("writes"), isId(seen.leader) ? "Writes available" : "Waiting for a leader", isId(seen.leader) ? "good" : "warn");
   else if (isId(electedOf(seen))) setText(at("writes"), `zoo${electedOf(seen)} is elected, writes are not yet available (${duration(Math.max(stopped, 0))})`, "bad");
   else if (seen.recovering) setText(at("writes"), `${seen.cause} (${duration(Math.max(stopped, 0))})`, "bad");
   else setText(at("writes"), `Writes unavailable for ${duration(Math.max(stopped, 0))}${seen.cause && `: ${seen.cause}`}`, "bad");
-  const leader = model.servers.get(model.leader);
-  const now = [describeQuorum(cluster.quorum, leader), leader && !model.stopped && `zxid ${leader.zxid}`].filter(Boolean).join(" · ");
-  setText(at("figures"), replay ? `in the replay · at present, writes are ${model.stopped ? "unavailable" : "available"}` : now);
+  const leader = present.servers.get(present.leader);
+  const now = [describeQuorum(cluster.quorum, leader), leader?.zxid && !present.stopped && `zxid ${leader.zxid}`].filter(Boolean).join(" · ");
+  setText(at("figures"), replay ? `in the replay · at present, writes are ${present.stopped ? "unavailable" : "available"}` : now);
 }
 
 // --- selection ---
@@ -284,12 +341,12 @@ function keepInView(node) {
 
 // --- incidents ---
 
-/** Returns the button that replays an incident, because an election is too fast to watch live. */
-const drawReplayButton = (incident) => html("button", { type: "button", onclick: () => play(incident) }, "Replay in slow motion");
+/** Returns the button that replays an incident, because an election is too fast to watch live. incidentOf() returns it at the click. */
+const drawReplayButton = (incidentOf) => html("button", { type: "button", onclick: () => play(incidentOf()) }, "Replay in slow motion");
 
 /** Shows an incident below the diagram, for the views without a verdict. */
 function showOffer(incident) {
-  at("caption").replaceChildren(...prose(`${incident.what}: ${lengthOf(incident, false)} `), drawReplayButton(incident));
+  at("caption").replaceChildren(...prose(`${incident.what}: ${lengthOf(incident, false)} `), drawReplayButton(() => incident));
 }
 
 /** Offers the last incident that interrupted writes. The offer returns when late events of this incident have replaced it. */
@@ -306,47 +363,8 @@ function offer(incidents) {
 
 /** Draws the present state after a replay, and offers to repeat it. */
 function showLive() {
-  changed = true;
-  requestFrame();
+  redraw();
   if (stage.offered) showOffer(stage.offered[0]);
-}
-
-/** Shows what the last incident with an effect has done to clients, and what they must do about it. */
-let judged = null;
-function showVerdict(incidents) {
-  const incident = incidents.find(({ verdict, writes_stopped: stopped, kind }) => verdict || (stopped && kind !== "boot"));
-  const length = incident?.over ? lengthOf(incident, false) : ""; // the header shows an outage that lasts
-  const effect = incident && describeEffect(incident);
-  const key = JSON.stringify([incident?.incident, incident?.what, incident?.verdict, effect, length, incident?.facts.length]);
-  if (judged === key) return;
-  judged = key;
-  at("latest").classList.toggle("with-loss", Boolean(incident) && lossesIn(incident).length > 0);
-  at("latest").replaceChildren(...(incident ? drawLatest(incident, effect, length) : [
-    html("div", { class: "title" }, html("h2", {}, "Verdict")), html("p", { class: "headline" }, "No fault has affected a client"),
-    html("p", { class: "effect" }, "Inject a fault. This box then shows what happened to the requests of your service, and what to change.")]));
-}
-
-/** Returns the sentences about the effect of an incident on clients. An outage that lasts affects every client, even if no server has
- * reported a request. */
-function describeEffect({ verdict, over, outages }) {
-  const { all, counted, running, needed } = model.cluster.quorum;
-  const lasts = !over && Boolean(model.stopped);
-  const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
-  const sentences = [lasts && cause && `No client can write, because ${cause}`, verdict?.text].filter(Boolean);
-  return sentences.length > 0 ? sentences : [`the servers have reported no effect on a client${over ? "" : " yet"}`];
-}
-
-function drawLatest(incident, effect, length) {
-  const remedy = incident.verdict?.remedy;
-  const isDiscarded = incident.writes.length > 0 && incident.writes.every(({ fate }) => fate === "discarded");
-  const discard = isDiscarded ? html("span", { class: "discard" }, "write discarded") : null;
-  const loss = describeLosses(lossesIn(incident));
-  return [
-    html("div", { class: "title" }, html("h2", {}, `${loss || "Verdict"} `, html("time", {}, timeOfDay(new Date(incident.at)))), length ? drawReplayButton(incident) : null),
-    html("p", { class: "headline" }, ...prose(incident.what), " ", length ? html("span", { class: "badge" }, length) : null, " ", discard),
-    html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session) /.test(text)))),
-    remedy ? drawChange(remedy) : "",
-  ];
 }
 
 const opened = new Set(); // the incidents whose details are shown
@@ -360,8 +378,8 @@ async function showIncidents() {
     logs.takeIncidents(incidents);
     offer(incidents);
     playNewElection(incidents);
-    explainSteps();
-    showPresent(); // the chart gets the height that the verdict and the election leave
+    findEpisodes();
+    showMoment(); // the chart gets the height that the verdict and the election leave
     at("older").hidden = incidents.length <= 4 || at("incidents").classList.contains("all");
     at("incidents").replaceChildren(...incidents.map((incident, i) => drawIncident(incident, play, { lasts: i === 0 && Boolean(model.stopped), opened, follow: (words) => follower.follow(words) })));
   } catch (error) {
@@ -412,6 +430,7 @@ async function showWhy() {
 }
 
 function play(incident) {
+  selected = episodes.find((episode) => hasIncident(episode, incident.incident))?.key ?? null;
   stage.play(incident, [...model.servers.keys()]);
   stage.show();
 }
@@ -439,16 +458,16 @@ document.addEventListener("keydown", (event) => {
 
 async function updateSessions() {
   await countSessions(model);
-  if (await nameSessions(model)) changed = true;
+  if (await nameSessions(model)) redraw();
 }
 
-showVerdict([]);
+beginStrip(select);
 beginCommandBar(call);
 beginHeal(model, () => (stage.stop(), follower.replay.close()));
-beginTraffic();
+beginTraffic(addAction);
 await beginLessons(play, follower.replay); // the title depends on it
 followTogether(listen);
-setInterval(() => (showPresent(), panel.show(), requestFrame()), 200);
+setInterval(() => (showMoment(), present.cluster && panel.show(), requestFrame()), 200);
 setInterval(watchPlaces, 100);
 setInterval(() => document.hidden || !connected || logs.look(), 200);
 setInterval(() => document.hidden || !connected || (updateSessions(), tree.look()), 1000);

@@ -1,5 +1,5 @@
 // The panel of actions: for the selected server, link or session, or for the whole ensemble.
-import { carryOut, newAction, ofEnsemble, ofLink, ofServer, ofSession, searchActions } from "./actions.js";
+import { carryOut, newAction, obstacleOf, ofEnsemble, ofLink, ofServer, ofSession, searchActions } from "./actions.js";
 import { refuseClick } from "./clicks.js";
 import { showOutcome, withCommands } from "./command_bar.js";
 import { isId, linkOf } from "./model.js";
@@ -18,9 +18,10 @@ function askFirst(action) {
 }
 
 export class Panel {
-  constructor(model, stage) {
+  /** model: the present. onDone(words, date) is called when a command that began at that date has succeeded. */
+  constructor(model, stage, onDone) {
     // opened: the titles of the groups that the user has opened. listed: the texts of the active faults.
-    Object.assign(this, { model, stage, chosen: null, story: [], drawn: "", state: "", opened: new Set(), listed: [] });
+    Object.assign(this, { model, stage, onDone, chosen: null, story: [], drawn: "", state: "", opened: new Set(), listed: [] });
     this.search = html("input", { id: "search", type: "search", placeholder: "Search more actions", "aria-label": "Search more actions", oninput: () => this.showGroups(this.describe()) });
     this.groups = html("div");
   }
@@ -47,7 +48,7 @@ export class Panel {
 
   describeServer(server) {
     if (!server) return null;
-    const facts = [...labelled("zxid", server.zxid), ...labelled("clients", server.connections), ...labelled("client port", server.client), ...labelled("process", server.pid)];
+    const facts = [...labelled("zxid", this.stage.replay ? null : server.zxid), ...labelled("clients", server.connections), ...labelled("client port", server.client), ...labelled("process", server.pid)];
     return { title: server.name, state: [server.state, server.role], facts, ...ofServer(server, this.model), links: [...this.model.servers.values()].filter(({ id }) => id !== server.id).map(({ id }) => [server.id, id]) };
   }
 
@@ -95,11 +96,18 @@ export class Panel {
       what = this.describe();
     }
     this.showButtons(what, force);
+    for (const button of document.querySelectorAll("button[data-words]")) this.showObstacle(button);
     const texts = what.facts.map((node) => node.textContent);
     if (texts.join() !== [...at("facts").children].map((node) => node.textContent).join()) at("facts").replaceChildren(...what.facts);
     const state = JSON.stringify([what.title, what.state]);
     if (state !== this.state && !force) this.tellStory();
     this.state = state;
+  }
+
+  /** Disables the button of an action that cannot work, and states the reason. */
+  showObstacle(button) {
+    const reason = obstacleOf(button.dataset.words, this.model) ?? "";
+    if (button.title !== reason) Object.assign(button, { disabled: reason !== "", title: reason });
   }
 
   showButtons(what, force) {
@@ -144,6 +152,7 @@ export class Panel {
   drawButtons(actions, wide) {
     return html("div", { class: wide ? "buttons wide" : "buttons" }, ...actions.map((action) => {
       const button = html("button", { type: "button", class: action.kind, "data-words": action.words, onclick: (event) => this.click(event, action) }, action.label);
+      this.showObstacle(button);
       return withCommands(button, { lines: () => [action.words], run: (words) => this.run(newAction(action.label, words)) });
     }));
   }
@@ -163,7 +172,9 @@ export class Panel {
     this.stage.stop(); // a replay would hide the effect
     this.stage.caption(null);
     showOutcome(`${words} …`);
+    const began = new Date();
     const { error, note } = await carryOut(words).catch(({ message }) => ({ error: message }));
     showOutcome(`${words}: ${error ?? note ?? "done"}`, error ? "bad" : "");
+    if (!error) this.onDone(words, began);
   }
 }

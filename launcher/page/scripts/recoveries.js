@@ -163,12 +163,11 @@ export function explainRecovery(incidents) {
   const shown = steps.filter(({ us }, i) => us !== null || steps.slice(i).every((later) => later.us === null));
 
   const results = servers.map(({ id, events }) => ({ id, text: describeResult(events) }));
-  const discards = servers.flatMap(({ id, sync }) => (sync && nameDiscarded(sync) ? [{ id, text: `discarded ${nameDiscarded(sync)}` }] : []));
   const names = nameServers(servers.map(({ id }) => id));
   const isComplete = servers.every(({ events }) => firstOf(events, "serving"));
   const since = Math.min(...servers.map(({ events }) => events[0].t)) - incident.t;
   const took = (steps.at(-1)?.us ?? since) - since;
   const result = isComplete ? `${names} started to serve clients after ${duration(took)}.` : joinSentences(results);
   const repairs = new Set(servers.map(({ events }) => describeRepair(events, incident)));
-  return { title: `Recovery of ${names}`, reason: [...repairs, result, joinSentences(discards)].filter(Boolean).join(" "), steps: shown, since };
+  return { title: `Recovery of ${names}`, reason: [...repairs, result].filter(Boolean).join(" "), steps: shown, since };
 }

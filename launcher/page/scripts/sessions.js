@@ -1,10 +1,17 @@
 // The clients' sessions: on which server, and which process has them.
 import { askServer, read } from "./show.js";
+import { isTrafficProcess } from "./traffic.js";
 
 const NAMED_MOST = 300; // with more sessions, their processes are not read
 const PAUSE_MS = 3000; // between two reads
 
 const clients = new Map(); // by session: its connection, as the server describes it
+
+const OWNERS_KEPT = 5000;
+const owners = new Map(); // by session, also after its end: the id of its process, or null
+
+/** Returns true for a session that is known to belong to another program than `traffic`. */
+export const isOfService = (session) => owners.has(session) && !isTrafficProcess(owners.get(session));
 
 /** Returns the connection of a session, or undefined. */
 export const clientOf = (session) => clients.get(session);
@@ -37,6 +44,8 @@ export async function nameSessions(model) {
   const rows = await read("sessions").catch(() => []);
   for (const session of programs.keys()) if (!sessions.has(session)) programs.delete(session);
   for (const { session, pid, process } of rows) programs.set(session, process ? `${process}, process ${pid}` : "");
+  for (const { session, pid } of rows) owners.set(session, pid ?? owners.get(session) ?? null);
+  for (const session of [...owners.keys()].slice(0, -OWNERS_KEPT)) owners.delete(session);
   due = performance.now() + PAUSE_MS;
   return rows.length > 0;
 }

@@ -3,7 +3,7 @@ import { showChart } from "./chart.js";
 import { showOutcome, withCommands } from "./command_bar.js";
 import { nearest } from "./model.js";
 import { addEvent, addIncidents, addRecorded, newSeries } from "./series.js";
-import { ask, at, duration, read, setText } from "./show.js";
+import { ask, at, read, setText } from "./show.js";
 
 const OPTIONS = "rate=200"; // as in `run --traffic`
 const [SHOWN_US, SHOWN_LEAST_US] = [120e6, 10e6];
@@ -16,6 +16,18 @@ const series = newSeries();
 let ahead = -Infinity; // clock of events minus Unix time, in microseconds
 let heard = -Infinity; // time of the last sample
 let asked = null; // the last request: { runs, at }, until the clients do that
+let onSwitched = () => {};
+const runs = new Map(); // by the id of each `traffic` process: { since, until }, by the clock of events
+
+function addToRuns({ client, t, span_us: span }) {
+  const { since = t - span, until = t } = runs.get(client) ?? {};
+  runs.set(client, { since: Math.min(since, t - span), until: Math.max(until, t) });
+}
+
+export const isTrafficProcess = (pid) => runs.has(pid);
+
+/** Returns true if `traffic` was running at this Unix time, in milliseconds. */
+export const trafficRanAt = (ms) => [...runs.values()].some(({ since, until }) => since <= ms * 1000 + ahead && ms * 1000 + ahead <= until + QUIET_MS * 1000);
 
 const run = () => performance.now() - heard < QUIET_MS;
 
@@ -25,6 +37,7 @@ export function takeTraffic(line) {
   addEvent(series, line);
   if (line.fact !== "sample") return false;
   heard = performance.now();
+  addToRuns(line);
   return true;
 }
 
@@ -33,6 +46,7 @@ export const markIncidents = (incidents) => addIncidents(series, incidents.filte
 
 async function startOrStop() {
   asked = { runs: !run(), at: performance.now() };
+  const [what, began] = [asked.runs ? "traffic started" : "traffic stopped", new Date()];
   showOutcome("");
   showButton();
   try {
@@ -40,6 +54,7 @@ async function startOrStop() {
     const answer = await ask("traffic", { method: "POST", headers: { "Content-Type": "application/json" }, body });
     const error = answer.ok ? (await answer.json()).error : (await answer.text()).trim();
     if (error) throw new Error(error);
+    onSwitched(what, began);
   } catch (error) {
     asked = null;
     showOutcome(error.message, "bad");
@@ -59,8 +74,9 @@ function showButton() {
   setText(at("traffic-switch"), run() ? "Stop traffic" : "Start traffic");
 }
 
-/** Updates the button and the chart. present: the time by the clock of events, in microseconds. */
-export function showTraffic(present) {
+/** Updates the button and the chart. present: the time by the clock of events, in microseconds. chosen: the numbers of the incidents that
+ * the cards explain. */
+export function showTraffic(present, chosen) {
   showButton();
   const last = series.points.at(-1);
   if (document.hidden || !last) return;
@@ -70,19 +86,24 @@ export function showTraffic(present) {
   const isPast = !run() && (isOld || [...series.incidents.values()].some((incident) => incident.at > last.at));
   document.body.classList.toggle("with-chart", !isPast);
   document.body.classList.toggle("with-past-chart", isPast);
+  // On the first screen, the chart has only the operations and the outages.
+  const isSplit = !isPast && !document.body.classList.contains("presenting") && matchMedia("(min-width: 1180px)").matches;
+  document.body.classList.toggle("with-latency", isSplit);
   const to = run() ? Math.max(last.at, present) : last.at;
   const [zoom, levels] = document.body.classList.contains("presenting") ? [1.4, 5] : [1, at("chart").clientWidth < 600 ? 3 : undefined];
   const stated = series.outages.at(-1); // by the header while it lasts, and by the verdict afterwards
   const first = series.points.find((point) => point.at > to - SHOWN_US) ?? last; // an earlier run of the clients may be too old
-  const view = { from: Math.max(to - SHOWN_US, Math.min(first.since, to - SHOWN_LEAST_US)), to, zero: -ahead, width: Math.max(at("chart").clientWidth / zoom, 300), levels, stated };
-  showChart(at("chart"), series, view);
-  const latency = last.median === null ? "no response" : `latency ${duration(last.median)}`;
-  if (run()) setText(at("traffic-now"), `${Math.round(last.rate).toLocaleString("en")} per second, ${latency}`);
+  const view = { from: Math.max(to - SHOWN_US, Math.min(first.since, to - SHOWN_LEAST_US)), to, zero: -ahead, width: Math.max(at("chart").clientWidth / zoom, 300), levels, stated, chosen };
+  showChart(at("chart"), series, { ...view, panels: isSplit ? ["rate", "failures"] : undefined });
+  if (isSplit) showChart(at("latency-chart"), series, { ...view, panels: ["latency"], width: Math.max(at("latency-chart").clientWidth, 300) });
+  if (!run()) return;
+  setText(at("traffic-now"), `${Math.round(last.rate).toLocaleString("en")} per second${last.median === null ? ", no response" : ""}`);
 }
 
-/** Shows the button, and from then on the chart. */
-export function beginTraffic() {
+/** Shows the button, and from then on the chart. switched(text, date) is called when the button has started or stopped the clients. */
+export function beginTraffic(switched) {
+  onSwitched = switched;
   withCommands(at("traffic-switch"), { lines: () => [`traffic --${OPTIONS.replace("=", " ")}`] }).addEventListener("click", startOrStop);
   read("timeline", { last: INCIDENTS }).then(markIncidents, () => {});
-  read("timeline", { samples: RECORDED }).then((samples) => addRecorded(series, samples), () => {}); // without records, the chart begins now
+  read("timeline", { samples: RECORDED }).then((samples) => (samples.forEach(addToRuns), addRecorded(series, samples)), () => {}); // without records, the chart begins now
 }

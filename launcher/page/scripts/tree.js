@@ -148,7 +148,7 @@ export class Tree {
   /** States that the znodes are no longer those of the present. The next look() reads them again. */
   showStale() {
     this.seen = null;
-    if (this.shown && !this.zxid && !this.kept) setText(at("step-at"), `read at ${this.shown.time}, ${this.shown.zxid}`);
+    if (this.shown && !this.zxid && !this.kept) setText(at("step-at"), `read at ${this.shown.time}`);
   }
 
   /** Reads the last transactions: those of the current epoch. If these are few, also reads those of the previous epoch,
@@ -179,9 +179,9 @@ export class Tree {
     const znodes = kept ? all.filter(({ path }) => isFound(path, find)) : all;
     const step = this.steps[Number(at("step").value)];
     const path = step?.path ?? step?.paths?.[0] ?? "";
-    const present = this.isServed ? "now" : `from the disk of ${state.server}, not confirmed by a quorum`;
+    const present = this.isServed ? "now" : `from the disk of ${state.server}, not confirmed by a quorum`; // the diagram has the zxid
     this.shown = { zxid: state.zxid, time: timeOfDay(new Date()) };
-    at("step-at").textContent = this.zxid ? `${this.zxid}: ${step.type} ${path}` : `${kept ? `read at ${kept.time}` : present}, ${state.zxid}`;
+    at("step-at").textContent = this.zxid ? `${this.zxid}: ${step.type} ${path}` : kept ? `read at ${kept.time}, ${state.zxid}` : present;
     at("step").setAttribute("aria-valuetext", at("step-at").textContent);
     at("newest").hidden = !this.zxid;
     const open = new Map([...at("znodes").querySelectorAll("details[open]")].map((row) => [row.dataset.path, Boolean(row.querySelector("[data-whole]"))]));

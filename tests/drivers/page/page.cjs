@@ -2,6 +2,7 @@
 // tabs. Each line of standard output is the result of a scene as JSON.
 const readline = require("node:readline");
 const { chromium } = require("playwright-core");
+const { watchAgreement } = require("./agreement.cjs");
 
 /** Returns a process and all its descendants. */
 function familyOf(pid) {
@@ -627,7 +628,8 @@ const scenes = {
   },
 
   /** Takes the pictures for the README, in the light and the dark theme: the moment of an election with most votes in transit. */
-  async picture(page, folder) {
+  async picture(page, folder, ...call) {
+    const agree = await watchAgreement(page, call);
     await press(page, "kill leader");
     await page.locator("#election .current").waitFor();
     await page.locator("#causes li").waitFor();
@@ -640,10 +642,13 @@ const scenes = {
       return votesAt(Array.from({ length: 100 }, (_, i) => votesAt(10 * i)).reduce((a, b) => (b.count > a.count ? b : a)).at);
     });
     await page.evaluate(() => scrollTo(0, 0));
+    await agree(/\(leader\) killed/);
     for (const [colorScheme, name] of [["light", "ui.png"], ["dark", "ui-dark.png"]]) {
       await page.emulateMedia({ colorScheme });
       await page.screenshot({ path: `${folder}/${name}`, animations: "disabled" });
     }
+    await page.keyboard.press("Escape");
+    await agree(/\(leader\) killed/);
     return best;
   },
 
@@ -653,6 +658,7 @@ const scenes = {
     const run = (...words) => execFileSync(command, [...rest, ...words], { encoding: "utf8" });
     const { servers, leader: old } = JSON.parse(run("status", "--json"));
     await page.emulateMedia({ reducedMotion: "reduce" }); // no replay starts, so the session does not expire while the scene waits
+    const agree = await watchAgreement(page, [command, ...rest]);
     const client = spawn(zkcli, ["-server", servers.find(({ id }) => id === old).client], { stdio: ["pipe", "ignore", "ignore"] });
     try {
       client.stdin.write("create /orders 1\n");
@@ -669,12 +675,14 @@ const scenes = {
     } finally {
       client.kill();
     }
+    await agree(/^healed/);
     const incident = page.locator("#incidents > li", { hasText: "elected" }).first();
     await incident.locator(".replay").click();
     const open = page.locator(`.server[data-server="${old}"] .write.stuck`);
     for (let at = 1000; at > 0 && (await open.count()) === 0; at -= 10) await page.locator("#replay-at").fill(String(at));
     const seen = { boxes: await open.count(), text: await incident.innerText() };
     await page.evaluate(() => scrollTo(0, 0));
+    await agree(/\(leader\) isolated/);
     await pictureTo(incident, `${folder}/lost-write.png`);
     return seen;
   },
@@ -699,12 +707,15 @@ const scenes = {
     const lines = (...words) => run(...words, "--json").trim().split("\n").filter(Boolean).map((line) => JSON.parse(line));
     const leaderNow = () => lines("status")[0].leader;
     const told = {};
+    const agree = await watchAgreement(page, [command, ...rest]);
+    const headlines = { "steady-load": /^traffic started/, "leader-killed": /\(leader\) killed/, partition: /partition/, "full-disk": /disk/, recovery: /heal|started/ };
     // chosen: a server whose actions and state are shown beside the picture.
     const take = async (name, after, chosen) => {
       await page.waitForTimeout(after);
       const [, cause] = (await page.locator("#writes").innerText()).split(": ");
       if (cause) await page.locator("#causes li").first().waitFor();
       await page.locator(`.server[data-server="${chosen}"]`).click();
+      await agree(headlines[name], { hasTraffic: !cause });
       for (const [colorScheme, suffix] of [["dark", "-dark"], ["light", ""]]) {
         if (suffix && name !== "leader-killed") continue;
         await page.emulateMedia({ colorScheme });

@@ -1,5 +1,6 @@
 // Scenes for page.cjs: the way of a write, and the menu of lessons. They find elements by what a user sees.
 const { execFileSync } = require("node:child_process");
+const { watchAgreement } = require("./agreement.cjs");
 
 const buttonOf = (page, name) => page.getByRole("button", { name, exact: true });
 const wayOf = (page) => page.getByRole("region", { name: "The way of a request" });
@@ -116,11 +117,13 @@ const scenes = {
   },
 
   /** Takes a picture of a write in which the leader dies, with its result beside it. */
-  async followPicture(page, folder) {
+  async followPicture(page, folder, ...call) {
+    const agree = await watchAgreement(page, call);
     await page.setViewportSize({ width: 1280, height: 720 });
     await page.emulateMedia({ reducedMotion: "reduce" });
     await buttonOf(page, "Write a znode").click();
     for (const index of [0, 2]) await killAt(page, index);
+    await agree(/create/);
     await page.screenshot({ path: `${folder}/follow.png` });
     return {};
   },

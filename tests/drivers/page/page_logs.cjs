@@ -1,5 +1,6 @@
 // Scenes for page.cjs: the rows of the logs, the steps of a recovery, and the first screen of a small laptop.
 const { execFileSync } = require("node:child_process");
+const { watchAgreement } = require("./agreement.cjs");
 const { unreadable } = require("./unreadable.cjs");
 
 const LAPTOP = { width: 1366, height: 650 };
@@ -71,6 +72,8 @@ module.exports = {
     for (const line of lines) execFileSync(command, [...rest, ...line.split(" ")]);
     await page.reload(); // ends the animation of the messages
     for (const part of ["#log-rows .received", "#causes .none"]) await page.locator(part).first().waitFor();
+    const agree = await watchAgreement(page, [command, ...rest]);
+    await agree(/^zoo3 restarted/);
     for (const [colorScheme, name] of [["light", "logs.png"], ["dark", "logs-dark.png"]]) {
       await page.emulateMedia({ colorScheme });
       await page.screenshot({ path: `${folder}/${name}`, animations: "disabled" });

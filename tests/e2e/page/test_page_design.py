@@ -24,7 +24,7 @@ class Design(browser.Browser):
         for screen in self.see("glance")["screens"]:
             self.assertEqual((screen["cut"], screen["results"]), ([], 1))
             self.assertLess(screen["unused"], 40)
-            self.assertEqual([title.split()[0] for title in screen["panels"]], ["Operations", "Latency", "Errors"])
+            self.assertEqual([title.split()[0] for title in screen["panels"]], ["Operations", "Errors"])
 
     def test_half_a_screen_shows_the_diagram_first(self):
         self.page(3)

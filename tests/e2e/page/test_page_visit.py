@@ -1,4 +1,5 @@
 """Tests one long visit of the page in a browser. The scene is in page_visit.cjs. SCREENSHOTS=FOLDER saves a picture of each step."""
+import json
 import os
 
 import browser
@@ -8,14 +9,18 @@ from ensemble import program
 # The steps in their order, each with a part of its explanation.
 EXPLANATIONS = {
     "write": "/order-",
-    "traffic": "Latency",
+    "traffic": "Operations per second((?!Latency).)*Errors and outages",
     "kill": "SIGKILL.*Vote.*Synchronise",
+    "killed": "Errors and outages",
     "start": "zoo3.*Load.*Synchronise.*(DIFF|SNAP|TRUNC)",
+    "quiet": "traffic",
     "power-failure": "no quorum",
     "start-all": "Replay.*Load.*Serve",
     "damage": "log is damaged.*Heal",
     "heal": "damaged-1.*Synchronise.*Serve",
     "replay": "zoo1.*Synchronise.*Serve",
+    "earlier": "Earlier.*Vote.*Synchronise",
+    "isolate": r"within syncLimit \(\d+ s\) and then start an election",
 }
 
 
@@ -30,4 +35,24 @@ class Visit(browser.Browser):
                 self.assertEqual((step["hidden"], step["scrolled"], len(step["rows"])), ([], 0, 3))
                 self.assertRegex(step["text"], "(?s)" + EXPLANATIONS[name])
                 self.assertEqual(step["replays"], name in ("kill", "replay"))
+                self.assertEqual(step["remedies"], 0, "only `traffic` has clients")
+        for name in "traffic", "killed", "start", "quiet", "start-all", "heal", "earlier":
+            self.assertEqual(seen["steps"][name]["parts"], ["header", "diagram", "row"], name)
+        self.assertEqual(seen["obstacle"], "zoo1 has no snapshot.")
+        self.ok(folder, "heal")
+        self.ok(folder, "wait", "serving")
         self.ok(folder, "diff", "1", "2")
+
+    def test_the_top_card_names_the_last_command(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--reconfig")
+        self.open(folder)
+        steps = [("kill leader", r"^zoo3 \(leader\) killed"), ("restart down", "^zoo3 .*started"), ("kill 1", "^zoo1 killed"), ("start 1", "^zoo1 started"),
+                 ("lose-data 1", "^data deleted: zoo1"), ("add", "^zoo4 joins"), ("remove 4", "^zoo4 leaves"), ("damage 1 log", "^zoo1 damaged")]
+        strip = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)["strip"]
+        self.assertEqual([entry.partition(" ")[2] for entry in strip[1:]], [line for line, _ in steps])
+
+    def test_only_the_clients_of_the_user_get_a_remedy(self):
+        folder = self.page(3)
+        client = self.kazoo(self.status(folder)["connect"], timeout=20.0)
+        self.assertEqual(self.see("remedies", hex(client.client_id[0]), program("pseudo-cluster"), "-C", folder)["remedies"], [0, 1])

@@ -88,7 +88,7 @@ at("latest").before(...[
 ].filter(Boolean));
 document.body.classList.add("report");
 for (const id of ["writes", "older", "replay-live"]) at(id).hidden = true;
-for (const id of ["data", "chosen", "why", "connect", "election", "logs", "traffic-now", "sharing"]) at(id).remove();
+for (const id of ["data", "chosen", "why", "connect", "election", "logs", "strip", "latency", "traffic-now", "sharing"]) at(id).remove();
 setText(at("name"), test ? "run" : explored ? `explore -- ${name}` : name);
 at("incidents").classList.add("all");
 incidents.reverse();

@@ -1,0 +1,100 @@
+// The top card: the last thing that has happened, or the episode that the user has selected, and its effect on clients.
+import { lengthOf } from "./incidents.js";
+import { describeLosses, lossesIn } from "./losses.js";
+import { isLost } from "./model.js";
+import { isOfService } from "./sessions.js";
+import { at, duration, html, prose, timeOfDay } from "./show.js";
+import { trafficRanAt } from "./traffic.js";
+import { drawChange } from "./verdict.js";
+
+/** @typedef {import("./episodes.js").Episode} Episode */
+/** @typedef {import("./episodes.js").Incident} Incident */
+/** @typedef {import("./present.js").State} State */
+
+const card = /** @type {HTMLElement} */ (at("latest"));
+
+/** Returns a sentence about the election that a silent fault will cause; "" if no server waits for a timeout.
+ * @param {State} present */
+function describeDueElection({ servers, leader, stopped, cluster }) {
+  if (!cluster?.sync_limit_ms || cluster.attached) return "";
+  const limit = `within syncLimit (${duration(cluster.sync_limit_ms * 1000).replace(".0 s", " s")})`;
+  const active = [...servers.values()].filter(({ serving, state }) => serving && state !== "paused");
+  const waiting = active.filter((server) => {
+    const own = servers.get(server.leader ?? leader ?? NaN);
+    return own && own !== server && (own.state === "paused" || isLost(own, server) || isLost(server, own));
+  });
+
+  if (!stopped) return waiting.length > 0 ? `disconnected followers start an election ${limit}` : "";
+  if (waiting.length > 0) return `the other servers detect the fault ${limit} and then start an election`;
+  const isAlone = active.some(({ id }) => id === leader) && cluster.quorum.running < cluster.quorum.needed;
+  return isAlone ? `the leader steps down ${limit}` : "";
+}
+
+/** Returns the sentences about the effect of an incident on clients. An outage that lasts affects every client, even if no server has
+ * reported a request.
+ * @param {Incident} incident
+ * @param {State} present
+ * @param {boolean} isLast The state of the ensemble results from this incident. */
+function describeEffect({ verdict, over, outages, kind }, present, isLast) {
+  const { all = 0, counted, running = 0, needed = 0 } = present.cluster?.quorum ?? {};
+  const lasts = !over && Boolean(present.stopped);
+  const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
+  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", verdict?.text ?? ""].filter(Boolean);
+  const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
+    : `the servers have reported no effect on a client${over ? "" : " yet"}`;
+  return [...(effects.length > 0 ? effects : [none]), isLast ? describeDueElection(present) : ""].filter(Boolean);
+}
+
+/** Returns what the user must change; "" if nothing. The clients of `traffic` are not the user's code. While they run, an incident needs
+ * the session of another program, unless it has lost writes.
+ * @param {Incident} incident */
+function remedyOf(incident) {
+  const { verdict, facts, writes, at: began } = incident;
+  const affected = [...facts.filter(({ fact }) => !["session-opened", "session-closed"].includes(fact)), ...writes];
+  const isOnlyTraffic = trafficRanAt(Date.parse(began)) && !affected.some(({ session }) => isOfService(session));
+  return isOnlyTraffic && lossesIn(incident).length === 0 ? "" : (verdict?.remedy ?? "");
+}
+
+/** Returns the texts of the card.
+ * @param {Episode} episode
+ * @param {State} present
+ * @param {boolean} isLast */
+function describe({ first, last, incidents }, present, isLast) {
+  const outage = incidents.filter(({ writes_stopped: stopped, kind }) => stopped && kind !== "boot").at(-1);
+  const judged = incidents.find((incident) => lossesIn(incident).length > 0) ?? incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0);
+  return {
+    title: describeLosses(incidents.flatMap(lossesIn)) || (isLast ? "Verdict" : "Earlier incident"),
+    hasLoss: incidents.some((incident) => lossesIn(incident).length > 0),
+    time: timeOfDay(last.at),
+    command: last.command,
+    headline: last.what,
+    length: outage?.over ? lengthOf(outage, false) : "", // the header shows an outage that lasts
+    isDiscarded: judged !== undefined && judged.writes.length > 0 && judged.writes.every(({ fate }) => fate === "discarded"),
+    effect: [...(last === first ? [] : [`Before that: ${first.what}`]), ...(judged ? describeEffect(judged, present, isLast) : [])],
+    remedy: judged ? remedyOf(judged) : "",
+  };
+}
+
+let drawn = "";
+
+/** Shows an episode in the top card.
+ * @param {Episode} episode
+ * @param {State} present
+ * @param {boolean} isLast No episode follows it.
+ * @param {() => HTMLElement} drawReplayButton Is called if the episode has an outage that has ended. */
+export function showLatest(episode, present, isLast, drawReplayButton) {
+  const texts = describe(episode, present, isLast);
+  const key = JSON.stringify([episode.key, texts]);
+  if (key === drawn) return;
+  drawn = key;
+
+  const { title, hasLoss, time, command, headline, length, isDiscarded, effect, remedy } = texts;
+  const heading = html("h2", {}, `${title} `, html("time", {}, time), " ", command ? html("code", { class: "word" }, command) : null);
+  const marks = [length ? html("span", { class: "badge" }, length) : null, " ", isDiscarded ? html("span", { class: "discard" }, "write discarded") : null];
+  card.classList.toggle("with-loss", hasLoss);
+  card.replaceChildren(
+    html("div", { class: "title" }, heading, length ? drawReplayButton() : null),
+    html("p", { class: "headline" }, ...prose(headline), " ", ...marks),
+    html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session|disconnected) /.test(text)))),
+    remedy ? drawChange(remedy) : "");
+}

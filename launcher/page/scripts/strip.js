@@ -1,0 +1,56 @@
+// The strip of incidents on the first screen. Its selection decides which episode all cards explain.
+import { lossesIn } from "./losses.js";
+import { at, html, timeOfDay } from "./show.js";
+
+/** @typedef {import("./episodes.js").Episode} Episode */
+
+const list = /** @type {HTMLElement} */ (at("episodes"));
+
+/** Returns the class and the words for the effect of an episode.
+ * @param {Episode} episode */
+function effectOf({ incidents }) {
+  if (incidents.some((incident) => lossesIn(incident).length > 0)) return ["with-loss", "writes were lost"];
+  return incidents.some(({ writes_stopped: stopped, kind }) => stopped && kind !== "boot") ? ["with-outage", "with an outage"] : ["", ""];
+}
+
+/** @param {Episode} episode
+ * @param {boolean} isShown */
+function drawEpisode(episode, isShown) {
+  const { key, first, last, incidents } = episode;
+  const actions = [...new Set([first, last])];
+  const [kind, effect] = effectOf(episode);
+  const label = actions.map(({ command, what }) => command ?? what).join(", ").replaceAll("`", "");
+  const title = [`${timeOfDay(first.at)} ${actions.map(({ what }) => what).join(", then ")}`.replaceAll("`", ""), effect].filter(Boolean).join("; ");
+  const number = incidents.length > 0 ? html("b", {}, `#${incidents[0].incident} `) : null;
+  return html("li", {}, html("button", { type: "button", class: kind, title, "data-episode": key, "aria-current": String(isShown) }, number, label));
+}
+
+/** @type {{episodes?: Episode[], key?: string}} */
+let drawn = {};
+
+/** Draws the strip, and scrolls it to the episode that the cards explain.
+ * @param {Episode[]} episodes Oldest first.
+ * @param {Episode} [shown] */
+export function showStrip(episodes, shown) {
+  if (episodes === drawn.episodes && shown?.key === drawn.key) return;
+  drawn = { episodes, key: shown?.key };
+
+  /** @type {HTMLElement[]} */
+  const items = episodes.map((episode) => drawEpisode(episode, episode.key === shown?.key));
+  if (items.length === list.children.length && items.every((item, i) => item.isEqualNode(list.children[i]))) return;
+
+  const hadFocus = list.contains(document.activeElement);
+  list.replaceChildren(...items);
+  const current = /** @type {?HTMLElement} */ (list.querySelector('[aria-current="true"]'));
+  if (hadFocus) current?.focus({ preventScroll: true });
+  if (current) list.scrollLeft = current.offsetLeft + (current.offsetWidth - list.clientWidth) / 2;
+}
+
+/** Connects the strip.
+ * @param {(key: string) => void} select Is called with the key of the episode that the user has clicked. */
+export function beginStrip(select) {
+  list.addEventListener("click", ({ target }) => {
+    const key = /** @type {Element} */ (target).closest("button")?.dataset.episode;
+    if (key) select(key);
+  });
+}
