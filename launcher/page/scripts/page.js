@@ -363,7 +363,9 @@ function offer(incidents) {
 
 /** Draws the present state after a replay, and offers to repeat it. */
 function showLive() {
+  heldUntil = 0;
   redraw();
+  showPresent();
   if (stage.offered) showOffer(stage.offered[0]);
 }
 
@@ -432,6 +434,7 @@ async function showWhy() {
 function play(incident) {
   selected = episodes.find((episode) => hasIncident(episode, incident.incident))?.key ?? null;
   stage.play(incident, [...model.servers.keys()]);
+  showPresent();
   stage.show();
 }
 
