@@ -18,6 +18,7 @@
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/operands.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/znodes/remote.h"
 #include "launcher/znodes/state.h"
@@ -171,10 +172,14 @@ bool command_parse_request(const struct command *c, struct globals *g, int argc,
     for (int o; (o = command_option(c, g, argc, argv, shorts, longs, exit)) != -1;) {
         if (o == 0) return false;
         char *why = options_take(rows, o, optarg, request);
-        if (!why) continue;
-        *exit = command_usage(c, "%s", why);
-        free(why);
-        return false;
+        if (why) {
+            *exit = command_usage(c, "%s", why);
+            free(why);
+            return false;
+        }
+
+        const struct option_row *row = options_row(rows, o);
+        if (row->type == PARAM_TIME && !row->bare_is_seconds) talk_milliseconds(optarg);
     }
     if (argc - optind <= c->operands) return true;
     *exit = command_usage(c, "unexpected argument '%s'", argv[optind + c->operands]);

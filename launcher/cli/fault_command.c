@@ -31,6 +31,7 @@
 struct show {
     const struct globals *g;
     const char *verb;
+    bool is_brief;             /* the events of planned restarts and elections are omitted */
     struct timeline *timeline; /* NULL until the first signal */
 };
 
@@ -112,6 +113,13 @@ static char *line_text(const char *verb, int argc, char **argv, const char *nega
     return bytes_text(&b);
 }
 
+static void note_operand_units(const struct verb *v, char *const *operands, int n)
+{
+    const struct option_row *rows = verb_operand_rows(v);
+    for (int i = 0; i < n && rows[i].name; i++)
+        if (rows[i].type == PARAM_TIME && !rows[i].bare_is_seconds) talk_milliseconds(operands[i]);
+}
+
 int fault_run(const struct command *self, struct globals *g, int argc, char **argv)
 {
     const struct verb *v = verb_find(self->name);
@@ -130,6 +138,8 @@ int fault_run(const struct command *self, struct globals *g, int argc, char **ar
         free(why);
         return exit;
     }
+    note_operand_units(v, argv + optind, argc - optind);
+
     char *line = line_text(v->name, argc, argv, negative);
     FIELD_SET(request, any_request, line, line);
     free(line);
@@ -197,6 +207,18 @@ static void warn_of_miss(const struct event_line *event)
     bytes_free(&sentence);
 }
 
+/* Returns true for a warning or a failure that a planned restart of a server does not cause. */
+static bool is_unplanned(const struct event_line *event)
+{
+    switch (event->kind) {
+    case TRACE_STOPPED: return FIELD(event, TRACE_STOPPED, outside);
+    case TRACE_LOST_LEADER:
+    case TRACE_LOST_LEARNER:
+    case TRACE_LOST_QUORUM: return false;
+    default: return trace_severity(event) == SEVERITY_WARN || trace_severity(event) == SEVERITY_BAD;
+    }
+}
+
 static void hear(void *arg, const json_t *line)
 {
     struct show *show = arg;
@@ -206,6 +228,8 @@ static void hear(void *arg, const json_t *line)
         talk_json(line);
         return;
     }
+    if (show->is_brief && event.kind != TRACE_FAULT && !is_unplanned(&event)) return;
+
     /* These lines are printed at once, so the earlier events must come first. */
     if (is_signal(&event) || event.kind == TRACE_FAULT) quiet_time(show);
     if (is_signal(&event)) print_signal(&event);
@@ -239,7 +263,8 @@ int fault_request(const struct command *self, const struct globals *g, json_t *r
         return talk_fail(EXIT_FAILED, why);
     }
     bool is_judged = FIELD(request, heal_request, armed), allows_missed = FIELD(request, heal_request, allow_missed);
-    struct show show = {.g = g, .verb = self->name};
+    const struct verb *verb = verb_find(self->name);
+    struct show show = {.g = g, .verb = self->name, .is_brief = verb && verb->group == VERBS_MEMBERS};
     struct event_listener listener = {hear, g->json ? NULL : quiet_time, &show};
     command_interruptible(self, g, ensemble.cluster.call);
     json_t *end = cluster_handle_request(&ensemble, request, &listener);

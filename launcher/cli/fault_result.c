@@ -151,13 +151,14 @@ static void put_started(struct bytes *b, const json_t *end, const struct cluster
     if (!votes_too_few_run(&votes)) put_remedy(b, end, c);
 }
 
-/* Stores the ids of the servers that the command has left in this state. Returns their number. */
+/* Stores the ids of the undamaged servers that the command has left in this state. Returns their number. */
 static size_t servers_in_state(const json_t *end, enum server_state state, int ids[MEMBERS_MOST])
 {
     const json_t *servers = FIELD(end, result_line, servers);
     size_t n = 0;
     for (size_t i = 0; i < json_array_size(servers) && n < MEMBERS_MOST; i++) {
         const json_t *v = json_array_get(servers, i);
+        if (FIELD(v, status_server, damage)) continue;
         if (server_state_parse(FIELD(v, result_server, state)) == state) ids[n++] = (int)FIELD(v, result_server, id);
     }
     return n;
@@ -171,14 +172,20 @@ static bool is_copy_at_risk(const json_t *end)
     return false;
 }
 
-static bool has_damage(const json_t *end, enum server_state state)
+static void put_damaged(struct bytes *b, const json_t *end, const char *call)
 {
     const json_t *servers = FIELD(end, result_line, servers);
-    for (size_t i = 0; i < json_array_size(servers); i++) {
+    int ids[MEMBERS_MOST];
+    size_t n = 0;
+    for (size_t i = 0; i < json_array_size(servers) && n < MEMBERS_MOST; i++) {
         const json_t *v = json_array_get(servers, i);
-        if (FIELD(v, status_server, damage) && server_state_parse(FIELD(v, result_server, state)) == state) return true;
+        if (FIELD(v, status_server, damage)) ids[n++] = (int)FIELD(v, result_server, id);
     }
-    return false;
+    if (n == 0) return;
+
+    put_server_names(b, ids, n);
+    bytes_printf(b, " %s still " STATE_DAMAGED "\n", n == 1 ? "is" : "are");
+    advice_put_line(b, "find out how to repair the damaged data", advice_new(call, "why"));
 }
 
 /* Appends the servers that are in the state, if any, and the command line of the verb for them. */
@@ -197,11 +204,6 @@ static void put_still(struct bytes *b, const json_t *end, enum server_state stat
         return;
     }
 
-    if (has_damage(end, state)) {
-        advice_put_line(b, "find out how to repair the damaged data", advice_new(call, "why"));
-        return;
-    }
-
     struct bytes target = {0};
     for (size_t i = 0; i < n; i++) bytes_printf(&target, "%s%d", i ? "," : "", ids[i]);
     bytes_printf(b, "to %s ", verb);
@@ -216,6 +218,7 @@ static void put_absent(struct bytes *b, const struct fault *f, const json_t *end
     bool has_remedy = outcome == OUTCOME_STEP || (outcome == OUTCOME_NO_QUORUM && f->shows == SHOWS_ROLES);
     if (has_remedy || outcome == OUTCOME_PENDING) return;
 
+    put_damaged(b, end, c->call);
     put_still(b, end, SERVER_DOWN, "start", c->call);
     put_still(b, end, SERVER_PAUSED, "resume", c->call);
 

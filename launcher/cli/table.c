@@ -226,7 +226,8 @@ void servers_put(struct bytes *out, const struct cluster_status *cluster)
     put_server_table(out, cluster);
     servers_each(server, cluster) {
         if (server_has_further_error(server))
-            bytes_printf(out, "\n%s %s: %s\n", server->name, server->state_text, server->last_words);
+            bytes_printf(out, "\n%s %s: %s\n", server->name, server->damage ? "logs" : server->state_text,
+                         server->last_words);
         if (server->damage)
             bytes_printf(out, "\n%s does not start: %s\n  %s\n", server->name,
                          FIELD(server->damage, status_damage, text), FIELD(server->damage, status_damage, file));

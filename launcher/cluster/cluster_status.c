@@ -44,7 +44,7 @@ static struct server_status server_status_of(const json_t *row)
         .metrics = FIELD(row, status_server, metrics),
 
         .state = server_state_parse(FIELD(row, status_server, state)),
-        .state_text = FIELD(row, status_server, state),
+        .state_field = FIELD(row, status_server, state),
         .role = role_parse(FIELD(row, status_server, role)),
         .serving = FIELD(row, status_server, serving),
         .pid = FIELD(row, status_server, pid),
@@ -55,7 +55,6 @@ static struct server_status server_status_of(const json_t *row)
 
         .exit = (int)FIELD_OR(row, status_server, exit, -1),
         .signal = FIELD(row, status_server, signal),
-        .last_words = FIELD(row, status_server, last),
         .obstacle = obstacle_named(FIELD(row, status_server, obstacle)),
         .damage = FIELD(row, status_server, damage),
 
@@ -63,6 +62,8 @@ static struct server_status server_status_of(const json_t *row)
         .weak = FIELD(row, status_server, weak),
         .undo = FIELD(row, status_server, undo),
     };
+    s.state_text = s.damage ? STATE_DAMAGED : s.state_field;
+    s.last_words = exit_reason(FIELD(row, status_server, last), s.signal, s.exit);
 #define READ(name, member, help) s.name = field_number(row, #name, -1);
     STATUS_NUMBERS(READ)
     return s;

@@ -44,7 +44,8 @@ struct server_status {
     const char *admin, *metrics; /* URLs */
 
     enum server_state state;
-    const char *state_text; /* only for printing; with details: "crashed (exit 10)" */
+    const char *state_text;  /* only for printing: "crashed (exit 10)", or STATE_DAMAGED */
+    const char *state_field; /* the field `state`, which conditions compare */
     enum role role;
     bool serving;
     int64_t pid, leader, epoch, zxid;
@@ -53,7 +54,8 @@ struct server_status {
 
     /* The end of its last process, if none is running. */
     int exit; /* -1: it has no exit code */
-    const char *signal, *last_words;
+    const char *signal;
+    const char *last_words; /* why it has exited or is unreachable; "" if no message reports that */
     enum obstacle obstacle;
     const json_t *damage; /* a struct status_damage with OBSTACLE_DAMAGED, else NULL */
 

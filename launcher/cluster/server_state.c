@@ -2,6 +2,8 @@
 #include "launcher/cluster/server_state.h"
 
 #include <assert.h>
+#include <ctype.h>
+#include <signal.h>
 #include <string.h>
 
 #include "launcher/terminal/fields.h"
@@ -63,4 +65,38 @@ enum server_state server_state_after_exit(const struct event_line *event)
 bool event_is_crash(const struct event_line *event)
 {
     return event->kind == TRACE_EXITED && server_state_after_exit(event) == SERVER_CRASHED;
+}
+
+/* Returns true for a line of a log whose level is below ERROR. Such a line begins with its time. */
+static bool is_routine_line(const char *line)
+{
+    static const char *const levels[] = {"FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"};
+    enum { ERROR_LEVELS = 2 };
+    if (!isdigit((unsigned char)line[*line == '['])) return false;
+
+    for (const char *word = line; *word; word += strspn(word, " []")) {
+        size_t length = strcspn(word, " []");
+        for (size_t i = 0; i < sizeof levels / sizeof *levels; i++)
+            if (strlen(levels[i]) == length && strncmp(word, levels[i], length) == 0) return i >= ERROR_LEVELS;
+        word += length;
+    }
+    return false;
+}
+
+const char *exit_reason(const char *last, const char *signal, int64_t exit)
+{
+    /* A failed assertion raises SIGABRT, and a full disk can raise SIGBUS. No message announces another signal. */
+    bool is_sudden = *signal && strcmp(signal, "SIGABRT") != 0 && strcmp(signal, "SIGBUS") != 0;
+
+    /* A JVM converts these signals to exit codes. */
+    enum { BY_SIGNAL = 128 };
+    bool is_terminated = exit == BY_SIGNAL + SIGTERM || exit == BY_SIGNAL + SIGINT || exit == BY_SIGNAL + SIGHUP;
+
+    return is_sudden || is_terminated || is_routine_line(last) ? "" : last;
+}
+
+const char *exit_reason_in(const json_t *event)
+{
+    return exit_reason(FIELD(event, TRACE_EXITED, last), FIELD(event, TRACE_EXITED, signal),
+                       FIELD(event, TRACE_EXITED, exit));
 }

@@ -46,4 +46,13 @@ enum server_state server_state_after_exit(const struct event_line *event);
 /* Returns true if the event reports an exit that no command has caused. */
 bool event_is_crash(const struct event_line *event);
 
+/* `status` and the other views show this word instead of "down" or "crashed" if the data of a server are damaged. */
+#define STATE_DAMAGED "damaged"
+
+/* Returns `last`, the last message of a process, if it reports the cause of the exit. Otherwise returns "". signal: the
+ * name of the signal that has ended the process, or "". */
+const char *exit_reason(const char *last, const char *signal, int64_t exit);
+/* Does the same for the fields of an event `exited`. */
+const char *exit_reason_in(const json_t *event);
+
 #endif

@@ -67,15 +67,33 @@ static int take_own(const struct command *self, struct globals *g, int argc, cha
     return at;
 }
 
-/* Returns the place of the value of zkcli's last -server, or NULL. */
-static char **server_option(char **words)
+/* Returns the place of the value of zkcli's last option with this name, or NULL. */
+static char **option_value(char **words, const char *name)
 {
     char **value = NULL;
     for (bool follows_option = false; *words && (**words == '-' || follows_option); words++) {
         follows_option = **words == '-';
-        if (strcmp(*words, "-server") == 0 && words[1]) value = words + 1;
+        if (strcmp(*words, name) == 0 && words[1]) value = words + 1;
     }
     return value;
+}
+
+/* Returns the words for zkcli with its own spelling of --server and --server=TARGET. The list is never freed. */
+static char **respell_server(char *const *words, size_t n)
+{
+    static char server[] = "-server";
+    char **result = xcalloc(2 * n + 1, sizeof *result), **end = result;
+    bool is_command = false;
+    for (size_t i = 0; i < n; i++) {
+        bool follows_option = i > 0 && *words[i - 1] == '-' && !strchr(words[i - 1], '=');
+        is_command |= *words[i] != '-' && !follows_option;
+
+        bool has_value = !is_command && strncmp(words[i], "--server=", strlen("--server=")) == 0;
+        bool is_option = has_value || (!is_command && strcmp(words[i], "--server") == 0);
+        *end++ = is_option ? server : words[i];
+        if (has_value) *end++ = words[i] + strlen("--server=");
+    }
+    return result;
 }
 
 /* Replaces a TARGET in *value by the addresses of its servers. A chroot can follow it. Returns an exit code. */
@@ -144,7 +162,9 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     if (exit) return exit;
 
     const struct cluster_status status = cluster_status_in(cluster_handle_status(&ensemble));
-    char **server = server_option(argv + at);
+    char **given = respell_server(argv + at, (size_t)(argc - at));
+    char **server = option_value(given, "-server"), **timeout = option_value(given, "--timeout");
+    if (timeout) talk_milliseconds(*timeout);
     if (server && (exit = resolve_server(server, &status, (uint64_t)g->started_us))) return exit;
     warn_without_quorum(&status, server ? *server : status.connect, ensemble.cluster.call);
 
@@ -153,7 +173,7 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     if (!program)
         return talk_fail(EXIT_FAILED,
                          xstrdup("cannot find zkcli; install it in the folder of pseudo-cluster or on PATH"));
-    const char **words = xcalloc((size_t)(argc - at) + 16, sizeof *words), **end = words;
+    const char **words = xcalloc(2 * (size_t)(argc - at) + 16, sizeof *words), **end = words;
     *end++ = program;
     *end++ = "-server";
     *end++ = status.connect;
@@ -161,7 +181,7 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     access_forget();
     export_servers_down(&status);
     if (g->json) *end++ = "-json";
-    while (at < argc) *end++ = argv[at++];
+    while (*given) *end++ = *given++;
     execv(program, (char **)words);
     return talk_fail(EXIT_FAILED, xasprintf("cannot run %s: %s", program, strerror(errno)));
 }
@@ -171,13 +191,13 @@ const struct command cmd_cli = {
     .args = "[OPTION]... [COMMAND]",
     .summary = "Open a zkcli shell on this cluster, or run one zkcli command.",
     .help = "`zkcli --help` lists the options and commands. After `up` with --tls, --sasl or --kerberos, the shell "
-            "uses the client credentials that `up` created. `-server` takes an address, or a server of this cluster, "
+            "uses the client credentials that `up` created. `--server` takes an address, or a server of this cluster, "
             "such as leader, zoo2 or 2.\n"
             "\n"
             "Examples\n"
             "  pseudo-cluster cli                       # a shell\n"
             "  pseudo-cluster cli create /app data\n"
-            "  pseudo-cluster cli -server leader get /app\n"
+            "  pseudo-cluster cli --server leader get /app\n"
             "\n"
             "Exit codes: those of zkcli; 1 zkcli cannot be started, 2 usage, 3 the cluster is not running, 4 there is "
             "no such server.\n",

@@ -150,6 +150,7 @@ const struct command cmd_status = {
         "  read-only         it has no leader, and answers only reads\n"
         "  silent            it has not answered within 1 s, so the values shown are old\n"
         "  crashed (exit N)  it has exited, although no command stopped it\n"
+        "  damaged           it cannot start, because its data are damaged\n"
         "  unreachable       it belongs to an attached ensemble, and does not answer\n"
         "\n"
         "Examples\n"

@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
+#include "launcher/cluster/by_hand.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/running.h"
 #include "launcher/cluster/security/security.h"
@@ -78,7 +79,13 @@ static int open_selected(struct cluster_handle *e, const struct globals *g, char
 {
     *e = (struct cluster_handle){.link = HANDLE_CONNECTED};
     if (cluster_locate(&e->cluster, g, why) != 0) return EXIT_USAGE;
-    if (control_open(&e->control, &e->cluster, why) == 0) return EXIT_DONE;
+    int code = control_open(&e->control, &e->cluster, why);
+    if (code == 0) return EXIT_DONE;
+
+    /* The usual advice is `up`, which fails while such servers run. */
+    char *by_hand = code == EXIT_NO_CLUSTER ? by_hand_text(&e->cluster) : NULL;
+    if (by_hand) fail_with(why, "no cluster is running in %s, but %s", e->cluster.dir, by_hand);
+    free(by_hand);
     cluster_free(&e->cluster);
     return EXIT_NO_CLUSTER;
 }

@@ -337,10 +337,16 @@ char *take_session_id(json_t *request, const char *key, const char *word)
     return NULL;
 }
 
-char *options_take(const struct option_row *rows, int option, const char *value, json_t *request)
+const struct option_row *options_row(const struct option_row *rows, int option)
 {
     const struct option_row *r = option >= ROW_FIRST ? &rows[option - ROW_FIRST] : rows;
     while (option < ROW_FIRST && (!is_stored(r) || letter_of(r) != option)) r++;
+    return r;
+}
+
+char *options_take(const struct option_row *rows, int option, const char *value, json_t *request)
+{
+    const struct option_row *r = options_row(rows, option);
     if (r->take) return r->take(r, value);
 
     switch (r->type) {

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
@@ -15,6 +16,14 @@ int talk_fail(int code, char *why)
     terminal_line(stderr, "pseudo-cluster: %s", why);
     free(why);
     return code;
+}
+
+void talk_milliseconds(const char *time)
+{
+    bool has_unit = time[strspn(time, "0123456789.")] != '\0';
+    bool is_zero = time[strspn(time, "0.")] == '\0';
+    if (has_unit || is_zero) return;
+    terminal_line(stderr, "pseudo-cluster: note: %s has no unit, so it means milliseconds here: %sms", time, time);
 }
 
 void talk_notice(json_t *end)

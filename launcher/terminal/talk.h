@@ -13,6 +13,10 @@ int talk_fail(int code, char *why);
 /* Does the same for a failure, whose text and advice it frees. */
 int talk_failure(struct failure *f);
 
+/* Prints a note to standard error if a time is a number without a unit, other than 0. Call it where such a number means
+ * milliseconds, because it means seconds in most options. */
+void talk_milliseconds(const char *time);
+
 /* Prints the notice about the start of servers in the last line of a response, and removes it from the line. */
 void talk_notice(json_t *end);
 /* Returns the exit code of the last line of a response. Prints its notice and its error message, if any, and frees the

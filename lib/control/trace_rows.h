@@ -189,10 +189,11 @@ EVENT(TRACE_PAUSED, "paused", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal
 EVENT(TRACE_RESUMED, "resumed", 'd', SUPERVISOR, KEY(NUMBER, pid) KEY(TEXT, signal) KEY(TEXT, role),
       "the supervisor sent a signal to a server process")
 EVENT(TRACE_EXITED, "exited", 'd', SUPERVISOR,
-      KEY(TEXT, state) KEY(TEXT, signal) KEY(NUMBER, exit) KEY(TEXT, last) KEY(HEX, applied) KEY(HEX, answering),
-      "a server process exited. `state` is `crashed` if no command caused the exit. `applied` and `answering` are "
-      "zxids. The server had sent its clients the replies for all transactions up to `applied`. It may or may not "
-      "have sent the replies for the transactions after `applied`, up to `answering`")
+      KEY(TEXT, state) KEY(TEXT, signal) KEY(NUMBER, exit) KEY(TEXT, last) KEY(HEX, applied) KEY(HEX, answering)
+      KEY(FLAG, damaged),
+      "a server process exited. `state` is `crashed` if no command caused the exit. The server had sent its clients "
+      "the replies for all transactions up to the zxid `applied`, and possibly those up to `answering`. With "
+      "`damaged`, it has reported damaged data")
 EVENT(TRACE_FAULT, "fault", 'd', SUPERVISOR,
       KEY(TEXT, verb) KEY(TEXT, text) KEY(JSON, targets) KEY(JSON, cut) KEY(JSON, sessions) KEY(TEXT, at) KEY(TEXT, as)
       KEY(FLAG, fatal),

@@ -10,7 +10,8 @@ const struct verb verb_add = {
     .takes = "",
     .summary = "Add a server to the running ensemble.",
     .help = "The new server gets the next free id. The other servers restart one by one, the leader last, and clients "
-            "keep their sessions. With reconfigEnabled=true (`up --reconfig`), no server restarts.\n",
+            "keep their sessions. With reconfigEnabled=true (`up --reconfig`), no server restarts. `timeline` shows "
+            "the events of each step.\n",
     .examples = "add                           # one more voter\n"
                 "add --observer\n",
     .params = PARAMS({"observer", "observer", PARAM_FLAG, .help = "add an observer instead of a voter"},
@@ -32,7 +33,7 @@ const struct verb verb_remove = {
     .help = "TARGET must be one server. The other servers restart one by one, and then TARGET stops. Clients keep "
             "their sessions. If the removal leaves only two voters, TARGET stops before the restarts, and writes are "
             "unavailable during an election. With reconfigEnabled=true (`up --reconfig`), no server restarts, and if "
-            "TARGET is the leader, another server becomes leader first.\n",
+            "TARGET is the leader, another server becomes leader first. `timeline` shows the events of each step.\n",
     .examples = "remove 3\n"
                 "remove leader --keep-data\n",
     .params = PARAMS({"keep-data", "keep_data", PARAM_FLAG,

@@ -2,6 +2,8 @@
  *
  * Sessions are closed by a transaction, exactly like the leader's own expiry, and the command is complete when that is
  * committed. */
+#include <string.h>
+
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/terminal/fields.h"
@@ -12,6 +14,11 @@ static char *take(json_t *request, size_t n, char *const *words)
     bool owner = FIELD_JSON(request, expire_request, owner), all = FIELD(request, expire_request, all);
     if (n + owner + all != 1) return xstrdup("specify exactly one of these: SESSION, --owner PATH or --all");
     if (n == 0) return NULL;
+
+    if (strcmp(words[0], "all") == 0) {
+        FIELD_SET(request, expire_request, all, true);
+        return NULL;
+    }
     return take_session_id(request, FIELD_KEY(expire_request, session), words[0]);
 }
 
@@ -23,7 +30,7 @@ const struct fault fault_expire = {
              .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("session", PARAM_SESSION)),
              .summary = "Expire sessions, as if their clients had been silent for too long.",
              .help = "The ephemeral znodes of each session are deleted, and its client gets SessionExpired. The "
-                     "command returns when the expiry is committed. SESSION is an id that `sessions` lists.\n",
+                     "command returns when the expiry is committed. SESSION is an id that `sessions` lists, or all.\n",
              .examples = "expire 0x100a5c2f3e80000\n"
                          "expire --owner /locks/a       # the client that holds a lock\n",
              .params =

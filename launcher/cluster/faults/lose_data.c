@@ -1,6 +1,13 @@
 /* Replaces the data of servers by nothing. */
 #include "launcher/cluster/faults/fault.h"
 
+static void incident(struct bytes *b, int64_t server, const json_t *cut)
+{
+    (void)server;
+    (void)cut;
+    bytes_printf(b, "lost data");
+}
+
 const struct fault fault_lose_data = {
     .verb = {.name = "lose-data",
              .summary = "Kill servers, delete their data and start them again.",
@@ -13,4 +20,5 @@ const struct fault fault_lose_data = {
              .asks = "Delete all data of this server? It starts again with an empty disk.",
              .blocks = true,
              .left = LEFT_DOWN},
+    .incident = incident,
 };

@@ -65,8 +65,11 @@ void step_put_sequel(struct bytes *b, const struct events_log *log, size_t at)
         return;
     }
     bytes_printf(b, "%s, zoo%" PRId64 " ", s.restarted ? "in its next recovery" : "afterwards", id);
-    if (s.end->kind == TRACE_EXITED)
-        bytes_printf(b, "crashed%s%s", *FIELD(s.end, TRACE_EXITED, last) ? ": " : "", FIELD(s.end, TRACE_EXITED, last));
+    const char *reason = s.end->kind == TRACE_EXITED ? exit_reason_in(s.end->line) : "";
+    if (s.end->kind == TRACE_EXITED && FIELD(s.end, TRACE_EXITED, damaged))
+        bytes_printf(b, "could not start, because its data are damaged");
+    else if (s.end->kind == TRACE_EXITED)
+        bytes_printf(b, "crashed%s%s", *reason ? ": " : "", reason);
     else if (s.end->kind == TRACE_STEP)
         bytes_printf(b, "was %s at step %s", step_fault_done(at_step_of(s.end->line).fault),
                      FIELD(s.end, TRACE_STEP, at));

@@ -148,6 +148,21 @@ static bool has_failed_to_load(const struct events_log *log, size_t at)
     return false;
 }
 
+/* Returns true if the process that has exited at this event had damaged data. For Apache ZooKeeper, a check of the
+ * files reports that after the exit. */
+static bool has_damaged_data(const struct events_log *log, const struct incident *i)
+{
+    const struct event_line *exited = &log->events[i->cause];
+    if (FIELD(exited, TRACE_EXITED, damaged)) return true;
+
+    for (const struct event_line *f = exited + 1; f < &log->events[i->end]; f++) {
+        if (f->sid != exited->sid) continue;
+        if (f->kind == TRACE_STARTED) break;
+        if (f->kind == TRACE_LOAD_FAILED) return FIELD_HAS(f, TRACE_LOAD_FAILED, part);
+    }
+    return false;
+}
+
 static char *what_text(const struct events_log *log, const struct incident *i)
 {
     const struct event_line *f = &log->events[i->cause];
@@ -177,6 +192,8 @@ static char *what_text(const struct events_log *log, const struct incident *i)
         trace_sentence(&b, f, false, DETAIL_ALL);
     } else if (f->kind == TRACE_ATTACHED) {
         bytes_printf(&b, "attached to %d server%s", i->run->servers, plural(i->run->servers));
+    } else if (f->kind == TRACE_EXITED && has_damaged_data(log, i)) {
+        bytes_printf(&b, "zoo%" PRId64 " is damaged: it cannot start", sid);
     } else if (f->kind == TRACE_EXITED) {
         bytes_printf(&b, "zoo%" PRId64 "%s ", sid, sid == i->leader_before && i->run->servers > 1 ? " (leader)" : "");
         if (*FIELD(f, TRACE_EXITED, signal))

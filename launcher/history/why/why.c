@@ -234,10 +234,11 @@ static void explain_down(struct why *w, const struct why_scene *s)
             /* The message about damage has advice for a server without a supervisor. */
             const size_t load = why_last(s->log, TRACE_LOAD_FAILED, f->sid, SIZE_MAX);
             bool is_damaged = load != SIZE_MAX && FIELD_HAS(&s->log->events[load], TRACE_LOAD_FAILED, part);
+            const char *reason = exit_reason_in(f->line);
             if (code && !is_damaged)
                 why_add(w, "exit", f->sid, f->at_us,
-                        xasprintf("exited with code %d, %s: %s", code, server_exit_text(code),
-                                  FIELD(f, TRACE_EXITED, last)));
+                        xasprintf("exited with code %d, %s%s%s", code, server_exit_text(code), *reason ? ": " : "",
+                                  reason));
         }
     }
 

@@ -36,8 +36,8 @@ static char *unserving_text(const struct server_status *row, const struct server
     if (gone)
         return xasprintf("zoo%" PRId64 " answers only reads because its leader, zoo%" PRId64 ", is %s", id, gone->id,
                          gone->state_text);
-    return xasprintf("zoo%" PRId64 " does not serve: it %s %s", id, row->state == SERVER_CRASHED ? "has" : "is",
-                     row->state_text);
+    bool has_crashed = row->state == SERVER_CRASHED && !row->damage;
+    return xasprintf("zoo%" PRId64 " does not serve: it %s %s", id, has_crashed ? "has" : "is", row->state_text);
 }
 
 /* Adds the server's own cause, followed by those of the ensemble. */
@@ -273,7 +273,8 @@ static void add_crash(struct why *w, const struct why_scene *s, const struct ser
     } else if (code < 0) {
         why_add(w, "exit", id, since, xasprintf("it could not be started: %s", last));
     } else if (code == EXIT_UNEXPECTED && row->obstacle == OBSTACLE_UNREADABLE) {
-        why_add(w, "exit", id, since, xasprintf("exited while it loaded its data. Its log says: %s", last));
+        why_add(w, "exit", id, since,
+                xasprintf("exited while it loaded its data%s%s", *last ? ". Its log says: " : "", last));
     } else if (code == 0) {
         /* Apache ZooKeeper can exit with 0 after a fatal error. */
         why_add(w, "exit", id, since, xasprintf("exited unexpectedly with code 0%s%s", *last ? ": " : "", last));

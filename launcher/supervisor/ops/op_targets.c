@@ -8,6 +8,7 @@
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/start_advice.h"
+#include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -89,7 +90,7 @@ bool op_begin_running(struct op *o, const json_t *request)
 
     targets_each(v, o) {
         if (v->state == SERVER_UP) continue;
-        why = xasprintf("zoo%d is %s; this command needs a running server", v->member->id, server_state_name(v->state));
+        why = xasprintf("zoo%d is %s; this command needs a running server", v->member->id, server_state_word(v));
         return op_refuse(o, EXIT_REFUSED, why);
     }
     return true;
@@ -119,7 +120,9 @@ static char *wrong_state_text(struct op *o, const struct server *v, enum supervi
         if (eligible[i]) others[n++] = s->servers[i].member->id;
 
     struct bytes text = {0};
-    bytes_printf(&text, "zoo%d %s", v->member->id, supervise_next(v->state, event).why);
+    const char *state =
+        server_is_damaged(v) ? "is " STATE_DAMAGED " and does not run" : supervise_next(v->state, event).why;
+    bytes_printf(&text, "zoo%d %s", v->member->id, state);
     if (event == SUPERVISE_RESUME && !supervise_alive(v->state)) {
         char *advice = op_advise_start(o, v);
         bytes_printf(&text, "; %s", advice);

@@ -155,13 +155,14 @@ static bool have_settled(struct op *o)
 static void put_fate(struct bytes *note, const struct server *v)
 {
     const int id = v->member->id;
-    bool has_own_error = member_kind(v->member->engine)->failed_to_load && v->state == SERVER_CRASHED && v->last_words;
-    if (server_is_damaged(v) && has_own_error) bytes_printf(note, "zoo%d logs: %s\n", id, v->last_words);
+    const char *reason = v->state == SERVER_CRASHED ? server_exit_reason(v, NULL) : NULL;
+    bool has_own_error = member_kind(v->member->engine)->failed_to_load && reason;
+    if (server_is_damaged(v) && has_own_error) bytes_printf(note, "zoo%d logs: %s\n", id, reason);
 
     if (server_is_damaged(v))
         damaged_server_put(note, v);
     else if (v->state == SERVER_CRASHED)
-        bytes_printf(note, "zoo%d does not start: %s", id, v->last_words ? v->last_words : "see its log");
+        bytes_printf(note, "zoo%d does not start: %s", id, server_exit_reason(v, "see its log"));
     else if (v->state == SERVER_DOWN)
         bytes_printf(note, "zoo%d stays down", id);
     else

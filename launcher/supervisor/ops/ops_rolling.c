@@ -212,7 +212,7 @@ static bool step_survives(struct op *o)
         size_t left = count(o, SERVER_WAITS);
         struct bytes b = {0};
         bytes_printf(&b, "zoo%d exited after its restart%s: %s", v->member->id, rolling(o)->description,
-                     v->last_words ? v->last_words : "see its log");
+                     server_exit_reason(v, "see its log"));
         if (left > 0) bytes_printf(&b, "; %zu server%s not restarted", left, left == 1 ? " was" : "s were");
         op_fail_with_hint(o, bytes_text(&b));
         return false;

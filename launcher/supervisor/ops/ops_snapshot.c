@@ -73,7 +73,7 @@ static char *obstacle_text(struct op *o, const struct server *v)
                          op_advise(o, "heal %d", id));
     if (is_serving(v)) return NULL;
 
-    const char *state = v->state == SERVER_UP ? "not serving" : server_state_name(v->state);
+    const char *state = v->state == SERVER_UP ? "not serving" : server_state_word(v);
     return xasprintf("zoo%d is %s, and only a serving server can write a snapshot; find out why: %s", id, state,
                      op_advise(o, "why zoo%d", id));
 }

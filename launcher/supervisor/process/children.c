@@ -209,6 +209,8 @@ static void ended(struct server *v, int status)
     if (WIFSIGNALED(status)) FIELD_SET(event, TRACE_EXITED, signal, signal_name(WTERMSIG(status)));
     if (WIFEXITED(status)) FIELD_SET(event, TRACE_EXITED, exit, WEXITSTATUS(status));
     if (now == SERVER_CRASHED && v->last_words) FIELD_SET(event, TRACE_EXITED, last, v->last_words);
+    if (now == SERVER_CRASHED && FIELD_HAS(v->data.reason, TRACE_LOAD_FAILED, part))
+        FIELD_SET(event, TRACE_EXITED, damaged, true);
     if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
     if (now == SERVER_CRASHED) start_keep_record(v); /* the user may now edit a generated file */
     unfinished_exited(v, now_us, event);

@@ -22,6 +22,26 @@ struct search {
     json_t *visited; /* the keys identify the searched folders */
 };
 
+/* Returns true if the record of a lost write is damaged. This runs in the supervisor's loop, so it omits Apache's logs,
+ * which can only be read from their start, and the rest of a large loss. */
+static bool has_damaged_record(const struct disk_reader *reader, const struct ledger_loss *loss)
+{
+    enum { RECORDS_MOST = 10000 };
+    if (reader->summary.format != DISK_SQLITE) return false;
+
+    char *why = NULL;
+    int64_t zxid = 0, end = reader->summary.extent.last;
+    enum disk_status status =
+        disk_seek(reader, loss->first.zxid - 1, loss->last.zxid < end ? loss->last.zxid : end, &why);
+    for (int n = 0; status == DISK_OK && n < RECORDS_MOST; n++) {
+        struct slice txn;
+        status = disk_next(reader, &zxid, &txn, &why);
+        if (slice_is_null(txn)) break;
+    }
+    free(why);
+    return status == DISK_DAMAGED;
+}
+
 /* Searches the present data of a server, or a copy in one folder if `v` is NULL. */
 static void search_in(struct search *s, const char *data_dir, const char *log_dir, const struct server *v)
 {
@@ -30,10 +50,11 @@ static void search_in(struct search *s, const char *data_dir, const char *log_di
     enum presence first = disk_find(&reader, s->loss->first.zxid, s->loss->first.txn);
     enum presence last = disk_find(&reader, s->loss->last.zxid, s->loss->last.txn);
     if (s->loss->first.zxid == 0) first = last = reader.summary.extent.last > 0 ? PRESENCE_UNKNOWN : PRESENCE_NO;
+    bool is_certain = first == PRESENCE_YES || last == PRESENCE_YES;
+    bool is_damaged = is_certain && has_damaged_record(&reader, s->loss);
     disk_close(&reader);
 
     /* The snapshot of a server that serves is one of the leader's history. */
-    bool is_certain = first == PRESENCE_YES || last == PRESENCE_YES;
     bool is_possible = first == PRESENCE_UNKNOWN && !(v && v->view.serving);
     if (!is_certain && !is_possible) return;
 
@@ -46,9 +67,10 @@ static void search_in(struct search *s, const char *data_dir, const char *log_di
         bytes_printf(places, "in ");
         put_word(places, folder);
     }
+    if (is_damaged) bytes_printf(places, " (with a damaged write)");
     if (is_certain && last == PRESENCE_NO) bytes_printf(places, " (without the last write)");
     if (is_certain) json_array_append_new(s->found.folders, word_json(folder));
-    s->found.is_complete |= last == PRESENCE_YES;
+    s->found.is_complete |= last == PRESENCE_YES && !is_damaged;
     s->found.has_returned |= last == PRESENCE_YES && v && v == s->leader;
     free(folder);
 }

@@ -162,8 +162,8 @@ char *start_notice_text(const struct supervisor *s, const struct lifecycle_outpu
                          member_count(out->servers) == 1 ? "has" : "have", others);
     } else {
         const struct server *v = &s->servers[out->server];
-        text = xasprintf("zoo%d stays %s, because %s %s", v->member->id, server_state_name(v->state),
-                         reasons[out->notice], others);
+        text = xasprintf("zoo%d stays %s, because %s %s", v->member->id, server_state_word(v), reasons[out->notice],
+                         others);
     }
     free(names);
     free(others);

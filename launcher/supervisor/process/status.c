@@ -257,7 +257,8 @@ static enum server_state server_state_now(const struct server *v)
     return v->view.serving && !server_serves(v) ? SERVER_CLIENTS_BLOCKED : server_state_of(&v->view);
 }
 
-char *server_state_text(const struct server *v)
+/* Returns the field `state` of the status, which the caller frees. */
+static char *state_field(const struct server *v)
 {
     const char *name = server_state_name(server_state_now(v));
     int status = v->wait_status;
@@ -266,6 +267,27 @@ char *server_state_text(const struct server *v)
 
     if (crashed && WIFSIGNALED(status)) return xasprintf("%s (%s)", name, signal_name(WTERMSIG(status)));
     return crashed || failed ? xasprintf("%s (exit %d)", name, WEXITSTATUS(status)) : xstrdup(name);
+}
+
+const char *server_state_word(const struct server *v)
+{
+    if (server_is_damaged(v)) return STATE_DAMAGED;
+    return v->state == SERVER_KILLING ? "being killed" : server_state_name(v->state);
+}
+
+char *server_state_text(const struct server *v)
+{
+    return server_is_damaged(v) || v->state == SERVER_KILLING ? xstrdup(server_state_word(v)) : state_field(v);
+}
+
+const char *server_exit_reason(const struct server *v, const char *otherwise)
+{
+    if (!v->last_words) return otherwise;
+
+    const char *signal = v->ended && WIFSIGNALED(v->wait_status) ? signal_name(WTERMSIG(v->wait_status)) : "";
+    int exit = v->ended && WIFEXITED(v->wait_status) ? WEXITSTATUS(v->wait_status) : -1;
+    const char *reason = exit_reason(v->last_words, signal, exit);
+    return *reason ? reason : otherwise;
 }
 
 /* A server that reports its own damage adds advice for a server without a supervisor, so its message is omitted. */
@@ -277,7 +299,8 @@ static void put_crash_cause(struct bytes *b, const struct server *v)
         free(text);
         if (!member_kind(v->member->engine)->failed_to_load) return;
     }
-    if (v->last_words) bytes_printf(b, ": %s", v->last_words);
+    const char *reason = server_exit_reason(v, NULL);
+    if (reason) bytes_printf(b, ": %s", reason);
 }
 
 char *not_serving_text(const struct supervisor *s)
@@ -288,7 +311,7 @@ char *not_serving_text(const struct supervisor *s)
         bool shown =
             v->state == SERVER_CRASHED || (supervise_alive(v->state) && v->state != SERVER_PAUSED && !serves(v));
         if (!shown) continue;
-        char *state = server_state_text(v);
+        char *state = server_is_damaged(v) ? xstrdup("cannot start") : server_state_text(v);
         bool crashed = v->state == SERVER_CRASHED;
         bytes_printf(&b, "%szoo%d %s%s", b.len ? "; " : "", v->member->id, crashed ? "" : "is ", state);
         if (crashed) put_crash_cause(&b, v);
@@ -347,7 +370,7 @@ json_t *server_json(const struct server *v, bool silent)
     const struct member *m = v->member;
     int ids[MEMBERS_MOST];
     bool alive = supervise_alive(v->state);
-    char *state = silent ? xstrdup(server_state_name(SERVER_SILENT)) : server_state_text(v);
+    char *state = silent ? xstrdup(server_state_name(SERVER_SILENT)) : state_field(v);
     char *name = xasprintf("zoo%d", m->id);
     json_t *row = OBJECT(status_server, (id, m->id), (name, name), (role, role_name(alive ? w->role : ROLE_NONE)),
                          (state, state), (serving, server_serves(v)), (observer, m->observer));

@@ -46,8 +46,12 @@ bool server_serves(const struct server *v);
 /* Whether the leader has a quorum, or enough connected voters run to elect one. */
 bool quorum_is_possible(struct supervisor *s);
 bool none_serves(const struct supervisor *s);
-/* "serving", "electing", "paused", "crashed (exit 1)", ...; to be freed. */
+/* Returns the state for a message, such as "serving", "damaged" or "crashed (exit 1)". The caller frees it. */
 char *server_state_text(const struct server *v);
+/* Returns the state of its process for a message, without details: "up", "damaged", "crashed", ... */
+const char *server_state_word(const struct server *v);
+/* Returns the message that reports why the server has crashed, which is borrowed; `otherwise` if there is none. */
+const char *server_exit_reason(const struct server *v, const char *otherwise);
 /* "zoo1 is electing; zoo2 is starting": running servers that do not serve yet; "" if there are none. The caller frees
  * it. */
 char *not_serving_text(const struct supervisor *s);

@@ -327,7 +327,7 @@ static const struct server_status *server_named(const struct cluster_status *clu
 static int check_state(struct condition *w, const struct server_status *server, struct assertion *a, char **why)
 {
     if (w->id == CONDITION_STATE) {
-        a->is = xstrdup(server->state_text);
+        a->is = xstrdup(server->state_field);
         a->holds = value_is_state_of(&w->value, server) == (w->relation == RELATION_EQUAL);
         return EXIT_DONE;
     }

@@ -155,6 +155,8 @@ static void apply(struct watch_model *m, const struct event_line *event)
         struct watch_server *v = &m->servers[i];
         if (v->id != event->sid) continue;
         take_state(v, now);
+        if (event->kind == TRACE_EXITED && FIELD(event, TRACE_EXITED, damaged))
+            copy(v->state_text, sizeof v->state_text, STATE_DAMAGED);
         bool ends = event->kind == TRACE_EXITED || event->kind == TRACE_UNREACHABLE || event->kind == TRACE_KILLED;
         if (event->kind == TRACE_STARTED) v->pid = FIELD(event, TRACE_STARTED, pid);
         if (ends) v->pid = 0;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/twin/bash/bash.h"
 #include "launcher/twin/read/original_container.h"
 #include "launcher/twin/read/yaml.h"
@@ -256,19 +257,76 @@ static bool read_yaml_files(struct original *o, const char *path, const char *na
     return ok;
 }
 
-/* Searches a folder for zoo.cfg, then for other files of this kind, then for YAML files, then its subfolders: conf/ of
- * a deployment or confs/ of a cluster, or else a folder for each server. */
+static const char *file_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    if (file_is_stream(path)) return strcmp(path, "-") == 0 ? "stdin" : path;
+    return slash && slash[1] ? slash + 1 : path;
+}
+
+/* Stores the paths of the files that `up FOLDER` would run, and returns their number. `up` identifies the servers on
+ * this machine, but an original has only the names of its files. */
+static size_t choose_members(const struct conf_search *found, char **paths)
+{
+    size_t numbered = 0;
+    bool has_usual = false;
+    for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
+        if (f->kind != FOUND_MEMBER) continue;
+        numbered += conf_last_number(file_name(f->path)) >= 0;
+        has_usual |= is_usual(file_name(f->path));
+    }
+
+    /* With too few files, the folder is that of one server, and its other files are probably old versions. */
+    size_t needed = conf_search_needed(found), n = 0;
+    if (found->n_members < needed && has_usual) return 0;
+
+    /* If each server has a file with its number, a file without a number is their template. */
+    for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
+        bool is_template = numbered >= needed && conf_last_number(file_name(f->path)) < 0;
+        if (f->kind == FOUND_MEMBER && !is_template) paths[n++] = f->path;
+    }
+    qsort(paths, n, sizeof *paths, by_name);
+    return n;
+}
+
+/* Reads the members that the search of `up FOLDER` finds, if there are any. */
+static bool read_members(struct original *o, const char *folder, char **why)
+{
+    struct conf_search found = {0};
+    conf_search_add_folder(&found, folder);
+    char **paths = xcalloc(found.n + 1, sizeof *paths);
+    size_t n = choose_members(&found, paths), prefix = strcmp(folder, ".") == 0 ? 0 : strlen(folder);
+
+    bool ok = true;
+    for (size_t i = 0; ok && i < n; i++) {
+        const char *inside = paths[i] + prefix;
+        ok = read_conf(o, paths[i], inside + strspn(inside, "/"), why);
+    }
+    free(paths);
+    conf_search_free(&found);
+    return ok;
+}
+
+/* Searches a folder for the members that `up FOLDER` would run, then for zoo.cfg, then for other files of this kind,
+ * then for YAML files, then its subfolders: conf/ of a deployment or confs/ of a cluster, or else a folder for each
+ * server. YAML files take precedence over the members in subfolders, because containers usually mount those. */
 static bool read_folder(struct original *o, const char *path, const char *name, int depth, char **why)
 {
     enum { DEPTH_MOST = 3 };
     size_t before = o->n;
     struct folder_list files = list_visible(path);
     char **names = files.names;
-    bool ok = read_files(o, path, name, names, is_usual, why);
+    bool has_conf = false, ok = true;
+    for (size_t i = 0; i < files.n; i++) has_conf |= is_conf(names[i]);
+
+    if (depth == 0 && has_conf) ok = read_members(o, path, why);
+    if (ok && o->n == before) ok = read_files(o, path, name, names, is_usual, why);
     if (ok && o->n == before) ok = read_files(o, path, name, names, is_conf, why);
     if (ok && o->n == before) ok = read_files(o, path, name, names, is_numbered_conf, why);
     bool project = ok && o->n == before && read_project(o, path, name);
     if (ok && o->n == before) ok = read_yaml_files(o, path, name, names, project ? is_other_yaml : is_yaml, why);
+    if (ok && o->n == before && depth == 0 && !has_conf) ok = read_members(o, path, why);
+
     bool deeper = o->n == before && depth < DEPTH_MOST;
     for (int others = 0; others < 2 && !(others && o->n > before); others++) {
         for (size_t i = 0; ok && deeper && names[i]; i++) {
@@ -281,13 +339,6 @@ static bool read_folder(struct original *o, const char *path, const char *name, 
     }
     folder_list_free(&files);
     return ok;
-}
-
-static const char *file_name(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    if (file_is_stream(path)) return strcmp(path, "-") == 0 ? "stdin" : path;
-    return slash && slash[1] ? slash + 1 : path;
 }
 
 /* Stores the texts of the pipes, because the readers open a file several times. */

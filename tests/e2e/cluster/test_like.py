@@ -149,6 +149,24 @@ spec:
         out = self.ok(self.cluster(), "up", "--dry-run", "--like", path)
         self.assertEqual((out.count("  ssl."), out.count("  k")), (20000, 20000))
 
+    def test_a_folder_gives_the_files_that_up_would_run(self):
+        listed = "".join("server.%d=node%d:2888:3888\n" % (i, i) for i in (1, 2, 3))
+        member, alone = "initLimit=5\nsyncLimit=2\ndataDir=/zk\nclientPort=2181\n" + listed, "dataDir=/zk\nclientPort=2181\n"
+        old = member + "server.4=node4:2888:3888\n"
+        numbered = {"zoo%d.cfg" % i: member for i in (1, 2, 3)}
+        layouts = {"standalone": {"zoo.cfg": alone, **numbered},
+                   "template": {"zoo.cfg": old, **numbered},
+                   "names": {"zoo.cfg": alone, **{"node%d.cfg" % i: member for i in (1, 2, 3)}},
+                   "below": {"conf/zoo.cfg": alone, **{"zk%d/conf/zoo.cfg" % i: member for i in (1, 2, 3)}},
+                   "one-member": {"zoo.cfg": alone, "zoo2.cfg": member},
+                   "backup": {"zoo.cfg": member, "old/zoo.cfg": old}}
+        for name, files in layouts.items():
+            with self.subTest(name):
+                for path, text in files.items():
+                    self.write(os.path.join(name, path), text)
+                out = self.ok(self.cluster(), "up", "--dry-run", "--like", os.path.join(self.source, name))
+                self.assertIn(": 3 servers", out.splitlines()[0])
+
     def test_folders(self):
         lines = "".join("server.%d=node%d:2888:3888\n" % (i, i) for i in range(3))
         for i in range(3):

@@ -49,6 +49,27 @@ class Members(Case):
         self.ok(folder, "down")
         self.assertEqual(len(self.objects(folder, "up", "3", "--observers", "0")[0]["servers"]), 3)
 
+    def test_a_change_prints_one_line_for_each_server_and_the_outage(self):
+        folder = self.up(3)
+        for command in ["add"], ["remove", "4"]:
+            out = self.ok(folder, *command)
+            self.assertEqual(sorted(re.findall(r"(?m)^(zoo\d) restarts with", out)), ["zoo1", "zoo2", "zoo3"])
+            self.assertIn("writes were unavailable for", out)
+            self.assertNotRegex(out, "SIGTERM|votes for|synchronised|lost the leader")
+        self.assertIn("votes for", self.ok(folder, "timeline", "--last", "10"))
+
+    @harness.slow
+    def test_a_change_prints_a_server_that_is_killed_because_it_does_not_stop(self):
+        server = program("zkserver")
+        self.replace_server(f'''case $2 in *zoo1*) ;; *) exec "{server}" "$@";; esac
+"{server}" "$@" &
+trap 'kill $!; exec sleep 100' TERM
+wait
+''')
+        folder = self.up(4)
+        self.ok(folder, "restart", "1")  # the first processes are forked, without the script
+        self.assertRegex(self.ok(folder, "remove", "1"), "zoo1 .*killed with SIGKILL")
+
     def test_a_new_voter_starts_last_if_the_restarts_cause_elections(self):
         folder = self.up(4)
         self.ok(folder, "stop", "1")

@@ -431,6 +431,18 @@ class WhyServer(Case):
         self.ok(folder, "resume")
         self.assertTrue(self.why(folder)[1]["well"])
 
+    def test_a_log_line_is_a_cause_only_if_it_reports_one(self):
+        folder = self.up(3)
+        follower = self.servers(folder)[self.others(folder, self.leader(folder)["name"])[0]]
+        os.kill(follower["pid"], signal.SIGKILL)
+        last = wait_for("its end", lambda: self.servers(folder)[follower["name"]].get("last"))
+        for command in "status", "why", "timeline":
+            self.assertNotIn(last, self.pc(folder, command)[1])
+
+        for level, is_cause in ("INFO", False), ("WARN", False), ("ERROR", True):
+            self.replace_server("echo '2020-01-01 10:00:00,000 [myid:1] - %s [main] an ERROR or not'; exit 1\n" % level)
+            self.assertEqual("an ERROR or not" in self.pc(self.cluster(level), "up", "1")[2], is_cause, level)
+
     @harness.slow
     def test_it_ended_by_itself(self):
         folder = self.up(3)

@@ -66,6 +66,19 @@ class Damage(Case):
         self.do("diff 1 2", "diff 2 3", "assert lost-writes = 0")
         self.assertEqual(Path(self.c, self.moved()[0], "version-2/log.sqlite-wal").read_bytes(), evidence)
 
+    def test_each_view_shows_the_damage_and_no_crash(self):
+        self.start("3")
+        self.do("damage 1 log")
+        for command in "status", "why", "why 1", "timeline", "timeline --brief", "start 1", "kill 1", "snapshot 1", "restart 2":
+            with self.subTest(command):
+                text = "".join(self.pc(self.c, *command.split())[1:])
+                self.assertNotIn("crashed", text)
+                self.assertTrue("damaged" in text or command == "restart 2", text)
+        self.assertRegex(self.ok(self.c, "status"), r"(?m)^ *1 +- +damaged ")
+
+        self.assertEqual((self.row(1)["state"], self.row(1)["crashed"]), ("crashed (exit 3)", True))
+        self.do("assert state 1 = crashed")
+
     @harness.slow
     def test_a_server_that_is_down_stays_down_and_cannot_start(self):
         self.start("3", "--fast")

@@ -110,6 +110,8 @@ class Reports(Case):
         end = self.done(self.dir, "lose-data", "2,3")
         self.assertEqual(end["facts"]["writes-lost"]["paths"], ["/paid", "/later"])
         [loss] = end["lost_writes"]["losses"]
+        self.assertIn("A copy is on the disk of zoo1", loss["text"])
+        self.assertRegex(self.ok(self.dir, "timeline"), r"zoo2.*, zoo3.* lost data")
         self.assertEqual((loss["count"], loss["cause"], loss["copies"]), (2, "empty", [str(self.data(1).parent.resolve())]))
         self.assertEqual(self.objects(self.dir, "timeline", "--last", "1")[0]["verdict"]["cause"], "lost-disks")
 
@@ -159,6 +161,16 @@ class Reports(Case):
 
 
 class Verdicts(Case):
+    def test_a_copy_with_a_damaged_write_is_partial(self):
+        self.begin()
+        self.create("/last")
+        self.do("stop 1")
+        with contextlib.closing(sqlite3.connect(self.data(1) / "log.sqlite")) as db, db:
+            self.assertEqual(db.execute("update log set sum = 1 where path = '/later'").rowcount, 1)
+
+        self.do("lose-data 2,3")
+        self.assertIn("A partial copy is on the disk of zoo1 (with a damaged write)", self.lost()["losses"][0]["text"])
+
     def test_only_changes_of_znodes_count(self):
         self.begin()
         self.do("lose-data all")

@@ -104,19 +104,29 @@ static void drop_after(struct conf_search *s, size_t n)
     }
 }
 
+/* Returns the size of the smallest ensemble that a member after the first n files lists; SIZE_MAX without a member. */
+static size_t fewest_listed(const struct conf_search *s, size_t n)
+{
+    size_t fewest = SIZE_MAX;
+    for (const struct found_conf *f = s->items + n; f < s->items + s->n; f++) {
+        /* The list in a dynamicConfigFile is not read here. It is taken for that of more than one server. */
+        size_t listed = f->listed ? f->listed : 2;
+        if (f->kind == FOUND_MEMBER && listed < fewest) fewest = listed;
+    }
+    return fewest;
+}
+
+size_t conf_search_needed(const struct conf_search *s)
+{
+    return fewest_listed(s, 0);
+}
+
 /* Returns true if the files after the first n are enough for the servers that one of them lists. */
 static bool has_ensemble(const struct conf_search *s, size_t n)
 {
-    size_t members = 0, fewest = SIZE_MAX;
-    for (const struct found_conf *f = s->items + n; f < s->items + s->n; f++) {
-        if (f->kind != FOUND_MEMBER) continue;
-
-        /* The list in a dynamicConfigFile is not read here. It is taken for that of more than one server. */
-        size_t listed = f->listed ? f->listed : 2;
-        if (listed < fewest) fewest = listed;
-        members++;
-    }
-    return members >= fewest;
+    size_t members = 0;
+    for (const struct found_conf *f = s->items + n; f < s->items + s->n; f++) members += f->kind == FOUND_MEMBER;
+    return members >= fewest_listed(s, n);
 }
 
 /* --- folders --- */

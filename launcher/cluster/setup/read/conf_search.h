@@ -1,5 +1,6 @@
 /* Finds the configurations of an ensemble in the user's folders. A tutorial puts them into one folder, or gives each
- * server its own folder or installation. `up FOLDER` and the hint of a plain `up` use this one search. */
+ * server its own folder or installation. `up FOLDER`, `up --like FOLDER` and the hint of a plain `up` use this one
+ * search. */
 #ifndef LAUNCHER_CONF_SEARCH_H
 #define LAUNCHER_CONF_SEARCH_H
 
@@ -36,6 +37,8 @@ void conf_search_add_file(struct conf_search *s, const char *path);
 /* Adds the files of these places, until each listed server can have one: the folder, its subfolder conf, confs or
  * config, the same places in all of its subfolders, and then such a group of subfolders one level further down. */
 void conf_search_add_folder(struct conf_search *s, const char *folder);
+/* Returns the number of members that a complete ensemble needs; SIZE_MAX if no member was found. */
+size_t conf_search_needed(const struct conf_search *s);
 void conf_search_free(struct conf_search *s);
 
 /* Returns true for the name of the folder in which an installation has its configuration. */
