@@ -1,19 +1,22 @@
-/* Reserves ports. A reservation has two sockets, and each gets its options before bind(), as socket(7) requires.
- *
- * The claim excludes other clusters. It is a UDP socket at the same address and port, without options, so the system
- * grants it only once. A TCP socket cannot do this: the options that admit the server also admit another cluster.
+/* Reserves ports. Each socket of a reservation gets its options before bind(), as socket(7) requires.
  *
  * The holder excludes other programs. It is a TCP socket with SO_REUSEPORT, so only a process of the same user that
- * sets this option can listen there. Such a process may be there already, so an exclusive bind() tests the port
- * first. */
+ * sets this option can listen there. Such a process may be there already, so an exclusive bind() tests the port first.
+ * That test also detects the holder of another cluster. On Linux, a lock makes the test and the bind() one step.
+ *
+ * The claim excludes other clusters where no holder does: if the holder has SO_REUSEADDR, and on systems that have no
+ * such lock and release the holder. It is a UDP socket at the same address and port, without options, so the system
+ * grants it only once. */
 #include "launcher/cluster/network/ports.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/map.h"
@@ -119,37 +122,76 @@ static int test_port(struct address *a)
     return -1;
 }
 
-/* Lets the system refuse datagrams to a claimed port, as for a closed one. Otherwise a Kerberos client waits for a KDC
- * that is down. A socket that is connected to itself accepts no other sender. At a wildcard address, connect() would
- * narrow the claim to one address. */
-static void refuse_datagrams(const struct reservation *r)
+/* Takes the claim unless the reservation has it. Returns false with errno. */
+static bool claim(struct reservation *r)
 {
     const struct address *a = &r->at;
+    if (r->claim >= 0) return true;
+    r->claim = bind_socket(a, SOCK_DGRAM, EXCLUSIVE);
+    if (r->claim < 0) return false;
+
+    /* A socket that is connected to itself refuses datagrams, as a closed port does. Otherwise a Kerberos client waits
+     * for a KDC that is down. At a wildcard address, connect() would narrow the claim to one address. */
     bool is_wildcard = a->any.sa_family == AF_INET6 ? IN6_IS_ADDR_UNSPECIFIED(&a->v6.sin6_addr)
                                                     : a->v4.sin_addr.s_addr == htonl(INADDR_ANY);
     if (!is_wildcard) (void)connect(r->claim, &a->any, a->len);
+    return true;
 }
 
-/* Opens both sockets of a reservation at r->at. Returns false with errno, and then leaves none open. */
+/* Locks a port number against other clusters, and waits up to a second for that. The lock is an abstract socket
+ * (unix(7)), which has the same scope as the port. Returns it, or -1 if the system has not granted it. */
+static int lock_number(uint16_t port)
+{
+#ifdef __linux__
+    enum { TRIES = 1000, PAUSE_MS = 1 };
+    struct sockaddr_un name = {.sun_family = AF_UNIX};
+    snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "pseudo-cluster port %u", port);
+
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    for (int tries = 1; fd >= 0 && bind(fd, (const struct sockaddr *)&name, sizeof name) != 0; tries++) {
+        if (errno == EADDRINUSE && tries < TRIES)
+            poll(NULL, 0, PAUSE_MS);
+        else
+            release(&fd);
+    }
+    return fd;
+#else
+    (void)port;
+    errno = ENOSYS;
+    return -1;
+#endif
+}
+
+/* Tests the port and binds the holder, while the caller has the lock or the claim. Returns false with errno. */
+static bool hold(struct reservation *r, bool is_locked)
+{
+    /* A port that needs SO_REUSEADDR may have the holder of another cluster, which then has the claim. */
+    int reuse = test_port(&r->at);
+    if (reuse < 0 || (reuse == REUSE_ADDRESS && !claim(r))) return false;
+
+    r->holder = bind_socket(&r->at, SOCK_STREAM, REUSE_PORT);
+    if (r->holder >= 0 && is_locked) release(&r->claim);
+    if (r->holder >= 0 || reuse == EXCLUSIVE) return r->holder >= 0;
+
+    /* SO_REUSEADDR would admit other programs while no server listens. A system may ignore its late removal. */
+    r->holder = bind_socket(&r->at, SOCK_STREAM, REUSE_ADDRESS | REUSE_PORT);
+    if (r->holder >= 0) set_flag(r->holder, SO_REUSEADDR, 0);
+    return r->holder >= 0;
+}
+
+/* Opens the sockets of a reservation at r->at. Returns false with errno, and then leaves none open. */
 static bool reserve_address(struct reservation *r)
 {
-    /* A fixed port is claimed before its test, so that two clusters in a race do not both fail. */
-    bool is_fixed = address_port(&r->at) != 0;
-    r->claim = is_fixed ? bind_socket(&r->at, SOCK_DGRAM, EXCLUSIVE) : -1;
-    int reuse = is_fixed && r->claim < 0 ? -1 : test_port(&r->at);
-    if (reuse >= 0 && !is_fixed) r->claim = bind_socket(&r->at, SOCK_DGRAM, EXCLUSIVE);
+    r->claim = r->holder = -1;
+    if (address_port(&r->at) == 0 && test_port(&r->at) < 0) return false;
 
-    r->holder = reuse >= 0 && r->claim >= 0 ? bind_socket(&r->at, SOCK_STREAM, reuse | REUSE_PORT) : -1;
-    if (r->holder < 0) {
-        release(&r->claim);
-        return false;
-    }
+    int lock = lock_number(address_port(&r->at));
+    if (lock < 0 && errno == EADDRINUSE) return false;
 
-    refuse_datagrams(r);
-
-    /* SO_REUSEADDR would admit other programs while no server listens. A system may ignore this late change. */
-    if (reuse == REUSE_ADDRESS) set_flag(r->holder, SO_REUSEADDR, 0);
-    return true;
+    bool is_held = (lock >= 0 || claim(r)) && hold(r, lock >= 0);
+    if (!is_held) release(&r->claim);
+    release(&lock);
+    return is_held;
 }
 
 static void reservation_end(struct reservation *r)
@@ -218,6 +260,11 @@ void ports_share(struct ports *p, uint16_t port)
     for (int i = 0; i < p->count; i++) {
         struct reservation *r = &p->list[i];
         if (r->holder < 0 || address_port(&r->at) != port) continue;
+
+        /* The claim fails only if another socket has it, which also excludes other clusters. */
+        int lock = lock_number(port);
+        claim(r);
+        release(&lock);
 
         /* Only on Linux does SO_REUSEADDR allow a second bind(). On other systems, the port has no holder. */
         int shared = -1;

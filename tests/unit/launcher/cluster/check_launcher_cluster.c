@@ -347,6 +347,38 @@ TEST(a_port_that_is_shared_with_java_excludes_other_clusters)
     ports_release(&ports);
 }
 
+static int datagram_socket(uint16_t port)
+{
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    if (bind(fd, (struct sockaddr *)&a, sizeof a) == 0) return fd;
+    close(fd);
+    return -1;
+}
+
+/* Where the holder excludes other clusters, a reservation needs one descriptor, and the UDP port stays free. */
+TEST(only_other_systems_than_linux_claim_the_udp_port)
+{
+    struct ports ports = {0};
+    uint16_t port = 0;
+    int other = -1;
+
+    /* Another program may have this UDP port by chance. */
+    for (int tries = 0; tries < 5 && other < 0; tries++) {
+        ports_release(&ports);
+        port = ports_reserve(&ports, "127.0.0.1", 0);
+        other = datagram_socket(port);
+    }
+    ck_assert_int_eq(other >= 0, machine_refuses_at_bound_port());
+    ports_release(&ports);
+
+    if (other < 0) other = datagram_socket(port);
+    ck_assert_int_ge(other, 0);
+    ck_assert_uint_eq(ports_reserve(&ports, "127.0.0.1", port), machine_refuses_at_bound_port() ? port : 0);
+    ports_release(&ports);
+    close(other);
+}
+
 /* The processes keep their reservations until all have reported. A socket in the role of a closed connection keeps the
  * port from other tests. */
 TEST_LOOP(one_cluster_wins_a_race_for_a_port, 0, 20)
