@@ -34,6 +34,7 @@ APACHE = (
 # Texts that the tests themselves have written, or lists of names.
 OWN = {
     "check_follow.c": ("request propose", "request read reply", "logged", "none none none"),
+    "check_launcher_fit.c": ("cluster kill", "kill leader"),
     "check_lint.py": ("the list of older files",),
     "check_pytest.py": ("explored: kill leader",),
     "check_rings.py": ("runs in",),

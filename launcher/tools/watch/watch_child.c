@@ -1,12 +1,10 @@
 /* Runs a command beside the screen of `watch`, and reads its output. */
 #include "launcher/tools/watch/watch_child.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text/quote.h"
@@ -14,6 +12,7 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
 #include "os/clock.h"
+#include "os/process/child.h"
 
 /* The time in which `traffic` can close its sessions and delete its znodes. */
 enum { EXIT_WITHIN_US = 3 * 1000 * 1000 };
@@ -54,7 +53,7 @@ bool watch_child_begin(struct watch_child *c, const char *dir, const char *line,
 
 static void reap(struct watch_child *c)
 {
-    while (waitpid(c->pid, NULL, 0) < 0 && errno == EINTR) continue;
+    child_wait(c->pid);
     close(c->output);
     bytes_free(&c->unread);
     *c = (struct watch_child){0};

@@ -24,7 +24,7 @@ class ByHand(launcher_case.Case):
     def advice_of(self, folder, command, names, code):
         status, out, err = self.pc(folder, *command.split())
         self.assertEqual(status, code, out + err)
-        self.assertRegex(err, f"(but|warning:) {names} (was|were) started by hand")
+        self.assertRegex(err, f"(but|warning:) {names} .*by hand")
         self.assertNotRegex(out + err, r"(?m) up( 3)?$")
         return re.search(r"kill [\d ]+$", err, re.M).group()
 

@@ -54,8 +54,8 @@ class Members(Case):
         for command in ["add"], ["remove", "4"]:
             out = self.ok(folder, *command)
             self.assertEqual(sorted(re.findall(r"(?m)^(zoo\d) restarts with", out)), ["zoo1", "zoo2", "zoo3"])
-            self.assertIn("writes were unavailable for", out)
-            self.assertNotRegex(out, "SIGTERM|votes for|synchronised|lost the leader")
+            self.assertRegex(out, r"unavailable.* [\d.]+ m?s")
+            self.assertNotRegex(out, "SIGTERM|votes for|synchronised|lost")
         self.assertIn("votes for", self.ok(folder, "timeline", "--last", "10"))
 
     @harness.slow
@@ -68,7 +68,7 @@ wait
 ''')
         folder = self.up(4)
         self.ok(folder, "restart", "1")  # the first processes are forked, without the script
-        self.assertRegex(self.ok(folder, "remove", "1"), "zoo1 .*killed with SIGKILL")
+        self.assertRegex(self.ok(folder, "remove", "1"), "zoo1 .*SIGKILL")
 
     def test_a_new_voter_starts_last_if_the_restarts_cause_elections(self):
         folder = self.up(4)

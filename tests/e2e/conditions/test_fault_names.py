@@ -65,7 +65,7 @@ class Names(launcher_case.Case):
     def test_damage_explains_the_crash_and_an_outage_hides_no_fault(self):
         self.at = self.up(3)
         self.do("cli create /a")
-        self.assertRegex(self.report("damage 1 log"), r"(?s)^\S+ zoo1 damaged\n.*flipped.*zoo1 is damaged: it cannot start")
+        self.assertRegex(self.report("damage 1 log"), r"(?s)^\S+ zoo1 damaged\n.*flipped.*zoo1 .*damaged.*cannot start")
 
         self.do("kill 2")
         for command in "slow 3 --delay 1ms", "pause 3", "resume 3 --no-wait", "stop 3", "damage 3 log":

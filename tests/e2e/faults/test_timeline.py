@@ -440,8 +440,8 @@ class WhyServer(Case):
             self.assertNotIn(last, self.pc(folder, command)[1])
 
         for level, is_cause in ("INFO", False), ("WARN", False), ("ERROR", True):
-            self.replace_server("echo '2020-01-01 10:00:00,000 [myid:1] - %s [main] an ERROR or not'; exit 1\n" % level)
-            self.assertEqual("an ERROR or not" in self.pc(self.cluster(level), "up", "1")[2], is_cause, level)
+            self.replace_server("echo '2020-01-01 10:00:00,000 [myid:1] - %s [main] ERROR-or-not'; exit 1\n" % level)
+            self.assertEqual("ERROR-or-not" in self.pc(self.cluster(level), "up", "1")[2], is_cause, level)
 
     @harness.slow
     def test_it_ended_by_itself(self):

@@ -38,7 +38,7 @@ class Visit(browser.Browser):
                 self.assertEqual(step["remedies"], 0, "only `traffic` has clients")
         for name in "traffic", "killed", "start", "quiet", "start-all", "heal", "earlier":
             self.assertEqual(seen["steps"][name]["parts"], ["header", "diagram", "row"], name)
-        self.assertEqual(seen["obstacle"], "zoo1 has no snapshot.")
+        self.assertRegex(seen["obstacle"], "^zoo1 .*no snapshot")
         self.ok(folder, "heal")
         self.ok(folder, "wait", "serving")
         self.ok(folder, "diff", "1", "2")

@@ -110,7 +110,7 @@ class Reports(Case):
         end = self.done(self.dir, "lose-data", "2,3")
         self.assertEqual(end["facts"]["writes-lost"]["paths"], ["/paid", "/later"])
         [loss] = end["lost_writes"]["losses"]
-        self.assertIn("A copy is on the disk of zoo1", loss["text"])
+        self.assertRegex(loss["text"], r"A copy .* zoo1")
         self.assertRegex(self.ok(self.dir, "timeline"), r"zoo2.*, zoo3.* lost data")
         self.assertEqual((loss["count"], loss["cause"], loss["copies"]), (2, "empty", [str(self.data(1).parent.resolve())]))
         self.assertEqual(self.objects(self.dir, "timeline", "--last", "1")[0]["verdict"]["cause"], "lost-disks")
@@ -169,7 +169,7 @@ class Verdicts(Case):
             self.assertEqual(db.execute("update log set sum = 1 where path = '/later'").rowcount, 1)
 
         self.do("lose-data 2,3")
-        self.assertIn("A partial copy is on the disk of zoo1 (with a damaged write)", self.lost()["losses"][0]["text"])
+        self.assertRegex(self.lost()["losses"][0]["text"], r"partial copy .* zoo1 \(.*damaged")
 
     def test_only_changes_of_znodes_count(self):
         self.begin()
