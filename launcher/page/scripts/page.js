@@ -328,7 +328,8 @@ function showHead() {
 function choose(what) {
   if (what && stage.isAutomatic) stage.stop(); // the actions apply to the present state
   panel.choose(what);
-  changed = true;
+  redraw();
+  showPresent(); // the diagram marks the server that the panel describes
   if (isId(what?.server) && matchMedia("(max-width: 900px)").matches) keepInView(document.querySelector(`[data-server="${what.server}"]`));
 }
 
