@@ -43,11 +43,14 @@ function firstAction(incident) {
   return { t: incident.t, at: new Date(incident.at), what: reports.at(-1)?.text ?? incident.what, command: cause?.command };
 }
 
-/** Returns the last command that has acted during an incident without causing it, or null.
+/** Returns the last command that has acted during an incident without causing it, or null. The cause of the next incident is omitted,
+ * because a command such as `kill --outage` prepares its fault before that incident begins.
  * @param {Incident} incident
+ * @param {Incident} [next]
  * @returns {?Action} */
-function laterAction(incident) {
-  const acts = incident.facts.filter(({ fact, op = 0 }) => op > (causeOf(incident)?.op ?? 0) && (fact === "fault" || ACTS.includes(fact)));
+function laterAction(incident, next) {
+  const isLater = (op = 0) => op > (causeOf(incident)?.op ?? 0) && !(next && op === causeOf(next)?.op);
+  const acts = incident.facts.filter(({ fact, op }) => isLater(op) && (fact === "fault" || ACTS.includes(fact)));
   const newest = Math.max(...acts.map(({ op = 0 }) => op));
   const events = acts.filter(({ op }) => op === newest);
   if (events.length === 0) return null;
@@ -65,18 +68,18 @@ function laterAction(incident) {
 export function episodesOf(incidents, actions) {
   /** @type {Episode[]} */
   const episodes = [];
-  for (const incident of incidents) {
+  for (const [i, incident] of incidents.entries()) {
     const previous = episodes.at(-1);
     const first = firstAction(incident);
     const episode = previous && continues(previous, incident) ? previous : { key: `i${incident.incident}`, first, last: first, incidents: [] };
     if (episode !== previous) episodes.push(episode);
     episode.incidents.push(incident);
-    episode.last = laterAction(incident) ?? episode.last;
+    episode.last = laterAction(incident, incidents[i + 1]) ?? episode.last;
   }
 
   // An outage that lasts stays the last episode. Incidents of an earlier run have another clock, so the order is that of the dates.
   for (const action of actions) {
-    const next = episodes.findIndex(({ last, incidents: own }, i) => last.at > action.at || (i === episodes.length - 1 && own.at(-1)?.over === false));
+    const next = episodes.findIndex(({ last, incidents: own }, k) => last.at > action.at || (k === episodes.length - 1 && own.at(-1)?.over === false));
     episodes.splice(next < 0 ? episodes.length : next, 0, { key: `a${action.t}`, first: action, last: action, incidents: [] });
   }
   return episodes;

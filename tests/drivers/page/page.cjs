@@ -708,7 +708,7 @@ const scenes = {
     const leaderNow = () => lines("status")[0].leader;
     const told = {};
     const agree = await watchAgreement(page, [command, ...rest]);
-    const headlines = { "steady-load": /^traffic started/, "leader-killed": /\(leader\) killed/, partition: /partition/, "full-disk": /disk/, recovery: /heal|started/ };
+    const headlines = { "steady-load": /^traffic started/, "leader-killed": /\(leader\) killed/, partition: /partition/, "full-disk": /disk/, recovery: /^faults removed/ };
     // chosen: a server whose actions and state are shown beside the picture.
     const take = async (name, after, chosen) => {
       await page.waitForTimeout(after);

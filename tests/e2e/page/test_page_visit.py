@@ -47,10 +47,11 @@ class Visit(browser.Browser):
         folder = self.cluster()
         self.ok(folder, "up", "3", "--reconfig")
         self.open(folder)
-        steps = [("kill leader", r"^zoo3 \(leader\) killed"), ("restart down", "^zoo3 .*started"), ("kill 1", "^zoo1 killed"), ("start 1", "^zoo1 started"),
+        steps = [("kill --outage 50ms leader", r"^zoo3 \(leader\) killed"), ("restart down", "^zoo3 .*started"), ("kill 1", "^zoo1 killed"), ("start 1", "^zoo1 started"),
                  ("lose-data 1", "^data deleted: zoo1"), ("add", "^zoo4 joins"), ("remove 4", "^zoo4 leaves"), ("damage 1 log", "^zoo1 damaged")]
         strip = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)["strip"]
         self.assertEqual([entry.partition(" ")[2] for entry in strip[1:]], [line for line, _ in steps])
+        self.assertNotIn("kill", strip[0])
 
     def test_only_the_clients_of_the_user_get_a_remedy(self):
         folder = self.page(3)
