@@ -23,7 +23,6 @@ export function obstacleOf(words, { servers, leader, connected }) {
   if (verb === "damage" && operands[1] === "snapshot" && server?.disk?.snapshot === null) return `${server.name} has no snapshot.`;
   if (verb === "snapshot" && server && !server.serving) return `${server.name} does not serve.`;
   if (verb === "snapshot" && server && server.engine !== "zkserver") return `${server.name} is an Apache server.`;
-  if (words === "expire --all" && [...servers.values()].every((one) => !runs(one) || one.sessions === 0)) return "No client has a session.";
 }
 
 /** Creates an action. words: the command line. */
