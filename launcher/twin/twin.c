@@ -420,6 +420,9 @@ bool twin_plan(struct twin *t, const struct original *o, struct topology *topolo
         for (size_t k = 0; k < c->n; k++) take_line(t, o, i, &c->lines[k], &options, topology);
         for (size_t k = 0; k < c->n_dropped; k++) note(t, &c->dropped[k], "", c->dropped[k].unused);
     }
+    if (ok && o->skips_usual)
+        twin_note(t, TWIN_DIFFERS, xstrdup("zoo.cfg"), xstrdup("the whole file"), xstrdup(""),
+                  "other files in the folder describe an ensemble; to copy zoo.cfg instead, give that file to --like");
     if (ok) take_metrics(t, o, topology);
     for (size_t i = 0; ok && i < o->n_gaps; i++)
         twin_note(t, TWIN_UNKNOWN, xstrdup(o->gaps[i].file), xstrdup(o->gaps[i].what), xstrdup(""), o->gaps[i].remedy);

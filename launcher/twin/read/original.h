@@ -57,6 +57,7 @@ struct original {
     size_t replicas; /* number of servers if no configuration lists them; 0 if it is unknown */
     char *missing;   /* the file with the list of servers that does not exist; NULL if there is none */
     char *doubt;     /* why a YAML file in the folder was skipped; NULL if there is none */
+    bool skips_usual; /* the folder has a zoo.cfg, but other files describe its ensemble */
     struct original_gap *gaps;
     size_t n_gaps;
     /* While files are read */

@@ -266,19 +266,20 @@ static const char *file_name(const char *path)
 
 /* Stores the paths of the files that `up FOLDER` would run, and returns their number. `up` identifies the servers on
  * this machine, but an original has only the names of its files. */
-static size_t choose_members(const struct conf_search *found, char **paths)
+static size_t choose_members(const struct conf_search *found, const char *usual, char **paths)
 {
     size_t numbered = 0;
-    bool has_usual = false;
+    bool has_usual = false, is_usual_member = false;
     for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
         if (f->kind != FOUND_MEMBER) continue;
         numbered += conf_last_number(file_name(f->path)) >= 0;
         has_usual |= is_usual(file_name(f->path));
+        is_usual_member |= strcmp(f->path, usual) == 0;
     }
 
     /* With too few files, the folder is that of one server, and its other files are probably old versions. */
     size_t needed = conf_search_needed(found), n = 0;
-    if (found->n_members < needed && has_usual) return 0;
+    if ((found->n_members < needed && has_usual) || (numbered < needed && is_usual_member)) return 0;
 
     /* If each server has a file with its number, a file without a number is their template. */
     for (const struct found_conf *f = found->items; f < found->items + found->n; f++) {
@@ -295,7 +296,14 @@ static bool read_members(struct original *o, const char *folder, char **why)
     struct conf_search found = {0};
     conf_search_add_folder(&found, folder);
     char **paths = xcalloc(found.n + 1, sizeof *paths);
-    size_t n = choose_members(&found, paths), prefix = strcmp(folder, ".") == 0 ? 0 : strlen(folder);
+    const char *usual = "";
+    size_t prefix = strcmp(folder, ".") == 0 ? 0 : strlen(folder);
+    for (const struct found_conf *f = found.items; f < found.items + found.n; f++)
+        if (is_usual(f->path + prefix + strspn(f->path + prefix, "/"))) usual = f->path;
+    size_t n = choose_members(&found, usual, paths);
+
+    /* If zoo.cfg is a member itself, choose_members() takes it alone or not at all. */
+    o->skips_usual |= n > 0 && *usual;
 
     bool ok = true;
     for (size_t i = 0; ok && i < n; i++) {

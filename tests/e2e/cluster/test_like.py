@@ -159,6 +159,7 @@ spec:
                    "names": {"zoo.cfg": alone, **{"node%d.cfg" % i: member for i in (1, 2, 3)}},
                    "below": {"conf/zoo.cfg": alone, **{"zk%d/conf/zoo.cfg" % i: member for i in (1, 2, 3)}},
                    "one-member": {"zoo.cfg": alone, "zoo2.cfg": member},
+                   "variants": {"zoo.cfg": member, "zoo-dev.cfg": old, "zoo-test.cfg": old},
                    "backup": {"zoo.cfg": member, "old/zoo.cfg": old}}
         for name, files in layouts.items():
             with self.subTest(name):
@@ -166,6 +167,7 @@ spec:
                     self.write(os.path.join(name, path), text)
                 out = self.ok(self.cluster(), "up", "--dry-run", "--like", os.path.join(self.source, name))
                 self.assertIn(": 3 servers", out.splitlines()[0])
+                self.assertEqual("whole file" in out, name in ("standalone", "template", "names", "one-member"), out)
 
     def test_folders(self):
         lines = "".join("server.%d=node%d:2888:3888\n" % (i, i) for i in range(3))
