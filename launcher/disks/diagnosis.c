@@ -30,6 +30,10 @@ char *damage_text(const json_t *fields)
     if (!*part) return xstrdup("it cannot load its data");
     if (strcmp(part, "snapshot") == 0) return xstrdup("a snapshot that it needs is damaged or missing");
 
+    /* Apache ZooKeeper stores its epochs beside the log, in acceptedEpoch and currentEpoch. */
+    const char *name = strrchr(FIELD(fields, TRACE_LOAD_FAILED, file), '/');
+    if (name && strstr(name, "Epoch")) return xasprintf("its file %s is damaged", name + 1);
+
     const char *copy =
         FIELD(fields, TRACE_LOAD_FAILED, may_be_copy) ? ", or was copied while the server was running" : "";
     if (!FIELD(fields, TRACE_LOAD_FAILED, intact)) return xasprintf("its log is damaged%s", copy);

@@ -431,7 +431,8 @@ static void read_last_zxid(struct server *v)
     v->disk_stamp = stamp;
 
     /* A summary reads only the end of the log, which can lie beyond a damage. */
-    if (server_is_damaged(v)) v->disk_zxid = FIELD(v->data.reason, TRACE_LOAD_FAILED, intact);
+    bool has_damaged_log = server_is_damaged(v) && strcmp(FIELD(v->data.reason, TRACE_LOAD_FAILED, part), "log") == 0;
+    if (has_damaged_log) v->disk_zxid = FIELD(v->data.reason, TRACE_LOAD_FAILED, intact);
 }
 
 /* A running server reports only the zxid that it has applied. */

@@ -79,6 +79,14 @@ class Damage(Case):
         self.assertEqual((self.row(1)["state"], self.row(1)["crashed"]), ("crashed (exit 3)", True))
         self.do("assert state 1 = crashed")
 
+    def test_a_damaged_snapshot_keeps_the_zxid_of_the_log(self):
+        self.start("3")
+        self.do("save s", "reset s", "cli create /later", "stop 1")
+        before = self.row(1)["zxid"]
+        self.do("damage 1 snapshot")
+        self.pc(self.c, "start", "1")
+        self.assertEqual((self.row(1)["damage"]["part"], self.row(1)["zxid"]), ("snapshot", before))
+
     @harness.slow
     def test_a_server_that_is_down_stays_down_and_cannot_start(self):
         self.start("3", "--fast")

@@ -139,3 +139,10 @@ class Apache(Case):
         pathlib.Path(folder, "data", "zoo3", "version-2", "currentEpoch").write_text("0")  # as after a kill at history-stored since 3.9
         self.assertEqual(self.pc(folder, "restart", "3", "--timeout", "3m")[0], 1)
         self.assert_remedy(folder, "epoch-behind-log")
+
+    def test_an_empty_file_of_an_epoch_is_not_called_a_damaged_log(self):
+        folder = self.up_mixed()
+        self.ok(folder, "kill", "3")
+        pathlib.Path(folder, "data", "zoo3", "version-2", "currentEpoch").write_text("")
+        self.assertEqual(self.pc(folder, "restart", "3", "--timeout", "3m")[0], 1)
+        self.assertRegex(self.servers(folder)["zoo3"]["damage"]["text"], r"file currentEpoch .*damaged")
