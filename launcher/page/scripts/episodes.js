@@ -2,13 +2,20 @@
 // incident and those that are only its consequences. An action of the page that causes no incident is an episode without one. Pure.
 import { nameServers } from "./show.js";
 
-/** @typedef {{fact: string, sid: number, t: number, op?: number, verb?: string, command?: string, text?: string, session?: string}} Event */
-/** @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
- *   verdict: ?{text: string, remedy?: string}, writes: {fate: string, session: string}[], outages: {text: string}[]}} Incident
- *   An object of `timeline --json`. */
+/**
+ * @typedef {{fact: string, sid: number, t: number, op?: number, verb?: string, command?: string, text?: string,
+ * session?: string, count: number, exact: boolean}} Event Only "writes-lost" has `count` and `exact`.
+ */
+/**
+ * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped:
+ * boolean, facts: Event[], verdict: ?{text: string, remedy?: string}, writes: {fate: string, session: string}[],
+ * outages: {text: string}[]}} Incident An object of `timeline --json`.
+ */
 /** @typedef {{t: number, at: Date, what: string, command?: string}} Action t: its time by the clock of events. */
-/** @typedef {{key: string, first: Action, last: Action, incidents: Incident[]}} Episode
- *   last: differs from `first` if another command has acted during the incident, such as `heal` during an outage. */
+/**
+ * @typedef {{key: string, first: Action, last: Action, incidents: Incident[]}} Episode
+ *   last: differs from `first` if another command has acted during the incident, such as `heal` during an outage.
+ */
 
 /** The events by which a command acts on a server. */
 const ACTS = ["started", "resumed", "paused", "killed", "stopped"];

@@ -35,14 +35,27 @@ function describeDueElection({ servers, leader, stopped, cluster }) {
  * @param {Incident} incident
  * @param {State} present
  * @param {boolean} isLast The state of the ensemble results from this incident. */
-function describeEffect({ verdict, over, outages, kind }, present, isLast) {
-  const { all = 0, counted, running = 0, needed = 0 } = present.cluster?.quorum ?? {};
-  const lasts = !over && Boolean(present.stopped);
-  const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
-  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", verdict?.text ?? ""].filter(Boolean);
-  const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
-    : `the servers have reported no effect on a client${over ? "" : " yet"}`;
-  return [...(effects.length > 0 ? effects : [none]), isLast ? describeDueElection(present) : ""].filter(Boolean);
+function describeEffect(incident, present, isLast)
+{
+    const {verdict, over, outages, kind} = incident;
+    const {all = 0, counted, running = 0, needed = 0} = present.cluster?.quorum ?? {};
+    const lasts = !over && Boolean(present.stopped);
+    const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)`
+                                   : outages.at(-1)?.text;
+    const effects =
+        [ lasts && cause ? `No client can write, because ${cause}` : "", verdict?.text ?? "" ].filter(Boolean);
+    const none =
+        kind === "boot"
+            ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
+            : `the servers have reported no effect on a client${over ? "" : " yet"}`;
+    const lost = isLast && lossesIn(incident).length === 0
+                     ? describeLosses(present.cluster?.lost_writes ? [ present.cluster.lost_writes ] : [])
+                     : "";
+    return [
+        ...(effects.length > 0 ? effects : [ none ]),
+        lost && `From an earlier incident: ${lost.replace("At least", "at least")}`,
+        isLast ? describeDueElection(present) : ""
+    ].filter(Boolean);
 }
 
 /** Returns what the user must change; "" if nothing. The clients of `traffic` are not the user's code. While they run, an incident needs

@@ -87,7 +87,7 @@ module.exports = {
   },
 
   /** Runs command lines in a terminal, and checks the page after each one. steps: JSON, a list of a line and a pattern for the top card.
-   * Returns the entries of the strip. */
+   * Returns the entries of the strip, and the last text of the card. */
   async topCards(page, steps, command, ...rest) {
     await page.emulateMedia({ reducedMotion: "reduce" });
     const agree = await watchAgreement(page, [command, ...rest]);
@@ -95,7 +95,7 @@ module.exports = {
       execFileSync(command, [...rest, ...line.split(" ")]);
       await agree(new RegExp(headline));
     }
-    return { strip: await page.locator("#strip button").allInnerTexts() };
+    return { strip: await page.locator("#strip button").allInnerTexts(), card: await page.locator("#latest").innerText() };
   },
 
   /** Expires a session of `traffic`, and then this one. Returns the number of remedies in the top card for each. */

@@ -53,6 +53,13 @@ class Visit(browser.Browser):
         self.assertEqual([entry.partition(" ")[2] for entry in strip[1:]], [line for line, _ in steps])
         self.assertNotIn("kill", strip[0])
 
+    def test_a_lost_write_stays_on_the_top_card(self):
+        folder = self.page(3)
+        for line in "cli create /paid", "stop 1", "lose-data 2,3":
+            self.ok(folder, *line.split())
+        seen = self.see("topCards", json.dumps([("restart 2", "^zoo2 .*started")]), program("pseudo-cluster"), "-C", folder)
+        self.assertRegex(seen["card"], r"earlier.* 1 acknowledged.* lost")
+
     def test_only_the_clients_of_the_user_get_a_remedy(self):
         folder = self.page(3)
         client = self.kazoo(self.status(folder)["connect"], timeout=20.0)
