@@ -64,7 +64,7 @@ char *watch_child_line(struct watch_child *c)
     enum { PIECE = 1024 };
     while (c->pid) {
         struct slice unread = bytes_slice(&c->unread);
-        const uint8_t *end = unread.len > 0 ? memchr(unread.p, '\n', (size_t)unread.len) : NULL;
+        const uint8_t *end = unread.p ? memchr(unread.p, '\n', (size_t)unread.len) : NULL;
         if (end) {
             char *line = xasprintf("%.*s", (int)(end - unread.p), (const char *)unread.p);
             bytes_consume(&c->unread, (size_t)(end - unread.p) + 1);

@@ -11,6 +11,9 @@
 
 enum { INDENT = 2, TAB = 8, LABEL_WORDS_MOST = 3 };
 
+/* The rest of such a line is a path, which may contain blanks. */
+#define FOLDER_LABEL "folder   "
+
 /* A part of a line. */
 struct span {
     const char *begin, *end;
@@ -217,6 +220,10 @@ static void put_line(struct bytes *b, const char *line, size_t width)
         bool is_alone = !command.begin || (*command.end != ';' && is_label(line, command.begin));
         if (is_alone && columns_of(line, line + strlen(line)) <= width) {
             bytes_printf(b, "%s", line);
+            return;
+        }
+        if (begins_with(line, FOLDER_LABEL)) {
+            bytes_printf(b, "folder\n%s", line + strlen(FOLDER_LABEL));
             return;
         }
         if (!command.begin) {

@@ -14,7 +14,7 @@
  * - A command that follows a sentence and a colon gets its own line. It stays behind a short label such as "to fix:" if
  *   the line has room for both.
  * - A command never gets a newline. If it is longer than a line, blanks move its next word to the terminal's next row.
- * - A word that is longer than a line stays whole, and begins a line. */
+ * - A word that is longer than a line stays whole, and begins a line. So does the path after the label "folder". */
 void fit_text(struct bytes *b, struct slice text, size_t width);
 
 /* Returns true if fit_text() finds a command in this line. */

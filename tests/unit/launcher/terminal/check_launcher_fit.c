@@ -29,6 +29,7 @@ TEST(lines_break_between_words)
     ck_fitted("then run `up --fast` again", 16, "then run\n  `up --fast`\n  again");
     ck_fitted("zoo1  lost the leader again", 22, "zoo1  lost the leader\n      again");
     ck_fitted("in /a/path/of/20/letters now", 10, "in\n/a/path/of/20/letters\n  now");
+    ck_fitted("folder   /my long/path", 16, "folder\n/my long/path");
     ck_fitted("äöü äöü 漢字 x", 12, "äöü äöü 漢字\n  x");
 }
 
