@@ -64,8 +64,10 @@ class RealFiles(data_case.ApacheCase):
         first_writes = self.lines(None, "log", "--server", cleaned, "--path", "/")[:2]
         self.assertEqual([(txn["path"], txn["type"]) for txn in first_writes], [("/before", "create"), ("/missed", "setData")])
 
-        # No snapshot explains a gap above the oldest one.
-        pathlib.Path(purged, "version-2", f"log.{zxids(purged, 'log')[-3]:x}").unlink()
+        # No snapshot explains a gap above the oldest one. One with the last zxid of the gap would look like the result of a SNAP.
+        deleted, following = zxids(purged, "log")[-3:-1]
+        pathlib.Path(purged, "version-2", f"log.{deleted:x}").unlink()
+        pathlib.Path(purged, "version-2", f"snapshot.{following - 1:x}").unlink(missing_ok=True)
         self.refused(None, "log", "--server", purged, code=1)
 
     def test_snapshots_that_were_written_during_writes(self):
