@@ -51,15 +51,11 @@ static bool replace_guarded_page(uint8_t *at)
     return true;
 }
 
-/* Returns whether an access to a mapped page can have caused the signal. On Apple's processors, each SIGBUS has the
- * code BUS_ADRALN. */
+/* Returns whether an access to a mapped page can have caused the signal. POSIX names no code for that. Linux uses
+ * BUS_ADRERR, while gVisor and macOS on Apple's processors use BUS_ADRALN. */
 static bool is_page_error(const siginfo_t *info)
 {
-#if defined(__APPLE__) && defined(__aarch64__)
-    return info->si_code == BUS_ADRALN;
-#else
-    return info->si_code == BUS_ADRERR;
-#endif
+    return info->si_code == BUS_ADRERR || info->si_code == BUS_ADRALN || info->si_code == BUS_OBJERR;
 }
 
 /* The failed write is repeated when this handler returns. */
