@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "os/process/platform.h"
 
 #ifdef __APPLE__
 #include <mach-o/dyld.h>
@@ -28,6 +29,20 @@ const char *platform_clients_problem(void)
 void platform_die_with_parent(pid_t parent)
 {
     if (getppid() != parent) _exit(1);
+}
+
+/* The watcher is a child of the watched process. So getppid() tells it whether the pid still belongs to that process.
+ */
+void platform_watch_parent(pid_t parent)
+{
+    enum { INTERVAL_MS = 100 };
+    const pid_t watched = getpid();
+    if (fork() != 0) return;
+
+    platform_close_from(0);
+    while (getppid() == watched && platform_process_exists(parent, NULL)) poll(NULL, 0, INTERVAL_MS);
+    if (getppid() == watched) kill(watched, SIGKILL);
+    _exit(0);
 }
 
 bool platform_adopt_orphans(void)

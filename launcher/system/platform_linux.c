@@ -36,6 +36,11 @@ void platform_die_with_parent(pid_t parent)
     if (getppid() != parent) _exit(1);
 }
 
+void platform_watch_parent(pid_t parent)
+{
+    (void)parent;
+}
+
 bool platform_adopt_orphans(void)
 {
     return prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;

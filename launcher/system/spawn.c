@@ -38,6 +38,7 @@ __attribute__((noreturn)) static void become(const struct spawn *s, pid_t parent
     sigset_t none;
     if (s->dies_with_parent) platform_die_with_parent(parent);
     if (s->own_group) setpgid(0, 0);
+    if (s->needs_watcher) platform_watch_parent(parent);
     reset_signals(s->ignores_none);
     if (s->dir && chdir(s->dir) != 0) {
         terminal_line(stderr, "pseudo-cluster: cannot enter %s: %s", s->dir, strerror(errno));

@@ -152,13 +152,14 @@ static void prepare_child(const void *arg)
 
 /* Some systems cannot kill a child with its parent. There, a server exits when its channel closes, which a paused
  * server cannot detect. So each child gets a process group: the death of the supervisor makes it an orphan, and POSIX
- * then resumes its stopped processes. */
+ * then resumes its stopped processes. A program without a channel gets a watcher. */
 static pid_t start_process(char **command, const char *log, const struct child_setup *setup, char **why)
 {
     const struct spawn child = {.argv = command,
                                 .log = log,
                                 .ignores_none = true,
                                 .dies_with_parent = true,
+                                .needs_watcher = setup->channel < 0,
                                 .own_group = true,
                                 .prepare = prepare_child,
                                 .arg = setup};

@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 import urllib.parse
 
+import harness
 import needs
 from ensemble import DEADLINE, program, wait_for
 from launcher_case import Case
@@ -32,6 +33,21 @@ class WithoutSignalAtParentDeath(Case):
         os.kill(status["supervisor"], signal.SIGKILL)
         wait_for("the exit of the server", lambda: not alive(server))
         self.ok(folder, "up", "1")
+
+    @harness.peers
+    def test_apache_exits_with_the_supervisor(self) -> None:
+        """Java has no channel, so the kernel or a watcher must end it."""
+        self.need_apache()
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--engine", "apache")
+        status = self.status(folder)
+        server = status["servers"][0]["pid"]
+        self.addCleanup(lambda: alive(server) and os.kill(server, signal.SIGKILL))
+
+        self.ok(folder, "pause", "1")
+        os.kill(status["supervisor"], signal.SIGKILL)
+        wait_for("the exit of the server", lambda: not alive(server))
+        self.ok(folder, "up")
 
 
 class Libraries(Case):
