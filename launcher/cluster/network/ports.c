@@ -78,6 +78,20 @@ static int bind_socket(const struct address *a, int type, int reuse)
 
 /* --- one address --- */
 
+bool ports_is_accepting(const struct address *a, int within_ms)
+{
+    int fd = socket(a->any.sa_family, SOCK_STREAM, 0);
+    if (fd < 0) return false;
+    fcntl(fd, F_SETFL, O_NONBLOCK);
+    int error = connect(fd, &a->any, a->len) == 0 ? 0 : errno;
+
+    struct pollfd answer = {.fd = fd, .events = POLLOUT};
+    socklen_t len = sizeof error;
+    if (error == EINPROGRESS && poll(&answer, 1, within_ms) == 1) getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
+    close(fd);
+    return error == 0;
+}
+
 /* Returns true if a program listens at this address, although bind() with SO_REUSEADDR has succeeded there. macOS and
  * the BSDs allow that for 127.0.0.1 beside a listener at 0.0.0.0, which would get the clients of a server that is down.
  * Linux does not allow it (socket(7)). */
@@ -88,18 +102,7 @@ static bool has_other_listener(const struct address *a)
     return false;
 #else
     enum { ANSWER_WITHIN_MS = 200 };
-    int fd = socket(a->any.sa_family, SOCK_STREAM, 0);
-    if (fd < 0) return false;
-    fcntl(fd, F_SETFL, O_NONBLOCK);
-    int error = connect(fd, &a->any, a->len) == 0 ? 0 : errno;
-
-    /* Only an accepted connection proves a listener, because a closed port may be silent. */
-    struct pollfd answer = {.fd = fd, .events = POLLOUT};
-    socklen_t len = sizeof error;
-    if (error == EINPROGRESS && poll(&answer, 1, ANSWER_WITHIN_MS) == 1)
-        getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
-    close(fd);
-    return error == 0;
+    return ports_is_accepting(a, ANSWER_WITHIN_MS);
 #endif
 }
 

@@ -9,9 +9,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "os/names/address.h"
+
 /* Returns true if programs on this machine can connect to 127.0.0.1. Otherwise sets errno: ENETUNREACH in a new network
  * namespace, whose loopback interface is down. */
 bool ports_have_loopback(void);
+
+/* Returns true if a connection to the address succeeds in this time. A closed port may never refuse it. */
+bool ports_is_accepting(const struct address *a, int within_ms);
 
 /* The sockets of the reservations. Zero-initialised is valid and empty. */
 struct ports {

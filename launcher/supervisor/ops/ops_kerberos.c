@@ -23,10 +23,8 @@ static bool refuses(struct op *o, const json_t *request)
     else if (!down && !up && !clock)
         op_refuse(o, EXIT_USAGE, xstrdup("use down, up or clock"));
     else if (clock && !kdc_can_shift(o->supervisor))
-        op_refuse(
-            o, EXIT_REFUSED,
-            xstrdup("the KDC's clock cannot be shifted: the library wallclock.so is missing, or this system does not "
-                    "support it"));
+        op_refuse(o, EXIT_REFUSED,
+                  xstrdup("the KDC's clock cannot be shifted: this needs Linux and the library wallclock.so"));
     else if (down && FIELD_HAS(faults, status_faults, kdc_down))
         op_nothing(o, xstrdup("the KDC is down already"));
     else if (up && k->pid)

@@ -5,17 +5,18 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/apache/apache_process.h"
+#include "launcher/cluster/network/ports.h"
 #include "launcher/cluster/security/kerberos.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
+#include "os/clock.h"
 #include "os/names/address.h"
 #include "os/process/child.h"
 
@@ -105,19 +106,11 @@ bool kdc_can_shift(const struct supervisor *s)
     return !s->kdc.pid || apache_clock_there(clock_owner.id);
 }
 
-/* Connects to the port. On this machine, that succeeds or fails at once. */
-static bool answers(uint16_t port)
-{
-    struct address a;
-    int fd = address_literal(&a, "127.0.0.1", port) ? socket(AF_INET, SOCK_STREAM, 0) : -1;
-    bool up = fd >= 0 && connect(fd, &a.any, a.len) == 0;
-    if (fd >= 0) close(fd);
-    return up;
-}
-
 bool kdc_settled(const struct supervisor *s)
 {
-    return !s->kdc.pid || answers(s->kdc.port);
+    enum { ANSWER_WITHIN_MS = 20 };
+    struct address a;
+    return !s->kdc.pid || (address_literal(&a, "127.0.0.1", s->kdc.port) && ports_is_accepting(&a, ANSWER_WITHIN_MS));
 }
 
 char *kdc_problem(const struct supervisor *s)
@@ -128,8 +121,10 @@ char *kdc_problem(const struct supervisor *s)
 
 void kdc_await(struct supervisor *s)
 {
-    enum { WITHIN_MS = 2000 };
-    for (int status, ms = 0; ms < WITHIN_MS && !kdc_settled(s); ms++) {
+    enum { WITHIN_US = 2 * 1000 * 1000 };
+    const int64_t deadline_us = clock_us() + WITHIN_US;
+    while (clock_us() < deadline_us && !kdc_settled(s)) {
+        int status;
         if (child_poll(s->kdc.pid, &status) == s->kdc.pid) kdc_reap(s, s->kdc.pid, status);
         poll(NULL, 0, 1);
     }

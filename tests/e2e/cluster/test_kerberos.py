@@ -5,13 +5,13 @@ import os
 import re
 import shutil
 import signal
-import socket
 import stat
 import subprocess
 import tempfile
 
 import ensemble
 import harness
+import needs
 import quorum_sasl_setup
 import security_case
 import tls_case
@@ -31,8 +31,7 @@ class Case(tls_case.Case):
             return int(re.search(r"kdc = 127\.0\.0\.1:(\d+)", f.read())[1])
 
     def kdc_answers(self, folder):
-        with socket.socket() as s:
-            return s.connect_ex(("127.0.0.1", self.kdc_port(folder))) == 0
+        return not harness.port_is_closed(("127.0.0.1", self.kdc_port(folder)))
 
     def python_client(self, folder, hosts=None):
         if not importlib.util.find_spec("kerberos") or not importlib.util.find_spec("puresasl"):
@@ -89,7 +88,7 @@ class Kerberos(Case):
         folder = self.up("1", "--kerberos")
         zk = self.python_client(folder)
         zk.get("/")  # kazoo reports the connection before the authentication
-        for fault in (("down",), ("clock", "+10m")):
+        for fault in [("down",), ("clock", "+10m")] if needs.LINUX.present else [("down",)]:
             self.assertEqual(self.done(folder, "kerberos", *fault)["outcome"], "done")
             self.assertNotEqual(self.pc(folder, "cli", "whoami")[0], 0, fault)
             self.assertTrue(zk.exists("/"))  # the connection is open
@@ -100,12 +99,15 @@ class Kerberos(Case):
         self.ok(folder, "kerberos", "down")
         self.ok(folder, "kerberos", "up")
         self.assertTrue(self.kdc_answers(folder))
-        session = zk.client_id
-        self.ok(folder, "kerberos", "clock", "+10m", "--reconnect")
-        wait_for("the end of the connection", lambda: not zk.connected)
-        self.ok(folder, "heal")
-        wait_for("the connection", lambda: zk.connected)
-        self.assertEqual(zk.client_id, session)
+        if needs.LINUX.present:
+            session = zk.client_id
+            self.ok(folder, "kerberos", "clock", "+10m", "--reconnect")
+            wait_for("the end of the connection", lambda: not zk.connected)
+            self.ok(folder, "heal")
+            wait_for("the connection", lambda: zk.connected)
+            self.assertEqual(zk.client_id, session)
+        else:
+            self.assertIn("Linux", self.pc(folder, "kerberos", "clock", "+10m")[2])
         kdc = subprocess.run(["pgrep", "-P", str(self.status(folder)["supervisor"]), "krb5kdc"], stdout=subprocess.PIPE, check=True).stdout
         os.kill(int(kdc), signal.SIGKILL)
         wait_for("the crash of the KDC", lambda: self.status(folder)["broken"])
