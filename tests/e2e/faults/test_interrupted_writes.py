@@ -98,6 +98,7 @@ class Killed(Case):
         conn.send(wire.CREATE, wire.create("/a"))
         answered = self.replies(conn)
         number, write = self.one(folder, "/a", "survived")
+        self.ok(folder, "wait", "leader")  # one commit decides the fate before the election ends
         self.assertTrue(self.exists(folder, "/a"))
         self.assertEqual(write["client"], "acknowledged" if answered else "connection-loss")
         if client:

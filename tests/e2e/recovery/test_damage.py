@@ -10,6 +10,7 @@ import advice
 import harness
 import launcher_case
 import recovery_trial
+from ensemble import wait_for
 
 
 class Case(launcher_case.Case):
@@ -190,7 +191,9 @@ class Heal(Case):
 
 class Plan(Case):
     def steps(self):
-        return [(step["server"], step["step"]) for step in self.status(self.c)["recovery"]["steps"]]
+        """`status` does not wait for the check of the disks, which begins again when a running server has changed its files."""
+        plan = wait_for("the plan", lambda: self.status(self.c).get("recovery"))
+        return [(step["server"], step["step"]) for step in plan["steps"]]
 
     def assert_no_loss(self, *steps):
         self.assertEqual(([words[-1] for words in self.why()["commands"]], self.steps()), (["heal"], list(steps)))

@@ -7,6 +7,7 @@ import subprocess
 import threading
 
 import harness
+import needs
 from ensemble import DEADLINE, ports
 
 CURL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../packaging/server/curl")
@@ -41,7 +42,8 @@ class Curl(harness.Case):
         with socket.socket() as s:
             s.bind(("127.0.0.1", 0))
             url = "http://127.0.0.1:%d/" % s.getsockname()[1]
-            self.assertEqual(self.curl("-s", "-w", "%{http_code}", url), (7, "000", ""))
+            if needs.REFUSALS.present:
+                self.assertEqual(self.curl("-s", "-w", "%{http_code}", url), (7, "000", ""))
             s.listen()
             self.assertEqual(self.curl("-s", "-m", "1", url), (28, "", ""))
             self.assertEqual(self.curl("-s", "--data", "x", url)[0], 2)
@@ -86,6 +88,9 @@ class Curl(harness.Case):
         for codes, options, result in (([503, 200], [], (0, "200")), ([404, 200], [], (22, "404")), ([404, 200], ["--retry-all-errors"], (0, "200")),
                                        ([503, 500, 200], [], (22, "500"))):
             self.assertEqual(self.curl("-sfo/dev/null", "-w%{http_code}", "--retry", "1", *options, self.serve(codes)[1])[:2], result)
+
+    @needs.REFUSALS.required
+    def test_retries_after_a_refusal(self):
         server, url = self.serve([200], listens=False)
         self.assertEqual(self.curl("-s", "--retry", "100", url)[0], 7)
         command = ["bash", CURL, "-sSo/dev/null", "--retry", "100", "--retry-delay", "1", "--retry-connrefused", url]

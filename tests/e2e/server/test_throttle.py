@@ -65,7 +65,10 @@ class Requests(harness.Case):
         self.b.send(wire.CREATE, wire.create("/b"))
         self.b.send(wire.CREATE, wire.create("/c"))
         self.waits(1)
+        port = ":%d[" % self.b.sock.getsockname()[1]
+        self.assertIn(port, self.leader.word("cons"))
         self.b.drop()
+        wait_for("the end of the connection", lambda: port not in self.leader.word("cons"))
         self.empty()
         wait_for("it to be dropped", lambda: self.metric("stale_requests_dropped") == 1)
         self.assertEqual((self.a.exists("/b"), self.a.exists("/c")), (None, None))

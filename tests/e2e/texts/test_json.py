@@ -127,11 +127,11 @@ class Json(network_case.Case):
         self.break_everything(run)
         zk = self.kazoo(self.status(folder)["connect"], timeout=20.0)
         zk.create("/mine", ephemeral=True)
-        for args in (("expire", "--owner", "/mine"), ("timeline",), ("why",), ("why", "zoo1"),
+        for args in (("sessions",), ("expire", "--owner", "/mine"), ("timeline",), ("why",), ("why", "zoo1"),
                      ("why", hex(zk.client_id[0])), ("assert", "serving", "=", "3"), ("logs", "-n", "2"), ("tree",), ("log",),
                      ("diff", "1", "2"), ("save", "base"), ("save", "--list"), ("reset", "base"), ("save", "--delete", "base"),
                      ("export", file), ("import", file, "--merge"), ("export", "--apache", file + "-apache"),
-                     ("import", "--apache", file + "-apache", "--replace"), ("ps",), ("ui",), ("sessions",), ("env",), ("version",), ("help",),
+                     ("import", "--apache", file + "-apache", "--replace"), ("ps",), ("ui",), ("env",), ("version",), ("help",),
                      ("help", "kill"), ("status",)):
             self.assertTrue(run(*args), args)
         run("torture", "--here", "--seconds", "1", "--clients", "2")

@@ -283,7 +283,8 @@ class AtOneRequest(Case):
                 client.exists("/a", watch=watched)
             with subprocess.Popen([program("pseudo-cluster"), "-C", folder, "--json", verb, "--path", "/a"], stdout=subprocess.PIPE, text=True,
                                   env=self.env) as command:
-                command.stdout.readline()  # the fault is set
+                command.stdout.readline()
+                self.status(folder)  # before it answers, the supervisor has sent the fault to the server
                 with contextlib.suppress(harness.ConnectionLoss):
                     request()
                 end = json.loads(command.stdout.readlines()[-1])
