@@ -412,7 +412,7 @@ class TestTlsHandshakes(SecurityCase):
         self.assertGreater(self.metric("tls_handshake_exceeded"), 0)
         self.assertEqual(self.metric("outstanding_tls_handshake"), 1)
         slow.drop()
-        wait_for("it to be over", lambda: not self.closed())
+        wait_for("the end of all handshakes", lambda: self.metric("outstanding_tls_handshake") == 0)
         self.assertIsNotNone(self.tls("alice").exists("/"))
 
 
