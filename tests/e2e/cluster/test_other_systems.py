@@ -44,7 +44,6 @@ class WithoutSignalAtParentDeath(Case):
         server = status["servers"][0]["pid"]
         self.addCleanup(lambda: alive(server) and os.kill(server, signal.SIGKILL))
 
-        self.ok(folder, "pause", "1")
         os.kill(status["supervisor"], signal.SIGKILL)
         wait_for("the exit of the server", lambda: not alive(server))
         self.ok(folder, "up")
