@@ -178,8 +178,7 @@ bool command_parse_request(const struct command *c, struct globals *g, int argc,
             return false;
         }
 
-        const struct option_row *row = options_row(rows, o);
-        if (row->type == PARAM_TIME && !row->bare_is_seconds) talk_milliseconds(optarg);
+        if (option_takes_milliseconds(options_row(rows, o))) talk_milliseconds(optarg);
     }
     if (argc - optind <= c->operands) return true;
     *exit = command_usage(c, "unexpected argument '%s'", argv[optind + c->operands]);

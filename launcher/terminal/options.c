@@ -337,6 +337,11 @@ char *take_session_id(json_t *request, const char *key, const char *word)
     return NULL;
 }
 
+bool option_takes_milliseconds(const struct option_row *row)
+{
+    return row->type == PARAM_TIME && !row->bare_is_seconds;
+}
+
 const struct option_row *options_row(const struct option_row *rows, int option)
 {
     const struct option_row *r = option >= ROW_FIRST ? &rows[option - ROW_FIRST] : rows;

@@ -99,6 +99,8 @@ void options_tables(const struct option_row *rows, struct option *longs, char *l
 /* Calls getopt_long(), but returns '?' for an abbreviation, whose meaning would change with each new option. After '?'
  * or ':', *wrong is an error message that the caller frees. letters must begin with ":" or "+:". */
 int options_next(int argc, char **argv, const char *letters, const struct option *longs, char **wrong);
+/* Returns true if the row takes a time in which a number without a unit means milliseconds. */
+bool option_takes_milliseconds(const struct option_row *row);
 /* Returns the row of an option that getopt_long() has returned. */
 const struct option_row *options_row(const struct option_row *rows, int option);
 /* Stores the value of an option that getopt_long() has returned. request: for rows with a key. Returns NULL, or an

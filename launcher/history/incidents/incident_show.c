@@ -101,21 +101,28 @@ static void put_cell(struct bytes *b, int width, int64_t us)
     bytes_printf(b, "%*s", width, text);
 }
 
+/* The numbers are widths in columns. */
+struct table_layout {
+    const char *headings;
+    int number, gap, outage, phases[INCIDENT_MARKS];
+};
+
 void incidents_table(struct bytes *b, const struct incident *all, size_t n, size_t width)
 {
-    static const struct table_layout {
-        const char *headings;
-        int number, gap, outage, phases[INCIDENT_MARKS];
-    } wide = {"    #  AT        WHAT                     OUTAGE DETECT  VOTE ELECT   DISC  SYNC WRITE",
-              5,
-              2,
-              8,
-              {7, 6, 6, 7, 6, 6}},
-      narrow = {"  # AT       WHAT                    OUTAGE DETECT  VOTE ELECT  DISC  SYNC WRITE",
-                3,
-                1,
-                6,
-                {7, 6, 6, 6, 6, 6}};
+    static const struct table_layout wide = {
+        .headings = "    #  AT        WHAT                     OUTAGE DETECT  VOTE ELECT   DISC  SYNC WRITE",
+        .number = 5,
+        .gap = 2,
+        .outage = 8,
+        .phases = {7, 6, 6, 7, 6, 6},
+    };
+    static const struct table_layout narrow = {
+        .headings = "  # AT       WHAT                    OUTAGE DETECT  VOTE ELECT  DISC  SYNC WRITE",
+        .number = 3,
+        .gap = 1,
+        .outage = 6,
+        .phases = {7, 6, 6, 6, 6, 6},
+    };
     const struct table_layout *t = width > 0 && width < strlen(wide.headings) ? &narrow : &wide;
 
     bytes_printf(b, "%s\n", t->headings);

@@ -3,13 +3,13 @@
 import { nameServers } from "./show.js";
 
 /**
- * @typedef {{fact: string, sid: number, t: number, op?: number, verb?: string, command?: string, text?: string,
- * session?: string, count: number, exact: boolean}} Event Only "writes-lost" has `count` and `exact`.
+ * @typedef {{fact: string, sid: number, t: number, op?: number, verb?: string, command?: string, text?: string, session?: string,
+ *   count: number, exact: boolean}} Event Only "writes-lost" has `count` and `exact`.
  */
 /**
- * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped:
- * boolean, facts: Event[], verdict: ?{text: string, remedy?: string}, writes: {fate: string, session: string}[],
- * outages: {text: string}[]}} Incident An object of `timeline --json`.
+ * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
+ *   verdict: ?{text: string, remedy?: string}, writes: {fate: string, session: string}[], outages: {text: string}[]}} Incident
+ *   An object of `timeline --json`.
  */
 /** @typedef {{t: number, at: Date, what: string, command?: string}} Action t: its time by the clock of events. */
 /**
@@ -19,6 +19,10 @@ import { nameServers } from "./show.js";
 
 /** The events by which a command acts on a server. */
 const ACTS = ["started", "resumed", "paused", "killed", "stopped"];
+
+/** Returns true if an incident has interrupted the writes. The time before the first leader does not count.
+ * @param {Incident} incident */
+export const hasOutage = ({ writes_stopped: stopped, kind }) => stopped && kind !== "boot";
 
 /** Returns the first event of the command that has caused an incident.
  * @param {Incident} incident */

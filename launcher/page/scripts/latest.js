@@ -1,6 +1,7 @@
 // The top card: the last thing that has happened, or the episode that the user has selected, and its effect on clients.
+import { hasOutage } from "./episodes.js";
 import { lengthOf } from "./incidents.js";
-import { describeLosses, lossesIn } from "./losses.js";
+import { describeLosses, hasLoss, lossesIn } from "./losses.js";
 import { isLost } from "./model.js";
 import { isOfService } from "./sessions.js";
 import { at, duration, html, prose, timeOfDay } from "./show.js";
@@ -35,27 +36,22 @@ function describeDueElection({ servers, leader, stopped, cluster }) {
  * @param {Incident} incident
  * @param {State} present
  * @param {boolean} isLast The state of the ensemble results from this incident. */
-function describeEffect(incident, present, isLast)
-{
-    const {verdict, over, outages, kind} = incident;
-    const {all = 0, counted, running = 0, needed = 0} = present.cluster?.quorum ?? {};
-    const lasts = !over && Boolean(present.stopped);
-    const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)`
-                                   : outages.at(-1)?.text;
-    const effects =
-        [ lasts && cause ? `No client can write, because ${cause}` : "", verdict?.text ?? "" ].filter(Boolean);
-    const none =
-        kind === "boot"
-            ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
-            : `the servers have reported no effect on a client${over ? "" : " yet"}`;
-    const lost = isLast && lossesIn(incident).length === 0
-                     ? describeLosses(present.cluster?.lost_writes ? [ present.cluster.lost_writes ] : [])
-                     : "";
-    return [
-        ...(effects.length > 0 ? effects : [ none ]),
-        lost && `From an earlier incident: ${lost.replace("At least", "at least")}`,
-        isLast ? describeDueElection(present) : ""
-    ].filter(Boolean);
+function describeEffect(incident, present, isLast) {
+  const { verdict, over, outages, kind } = incident;
+  const { all = 0, counted, running = 0, needed = 0 } = present.cluster?.quorum ?? {};
+  const lasts = !over && Boolean(present.stopped);
+  const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
+  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", verdict?.text ?? ""].filter(Boolean);
+  const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
+    : `the servers have reported no effect on a client${over ? "" : " yet"}`;
+
+  const losses = present.cluster?.lost_writes;
+  const lost = isLast && !hasLoss(incident) ? describeLosses(losses ? [losses] : []) : "";
+  return [
+    ...(effects.length > 0 ? effects : [none]),
+    lost && `From an earlier incident: ${lost.replace("At least", "at least")}`,
+    isLast ? describeDueElection(present) : "",
+  ].filter(Boolean);
 }
 
 /** Returns what the user must change; "" if nothing. The clients of `traffic` are not the user's code. While they run, an incident needs
@@ -65,7 +61,7 @@ function remedyOf(incident) {
   const { verdict, facts, writes, at: began } = incident;
   const affected = [...facts.filter(({ fact }) => !["session-opened", "session-closed"].includes(fact)), ...writes];
   const isOnlyTraffic = trafficRanAt(Date.parse(began)) && !affected.some(({ session }) => isOfService(session));
-  return isOnlyTraffic && lossesIn(incident).length === 0 ? "" : (verdict?.remedy ?? "");
+  return isOnlyTraffic && !hasLoss(incident) ? "" : (verdict?.remedy ?? "");
 }
 
 /** Returns the texts of the card.
@@ -73,11 +69,11 @@ function remedyOf(incident) {
  * @param {State} present
  * @param {boolean} isLast */
 function describe({ first, last, incidents }, present, isLast) {
-  const outage = incidents.filter(({ writes_stopped: stopped, kind }) => stopped && kind !== "boot").at(-1);
-  const judged = incidents.find((incident) => lossesIn(incident).length > 0) ?? incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0);
+  const outage = incidents.filter(hasOutage).at(-1);
+  const judged = incidents.find(hasLoss) ?? incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0);
   return {
     title: describeLosses(incidents.flatMap(lossesIn)) || (isLast ? "Verdict" : "Earlier incident"),
-    hasLoss: incidents.some((incident) => lossesIn(incident).length > 0),
+    isLoss: incidents.some(hasLoss),
     time: timeOfDay(last.at),
     command: last.command,
     headline: last.what,
@@ -101,10 +97,10 @@ export function showLatest(episode, present, isLast, drawReplayButton) {
   if (key === drawn) return;
   drawn = key;
 
-  const { title, hasLoss, time, command, headline, length, isDiscarded, effect, remedy } = texts;
+  const { title, isLoss, time, command, headline, length, isDiscarded, effect, remedy } = texts;
   const heading = html("h2", {}, `${title} `, html("time", {}, time), " ", command ? html("code", { class: "word" }, command) : null);
   const marks = [length ? html("span", { class: "badge" }, length) : null, " ", isDiscarded ? html("span", { class: "discard" }, "write discarded") : null];
-  card.classList.toggle("with-loss", hasLoss);
+  card.classList.toggle("with-loss", isLoss);
   card.replaceChildren(
     html("div", { class: "title" }, heading, length ? drawReplayButton() : null),
     html("p", { class: "headline" }, ...prose(headline), " ", ...marks),

@@ -158,6 +158,8 @@ export class LogRows {
   ends = null;
   isCurrent = false; // the last attempt to read has succeeded
   drawn = ""; // the state of the servers in the table
+  /** @type {?Reading | undefined} */
+  drawnReading = null;
   /** The last synchronisation of each server, by id.
    * @type {Map<number, ?Sync>} */
   syncs = new Map();
@@ -233,10 +235,9 @@ export class LogRows {
   show() {
     const { servers, leader, cluster, reading } = this.present;
     const state = JSON.stringify([leader, cluster?.lost_writes, [...servers.values()].map((server) => [stateOf(server), server.zxid, server.damage])]);
-    if (state !== this.drawn || reading !== this.reading) this.draw();
+    if (state !== this.drawn || reading !== this.drawnReading) this.draw();
     this.drawn = state;
-    /** @type {?Reading | undefined} */
-    this.reading = reading;
+    this.drawnReading = reading;
   }
 
   draw() {

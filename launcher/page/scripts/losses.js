@@ -8,6 +8,10 @@ import { html } from "./show.js";
  * @param {{facts: Event[]}} incident */
 export const lossesIn = ({ facts }) => facts.filter(({ fact }) => fact === "writes-lost");
 
+/** Returns true if an incident has lost writes.
+ * @param {{facts: {fact: string}[]}} incident */
+export const hasLoss = (incident) => lossesIn(incident).length > 0;
+
 /** Returns for example "2 acknowledged writes lost"; "" without a loss.
  * @param {LossCount[]} losses */
 export function describeLosses(losses) {

@@ -47,7 +47,7 @@ function hear(line) {
   clock = nearest(clock, line.t - performance.now() * 1000);
   if (takeTraffic(line)) return;
   if (outdatesWay(line)) follower.replay.close();
-  if (line.fact === "lost-leader") holdDiagram();
+  if (line.fact === "lost-leader") holdScreen();
   if (line.fact === "unavailable") logs.yieldToElection();
   take(model, line);
   if (stage.isAutomatic && isNews(line)) stage.stop();
@@ -148,7 +148,7 @@ function mayPlay() {
 }
 
 /** Keeps the screen at the beginning of an election. It would otherwise show the winner for a moment, and then jump back. */
-function holdDiagram() {
+function holdScreen() {
   if (!mayPlay() || performance.now() < heldUntil) return;
   changed = true;
   showPresent();

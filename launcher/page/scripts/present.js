@@ -17,10 +17,7 @@ import { isId, lagOf, linkOf, runs, zxidOf } from "./model.js";
  *   lost_writes?: {losses: Loss[], count: number, exact: boolean},
  *   quorum: {all: number, counted: string, running: number, needed: number}}} Cluster The last status.
  */
-/**
- * @typedef {{servers: Map<number, Server>, leader: ?number, stopped: ?number, cluster: ?Cluster, reading?: ?Reading}}
- * State
- */
+/** @typedef {{servers: Map<number, Server>, leader: ?number, stopped: ?number, cluster: ?Cluster, reading?: ?Reading}} State */
 
 /** Returns true if no fault keeps the transactions of the leader from this server.
  * @param {Server} leader

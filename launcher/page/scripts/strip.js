@@ -1,5 +1,6 @@
 // The strip of incidents on the first screen. Its selection decides which episode all cards explain.
-import { lossesIn } from "./losses.js";
+import { hasOutage } from "./episodes.js";
+import { hasLoss } from "./losses.js";
 import { at, html, timeOfDay } from "./show.js";
 
 /** @typedef {import("./episodes.js").Episode} Episode */
@@ -9,8 +10,8 @@ const list = /** @type {HTMLElement} */ (at("episodes"));
 /** Returns the class and the words for the effect of an episode.
  * @param {Episode} episode */
 function effectOf({ incidents }) {
-  if (incidents.some((incident) => lossesIn(incident).length > 0)) return ["with-loss", "writes were lost"];
-  return incidents.some(({ writes_stopped: stopped, kind }) => stopped && kind !== "boot") ? ["with-outage", "with an outage"] : ["", ""];
+  if (incidents.some(hasLoss)) return ["with-loss", "writes were lost"];
+  return incidents.some(hasOutage) ? ["with-outage", "with an outage"] : ["", ""];
 }
 
 /** @param {Episode} episode
