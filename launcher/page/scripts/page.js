@@ -12,7 +12,7 @@ import { drawIncident, lengthOf, readIncidents, saveIncidents } from "./incident
 import { showLatest } from "./latest.js";
 import { beginLessons } from "./lessons.js";
 import { LogRows } from "./log_rows.js";
-import { describeLosses, lossesIn } from "./losses.js";
+import { describeLosses, hasLoss } from "./losses.js";
 import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { presentOf } from "./present.js";
@@ -170,7 +170,7 @@ function playNewElection([newest]) {
   if (!newest?.over || !hasElection(newest) || newest.incident <= lastPlayed) return;
   lastPlayed = newest.incident;
   heldUntil = 0;
-  if (mayPlay() && !model.stopped && !isRepair(newest) && lossesIn(newest).length === 0) stage.playOnce(newest, [...model.servers.keys()]);
+  if (mayPlay() && !model.stopped && !isRepair(newest) && !hasLoss(newest)) stage.playOnce(newest, [...model.servers.keys()]);
 }
 
 // --- the episode that the cards explain ---
