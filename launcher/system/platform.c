@@ -31,8 +31,7 @@ void platform_die_with_parent(pid_t parent)
     if (getppid() != parent) _exit(1);
 }
 
-/* The watcher is a child of the watched process. So getppid() tells it whether the pid still belongs to that process.
- */
+/* The watcher is a child of the watched process, so getppid() proves that the pid has not been reused. */
 void platform_watch_parent(pid_t parent)
 {
     enum { INTERVAL_MS = 100 };

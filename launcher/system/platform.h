@@ -12,8 +12,8 @@
  * server exits when the supervisor's end of its channel is closed. */
 void platform_die_with_parent(pid_t parent);
 
-/* Call it after platform_die_with_parent() for a program that cannot detect the exit of its parent, such as Java. On
- * systems without that function, it starts a small process that kills this one when the parent has exited. */
+/* Starts a watcher: a small process that kills this one when the parent has exited. Does nothing on Linux. Call it
+ * after platform_die_with_parent() for a program that cannot detect the exit of its parent, such as Java. */
 void platform_watch_parent(pid_t parent);
 
 /* Makes this process the parent of all orphaned descendants. Returns false if the system does not support this. */

@@ -18,7 +18,7 @@ struct spawn {
     bool own_group;      /* it leads a new process group, which exists when spawn() returns */
     bool ignores_none;   /* it does not inherit ignored signals: those of the supervisor are not the user's */
     bool dies_with_parent;
-    bool needs_watcher; /* with dies_with_parent: the program cannot detect that itself (platform_watch_parent()) */
+    bool needs_watcher; /* with dies_with_parent: the program cannot detect the exit of its parent */
     pid_t sandbox; /* the holder of the sandbox in which it runs (sandbox.h), or 0; excludes dies_with_parent */
     void (*prepare)(const void *arg); /* called in the new process directly before exec, or NULL */
     const void *arg;

@@ -29,8 +29,9 @@ const struct fault fault_expire = {
              .takes = "session",
              .operand_rows = OPERAND_ROWS(OPTIONAL_OPERAND("session", PARAM_SESSION)),
              .summary = "Expire sessions, as if their clients had been silent for too long.",
-             .help = "The ephemeral znodes of each session are deleted, and its client gets SessionExpired. The "
-                     "command returns when the expiry is committed. SESSION is an id that `sessions` lists, or all.\n",
+             .help =
+                 "The ephemeral znodes of each session are deleted, and its client gets SessionExpired. The "
+                 "command returns when the expiry is committed. SESSION is an id that `sessions` lists, or `all`.\n",
              .examples = "expire 0x100a5c2f3e80000\n"
                          "expire --owner /locks/a       # the client that holds a lock\n",
              .params =

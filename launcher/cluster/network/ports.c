@@ -4,9 +4,9 @@
  * sets this option can listen there. Such a process may be there already, so an exclusive bind() tests the port first.
  * That test also detects the holder of another cluster. On Linux, a lock makes the test and the bind() one step.
  *
- * The claim excludes other clusters where no holder does: if the holder has SO_REUSEADDR, and on systems that have no
- * such lock and release the holder. It is a UDP socket at the same address and port, without options, so the system
- * grants it only once. */
+ * The holder cannot exclude other clusters if it has SO_REUSEADDR, or if the system has no such lock. The claim then
+ * excludes them. It is a UDP socket at the same address and port, without options, so the system grants it only once.
+ */
 #include "launcher/cluster/network/ports.h"
 
 #include <errno.h>

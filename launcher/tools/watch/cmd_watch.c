@@ -102,7 +102,8 @@ const struct command cmd_watch = {
     .summary = "Show events of all servers live, until Ctrl-C.",
     .help =
         "On a terminal, `watch` shows the servers, the faults, a timeline and the clients of `traffic`. Keys "
-        "inject faults, w writes once, and t starts traffic until the next t or the exit. Press ? to list the keys, "
+        "inject faults. The key w writes once, and t starts or stops traffic, which ends with `watch`. Press ? to list "
+        "the keys, "
         "or q to quit. A finished election shrinks to one line; `timeline` has its steps. In a pipe or with TERM=dumb, "
         "`watch` prints one line per event.\n",
     .options = option_rows,

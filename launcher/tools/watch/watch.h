@@ -127,7 +127,8 @@ struct watch_elections {
 };
 void watch_elections_find(const struct watch_model *m, struct watch_elections *found);
 
-/* Returns a new note about the outage that a write has ended, or NULL if there was none. leader: see above. */
+/* Returns a new note about the outage that a write has ended, or NULL if there was none. leader: its entry in
+ * `leaders`. */
 json_t *watch_outage_note(const struct event_line *write, const struct event_line *leader);
 
 /* --- the screen as an array of cells (watch_cells.c) --- */
