@@ -1,29 +1,13 @@
-/* Finds servers that were started by hand. The evidence is in their data folders, so no connection is attempted. */
+/* Finds servers that were started by hand. No connection is attempted. */
 #include "launcher/cluster/by_hand.h"
 
-#include <limits.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/setup/write/write.h"
-#include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
-#include "store/server_files.h"
-
-/* Apache ZooKeeper locks no file, and the number in its pid file can be stale. So the result is 0 unless the system
- * shows that this process listens on the client port. */
-static long apache_pid(const char *data_dir, uint16_t client_port)
-{
-    char name[64], *path = xasprintf("%s/" PID_FILE, data_dir), *line = last_line(path);
-    long pid = 0;
-    bool is_server =
-        line && parse_number(line, 1, INT_MAX, &pid) && platform_listener(client_port, name, sizeof name) == pid;
-    free(line);
-    free(path);
-    return is_server ? pid : 0;
-}
 
 /* Returns the process that uses the data of the member: 0 if there is none, and -1 if its pid is unknown. */
 static long server_pid(const struct member *m)
@@ -32,7 +16,7 @@ static long server_pid(const struct member *m)
 
     const struct member here = {.data_dir = member_path(m, m->data_dir), .log_dir = member_path(m, m->log_dir)};
     long pid = member_folder_user(&here);
-    if (pid == 0) pid = apache_pid(here.data_dir, m->client_port);
+    if (pid == 0) pid = member_unlocked_user(m);
     free(here.data_dir);
     free(here.log_dir);
     return pid;

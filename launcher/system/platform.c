@@ -132,6 +132,12 @@ pid_t platform_listener(uint16_t port, char *name, size_t size)
     return 0;
 }
 
+char *platform_last_argument_path(pid_t pid)
+{
+    (void)pid;
+    return NULL;
+}
+
 int platform_folder_watch(const char *dir)
 {
     (void)dir;

@@ -66,6 +66,9 @@ size_t platform_listening_ports(const pid_t *pids, size_t n, uint16_t *ports, si
 /* Returns a process that listens on this TCP port, and stores its name. Returns 0 if the system shows none. */
 pid_t platform_listener(uint16_t port, char *name, size_t size);
 
+/* Returns the last argument of a process as a path for the caller, which frees it. NULL if the system shows none. */
+char *platform_last_argument_path(pid_t pid);
+
 /* Wait until a file in a folder changes, at most timeout_ms. platform_folder_watch() returns the handle for
  * platform_folder_wait(). The handle is -1 if the system cannot report changes; platform_folder_wait() then waits 100
  * ms. */

@@ -24,6 +24,7 @@
 #include <linux/sock_diag.h>
 
 #include "base/xalloc.h"
+#include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/real_path.h"
 #include "os/process/platform.h"
@@ -381,6 +382,22 @@ pid_t platform_listener(uint16_t port, char *name, size_t size)
 
     snprintf(name, size, "%s", found.name);
     return found.pid;
+}
+
+char *platform_last_argument_path(pid_t pid)
+{
+    struct bytes line = {0};
+    char *file = xasprintf("/proc/%d/cmdline", (int)pid), *path = NULL;
+
+    /* Each argument ends with a zero byte. */
+    if (file_read(&line, file, FILE_ANY_SIZE) == 0 && line.len > 1 && line.data[line.len - 1] == '\0') {
+        const char *all = (const char *)line.data, *last = all + line.len - 1;
+        while (last > all && last[-1] != '\0') last--;
+        path = *last == '/' ? xstrdup(last) : xasprintf("/proc/%d/cwd/%s", (int)pid, last);
+    }
+    free(file);
+    bytes_free(&line);
+    return path;
 }
 
 /* --- folders --- */

@@ -6,9 +6,10 @@ import subprocess
 from pathlib import Path
 
 import advice
+import harness
 import launcher_case
 import needs
-from ensemble import program, wait_for
+from ensemble import apache_command, program, wait_for
 from zkserver_case import alive, zkserver
 
 
@@ -66,3 +67,26 @@ class ByHand(launcher_case.Case):
 
         with socket.create_server(("127.0.0.1", port)):
             self.assertEqual(self.advice_of(folder, "status", "zoo1", 3), f"kill {os.getpid()}")
+
+    @harness.peers
+    def test_up_starts_no_second_apache_server_on_the_same_data(self):
+        """Apache ZooKeeper locks no file, and writes no pid file in the foreground. `up` would otherwise move to free ports."""
+        self.need_apache()
+        needs.LINUX.require()
+        folder = self.cluster()
+        self.ok(folder, "up", "1", "--engine", "apache")
+        self.ok(folder, "cli", "create", "/kept")
+        self.ok(folder, "down")
+
+        cfg = os.path.join(folder, "confs/zoo1.cfg")
+        command = [*apache_command(cfg)[:-1], "confs/zoo1.cfg"]
+        with subprocess.Popen(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+            try:
+                wait_for("its pid", lambda: f"kill {server.pid}" in self.pc(folder, "status")[2])
+                status, out, err = self.pc(folder, "up")
+                self.assertEqual(status, 6, out + err)
+                self.assertIn(f"kill {server.pid}", err)
+            finally:
+                server.kill()
+        self.ok(folder, "up")
+        self.ok(folder, "cli", "get", "/kept")

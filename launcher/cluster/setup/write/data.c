@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -12,6 +13,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
+#include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 #include "os/files/lock.h"
 #include "store/dir.h"
@@ -103,6 +105,27 @@ long member_folder_user(const struct member *m)
 {
     long pid = data_folder_user(m->data_dir);
     return pid ? pid : data_folder_user(m->log_dir);
+}
+
+/* Only the listener on the client port can be that server. Its pid file or its configuration file identifies it. A
+ * server in the foreground has no pid file. */
+long member_unlocked_user(const struct member *m)
+{
+    char name[64];
+    const long listener = platform_listener(m->client_port, name, sizeof name);
+    if (listener == 0) return 0;
+
+    char *data_dir = member_path(m, m->data_dir), *pid_file = xasprintf("%s/" PID_FILE, data_dir);
+    char *line = last_line(pid_file), *cfg = platform_last_argument_path((pid_t)listener);
+    long recorded = 0;
+    bool is_recorded = line && parse_number(line, 1, INT_MAX, &recorded) && recorded == listener;
+    bool has_cfg = cfg && (dir_same(cfg, m->cfg) || dir_same(cfg, member_source(m)));
+
+    free(cfg);
+    free(line);
+    free(pid_file);
+    free(data_dir);
+    return is_recorded || has_cfg ? listener : 0;
 }
 
 /* --- making room --- */

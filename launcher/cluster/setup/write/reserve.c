@@ -48,6 +48,7 @@ static char *port_holder_text(const struct member *m, uint16_t port, const char 
 
     char name[64];
     long server = member_folder_user(m), other = platform_listener(port, name, sizeof name);
+    if (server == 0) server = member_unlocked_user(m);
     if (server > 0 && (!other || other == server))
         return xasprintf("a server that was started by hand; stop that server (kill %ld)", server);
     return other ? xasprintf("another program, %s (pid %ld); stop that program", name, other)
@@ -116,7 +117,9 @@ bool reserve_ports(struct cluster *c, const struct plan *p, struct ports *ports,
     for (struct member *m = c->members + p->first; m < c->members + c->n; m++) {
         int before = ports->count;
         if (!m->client_port || reserve_planned(ports, m, f)) continue;
-        if (m->exact_ports) return false;
+
+        /* On other ports, a second server would write to the same files, because no lock prevents it. */
+        if (m->exact_ports || (member_folder_user(m) == 0 && member_unlocked_user(m) != 0)) return false;
 
         failure_clear(f);
         ports_release_above(ports, before);

@@ -34,6 +34,9 @@ bool data_locks_take(struct data_locks *l, const char *folder, struct failure *f
 void data_locks_release(struct data_locks *l);
 /* Returns the process id of a server that uses the member's folders; 0 if none does, and -1 if its id is unknown. */
 long member_folder_user(const struct member *m);
+/* Returns the process id of a server that uses the member's folders without a lock, as Apache ZooKeeper does. Returns 0
+ * if the system shows none. */
+long member_unlocked_user(const struct member *m);
 
 /* Deletes the files of a server in both folders. The folders, their myid and the data that were set aside stay. */
 bool data_folders_empty(const char *data_dir, const char *log_dir, struct failure *f);
