@@ -212,7 +212,8 @@ exec {shlex.quote(seeded_program("waits-for-all", "zkserver"))} "$@"
 
 @harness.slow
 class SlowReading(Case):
-    """The last reading of the trial `busy` transfers 12 MB from each server. A wait of that trial ends after 40 s."""
+    """The trial `busy` writes 12 MB, of which a third is in ephemeral znodes. So its last reading transfers at least 8.3 MB from each server.
+    A wait of that trial ends after 40 s."""
 
     def read_at(self, rate, code):
         """Limits the bandwidth of the clients when the second killed server starts again, which precedes the reading."""
@@ -225,7 +226,7 @@ exec {shlex.quote(program("zkserver"))} "$@"
         return cell
 
     def test_a_reading_that_advances_may_take_longer_than_a_wait(self):
-        cell = self.read_at("250KB/s", code=0)
+        cell = self.read_at("200KB/s", code=0)
         self.assertEqual(cell["result"], "passed")
         self.assertGreater(cell["took_us"], 40_000_000)  # the bandwidth limit guarantees this time
 
