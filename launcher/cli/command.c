@@ -12,6 +12,7 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cli/fault_command.h"
+#include "launcher/cli/help_screen.h"
 #include "launcher/cluster/topology.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
@@ -117,7 +118,7 @@ static int take_global(const struct command *c, struct globals *g, int o, char *
     case OPTION_JSON: g->json = true; return 1;
     case 'h':
     case OPTION_HELP:
-        command_help(c);
+        help_screen_print(c);
         *exit = EXIT_DONE;
         return 0;
     case OPTION_VERSION:

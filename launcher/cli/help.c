@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "launcher/cli/command.h"
+#include "launcher/cli/help_screen.h"
 #include "launcher/terminal/reflow.h"
+#include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
 
 const struct option_row command_global_options[] = {
@@ -127,6 +129,11 @@ void command_help(const struct command *c)
 
 void command_help_short(void)
 {
+    if (width_of_output() > 0) {
+        help_screen_print(NULL);
+        return;
+    }
+
     struct bytes text = {0};
     put_introduction(&text);
     print_wrapped(&text);

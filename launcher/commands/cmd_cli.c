@@ -9,6 +9,7 @@
 #include "client/zk.h"
 #include "launcher/cli/access.h"
 #include "launcher/cli/command.h"
+#include "launcher/cli/help_screen.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/security/kerberos.h"
@@ -50,7 +51,7 @@ static int take_own(const struct command *self, struct globals *g, int argc, cha
     for (; at < argc; at++) {
         const char *a = argv[at];
         if (strcmp(a, "--help") == 0 || strcmp(a, "-h") == 0) {
-            command_help(self);
+            help_screen_print(self);
             return 0;
         }
         if (strcmp(a, "--json") == 0)

@@ -65,7 +65,9 @@ const struct command cmd_help = {
     .args = "[COMMAND | TOPIC]",
     .summary = "Show an overview, or the help of a command or a topic.",
     .help = "The topics `start`, `tests`, `faults`, `explain` and `data` each list a group of commands. `options` "
-            "lists the common options, and `exit` lists the exit codes. `all` prints every topic, as --help does.\n"
+            "lists the common options, and `exit` lists the exit codes. `all` prints every topic.\n"
+            "\n"
+            "On a terminal, --help prints a short form that fits the screen. In a pipe, it prints the complete help.\n"
             "\n"
             "Examples\n"
             "  pseudo-cluster help kill\n"

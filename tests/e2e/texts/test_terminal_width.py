@@ -172,6 +172,54 @@ class Content(Case):
         self.assertEqual(len(json.loads(self.in_terminal("pseudo-cluster --json status")[1].splitlines()[0])["servers"]), 3)
 
 
+class ShortHelp(Case):
+    """The limits leave a line for the next prompt."""
+
+    def screen(self, words: str, height: int) -> str:
+        status, text = self.in_terminal("pseudo-cluster " + words)
+        self.assertEqual(status, 0 if words else 2, words)
+        self.assertLess(len(text.splitlines()), height, text)
+        self.assertLessEqual(max(map(len, text.splitlines())), COLUMNS, text)
+        return text
+
+    def test_the_overview_fits_24_lines_and_leads_to_the_rest(self) -> None:
+        self.begin()
+        text = self.screen("--help", 24)
+        for words in ("-h", "help", ""):
+            self.assertEqual(self.screen(words, 24), text)
+        self.assertEqual(len([line for line in text.splitlines() if line.startswith("  ") and line.split()[0] in self.verbs]), 8)
+
+        topics = re.findall(r"pseudo-cluster help (\w+)", text)
+        self.assertIn("all", topics)
+        for topic in topics:
+            self.assertEqual(self.in_terminal("pseudo-cluster help " + topic), (0, self.ok(None, "help", topic)))
+
+    def test_each_command_fits_40_lines(self) -> None:
+        self.begin()
+        for command in self.objects(None, "help"):
+            name = command["name"]
+            with self.subTest(name):
+                text, whole = self.screen(name + " --help", 40), self.ok(None, name, "--help")
+                purpose, examples = text.split("\n\n")[:2]
+                self.assertEqual(purpose.split(), command["summary"].split())
+                self.assertRegex(examples, r"^Examples\n.*pseudo-cluster")
+                self.assertIn(examples + "\n\n", whole)
+                self.assertIn(f"`pseudo-cluster help {name}`", text.splitlines()[-1])
+
+                # Each option is at least named, and those of the examples are described.
+                described = re.findall(r"(?m)^  (?:-\w, )?--?([\w-]+)", text)
+                named = re.findall(r" --?([\w-]+)", text.partition("Other options:")[2])
+                options = {option["name"] for option in command["options"] if option["help"]}
+                self.assertLessEqual(options, {*described, *named})
+                self.assertLessEqual(options & set(re.findall(r" --?([\w-]+)", examples)), set(described))
+
+    def test_help_with_a_command_is_complete(self) -> None:
+        self.begin()
+        for name in ("up", "kill", "cli"):
+            self.assertEqual(self.in_terminal("pseudo-cluster help " + name), (0, self.ok(None, name, "--help")))
+            self.assertEqual(self.screen(name + " -h", 40), self.screen(name + " --help", 40))
+
+
 def page_test(page: Path) -> Callable[[FrontPages], None]:
     needs_apache = re.search(r"(?m)^\$ .*--engine apache", page.read_text(encoding="utf-8"))
 
