@@ -26,6 +26,9 @@ AC_CHECK_TOOL([OBJCOPY], [objcopy], [objcopy])
 m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: install it or pkgconf, and run autoreconf again])])
 PKG_PROG_PKG_CONFIG
 
+dnl Each probe reaches its function through the header that our code includes, because a header can rename the function. On macOS, libSystem
+dnl has dn_expand, but a call of it needs res_9_dn_expand of libresolv.
+
 dnl TRY_LIBRARY(NAME, HEADER, FUNCTION, IF-FOUND, IF-NOT): tests that a program can call the function with NAME_CFLAGS and NAME_LIBS.
 dnl Name the newest function that we call. The library can be too old, or be made for another C library than the compiler's.
 AC_DEFUN([TRY_LIBRARY], [
@@ -50,6 +53,26 @@ AC_DEFUN([OPTIONAL_LIBRARY], [
     TRY_LIBRARY([$1], [$3], [$4], [$5=yes], [
       $1_CFLAGS= $1_LIBS=
       AC_MSG_WARN([building without $2, because the installed library lacks $4])])], [:])])
+
+dnl TRY_HEADER(NAME, HEADER, FUNCTION, IF-FOUND): tests that the header declares the function with NAME_CFLAGS. It is for libraries that the
+dnl programs load on demand.
+AC_DEFUN([TRY_HEADER], [
+  former_cppflags=$CPPFLAGS
+  CPPFLAGS="$CPPFLAGS $$1_CFLAGS"
+  AC_CHECK_DECL([$3], [$4], [], [[#include <$2>]])
+  CPPFLAGS=$former_cppflags])
+
+dnl SEARCH_LIBRARY(FUNCTION, LIBRARY, INCLUDES, BODY, IF-FOUND, IF-NOT): links a program with the C library alone, and then with the library,
+dnl which stays in LIBS if the program needs it.
+AC_DEFUN([SEARCH_LIBRARY], [
+  AC_MSG_CHECKING([for the library with $1])
+  former_libs=$LIBS found=no
+  for flag in "" m4_ifval([$2], [-l$2]); do
+    LIBS="$flag $former_libs"
+    AC_LINK_IFELSE([AC_LANG_PROGRAM([[$3]], [[$4]])], [found=${flag:-libc}; break], [LIBS=$former_libs])
+  done
+  AC_MSG_RESULT([$found])
+  AS_IF([test "x$found" != xno], [$5], [$6])])
 
 AC_ARG_ENABLE([sanitizers],
   [AS_HELP_STRING([--enable-sanitizers], [build with AddressSanitizer and UndefinedBehaviorSanitizer])])
@@ -141,13 +164,32 @@ AC_PREPROC_IFELSE([AC_LANG_SOURCE([[
 #error
 #endif]])], [linux=yes], [linux=no])
 AM_CONDITIONAL([LINUX], [test "x$linux" = xyes && test "x$enable_linux" != xno])
+AM_COND_IF([LINUX], [AC_DEFINE([HAVE_LINUX_CODE], [1], [Define to 1 if the programs contain the code for Linux. The tests read it.])])
 AM_CONDITIONAL([HAVE_CHECK], [test "x$have_check" = xyes])
-AC_CHECK_FUNC([swapcontext])
-AM_CONDITIONAL([HAVE_SWAPCONTEXT], [test "x$linux$ac_cv_func_swapcontext" = xyesyes])
-AC_SEARCH_LIBS([pthread_create], [pthread])
-AC_SEARCH_LIBS([dlopen], [dl])
-dnl The headers of some systems give the resolver's functions other names.
-AC_SEARCH_LIBS([dn_expand], [resolv], [], [AC_SEARCH_LIBS([__dn_expand], [resolv], [], [AC_SEARCH_LIBS([res_9_dn_expand], [resolv])])])
+SEARCH_LIBRARY([swapcontext], [], [#include <ucontext.h>], [static ucontext_t from, to; return swapcontext(&from, &to);],
+  [have_swapcontext=yes], [have_swapcontext=no])
+AM_CONDITIONAL([HAVE_SWAPCONTEXT], [test "x$linux$have_swapcontext" = xyesyes])
+SEARCH_LIBRARY([pthread_create], [pthread], [#include <pthread.h>
+static void *run(void *arg) { return arg; }], [pthread_t thread; return pthread_create(&thread, 0, run, 0);],
+  [], [AC_MSG_ERROR([$CC cannot link pthread_create; config.log has the cause])])
+SEARCH_LIBRARY([dlopen], [dl], [#include <dlfcn.h>], [return !dlopen("a", RTLD_NOW);])
+
+dnl These are the calls of lib/os/names/services.c, which looks up SRV records.
+SEARCH_LIBRARY([dn_expand], [resolv], [#include <netinet/in.h>
+#include <arpa/nameser.h>
+#include <resolv.h>], [
+  static unsigned char answer@<:@512@:>@;
+  static char host@<:@NS_MAXDNAME@:>@;
+#if __RES >= 19991006
+  static struct __res_state resolver;
+  int len = res_ninit(&resolver) + res_nsearch(&resolver, "a", ns_c_in, ns_t_srv, answer, sizeof answer);
+  res_nclose(&resolver);
+#else
+  int len = res_search("a", ns_c_in, ns_t_srv, answer, sizeof answer);
+#endif
+  return dn_skipname(answer, answer + len) + dn_expand(answer, answer + len, answer, host, sizeof host);],
+  [AC_DEFINE([HAVE_RESOLVER], [1], [Define to 1 if programs can call the functions of resolv.h.])],
+  [AC_MSG_WARN([building without SRV records (dns-srv://), because $CC cannot link the functions of resolv.h])])
 
 dnl The shell edits lines where libedit is there, and reads them plainly where it is not.
 OPTIONAL_LIBRARY([LIBEDIT], [libedit], [editline/readline.h], [rl_replace_line], [have_libedit])
@@ -181,11 +223,9 @@ AC_ARG_WITH([kerberos],
   [with_kerberos=auto])
 have_gssapi=no
 AS_IF([test "x$with_kerberos" != xno],
-  [PKG_CHECK_MODULES([GSSAPI], [mit-krb5-gssapi],
-    [have_gssapi=yes
-     AC_DEFINE([HAVE_GSSAPI], [1], [Define to 1 if the headers of MIT Kerberos are there.])],
-    [AS_IF([test "x$with_kerberos" = xyes],
-      [AC_MSG_ERROR([--with-kerberos needs MIT Kerberos (Debian: libkrb5-dev, Homebrew: krb5): $GSSAPI_PKG_ERRORS])])])])
+  [PKG_CHECK_MODULES([GSSAPI], [mit-krb5-gssapi], [TRY_HEADER([GSSAPI], [gssapi/gssapi_ext.h], [gss_acquire_cred_from], [have_gssapi=yes])], [:])])
+AS_IF([test "x$have_gssapi" = xyes], [AC_DEFINE([HAVE_GSSAPI], [1], [Define to 1 if the headers of MIT Kerberos are there.])],
+  [test "x$with_kerberos" = xyes], [AC_MSG_ERROR([--with-kerberos needs MIT Kerberos (Debian: libkrb5-dev, Homebrew: krb5): $GSSAPI_PKG_ERRORS])])
 AM_CONDITIONAL([HAVE_GSASL], [test "x$have_gsasl" = xyes])
 AM_CONDITIONAL([HAVE_GSSAPI], [test "x$have_gssapi" = xyes])
 
@@ -196,15 +236,12 @@ AC_ARG_WITH([snappy],
   [], [with_snappy=auto])
 have_snappy=no
 AS_IF([test "x$with_snappy" != xno], [
-  PKG_CHECK_MODULES([SNAPPY], [snappy], [have_snappy=yes], [
+  PKG_CHECK_MODULES([SNAPPY], [snappy], [:], [
     dnl Homebrew installs no file for pkg-config, and the compiler does not search its folders.
-    former_cppflags=$CPPFLAGS
     snappy_prefix=`brew --prefix 2>/dev/null`/opt/snappy
     SNAPPY_CFLAGS=
-    AS_IF([test -f "$snappy_prefix/include/snappy-c.h"], [SNAPPY_CFLAGS=-I$snappy_prefix/include SNAPPY_LIBS=-L$snappy_prefix/lib])
-    CPPFLAGS="$CPPFLAGS $SNAPPY_CFLAGS"
-    AC_CHECK_HEADER([snappy-c.h], [have_snappy=yes])
-    CPPFLAGS=$former_cppflags])])
+    AS_IF([test -f "$snappy_prefix/include/snappy-c.h"], [SNAPPY_CFLAGS=-I$snappy_prefix/include SNAPPY_LIBS=-L$snappy_prefix/lib])])
+  TRY_HEADER([SNAPPY], [snappy-c.h], [snappy_uncompress], [have_snappy=yes])])
 AS_IF([test "x$have_snappy" = xyes], [AC_DEFINE([HAVE_SNAPPY], [1], [Define to 1 if snappy is there.])],
   [test "x$with_snappy" = xyes], [AC_MSG_ERROR([--with-snappy needs snappy (Debian: libsnappy-dev, Homebrew: snappy)])])
 
@@ -241,6 +278,8 @@ for module in libevent_core libevent_extra sqlite3 zlib libssl libcrypto jansson
 done
 AC_SUBST([STATIC_LIBS])
 
+AC_DEFUN([GSASL_PROGRAM], [AC_LANG_PROGRAM([[#include <gsasl.h>]], [[Gsasl *context; return gsasl_init(&context);]])])
+
 dnl Static libraries save some milliseconds at each start, but get no security updates from the system.
 AC_ARG_WITH([built-in-libs],
   [AS_HELP_STRING([--with-built-in-libs], [the programs contain OpenSSL, SQLite, libevent, Jansson, libyaml, ncurses and GNU SASL:
@@ -254,10 +293,17 @@ AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
   done
   dnl A position-independent program would relocate 28,000 pointers of these libraries at each start.
   BUILT_IN_LIBS="-no-pie -Wl,-Bstatic $inside -Wl,-Bdynamic $outside -Wl,--as-needed"
-  former_libs=$LIBS
+  former_cppflags=$CPPFLAGS former_libs=$LIBS
+  CPPFLAGS="$CPPFLAGS $LIBEVENT_CFLAGS $SQLITE_CFLAGS $ZLIB_CFLAGS $SSL_CFLAGS $JANSSON_CFLAGS $YAML_CFLAGS $GSASL_CFLAGS"
   LIBS="$BUILT_IN_LIBS $LIBS"
-  AC_LINK_IFELSE([AC_LANG_PROGRAM([[char SSL_new(), event_base_new(), evhttp_new(), sqlite3_open(), inflate(), json_object();]],
-    [[return SSL_new() + event_base_new() + evhttp_new() + sqlite3_open() + inflate() + json_object();]])],
+  AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <event2/event.h>
+#include <event2/http.h>
+#include <jansson.h>
+#include <openssl/ssl.h>
+#include <sqlite3.h>
+#include <yaml.h>
+#include <zlib.h>]], [[sqlite3 *db; yaml_parser_t parser;
+    return !SSL_new(0) + !evhttp_new(event_base_new()) + sqlite3_open("", &db) + inflate(0, 0) + !json_object() + yaml_parser_initialize(&parser);]])],
     [built_in_libs=yes], [built_in_libs=no BUILT_IN_LIBS=])
   dnl GNU SASL is added if its archives are there, and `make install` can install the notices that its LGPL demands.
   dnl Its file for pkg-config omits gssglue, which Debian's build needs.
@@ -265,13 +311,13 @@ AS_IF([test "x$with_built_in_libs" != xno && test "x$SAN_CFLAGS" = x], [
     for glue in "" -lgssglue; do
       with_gsasl="-Wl,-Bstatic `$PKG_CONFIG --static --libs libgsasl` $glue $BUILT_IN_LIBS"
       LIBS="$with_gsasl $former_libs"
-      AC_LINK_IFELSE([AC_LANG_PROGRAM([[char gsasl_init();]], [[return gsasl_init();]])], [
+      AC_LINK_IFELSE([GSASL_PROGRAM], [
         AS_IF([CC=$CC $SHELL "$srcdir/packaging/built_in_licences" conftest.licences $with_gsasl 2>&AS_MESSAGE_LOG_FD],
           [BUILT_IN_LIBS=$with_gsasl INSTALLS_LICENCES=yes])
         rm -rf conftest.licences
         break])
     done])
-  LIBS=$former_libs
+  CPPFLAGS=$former_cppflags LIBS=$former_libs
   AC_MSG_RESULT([$built_in_libs])
   AS_IF([test "x$with_built_in_libs$built_in_libs" = xyesno], [AC_MSG_ERROR([--with-built-in-libs needs GNU ld and the archives of$inside; config.log names the missing one])])])
 AC_SUBST([BUILT_IN_LIBS])
@@ -279,11 +325,11 @@ AC_SUBST([INSTALLS_LICENCES])
 
 dnl A shared GNU SASL is loaded on demand (lib/secure/digest_library.c), by the name that the linker would record.
 AS_IF([test "x$linux$have_gsasl$BUILT_IN_LIBS" = xyesyes], [
-  former_libs=$LIBS soname=
-  LIBS="$GSASL_LIBS $LIBS"
-  AC_LINK_IFELSE([AC_LANG_CALL([], [gsasl_init])],
+  former_cppflags=$CPPFLAGS former_libs=$LIBS soname=
+  CPPFLAGS="$CPPFLAGS $GSASL_CFLAGS" LIBS="$GSASL_LIBS $LIBS"
+  AC_LINK_IFELSE([GSASL_PROGRAM],
     [soname=`$OBJDUMP -p conftest$EXEEXT 2>&AS_MESSAGE_LOG_FD | sed -n 's/^ *NEEDED  *libgsasl/libgsasl/p'`])
-  LIBS=$former_libs
+  CPPFLAGS=$former_cppflags LIBS=$former_libs
   AS_IF([test "x$soname" != x], [
     AC_DEFINE_UNQUOTED([GSASL_SONAME], ["$soname"], [The file of GNU SASL, if the programs load it on demand.])
     GSASL_LIBS=])])

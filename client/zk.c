@@ -27,7 +27,7 @@ static const char *find_hosts(struct hosts *hosts, const char *text)
     struct bytes list = {0};
     int error = services_find(&list, name, NULL);
     bytes_printf(&list, "%s", text + len);
-    const char *why = error != 0 ? names_problem(error) : hosts_parse(hosts, bytes_text(&list));
+    const char *why = error != 0 ? services_problem(error) : hosts_parse(hosts, bytes_text(&list));
     bytes_free(&list);
     free(name);
     return why;

@@ -1,10 +1,18 @@
 /* Queries name servers with the resolver of the C library. */
+#ifdef HAVE_CONFIG_H
+#include "config.h"
+#endif
 #include "os/names/services.h"
 
+#include <netdb.h>
 #include <netinet/in.h>
 
+#include "os/names/names.h"
+
+#ifdef HAVE_RESOLVER
+
+/* A new call of a function of these headers belongs in the probe of configure.ac. */
 #include <arpa/nameser.h>
-#include <netdb.h>
 #include <resolv.h>
 #include <string.h>
 
@@ -56,7 +64,7 @@ static void add_servers(struct bytes *list, const unsigned char *message, const 
     }
 }
 
-/* Stores the answer and its length. Returns 0, or an error for names_problem(). */
+/* Stores the answer and its length. Returns 0, or an error for services_problem(). */
 static int query(const char *name, const struct sockaddr_in *from, unsigned char *answer, int *len)
 {
 #if HAS_RES_NINIT
@@ -94,3 +102,29 @@ int services_find(struct bytes *list, const char *name, const struct sockaddr_in
     if (len >= HEAD && len <= ANSWER_MAX) add_servers(list, answer, answer + len);
     return list->len > before ? 0 : EAI_NONAME;
 }
+
+const char *services_problem(int error)
+{
+    return names_problem(error);
+}
+
+#else
+
+bool services_have_full_resolver(void)
+{
+    return false;
+}
+
+int services_find(struct bytes *list, const char *name, const struct sockaddr_in *from)
+{
+    (void)list, (void)name, (void)from;
+    return EAI_FAIL;
+}
+
+const char *services_problem(int error)
+{
+    (void)error;
+    return "this build cannot look up SRV records; list the servers as HOST:PORT, or build from source with resolv.h";
+}
+
+#endif

@@ -13,7 +13,11 @@ bool services_have_full_resolver(void);
 
 /* Appends the servers of a service as "host:port,host:port". Asks the name server `from`, or those of the system if it
  * is NULL. A short name is completed with the search domains, like a host name. Blocks until one answers. Returns 0, or
- * an error for names_problem(). Without a full resolver, `name` must be complete and `from` NULL. */
+ * an error for services_problem(). Without a full resolver, `name` must be complete and `from` NULL. In a build without
+ * resolv.h, each call fails. */
 int services_find(struct bytes *list, const char *name, const struct sockaddr_in *from);
+
+/* Returns the cause and the fix for an error of services_find(), as static text. */
+const char *services_problem(int error);
 
 #endif
