@@ -285,6 +285,12 @@ json_t *control_await(struct control *c, const struct event_listener *l)
     }
 }
 
+void control_await_close(struct control *c)
+{
+    bool timed_out;
+    for (json_t *line; (line = control_next(c, -1, &timed_out));) json_decref(line);
+}
+
 json_t *control_status(const struct cluster *cluster)
 {
     struct control control;

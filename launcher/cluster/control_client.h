@@ -49,6 +49,9 @@ struct event_listener {
 json_t *control_run(struct control *c, json_t *request, const struct event_listener *l);
 /* Waits for the end of a request that has been sent. */
 json_t *control_await(struct control *c, const struct event_listener *l);
+/* Discards all lines until the supervisor closes the connection. A supervisor that exits does this after it has
+ * released its folder and its ports. */
+void control_await_close(struct control *c);
 
 /* Returns the status of the cluster, a new reference; NULL if it is not running. */
 json_t *control_status(const struct cluster *cluster);

@@ -95,10 +95,15 @@ static int launch(const struct boot *b, struct control *control, json_t **end)
     interrupt_report(xstrdup("interrupted; the servers that had already started were stopped"));
     *end = control_await(control, NULL);
     interrupt_release();
-    if (*end) return 0;
+    if (!*end) {
+        control_close(control);
+        return talk_end(NULL);
+    }
 
-    control_close(control);
-    return talk_end(NULL);
+    /* The advice of a failed boot can need a cluster that is down. A supervisor that keeps running closes the
+     * connection at once. */
+    if (!b->ephemeral && FIELD(*end, result_line, exit) != EXIT_DONE) control_await_close(control);
+    return 0;
 }
 
 /* Sends `up` to a running supervisor (ops_up.c). Returns its last line, or NULL if the connection was closed. */

@@ -212,8 +212,9 @@ void client_leave(struct command_client *c)
 {
     bufferevent_enable(c->wire, EV_WRITE); /* ends a batch */
 
+    /* A supervisor that exits closes its connections last, so that a command can wait for that exit. */
     c->listening = false;
-    c->leaving = !c->keeps_alive;
+    c->leaving = !c->keeps_alive && !c->of->ending;
     if (c->leaving && evbuffer_get_length(bufferevent_get_output(c->wire)) == 0)
         bufferevent_trigger(c->wire, EV_WRITE, 0);
 }

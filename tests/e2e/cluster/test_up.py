@@ -88,6 +88,16 @@ class Up(Case):
         self.assertEqual(up.returncode, 0, err)
 
     @harness.slow
+    def test_the_supervisor_has_released_the_folder_after_a_failed_up_and_after_down(self):
+        folder = self.cluster()
+        self.replace_server("exit 2\n")
+        for _ in range(10):
+            self.assertEqual(self.pc(folder, "up", "3")[0], 1)
+            self.assertEqual(read(folder, "run/supervisor.pid"), "")
+            self.ok(folder, "up", "--no-start")
+            self.ok(folder, "down")
+            self.assertEqual(read(folder, "run/supervisor.pid"), "")
+
     def test_two_clusters_side_by_side(self):
         one, two = self.up(3, "one"), self.up(3, "two")
         ports = [set(s[k] for s in self.servers(f).values() for k in ("client", "quorum", "election")) for f in (one, two)]
