@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/children.h"
+#include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
@@ -128,13 +129,30 @@ static void replace_data(struct op *o)
 
 /* --- the operation --- */
 
+/* An owner such as `add` may be unable to finish while a fault is active or a server is away. `heal --all` runs as an
+ * operation of its own, because events in the name of `reset` would mean that the data have been replaced. */
+static void heal_for_owner(struct supervisor *s)
+{
+    struct command_client *c = client_add_own(s);
+    if (!c) return;
+
+    json_t *request = OBJECT(heal_request, (cmd, "heal"), (all, true), (processes, true));
+    const struct op *former = supervisor_act_for(s, NULL);
+    op_begin(c, request);
+    supervisor_act_for(s, former);
+    json_decref(request);
+}
+
 static bool begin_reset(struct op *o, const json_t *request)
 {
     /* The claim ends a rolling restart, so a refusal comes first. */
     struct supervisor *s = o->supervisor;
     char *obstacle = find_obstacle(s, request);
     if (obstacle) return op_refuse(o, EXIT_REFUSED, obstacle);
-    if (!op_claim(o, 0, SCOPE_CLUSTER)) return true;
+    if (!op_claim(o, 0, SCOPE_CLUSTER)) {
+        if (op_awaits_owner(o)) heal_for_owner(s);
+        return true;
+    }
 
     /* A reset that continues the history is not meant to delete anything, so lost writes are copied first. */
     resetting(o)->continues = strcmp(FIELD(request, reset_request, name), SAVE_CONTINUED) == 0;

@@ -45,7 +45,8 @@ const struct command cmd_reset = {
     .args = "[NAME]",
     .summary = "Reset all servers to a saved state, or to an empty tree.",
     .help = "All servers restart with the saved data in a new epoch, on the same ports. Faults are removed, and "
-            "sessions expire. A cluster that is down stays down.\n",
+            "sessions expire. A cluster that is down stays down. If `reset` must wait for another command, such as "
+            "`add`, it runs `heal --all` first.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster reset                     # an empty tree\n"

@@ -135,6 +135,18 @@ class SlowStarts(Case):
         self.assertEqual((remove.wait(DEADLINE), self.states()), (0, ["serving"] * 2))
         self.ok(self.dir, "assert", "znode", "/a", "=", "absent")
 
+    def test_reset_removes_the_faults_that_keep_an_addition_from_finishing(self):
+        add = self.spawn_until("joins", "add")
+        self.ok(self.dir, "isolate", "1", "--no-wait")
+        self.ok(self.dir, "pause", "2")
+        self.ok(self.dir, "kill", "3", "--no-wait")
+        self.assertEqual(self.pc(self.dir, "reset", "no-such-save")[0], REFUSED)
+        self.assertTrue(self.status(self.dir)["faults"])
+
+        self.ok(self.dir, "reset", "--timeout", "20s")
+        self.assertEqual((add.wait(DEADLINE), self.states()), (0, ["serving"] * 4))
+        self.ok(self.dir, "assert", "znode", "/a", "=", "absent")
+
     def test_lose_data_waits_for_a_change_of_the_members(self):
         add = self.spawn_until("joins", "add")
         self.ok(self.dir, "lose-data", "3")
