@@ -11,6 +11,7 @@ import page  # noqa: E402
 from page import cell  # noqa: E402
 import harness  # noqa: E402
 import launcher_case  # noqa: E402
+import needs
 from ensemble import program  # noqa: E402
 
 
@@ -58,8 +59,8 @@ class PseudoCluster(page.Column, launcher_case.Case):
         before = page.ended()
         folder = self.up()
         print("# processor time to a first write: %.2f s" % (page.running("COMPARED=" + self.folder) + page.ended() - before))
-        for server in self.status(folder)["servers"]:
-            name = os.path.basename(os.readlink("/proc/%d/exe" % server["pid"])) if os.path.isdir("/proc/self") else "zkserver"
+        for server in self.status(folder)["servers"] if needs.PROC.allows("the programs of the servers") else ():
+            name = os.path.basename(os.readlink("/proc/%d/exe" % server["pid"]))
             self.assertIn(name, ("zkserver", "pseudo-cluster"))
         self.assertIn("apache", self.ok(None, "completion", "--values", "pseudo-cluster up --engine "))
 

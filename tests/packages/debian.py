@@ -26,8 +26,8 @@ def main() -> int:
         there.close()
         return 0
     missing = [package for tool, package in TOOLS.items() if not shutil.which(tool)]
-    if missing or os.getuid() != 0:
-        print("Debian's package is not tried: %s" % ("apt-get install " + " ".join(missing) if missing else "it takes root"))
+    if missing or machine.outcome(["unshare", "--mount", "--pid", "--fork", "chroot", "/", "true"])[0] != 0:
+        print("Debian's package is not tried: %s" % ("apt-get install " + " ".join(missing) if missing else "it needs the right to create namespaces, as root has"))
         return 77
     with tempfile.TemporaryDirectory(prefix="pseudo-cluster-debian-") as work:
         package = build(work)

@@ -32,7 +32,7 @@ def enter(own_user: bool = False, target: str | None = None) -> None:
         return
     os.environ.pop("MAKEFLAGS", None)  # the jobserver's descriptors are not inherited
     command = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    if own_user or os.getuid() != 0:
+    if own_user or not shutil.which("unshare") or outcome([*command, "true"])[0] != 0:
         command.append("--map-root-user")
     status, said = outcome([*command, "true"]) if shutil.which("unshare") else (1, "there is no unshare")
     if status != 0:

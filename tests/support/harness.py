@@ -39,6 +39,9 @@ from ensemble import DEADLINE, ENGINE, wait_for
 # After one of these errors, it is unknown whether the request was executed.
 UNKNOWN = (ConnectionLoss, ConnectionClosedError, OperationTimeoutError, SessionExpiredError, KazooTimeoutError)
 
+# The probe can take a second, so it runs before the processes of the tests start.
+PORTS_REFUSE = needs.REFUSALS.present
+
 logging.getLogger("kazoo").addHandler(logging.NullHandler())
 logging.getLogger("kazoo").propagate = False
 
@@ -67,7 +70,7 @@ def kazoo_client(hosts, timeout=8.0, **kw):
                                   connection_retry=dict(max_tries=-1, delay=0.02, backoff=1, max_delay=0.1),
                                   command_retry=dict(max_tries=-1, delay=0.02, backoff=1, deadline=DEADLINE, ignore_expire=False), **kw)
     zk._connection.__class__ = Connection
-    if not needs.REFUSALS.present:
+    if not PORTS_REFUSE:
         # In the profile no-refusal, kazoo would wait at a stopped server until its session expires.
         connect = zk.handler.create_connection
         zk.handler.create_connection = lambda *args, **options: connect(*args, **{**options, "timeout": 1})
@@ -85,11 +88,11 @@ def end_kazoo(zk):
 def port_is_closed(address):
     """Returns true if the address refuses a connection. Where no port refuses, a second of silence has the same meaning."""
     try:
-        socket.create_connection(address, DEADLINE if needs.REFUSALS.present else 1).close()
+        socket.create_connection(address, DEADLINE if PORTS_REFUSE else 1).close()
     except (ConnectionRefusedError, ConnectionResetError):
         return True
     except socket.timeout:
-        return not needs.REFUSALS.present
+        return not PORTS_REFUSE
     return False
 
 
@@ -254,6 +257,13 @@ class TapResult(unittest.TestResult):
         self.before_each()
         ensemble.jvm_allowed = ENGINE != "ours" or ring(test) != "quick"
         self.began = time.monotonic()
+
+    def stopTest(self, test):
+        super().stopTest(test)
+        for part, reason in needs.omitted.items():
+            self.skipped.append((test, reason))
+            self.line("ok", test, " [%s] # SKIP %s" % (part, reason))
+        needs.omitted.clear()
 
     def line(self, verdict, test, note=""):
         self.n += 1

@@ -2,7 +2,6 @@
 import json
 import os
 import subprocess
-import sys
 
 import launcher_case
 from ensemble import DEADLINE, builddir
@@ -15,7 +14,7 @@ def name_of(sid: int) -> str:
 class Case(launcher_case.Case):
     def setUp(self) -> None:
         super().setUp()
-        if sys.platform != "linux" or not os.path.exists(os.path.join(builddir(), "resolver.so")):
+        if not os.path.exists(os.path.join(builddir(), "resolver.so")):
             self.skipTest("host names need Linux and resolver.so")
         # With no attempts, the C library sends no query, even if resolver.so passes a name on. The lookup then fails with EAI_AGAIN.
         self.env["RES_OPTIONS"] = "attempts:0"

@@ -31,19 +31,19 @@ while True:
 class Machine:
     def __init__(self, hosts):
         """`hosts` is the content of /etc/hosts."""
-        if not needs.PROC.present:
-            raise NotAvailable("this machine has no /proc")
+        for feature in needs.PROC, needs.NETWORK:
+            if not feature.present:
+                raise NotAvailable(feature.reason)
         self.folder = tempfile.mkdtemp(prefix="pseudo-cluster-machine-")
         self.helpers = []
         self.set_hosts(hosts)
         self.write("nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n")
         # A query waits longer than any test runs.
         self.write("resolv.conf", "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
-        as_root = [] if os.getuid() == 0 else ["--map-root-user"]
-        if not shutil.which("unshare") or not shutil.which("nsenter") or not shutil.which("ip"):
+        if not shutil.which("nsenter") or not shutil.which("ip"):
             self.close()
-            raise NotAvailable("a machine of one's own needs unshare, nsenter and ip (Debian: util-linux, iproute2)")
-        self.process = subprocess.Popen(with_parent(["unshare", "--mount", "--net"] + as_root + ["sh", "-c", BEGIN, self.folder]),
+            raise NotAvailable("a machine of one's own needs nsenter and ip (Debian: util-linux, iproute2)")
+        self.process = subprocess.Popen(with_parent(needs.NETWORK.command("sh", "-c", BEGIN, self.folder)),
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.helpers.append(self.process)
         if self.process.stdout.readline() != "ready\n":
@@ -66,7 +66,7 @@ class Machine:
 
     def command(self, argv):
         """Returns the command that runs argv on the machine; the process is that of the program itself."""
-        as_root = [] if os.getuid() == 0 else ["--user", "--preserve-credentials"]
+        as_root = ["--user", "--preserve-credentials"] if needs.NETWORK.maps_root else []
         return ["nsenter", "--target", str(self.process.pid), "--mount", "--net"] + as_root + ["--"] + argv
 
     def run(self, argv, **kw):

@@ -309,7 +309,7 @@ class Remedies(Case):
         self.assertEqual(zkserver("stop", "confs/zoo2.cfg", cwd=self.dir)[0], 0)
         wait_for("the exit", lambda: self.servers(self.dir)["zoo2"]["state"] == "down")
         self.assertEqual([c["cause"] for c in self.why()["causes"]], ["stopped"])
-        if needs.LINUX.present:  # on other systems, the ports of a stopped server are free, so it starts
+        if needs.LINUX.allows("the reserved ports"):  # on other systems, the ports of a stopped server are free, so it starts
             self.assertRegex(zkserver("start", "confs/zoo2.cfg", cwd=self.dir)[2], "pseudo-cluster'? -C .* restart zoo2")
         self.repair()
 

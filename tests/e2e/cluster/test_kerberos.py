@@ -88,7 +88,7 @@ class Kerberos(Case):
         folder = self.up("1", "--kerberos")
         zk = self.python_client(folder)
         zk.get("/")  # kazoo reports the connection before the authentication
-        for fault in [("down",), ("clock", "+10m")] if needs.LINUX.present else [("down",)]:
+        for fault in [("down",), ("clock", "+10m")] if needs.LINUX.allows("the clock") else [("down",)]:
             self.assertEqual(self.done(folder, "kerberos", *fault)["outcome"], "done")
             self.assertNotEqual(self.pc(folder, "cli", "whoami")[0], 0, fault)
             self.assertTrue(zk.exists("/"))  # the connection is open

@@ -58,7 +58,7 @@ class Boot(Case):
             self.assertEqual(status, 2, "%s: %s%s" % (args, out, err))
             self.assertNotEqual(err.strip(), "")
 
-    @unittest.skipUnless(os.getuid() == 0, "root alone can be another user")
+    @needs.OTHER_USER.required
     def test_a_cluster_of_another_user(self):
         folder = self.up(1)
         os.chmod(self.folder, 0o755)
@@ -69,6 +69,7 @@ class Boot(Case):
         self.assertIn(folder, done.stderr)
 
     @needs.PROC.required
+    @needs.PATIENT_ACCEPT.required
     @unittest.skipUnless(hasattr(resource, "prlimit"), "the limits of another process cannot be set here")
     def test_a_supervisor_without_a_descriptor_left(self):
         folder = self.up(1)

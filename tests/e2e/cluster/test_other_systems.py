@@ -17,7 +17,6 @@ from launcher_case import Case
 from transcript_player import TOP
 from zkserver_case import alive
 
-NOBODY = 65534
 
 
 class WithoutSignalAtParentDeath(Case):
@@ -81,12 +80,11 @@ class Libraries(Case):
         self.ok(folder, "kill", killed)
         self.ok(folder, "down")
 
-        # Root may write everywhere, so it reads as another user.
-        user = NOBODY if os.getuid() == 0 else None
+        user = needs.without_privileges()
         for name in killed, stopped:
             place = shutil.copytree(os.path.join(folder, "data", name), os.path.join(self.public_folder(), name), symlinks=True)
             subprocess.run(["chmod", "-R", "a=rX", place], check=True)
-            out = subprocess.check_output([*shlex.split(command), "select path from history where path = '/a'"], cwd=place, user=user, text=True)
+            out = subprocess.check_output([*shlex.split(command), "select path from history where path = '/a'"], cwd=place, text=True, **user)
             self.assertEqual(out.split()[-1], "/a")
 
     def public_folder(self) -> str:

@@ -6,7 +6,6 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import unittest
 
 import launcher_case
 import needs
@@ -29,7 +28,7 @@ class OutOfReach(launcher_case.Case):
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=env, user=NOBODY, group=NOBODY, extra_groups=[], cwd="/")
         return done.returncode, done.stdout, done.stderr
 
-    @unittest.skipUnless(os.getuid() == 0, "root alone can be another user")
+    @needs.OTHER_USER.required
     def test_another_users(self):
         folder = self.up(1)
         pid = self.status(folder)["supervisor"]

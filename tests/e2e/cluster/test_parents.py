@@ -6,12 +6,10 @@ import fcntl
 import os
 import resource
 import select
-import shutil
 import signal
 import socket
 import struct
 import subprocess
-import unittest
 
 import harness
 import launcher_case
@@ -124,7 +122,7 @@ class Signals(Case):
         p.terminate()
         self.assertEqual(p.wait(DEADLINE), 3)
 
-    @needs.PROC.required
+    @needs.PROC_SIGNALS.required
     def test_the_command_of_run_begins_with_the_usual_signals(self):
         mask = "grep -Eq '^SigBlk:[[:space:]]*0+$' /proc/self/status"
         self.assertEqual(self.run_with(block_all, "sh", "-c", mask), 0)
@@ -144,18 +142,17 @@ class Signals(Case):
         self.assertEqual(p.wait(DEADLINE), 2)
 
     @needs.LINUX.required
-    @unittest.skipUnless(os.getuid() == 0 and shutil.which("unshare"), "a PID namespace needs root and unshare")
     def test_a_signal_from_outside_the_container_reaches_the_command(self):
         ready = os.path.join(self.folder, "ready")
-        p = subprocess.Popen(["unshare", "--pid", "--fork", "--mount-proc", "--kill-child", program("pseudo-cluster"), "run", "-q", "-n", "1",
-                              "--", "sh", "-c", "trap 'exit 3' TERM; touch %s; while :; do sleep 0.05; done" % ready],
+        p = subprocess.Popen(needs.PID_NAMESPACE.command(program("pseudo-cluster"), "run", "-q", "-n", "1", "--", "sh", "-c",
+                                                         "trap 'exit 3' TERM; touch %s; while :; do sleep 0.05; done" % ready),
                              cwd=self.folder, env=self.env, stderr=subprocess.PIPE, text=True)
         self.addCleanup(p.stderr.close)
         self.addCleanup(p.wait)
         self.addCleanup(p.kill)
         wait_for("the command, or an error", lambda: os.path.exists(ready) or p.poll() is not None)
         if p.poll() is not None:
-            self.skipTest("no PID namespace: " + p.stderr.read().strip())
+            self.fail(p.stderr.read())
         with open("/proc/%d/task/%d/children" % (p.pid, p.pid)) as f:
             os.kill(int(f.read().split()[0]), signal.SIGTERM)
         self.assertEqual(p.wait(DEADLINE), 3)
@@ -181,12 +178,9 @@ class Containers(Case):
         if p.returncode != 0:  # a C library that does not fall back to clone()
             self.assertIn("clone3", error)
 
-    @unittest.skipUnless(os.getuid() == 0 and shutil.which("unshare"), "hiding /proc needs root and unshare")
     def test_without_proc(self):
-        p = subprocess.run(["unshare", "--mount", "sh", "-c", 'umount -l /proc || exit 77; "$0" run -q -n 3 -- "$0" cli ls /',
-                            program("pseudo-cluster")], cwd=self.folder, env=self.env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        if p.returncode == 77:
-            self.skipTest("/proc cannot be hidden here: " + p.stderr)
+        p = subprocess.run(needs.HIDDEN_PROC.command("sh", "-c", 'umount -l /proc && "$0" run -q -n 3 -- "$0" cli ls /', program("pseudo-cluster")),
+                           cwd=self.folder, env=self.env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.assertEqual((p.returncode, p.stdout), (0, "[zookeeper]\n"), p.stderr)
 
 
@@ -257,7 +251,7 @@ class Descriptors(Case):
                 os.set_blocking(write, False)
                 self.assertEqual(self.read_slowly(read, write, command), whole, "%s into a %s" % (command, make.__name__))
             read, write = os.pipe()
-            if needs.PROC.present:
+            if needs.PROC.allows("a pipe that another process changes"):
                 # Node.js does this to a pipe that it shares with its children.
                 got = self.read_slowly(read, write, command, lambda: os.set_blocking(write, False))
                 self.assertEqual(got, whole, "%s, while another process changes the pipe" % command)

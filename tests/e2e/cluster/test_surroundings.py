@@ -3,13 +3,12 @@ the variables of another cluster."""
 import os
 import pathlib
 import platform
-import shutil
 import subprocess
-import unittest
 
 import ensemble
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, program, wait_for
 
 
@@ -93,13 +92,10 @@ class UnsteadyShare(launcher_case.Case):
         self.assertEqual(self.status(folder)["running"], 2)
 
 
-@unittest.skipUnless(os.getuid() == 0 and shutil.which("unshare"), "a network namespace needs root and unshare")
 class Network(launcher_case.Case):
     def test_a_loopback_interface_that_is_down(self):
-        done = subprocess.run(["unshare", "--net", program("pseudo-cluster"), "run", "-n", "1", "--", "true"], cwd=self.folder, env=self.env,
+        done = subprocess.run(needs.NO_LOOPBACK.command(program("pseudo-cluster"), "run", "-n", "1", "--", "true"), cwd=self.folder, env=self.env,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
-        if "unshare:" in done.stderr:
-            self.skipTest(done.stderr)
         self.assertEqual(done.returncode, 125)
         self.assertIn("loopback", done.stderr)
 

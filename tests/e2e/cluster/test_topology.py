@@ -8,6 +8,7 @@ import subprocess
 import harness
 import shells
 import launcher_case
+import needs
 import wire
 from ensemble import ports, program
 from zkserver_case import alive
@@ -308,7 +309,7 @@ class Finding(launcher_case.Case):
         self.ok(None, "--name", "named", "save", "base")
         self.ok(None, "--name", "named", "cli", "create", "/apples")
         folder, me = self.up(1), program("pseudo-cluster")
-        zsh = shutil.which("zsh") and shells.Zsh(self.folder, "_pseudo-cluster", self.ok(None, "completion", "zsh"), self.env)
+        zsh = needs.program("zsh").allows("zsh") and shells.Zsh(self.folder, "_pseudo-cluster", self.ok(None, "completion", "zsh"), self.env)
         if zsh:
             self.addCleanup(zsh.close)
         for words, offered in ((("--name", ""), ["named"]), (("--name", "=", "na"), ["named"]), (("--name", "named", "reset", ""), ["base"]),
@@ -318,7 +319,7 @@ class Finding(launcher_case.Case):
                                (("--name", "=", "named", "stat"), ["status"]), (("-C", folder, "kill", "--po"), ["--power-loss"])):
             self.assertEqual(self.complete(me, *words), offered, words)
             line = " ".join((me, *words)).replace(" = ", "=")
-            if shutil.which("fish"):
+            if needs.program("fish").allows("fish"):
                 self.assertEqual(self.by_fish(line), offered, words)
             if zsh:
                 self.assertEqual(zsh.offers(line), offered, words)
@@ -341,7 +342,7 @@ class Finding(launcher_case.Case):
             text = self.ok(None, "completion", shell)
             for verb in verbs:
                 self.assertIn(verb, text)
-            if shutil.which(shell):
+            if needs.program(shell).allows("the syntax for " + shell):
                 subprocess.run([shell, "-n"], input=text, text=True, check=True)
         names = self.ok(None, "completion", "--names", "pseudo-cluster kill --p")
         self.assertRegex(names, r"(?m)^--power-loss\t\w+")

@@ -9,7 +9,8 @@ import struct
 import subprocess
 
 import launcher_case
-from ensemble import DEADLINE, built_with, program
+import needs
+from ensemble import DEADLINE, program
 from zkserver_case import zkserver
 
 
@@ -83,9 +84,7 @@ class Output(Case):
         self.assertNotIn("system.posix_acl_access", os.listxattr(self.path("plain")))
 
     def test_a_linked_file_on_a_full_disk(self):
-        mount = ["unshare", "-rm" if os.getuid() else "-m", "sh", "-ec", 'mount -t tmpfs -o size=64k small out; eval "$0"']
-        if not shutil.which("unshare") or subprocess.run([*mount, "true"], cwd=self.folder, capture_output=True).returncode:
-            self.skipTest("a small disk is to be mounted, which needs a mount namespace")
+        mount = needs.MOUNTS.command("sh", "-ec", 'mount -t tmpfs -o size=64k small out; eval "$0"')
         folder = self.filled()
         self.ok(folder, "cli", "create", "/big", "x" * 100000)
         for size in (7, 1000000):  # the larger file is sparse, so the disk becomes full inside its old content
@@ -135,7 +134,7 @@ class Data(Case):
 
     def test_no_command_touches_files_of_the_user(self):
         folder = self.cluster()
-        self.ok(folder, "up", "3", "--fast", "--tls", *(["--sasl"] if built_with("GSASL") else []))
+        self.ok(folder, "up", "3", "--fast", "--tls", *(["--sasl"] if needs.SASL.allows("the files for SASL") else []))
         self.ok(folder, "save", "a")
         mine = self.plant(folder)
         for command in ("save a", "reset a", "lose-data 1", "down", "up 1", "down", "up 3", "remove 3", "down --clean", "up 3", "down --clean"):
@@ -264,5 +263,5 @@ class Folders(Case):
         with socket.create_server(("127.0.0.1", 0)) as listener:
             status, _, err = self.pc(self.cluster("second"), "up", "1", "--port", str(listener.getsockname()[1]))
         self.assertEqual(status, 6)
-        if os.path.exists("/proc/self/fd"):
+        if needs.PROC.allows("the pid of the listener"):
             self.assertIn(f"pid {os.getpid()}", err)

@@ -76,7 +76,7 @@ class Case(launcher_case.Case):
         return err
 
 
-@needs.LINUX.required
+@needs.SOCK_DIAG.required
 class Processes(Case):
     def is_recorded(self, zk):
         with open(os.path.join(self.status(self.at)["dir"], "run/usage/1.counts"), "rb") as counts:
@@ -186,7 +186,7 @@ class WaitClients(Case):
         self.reconnect(other)
         self.assertEqual(self.objects(self.at, "wait", "clients")[0]["running"], 2)
 
-    @needs.LINUX.required
+    @needs.SOCK_DIAG.required
     def test_a_closed_session_after_the_refusal_is_the_return(self):
         zk = self.start()
         self.expire_and_refuse(zk)
@@ -194,7 +194,7 @@ class WaitClients(Case):
         self.client().close_session()
         self.do("wait clients --timeout 1ms")
 
-    @needs.LINUX.required
+    @needs.SOCK_DIAG.required
     def test_a_new_session_replaces_one_ended_session(self):
         first, second, _older_than_the_loss = self.start(), self.client(), self.client()
         for zk in first, second:
@@ -209,7 +209,7 @@ class WaitClients(Case):
         self.do("drop-clients all")
         self.assertIn("clients disconnected", self.assert_away([replacement], f"session:{first.session.id:#x}"))
 
-    @needs.LINUX.required
+    @needs.SOCK_DIAG.required
     def test_a_process_that_has_exited_is_not_away(self):
         self.start().close_session()
         with self.service() as pid:
@@ -224,7 +224,7 @@ class WaitClients(Case):
             status, _, err = self.pc(self.at, "wait", "clients", selected)
             self.assertEqual((status, "exited" in err), (1, True), err)
 
-    @needs.LINUX.required
+    @needs.SOCK_DIAG.required
     def test_an_exit_without_a_fault_only_warns(self):
         self.start().close_session()
         with self.service() as pid:

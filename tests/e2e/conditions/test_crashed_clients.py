@@ -87,6 +87,7 @@ class Case(launcher_case.Case):
         self.assertEqual([self.warnings(command) for command in CHECKS[:2]], ["", ""])
 
 
+@needs.SOCK_DIAG.required
 class Crashes(Case):
     def test_each_check_warns_until_the_session_has_ended(self):
         self.start()
@@ -223,6 +224,7 @@ class Crashes(Case):
 
 
 class Wrappers(Case):
+    @needs.SOCK_DIAG.required
     def test_the_pid_of_a_script_selects_its_descendants(self):
         self.start()
         self.service(path="/bystander")

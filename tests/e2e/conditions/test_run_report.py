@@ -12,6 +12,7 @@ import termios
 
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, program
 from report_program import PAY_LINE, write_pay
 
@@ -161,6 +162,7 @@ class Terminal(Case):
         self.assertEqual((code, out), (0, "name?\r\nzoo\r\nhello zoo\r\n"))
         self.assertEqual(self.reported_test()["output"], "name?\nzoo\nhello zoo\n")
 
+    @needs.TERMINAL_SIGINT.required
     def test_ctrl_c(self):
         code, _ = self.in_terminal("echo ready; exec sleep 1000", b"\x03", b"ready")
         self.assertEqual(code, 130)
@@ -171,6 +173,7 @@ class Terminal(Case):
         code, out = self.in_terminal("echo ready; head -n 4000 | wc -c", (b"x" * 49 + b"\r") * 4000, b"ready")
         self.assertEqual((code, out.split()[-1].lstrip("x")), (0, "200000"))
 
+    @needs.TERMINAL_SIGINT.required
     def test_ctrl_c_ends_a_command_that_does_not_read_a_paste(self):
         code, _ = self.in_terminal("echo ready; exec sleep 1000", (b"x" * 49 + b"\r") * 4000 + b"\x03", b"ready")
         self.assertEqual(code, 130)

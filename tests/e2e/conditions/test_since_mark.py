@@ -90,7 +90,7 @@ class Always(Case):
         self.holds(*ANY_PROVIDER)
 
         zk = self.client()
-        pid = os.getpid() if needs.LINUX.present else None
+        pid = os.getpid() if needs.SOCK_DIAG.allows("the pid") else None
         if pid:
             wait_for("the process", lambda: self.pc(self.at, "assert", "requests", f"client:{pid}", ">=", "0")[0] == 0)
         deleted = zk.ok(wire.DELETE, wire.versioned("/providers/a")).zxid

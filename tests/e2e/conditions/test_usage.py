@@ -97,7 +97,7 @@ class Watches(Case):
         zk.set("/a", b"fires")
         self.assertEqual(self.count("watches", "type:data"), 1)
         zk.stop()
-        self.ok(self.at, "wait", "watches", *([me()] if needs.LINUX.present else []), "0")
+        self.ok(self.at, "wait", "watches", *([me()] if needs.SOCK_DIAG.allows("the filter for a process") else []), "0")
 
     def test_a_paused_server_is_not_counted_as_empty(self):
         self.start().exists("/a", watch=ignore)

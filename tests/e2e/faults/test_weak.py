@@ -672,7 +672,7 @@ class Frozen(Ensemble):
         return ctypes.CDLL(None).ptrace(ctypes.c_long(request), ctypes.c_long(server["pid"]), None, None) == 0
 
     def pause(self, server):
-        if sys.platform != "linux" or not self.ptrace(self.SEIZE, server):
+        if not self.ptrace(self.SEIZE, server):
             self.skipTest("ptrace is not permitted")
         self.assertTrue(self.ptrace(self.INTERRUPT, server))
         os.waitpid(server["pid"], 0)

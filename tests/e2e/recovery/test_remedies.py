@@ -5,6 +5,7 @@ import signal
 import subprocess
 
 import zkserver_case
+import needs
 from ensemble import DEADLINE, program, wait_for
 from zkserver_case import zkserver
 from remedies_case import Case
@@ -115,8 +116,7 @@ class Stop(Case):
 
     def test_of_somebody_elses_server(self):
         """The server keeps running, and the command must report a failure."""
-        if os.geteuid() != 0:
-            self.skipTest("only root can act as two users")
+        needs.OTHER_USER.require()
         m = self.single()
         self.assertEqual(zkserver("start", m.cfg)[0], 0)
         os.chmod(m.ensemble.folder, 0o755)

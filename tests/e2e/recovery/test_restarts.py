@@ -17,6 +17,7 @@ from pathlib import Path
 import advice
 import harness
 import launcher_case
+import needs
 import wire
 from ensemble import DEADLINE, Ensemble, program, wait_for
 
@@ -265,13 +266,10 @@ class SmallDisk(Case):
     def test_up_succeeds_only_if_its_status_is_healthy(self):
         """Some of these disks have room for the test write, but not for the end of its session."""
         def on_disk(size_kb, script):
-            mount = ["unshare", "-rm" if os.getuid() else "-m", "sh", "-c", f"mount -t tmpfs -o size={size_kb}k small {folder} && {script}"]
+            mount = needs.MOUNTS.command("sh", "-c", f"mount -t tmpfs -o size={size_kb}k small {folder} && {script}")
             return subprocess.run([*mount, program("pseudo-cluster")], env=self.env, capture_output=True, text=True, timeout=DEADLINE, check=False)
 
         folder = shlex.quote(self.cluster())
-        if not shutil.which("unshare") or on_disk(100, "true").returncode:
-            self.skipTest("a small disk is to be mounted, which needs a mount namespace")
-
         exit_codes = set()
         for size_kb in *range(260, 460, 8), 4000:
             done = on_disk(size_kb, f'"$0" -C {folder} --json up 3 --ports auto --timeout 2s; code=$?; "$0" -C {folder} down >&2; exit $code')

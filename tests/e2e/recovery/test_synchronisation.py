@@ -12,6 +12,7 @@ import termios
 
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, program, wait_for
 from transcript_player import TOP
 
@@ -96,6 +97,7 @@ class Discards(launcher_case.Case):
         self.assertNotIn("uncommitted", out)
         self.assertRegex(out, r"create /paid \(acknowledged\)|replaces applied")  # the second if zoo3 had stored the commit
 
+    @needs.TERMINAL_END.required
     def test_the_lines_wrap_in_their_column_on_a_terminal(self):
         folder = self.with_uncommitted(4)
         self.ok(folder, "restart", "1,2")

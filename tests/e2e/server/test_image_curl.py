@@ -42,7 +42,7 @@ class Curl(harness.Case):
         with socket.socket() as s:
             s.bind(("127.0.0.1", 0))
             url = "http://127.0.0.1:%d/" % s.getsockname()[1]
-            if needs.REFUSALS.present:
+            if needs.REFUSALS.allows("a refused connection"):
                 self.assertEqual(self.curl("-s", "-w", "%{http_code}", url), (7, "000", ""))
             s.listen()
             self.assertEqual(self.curl("-s", "-m", "1", url), (28, "", ""))

@@ -8,6 +8,7 @@ import ensemble  # noqa: E402
 import harness  # noqa: E402
 import limits  # noqa: E402
 import wire  # noqa: E402
+import needs
 from ensemble import wait_for  # noqa: E402
 
 
@@ -80,9 +81,10 @@ class Limits(harness.Case):
             self.conn(m.address)
         wait_for("a word in the log", lambda: "maxClientCnxns=3" in open(m.log).read())
         self.assertEqual([c.exists("/zookeeper") is not None for c in conns], [True] * 3)
-        with open("/proc/%d/limits" % m.process.pid) as f:
-            soft, hard = next(line.split()[3:5] for line in f if line.startswith("Max open files"))
-        self.assertEqual(soft, hard)
+        if needs.PROC_LIMITS.allows("the limit of open files"):
+            with open("/proc/%d/limits" % m.process.pid) as f:
+                soft, hard = next(line.split()[3:5] for line in f if line.startswith("Max open files"))
+            self.assertEqual(soft, hard)
 
     @harness.slow
     def test_a_member_dies_while_it_gets_a_snapshot(self):

@@ -7,6 +7,7 @@ import socket
 
 import certs
 import harness
+import needs
 from ensemble import ports, wait_for
 from zkserver_case import Case, alive, zkserver
 
@@ -258,7 +259,7 @@ class Failures(Case):
         a_file = os.path.join(m.folder, "a-file")
         with open(a_file, "w") as f:
             f.write("in the way")
-        for folder in (a_file, os.path.join(a_file, "below")) + (("/proc/none",) if os.path.isdir("/proc/self") else ()):
+        for folder in (a_file, os.path.join(a_file, "below")) + (("/proc/none",) if needs.PROC.allows("a folder in /proc") else ()):
             self.edit(m, ("dataDir", folder))
             self.check_failure(m.cfg, re.escape(folder))
             self.edit(m, ("dataDir", m.folder), ("dataLogDir", folder))

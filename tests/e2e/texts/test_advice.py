@@ -9,6 +9,7 @@ import subprocess
 import advice
 import harness
 import launcher_case
+import needs
 from ensemble import program, wait_for
 from zkserver_case import alive
 
@@ -145,9 +146,7 @@ class Accidents(launcher_case.Case):
 
     def test_the_disk_is_full(self):
         folder = self.cluster()
-        mount = ["unshare", "-rm" if os.getuid() else "-m", "sh", "-ec", 'mount -t tmpfs -o size=20m small c; eval "$0"']
-        if not shutil.which("unshare") or subprocess.run([*mount, "true"], cwd=self.folder, capture_output=True, check=False).returncode:
-            self.skipTest("a small disk is to be mounted, which needs a mount namespace")
+        mount = needs.MOUNTS.command("sh", "-ec", 'mount -t tmpfs -o size=20m small c; eval "$0"')
         script = '"$1" -C "$2" up 1; "$1" -C "$2" down; ! cat /dev/zero >c/fill 2>/dev/null; ! "$1" -C "$2" up; "$1" -C "$2" why || true'
         done = subprocess.run([*mount, script, program("pseudo-cluster"), folder], cwd=self.folder, env=self.env, capture_output=True,
                               text=True, timeout=self.limit, check=True)

@@ -38,7 +38,7 @@ class Interrupted(launcher_case.Case):
 
     def setUp(self):
         super().setUp()
-        needs.PROC.require()
+        needs.PROC_SIGNALS.require()
 
     def test_faults(self):
         folder = self.up(3)

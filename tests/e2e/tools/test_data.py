@@ -17,6 +17,7 @@ import zlib
 import ensemble
 import harness
 import load
+import needs
 import wire
 from ensemble import DEADLINE, program, wait_for
 from kazoo.client import KazooState
@@ -220,7 +221,7 @@ class Folders(Case):
         """Runs the launcher where no cluster exists, as a user that does not own the folder."""
         env = {k: v for k, v in self.env.items() if k != "PSEUDO_CLUSTER_DIR"}
         empty = os.path.join(self.given, "empty")
-        user = dict(user=65534, group=65534, extra_groups=[]) if os.getuid() == 0 else {}
+        user = needs.without_privileges()
         launcher = os.path.join(self.given, "pseudo-cluster")
         done = subprocess.run([launcher] + list(args), env=dict(env, XDG_STATE_HOME=empty, HOME=empty, TMPDIR=empty),
                               cwd=empty, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=DEADLINE, **user)

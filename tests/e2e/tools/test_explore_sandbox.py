@@ -152,8 +152,8 @@ raise SystemExit(7)
         self.assertEqual(status, 0, out + err)
 
     def test_root_of_a_container_writes_to_the_project_of_another_user(self):
-        if os.geteuid() != 0 or not shutil.which("setpriv"):
-            self.skipTest("needs root and setpriv")
+        needs.OTHER_USER.require()
+        needs.program("setpriv").require()
         project = os.path.join(self.folder, "project")
         os.mkdir(project, 0o755)
         os.chown(project, 1000, 1000)

@@ -513,6 +513,7 @@ class Scripts(harness.Case):
         self.assertEqual(r.returncode, 1)
         self.assertIn(os.strerror(errno.ENOSPC).encode(), r.stderr)
 
+    @needs.PROC_SIGNALS.required
     def test_interrupt(self):
         """A script that waits for a server without a response must exit with 130 immediately."""
         self.ens[1].pause()
@@ -537,12 +538,9 @@ class Scripts(harness.Case):
         self.assertNotIn("twice", zkcli(self.ens.hosts, "ls", "/")[1])
 
     def handles(self, pid, number):
-        try:
-            with open("/proc/%d/status" % pid) as f:
-                caught = int(re.search(r"SigCgt:\s*(\w+)", f.read()).group(1), 16)
-            return caught >> (number - 1) & 1
-        except OSError:
-            self.skipTest("needs /proc")
+        with open("/proc/%d/status" % pid) as f:
+            caught = int(re.search(r"SigCgt:\s*(\w+)", f.read()).group(1), 16)
+        return caught >> (number - 1) & 1
 
 
 # The fields of each command's object in addition to "command" and "status"; zkcli(1) has the same list.
@@ -764,6 +762,7 @@ class AtATerminal(harness.Case):
         self.assertEqual(t.end(), 0)
 
     @edits_lines
+    @needs.TERMINAL_SIGINT.required
     def test_control_c_drops_the_line(self):
         ens = self.one()
         t = self.terminal(ens.hosts)
@@ -876,7 +875,7 @@ class AtATerminal(harness.Case):
         t.see(r"CONNECTED\) 0\] ")
         ens[1].kill()
         t.see(r"session 0x\w+ .*%s" % re.escape(ens.hosts))
-        if needs.REFUSALS.present:
+        if needs.REFUSALS.allows("a request without a server"):
             t.line("ls /")
             t.see(r"KeeperErrorCode = ConnectionLoss for /\n")
         else:

@@ -369,12 +369,12 @@ TEST(only_other_systems_than_linux_claim_the_udp_port)
         port = ports_reserve(&ports, "127.0.0.1", 0);
         other = datagram_socket(port);
     }
-    ck_assert_int_eq(other >= 0, machine_refuses_at_bound_port());
+    ck_assert_int_eq(other >= 0, build_has_linux_code());
     ports_release(&ports);
 
     if (other < 0) other = datagram_socket(port);
     ck_assert_int_ge(other, 0);
-    ck_assert_uint_eq(ports_reserve(&ports, "127.0.0.1", port), machine_refuses_at_bound_port() ? port : 0);
+    ck_assert_uint_eq(ports_reserve(&ports, "127.0.0.1", port), build_has_linux_code() ? port : 0);
     ports_release(&ports);
     close(other);
 }
@@ -389,7 +389,7 @@ TEST_LOOP(one_cluster_wins_a_race_for_a_port, 0, 20)
     setsockopt(kept, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     ck_assert_int_eq(bind(kept, (struct sockaddr *)&a, sizeof a), 0);
     getsockname(kept, (struct sockaddr *)&a, &(socklen_t){sizeof a});
-    if (!machine_refuses_at_bound_port()) close(kept);
+    if (!build_has_linux_code()) close(kept);
     ck_assert(pipe(begin) == 0 && pipe(end) == 0 && pipe(results) == 0);
 
     char won = 0;

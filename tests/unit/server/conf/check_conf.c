@@ -11,6 +11,7 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "tests/lib/golden.h"
+#include "tests/lib/needs.h"
 #include "tests/lib/unit.h"
 #include "wire/properties.h"
 
@@ -500,15 +501,7 @@ TEST(myid)
     write_file(path, "+3\r\n# written by hand\r\n"); /* only the first line counts, as in Apache */
     ck_assert_int_eq(conf_take_myid(&c, &why), 0);
     ck_assert_int_eq(c.myid, 3);
-    uid_t me = geteuid(), somebody = me == 0 ? 65534 : me;
-    ck_assert_int_eq(chmod(path, 0), 0);
-    ck_assert_int_eq(seteuid(somebody), 0);
-    int rc = conf_take_myid(&c, &why);
-    ck_assert_int_eq(seteuid(me), 0);
-    ck_assert_int_eq(rc, -1);
-    ck_assert_ptr_nonnull(strstr(why, path));
     conf_free(&c);
-    ck_assert_int_eq(chmod(path, 0600), 0);
     write_file(path, "-1\n");
     snprintf(text, sizeof text, "dataDir=%s\nclientPort=2181\n", dir);
     ck_assert_int_eq(parse(text), 0);
@@ -519,6 +512,28 @@ TEST(myid)
     ck_assert_int_eq(parse(text), 0);
     ck_assert_int_eq(conf_take_myid(&c, &why), -1);
     ck_golden_in(dir, "myid 4", why);
+    conf_free(&c);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_int_eq(rmdir(dir), 0);
+}
+
+TEST_IF(unreadable_myid, process_can_drop_privileges(), KEEPS_PRIVILEGES)
+{
+    char dir[] = "/tmp/check_conf.XXXXXX", text[512], path[64];
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    snprintf(text, sizeof text, "dataDir=%s\nclientPort=2181\n" THREE, dir);
+    snprintf(path, sizeof path, "%s/myid", dir);
+    ck_assert_int_eq(parse(text), 0);
+    write_file(path, "2\n");
+    ck_assert_int_eq(chmod(path, 0), 0);
+
+    uid_t user = geteuid();
+    ck_assert(privileges_drop());
+    int rc = conf_take_myid(&c, &why);
+    ck_assert(privileges_restore(user));
+
+    ck_assert_int_eq(rc, -1);
+    ck_assert_ptr_nonnull(strstr(why, path));
     conf_free(&c);
     ck_assert_int_eq(unlink(path), 0);
     ck_assert_int_eq(rmdir(dir), 0);

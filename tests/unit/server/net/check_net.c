@@ -629,7 +629,7 @@ TEST(the_smaller_knocks)
 }
 
 /* A listener with a full queue is silent, like a closed port in WSL2. */
-TEST_IF(a_request_replaces_an_unanswered_attempt, machine_refuses_at_bound_port(), "this machine has no Linux kernel")
+TEST_IF(a_request_replaces_an_unanswered_attempt, machine_refuses_at_bound_port(), NO_REFUSAL)
 {
     ck_assert_int_eq(listen(peer_listener[1], 0), 0);
     int queued = connect_to(port_of(peer_listener[1]));
@@ -898,7 +898,7 @@ TEST(leader)
     expect_end(fd);
 }
 
-TEST_IF(a_leader_that_does_not_listen, machine_refuses_at_bound_port(), "this machine has no Linux kernel")
+TEST_IF(a_leader_that_does_not_listen, machine_refuses_at_bound_port(), NO_REFUSAL)
 {
     ask(LINK_OPEN, LINK_LEADER, 1);
     expect(EV_LINK_DOWN, LINK_LEADER, 1, REASON_REFUSED);

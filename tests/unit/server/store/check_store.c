@@ -22,6 +22,7 @@
 #include "faults/disk/disk.h"
 #include "store/reader.h"
 #include "store/store.h"
+#include "tests/lib/needs.h"
 #include "tests/lib/unit.h"
 #include "wire/proto.h"
 #include "wire/snap_stream.h"
@@ -740,15 +741,13 @@ TEST(a_file_is_no_folder)
     free(below);
 }
 
-TEST(an_unwritable_folder_is_refused)
+TEST_IF(an_unwritable_folder_is_refused, process_can_drop_privileges(), KEEPS_PRIVILEGES)
 {
-    /* Root can write everywhere, so it becomes another user. */
-    enum { NOBODY = 65534 };
-    bool is_root = geteuid() == 0;
+    uid_t user = geteuid();
     ck_assert_int_eq(chmod(folder, 0555), 0);
-    if (is_root) ck_assert(setreuid(NOBODY, 0) == 0 && seteuid(NOBODY) == 0);
+    ck_assert(privileges_drop());
     struct store *opened = try_open();
-    if (is_root) ck_assert(seteuid(0) == 0 && setuid(0) == 0);
+    ck_assert(privileges_restore(user));
 
     ck_assert_ptr_null(opened);
     assert_error_has("not readable and writable");
