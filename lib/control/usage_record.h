@@ -52,9 +52,8 @@ enum usage_kind {
     /* In USAGE_COUNTS, for the process of a client. session: its pid; number: a pid of one of its ancestors. */
     USAGE_ANCESTOR,
 
-    /* The number is a time by the clock of events. */
-    USAGE_ACTIVE, /* in USAGE_COUNTS: a client has sent its first request after a reconnect */
-    USAGE_CHECK,  /* in USAGE_AWAITED: a command has waited in vain for a recovery */
+    /* In USAGE_COUNTS. number: when a client has sent its first request after a reconnect, by the clock of events. */
+    USAGE_ACTIVE,
 
     USAGE_KINDS
 };

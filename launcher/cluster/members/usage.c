@@ -94,7 +94,6 @@ static int64_t number_of(const struct usage_record *r)
     case USAGE_PROCESS:
     case USAGE_ANCESTOR:
     case USAGE_ACTIVE:
-    case USAGE_CHECK:
     case USAGE_CONNECTION:
     case USAGE_MARKS:
     case USAGE_RELEASED:

@@ -188,30 +188,6 @@ int clients_wait(struct cluster_handle *ensemble, struct client_word selected, i
 
 /* --- the hint of a false condition --- */
 
-void clients_note_recovered(const char *dir)
-{
-    int64_t began_us = clock_us() - ((int64_t)RECOVERY_PAUSE_MS * US_PER_MS);
-    usage_awaited_add(dir, (struct usage_record){USAGE_CHECK, .number = began_us});
-}
-
-/* Returns true if the recovery of the clients that are back can still be in progress. */
-static bool is_recovery_open(const struct away_clients *away, int64_t since_us)
-{
-    if (away->n_connected == 0 || !away->last_back_us || away->last_back_us < since_us) return false;
-
-    struct usage_list checks = {0};
-    usage_file_read(away->status.dir, USAGE_AWAITED, NO_SERVER,
-                    (struct usage_list *[USAGE_KINDS]){[USAGE_CHECK] = &checks});
-    bool has_ended = checks.n > 0 && checks.items[checks.n - 1].number >= away->last_back_us;
-    usage_list_free(&checks);
-    if (has_ended) return false;
-
-    bool has_requests = false;
-    usage_each(item, &away->counts.active)
-        has_requests |= item->number >= since_us - ((int64_t)BACK_AFTER_MS * US_PER_MS);
-    return has_requests || away->at_us < away->last_back_us + ((int64_t)RECOVERY_PAUSE_MS * US_PER_MS);
-}
-
 bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us)
 {
     /* The files show without a request to the servers whether there can be any evidence. */
@@ -224,7 +200,7 @@ bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us
     struct away_clients away;
     char *unknown = NULL;
     away_clients_read(&away, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &unknown);
-    bool may_be = is_recovery_open(&away, since_us);
+    bool may_be = away.n_connected > 0 && away.last_back_us && away.last_back_us >= since_us;
     away_each(client, &away) may_be |= client->access == ACCESS_OPEN;
     free(unknown);
     away_clients_free(&away);

@@ -10,14 +10,9 @@
  * exited while it was away. With EXIT_DONE, *why is a warning or NULL. */
 int clients_wait(struct cluster_handle *ensemble, struct client_word selected, int64_t until_us, char **why);
 
-/* A recovery has ended if its client has sent no request for this time. */
-enum { RECOVERY_PAUSE_MS = 1000 };
-
-/* Returns true if a client can be about to reconnect, or has done so since since_us and can still be recovering.
- * Returns false if this is unknown. */
+/* Returns true if a client can be about to reconnect, or has done so since since_us. Returns false if this is unknown.
+ */
 bool clients_may_be_recovering(struct cluster_handle *ensemble, int64_t since_us);
-/* Records that the clients that were back RECOVERY_PAUSE_MS ago have had their time, so no later command waits. */
-void clients_note_recovered(const char *dir);
 
 /* A true condition that clients can still make false. */
 struct pending_verdict {

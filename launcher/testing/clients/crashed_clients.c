@@ -8,6 +8,7 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "control/request_trace.h"
 #include "launcher/cluster/members/client_processes.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/terminal/fields.h"
@@ -52,14 +53,13 @@ static bool is_silent(const struct away_clients *away, const struct session_trai
     return true;
 }
 
-/* Returns true if the client has resumed its session, but its service has not shown that it has survived. */
+/* Returns true if a fault has failed a request of the client, and the client has resumed its session, but its service
+ * has not shown that it has survived. */
 static bool has_returned_briefly(const struct away_clients *away, const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
-    if (!is_silent(away, trail)) return false;
-    if (client->earlier_us) return true;
-    return trail->has_socket_end && client->lost_us < trail->connected_us + EXIT_US &&
-           earlier_hit(&away->trails.log, trail);
+    bool was_brief = client->earlier_us || (trail->has_socket_end && client->lost_us < trail->connected_us + EXIT_US);
+    return was_brief && is_silent(away, trail) && earlier_hit(&away->trails.log, trail);
 }
 
 int64_t crashed_clients_known_us(const struct away_clients *away)
@@ -173,49 +173,91 @@ static char *cut_text(const struct away_clients *away, const struct away_client 
 
 /* --- the warning --- */
 
-/* Returns the path of an ephemeral znode of the client's session, or NULL. A follower may not have applied a deletion.
- */
-static const char *ephemeral_of(const struct away_clients *away, const struct away_client *client)
+static bool is_selected(const struct ephemeral_selection *selection, struct slice path)
 {
-    if (client->state == AWAY_ENDED) return NULL;
+    if (!selection->path) return true;
 
-    const struct server_listing *leader = sessions_of_leader(&away->sessions);
-    const struct usage_list owned = usage_list_of(&away->sessions.ephemerals, client->trail->session);
-    usage_each(item, &owned)
-        if (!leader || item->server == leader->server->id) return (const char *)item->text.p;
-    return NULL;
+    const struct slice top = slice_str(selection->path);
+    if (!path_is_within(path, top)) return false;
+    if (selection->depth == EPHEMERAL_WITHIN) return true;
+    if (path.len == top.len) return selection->depth == EPHEMERAL_AT;
+
+    /* The byte after the parent is a slash, or below the root the first byte of a name. */
+    bool is_child = !memchr(path.p + top.len + 1, '/', (size_t)(path.len - top.len - 1));
+    return selection->depth == EPHEMERAL_CHILDREN && is_child;
 }
+
+/* The selected ephemeral znodes of one session. */
+struct owned_znodes {
+    int64_t n;
+    const char *first; /* borrowed */
+};
+
+/* Uses the list of the leader, because a follower may not have applied a deletion. */
+static struct owned_znodes owned_by(const struct sessions *sessions, int64_t session,
+                                    const struct ephemeral_selection *selection)
+{
+    struct owned_znodes owned = {0};
+    const struct server_listing *leader = sessions_of_leader(sessions);
+    const struct usage_list listed = usage_list_of(&sessions->ephemerals, session);
+    usage_each(item, &listed) {
+        if ((leader && item->server != leader->server->id) || !is_selected(selection, item->text)) continue;
+        if (owned.n++ == 0) owned.first = (const char *)item->text.p;
+    }
+    return owned;
+}
+
+static struct owned_znodes left_by(const struct away_clients *away, const struct away_client *client,
+                                   const struct ephemeral_selection *selection)
+{
+    if (client->state == AWAY_ENDED) return (struct owned_znodes){0};
+    return owned_by(&away->sessions, client->trail->session, selection);
+}
+
+static const struct ephemeral_selection all_ephemerals = {.depth = EPHEMERAL_WITHIN};
 
 /* Returns the number of sessions with ephemeral znodes that the process of a client has left. */
 static size_t count_sessions(const struct away_clients *away, int64_t pid)
 {
     size_t n = 0;
-    for (size_t i = 0; i < away->n_exited; i++) n += away->exited[i].pid == pid && ephemeral_of(away, &away->exited[i]);
+    for (size_t i = 0; i < away->n_exited; i++)
+        n += away->exited[i].pid == pid && left_by(away, &away->exited[i], &all_ephemerals).n > 0;
     return n;
 }
 
-char *crashed_clients_warning(const struct away_clients *away)
+/* Returns the warning about the crashed clients that have left selected znodes, or NULL. Adds the number of these
+ * znodes to *n_left. */
+static char *warning_about(const struct away_clients *away, const struct ephemeral_selection *selection,
+                           int64_t *n_left)
 {
     if (away->n_exited == 0) return NULL;
 
-    struct map skipped = {0}; /* the pids that the test has killed before a fault, or that the warning covers */
-    client_processes_read_killed(&skipped, away->status.dir);
+    struct map killed = {0};  /* the pids that the test has killed before a fault */
+    struct map crashed = {0}; /* the pids that the warning covers */
+    client_processes_read_killed(&killed, away->status.dir);
 
     struct incidents in = {0};
     struct bytes b = {0};
     size_t n = 0;
     for (size_t i = 0; i < away->n_exited; i++) {
         const struct away_client *client = &away->exited[i];
-        const char *znode = ephemeral_of(away, client);
-        if (!znode || map_get(&skipped, (uint64_t)client->pid)) continue;
+        const struct owned_znodes left = left_by(away, client, selection);
+        if (left.n == 0 || map_get(&killed, (uint64_t)client->pid)) continue;
+        if (map_get(&crashed, (uint64_t)client->pid)) {
+            *n_left += left.n;
+            continue;
+        }
 
         if (!in.all) incidents_find(&in, &away->trails.log);
         char *fault = cut_text(away, client, &in);
-        if (fault) map_put(&skipped, (uint64_t)client->pid, &skipped);
-        if (fault && ++n <= NAMED_MOST) {
+        if (!fault) continue;
+
+        map_put(&crashed, (uint64_t)client->pid, &crashed);
+        *n_left += left.n;
+        if (++n <= NAMED_MOST) {
             bytes_printf(&b, "%s %" PRId64 " (%s) has exited after a fault had cut its connection. The fault was: %s. ",
                          n == 1 ? "process" : "Process", client->pid, client->process, fault);
-            bytes_printf(&b, "Its znode %s will disappear when the session 0x%" PRIx64 " expires. ", znode,
+            bytes_printf(&b, "Its znode %s will disappear when the session 0x%" PRIx64 " expires. ", left.first,
                          (uint64_t)client->trail->session);
             size_t sessions = count_sessions(away, client->pid);
             if (sessions > 1) bytes_printf(&b, "It has left %zu sessions with ephemeral znodes. ", sessions);
@@ -223,11 +265,67 @@ char *crashed_clients_warning(const struct away_clients *away)
         free(fault);
     }
     incidents_free(&in);
-    map_free(&skipped);
+    map_free(&killed);
+    map_free(&crashed);
     if (n == 0) return NULL;
 
     if (n > NAMED_MOST) bytes_printf(&b, "In total, %zu such processes have exited. ", n);
-    bytes_printf(&b, "Look for an uncaught ConnectionLoss in the output of the process. If the test intends this exit, "
-                     "end the session with `expire`");
+    bytes_printf(&b, "Look for an uncaught ConnectionLoss in the output of the process. To fail the test at such an "
+                     "exit, start the service with `spawn`. If the test intends this exit, end the session with "
+                     "`expire`");
     return bytes_text(&b);
+}
+
+char *crashed_clients_warning(const struct away_clients *away)
+{
+    return warning_about(away, &all_ephemerals, &(int64_t){0});
+}
+
+/* --- the owners of the znodes that a condition examines --- */
+
+/* Returns true if the process of a session has exited. With `sessions`, that session must own a selected znode. */
+static bool has_exit(const struct request_counts *counts, const struct sessions *sessions,
+                     const struct ephemeral_selection *selection)
+{
+    usage_each(process, &counts->processes) {
+        bool is_first_of_session = process == counts->processes.items || process[-1].session != process->session;
+        bool is_relevant = is_first_of_session && (!sessions || owned_by(sessions, process->session, selection).n > 0);
+        if (is_relevant && request_counts_has_exited(counts, process)) return true;
+    }
+    return false;
+}
+
+/* Returns true if the owner of a selected znode has exited. The servers are asked only if some client has exited. */
+static bool has_exited_owner(struct cluster_handle *ensemble, const struct ephemeral_selection *selection)
+{
+    struct request_counts counts;
+    request_counts_read_clients(&counts, ensemble->cluster.dir);
+    json_t *end = has_exit(&counts, NULL, selection) ? cluster_handle_status(ensemble) : NULL;
+
+    bool has_owner = false;
+    if (FIELD(end, result_line, cluster)) {
+        const struct cluster_status status = cluster_status_in(end);
+        struct sessions sessions;
+        sessions_read(&sessions, &ensemble->cluster, &status);
+        has_owner = has_exit(&counts, &sessions, selection);
+        sessions_free(&sessions);
+    }
+    json_decref(end);
+    request_counts_free(&counts);
+    return has_owner;
+}
+
+char *crashed_owners_find(struct cluster_handle *ensemble, const struct ephemeral_selection *selection, int64_t *n_left)
+{
+    /* Most conditions need no reading of the event log, which can be long. */
+    *n_left = 0;
+    if (!has_exited_owner(ensemble, selection)) return NULL;
+
+    struct away_clients away;
+    char *unknown = NULL;
+    bool is_known = away_clients_read(&away, ensemble, selection->client, BRIEF_RETURN_ANY, &unknown);
+    char *warning = is_known ? warning_about(&away, selection, n_left) : NULL;
+    free(unknown);
+    away_clients_free(&away);
+    return warning;
 }

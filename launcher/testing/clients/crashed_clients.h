@@ -3,9 +3,9 @@
  * A fault has cut the connection of such a client, and its process has exited. Its session still has ephemeral znodes,
  * so the service looks healthy until that session expires.
  *
- * A library reconnects in its own thread while the service exits, so a brief reconnect does not show that the service
- * has survived. A request after the reconnect shows it. A silent client must stay connected until it is back
- * (away_clients.h), or for longer than an exit takes if a fault has failed one of its requests. */
+ * A client that has reconnected is no such client, unless a fault has failed one of its requests. A library reconnects
+ * in its own thread while the service exits because of that error. So the client must then send a request, or stay
+ * connected for longer than an exit takes. */
 #ifndef LAUNCHER_CRASHED_CLIENTS_H
 #define LAUNCHER_CRASHED_CLIENTS_H
 
@@ -16,5 +16,17 @@ char *crashed_clients_warning(const struct away_clients *away);
 /* Returns when each connected client will have shown that it has survived, or 0 if each has. A wait for the clients
  * lasts until then, so that the test can end their processes afterwards without a warning. */
 int64_t crashed_clients_known_us(const struct away_clients *away);
+
+/* The ephemeral znodes that a condition examines. The texts are borrowed. */
+struct ephemeral_selection {
+    enum { EPHEMERAL_AT, EPHEMERAL_CHILDREN, EPHEMERAL_WITHIN } depth; /* their place relative to the path */
+    const char *path;                                                  /* NULL selects all */
+    struct client_word client;
+};
+
+/* Returns a warning about the crashed clients that have left selected znodes, which the caller frees. *n_left is the
+ * number of these znodes. Returns NULL if there are none, or if this is unknown. It waits for no client. */
+char *crashed_owners_find(struct cluster_handle *ensemble, const struct ephemeral_selection *selection,
+                          int64_t *n_left);
 
 #endif

@@ -2,7 +2,6 @@
 #include "launcher/testing/scenario/assertion.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +20,7 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/clients/client_wait.h"
+#include "launcher/testing/clients/crashed_clients.h"
 #include "launcher/testing/past/always.h"
 #include "launcher/testing/past/expirations.h"
 #include "launcher/testing/past/unlocked_writes.h"
@@ -478,6 +478,7 @@ static void judge_count(const struct condition *w, struct assertion *a, const st
     a->has_count = true;
     a->warning = count->warning;
     a->count = is_exact ? count->least : -1;
+    a->least = count->least;
     if (!is_exact) a->unknown = xstrdup(count->doubt);
     if (count->hint && count->least >= w->value.number) a->hint = xstrdup(count->hint);
 
@@ -686,6 +687,42 @@ static int recheck_with_clients(struct globals *g, struct condition *w, int64_t 
     return code;
 }
 
+/* Returns true for a condition about the present znodes. */
+static bool is_about_znodes(const struct condition *w)
+{
+    return (w->kind->subject == SUBJECT_ZNODE || w->id == CONDITION_EPHEMERALS) && !is_about_past(w);
+}
+
+/* Returns true if a true condition about znodes would be false without this many of the znodes that it examines. */
+static bool needs_znodes(const struct condition *w, const struct assertion *a, int64_t n_removed)
+{
+    if (w->id == CONDITION_ZNODE) return n_removed > 0 && !znode_holds(w, &(struct znode_value){0});
+
+    int64_t count = w->id == CONDITION_CHILDREN ? w->znode.value.n_children : a->least;
+    return !relation_holds(w->relation, count > n_removed ? count - n_removed : 0, w->value.number);
+}
+
+/* Adds a warning if a true condition about znodes depends on the ephemeral znodes of a client that has crashed. */
+static void warn_of_crashed_owners(struct globals *g, const struct condition *w, struct assertion *a)
+{
+    struct cluster_handle ensemble;
+    bool can_need_znodes = w->relation == RELATION_OTHER || needs_znodes(w, a, INT64_MAX);
+    if (!can_need_znodes || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
+
+    struct ephemeral_selection selection = {.depth = w->id == CONDITION_ZNODE ? EPHEMERAL_AT : EPHEMERAL_CHILDREN,
+                                            .path = w->of};
+    if (w->id == CONDITION_EPHEMERALS)
+        selection = (struct ephemeral_selection){EPHEMERAL_WITHIN, w->filter.path, w->filter.client};
+
+    int64_t n_left = 0;
+    char *warning = crashed_owners_find(&ensemble, &selection, &n_left);
+    if (warning && needs_znodes(w, a, n_left))
+        a->crashes = warning;
+    else
+        free(warning);
+    cluster_handle_close(&ensemble);
+}
+
 /* --- conditions --- */
 
 void assertion_free(struct assertion *a)
@@ -765,6 +802,7 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
     int64_t checked_us = clock_us();
     int code = check(g, w, a, why);
     if (code == EXIT_DONE && is_provisional(w, a)) code = recheck_with_clients(g, w, checked_us, a, why);
+    if (code == EXIT_DONE && a->holds && is_about_znodes(w)) warn_of_crashed_owners(g, w, a);
 
     if (code == EXIT_FAILED && *why) {
         a->is = xstrdup("unknown");
@@ -773,63 +811,17 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
     return code;
 }
 
-/* Returns true if a false condition becomes true within a second. */
-static bool becomes_true(struct condition *w, struct globals *g)
-{
-    const int64_t until_us = clock_us() + (int64_t)RECOVERY_PAUSE_MS * US_PER_MS;
-    for (;;) {
-        bool is_last = clock_us() >= until_us;
-        struct assertion later;
-        char *why = NULL;
-        int code = condition_check(w, g, clock_us() + (int64_t)RECOVERY_PAUSE_MS * US_PER_MS, &later, &why);
-        bool holds = code == EXIT_DONE && later.holds, has_printed_error = code != EXIT_DONE && !why;
-        assertion_free(&later);
-        free(why);
-
-        if (holds || is_last || has_printed_error) return holds;
-        poll(NULL, 0, RECHECK_PAUSE_MS);
-    }
-}
-
-static int64_t count_all_requests(const char *dir)
-{
-    struct request_counts counts;
-    int64_t n = 0;
-    request_counts_read(&counts, dir);
-    usage_each(item, &counts.requests) n += item->number;
-    request_counts_free(&counts);
-    return n;
-}
-
-/* Returns true if a false condition becomes true while clients send requests, or within a second. A recovery can
- * consist of many slow requests. */
-static bool becomes_true_by_clients(struct condition *w, struct globals *g, const char *dir)
-{
-    const int64_t until_us = clock_us() + (int64_t)KNOWN_WITHIN_MS * US_PER_MS;
-    int64_t before, after = count_all_requests(dir);
-    do {
-        if (becomes_true(w, g)) return true;
-        before = after;
-        after = count_all_requests(dir);
-    } while (after > before && clock_us() < until_us);
-
-    clients_note_recovered(dir);
-    return false;
-}
-
-void condition_suggest_wait(struct condition *w, struct globals *g, struct assertion *a)
+void condition_suggest_wait(const struct condition *w, struct globals *g, struct assertion *a)
 {
     struct cluster_handle ensemble;
-    bool is_about_znodes = w->kind->subject == SUBJECT_ZNODE || w->id == CONDITION_EPHEMERALS;
-    if (!is_about_znodes || is_about_past(w) || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
+    if (!is_about_znodes(w) || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
 
-    /* A lost or duplicated write also follows a reconnect, and no wait repairs it. */
-    bool may_recover = clients_may_be_recovering(&ensemble, clock_us() - (int64_t)KNOWN_WITHIN_MS * US_PER_MS);
-    if (may_recover && becomes_true_by_clients(w, g, ensemble.cluster.dir)) {
+    /* A lost or repeated write also follows a reconnect, and no wait repairs it. */
+    if (clients_may_be_recovering(&ensemble, clock_us() - ((int64_t)KNOWN_WITHIN_MS * US_PER_MS))) {
         char *first = a->hint;
-        a->hint = xasprintf("%s%sThe condition became true a moment later, so a client may still have been recovering "
-                            "from a lost connection. To check an effect of a client, use `wait` with this condition "
-                            "(`await` in Java and Go)",
+        a->hint = xasprintf("%s%sA client is away or has just reconnected. To check an effect of its recovery, use "
+                            "`wait` with this condition (`await` in Java and Go). If that fails, look for a write that "
+                            "the client has lost or repeated",
                             first ? first : "", first ? ". " : "");
         free(first);
     }

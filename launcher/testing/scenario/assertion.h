@@ -40,6 +40,7 @@ struct assertion {
     bool holds;
     bool has_count; /* the condition counts watches, ephemerals, requests, expiries or writes */
     int64_t count;  /* their number; -1 if only its range is known */
+    int64_t least;  /* the lower limit of that range */
     char *unknown;  /* why the exact value is unknown, or NULL */
     bool
         is_transient; /* the value may be known in a moment, because it lacks only the answer of a server or a client */
@@ -69,9 +70,8 @@ json_t *assertion_json(const struct assertion *a);
  * which the caller frees; *why is NULL if a message was printed. EXIT_FAILED with *why means that the value is unknown,
  * and a later check can be successful. In each case, the caller calls assertion_free(). */
 int condition_check(struct condition *w, struct globals *g, int64_t until_us, struct assertion *a, char **why);
-/* Extends the hint of a false condition about znodes, if a client has just lost its connection, and the condition
- * becomes true within a second. While clients send requests, it waits for up to KNOWN_WITHIN_MS. */
-void condition_suggest_wait(struct condition *w, struct globals *g, struct assertion *a);
+/* Extends the hint of a false condition about znodes, if a client is away or has just reconnected. It does not wait. */
+void condition_suggest_wait(const struct condition *w, struct globals *g, struct assertion *a);
 
 /* --- for assertion.c: reads znodes (assertion_znode.c) --- */
 

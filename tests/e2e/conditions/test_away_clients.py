@@ -101,59 +101,15 @@ class Processes(Case):
 
 
 class Advice(Case):
-    def test_a_condition_that_stays_false_does_not_name_wait(self):
+    def test_a_false_condition_names_wait_while_a_client_recovers(self):
+        def hints():
+            conditions = "znode /b", "children /a 1", "ephemerals 2", "always znode /b", "serving 2"
+            return ["`wait`" in self.pc(self.at, "assert", *words.split())[2] for words in conditions]
+
         self.start()
+        self.assertEqual(hints(), [False] * 5)
         self.do("drop-clients all")
-        status, _, err = self.pc(self.at, "assert", "znode", "/b")
-        self.assertEqual((status, "`wait`" in err), (1, False), err)
-
-    def test_only_the_first_false_condition_waits_for_a_recovery(self):
-        zk = self.start()
-        self.do("drop-clients all")
-        zk = self.reconnect(zk)
-        zk.exists("/a")
-        self.do("wait clients")
-        awaited = os.path.join(self.status(self.at)["dir"], "run/usage/awaited")
-        sizes = set()
-        for _ in range(2):
-            self.assertEqual(self.pc(self.at, "assert", "znode", "/b")[0], 1)
-            sizes.add(os.path.getsize(awaited))  # each wait in vain appends a record
-        self.assertEqual(len(sizes), 1)
-
-    def test_a_condition_that_becomes_true_fails_and_names_wait(self):
-        zk = self.start()
-        report = os.path.join(self.status(self.at)["dir"], "run/usage/1.report")
-        for path, words in ("/b", "znode /b"), ("/b/c", "children /b 1"):
-            self.do("drop-clients all")
-            with contextlib.suppress(FileNotFoundError):
-                os.remove(report)
-
-            command = [program("pseudo-cluster"), "-C", self.at, "assert", *words.split()]
-            with subprocess.Popen(command, env=self.env, stderr=subprocess.PIPE, text=True) as check:
-                wait_for("the end of the first check", lambda: os.path.exists(report))
-                check.send_signal(signal.SIGSTOP)  # a busy machine must not make the write too late
-                try:
-                    zk = self.reconnect(zk)
-                    zk.create(path)
-                finally:
-                    check.send_signal(signal.SIGCONT)
-                self.assertIn("`wait`", check.communicate()[1])
-            self.assertEqual(check.returncode, 1)
-
-    @harness.slow
-    def test_a_long_recovery_names_wait_while_it_sends_requests(self):
-        zk = self.start()
-        self.do("drop-clients all")
-        zk = self.reconnect(zk)
-        self.do("slow-clients all --delay 50ms")
-        command = [program("pseudo-cluster"), "-C", self.at, "assert", "znode", "/b"]
-        report = os.path.join(self.status(self.at)["dir"], "run/usage/1.report")
-        with subprocess.Popen(command, env=self.env, stderr=subprocess.PIPE, text=True) as check:
-            wait_for("the end of the first check", lambda: os.path.exists(report))
-            for _ in range(30):
-                zk.exists("/a")
-            zk.create("/b")
-            self.assertIn("`wait`", check.communicate()[1])
+        self.assertEqual(hints(), [True, True, True, False, False])
 
     def test_the_example_for_a_missing_server_works(self):
         self.start().close_session()

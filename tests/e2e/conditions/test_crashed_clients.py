@@ -121,13 +121,45 @@ class Crashes(Case):
                 self.do("wait serving")
                 self.do(f"expire {service.session}")
 
-    def test_a_reconnect_during_the_exit_does_not_hide_it(self):
+    def test_an_exit_after_a_reconnect_warns_only_if_a_request_has_failed(self):
         self.start()
         service = self.service()
         self.do("drop-clients all")
         service.execute(RESUME + "; zk.drop()")
         service.exit()
-        self.assert_crashed(service, "disconnected")
+        self.assert_no_warning()
+        self.do(f"expire {service.session}")
+
+        service = self.service()
+        self.do("drop-reply --no-wait --path /base")
+        service.execute("zk.set('/base', b'')")
+        service.execute(RESUME + "; zk.drop()")
+        service.exit()
+        self.assert_crashed(service, "drop-reply")
+
+    def test_a_condition_warns_if_it_needs_a_znode_of_the_crashed_service(self):
+        self.start()
+        self.do("cli create /base/deep")
+        crashed, alive = self.service(path="/base/a"), self.service(path="/base/b")
+        crashed.execute("zk.create('/base/deep/c', flags=wire.EPHEMERAL)")
+        self.do(f"drop-clients --client {crashed.pid}")
+        self.assertEqual(self.warnings("assert znode /base/a"), "")
+        crashed.exit()
+
+        needing = ("znode /base/a", "znode /base/a != absent", "children /base 3", "children /base != 2", "ephemerals > 1",
+                   "ephemerals /base/deep 1", f"ephemerals client:{crashed.pid} 2")
+        for command in *(f"assert {words}" for words in needing), "wait znode /base/a":
+            self.assertRegex(self.warnings(command), rf"{crashed.pid} .*disconnected.*`spawn`", command)
+
+        others = ("znode /base", "znode /base/b", "znode /base/a != old", "children /base >= 2", "children /base < 9", "children / 2",
+                  "ephemerals >= 1", f"ephemerals client:{alive.pid} 1", "serving 1")
+        self.assertEqual([words for words in others if self.warnings(f"assert {words}")], [])
+
+    def test_a_condition_does_not_warn_about_an_exit_without_a_fault(self):
+        self.start()
+        self.service().exit()
+        wait_for("the end of the connection", lambda: not self.objects(self.at, "sessions"))
+        self.assertEqual(self.warnings("assert znode /service"), "")
 
     @harness.slow
     def test_a_slow_exit_after_a_failed_request(self):
@@ -255,6 +287,7 @@ class Wrappers(Case):
         status, _, err = self.pc(self.at, "wait", "clients", f"client:{os.getpid()}")
         self.assertEqual(status, 1, err)
         advice = shlex.split(re.search(" (wait requests .*)", err)[1])
-        self.assertEqual(self.pc(self.at, *advice, "--timeout", "50ms")[0], 5)
+        status, _, err = self.pc(self.at, *advice, "--timeout", "50ms")
+        self.assertEqual((status, "wait requests" in err), (5, False), err)
         self.service()
         self.ok(self.at, *advice)
