@@ -318,7 +318,7 @@ bool away_clients_read(struct away_clients *away, struct cluster_handle *ensembl
     if (!read_evidence(away, ensemble, why)) return false;
     if (away_clients_find(away, selected)) return true;
 
-    *why = selected_clients_missing(selected, ensemble->cluster.call);
+    *why = selected_clients_missing(selected, ensemble->cluster.call, true);
     return false;
 }
 

@@ -48,16 +48,21 @@ enum match selected_clients_match(const struct selected_clients *s, int64_t sess
     return !s->session || session == s->session ? MATCH_YES : MATCH_NO;
 }
 
-char *selected_clients_missing(struct client_word word, const char *call)
+char *selected_clients_missing(struct client_word word, const char *call, bool suggests_wait)
 {
     char *problem = client_word_problem(word, call);
     if (problem) return problem;
 
     if (word.by == CLIENT_BY_PROCESS) {
-        bool is_pid = !word.value[strspn(word.value, "0123456789")];
+        const char *others = word.value[strspn(word.value, "0123456789")] ? "" : " or of its descendants";
+        if (!suggests_wait)
+            return advice_after(
+                xasprintf("no session of the process %s%s is known; list the clients", word.value, others),
+                advice_new(call, "sessions"));
+
         return advice_after(xasprintf("no session of the process %s%s is known. `sessions` lists the clients. To wait "
                                       "for the first session of this process, run",
-                                      word.value, is_pid ? " or of its descendants" : ""),
+                                      word.value, others),
                             advice_new(call, "wait requests client:%s >= 0", word.value));
     }
 

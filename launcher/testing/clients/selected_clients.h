@@ -23,8 +23,10 @@ void selected_clients_free(struct selected_clients *s);
 /* Returns MATCH_MAYBE if the filter names a process, and the process of the session is unknown. */
 enum match selected_clients_match(const struct selected_clients *s, int64_t session);
 
-/* Return the reasons for a failure of selected_clients_find() and for MATCH_MAYBE, which the caller frees. */
-char *selected_clients_missing(struct client_word word, const char *call);
+/* Returns the reason for a failure of selected_clients_find(), which the caller frees. With suggests_wait, the advice
+ * for a process is `wait requests`. That needs servers that count requests, and a failure of another condition. */
+char *selected_clients_missing(struct client_word word, const char *call, bool suggests_wait);
+/* Returns the reason for MATCH_MAYBE, which the caller frees. */
 char *selected_clients_doubt(int64_t session);
 
 #endif

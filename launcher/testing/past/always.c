@@ -140,7 +140,7 @@ static bool prepare(struct following *f, const struct past *past, char **why)
     sessions_read(&sessions, &past->ensemble->cluster, past->status);
     request_counts_read_clients(&counts, past->status->dir);
     bool exists = selected_clients_find(&f->clients, filter->client, &sessions, &counts);
-    if (!exists) *why = selected_clients_missing(filter->client, past->ensemble->cluster.call);
+    if (!exists) *why = selected_clients_missing(filter->client, past->ensemble->cluster.call, !counts.uncounted.n);
     request_counts_free(&counts);
     sessions_free(&sessions);
     return exists;

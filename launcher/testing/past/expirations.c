@@ -161,7 +161,7 @@ static int count_all(struct expiry_counting *c, struct client_word client, char 
     for (size_t i = 0; i < c->log.n_events; i++) take_event(c, &c->log.events[i]);
     bool exists = !client.by || selected_clients_find(&c->clients, client, &c->sessions, &c->counts);
     if (!exists && !map_get(&c->fates, (uint64_t)c->clients.session)) {
-        *why = selected_clients_missing(client, c->past->ensemble->cluster.call);
+        *why = selected_clients_missing(client, c->past->ensemble->cluster.call, !c->counts.uncounted.n);
         return EXIT_FAILED;
     }
 

@@ -420,7 +420,8 @@ int usage_count(struct usage_count *count, const struct usage_filter *f, struct 
     if (needs_connections && !names_session) earlier_sessions_remove(&c.sessions, &c.counts, ensemble);
 
     if (f->client.by && !selected_clients_find(&c.clients, f->client, &c.sessions, &c.counts)) {
-        *why = selected_clients_missing(f->client, cluster->call);
+        bool are_counted = c.counts.uncounted.n == 0 && !has_other_servers(status);
+        *why = selected_clients_missing(f->client, cluster->call, are_counted && f->counts != USAGE_REQUESTS);
         exit = EXIT_FAILED;
     } else if (f->counts == USAGE_REQUESTS) {
         exit = read_and_count_requests(&c, cluster, why);
