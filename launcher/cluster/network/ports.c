@@ -5,8 +5,8 @@
  * That test also detects the holder of another cluster. On Linux, a lock makes the test and the bind() one step.
  *
  * The holder cannot exclude other clusters if it has SO_REUSEADDR, or if the system has no such lock. The claim then
- * excludes them. It is a UDP socket at the same address and port, without options, so the system grants it only once.
- */
+ * excludes them. On Linux, it is an abstract socket that is named after the address and the port. Other systems have a
+ * UDP socket at the same address and port, without options, so they grant it only once. */
 #include "launcher/cluster/network/ports.h"
 
 #include <errno.h>
@@ -125,44 +125,60 @@ static int test_port(struct address *a)
     return -1;
 }
 
+/* Returns a socket with an abstract name (unix(7)), which has the same scope as a port. Returns -1 with errno, which is
+ * EADDRINUSE if another socket has the name. */
+static int bind_name(uint16_t port, const char *host)
+{
+#ifdef __linux__
+    struct sockaddr_un name = {.sun_family = AF_UNIX};
+    snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "pseudo-cluster port %u%s%s", port, *host ? " at " : "",
+             host);
+
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && bind(fd, (const struct sockaddr *)&name, sizeof name) != 0) release(&fd);
+    return fd;
+#else
+    (void)port;
+    (void)host;
+    errno = ENOSYS;
+    return -1;
+#endif
+}
+
 /* Takes the claim unless the reservation has it. Returns false with errno. */
 static bool claim(struct reservation *r)
 {
-    const struct address *a = &r->at;
     if (r->claim >= 0) return true;
+
+    const struct address *a = &r->at;
+    bool is_v6 = a->any.sa_family == AF_INET6;
+    bool is_wildcard = is_v6 ? IN6_IS_ADDR_UNSPECIFIED(&a->v6.sin6_addr) : a->v4.sin_addr.s_addr == htonl(INADDR_ANY);
+
+    /* The wildcard address includes the loopback address, which most other clusters use. So both have one name. */
+    char host[ADDRESS_TEXT_MAX];
+    const char *loopback = is_v6 ? "::1" : "127.0.0.1";
+    r->claim = bind_name(address_port(a), is_wildcard ? loopback : address_host(a, host));
+    if (r->claim >= 0 || errno == EADDRINUSE) return r->claim >= 0;
+
     r->claim = bind_socket(a, SOCK_DGRAM, EXCLUSIVE);
     if (r->claim < 0) return false;
 
     /* A socket that is connected to itself refuses datagrams, as a closed port does. Otherwise a Kerberos client waits
      * for a KDC that is down. At a wildcard address, connect() would narrow the claim to one address. */
-    bool is_wildcard = a->any.sa_family == AF_INET6 ? IN6_IS_ADDR_UNSPECIFIED(&a->v6.sin6_addr)
-                                                    : a->v4.sin_addr.s_addr == htonl(INADDR_ANY);
     if (!is_wildcard) (void)connect(r->claim, &a->any, a->len);
     return true;
 }
 
-/* Locks a port number against other clusters, and waits up to a second for that. The lock is an abstract socket
- * (unix(7)), which has the same scope as the port. Returns it, or -1 if the system has not granted it. */
+/* Locks a port number against other clusters, and waits up to a second for that. Returns the socket of the lock, or -1
+ * with errno if the system has not granted it. */
 static int lock_number(uint16_t port)
 {
-#ifdef __linux__
     enum { TRIES = 1000, PAUSE_MS = 1 };
-    struct sockaddr_un name = {.sun_family = AF_UNIX};
-    snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "pseudo-cluster port %u", port);
-
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    for (int tries = 1; fd >= 0 && bind(fd, (const struct sockaddr *)&name, sizeof name) != 0; tries++) {
-        if (errno == EADDRINUSE && tries < TRIES)
-            poll(NULL, 0, PAUSE_MS);
-        else
-            release(&fd);
+    for (int tries = 1;; tries++) {
+        int fd = bind_name(port, "");
+        if (fd >= 0 || errno != EADDRINUSE || tries == TRIES) return fd;
+        poll(NULL, 0, PAUSE_MS);
     }
-    return fd;
-#else
-    (void)port;
-    errno = ENOSYS;
-    return -1;
-#endif
 }
 
 /* Tests the port and binds the holder, while the caller has the lock or the claim. Returns false with errno. */

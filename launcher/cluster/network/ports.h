@@ -1,8 +1,8 @@
 /* Port reservations of a running cluster. The supervisor binds each port without listening. No other program can use
  * the port, and clients of a server that is down get "connection refused".
  *
- * So parallel clusters do not compete for ports. The sockets have SO_REUSEPORT, so that the servers can listen. Where
- * they cannot exclude other clusters, a reservation also binds the UDP port with the same number. */
+ * So parallel clusters do not compete for ports. The sockets have SO_REUSEPORT, so that the servers can listen. On
+ * other systems than Linux, a reservation also binds the UDP port with the same number, to exclude other clusters. */
 #ifndef LAUNCHER_PORTS_H
 #define LAUNCHER_PORTS_H
 

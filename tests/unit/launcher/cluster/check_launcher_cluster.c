@@ -379,6 +379,33 @@ TEST(only_other_systems_than_linux_claim_the_udp_port)
     close(other);
 }
 
+/* The holder of a port in TIME_WAIT, or of one that is shared with Java, cannot exclude other clusters by itself. */
+TEST_IF(a_udp_port_neither_blocks_nor_weakens_a_claim, machine_refuses_at_bound_port(), "this needs Linux")
+{
+    struct ports ports = {0}, other = {0};
+    uint16_t port = 0;
+    int udp = -1;
+    for (int tries = 0; tries < 5 && udp < 0; tries++) {
+        ports_release(&ports);
+        port = ports_reserve(&ports, "127.0.0.1", 0);
+        udp = datagram_socket(port);
+    }
+    ck_assert_int_ge(udp, 0);
+
+    int server = listener(port, true), client = connected(port);
+    close(accept(server, NULL, NULL)); /* the server closes first, so that TIME_WAIT stays on its port */
+    close(client);
+    close(server);
+    ports_release(&ports);
+    ck_assert_uint_eq(ports_reserve(&ports, "127.0.0.1", port), port);
+
+    ports_share(&ports, port);
+    close(udp);
+    ck_assert_uint_eq(ports_reserve(&other, "127.0.0.1", port), 0);
+    ck_assert_uint_eq(ports_reserve(&other, "0.0.0.0", port), 0);
+    ports_release(&ports);
+}
+
 /* The processes keep their reservations until all have reported. A socket in the role of a closed connection keeps the
  * port from other tests. */
 TEST_LOOP(one_cluster_wins_a_race_for_a_port, 0, 20)
