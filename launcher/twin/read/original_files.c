@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/read/conf_search.h"
 #include "launcher/twin/bash/bash.h"
 #include "launcher/twin/read/original_container.h"
@@ -290,11 +291,52 @@ static size_t choose_members(const struct conf_search *found, const char *usual,
     return n;
 }
 
+/* Returns true if the number is the id of a server that the file lists, or the client port of the file. */
+static bool names_server(const char *path, long number)
+{
+    char *text = conf_text(path);
+    json_t *settings = settings_parse(slice_str(text));
+    free(text);
+
+    /* The ids in a dynamicConfigFile are not read here. */
+    bool is_named = settings_get(settings, "dynamicConfigFile") && number <= SERVER_ID_MOST;
+    settings_each_key(key, settings) {
+        const char *value = settings_get(settings, key), *client = strchr(value, ';');
+        if (strncmp(key, "server.", strlen("server.")) == 0)
+            is_named |= conf_last_number(key) == number || (client && conf_last_number(client) == number);
+        else if (strcmp(key, "clientPort") == 0 || strcmp(key, "secureClientPort") == 0)
+            is_named |= conf_last_number(value) == number;
+    }
+    json_decref(settings);
+    return is_named;
+}
+
+static bool is_beside_usual(const struct conf_search *found, const char *path)
+{
+    size_t folder = (size_t)(file_name(path) - path);
+    for (const struct found_conf *f = found->items; f < found->items + found->n; f++)
+        if (strncmp(f->path, path, folder) == 0 && is_usual(f->path + folder)) return true;
+    return false;
+}
+
+/* Old copies of a zoo.cfg, such as zoo-2024.cfg, are no members. */
+static void skip_copies(struct conf_search *found)
+{
+    for (struct found_conf *f = found->items; f < found->items + found->n; f++) {
+        long number = conf_last_number(file_name(f->path));
+        bool may_be_copy = f->kind == FOUND_MEMBER && number >= 0 && is_beside_usual(found, f->path);
+        if (!may_be_copy || names_server(f->path, number)) continue;
+        f->kind = FOUND_SAMPLE;
+        found->n_members--;
+    }
+}
+
 /* Reads the members that the search of `up FOLDER` finds, if there are any. */
 static bool read_members(struct original *o, const char *folder, char **why)
 {
     struct conf_search found = {0};
     conf_search_add_folder(&found, folder);
+    skip_copies(&found);
     char **paths = xcalloc(found.n + 1, sizeof *paths);
     const char *usual = "";
     size_t prefix = strcmp(folder, ".") == 0 ? 0 : strlen(folder);

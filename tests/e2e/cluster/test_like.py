@@ -160,6 +160,9 @@ spec:
                    "below": {"conf/zoo.cfg": alone, **{"zk%d/conf/zoo.cfg" % i: member for i in (1, 2, 3)}},
                    "one-member": {"zoo.cfg": alone, "zoo2.cfg": member},
                    "variants": {"zoo.cfg": member, "zoo-dev.cfg": old, "zoo-test.cfg": old},
+                   "dated": {"zoo.cfg": member, **{"zoo-%d.cfg" % year: old for year in range(2021, 2026)}},
+                   "ports": {"zoo.cfg": old, **{"zoo-%d.cfg" % port: member.replace("2181", str(port)) for port in (2181, 2182, 2183)}},
+                   "both": {"zoo.cfg": alone, "zoo-2024.cfg": old, **numbered},
                    "backup": {"zoo.cfg": member, "old/zoo.cfg": old}}
         for name, files in layouts.items():
             with self.subTest(name):
@@ -167,7 +170,7 @@ spec:
                     self.write(os.path.join(name, path), text)
                 out = self.ok(self.cluster(), "up", "--dry-run", "--like", os.path.join(self.source, name))
                 self.assertIn(": 3 servers", out.splitlines()[0])
-                self.assertEqual("whole file" in out, name in ("standalone", "template", "names", "one-member"), out)
+                self.assertEqual("whole file" in out, name in ("standalone", "template", "names", "one-member", "ports", "both"), out)
 
     def test_folders(self):
         lines = "".join("server.%d=node%d:2888:3888\n" % (i, i) for i in range(3))
