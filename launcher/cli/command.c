@@ -179,7 +179,8 @@ bool command_parse_request(const struct command *c, struct globals *g, int argc,
             return false;
         }
 
-        if (option_takes_milliseconds(options_row(rows, o))) talk_milliseconds(optarg);
+        const struct option_row *row = options_row(rows, o);
+        if (option_takes_milliseconds(row)) talk_milliseconds(optarg, row->name);
     }
     if (argc - optind <= c->operands) return true;
     *exit = command_usage(c, "unexpected argument '%s'", argv[optind + c->operands]);

@@ -117,7 +117,7 @@ static void note_operand_units(const struct verb *v, char *const *operands, int 
 {
     const struct option_row *rows = verb_operand_rows(v);
     for (int i = 0; i < n && rows[i].name; i++)
-        if (option_takes_milliseconds(&rows[i])) talk_milliseconds(operands[i]);
+        if (option_takes_milliseconds(&rows[i])) talk_milliseconds(operands[i], NULL);
 }
 
 int fault_run(const struct command *self, struct globals *g, int argc, char **argv)

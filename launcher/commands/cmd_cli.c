@@ -165,7 +165,7 @@ static int run_cli(const struct command *self, struct globals *g, int argc, char
     const struct cluster_status status = cluster_status_in(cluster_handle_status(&ensemble));
     char **given = respell_server(argv + at, (size_t)(argc - at));
     char **server = option_value(given, "-server"), **timeout = option_value(given, "--timeout");
-    if (timeout) talk_milliseconds(*timeout);
+    if (timeout) talk_milliseconds(*timeout, "timeout");
     if (server && (exit = resolve_server(server, &status, (uint64_t)g->started_us))) return exit;
     warn_without_quorum(&status, server ? *server : status.connect, ensemble.cluster.call);
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
@@ -18,11 +19,12 @@ int talk_fail(int code, char *why)
     return code;
 }
 
-void talk_milliseconds(const char *time)
+void talk_milliseconds(const char *time, const char *option)
 {
     bool has_unit = time[strspn(time, "0123456789.")] != '\0';
     bool is_zero = time[strspn(time, "0.")] == '\0';
-    if (has_unit || is_zero) return;
+    bool is_wanted = isatty(STDERR_FILENO) || (option && strcmp(option, "outage") == 0);
+    if (has_unit || is_zero || !is_wanted) return;
     terminal_line(stderr, "pseudo-cluster: note: %s has no unit, so it means milliseconds here: %sms", time, time);
 }
 

@@ -14,8 +14,9 @@ int talk_fail(int code, char *why);
 int talk_failure(struct failure *f);
 
 /* Prints a note to standard error if a time is a number without a unit, other than 0. Call it where such a number means
- * milliseconds, because it means seconds in most options. */
-void talk_milliseconds(const char *time);
+ * milliseconds, because it means seconds in most options. Scripts read that stream, so only a terminal gets the note,
+ * except for the option `outage`, in which users expect seconds. option is NULL for an operand. */
+void talk_milliseconds(const char *time, const char *option);
 
 /* Prints the notice about the start of servers in the last line of a response, and removes it from the line. */
 void talk_notice(json_t *end);

@@ -30,7 +30,7 @@ static bool read_value(struct condition *w, char **why)
     } else if (w->text) {
         *why = value_parse(&w->value, type, w->text);
         bytes_printf(&w->data, "%s", w->text);
-        if (!*why && type == VALUE_DURATION) talk_milliseconds(w->text);
+        if (!*why && type == VALUE_DURATION) talk_milliseconds(w->text, NULL);
     } else if (type != VALUE_DATA) {
         char *text = condition_text(w);
         *why = xasprintf("%s needs a value, for example: assert %s = %s", w->what, text, value_example(type));
