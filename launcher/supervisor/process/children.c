@@ -251,7 +251,10 @@ static void act(struct server *v, enum supervise_action action)
         send_signal(v, SIGCONT); /* a stopped process could not read the message */
         break;
     case ACTION_STOP: send_signal(v, SIGSTOP); break;
-    case ACTION_CONT: send_signal(v, SIGCONT); break;
+    case ACTION_CONT:
+        v->disk_stamp = 0;
+        send_signal(v, SIGCONT);
+        break;
     }
 }
 

@@ -33,7 +33,7 @@ struct server {
     int64_t last_message;                 /* id of the last control message sent to it */
     struct link_state told[MEMBERS_MOST]; /* the network faults it was sent, by the index of the peer */
     enum certificate_fault told_certificate[CERTIFICATE_USES]; /* see ops_certificate.c */
-    uint64_t disk_stamp;     /* data_files_stamp() when disk_zxid was read after its exit; 0 before */
+    uint64_t disk_stamp;     /* data_files_stamp() when disk_zxid was read; 0 while it runs and is not paused */
     int64_t disk_zxid;       /* the last zxid in its files */
     int64_t unread_us;       /* when its process ended, until unfinished.c has read its log; 0 afterwards */
     json_t *writes;          /* the last writes in its log, as it has reported them; or NULL */

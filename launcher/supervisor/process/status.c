@@ -391,7 +391,7 @@ json_t *server_json(const struct server *v, bool silent)
     FIELD_SET(row, status_server, metrics, NULL_UNLESS(*v->view.metrics, v->view.metrics));
     FIELD_SET(row, status_server, pid, NULL_UNLESS(alive && v->pid, v->pid));
     FIELD_SET(row, status_server, epoch, w->epoch);
-    FIELD_SET(row, status_server, zxid, !alive && v->disk_stamp ? v->disk_zxid : w->zxid);
+    FIELD_SET(row, status_server, zxid, v->disk_stamp ? v->disk_zxid : w->zxid);
     FIELD_SET(row, status_server, reach, server_reach(v));
     FIELD_SET(row, status_server, leader, SERVER_OR_NULL(w->leader));
     FIELD_SET(row, status_server, vote, NULL_UNLESS(alive && w->vote != NO_SERVER, w->vote));
@@ -420,14 +420,18 @@ json_t *server_json(const struct server *v, bool silent)
     return row;
 }
 
-/* Reads the last zxid from the files of a server that is down. The last reported one may be older, and the user can
- * replace the files at any time. */
+/* Reads the last zxid from the files of a server that is down or paused. The last reported one may be older, and the
+ * user can replace the files at any time. */
 static void read_last_zxid(struct server *v)
 {
-    if (supervise_alive(v->state) || v->of->cluster->attached) return;
+    bool is_paused = v->state == SERVER_PAUSED;
+    if ((supervise_alive(v->state) && !is_paused) || v->of->cluster->attached) return;
 
     const uint64_t stamp = data_files_stamp(DISK_OF(v->member));
-    if (stamp != v->disk_stamp) v->disk_zxid = disk_summarize(DISK_OF(v->member)).extent.last;
+    if (stamp != v->disk_stamp) {
+        const struct disk_summary disk = disk_summarize(DISK_OF(v->member));
+        v->disk_zxid = is_paused && !disk_is_known(&disk) ? v->view.zxid : disk.extent.last;
+    }
     v->disk_stamp = stamp;
 
     /* A summary reads only the end of the log, which can lie beyond a damage. */
@@ -446,9 +450,11 @@ static void set_logged_zxid(json_t *row, const struct server *v)
 
 json_t *cluster_json(struct supervisor *s, int64_t status_id)
 {
-    /* Not during an election, because reading files would delay the event loop, which measures the outage. */
+    /* Not during an election, because reading files would delay the event loop, which measures the outage. After the
+     * pause of a leader, the election begins only with a timeout. */
     bool is_electing = outage_ends_soon(s) && quorum_is_possible(s);
-    for (size_t i = 0; i < s->n && !is_electing; i++) read_last_zxid(&s->servers[i]);
+    for (size_t i = 0; i < s->n; i++)
+        if (!is_electing || s->servers[i].state == SERVER_PAUSED) read_last_zxid(&s->servers[i]);
     struct server *leader = leader_now(s);
     bool needs_logs = !leader && !is_electing && recovery_damaged(s);
     json_t *rows = json_array();
