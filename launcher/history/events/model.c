@@ -31,6 +31,13 @@ struct model *model_new(void)
     return m;
 }
 
+struct model *model_copy(const struct model *m)
+{
+    struct model *copy = xmalloc(sizeof *copy);
+    *copy = *m;
+    return copy;
+}
+
 void model_free(struct model *m)
 {
     free(m);

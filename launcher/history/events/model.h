@@ -58,6 +58,8 @@ json_t *ensemble_now_json(const struct ensemble_now *e);
 struct model;
 
 struct model *model_new(void);
+/* Returns an independent copy of the state. */
+struct model *model_copy(const struct model *m);
 void model_free(struct model *m);
 /* Begins another run, in which nothing is known yet. alone: the ensemble has only one server, and it is standalone. */
 void model_begin(struct model *m, bool alone);

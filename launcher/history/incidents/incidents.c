@@ -1,6 +1,7 @@
 /* Groups the events of the log into incidents. */
 #include "launcher/history/incidents/incidents.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,6 +31,15 @@ struct incident_search {
     int64_t expired_us;    /* time of the last session that `expire` has ended */
     bool changing;         /* `add` or `remove` was executed, so the next version is its result */
     bool restarting[SIDS]; /* the next start of this server belongs to its restart */
+};
+
+/* The state of incidents_update() after the settled events. */
+struct incident_checkpoint {
+    struct incident_search search;
+    struct model *model;
+    size_t n_events, n_incidents;
+    struct incident last; /* before finish() */
+    size_t moments_room;
 };
 
 struct event_word {
@@ -582,8 +592,62 @@ void incidents_find(struct incidents *in, const struct events_log *log)
     drop_ends(in);
 }
 
+/* Processes the events from `first` up to `end`. */
+static void take_range(struct incident_search *w, struct model *model, size_t first, size_t end)
+{
+    for (size_t at = first; at < end; at++) {
+        if (at == 0) model_begin(model, events_run_of(w->log, &w->log->events[0])->servers == 1);
+        w->in->moments[at] = model_take(model, &w->log->events[at]);
+        take(w, at);
+    }
+}
+
+void incidents_update(struct incidents *in, const struct events_log *log, size_t settled)
+{
+    if (!in->checkpoint) {
+        in->checkpoint = xmalloc(sizeof *in->checkpoint);
+        *in->checkpoint = (struct incident_checkpoint){.search = {.first_loss = SIZE_MAX}, .model = model_new()};
+    }
+    struct incident_checkpoint *c = in->checkpoint;
+    assert(c->n_events <= settled && settled <= log->n_events);
+    if (c->moments_room < log->n_events) {
+        c->moments_room = 2 * log->n_events;
+        in->moments = xrealloc(in->moments, c->moments_room * sizeof *in->moments);
+        for (size_t i = 0; i < in->n; i++) in->all[i].moments = in->moments;
+        c->last.moments = in->moments;
+    }
+
+    /* Returns to the checkpoint. Its last incident can still grow. */
+    size_t n_complete = c->n_incidents ? c->n_incidents - 1 : 0;
+    for (size_t i = n_complete; i < in->n; i++) free(in->all[i].what);
+    in->n = c->n_incidents;
+    c->search.in = in;
+    c->search.log = log;
+    c->search.now = in->n ? &in->all[n_complete] : NULL;
+    if (c->search.now) *c->search.now = c->last;
+
+    take_range(&c->search, c->model, c->n_events, settled);
+    c->n_events = settled;
+    c->n_incidents = in->n;
+    if (c->search.now) c->last = *c->search.now;
+
+    /* The remaining events change only a copy of the state. */
+    struct incident_search w = c->search;
+    struct model *model = model_copy(c->model);
+    take_range(&w, model, settled, log->n_events);
+    model_free(model);
+    c->search.room = w.room;
+
+    for (size_t i = n_complete; i < in->n; i++) {
+        in->all[i].end = i + 1 < in->n ? in->all[i + 1].first : log->n_events;
+        finish(&w, &in->all[i]);
+    }
+}
+
 void incidents_free(struct incidents *in)
 {
+    if (in->checkpoint) model_free(in->checkpoint->model);
+    free(in->checkpoint);
     for (size_t i = 0; i < in->n; i++) free(in->all[i].what);
     free(in->all);
     free(in->moments);

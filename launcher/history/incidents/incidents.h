@@ -78,9 +78,14 @@ struct incidents {
     struct incident *all;
     size_t n;
     struct moment *moments;
+    struct incident_checkpoint *checkpoint; /* only after incidents_update() */
 };
 
 void incidents_find(struct incidents *in, const struct events_log *log);
+/* Updates the incidents of a growing log with one run. `in` is zero before the first call. The cost depends only on the
+ * new events and the last incident. The first `settled` events must not change after this call. Behind them, the caller
+ * may insert events that arrive late. client_first_us does not include the writes of later incidents. */
+void incidents_update(struct incidents *in, const struct events_log *log, size_t settled);
 void incidents_free(struct incidents *in);
 
 /* Returns the time between this mark and the previous one that was reached, or at_us; -1 if the mark was not
