@@ -49,6 +49,7 @@ static struct server_status server_status_of(const json_t *row)
         .serving = FIELD(row, status_server, serving),
         .pid = FIELD(row, status_server, pid),
         .leader = FIELD_SERVER(row, status_server, leader),
+        .vote = FIELD_SERVER(row, status_server, vote),
         .epoch = FIELD(row, status_server, epoch),
         .zxid = FIELD(row, status_server, zxid),
         .reach = FIELD(row, status_server, reach),

@@ -49,6 +49,7 @@ struct server_status {
     enum role role;
     bool serving;
     int64_t pid, leader, epoch, zxid;
+    int64_t vote;              /* the candidate of its last vote, or NO_SERVER */
     int64_t reach;             /* the voters that exchange packets with it, in the unit of the votes */
     STATUS_NUMBERS(VIEW_FIELD) /* -1: unknown */
 

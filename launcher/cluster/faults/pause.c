@@ -11,7 +11,7 @@ const struct fault fault_pause = {
              .check = at_step_check,
              .reverts_by = "resume",
              .buttons = PAGE_BUTTONS({"Process", "Pause", "$", WHEN_ALIVE | WHEN_NOT_PAUSED}),
-             .keys = WATCH_KEYS({'p', "leader", .help = "pause the leader, or resume", .brief = "pause/resume",
+             .keys = WATCH_KEYS({'p', "leader", .help = "pause the leader, or resume", .brief = "pause",
                                  .when = WHEN_NOT_PAUSED}),
              .left = "the servers stay paused; to resume them",
              .undo = "resume all"},

@@ -104,7 +104,8 @@ const struct command cmd_watch = {
         "On a terminal, `watch` shows the servers, the faults, a timeline and the clients of `traffic`. Keys "
         "inject faults. The key w writes once, and t starts or stops traffic, which ends with `watch`. Press ? to list "
         "the keys, "
-        "or q to quit. A finished election shrinks to one line; `timeline` has its steps. In a pipe or with TERM=dumb, "
+        "or q to quit. The latest election or recovery stays on the screen with its votes. Up and Down select an "
+        "incident, and Left and Right select the target of the keys. In a pipe or with TERM=dumb, "
         "`watch` prints one line per event.\n",
     .options = option_rows,
     .notes = "Examples\n"

@@ -9,9 +9,9 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/server_state.h"
-#include "launcher/history/events/sentence.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/event_line.h"
+#include "launcher/tools/watch/watch_list.h"
 
 /* --- the clients of `traffic`, in two lines (watch_traffic.c) --- */
 
@@ -48,8 +48,8 @@ int64_t watch_traffic_bars(const struct watch_traffic *t, int64_t now_us, struct
 
 /* --- the data, updated from the supervisor's messages (watch_model.c) --- */
 
-/* Maximum number of events in the timeline. */
-enum { WATCH_FACTS = 512 };
+/* The size of a target such as "zoo2", and the most transactions that the screen shows of the logs. */
+enum { WATCH_TARGET_SIZE = 80, WATCH_LOG_ROWS = 8 };
 
 struct watch_server {
     int id;
@@ -57,6 +57,8 @@ struct watch_server {
     enum server_state state;
     char state_text[24];       /* with details: "crashed (exit 10)" */
     int64_t epoch, zxid, pid;  /* pid: 0 if there is no process */
+    int64_t leader, vote;      /* its leader and its candidate; NO_SERVER if there is none */
+    bool is_cut_off;           /* a fault drops packets between it and its leader */
     int64_t sessions, clients; /* clients: number of connections; -1 if unknown */
     int64_t lag;               /* number of transactions behind the leader, by the last reported zxids; -1 if unknown */
     int64_t latency_us;        /* mean latency of the last requests; -1 if there were none for some seconds */
@@ -77,8 +79,11 @@ struct watch_model {
     int64_t stopped_us, stopped_slept_us;
     char **faults; /* one sentence for each fault */
     size_t n_faults;
-    struct event_line events[WATCH_FACTS]; /* the last events in order of arrival; the model owns their lines */
-    size_t n_events;
+    int64_t sync_limit_us;
+    struct watch_history history;
+    struct watch_list list;
+    char selected[WATCH_TARGET_SIZE]; /* the target of the keys; "" if there is no selection */
+    char *logs;                       /* the output of `log --server all`, or NULL */
     struct watch_traffic traffic;
     int64_t now_us;         /* by the clock of events */
     int64_t wall_offset_us; /* difference between Unix time and the clock of events */
@@ -95,79 +100,26 @@ static inline bool watch_down(const struct watch_model *m, const struct watch_se
     return v->pid == 0 && !m->attached;
 }
 
-/* Processes a message of the supervisor: an event, or the status ("fact":"cluster"). The caller keeps the reference. */
+/* Processes a message of the supervisor: an event, or the status ("fact":"cluster"). The caller keeps the reference.
+ * The timeline needs watch_history_update() afterwards. */
 void watch_model_take(struct watch_model *m, const json_t *line);
 
 /* Adds a line to the timeline, which is not an event. Copies the text. */
 void watch_model_note(struct watch_model *m, const char *text);
 
-/* A line of the timeline. The first line of each incident contains the time of day; the others contain the time since
- * that line. */
-struct watch_line {
-    char when[48], names[16];
-    char *text;
-    enum severity severity;
-};
-/* Gets the last `most` lines, oldest first. The caller frees *lines with watch_lines_free(). Returns their number. */
-size_t watch_lines(const struct watch_model *m, size_t most, struct watch_line **lines);
-void watch_lines_free(struct watch_line *lines, size_t n);
-
-/* Return the servers without a process, or the paused ones: "1,3". The caller frees the text. Return NULL if there are
- * none. */
-char *watch_dead(const struct watch_model *m);
-char *watch_paused(const struct watch_model *m);
-
-/* --- finished elections (watch_elections.c) --- */
-
-/* Both arrays have the indexes of the model's events. */
-struct watch_elections {
-    bool hidden[WATCH_FACTS]; /* the event is a routine step of a finished election */
-    /* For the write that has finished an election: the event with which the leader began to serve. Otherwise NULL. */
-    const struct event_line *leaders[WATCH_FACTS];
-};
-void watch_elections_find(const struct watch_model *m, struct watch_elections *found);
-
-/* Returns a new note about the outage that a write has ended, or NULL if there was none. leader: its entry in
- * `leaders`. */
-json_t *watch_outage_note(const struct event_line *write, const struct event_line *leader);
-
 /* --- the screen as an array of cells (watch_cells.c) --- */
-
-enum style {
-    STYLE_PLAIN,
-    STYLE_DIM,
-    STYLE_STRONG,
-    STYLE_BAR,   /* the first and the last line */
-    STYLE_ALARM, /* in the first line: writes are unavailable */
-    STYLE_GOOD,
-    STYLE_WARN,
-    STYLE_BAD,
-    STYLE_LEAD,
-    STYLES
-};
-
-/* A UTF-8 character that is one column wide. */
-struct cell {
-    char ch[5];
-    enum style style;
-};
-
-struct cells {
-    int width, height;
-    struct cell *at; /* sorted by row */
-};
 
 /* Minimum size for the complete content. On smaller screens, the lowest and rightmost parts are omitted. */
 enum { WATCH_WIDTH = 80, WATCH_HEIGHT = 24 };
 
-void cells_init(struct cells *c, int width, int height);
-void cells_free(struct cells *c);
+/* The parts of a screen whose size depends on its other content. */
+struct watch_layout {
+    struct cells list; /* the rows of the timeline's entries */
+    bool has_logs;     /* there is room for the logs */
+};
 
-/* Fills all cells. ascii: uses only ASCII characters. */
-void watch_render(const struct watch_model *m, struct cells *c, bool ascii);
-
-/* Returns a row as text without trailing blanks, which the caller frees. Used by tests. */
-char *cells_row(const struct cells *c, int row);
+/* Fills all cells. */
+struct watch_layout watch_render(const struct watch_model *m, struct cells *c);
 
 /* --- the terminal (watch_screen.c) --- */
 

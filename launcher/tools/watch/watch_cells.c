@@ -7,9 +7,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/verb.h"
-#include "launcher/terminal/wrap.h"
 #include "launcher/tools/watch/watch.h"
+#include "launcher/tools/watch/watch_keys.h"
 
 /* Servers are shown as columns if each gets at least COLUMN_LEAST characters and the screen has at least COLUMNS_HEIGHT
  * lines; otherwise as rows. */
@@ -35,6 +34,7 @@ static enum style style_of(const struct watch_model *m, const struct watch_serve
 static enum style put_server(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
 {
     bytes_printf(b, "zoo%d", v->id);
+    if (watch_is_selected(m, v)) return STYLE_BAR;
     return v->id == m->leader ? STYLE_LEAD : STYLE_STRONG;
 }
 
@@ -79,6 +79,13 @@ static enum style put_lag(struct bytes *b, const struct watch_model *m, const st
     }
     put_count(b, m->leader != NO_SERVER && v->id != m->leader && !watch_down(m, v) ? v->lag : -1);
     return v->lag > 0 ? STYLE_WARN : STYLE_PLAIN;
+}
+
+static enum style put_vote(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
+{
+    if (v->vote == NO_SERVER || watch_down(m, v) || v->state == SERVER_PAUSED) return put_count(b, -1);
+    bytes_printf(b, "zoo%" PRId64, v->vote);
+    return STYLE_LEAD;
 }
 
 static enum style put_sessions(struct bytes *b, const struct watch_model *m, const struct watch_server *v)
@@ -126,6 +133,13 @@ static const struct field fields[] = {
 };
 enum { FIELDS = sizeof fields / sizeof *fields };
 
+/* Without a leader, there is no lag, so the votes take its place. */
+static const struct field *field_at(const struct watch_model *m, int index)
+{
+    static const struct field vote = {"VOTE", "VOTE", 7, true, put_vote};
+    return fields[index].put == put_lag && m->leader == NO_SERVER && m->n > 1 ? &vote : &fields[index];
+}
+
 static char *cell_text(const struct field *f, const struct watch_model *m, const struct watch_server *v,
                        enum style *style)
 {
@@ -134,38 +148,21 @@ static char *cell_text(const struct field *f, const struct watch_model *m, const
     return bytes_text(&b);
 }
 
-/* Writes text up to the edge of the screen, at most `most` columns. Returns the next column. Assumes that each
- * character is one column wide. */
-static int put(struct cells *c, int row, int column, int most, enum style style, const char *text)
-{
-    int end = most < c->width - column ? column + most : c->width;
-    while (*text && column < end && row >= 0 && row < c->height) {
-        struct cell *cell = &c->at[row * c->width + column++];
-        size_t len = 0;
-        do {
-            if (len < sizeof cell->ch - 1) cell->ch[len++] = *text;
-            text++;
-        } while (((unsigned char)*text & 0xc0) == 0x80);
-        cell->ch[len] = '\0';
-        if ((unsigned char)cell->ch[0] < ' ') cell->ch[0] = '?';
-        cell->style = style;
-    }
-    return column;
-}
-
 static int put_servers_as_columns(const struct watch_model *m, struct cells *c, int row)
 {
     int width = (c->width - LABEL) / (int)m->n;
     if (width > COLUMN_MOST) width = COLUMN_MOST;
     for (int f = 0; f < FIELDS; f++) {
-        put(c, row + f, 1, LABEL - 1, STYLE_DIM, fields[f].label);
+        cells_put_most(c, row + f, 1, LABEL - 1, STYLE_DIM, field_at(m, f)->label);
         for (size_t i = 0; i < m->n; i++) {
             enum style style;
-            char *text = cell_text(&fields[f], m, &m->servers[i], &style);
-            put(c, row + f, LABEL + (int)i * width, width - 1, style, text);
+            char *text = cell_text(field_at(m, f), m, &m->servers[i], &style);
+            cells_put_most(c, row + f, LABEL + (int)i * width, width - 1, style, text);
             free(text);
         }
     }
+    for (size_t i = 0; i < m->n; i++)
+        if (watch_is_selected(m, &m->servers[i])) cells_put(c, row, LABEL + (int)i * width - 1, STYLE_BAR, ">");
     return row + FIELDS;
 }
 
@@ -174,13 +171,14 @@ static int put_servers_as_rows(const struct watch_model *m, struct cells *c, int
 {
     for (int i = -1; i < (int)m->n; i++) {
         int column = 1;
+        if (i >= 0 && watch_is_selected(m, &m->servers[i])) cells_put(c, row, 0, STYLE_BAR, ">");
         for (int f = 0; f < FIELDS; f++) {
             enum style style = STYLE_DIM;
-            char *text = i < 0 ? xstrdup(fields[f].brief) : cell_text(&fields[f], m, &m->servers[i], &style);
+            char *text = i < 0 ? xstrdup(field_at(m, f)->brief) : cell_text(field_at(m, f), m, &m->servers[i], &style);
             /* Truncates text that is too long. */
             int width = fields[f].width, len = (int)strlen(text) < width ? (int)strlen(text) : width;
             bool wide = column + width > c->width && f > 0;
-            if (!wide) put(c, row, fields[f].right ? column + width - len : column, len, style, text);
+            if (!wide) cells_put_most(c, row, fields[f].right ? column + width - len : column, len, style, text);
             column += width + (f + 1 < FIELDS && !fields[f + 1].right ? 1 : 0);
             free(text);
         }
@@ -190,27 +188,6 @@ static int put_servers_as_rows(const struct watch_model *m, struct cells *c, int
 }
 
 /* --- faults, timeline and bars --- */
-
-static int put_all(struct cells *c, int row, int column, enum style style, const char *text)
-{
-    return put(c, row, column, c->width, style, text);
-}
-
-/* Writes a sentence between a column and the right edge, in at most `most` rows. Returns the number of rows that the
- * whole sentence needs. */
-static int put_sentence(struct cells *c, int row, int column, int most, enum style style, const char *text)
-{
-    /* In a narrower space, one sentence would fill the screen. It then stays on one row. */
-    enum { WIDTH_LEAST = 20 };
-    int width = c->width - column, rows = 0;
-    struct bytes wrapped = {0};
-    wrap_to_width(&wrapped, text, width < WIDTH_LEAST ? SIZE_MAX : (size_t)width);
-
-    for (char *rest = bytes_text(&wrapped), *line; (line = strsep(&rest, "\n")); rows++)
-        if (rows < most) put_all(c, row + rows, column, style, line);
-    bytes_free(&wrapped);
-    return rows;
-}
 
 /* Appends the servers that are down or paused, such as "zoo1 down, zoo2 paused". */
 static void put_absent(struct bytes *b, const struct watch_model *m)
@@ -228,14 +205,14 @@ static int put_faults(const struct watch_model *m, struct cells *c, int row)
     struct bytes absent = {0};
     put_absent(&absent, m);
     size_t own = absent.len > 0, n = own + m->n_faults;
-    put_all(c, row, 1, STYLE_DIM, "FAULTS");
-    if (n == 0) put_all(c, row++, LABEL, STYLE_DIM, "none");
+    cells_put(c, row, 1, STYLE_DIM, "FAULTS");
+    if (n == 0) cells_put(c, row++, LABEL, STYLE_DIM, "none");
     for (size_t i = 0; i < n && i < most; i++) {
         bool more = i + 1 == most && n > most;
         const char *fault = i < own ? bytes_text(&absent) : m->faults[i - own];
         char text[160];
         snprintf(text, sizeof text, more ? "%.100s, and %zu more" : "%.150s", fault, n - most);
-        row += put_sentence(c, row, LABEL, c->height, STYLE_BAD, text);
+        row += cells_put_sentence(c, row, LABEL, STYLE_BAD, text);
     }
     bytes_free(&absent);
     return row;
@@ -243,66 +220,129 @@ static int put_faults(const struct watch_model *m, struct cells *c, int row)
 
 /* Draws the throughput of the last half minute. An interval with errors is red, and one without any successful
  * operation is an x. */
-static void put_bars(const struct watch_model *m, struct cells *c, int row, bool ascii)
+static void put_bars(const struct watch_model *m, struct cells *c, int row)
 {
     enum { BARS = WATCH_SAMPLES * 100000 / WATCH_BAR_US };
     static const char *const utf8[] = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"}, *const plain[] = {".", ":", "|"};
-    int64_t levels = ascii ? sizeof plain / sizeof *plain : sizeof utf8 / sizeof *utf8;
+    int64_t levels = c->ascii ? sizeof plain / sizeof *plain : sizeof utf8 / sizeof *utf8;
     struct watch_bar bars[BARS];
     int64_t most = watch_traffic_bars(&m->traffic, m->now_us, bars, BARS);
     for (int i = 0; i < BARS; i++) {
         if (!bars[i].any) continue;
         int64_t level = bars[i].operations ? bars[i].operations * (levels - 1) / most : 0;
-        const char *bar = !bars[i].operations ? "x" : ascii ? plain[level] : utf8[level];
-        put_all(c, row, LABEL + i, bars[i].errors || !bars[i].operations ? STYLE_BAD : STYLE_GOOD, bar);
+        const char *bar = !bars[i].operations ? "x" : c->ascii ? plain[level] : utf8[level];
+        cells_put(c, row, LABEL + i, bars[i].errors || !bars[i].operations ? STYLE_BAD : STYLE_GOOD, bar);
     }
 }
 
-static int put_traffic(const struct watch_model *m, struct cells *c, int row, bool ascii)
+static int put_traffic(const struct watch_model *m, struct cells *c, int row)
 {
     enum { BARS_HEIGHT = 20 };
     if (!watch_traffic_runs(&m->traffic, m->now_us)) return row;
     struct bytes b = {0};
     watch_traffic_text(&m->traffic, m->now_us, &b);
-    put_all(c, row, 1, STYLE_DIM, "TRAFFIC");
-    put_all(c, row++, LABEL, STYLE_PLAIN, bytes_text(&b));
+    cells_put(c, row, 1, STYLE_DIM, "TRAFFIC");
+    cells_put(c, row++, LABEL, STYLE_PLAIN, bytes_text(&b));
     bytes_free(&b);
-    if (c->height >= BARS_HEIGHT) put_bars(m, c, row++, ascii);
+    if (c->height >= BARS_HEIGHT) put_bars(m, c, row++);
     return row;
 }
 
-static const enum style severities[] = {
-    [SEVERITY_PLAIN] = STYLE_PLAIN,   [SEVERITY_GOOD] = STYLE_GOOD, [SEVERITY_WARN] = STYLE_WARN,
-    [SEVERITY_BAD] = STYLE_BAD,       [SEVERITY_LEAD] = STYLE_LEAD, [SEVERITY_MINOR] = STYLE_DIM,
-    [SEVERITY_HEADING] = STYLE_STRONG};
-
-static void put_timeline(const struct watch_model *m, struct cells *c, int row, bool ascii)
+/* Returns the servers whose timeout will begin the next election, or NULL if no server waits for one. */
+static const char *who_times_out(const struct watch_model *m)
 {
-    enum { TEXT_COLUMN = 27 };
-    int end = c->height - 1, room = end - row - 1;
-    for (int i = 0; i < c->width; i++) put_all(c, row, i, STYLE_DIM, ascii ? "-" : "\xe2\x94\x80");
-    put_all(c, row, 1, STYLE_DIM, " TIMELINE ");
-    struct watch_line *lines = NULL;
-    size_t n = watch_lines(m, room > 0 ? (size_t)room : 0, &lines);
-    if (n == 0) put_all(c, row + 1, 1, STYLE_DIM, "no incident yet; press ? to list the keys");
+    if (!m->stopped_us || !m->sync_limit_us || m->attached) return NULL;
 
-    /* The newest events that fit completely are shown. The last one is shown even if it does not fit. */
-    size_t oldest = n;
-    for (; oldest > 0; oldest--) {
-        room -= put_sentence(c, row, TEXT_COLUMN, 0, STYLE_PLAIN, lines[oldest - 1].text);
-        if (room < 0 && oldest < n) break;
+    size_t n_paused = 0;
+    for (const struct watch_server *v = m->servers; v < m->servers + m->n; v++) {
+        n_paused += v->state == SERVER_PAUSED;
+        if (v->role != ROLE_FOLLOWER || v->state == SERVER_PAUSED) continue;
+        bool has_paused_leader = false;
+        for (size_t i = 0; i < m->n; i++)
+            has_paused_leader |= m->servers[i].id == v->leader && m->servers[i].state == SERVER_PAUSED;
+        if (v->is_cut_off || has_paused_leader) return "the followers time out";
+    }
+    return m->leader != NO_SERVER && n_paused > 0 && m->running < m->needed ? "the leader times out" : NULL;
+}
+
+/* Counts down to the election after a silent fault. The timeout begins with the last packet, so it can end earlier. */
+static int put_countdown(const struct watch_model *m, struct cells *c, int row)
+{
+    const char *who = who_times_out(m);
+    if (!who) return row;
+
+    int64_t left_us = m->stopped_us + m->sync_limit_us - m->now_us;
+    struct bytes b = {0};
+    if (left_us > 0)
+        bytes_printf(&b, "within %.1f s, when %s (syncLimit: ", (double)left_us / 1e6, who);
+    else
+        bytes_printf(&b, "as soon as %s (syncLimit: ", who);
+    put_duration(&b, m->sync_limit_us);
+    bytes_u8(&b, ')');
+    cells_put(c, row, 1, STYLE_DIM, "ELECTION");
+    cells_put(c, row, LABEL, STYLE_WARN, bytes_text(&b));
+    bytes_free(&b);
+    return row + 1;
+}
+
+static void put_timeline(const struct watch_model *m, struct cells *c, int row, struct cells *list)
+{
+    const char *up_down = cells_symbol(c, "↑↓", "Up/Down"), *left_right = cells_symbol(c, "←→", "Left/Right");
+    struct bytes hint = {0};
+    if (m->list.top_us)
+        bytes_printf(&hint, "Enter open/fold  PgUp/PgDn scroll  Esc back to the present");
+    else
+        bytes_printf(&hint, "%s select an incident", up_down);
+    if (!m->list.top_us && !m->attached) bytes_printf(&hint, "  %s select a server", left_right);
+    cells_put_rule(c, row, "TIMELINE", bytes_text(&hint));
+    bytes_free(&hint);
+
+    if (m->history.n_entries == 0) cells_put(list, 0, 1, STYLE_DIM, "no incident yet; press ? to list the keys");
+    watch_list_draw(&m->list, &m->history, list, m->now_us, m->wall_offset_us);
+}
+
+/* Draws a row of `log --server all`. The signs of the servers stand before the column `text_column`. */
+static void put_log_row(struct cells *c, int row, const char *line, size_t text_column)
+{
+    cells_put(c, row, 1, STYLE_PLAIN, line);
+    for (size_t i = 0; i < text_column && line[i]; i++) {
+        if (line[i] == '+') cells_put(c, row, 1 + (int)i, STYLE_GOOD, "+");
+        if (strchr("-!?", line[i])) cells_put(c, row, 1 + (int)i, STYLE_BAD, (char[]){line[i], '\0'});
+    }
+}
+
+/* Draws the heading of the table and its last rows. Its legend stands in the rule. Without a table, the output is an
+ * error message. */
+static void put_logs(const char *output, struct cells *c)
+{
+    char *copy = xstrdup(output ? output : ""), *rest = copy;
+    const char *first = strsep(&rest, "\n"), *text = strstr(first, " transaction"), *legend = "";
+    bool has_table = text && strncmp(first, "zxid ", strlen("zxid ")) == 0;
+    const char *rows[WATCH_LOG_ROWS];
+    size_t n = 0;
+    for (const char *line; has_table && (line = strsep(&rest, "\n"));) {
+        if (strncmp(line, "0x", 2) == 0)
+            rows[n++ % WATCH_LOG_ROWS] = line;
+        else if (!*legend && *line != ' ')
+            legend = line;
     }
 
-    row++;
-    for (size_t i = oldest; i < n; i++) {
-        char when[64];
-        bool first = strchr(lines[i].when, ':') != NULL;
-        snprintf(when, sizeof when, "%12s", lines[i].when);
-        put(c, row, 1, 12, first ? STYLE_PLAIN : STYLE_DIM, when);
-        put(c, row, 15, 10, STYLE_STRONG, lines[i].names);
-        row += put_sentence(c, row, TEXT_COLUMN, end - row, severities[lines[i].severity], lines[i].text);
-    }
-    watch_lines_free(lines, n);
+    cells_put_rule(c, 0, "LOGS", legend);
+    cells_put(c, 1, 1, STYLE_DIM, first);
+    size_t room = (size_t)c->height - 2, oldest = n > room ? n - room : 0;
+    for (size_t i = oldest; i < n; i++)
+        put_log_row(c, 2 + (int)(i - oldest), rows[i % WATCH_LOG_ROWS], (size_t)(text - first));
+    free(copy);
+}
+
+/* Returns the number of rows that the logs get of those below the rule of the timeline. */
+static int rows_for_logs(const struct watch_model *m, int room)
+{
+    /* The timeline keeps a row for the votes of each server, and TIMELINE_ROWS for the steps and other entries. */
+    enum { TIMELINE_ROWS = 12, HEADING_ROWS = 2, TRANSACTIONS_LEAST = 3 };
+    int spare = room - TIMELINE_ROWS - (int)m->n;
+    if (m->attached || m->help || m->n == 0 || spare < HEADING_ROWS + TRANSACTIONS_LEAST) return 0;
+    return spare < HEADING_ROWS + WATCH_LOG_ROWS ? spare : HEADING_ROWS + WATCH_LOG_ROWS;
 }
 
 /* Formats the name, the number of servers if `count`, and the leader. */
@@ -339,122 +379,45 @@ static void put_bar(const struct watch_model *m, struct cells *c)
     time_t s = (time_t)(wall / 1000000);
     struct tm tm;
     localtime_r(&s, &tm);
-    for (int i = 0; i < c->width; i++) put_all(c, 0, i, STYLE_BAR, " ");
+    cells_fill(c, 0, STYLE_BAR, " ");
     snprintf(clock, sizeof clock, "%02d:%02d:%02d", tm.tm_hour % 100, tm.tm_min % 100, tm.tm_sec % 100);
     alarm_text(alarm, sizeof alarm, m);
     /* The alarm must be complete, so the text before it is shortened if necessary. */
     int room = c->width - 1 - CLOCK - (*alarm ? GAP + (int)strlen(alarm) : 0);
     bar_text(text, sizeof text, m, true);
     if ((int)strlen(text) > room) bar_text(text, sizeof text, m, false);
-    int column = put(c, 0, 1, room > 0 ? room : 0, STYLE_BAR, text) + GAP;
+    int column = cells_put_most(c, 0, 1, room > 0 ? room : 0, STYLE_BAR, text) + GAP;
     if (*alarm)
-        put(c, 0, column, c->width - column - CLOCK, STYLE_ALARM, alarm);
+        cells_put_most(c, 0, column, c->width - column - CLOCK, STYLE_ALARM, alarm);
     else if (m->leader != NO_SERVER)
-        put(c, 0, column, c->width - column - CLOCK - 1, STYLE_BAR, m->attached ? "read-only" : "writes available");
-    if (c->width > 20) put_all(c, 0, c->width - 9, STYLE_BAR, clock);
-}
-
-/* Returns a key by its index: those of the verbs and of the clients, which an attached ensemble does not have, then
- * those that change nothing; NULL at the end. */
-static const struct watch_key *key_at(const struct watch_model *m, size_t index)
-{
-    static const struct watch_key clients[] = {{'w', "", .help = "write once, to an ephemeral znode", .brief = "write"},
-                                               {'t', "", .help = "start or stop traffic", .brief = "traffic"}};
-    static const struct watch_key own[] = {{'?', "", .help = "back to the timeline", .brief = "help"},
-                                           {'q', "", .help = "quit; the cluster keeps running", .brief = "quit"}};
-    for (size_t i = 0; verb_table[i] && !m->attached; i++)
-        for (const struct watch_key *k = verb_table[i]->keys; k && k->key; k++)
-            if (k->help && index-- == 0) return k;
-    for (size_t i = 0; i < sizeof clients / sizeof *clients && !m->attached; i++)
-        if (index-- == 0) return &clients[i];
-    return index < sizeof own / sizeof *own ? &own[index] : NULL;
-}
-
-/* Returns the width of a key in the last line, with the gap behind it. */
-static int brief_width(const struct watch_key *k)
-{
-    return k->brief ? (int)(strlen("k ") + strlen(k->brief) + strlen("  ")) : 0;
-}
-
-static void put_keys(const struct watch_model *m, struct cells *c)
-{
-    enum { OWN_KEYS = 4 }; /* the last ones of key_at() */
-    int row = c->height - 1, column = 1, needed = 0;
-    const struct watch_key *k;
-
-    /* A narrow screen omits the last keys of the verbs. */
-    size_t n = 0;
-    for (; (k = key_at(m, n)); n++) needed += brief_width(k);
-    size_t n_verbs = n > OWN_KEYS ? n - OWN_KEYS : 0, n_shown = n_verbs;
-    while (n_shown > 0 && needed > c->width) needed -= brief_width(key_at(m, --n_shown));
-
-    for (int i = 0; i < c->width; i++) put_all(c, row, i, STYLE_PLAIN, " ");
-    for (size_t i = 0; (k = key_at(m, i)); i++) {
-        if (!k->brief || (i >= n_shown && i < n_verbs)) continue;
-        column = put_all(c, row, column, STYLE_STRONG, (char[]){k->key, '\0'});
-        column = put_all(c, row, column + 1, STYLE_DIM, k->brief) + 2;
-    }
-}
-
-static void put_help(const struct watch_model *m, struct cells *c)
-{
-    enum { SECOND = 32 }; /* the column of the second key in a line */
-    static const char *const lines[] = {
-        "LAG       number of transactions by which the server lags behind the leader",
-        "LATENCY   mean latency of the server's latest requests",
-        "LINKS     cut: all packets are dropped; cut-in or cut-out: only incoming or",
-        "          outgoing packets. The column also lists the server's other faults",
-        "TRAFFIC   throughput of `traffic`, one bar per 0.5 s; red bars mean errors",
-    };
-    int n_keys = 0, n = (int)(sizeof lines / sizeof *lines);
-    while (key_at(m, (size_t)n_keys)) n_keys++;
-    int of_keys = (n_keys + 1) / 2, row = c->height - 1 - of_keys - 1 - n - 1;
-    if (row < 1) row = 1;
-    for (int r = row; r < c->height - 1; r++)
-        for (int i = 0; i < c->width; i++) put_all(c, r, i, STYLE_PLAIN, " ");
-    put_all(c, row++, 1, STYLE_STRONG, "Keys (the timeline shows the effect of each fault)");
-    for (int i = 0; i < n_keys; i++) {
-        const struct watch_key *k = key_at(m, (size_t)i);
-        int column = put_all(c, row + i / 2, i % 2 ? SECOND : 1, STYLE_PLAIN, (char[]){k->key, '\0'});
-        put_all(c, row + i / 2, column + 2, STYLE_PLAIN, k->help);
-    }
-    for (int i = 0; i < n; i++) put_all(c, row + of_keys + 1 + i, 1, STYLE_PLAIN, lines[i]);
+        cells_put_most(c, 0, column, c->width - column - CLOCK - 1, STYLE_BAR,
+                       m->attached ? "read-only" : "writes available");
+    if (c->width > 20) cells_put(c, 0, c->width - 9, STYLE_BAR, clock);
 }
 
 /* --- public functions --- */
 
-void cells_init(struct cells *c, int width, int height)
+struct watch_layout watch_render(const struct watch_model *m, struct cells *c)
 {
-    *c = (struct cells){width > 0 ? width : 1, height > 0 ? height : 1, NULL};
-    c->at = xcalloc((size_t)c->width * (size_t)c->height, sizeof *c->at);
-}
-
-void cells_free(struct cells *c)
-{
-    free(c->at);
-    *c = (struct cells){0};
-}
-
-void watch_render(const struct watch_model *m, struct cells *c, bool ascii)
-{
+    /* Empty rows separate the parts if the screen has this many rows beside those of the servers. */
+    enum { SPACIOUS_ROWS = 21 };
     for (int i = 0; i < c->width * c->height; i++) c->at[i] = (struct cell){" ", STYLE_PLAIN};
     bool columns = m->n && (c->width - LABEL) / (int)m->n >= COLUMN_LEAST && c->height >= COLUMNS_HEIGHT;
-    int row = columns ? put_servers_as_columns(m, c, 2) : put_servers_as_rows(m, c, 2);
-    row = put_faults(m, c, row + 1);
-    row = put_traffic(m, c, row, ascii);
-    if (m->help)
-        put_help(m, c);
-    else
-        put_timeline(m, c, row, ascii);
-    put_bar(m, c);
-    put_keys(m, c);
-}
+    int gap = c->height - (columns ? FIELDS : (int)m->n) >= SPACIOUS_ROWS;
+    int row = columns ? put_servers_as_columns(m, c, 1 + gap) : put_servers_as_rows(m, c, 1 + gap);
+    row = put_faults(m, c, row + gap);
+    row = put_countdown(m, c, row);
+    row = put_traffic(m, c, row);
 
-char *cells_row(const struct cells *c, int row)
-{
-    struct bytes b = {0};
-    int last = c->width;
-    while (last > 0 && strcmp(c->at[row * c->width + last - 1].ch, " ") == 0) last--;
-    for (int i = 0; i < last; i++) bytes_printf(&b, "%s", c->at[row * c->width + i].ch);
-    return bytes_text(&b);
+    int room = c->height - row - 2, log_rows = rows_for_logs(m, room);
+    struct watch_layout layout = {cells_part(c, row + 1, room - log_rows), log_rows > 0};
+    struct cells logs = cells_part(c, c->height - 1 - log_rows, log_rows);
+    if (layout.has_logs) put_logs(m->logs, &logs);
+    if (m->help)
+        watch_put_help(m, c, row);
+    else
+        put_timeline(m, c, row, &layout.list);
+    put_bar(m, c);
+    watch_put_footer(m, c);
+    return layout;
 }

@@ -1,9 +1,7 @@
 /* Updates the model of `watch` from the supervisor's messages. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
@@ -11,7 +9,6 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
-#include "launcher/history/events/timeline.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/tools/watch/watch.h"
@@ -40,6 +37,8 @@ static void take_state(struct watch_server *v, const json_t *now)
     v->state = server_state_parse(v->state_text);
     v->epoch = FIELD(now, status_server, epoch);
     v->zxid = FIELD(now, status_server, zxid);
+    v->leader = FIELD_SERVER(now, status_server, leader);
+    v->vote = FIELD_SERVER(now, status_server, vote);
 }
 
 static void take_server(struct watch_server *v, const struct server_status *row, int64_t now_us)
@@ -52,6 +51,8 @@ static void take_server(struct watch_server *v, const struct server_status *row,
     v->epoch = row->epoch;
     v->zxid = row->zxid;
     v->pid = row->pid;
+    v->leader = row->leader;
+    v->vote = row->vote;
     v->sessions = row->sessions;
     v->clients = row->connections;
 
@@ -84,6 +85,7 @@ static void take_links(struct watch_server *v, const json_t *faults, size_t peer
 {
     struct bytes b = {0};
     const json_t *in = FIELD(faults, status_faults, cut_in), *out = FIELD(faults, status_faults, cut_out);
+    v->is_cut_off = numbers_contain(in, v->leader) || numbers_contain(out, v->leader);
     if (json_equal(in, out)) {
         put_ids(&b, "cut", in, peers);
     } else {
@@ -124,6 +126,7 @@ static void take_cluster(struct watch_model *m, const json_t *object)
     m->epoch = cluster->leader != NO_SERVER ? cluster->epoch : 0;
     m->stopped_us = cluster->stopped_us;
     m->stopped_slept_us = cluster->stopped_slept_us;
+    m->sync_limit_us = cluster->sync_limit_ms * 1000;
     m->voters = cluster->votes.all;
     m->running = cluster->votes.running;
     m->needed = cluster->votes.needed;
@@ -163,149 +166,15 @@ static void apply(struct watch_model *m, const struct event_line *event)
     }
 }
 
-/* --- timeline --- */
-
-struct collecting {
-    const struct watch_model *m;
-    struct watch_line *lines;
-    size_t n, room;
-    int64_t zero_us; /* 0: the next line is the first one of an incident */
-};
-
-static void add_line(void *arg, int64_t at_us, const char *names, const char *text, enum severity severity)
-{
-    struct collecting *c = arg;
-    if (c->n == c->room) {
-        c->room = c->room ? c->room * 2 : 64;
-        c->lines = xrealloc(c->lines, c->room * sizeof *c->lines);
-    }
-    struct watch_line *l = &c->lines[c->n++];
-    int64_t us = at_us - c->zero_us;
-    if (c->zero_us == 0) {
-        int64_t wall = at_us + c->m->wall_offset_us;
-        time_t s = (time_t)(wall / 1000000);
-        struct tm tm;
-        localtime_r(&s, &tm);
-        snprintf(l->when, sizeof l->when, "%02d:%02d:%02d.%03d", tm.tm_hour % 100, tm.tm_min % 100, tm.tm_sec % 100,
-                 (int)(wall / 1000 % 1000));
-        c->zero_us = at_us;
-    } else if (us < 99999950 && us > -99999950) {
-        snprintf(l->when, sizeof l->when, "%+.1f ms", (double)us / 1e3);
-    } else {
-        snprintf(l->when, sizeof l->when, "%+.0f s", (double)us / 1e6);
-    }
-    snprintf(l->names, sizeof l->names, "%s", names);
-    l->text = xstrdup(text);
-    l->severity = severity;
-}
-
-/* Returns true if the event begins a new incident: a key was pressed, a command was executed, or a server crashed. */
-static bool begins(const struct event_line *event, int64_t *op, int64_t last_us)
-{
-    enum { QUIET_US = 5000000, KEY_US = 1000000 };
-    int64_t its = FIELD(event, any_event, op);
-    bool other = its && its != *op && event->kind != TRACE_NOTE;
-    if (other) {
-        /* An operation that a key has started belongs to its line. */
-        bool first = *op != -1 || event->at_us - last_us > KEY_US;
-        *op = its;
-        return first;
-    }
-    if (FIELD(event, TRACE_NOTE, begins)) {
-        *op = -1;
-        return true;
-    }
-    return event->at_us - last_us > QUIET_US || event_is_crash(event);
-}
-
-size_t watch_lines(const struct watch_model *m, size_t most, struct watch_line **lines)
-{
-    struct collecting c = {.m = m};
-    struct timeline *t = timeline_new(0);
-    int64_t op = 0, last_us = 0;
-    timeline_detail(t, DETAIL_INCIDENT);
-    struct watch_elections elections;
-    watch_elections_find(m, &elections);
-
-    for (size_t i = 0; i < m->n_events; i++) {
-        const struct event_line *f = &m->events[i];
-        bool is_folded = elections.hidden[i] || elections.leaders[i];
-        if (!is_folded && begins(f, &op, last_us)) {
-            timeline_lines(t, INT64_MAX, add_line, &c);
-            c.zero_us = 0;
-        }
-        /* These steps of an election are shown only by `timeline`. */
-        if (!is_folded && f->kind != TRACE_EPOCH_PROPOSED && f->kind != TRACE_EPOCH_ACKED) timeline_add(t, f);
-        last_us = f->at_us;
-
-        json_t *note = f->kind == TRACE_WRITE ? watch_outage_note(f, elections.leaders[i]) : NULL;
-        if (!note) continue;
-        const struct event_line summary = event_line_of(note);
-        timeline_add(t, &summary);
-        json_decref(note);
-    }
-    timeline_lines(t, INT64_MAX, add_line, &c);
-    timeline_free(t);
-    size_t drop = c.n > most ? c.n - most : 0;
-    for (size_t i = 0; i < drop; i++) free(c.lines[i].text);
-    if (c.n > drop && drop) memmove(c.lines, c.lines + drop, (c.n - drop) * sizeof *c.lines);
-    *lines = c.lines;
-    return c.n - drop;
-}
-
-void watch_lines_free(struct watch_line *lines, size_t n)
-{
-    for (size_t i = 0; i < n; i++) free(lines[i].text);
-    free(lines);
-}
-
-/* --- targets of keys --- */
-
-static char *ids_where(const struct watch_model *m,
-                       bool (*holds)(const struct watch_model *m, const struct watch_server *v))
-{
-    struct bytes b = {0};
-    for (size_t i = 0; i < m->n; i++)
-        if (holds(m, &m->servers[i])) bytes_printf(&b, "%s%d", b.len ? "," : "", m->servers[i].id);
-    if (b.len == 0) return NULL;
-    return bytes_text(&b);
-}
-
-static bool is_paused(const struct watch_model *m, const struct watch_server *v)
-{
-    (void)m;
-    return v->state == SERVER_PAUSED;
-}
-
-char *watch_dead(const struct watch_model *m)
-{
-    return ids_where(m, watch_down);
-}
-
-char *watch_paused(const struct watch_model *m)
-{
-    return ids_where(m, is_paused);
-}
-
 /* --- the model --- */
 
 void watch_model_free(struct watch_model *m)
 {
     for (size_t i = 0; i < m->n_faults; i++) free(m->faults[i]);
-    for (size_t i = 0; i < m->n_events; i++) json_decref(m->events[i].line);
+    watch_history_free(&m->history);
+    free(m->logs);
     free(m->faults);
     *m = (struct watch_model){0};
-}
-
-/* Adds an event to the timeline, and removes the oldest one if it is full. Steals the reference. */
-static void keep(struct watch_model *m, json_t *line)
-{
-    if (m->n_events == WATCH_FACTS) {
-        json_decref(m->events[0].line);
-        memmove(m->events, m->events + 1, (WATCH_FACTS - 1) * sizeof *m->events);
-        m->n_events--;
-    }
-    m->events[m->n_events++] = event_line_of(line);
 }
 
 void watch_model_take(struct watch_model *m, const json_t *line)
@@ -320,10 +189,10 @@ void watch_model_take(struct watch_model *m, const json_t *line)
         return;
     }
     apply(m, &event);
-    keep(m, json_incref(event.line));
+    watch_history_add(&m->history, &event);
 }
 
 void watch_model_note(struct watch_model *m, const char *text)
 {
-    keep(m, OBJECT(TRACE_NOTE, (t, m->now_us), (sid, 0), (fact, trace_name(TRACE_NOTE)), (text, text), (begins, true)));
+    watch_history_note(&m->history, m->now_us, text, false);
 }

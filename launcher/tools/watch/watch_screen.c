@@ -1,5 +1,4 @@
 /* Draws the screen of `watch` with ncurses and handles keys. Without ncurses, `watch` prints lines. */
-#include "launcher/history/incidents/incidents.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/outcome.h"
 #include "launcher/tools/watch/watch.h"
@@ -42,6 +41,8 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/tools/watch/watch_child.h"
+#include "launcher/tools/watch/watch_keys.h"
+#include "launcher/tools/watch/watch_logs.h"
 #include "os/clock.h"
 
 /* Maximum interval between two updates of the screen, in milliseconds. It is shorter during an outage, to show its
@@ -68,7 +69,10 @@ struct screen {
     struct watch_model model;
     struct running_verb running_verbs[VERBS_AT_ONCE];
     struct watch_child children[CHILDREN];
+    struct watch_log_reader logs;
     SCREEN *terminal;
+    struct cells shown;         /* the content of the terminal */
+    struct watch_layout layout; /* of `shown` */
     int last_key;
     int64_t last_key_us;
     bool ascii, over;
@@ -144,6 +148,8 @@ static void finish(struct screen *s)
     for (size_t i = 0; i < CHILDREN; i++) watch_child_end(&s->children[i]);
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (s->running_verbs[i].open) cluster_handle_close(&s->running_verbs[i].ensemble);
+    watch_logs_end(&s->logs);
+    cells_free(&s->shown);
     watch_model_free(&s->model);
     close(wake_pipe[0]);
     close(wake_pipe[1]);
@@ -158,36 +164,49 @@ static attr_t look_of(enum style style)
     return looks[style] | (coloured ? COLOR_PAIR((short)(style + 1)) : style == STYLE_ALARM ? A_REVERSE : 0);
 }
 
-/* Draws the model. Omits the lower right corner, because writing there scrolls some terminals. */
+static bool are_same_cells(const struct cell *a, const struct cell *b, int n)
+{
+    for (int i = 0; i < n; i++)
+        if (a[i].style != b[i].style || memcmp(a[i].ch, b[i].ch, sizeof a[i].ch) != 0) return false;
+    return true;
+}
+
+/* Draws the rows that have changed. Omits the lower right corner, because writing there scrolls some terminals. */
 static void draw(struct screen *s)
 {
     struct cells c;
     cells_init(&c, COLS, LINES);
+    c.ascii = s->ascii;
     s->model.now_us = clock_us();
-    watch_render(&s->model, &c, s->ascii);
+    watch_history_update(&s->model.history);
+    s->layout = watch_render(&s->model, &c);
+
+    bool has_same_size = c.width == s->shown.width && c.height == s->shown.height;
     for (int row = 0; row < c.height; row++) {
-        for (int column = 0; column < c.width; column++) {
-            if (row == c.height - 1 && column == c.width - 1) break;
-            const struct cell *cell = &c.at[row * c.width + column];
-            attrset(look_of(cell->style));
-            mvaddstr(row, column, cell->ch);
+        const struct cell *cells = &c.at[row * c.width];
+        if (has_same_size && are_same_cells(cells, &s->shown.at[row * c.width], c.width)) continue;
+        for (int column = 0; column < c.width - (row == c.height - 1); column++) {
+            attrset(look_of(cells[column].style));
+            mvaddstr(row, column, cells[column].ch);
         }
     }
     refresh();
-    cells_free(&c);
+    cells_free(&s->shown);
+    s->shown = c;
 }
 
 /* --- events --- */
 
 static void wait_a_while(struct screen *s)
 {
-    struct pollfd fds[VERBS_AT_ONCE + CHILDREN + 3] = {
+    struct pollfd fds[VERBS_AT_ONCE + CHILDREN + 4] = {
         {s->ensemble->control.fd, POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}, {wake_pipe[0], POLLIN, 0}};
     nfds_t n = 3;
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (s->running_verbs[i].open) fds[n++] = (struct pollfd){s->running_verbs[i].ensemble.control.fd, POLLIN, 0};
     for (size_t i = 0; i < CHILDREN; i++)
         if (s->children[i].pid) fds[n++] = (struct pollfd){s->children[i].output, POLLIN, 0};
+    if (s->logs.child.pid) fds[n++] = (struct pollfd){s->logs.child.output, POLLIN, 0};
     poll(fds, n, s->model.stopped_us ? DRAW_STOPPED_MS : DRAW_IDLE_MS);
     char signals[16];
     if (read(wake_pipe[0], signals, sizeof signals) > 0) s->over = true;
@@ -235,6 +254,7 @@ static void take_output(struct screen *s)
     s->model.now_us = clock_us();
     for (size_t i = 0; i < CHILDREN; i++)
         for (char *line; (line = watch_child_line(&s->children[i])); free(line)) watch_model_note(&s->model, line);
+    watch_logs_poll(&s->logs, &s->model, s->ensemble->cluster.dir, s->layout.has_logs);
 }
 
 /* --- keys --- */
@@ -274,7 +294,7 @@ static void give(struct screen *s, int key, const char *line)
     for (size_t i = 0; i < VERBS_AT_ONCE; i++)
         if (!s->running_verbs[i].open) o = &s->running_verbs[i];
     char *why = NULL, *text = xasprintf("key %c: %s", key, line);
-    watch_model_note(&s->model, text);
+    watch_history_note(&s->model.history, s->model.now_us, text, true);
     free(text);
     json_t *request = verb_parse(line, &why);
     if (!o) {
@@ -290,33 +310,53 @@ static void give(struct screen *s, int key, const char *line)
     free(why);
 }
 
-/* Returns the command line of a key, which the caller frees; NULL if there is no server for it. */
-static char *line_of(const struct watch_model *m, const struct verb *v, const struct watch_key *k)
-{
-    char *ids = k->when == WHEN_GONE ? watch_dead(m) : k->when ? watch_paused(m) : NULL, *line = NULL;
-    const char *words = *k->words == '$' ? ids : k->words;
-    if (!k->when || (ids != NULL) != (k->when == WHEN_NOT_PAUSED))
-        line = xasprintf("%s%s%s", v->name, *words ? " " : "", words);
-    free(ids);
-    return line;
-}
-
-/* Executes the first verb with this key for which there are servers. */
 static void take_verb_key(struct screen *s, int key)
 {
-    const struct verb *idle = NULL;
-    char *line = NULL;
-    for (size_t i = 0; verb_table[i] && !line; i++)
-        for (const struct watch_key *k = verb_table[i]->keys; k && k->key && !line; k++) {
-            if (k->key != key) continue;
-            idle = verb_table[i];
-            line = line_of(&s->model, idle, k);
-        }
-    char *note = idle && !line ? xasprintf("key %c: there is no server to %s", key, idle->name) : NULL;
+    char *why = NULL, *line = watch_key_command(&s->model, key, &why);
     if (line) give(s, key, line);
-    if (note) watch_model_note(&s->model, note);
-    free(note);
+    if (why) watch_model_note(&s->model, why);
+    free(why);
     free(line);
+}
+
+static void take_list_key(struct screen *s, enum list_key key)
+{
+    s->model.help = false;
+    watch_history_update(&s->model.history);
+    watch_list_press(&s->model.list, &s->model.history, &s->layout.list, key);
+}
+
+/* Closes the help, or else clears both selections. */
+static void take_escape(struct watch_model *m)
+{
+    if (!m->help) {
+        m->list = (struct watch_list){0};
+        m->selected[0] = '\0';
+    }
+    m->help = false;
+}
+
+/* Handles a key that changes only the screen. Returns false for other keys. */
+static bool take_view_key(struct screen *s, int key)
+{
+    enum { CTRL_L = 12, ESCAPE = 27 };
+    switch (key) {
+    case KEY_UP: take_list_key(s, LIST_UP); break;
+    case KEY_DOWN: take_list_key(s, LIST_DOWN); break;
+    case KEY_PPAGE: take_list_key(s, LIST_PAGE_UP); break;
+    case KEY_NPAGE: take_list_key(s, LIST_PAGE_DOWN); break;
+    case '\n':
+    case '\r':
+    case KEY_ENTER: take_list_key(s, LIST_ENTER); break;
+    case KEY_LEFT:
+    case KEY_RIGHT: watch_select_next(&s->model, key == KEY_RIGHT); break;
+    case ESCAPE: take_escape(&s->model); break;
+    case '?': s->model.help = !s->model.help; break;
+    case CTRL_L: clearok(stdscr, TRUE); break;
+    case KEY_RESIZE: s->shown.width = 0; break; /* ncurses may have lost content, so all rows are drawn again */
+    default: return false;
+    }
+    return true;
 }
 
 /* Returns true if the key was already pressed just before. Otherwise, two presses of `k` would kill two leaders. */
@@ -332,37 +372,20 @@ static void take_keys(struct screen *s)
 {
     s->model.now_us = clock_us();
     for (int key; !s->over && (key = getch()) != ERR;) {
-        if (is_pressed_again(s, key) && key != '?') continue;
+        bool is_again = is_pressed_again(s, key);
+        if (take_view_key(s, key) || is_again) continue;
         switch (key) {
         case 'q':
         case 'Q': s->over = true; break;
         case 'w':
         case 't': take_client_key(s, key); break;
-        case '?': s->model.help = !s->model.help; break;
-        case 27: s->model.help = false; break;
-        case 12: clearok(stdscr, TRUE); break; /* Ctrl-L */
-        default: take_verb_key(s, key);        /* KEY_RESIZE has none: the next update uses the new size */
+        default: take_verb_key(s, key);
         }
     }
 }
 
-/* Returns the index of the first event of this run that the screen shows. A successful start is left out, because it
- * would look like an outage. */
-static size_t first_shown(const struct events_log *log)
-{
-    struct incidents in;
-    incidents_find(&in, log);
-    size_t first = log->n_events;
-    for (size_t i = in.n; i-- > 0 && in.all[i].run == &log->runs[log->n_runs - 1];) {
-        bool is_successful_start = strcmp(in.all[i].kind, "boot") == 0 && in.all[i].over;
-        if (!is_successful_start) first = in.all[i].first;
-    }
-    incidents_free(&in);
-    return log->n_events - first > WATCH_FACTS ? log->n_events - WATCH_FACTS : first;
-}
-
-/* Fills the timeline with the last events of this run before until_us. The supervisor sends the later ones. */
-static void take_past(struct screen *s, int64_t until_us)
+/* Fills the timeline with the recorded events of this run. The supervisor sends the later ones. */
+static void take_past(struct screen *s)
 {
     /* The connection of the screen is busy with its request. */
     struct cluster_handle second;
@@ -375,13 +398,9 @@ static void take_past(struct screen *s, int64_t until_us)
     struct events_log log;
     char *path = cluster_path(&s->ensemble->cluster, EVENTS_PATH);
     if (!why && events_read(&log, path, false, 0, &why)) {
-        for (size_t i = first_shown(&log); i < log.n_events; i++) {
-            const struct event_line *event = &log.events[i];
-            if (event->at_us < until_us) watch_model_take(&s->model, event->line);
-        }
-        events_log_free(&log);
+        watch_history_load(&s->model.history, &log);
     } else {
-        s->model.now_us = until_us;
+        s->model.now_us = clock_us();
         watch_model_note(&s->model, "the earlier events cannot be read; `timeline` gives the reason");
     }
     free(path);
@@ -399,7 +418,7 @@ bool watch_screen_possible(void)
 int watch_screen(struct cluster_handle *ensemble, char **why)
 {
     struct screen s = {.ensemble = ensemble};
-    take_past(&s, clock_us());
+    take_past(&s);
     if (!begin(&s)) {
         watch_model_free(&s.model);
         *why = advice_after(xasprintf("unknown terminal type %s; set TERM, or run", getenv("TERM")),

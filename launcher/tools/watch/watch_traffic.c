@@ -48,7 +48,7 @@ void watch_traffic_text(const struct watch_traffic *t, int64_t now_us, struct by
     if (median_us >= 0) put_duration(b, median_us);
     bytes_printf(b, "%smax ", median_us >= 0 ? "   " : "");
     put_duration(b, longest_us);
-    if (errors) bytes_printf(b, "   %" PRId64 " error%s", errors, plural(errors));
+    if (errors) bytes_printf(b, "   %" PRId64 " error%s in %d s", errors, plural(errors), ERRORS_US / SECOND_US);
 }
 
 int64_t watch_traffic_bars(const struct watch_traffic *t, int64_t now_us, struct watch_bar *bars, size_t n)

@@ -139,10 +139,9 @@ class Screen(Case):
         t.see(r"TIMELINE")
         t.keys("k")
         t.see(self.heading(r"zoo\d", 2))
-        t.see(r"(?m)^ \d\d:\d\d:\d\d\.\d{3} .*\bkill leader$")
-        t.see(r"(?m)^ +\+[\d.]+ ms  %s        .*\bSIGKILL\b" % old)
-        t.see(r"(?m)^ +\+[\d.]+ ms  zoo\d        leads epoch 2; .*unavailable.* [\d.]+ m?s$")
-        t.see(r"\A(?![\s\S]*(votes? for|elected))")  # the election has one line
+        t.see(r"(?m)\bk: kill \w+$")
+        t.see(r"(?m)^ ▾ \d\d:\d\d:\d\d  %s \(leader\) killed.*  zoo\d leads epoch 2, outage [\d.]+ m?s$" % old)
+        t.see(r"Election .* 2: zoo\d (won because|was elected)")
         screen = t.see(r"(?m)^ %s +- +down" % old)
         t.keys("r")
         t.see(r"\br: restart %s" % old[3:])
@@ -281,6 +280,176 @@ class Screen(Case):
             before, after = wait_for("the settings", t.settings)
             self.assertEqual(before, after, end)
             t.end()
+
+
+class Teaching(Case):
+    """The election on the screen, and the keys that select."""
+
+    def selected(self, text):
+        """Returns the pattern of the selected incident."""
+        return r"(?m)^>[▸▾] \d\d:\d\d:\d\d  %s" % text
+
+    def see_election(self, t, folder):
+        """Waits until the screen has the last election of `timeline`: its reason, the time of each step, and each server's last vote."""
+        def missing():
+            incident, screen = self.objects(folder, "timeline", "--last", "1")[0], t.screen()
+            reason = next((text for text in incident["says"] if " was elected" in text), "no reason yet").replace(" was elected: ", " won because ")
+            patterns = [r"\s+".join(map(re.escape, ("Election of epoch %d: %s." % (incident["epoch"], reason)).split()))]
+            for step, mark in ("Elect", "elected"), ("Discover", "established"), ("Synchronise", "synchronised"), ("First write", "written"):
+                ms = incident["marks"][mark + "_us"] / 1000
+                patterns.append(r"\+(%.1f|%.0f) ms  %s " % (ms, ms, step))
+            votes = {event["sid"]: event["leader"] for event in incident["facts"] if event["fact"] == "vote"}
+            patterns += [r"zoo%d\s+(\([^)]*\)\s+)?(votes\s+)?for\s+((zoo)?\d\s*→\s*)*(zoo)?%d\b" % vote for vote in votes.items()]
+            return [pattern for pattern in patterns if not re.search(pattern, screen)]
+        try:
+            wait_for("the election on the screen", lambda: not missing(), interval=0.1)
+        except Timeout:
+            self.fail("%s is not on the screen:\n%s" % (missing(), t.screen()))
+
+    def kill_leader(self, t, folder):
+        old = self.leader(folder)
+        t.keys("k")
+        t.see(r"leads epoch %d, outage" % (old["epoch"] + 1))
+        self.see_election(t, folder)
+        return old["name"]
+
+    def select_server(self, t, folder, name):
+        """Selects a server with Right, after Left has wrapped around to the last one."""
+        t.keys("Left")
+        t.see(r"(?m)^ zoo%d: k " % len(self.servers(folder)))
+        t.keys(*["Right"] * int(name[3:]))
+        t.see(r"(?m)^ %s: k \w+  r restart  p pause  i isolate  h heal " % name)
+        t.see(">" + name)
+
+    def escape(self, t):
+        t.keys("Escape")
+        t.see(r"\A[^>]*↑↓[^>]*\n k \w+ leader .* h heal ")
+
+    def try_all_keys(self, t, folder):
+        old = self.kill_leader(t, folder)
+        t.keys("r")
+        t.see(r"Recovery of %s: [\s\S]* Serve +%s" % (old, old))
+        t.see(r"(?m)^ ▸ .* %s \(leader\) killed.* leads epoch 2" % old)
+
+        t.keys("Up")
+        t.see(self.selected(old + " restarted"))
+        t.keys("Up", "Enter")
+        t.see(self.selected(old + r" \(leader\) killed.*\n +Election of epoch 2"))
+        t.keys("Enter")
+        t.see(r"\A(?![\s\S]*Election of)[\s\S]*\n>▸")
+        t.keys("Down")
+        t.see(self.selected(old + " restarted"))
+        t.keys("PPage", "PPage")
+        t.see(self.selected("boot"))
+        t.keys("NPage", "NPage")
+        t.see(self.selected(old + " restarted"))
+        self.escape(t)
+
+        self.select_server(t, folder, old)
+        for key, state in ("p", "paused"), ("p", "serving"), ("k", "down"), ("r", "serving"):
+            t.keys("x", key)  # a key that is repeated at once has no effect, unless another one is in between
+            wait_for(state, lambda state=state: self.servers(folder)[old]["state"] == state)
+            t.see(r"(?m)^ %s: .* p %s " % (old, "resume" if state == "paused" else "pause"))
+        t.keys("i")
+        t.see(r"FAULTS +%s: isolated" % old)
+        t.keys("h")
+        t.see(r"FAULTS +none")
+        self.escape(t)
+
+    def test_three_servers_on_a_small_terminal(self):
+        folder = self.up(3)
+        self.try_all_keys(self.watch(folder), folder)
+
+    @harness.slow
+    def test_other_sizes(self):
+        for n, width, height in (5, 80, 24), (3, 120, 40), (5, 120, 40):
+            folder = self.up(n, "c%d%d" % (n, width))
+            self.try_all_keys(self.watch(folder, width=width, height=height), folder)
+            self.ok(folder, "down")
+
+    @harness.slow
+    def test_after_a_resize(self):
+        folder = self.up(3)
+        t = self.watch(folder, width=120, height=40)
+        t.see("LOGS")
+        t.tmux("resize-window", "-x", "80", "-y", "24")
+        t.see(r"\A(?![\s\S]*LOGS)[\s\S]*\bq quit\n*$")
+        self.try_all_keys(t, folder)
+
+        t.keys("Up", "Right")
+        t.see(self.selected("healed"))
+        for width, height in (120, 40), (60, 14), (80, 24):
+            t.tmux("resize-window", "-x", str(width), "-y", str(height))
+            t.see(r"\A(.*\n){%d} zoo1: k kill .* q quit\n\Z" % (height - 1))
+            t.see(self.selected("healed"))
+
+    @harness.peers
+    def test_apache_members(self):
+        self.need_apache()
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--engine", "apache")
+        t = self.watch(folder)
+        self.try_all_keys(t, folder)
+        t.tmux("resize-window", "-x", "120", "-y", "40")
+        t.see(r"LOGS[\s\S]*\n 0x2\w+ +\+ +\+ +\+ ")
+
+    def test_new_events_do_not_move_the_selection(self):
+        folder = self.up(3)
+        for seconds in range(1, 4):
+            self.ok(folder, "clock", "1", "+%ds" % seconds)
+        t = self.watch(folder)
+        t.keys("Up", "Up")
+        rows = t.see(self.selected(r".*\+2 s")).splitlines()
+        row = next(i for i, text in enumerate(rows) if text.startswith(">"))
+        self.ok(folder, "stepdown")
+        self.assertEqual(t.see(r"\A.*epoch 2 +writes available").splitlines()[row], rows[row])
+        t.keys("Escape")
+        t.see("Election .* 2:")
+
+    def test_the_votes_without_a_leader(self):
+        folder = self.up(5)
+        t = self.watch(folder)
+        self.ok(folder, "kill", "3,4,5")
+        t.see(r"(?m) VOTE .*\n zoo1 .* electing .* zoo2 .*\n zoo2 .* electing .* zoo2 .*\n zoo3 (?!.*zoo)")
+
+    @harness.slow
+    def test_the_countdown(self):
+        folder = self.cluster()
+        self.ok(folder, "up", "3", "--tick", "1s")
+        t = self.watch(folder)
+        t.keys("i")
+        countdown = r"ELECTION within ([\d.]+) s, when the followers time out \(syncLimit: 5 s\)"
+        first = re.search(countdown, t.see(countdown))[1]
+        later = re.search(countdown, t.see(r"ELECTION within (?!%s )" % re.escape(first)))[1]
+        self.assertTrue(5 >= float(first) > float(later), (first, later))
+        t.see(r"\A(?![\s\S]*ELECTION)[\s\S]*leads epoch 2")
+        self.see_election(t, folder)
+
+    def test_the_ends_of_the_logs(self):
+        folder = self.up(3)
+        t = self.watch(folder, width=120, height=40)
+        self.ok(folder, "kill", "1")
+        self.ok(folder, "cli", "create", "/paid", "100")
+        t.see(r"LOGS .* - missing.*\n zxid +zoo1  zoo2  zoo3  transaction\n[\s\S]* -     \+     \+    create2 /paid '100'")
+        self.ok(folder, "restart", "1")
+        t.see(r" \+     \+     \+    create2 /paid '100'")
+
+    def test_a_paused_server_has_the_zxid_of_its_log(self):
+        def logged(name):
+            return self.objects(folder, "log", "--server", name, "-n", "1")[0]["zxid"]
+
+        folder = self.up(3)
+        for name in "zoo1", self.leader(folder)["name"]:
+            self.ok(folder, "cli", "create", "/" + name)
+            wait_for("equal logs", lambda: len({logged(one) for one in ("zoo1", "zoo2", "zoo3")}) == 1)
+            self.ok(folder, "pause", name)
+            self.assertEqual(self.servers(folder)[name]["zxid"], logged(name))
+            self.watch(folder).see(r"(?m)^ %s .* paused .* %s " % (name, logged(name)))
+            self.ok(folder, "resume", name)
+
+        # After the pause, the reports of the server count again.
+        self.ok(folder, "cli", "create", "/later")
+        wait_for("the new zxid", lambda: {s["zxid"] for s in self.servers(folder).values()} == {logged("zoo1")})
 
 
 class Lines(Case):

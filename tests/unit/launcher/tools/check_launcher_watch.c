@@ -1,12 +1,14 @@
 /* Tests of the command `watch`: its model and its screen. */
 #include <check.h>
 #include <jansson.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "launcher/tools/watch/watch.h"
+#include "launcher/tools/watch/watch_keys.h"
 #include "tests/lib/golden.h"
 #include "tests/lib/unit.h"
 
@@ -43,12 +45,15 @@ static void take_cluster(struct watch_model *m, int n, const char *faults, const
 
 static struct watch_model model;
 static struct cells cells;
+static struct watch_layout layout;
 
 static void render(int width, int height)
 {
     cells_free(&cells);
     cells_init(&cells, width, height);
-    watch_render(&model, &cells, true);
+    cells.ascii = true;
+    watch_history_update(&model.history);
+    layout = watch_render(&model, &cells);
 }
 
 static void setup(void)
@@ -93,6 +98,26 @@ static int find_row(const char *with)
     for (int row = 0; row < cells.height; row++) {
         char *text = cells_row(&cells, row);
         bool found = strncmp(text, with, strlen(with)) == 0;
+        free(text);
+        if (found) return row;
+    }
+    return -1;
+}
+
+static void ck_command(int key, const char *expected)
+{
+    char *why = NULL, *line = watch_key_command(&model, key, &why);
+    ck_assert_pstr_eq(line, expected);
+    free(line);
+    free(why);
+}
+
+/* Returns the first row that contains this text, or -1. */
+static int row_with(const char *part)
+{
+    for (int row = 0; row < cells.height; row++) {
+        char *text = cells_row(&cells, row);
+        bool found = strstr(text, part) != NULL;
         free(text);
         if (found) return row;
     }
@@ -175,9 +200,7 @@ TEST(events_are_sooner_than_the_next_status)
                  "\"looking\",\"epoch\":2,\"zxid\":\"0x200000028\"},\"leader\":3,\"reason\":\"connection closed\"}");
     render(80, 24);
     ck_screen("leader killed");
-    char *dead = watch_dead(&model);
-    ck_assert_str_eq(dead, "3");
-    free(dead);
+    ck_command('r', "restart 3");
     take(&model, "{\"t\":3003000,\"sid\":2,\"fact\":\"serving\",\"now\":{\"state\":\"serving\",\"role\":\"leader\","
                  "\"epoch\":3,\"zxid\":\"0x300000000\"},\"ensemble\":{\"leader\":2,\"epoch\":3,\"stopped_us\":3000000},"
                  "\"state\":\"leading\",\"epoch\":3,\"zxid\":\"0x300000000\"}");
@@ -187,65 +210,232 @@ TEST(events_are_sooner_than_the_next_status)
     ck_screen("another leader");
 }
 
-/* Adds an event of zoo2 at this time. */
-static void take_at(int at_ms, const char *fields)
+/* Adds an event of a server, or of the ensemble if sid is 0. */
+__attribute__((format(printf, 3, 4))) static void take_at(int64_t at_us, int sid, const char *fields, ...)
 {
-    char event[200];
-    snprintf(event, sizeof event, "{\"t\":%d000,\"sid\":2,%s}", at_ms, fields);
-    take(&model, event);
+    char own[200], event[300];
+    va_list args;
+    va_start(args, fields);
+    vsnprintf(own, sizeof own, fields, args);
+    va_end(args);
+    snprintf(event, sizeof event, "{\"t\":%lld,\"sid\":%d,%s}", (long long)at_us, sid, own);
+    for (char *c = event; (c = strchr(c, '\'')); c++) *c = '"';
+    json_t *line = json_loads(event, 0, NULL);
+    if (!line) ck_abort_msg("%s", event);
+    watch_model_take(&model, line);
+    json_decref(line);
 }
 
-static void ck_lines(const char *expected)
+/* Adds the kill of the last of n servers, and an election of the one before it, in which each server changes its vote
+ * as often as possible. */
+static void take_election(int64_t at_us, int n, int epoch)
 {
-    struct watch_line *lines;
-    struct bytes b = {0};
-    size_t n = watch_lines(&model, 20, &lines);
-    for (size_t i = 0; i < n; i++) bytes_printf(&b, "%.12s|", lines[i].text);
-    ck_assert_str_eq(bytes_text(&b), expected);
-    watch_lines_free(lines, n);
-    bytes_free(&b);
+    int winner = n - 1;
+    take_at(at_us, n, "'fact':'killed','signal':'SIGKILL','role':'leader','op':%d,'verb':'kill'", epoch);
+    take_at(at_us, 0, "'fact':'unavailable','cause':'no-leader','text':'there is no leader'");
+    take_at(at_us + 1000, 1, "'fact':'lost-leader','leader':%d,'reason':'connection closed'", n);
+    for (int sid = 1; sid <= winner; sid++)
+        for (int best = sid; best <= winner; best++)
+            take_at(at_us + 2000 + best * 100, sid, "'fact':'vote','leader':%d,'epoch':%d,'zxid':'0x%x00000002'", best,
+                    epoch - 1, epoch - 1);
+    take_at(at_us + 3000, winner, "'fact':'elected','leader':%d,'votes':%d,'voters':%d", winner, winner, n);
+    take_at(at_us + 4000, winner, "'fact':'epoch','epoch':%d", epoch);
+    for (int sid = 1; sid < winner; sid++)
+        take_at(at_us + 4500 + sid, winner, "'fact':'sync-sent','peer':%d,'mode':'DIFF'", sid);
+    take_at(at_us + 5000, winner, "'fact':'serving','state':'leading','epoch':%d", epoch);
+    take_at(at_us + 7000, winner, "'fact':'write','unavailable_us':7000");
 }
 
-TEST(only_the_routine_of_a_finished_election_is_hidden)
+/* Adds an incident without an outage. Its title is "fault N". */
+static void take_fault(int64_t at_us, int number)
+{
+    take_at(at_us, 0, "'fact':'fault','verb':'slow','op':%d,'text':'fault %d'", 1000 + number, number);
+}
+
+static void press(enum list_key key)
+{
+    watch_history_update(&model.history);
+    watch_list_press(&model.list, &model.history, &layout.list, key);
+    render(cells.width, cells.height);
+}
+
+TEST(an_election_fits_a_small_terminal)
+{
+    static const char *const names[] = {[3] = "election of three", [5] = "election of five", [7] = "election of seven"};
+    for (int n = 3; n <= 7; n += 2) {
+        teardown();
+        setup();
+        take_cluster(&model, n, "{}", "");
+        take_election(1000000, n, 2);
+        take_election(2000000, n, 3);
+        render(80, 24);
+        ck_screen(names[n]);
+        ck_assert_int_gt(row_with("won because"), 0);
+        ck_assert_int_gt(row_with("First write"), 0);
+    }
+}
+
+TEST(a_truncation_keeps_its_line)
 {
     take_cluster(&model, 3, "{}", "");
-    take_at(1000, "\"fact\":\"vote\",\"leader\":1");
-    take_at(3000, "\"fact\":\"vote\",\"leader\":2");
-    take_at(3005, "\"fact\":\"synced\",\"mode\":\"TRUNC\"");
-    take_at(3010, "\"fact\":\"serving\",\"state\":\"leading\",\"epoch\":3");
-    ck_lines("votes for zo|votes for zo|synchronised|");
-
-    take_at(3020, "\"fact\":\"write\",\"unavailable_us\":20000");
-    take_at(3030, "\"fact\":\"synced\",\"mode\":\"DIFF\"");
-    ck_lines("votes for zo|synchronised|leads epoch |");
-
-    /* An outage without an election keeps its lines. */
-    take_at(3040, "\"fact\":\"unavailable\"");
-    take_at(3050, "\"fact\":\"write\",\"unavailable_us\":10000");
-    ck_lines("votes for zo|synchronised|leads epoch |writes are u|first write |writes were |");
+    take_election(1000000, 3, 2);
+    take_at(1004800, 1, "'fact':'synced','mode':'TRUNC','zxid':'0x100000002'");
+    take_at(1004900, 1, "'fact':'synced','mode':'DIFF'");
+    render(80, 24);
+    ck_assert_int_eq(row_with("synchronised: TRUNC"), row_with("Synchronise") - 1);
+    ck_assert_int_eq(row_with("synchronised: DIFF"), -1);
 }
 
-TEST(a_key_s_line_heads_what_comes_of_it)
+TEST(the_election_stays_above_later_entries)
 {
     take_cluster(&model, 3, "{}", "");
-    model.now_us = 3000000;
-    watch_model_note(&model, "key k: kill leader");
-    take(&model, "{\"t\":3001000,\"sid\":3,\"fact\":\"killed\",\"now\":{\"state\":\"down\",\"role\":\"-\"},\"signal\":"
-                 "\"SIGKILL\",\"role\":\"leader\",\"op\":1,"
-                 "\"verb\":\"kill\"}");
-    take(&model, "{\"t\":4001000,\"sid\":3,\"fact\":\"started\",\"now\":{\"state\":\"starting\",\"role\":\"-\"},"
-                 "\"pid\":1,\"op\":2,\"verb\":\"restart\"}");
-    struct watch_line *lines;
-    size_t n = watch_lines(&model, 10, &lines);
-    ck_assert_uint_eq(n, 3);
-    ck_assert_str_eq(lines[0].when, "00:00:03.000");
-    ck_assert_str_eq(lines[1].when, "+1.0 ms");
-    ck_assert_str_eq(lines[2].when, "00:00:04.001");
-    watch_lines_free(lines, n);
-    n = watch_lines(&model, 1, &lines);
-    ck_assert_uint_eq(n, 1);
-    ck_assert_str_eq(lines[0].text, "started, pid 1");
-    watch_lines_free(lines, n);
+    take_election(1000000, 3, 2);
+    for (int i = 1; i <= 30; i++) take_fault(2000000 + i * 1000, i);
+    render(80, 24);
+    ck_assert_int_gt(row_with("First write"), 0);
+    ck_assert_int_eq(row_with("fault 30"), 22);
+}
+
+TEST(a_key_s_line_belongs_to_its_incident)
+{
+    take_cluster(&model, 3, "{}", "");
+    watch_history_note(&model.history, 999000, "key k: kill leader", true);
+    take_election(1000000, 3, 2);
+    watch_history_note(&model.history, 2000000, "key h: heal", true);
+    take_fault(4000000, 1);
+    render(80, 24);
+    ck_assert_uint_eq(model.history.n_entries, 3);
+    ck_assert_int_gt(row_with("key k"), row_with("won because"));
+    ck_assert_int_gt(row_with("00:00:02  key h"), 0);
+}
+
+TEST(new_events_do_not_move_a_selection)
+{
+    take_cluster(&model, 3, "{}", "");
+    for (int i = 1; i <= 40; i++) take_fault(i * 1000, i);
+    render(80, 24);
+    for (int i = 0; i < 3; i++) press(LIST_UP);
+    int row = find_row(">");
+    ck_assert_int_eq(row_with("fault 38"), row);
+
+    take_election(1000000, 3, 2);
+    watch_model_note(&model, "a note");
+    render(80, 24);
+    ck_assert_int_eq(find_row(">"), row);
+    ck_assert_int_eq(row_with("fault 38"), row);
+}
+
+/* After any keys and sizes, the selection is on the screen, unless the user has scrolled into its card. */
+TEST(the_selection_stays_visible)
+{
+    take_cluster(&model, 5, "{}", "");
+    for (int i = 1; i <= 30; i++) {
+        take_election(i * 1000000, 5, i + 1);
+        take_fault(i * 1000000 + 500000, i);
+    }
+    render(80, 24);
+    unsigned seed = 1;
+    for (int i = 0; i < 1000; i++) {
+        seed = seed * 1103515245 + 12345;
+        enum list_key key = (enum list_key)((seed >> 16) % (LIST_ENTER + 1));
+        if ((seed >> 24) % 8 == 0) render(60 + (int)(seed >> 8) % 60, 14 + (int)(seed >> 12) % 30);
+        press(key);
+        ck_assert(model.list.selected_us);
+        bool is_inside_card = model.list.top_us == model.list.selected_us && model.list.top_row > 0;
+        bool is_page = key == LIST_PAGE_UP || key == LIST_PAGE_DOWN;
+        if (!is_page || !is_inside_card) ck_assert_int_gt(find_row(">"), 0);
+    }
+}
+
+TEST(pages_reach_both_ends)
+{
+    take_cluster(&model, 3, "{}", "");
+    for (int i = 1; i <= 50; i++) take_fault(i * 1000, i);
+    render(80, 24);
+    for (int i = 0; i < 5; i++) press(LIST_PAGE_UP);
+    ck_assert_int_eq(find_row(">"), find_row("- TIMELINE") + 1);
+    ck_row(find_row(">"), ">+ 00:00:00  fault 1");
+    for (int i = 0; i < 5; i++) press(LIST_PAGE_DOWN);
+    ck_assert_int_eq(find_row(">"), row_with("fault 50"));
+}
+
+/* The events of each election arrive out of order, and the incidents are updated after each event. */
+TEST(live_incidents_equal_those_of_the_whole_log)
+{
+    take_cluster(&model, 5, "{}", "");
+    for (int i = 1; i <= 20; i++) take_election(i * 3000000, 5, i + 1);
+    const struct events_log *log = &model.history.log;
+    struct incidents whole;
+    incidents_find(&whole, log);
+    ck_assert_uint_eq(whole.n, 20);
+
+    struct watch_history live = {0};
+    for (size_t i = 0; i < log->n_events; i++) {
+        bool swaps = (i ^ 1) < log->n_events && log->events[i].at_us != log->events[i ^ 1].at_us &&
+                     log->events[i].kind != TRACE_WRITE && log->events[i ^ 1].kind != TRACE_WRITE;
+        watch_history_add(&live, &log->events[swaps ? i ^ 1 : i]);
+        watch_history_update(&live);
+    }
+    ck_assert_uint_eq(live.n_entries, whole.n);
+    for (size_t i = 0; i < whole.n; i++) {
+        const struct incident *a = live.entries[i].incident, *b = &whole.all[i];
+        ck_assert_str_eq(a->what, b->what);
+        ck_assert_mem_eq(a->marks, b->marks, sizeof a->marks);
+        ck_assert(a->first == b->first && a->end == b->end && a->rounds == b->rounds && a->over == b->over);
+        ck_assert_int_eq(incident_outage_us(a), 7000);
+    }
+    watch_history_free(&live);
+    incidents_free(&whole);
+}
+
+TEST(an_event_of_the_file_is_not_added_again)
+{
+    take_at(1000, 1, "'fact':'vote','leader':1");
+    take_at(1000, 1, "'fact':'vote','leader':1,'ensemble':{}");
+    ck_assert_uint_eq(model.history.log.n_events, 1);
+
+    /* One step of a server can report several events of one kind. */
+    take_at(2000, 1, "'fact':'vote','leader':1,'ensemble':{}");
+    take_at(2000, 1, "'fact':'vote','leader':2,'ensemble':{}");
+    ck_assert_uint_eq(model.history.log.n_events, 3);
+}
+
+TEST(keys_act_on_the_selection)
+{
+    take_cluster(&model, 3, "{}", "");
+    ck_command('k', "kill leader");
+    ck_command('r', NULL);
+    watch_select_next(&model, false);
+    watch_select_next(&model, false);
+    ck_command('k', "kill zoo2");
+    ck_command('r', "restart zoo2");
+    ck_command('p', "pause zoo2");
+    ck_command('i', "isolate zoo2");
+    ck_command('f', "kill follower");
+    model.servers[1].state = SERVER_PAUSED;
+    ck_command('p', "resume zoo2");
+    render(80, 24);
+    ck_row(23, " zoo2: k kill  r restart  p resume  i isolate  h heal  Esc back  ? help  q quit");
+
+    /* A key never hits another server because the selected one was removed. */
+    take_cluster(&model, 1, "{}", "");
+    ck_command('k', "kill zoo2");
+}
+
+TEST(the_countdown_ends_with_sync_limit)
+{
+    take_cluster(&model, 3, "{}", "");
+    model.sync_limit_us = 10000000;
+    model.stopped_us = model.now_us - 2500000;
+    render(80, 24);
+    ck_assert_int_eq(find_row(" ELECTION"), -1);
+
+    model.servers[0].is_cut_off = true;
+    render(80, 24);
+    ck_row(find_row(" ELECTION"), " ELECTION within 7.5 s, when the followers time out (syncLimit: 10 s)");
+    model.now_us += 8000000;
+    render(80, 24);
+    ck_row(find_row(" ELECTION"), " ELECTION as soon as the followers time out (syncLimit: 10 s)");
 }
 
 /* The colour depends on the kind of the event, not on its text, because the text of a fault may come from the user. */
@@ -261,15 +451,14 @@ TEST(a_line_s_colour_comes_from_its_event)
         {"\"fact\":\"exited\",\"state\":\"crashed\",\"exit\":16", STYLE_BAD},
         {"\"fact\":\"exited\",\"state\":\"down\",\"exit\":0", STYLE_DIM},
     };
-    take_cluster(&model, 3, "{}", "");
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        char event[200];
-        snprintf(event, sizeof event, "{\"t\":%zu00000,\"sid\":2,%s}", i + 10, lines[i].event);
-        take(&model, event);
+        teardown();
+        setup();
+        take_cluster(&model, 3, "{}", "");
+        take_at(1000000, 2, "%s", lines[i].event);
+        render(200, 24);
+        ck_assert_int_eq(cells.at[row_with("+0.0 ms") * 200 + 26].style, lines[i].style);
     }
-    render(200, 24);
-    int rule = find_row("- TIMELINE");
-    for (int i = 0; i < 5; i++) ck_assert_int_eq(cells.at[(rule + 1 + i) * 200 + 27].style, lines[i].style);
 }
 
 TEST(latency_is_of_the_requests_since_the_last_look)
@@ -324,7 +513,7 @@ TEST(clients_are_shown_while_traffic_runs)
     render(80, 24);
     int row = find_row(" TRAFFIC");
     ck_assert_int_gt(row, 0);
-    ck_row(row, " TRAFFIC  100 operations/s   max 600 ms   4 errors");
+    ck_row(row, " TRAFFIC  100 operations/s   max 600 ms   4 errors in 10 s");
     char bars[80];
     snprintf(bars, sizeof bars, "%66s:||.", "");
     ck_row(row + 1, bars);
@@ -336,20 +525,17 @@ TEST(clients_are_shown_while_traffic_runs)
 TEST(more_event_than_are_kept)
 {
     take_cluster(&model, 3, "{}", "");
-    for (int i = 0; i < 2 * WATCH_FACTS; i++) {
-        char text[160];
-        snprintf(text, sizeof text,
-                 "{\"t\":%d,\"sid\":1,\"fact\":\"vote\",\"leader\":%d,\"epoch\":1,\"zxid\":\"0x1\",\"round\":1}",
-                 i * 1000, i);
-        take(&model, text);
-    }
-    ck_assert_uint_eq(model.n_events, WATCH_FACTS);
+    json_t *line = json_pack("{s:s,s:s,s:s}", "fact", "fault", "verb", "slow", "text", "an old fault");
+    struct event_line event = event_line_of(line);
+    for (event.at_us = 1; event.at_us <= 2 * EVENTS_KEPT; event.at_us++) watch_history_add(&model.history, &event);
+    json_decref(line);
     render(80, 24);
-    char expected[100];
-    snprintf(expected, sizeof expected, "votes for zoo%d ", 2 * WATCH_FACTS - 1);
-    char *row = cells_row(&cells, 22);
-    ck_assert_msg(strstr(row, expected), "%s", row);
-    free(row);
+    ck_assert_int_gt(row_with("more events"), 0);
+
+    take_election(1000000, 3, 2);
+    ck_assert_uint_lt(model.history.log.n_events, EVENTS_KEPT + 100);
+    render(80, 24);
+    ck_assert_int_gt(row_with("zoo2 won because"), 0);
 }
 
 TEST(strange_bytes_do_not_leave_their_cell)
