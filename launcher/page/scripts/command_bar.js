@@ -36,12 +36,15 @@ export function withCommands(button, commands) {
  * @param {string} text
  * @param {string} kind "bad" for a failure. */
 export function showOutcome(text, kind = "") {
-  at("outcome").replaceChildren(html("span", { class: kind }, ...prose(text)));
+  const lines = text.split("\n").filter(Boolean).flatMap((line) => [" ", html("span", {}, ...prose(line))]);
+  at("outcome").replaceChildren(html("span", { class: kind }, ...lines.slice(1)));
 }
 
 /** @param {string} call The command line prefix. */
 export function beginCommandBar(call) {
   const input = at("command");
+  const fitBar = () => document.body.style.setProperty("--result", `${at("outcome").offsetHeight + 1}px`); // with the border of the bar
+  new ResizeObserver(fitBar).observe(at("outcome"));
   const lines = () => (shown.run ? [input.value.trim()] : shown.lines());
   at("copy-command").addEventListener("click", (event) => copyText(event.currentTarget, lines().map((line) => `${call} ${line}`).join("; ")));
   at("line").addEventListener("submit", (event) => {

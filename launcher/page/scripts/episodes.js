@@ -1,20 +1,25 @@
-// Episodes: the entries of the strip of incidents. An episode is one thing that has happened, as a user counts it. It contains an
-// incident and those that are only its consequences. An action of the page that causes no incident is an episode without one. Pure.
+// Episodes: the entries of the strip. An episode is one command, or one event without a command, such as a crash. It contains the
+// incidents of all its steps and consequences. A command that causes no incident is an episode without one. Pure.
+import { causeOf, inPastTense, isStepOf, stepOf } from "./commands.js";
 import { nameServers } from "./show.js";
 
 /**
  * @typedef {{fact: string, sid: number, t: number, op?: number, verb?: string, command?: string, text?: string, session?: string,
- *   count: number, exact: boolean}} Event Only "writes-lost" has `count` and `exact`.
+ *   at?: string, count: number, exact: boolean}} Event Only "writes-lost" has `count` and `exact`.
  */
 /**
  * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
  *   verdict: ?{text: string, remedy?: string}, writes: {fate: string, session: string}[], outages: {text: string}[]}} Incident
  *   An object of `timeline --json`.
  */
-/** @typedef {{t: number, at: Date, what: string, command?: string}} Action t: its time by the clock of events. */
+/**
+ * @typedef {{t: number, at: Date, what: string, command?: string, armed?: string, step?: number}} Action
+ *   t: its time by the clock of events. armed: the verb of a fault that waits for a step. step: its number in a rolling restart.
+ */
 /**
  * @typedef {{key: string, first: Action, last: Action, incidents: Incident[]}} Episode
- *   last: differs from `first` if another command has acted during the incident, such as `heal` during an outage.
+ *   last: the action that the cards explain. first: an earlier action that explains it, or else the same. That is the fault which
+ *   `--for` has reverted, or the fault during whose outage the command has acted.
  */
 
 /** The events by which a command acts on a server. */
@@ -24,25 +29,22 @@ const ACTS = ["started", "resumed", "paused", "killed", "stopped"];
  * @param {Incident} incident */
 export const hasOutage = ({ writes_stopped: stopped, kind }) => stopped && kind !== "boot";
 
-/** Returns the first event of the command that has caused an incident.
- * @param {Incident} incident */
-const causeOf = ({ t, facts }) => facts.find((event) => event.t === t && event.op);
-
-/** Returns true if an incident is only a consequence of an episode: a server exits because it cannot load its data, or it starts or
- * stops because the membership changes.
+/** Returns true if an incident is the exit of a server that an episode has started, and that cannot load its data.
  * @param {Episode} episode
  * @param {Incident} incident */
-function continues({ incidents }, incident) {
-  const [first] = incidents;
-  const before = incidents.flatMap(({ facts }) => facts);
-  const { sid } = incident.facts.find(({ fact }) => fact === "exited") ?? {};
-  if (incident.kind === "crash") return before.filter((event) => event.sid === sid && ["started", "load-failed"].includes(event.fact)).at(-1)?.fact === "load-failed";
+function isFailedStart({ incidents }, { kind, facts }) {
+  const { sid } = facts.find(({ fact }) => fact === "exited") ?? {};
+  const before = incidents.flatMap((incident) => incident.facts);
+  return kind === "crash" && before.filter((event) => event.sid === sid && ["started", "load-failed"].includes(event.fact)).at(-1)?.fact === "load-failed";
+}
 
-  if (!["add", "remove"].includes(first.kind)) return false;
-  const { command = "" } = causeOf(incident) ?? {};
-  const isOwnCommand = command.split(" ")[0] === incident.kind;
-  const isSameCommand = command === causeOf(first)?.command && incident.facts.every(({ fact }) => fact !== "reconfig");
-  return isOwnCommand ? isSameCommand : ["start", "stop"].includes(incident.kind);
+/** Returns true if an incident is the end of the time that the command of an episode has set with `--for`.
+ * @param {Episode} episode
+ * @param {Incident} incident */
+function isReversal({ first, last }, incident) {
+  const cause = causeOf(incident);
+  const isBySupervisor = cause !== undefined && !cause.command && ["heal", "restart", "start", "resume"].includes(incident.kind);
+  return isBySupervisor && first === last && / --for[ =]/.test(first.command ?? "");
 }
 
 /** Returns the action with which an incident begins. The title of `lose-data` describes only its beginning, so its result replaces it.
@@ -54,23 +56,53 @@ function firstAction(incident) {
   return { t: incident.t, at: new Date(incident.at), what: reports.at(-1)?.text ?? incident.what, command: cause?.command };
 }
 
-/** Returns the last command that has acted during an incident without causing it, or null. The cause of the next incident is omitted,
+/** Returns the actions that have happened during an incident without causing it, oldest first. The cause of the next incident is omitted,
  * because a command such as `kill --outage` prepares its fault before that incident begins.
  * @param {Incident} incident
  * @param {Incident} [next]
- * @returns {?Action} */
-function laterAction(incident, next) {
+ * @returns {Action[]} */
+function laterActions(incident, next) {
   const isLater = (op = 0) => op > (causeOf(incident)?.op ?? 0) && !(next && op === causeOf(next)?.op);
   const acts = incident.facts.filter(({ fact, op }) => isLater(op) && (fact === "fault" || ACTS.includes(fact)));
-  const newest = Math.max(...acts.map(({ op = 0 }) => op));
-  const events = acts.filter(({ op }) => op === newest);
-  if (events.length === 0) return null;
 
-  const [{ t, command }] = events;
-  const act = ACTS.find((name) => events.some(({ fact }) => fact === name));
-  const names = nameServers(events.filter(({ fact }) => fact === act).map(({ sid }) => sid));
-  const what = events.find(({ fact }) => fact === "fault")?.text ?? `${names} ${act}`;
-  return { t, at: new Date(Date.parse(incident.at) + (t - incident.t) / 1000), what, command };
+  return [...new Set(acts.map(({ op }) => op))].map((op) => {
+    const events = acts.filter((event) => event.op === op);
+    const [{ t, command }] = events;
+    const fault = events.find(({ fact }) => fact === "fault");
+    const act = ACTS.find((name) => events.some(({ fact }) => fact === name));
+    const names = nameServers(events.filter(({ fact }) => fact === act).map(({ sid }) => sid));
+    const what = fault?.text ? inPastTense(fault.text, incident.facts.filter((event) => event.t >= t)) : `${names} ${act}`;
+    return { t, at: new Date(Date.parse(incident.at) + (t - incident.t) / 1000), what, command, armed: fault?.at && fault.verb, step: stepOf(fault)?.number };
+  });
+}
+
+/** Returns the title of a rolling restart: its result, or else its present step.
+ * @param {Incident[]} steps */
+function describeRolling(steps) {
+  const last = steps[steps.length - 1];
+  const step = stepOf(causeOf(last));
+  const [, change] = last.what.match(/^zoo\d+ restarted(.*) \(/) ?? [];
+  const isComplete = step !== null && step.number === step.all && step.all > 1 && change !== undefined;
+  return isComplete ? `${step.all} servers restarted one by one${change}` : last.what;
+}
+
+/** Adds an incident to an episode if it is a step or a consequence of its command. Returns false if it is not.
+ * @param {Episode} episode
+ * @param {Incident} incident */
+function extend(episode, incident) {
+  const { first, last, incidents } = episode;
+  const action = { ...firstAction(incident), command: last.command };
+  if (last.armed === incident.kind && !causeOf(incident)) {
+    Object.assign(episode, { first: action, last: action, incidents: [incident] });
+    return true;
+  }
+
+  const isStep = first === last && incidents.length > 0 && isStepOf(incidents[0], incident);
+  if (isReversal(episode, incident)) episode.last = action;
+  else if (!isStep && !isFailedStart(episode, incident)) return false;
+  incidents.push(incident);
+  if (isStep && incidents[0].kind === "restart") first.what = describeRolling(incidents);
+  return true;
 }
 
 /** Returns the episodes, oldest first.
@@ -80,12 +112,18 @@ export function episodesOf(incidents, actions) {
   /** @type {Episode[]} */
   const episodes = [];
   for (const [i, incident] of incidents.entries()) {
-    const previous = episodes.at(-1);
     const first = firstAction(incident);
-    const episode = previous && continues(previous, incident) ? previous : { key: `i${incident.incident}`, first, last: first, incidents: [] };
-    if (episode !== previous) episodes.push(episode);
-    episode.incidents.push(incident);
-    episode.last = laterAction(incident, incidents[i + 1]) ?? episode.last;
+    const isExtension = episodes.length > 0 && extend(episodes[episodes.length - 1], incident);
+    if (!isExtension) episodes.push({ key: `i${incident.incident}`, first, last: first, incidents: [incident] });
+
+    // A command during an outage shares the incident of that outage. An action without a command ends a `--for`.
+    for (const last of laterActions(incident, incidents[i + 1])) {
+      const previous = episodes[episodes.length - 1];
+      const key = `c${last.t}`;
+      if (!last.command || (last.step ?? 1) > 1) previous.last = { ...last, command: previous.last.command };
+      else if (last.armed || !incident.writes_stopped) episodes.push({ key, first: last, last, incidents: [] });
+      else episodes.push({ key, first, last, incidents: [incident] });
+    }
   }
 
   // An outage that lasts stays the last episode. Incidents of an earlier run have another clock, so the order is that of the dates.
@@ -94,4 +132,19 @@ export function episodesOf(incidents, actions) {
     episodes.splice(next < 0 ? episodes.length : next, 0, { key: `a${action.t}`, first: action, last: action, incidents: [] });
   }
   return episodes;
+}
+
+/** Returns the keys that an episode can have. It gets the key of its next incident when the page drops the oldest one.
+ * @param {Episode} episode */
+const keysOf = ({ key, incidents }) => (key.startsWith("i") ? incidents.map(({ incident }) => `i${incident}`) : [key]);
+
+/** Returns the number of each episode by its key. The numbers have no gaps, and an episode keeps its number when older ones are dropped.
+ * @param {Episode[]} episodes Oldest first.
+ * @param {Map<string, number>} before The previous result. */
+export function numberEpisodes(episodes, before) {
+  const known = episodes.findIndex(({ key }) => before.has(key));
+  let start = episodes[0]?.incidents[0]?.incident ?? 1;
+  if (known >= 0) start = Math.max(Number(before.get(episodes[known].key)) - known, 1);
+  else if (before.size > 0) start = Math.max(...before.values()) + 1;
+  return new Map(episodes.flatMap((episode, i) => keysOf(episode).map((key) => [key, start + i])));
 }

@@ -1,4 +1,5 @@
 // Past incidents: their phases and their events.
+import { withPastTitles } from "./commands.js";
 import { drawEvents, drawLanes, isLeaderless } from "./lanes.js";
 import { drawLossBadge, lossesIn } from "./losses.js";
 import { ask, dateAndTime, duration, html, prose, read, throwIfFailure, timeOfDay, rememberOpen } from "./show.js";
@@ -12,7 +13,7 @@ const SHOWN = 12;
 const WRITES_OPEN = 6; // a longer list of interrupted writes is closed at first
 
 /** Returns the last incidents, newest first. */
-export const readIncidents = async () => (await read("timeline", { last: SHOWN })).reverse();
+export const readIncidents = async () => withPastTitles(await read("timeline", { last: SHOWN })).reverse();
 
 /** Downloads the report of `timeline --html`. It is saved from memory, because a browser stores the address of a download
  * beside the file, and this address controls the ensemble. */

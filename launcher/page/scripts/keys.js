@@ -10,9 +10,9 @@ const KEYS = [
   { keys: ["r", "R"], names: ["R"], effect: "Replay the incident from its beginning", run: (stage) => stage.repeat() },
   { keys: ["+", "="], names: ["+"], effect: "Play faster", run: (stage) => stage.changeSpeed(1) },
   { keys: ["-"], names: ["−"], effect: "Play more slowly", run: (stage) => stage.changeSpeed(-1) },
-  { keys: ["p", "P"], names: ["P"], effect: "Open or close the view for an audience", run: (stage) => stage.present() },
+  { keys: ["p", "P"], names: ["P"], effect: "Open or close the large view for an audience", run: (stage) => stage.present() },
   { keys: ["e", "E"], names: ["E"], effect: "Edit the command in the bottom bar; Enter runs it", run: () => at("command").checkVisibility() && at("command").focus() },
-  { keys: [], names: ["Esc"], effect: "Close this list, return to the live view, or clear the selection" },
+  { keys: ["Escape"], names: ["Esc"], effect: "Close this list, the replay, the selection, or the large view", run: (stage) => stage.leavePresentation() },
   { keys: ["?"], names: ["?"], effect: "List the keys", run: () => at("keys").showModal() },
 ];
 

@@ -175,7 +175,7 @@ function playNewElection([newest]) {
 
 // --- the episode that the cards explain ---
 
-const ACTIONS_KEPT = 4;
+const ACTIONS_KEPT = 24;
 let actions = []; // those of this tab that have caused no incident
 let episodes = []; // oldest first
 let selected = null; // the key of an episode, or null for the last one
@@ -183,6 +183,7 @@ let selected = null; // the key of an episode, or null for the last one
 /** Updates the episodes. A new one, or a new command in the last one, ends the selection. */
 function findEpisodes() {
   const before = episodes.at(-1)?.last.t;
+  actions = actions.filter((action) => !(action.at < new Date(recent.at(-1)?.at))); // the strip begins with its oldest incident
   episodes = episodesOf(recent.toReversed(), actions);
   if (episodes.at(-1)?.last.t !== before) selected = null;
   showEpisode();
@@ -207,8 +208,9 @@ const outageOf = (episode) => episode?.incidents.findLast(({ writes_stopped: sto
 /** Returns the episode of the replay, or else the selected one, or else the last one. */
 function shownEpisode() {
   const played = stage.replay?.incident;
-  if (played) return episodes.find((episode) => hasIncident(episode, played.incident)) ?? episodesOf([played], [])[0];
-  return episodes.find(({ key }) => key === selected) ?? episodes.at(-1);
+  const chosen = episodes.find(({ key }) => key === selected) ?? episodes.at(-1);
+  if (!played || (chosen && hasIncident(chosen, played.incident))) return chosen;
+  return episodes.find((episode) => hasIncident(episode, played.incident)) ?? episodesOf([played], [])[0];
 }
 
 /** Draws the strip, and the cards of its episode: the verdict, and the steps of an election or a recovery. */
@@ -232,7 +234,7 @@ function redraw() {
   requestFrame();
 }
 
-/** Draws the header, the diagram, the rows and the cards. They use only `present`, which changes only here. */
+/** Draws the header, the diagram, the rows and the cards. All zxids and roles come from `present`, which changes only here. */
 function showPresent() {
   if (changed && performance.now() >= heldUntil) {
     changed = false;
@@ -242,6 +244,7 @@ function showPresent() {
     if (present.cluster) panel.show();
   }
   showHead();
+  showReplayWrites();
   showEpisode();
 }
 
@@ -291,36 +294,48 @@ function showSnapshotButton() {
   if (words) at("log-legend").after(panel.drawButtons([newAction("Write a snapshot", words)]));
 }
 
+/** Returns the text and the class for the availability of writes in a state. now: its time by the clock of events. */
+function describeWrites(state, now) {
+  if (!state.stopped) return isId(state.leader) ? ["Writes available", "good"] : ["Waiting for a leader", "warn"];
+  const length = duration(Math.max(now - state.stopped, 0));
+  if (isId(electedOf(state))) return [`zoo${electedOf(state)} is elected, writes are not yet available (${length})`, "bad"];
+  if (state.recovering) return [`${state.cause} (${length})`, "bad"];
+  return [`Writes unavailable for ${length}${state.cause && `: ${state.cause}`}`, "bad"];
+}
+
+/** Draws the header. It follows each event, also while the diagram is held or shows a replay. */
 function showHead() {
-  const { cluster } = present;
+  const { cluster } = model;
   if (!cluster) return setText(at("writes"), "Connecting …", "");
   // The ensemble of the lessons has the name of a temporary folder.
   const name = document.body.classList.contains("lessons") ? "Lessons" : cluster.name.split("/").at(-1);
   setText(at("name"), name);
-  const title = present.stopped || !connected ? `No writes – ${name}` : `${name} – pseudo-cluster`;
+  const title = model.stopped || !connected ? `No writes – ${name}` : `${name} – pseudo-cluster`;
   if (document.title !== title) document.title = title;
   document.body.classList.toggle("attached", Boolean(cluster.attached));
   document.body.classList.toggle("disconnected", !connected);
   at("heal").hidden = Boolean(cluster.attached);
   showSnapshotButton();
-  at("heal").classList.toggle("primary", connected && !isHealthy(present));
+  at("heal").classList.toggle("primary", connected && !isHealthy(model));
   showConnectString(cluster.connect ?? "");
   document.body.style.setProperty("--servers", present.servers.size);
   setText(at("lost"), describeLosses(cluster.lost_writes ? [cluster.lost_writes] : []));
   at("lost").title = cluster.lost_writes?.losses.at(-1)?.text ?? "";
 
-  // The header describes the same moment as the diagram below it.
-  const { replay } = stage;
-  const seen = replay ? replay.model : present;
-  const stopped = seen.stopped ? (replay || performance.now() < heldUntil ? seen.now : moment) - seen.stopped : null;
-  if (!connected) setText(at("writes"), "Disconnected: the cluster is not running", "bad");
-  else if (stopped === null) setText(at("writes"), isId(seen.leader) ? "Writes available" : "Waiting for a leader", isId(seen.leader) ? "good" : "warn");
-  else if (isId(electedOf(seen))) setText(at("writes"), `zoo${electedOf(seen)} is elected, writes are not yet available (${duration(Math.max(stopped, 0))})`, "bad");
-  else if (seen.recovering) setText(at("writes"), `${seen.cause} (${duration(Math.max(stopped, 0))})`, "bad");
-  else setText(at("writes"), `Writes unavailable for ${duration(Math.max(stopped, 0))}${seen.cause && `: ${seen.cause}`}`, "bad");
-  const leader = present.servers.get(present.leader);
-  const now = [describeQuorum(cluster.quorum, leader), leader?.zxid && !present.stopped && `zxid ${leader.zxid}`].filter(Boolean).join(" · ");
-  setText(at("figures"), replay ? `in the replay · at present, writes are ${present.stopped ? "unavailable" : "available"}` : now);
+  setText(at("writes"), ...(connected ? describeWrites(model, moment) : ["Disconnected: the cluster is not running", "bad"]));
+
+  // A zxid of the present would contradict a diagram of the past.
+  const isDiagramLive = !stage.replay && performance.now() >= heldUntil;
+  const zxid = isDiagramLive && !model.stopped && present.servers.get(present.leader)?.zxid;
+  setText(at("figures"), [describeQuorum(cluster.quorum, model.servers.get(model.leader)), zxid && `zxid ${zxid}`].filter(Boolean).join(" · "));
+}
+
+/** Shows the availability of writes at the moment of a replay, in the card of the diagram. Only the large view has space for the cause. */
+function showReplayWrites() {
+  const past = stage.replay?.model;
+  const [text, kind] = past ? describeWrites(past, past.now) : ["", ""];
+  const isBrief = past?.stopped && !stage.isPresenting();
+  setText(at("replay-writes"), isBrief ? `Writes unavailable for ${duration(Math.max(past.now - past.stopped, 0))}` : text, kind);
 }
 
 // --- selection ---
@@ -433,7 +448,8 @@ async function showWhy() {
 }
 
 function play(incident) {
-  selected = episodes.find((episode) => hasIncident(episode, incident.incident))?.key ?? null;
+  // Several commands can share the incident of an outage.
+  selected = [shownEpisode(), ...episodes].find((episode) => episode && hasIncident(episode, incident.incident))?.key ?? null;
   stage.play(incident, [...model.servers.keys()]);
   showPresent();
   stage.show();

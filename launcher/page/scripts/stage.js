@@ -6,7 +6,7 @@ import { Replay } from "./replay.js";
 import { isId, serverOf } from "./model.js";
 import { at, dateAndTime, duration, html, prose, setText } from "./show.js";
 
-const AUTOMATIC_MOST_MS = 20e3; // a replay that starts by itself hides the present state for at most this time
+const AUTOMATIC_MOST_MS = 6500; // a replay that starts by itself hides the present diagram for at most this time
 
 export class Stage {
   /** choose: see Picture. onLive() is called when a replay ends and the present state must be drawn. */
@@ -20,6 +20,7 @@ export class Stage {
       this.replay.playing = false;
       this.replay.seek((Number(event.target.value) / 1000) * this.replay.length);
     });
+    at("replay-speed").addEventListener("change", () => (this.isAutomatic = false));
     at("replay-live").addEventListener("click", () => this.stop());
     at("present").addEventListener("click", () => this.present());
     at("repeat").addEventListener("click", () => this.repeat());
@@ -49,6 +50,7 @@ export class Stage {
   changeSpeed(by) {
     const speeds = at("replay-speed");
     speeds.selectedIndex = Math.min(Math.max(speeds.selectedIndex + by, 0), speeds.length - 1);
+    this.isAutomatic = false;
   }
 
   /** Sets the incident that repeat() plays. */
@@ -80,6 +82,13 @@ export class Stage {
     this.picture.redraw();
   }
 
+  /** Closes the view for an audience. Returns false if it is not open, or if the user has opened something in it that must close first. */
+  leavePresentation() {
+    const hasOwnReplay = Boolean(this.replay) && !this.isAutomatic && !document.body.matches(".report");
+    if (!this.isPresenting() || hasOwnReplay || document.body.matches(".choosing, .following")) return false;
+    this.present();
+  }
+
   /** Shows the command that caused an event, for an audience. */
   showCommand({ command }) {
     if (command) setText(at("ran"), `$ pseudo-cluster ${command}`);
@@ -99,13 +108,15 @@ export class Stage {
     this.isAutomatic = false;
     this.replay = new Replay(incident, ids, this.picture, (line) => this.caption(line, incident.t));
     at("replay").hidden = false;
-    this.setTitle(`Replay of incident ${incident.incident} in slow motion`, `${dateAndTime(new Date(incident.at))}: ${incident.what.replaceAll("`", "")}`);
+    // The strip of the live page marks the replayed command, under a number of its own.
+    const title = document.body.matches(".report") ? `Replay of incident ${incident.incident} in slow motion` : "Replay in slow motion";
+    this.setTitle(title, `${dateAndTime(new Date(incident.at))}: ${incident.what.replaceAll("`", "")}`);
     document.body.classList.add("replaying");
     requestFrame();
   }
 
-  /** Replays an incident from its first event, and then returns to the present state. If the user pauses or moves this replay, it
-   * stays open like any other. */
+  /** Replays an incident from its first event, and then returns to the present state. If the user pauses or moves this replay, or
+   * changes its speed, it stays open like any other. */
   playOnce(incident, ids) {
     this.play(incident, ids);
     this.replay.seek(this.replay.steps[0]?.at ?? 0);
@@ -139,8 +150,8 @@ export class Stage {
   advance(ms) {
     const { replay } = this;
     if (!replay.playing || replay.until < Infinity) this.isAutomatic = false;
-    const haste = this.isAutomatic ? Math.max(1, replay.length / AUTOMATIC_MOST_MS) : 1;
-    if (replay.playing) replay.advance(ms * haste * Number(at("replay-speed").value));
+    const leastSpeed = this.isAutomatic ? replay.length / AUTOMATIC_MOST_MS : 0;
+    if (replay.playing) replay.advance(ms * Math.max(leastSpeed, Number(at("replay-speed").value)));
     if (this.isAutomatic && replay.hasEnded()) return this.stop();
 
     at("replay-at").value = String(Math.min(Math.round((1000 * replay.at) / replay.length), replay.hasEnded() ? 1000 : 999));

@@ -1,5 +1,5 @@
-// The strip of incidents on the first screen. Its selection decides which episode all cards explain.
-import { hasOutage } from "./episodes.js";
+// The strip of commands on the first screen. Its selection decides which episode all cards explain.
+import { hasOutage, numberEpisodes } from "./episodes.js";
 import { hasLoss } from "./losses.js";
 import { at, html, timeOfDay } from "./show.js";
 
@@ -14,15 +14,19 @@ function effectOf({ incidents }) {
   return incidents.some(hasOutage) ? ["with-outage", "with an outage"] : ["", ""];
 }
 
+/** @type {Map<string, number>} */
+let numbers = new Map();
+
 /** @param {Episode} episode
  * @param {boolean} isShown */
 function drawEpisode(episode, isShown) {
   const { key, first, last, incidents } = episode;
-  const actions = [...new Set([first, last])];
   const [kind, effect] = effectOf(episode);
-  const label = actions.map(({ command, what }) => command ?? what).join(", ").replaceAll("`", "");
-  const title = [`${timeOfDay(first.at)} ${actions.map(({ what }) => what).join(", then ")}`.replaceAll("`", ""), effect].filter(Boolean).join("; ");
-  const number = incidents.length > 0 ? html("b", {}, `#${incidents[0].incident} `) : null;
+  const label = (last.command ?? first.what).replaceAll("`", "");
+  const story = [...new Set([first, last])].map(({ what }) => what).join(", then ").replaceAll("`", "");
+  const listed = incidents.length > 0 && `incident${incidents.length > 1 ? "s" : ""} ${incidents.map(({ incident }) => incident).join(", ")} in the details`;
+  const title = [`${timeOfDay(last.at)} ${story}`, effect, listed].filter(Boolean).join("; ");
+  const number = html("b", {}, `#${numbers.get(key)} `);
   return html("li", {}, html("button", { type: "button", class: kind, title, "data-episode": key, "aria-current": String(isShown) }, number, label));
 }
 
@@ -35,6 +39,7 @@ let drawn = {};
 export function showStrip(episodes, shown) {
   if (episodes === drawn.episodes && shown?.key === drawn.key) return;
   drawn = { episodes, key: shown?.key };
+  numbers = numberEpisodes(episodes, numbers);
 
   /** @type {HTMLElement[]} */
   const items = episodes.map((episode) => drawEpisode(episode, episode.key === shown?.key));

@@ -31,15 +31,49 @@ module.exports = {
       globalThis.marked = new Set();
       const note = () => marked.add(document.querySelector("#election .current b")?.textContent);
       new MutationObserver(note).observe(document.getElementById("election"), { subtree: true, attributes: true });
+      globalThis.headers = new Set();
+      const read = () => document.body.matches(".replaying") && headers.add(document.getElementById("writes").textContent);
+      new MutationObserver(read).observe(document.body, { subtree: true, childList: true });
     });
     await buttonOf(page, "Kill the leader").press("Enter");
     await page.locator(".replaying #election .current").waitFor();
-    await page.locator(".replaying #writes.bad").waitFor(); // the header shows the outage of the replay, although writes are available again
+    await page.locator(".replaying #stage #replay-writes.bad").waitFor();
     seen.cut = await page.evaluate(cutParts);
     await page.locator("#replay").waitFor({ state: "hidden" });
     const steps = await electionOf(page).locator("li b").allTextContents();
     const leader = Number(await page.locator(".server.leader").getAttribute("data-server"));
-    return { ...seen, steps, leader, marked: await page.evaluate(() => [...marked].filter(Boolean)), reason: await electionOf(page).locator(".reason").innerText() };
+    return { ...seen, steps, leader, headers: await page.evaluate(() => [...headers]), marked: await page.evaluate(() => [...marked].filter(Boolean)), reason: await electionOf(page).locator(".reason").innerText() };
+  },
+
+  /** Plays the last election as the page does by itself, on a second stage with a simulated clock. Returns its length at each speed, in
+   * milliseconds. */
+  async automaticLength(page) {
+    return { lengths: await page.evaluate(async () => {
+      const { Stage } = await import(new URL("stage.js", location.href));
+      const { readIncidents } = await import(new URL("incidents.js", location.href));
+      const [incident] = await readIncidents();
+      const stage = new Stage(() => {});
+      return ["0.25", "1"].map((speed) => {
+        document.getElementById("replay-speed").value = speed;
+        let ms = 0;
+        for (stage.playOnce(incident, []); stage.replay && ms < 60e3; ms += 100) stage.advance(100);
+        return ms;
+      });
+    }) };
+  },
+
+  /** Opens the large view and a replay in it. Returns the views after each Esc. */
+  async leavesLargeView(page) {
+    await buttonOf(page, "Replay in slow motion").waitFor();
+    await buttonOf(page, "Large view").click();
+    await page.keyboard.press("r");
+    const views = () => page.evaluate(() => ["presenting", "replaying"].filter((name) => document.body.classList.contains(name)));
+    const seen = [await views()];
+    while (seen.length < 3) {
+      await page.keyboard.press("Escape");
+      seen.push(await views());
+    }
+    return { views: seen };
   },
 
   /** Returns the page while zoo0 leads, and the panel after a click on that server. */

@@ -30,7 +30,7 @@ function cutTexts() {
 async function stepToEnd(page, key) {
   const [captions, states] = [[], []];
   const shown = () => page.evaluate(() => ({ ended: document.getElementById("replay-at").value === "1000", caption: document.getElementById("caption").innerText,
-    state: [...document.querySelectorAll(".centre .state, #writes")].map((node) => node.textContent).join(" ") }));
+    state: [...document.querySelectorAll(".centre .state, #replay-writes")].map((node) => node.textContent).join(" ") }));
   for (let now = await shown(); !now.ended;) {
     await page.keyboard.press(key);
     await nextFrame(page);
@@ -76,7 +76,7 @@ module.exports = {
     await page.getByRole("button", { name: "Replay in slow motion" }).waitFor();
     await page.keyboard.press("p");
     await page.keyboard.press("r");
-    while (!(await page.locator("#writes").innerText()).includes("leads")) {
+    while (!(await page.locator("#replay-writes").innerText()).includes("leads")) {
       await page.keyboard.press("ArrowRight");
       await nextFrame(page);
     }
@@ -144,7 +144,7 @@ module.exports = {
       for (const width of [390, 1000, 1280]) {
         await page.setViewportSize({ width, height: 720 });
         await page.evaluate(() => scrollTo(0, 0));
-        const names = width > 900 ? ["Present", "Kill the leader", "Heal"] : ["Present"];
+        const names = width > 900 ? ["Large view", "Kill the leader", "Heal"] : ["Large view"];
         for (const name of names) places.push(await placeOf(page.getByRole("button", { name, exact: true }).first()));
         places.push((await placeOf(page.locator("#stage"))).top);
       }
@@ -175,7 +175,7 @@ module.exports = {
     await page.locator("#data").scrollIntoViewIfNeeded();
     await znode.waitFor();
     const kill = page.getByRole("button", { name: "Kill the leader", exact: true });
-    await page.getByRole("button", { name: "Present" }).focus();
+    await page.getByRole("button", { name: "Large view" }).focus();
     let tabs = 0;
     for (; tabs < 100 && !(await kill.evaluate((button) => button === document.activeElement)); tabs++) await page.keyboard.press("Tab");
     await znode.locator("summary").click();

@@ -98,6 +98,30 @@ module.exports = {
     return { strip: await page.locator("#strip button").allInnerTexts(), card: await page.locator("#latest").innerText() };
   },
 
+  /** Clicks "Rolling restart". Returns the strip, the result, and the parts of the page that the result makes unreadable. */
+  async rollingRestart(page) {
+    await page.setViewportSize(LAPTOP);
+    await page.getByText("boot of").first().waitFor();
+    await page.getByRole("button", { name: "Rolling restart" }).press("Enter");
+    await page.locator("#outcome", { hasText: "(leader)" }).waitFor();
+    await page.locator("#latest .headline", { hasText: "servers restarted one by one" }).waitFor();
+    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+    const isInBar = await page.locator("#outcome").evaluate((text) => {
+      const [own, bar] = [text.firstElementChild, text.parentElement].map((node) => node.getBoundingClientRect());
+      return own.top >= bar.top && own.bottom <= innerHeight;
+    });
+    return { isInBar, strip: await page.locator("#strip button").allInnerTexts(), result: await page.locator("#outcome").innerText(),
+      hidden: await page.evaluate(unreadable, [...ROWS, "#traffic-switch"].join()), titles: await page.locator("#incidents strong").allTextContents() };
+  },
+
+  /** Returns the titles for announcements whose events prove nothing. */
+  async unproven(page, texts) {
+    return { titles: await page.evaluate(async (all) => {
+      const { inPastTense } = await import(new URL("commands.js", location.href));
+      return all.map((text) => inPastTense(text, [{ fact: "fault", text }, { fact: "started", sid: 9 }, { fact: "serving", sid: 9 }]));
+    }, JSON.parse(texts)) };
+  },
+
   /** Expires a session of `traffic`, and then this one. Returns the number of remedies in the top card for each. */
   async remedies(page, session, command, ...rest) {
     const run = (...words) => execFileSync(command, [...rest, ...words], { encoding: "utf8" });

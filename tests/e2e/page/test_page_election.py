@@ -16,13 +16,19 @@ class Election(browser.Browser):
         seen = self.see("election")
         leader = self.leader(folder)["id"]
         self.assertEqual((seen["chart"], seen["replaysBoot"], seen["cut"]), (False, False, []))
-        self.assertEqual((seen["steps"], seen["leader"]), (STEPS, leader))
+        self.assertEqual((seen["steps"], seen["leader"], seen["headers"]), (STEPS, leader, ["Writes available"]))
         killed, = self.objects(folder, "timeline", "--last", "1")
         self.assertRegex(seen["reason"], rf"^zoo{leader} ")
         self.assertIn(killed["says"][0].partition(": ")[2], seen["reason"])
         # Two steps can end at the same time, and a busy browser omits frames.
         self.assertEqual(seen["marked"], [step for step in STEPS if step in seen["marked"]])
         self.assertGreater(len(seen["marked"]), 2)
+
+    def test_the_automatic_replay_is_short_and_escape_leaves_the_large_view(self):
+        self.ok(self.page(5), "kill", "leader")
+        for length in self.see("automaticLength")["lengths"]:
+            self.assertTrue(4000 < length <= 8000, length)
+        self.assertEqual(self.see("leavesLargeView")["views"], [["presenting", "replaying"], ["presenting"], []])
 
     def test_a_leader_with_the_id_0(self):
         folder = self.cluster()

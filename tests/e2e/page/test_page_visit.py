@@ -1,6 +1,7 @@
 """Tests one long visit of the page in a browser. The scene is in page_visit.cjs. SCREENSHOTS=FOLDER saves a picture of each step."""
 import json
 import os
+import re
 
 import browser
 import harness
@@ -22,6 +23,11 @@ EXPLANATIONS = {
     "earlier": "Earlier.*Vote.*Synchronise",
     "isolate": r"within syncLimit \(\d+ s\) and then start an election",
 }
+
+
+def chips(steps):
+    """Returns the entries of the strip for these commands, which follow the boot."""
+    return [f"#{number} {line}" for number, (line, _) in enumerate(steps, 2)]
 
 
 @harness.peers
@@ -48,10 +54,37 @@ class Visit(browser.Browser):
         self.ok(folder, "up", "3", "--reconfig")
         self.open(folder)
         steps = [("kill --outage 50ms leader", r"^zoo3 \(leader\) killed"), ("restart down", "^zoo3 .*started"), ("kill 1", "^zoo1 killed"), ("start 1", "^zoo1 started"),
-                 ("lose-data 1", "^data deleted: zoo1"), ("add", "^zoo4 joins"), ("remove 4", "^zoo4 leaves"), ("damage 1 log", "^zoo1 damaged")]
+                 ("lose-data 1", "^data deleted: zoo1"), ("add", "^zoo4 joined .*committed"), ("remove 4", "^zoo4 left"), ("damage 1 log", "^zoo1 damaged"),
+                 ("heal", "^healed: zoo1"), ("stepdown", "stepped down")]
         strip = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)["strip"]
-        self.assertEqual([entry.partition(" ")[2] for entry in strip[1:]], [line for line, _ in steps])
-        self.assertNotIn("kill", strip[0])
+        self.assertEqual(strip, chips(steps), "the boot is older than the 12 incidents that the page reads")
+
+    def test_each_command_has_one_chip(self):
+        folder = self.page(3)
+        steps = [("kill 1,2", "killed"), ("restart down", "^zoo1 and zoo2 started"), ("pause --for 100ms follower", "resumed"),
+                 ("kill --at commit leader", "will be killed"), ("heal", "^healed"),
+                 ("restart --set maxClientCnxns=9 all", "^zoo1, zoo2 and zoo3 restarted with")]
+        seen = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)
+        self.assertEqual(seen["strip"], ["#1 boot of 3 servers", *chips(steps)])
+
+    def test_a_chip_keeps_its_number_when_the_page_drops_old_incidents(self):
+        folder = self.page(3)
+        steps = [("add", "^zoo4 joined.* restarted one by one"), ("restart --rolling all", "^4 servers restarted"),
+                 ("restart --rolling all", "^4 servers restarted"), ("remove 4", "^zoo4 left.* restarted one by one")]
+        strip = self.see("topCards", json.dumps(steps), program("pseudo-cluster"), "-C", folder)["strip"]
+        self.assertEqual(strip, chips(steps)[1:])
+
+    def test_the_result_of_a_rolling_restart_is_complete_and_in_the_past_tense(self):
+        self.page(5)
+        seen = self.see("rollingRestart")
+        self.assertEqual((seen["strip"][1:], seen["isInBar"], seen["hidden"]), (["#2 restart all --rolling"], True, []))
+        self.assertEqual(len(set(re.findall(r"zoo\d", seen["result"]))), 5)
+        self.assertEqual([title.split()[1] for title in seen["titles"][:-1]], ["restarted"] * 5)
+
+        # An action that has not happened stays an announcement.
+        texts = ["zoo1 restarts (1 of 3)", "healing: zoo1, zoo9", "zoo1 (leader, epoch 1) steps down",
+                 "zoo9 joins as a voter; the other servers restart one by one", "zoo1 leaves: the other servers commit the change"]
+        self.assertEqual(self.see("unproven", json.dumps(texts))["titles"], texts)
 
     def test_a_lost_write_stays_on_the_top_card(self):
         folder = self.page(3)

@@ -1,4 +1,5 @@
 // A report: the page with the data of report.h inside, instead of a running ensemble.
+import { withPastTitles } from "../commands.js";
 import { beginFrames } from "../frames.js";
 import { drawIncident } from "../incidents.js";
 import { findMoment, formatMoment, parseMoment } from "./moment.js";
@@ -10,7 +11,8 @@ import { recordedSeries } from "../series.js";
 import { at, copyText, duration, html, prose, setText } from "../show.js";
 import { drawVerdict } from "../verdict.js";
 
-const { name, verdict, test, explored, recovery, incidents = [...((recovery && firstCell(recovery)?.incidents) ?? [])], samples = [] } = JSON.parse(at("recorded").textContent);
+const { name, verdict, test, explored, recovery, incidents: recordedIncidents, samples = [] } = JSON.parse(at("recorded").textContent);
+const incidents = withPastTitles(recordedIncidents ?? (recovery && firstCell(recovery)?.incidents) ?? []);
 const stage = new Stage(() => {});
 const traffic = recordedSeries(incidents, samples);
 
@@ -33,7 +35,8 @@ function choose(incident) {
 }
 
 /** Replaces the incidents by those of a cell of `torture --recovery`, and plays the first one. */
-function showIncidentsOf(own) {
+function showIncidentsOf(ofCell) {
+  const own = withPastTitles(ofCell);
   incidents.splice(0, incidents.length, ...own);
   for (const id of ["stage", "happened"]) at(id).hidden = own.length === 0;
   at("incidents").replaceChildren(...own.map((incident) => drawIncident(incident, choose, { opened: new Set([incident.incident]) })));
