@@ -156,7 +156,7 @@ static bool relay_once(struct stand_in *s)
     for (size_t i = 0; i < END_COUNT; i++) fds[n++] = (struct pollfd){s->ends[i], POLLIN, 0};
     for (size_t i = 0; i < s->n_listeners; i++) fds[n++] = (struct pollfd){s->listeners[i], POLLIN, 0};
     for (size_t i = 0; i < 2 * s->n_pairs; i++) fds[n++] = poll_side(&s->pairs[i / 2], i % 2);
-    bool goes_on = poll(fds, n, -1) >= 0 || errno == EINTR;
+    bool goes_on = poll(fds, (nfds_t)n, -1) >= 0 || errno == EINTR;
     for (size_t i = s->n_pairs; i-- > 0;) {
         struct pair *p = &s->pairs[i];
         if (!fds[pairs_at + 2 * i].revents && !fds[pairs_at + 2 * i + 1].revents) continue;

@@ -19,7 +19,7 @@ void model_trace(const struct model *m, const char *format, ...)
 
     va_list args;
     va_start(args, format);
-    printf("%10.3f ms  ", (double)m->now_us / MS);
+    printf("%10.3f ms  ", (double)m->now_us / (double)MS);
     vprintf(format, args);
     printf("\n");
     va_end(args);

@@ -102,7 +102,7 @@ static void report(const struct lender *l, enum lender_event event)
 /* Forgets the borrowers that have closed their connection, or do so within this time. */
 static void take_returns(struct lender *l, int wait_ms)
 {
-    while (l->n > AT_BORROWERS && poll(l->fds + AT_BORROWERS, l->n - AT_BORROWERS, wait_ms) > 0) {
+    while (l->n > AT_BORROWERS && poll(l->fds + AT_BORROWERS, (nfds_t)(l->n - AT_BORROWERS), wait_ms) > 0) {
         for (size_t i = l->n; i-- > AT_BORROWERS;) {
             if (!l->fds[i].revents) continue;
             close(l->fds[i].fd);
@@ -173,7 +173,7 @@ int lender_listen(uint16_t *port)
 void lender_serve(int listener, int owner, const char *dir, const char *address)
 {
     struct lender l = {dir, address, {{owner, POLLIN, 0}, {listener, POLLIN, 0}}, AT_BORROWERS, false, 0};
-    while (poll(l.fds, l.n, -1) >= 0 || errno == EINTR) {
+    while (poll(l.fds, (nfds_t)l.n, -1) >= 0 || errno == EINTR) {
         if (l.fds[AT_OWNER].revents) break;
         int fd = l.fds[AT_LISTENER].revents ? accept(listener, NULL, NULL) : -1;
         take_returns(&l, 0);

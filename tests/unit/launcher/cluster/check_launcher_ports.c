@@ -5,12 +5,13 @@
 #include <check.h>
 #include <errno.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "tests/lib/unit.h"
 
 #ifdef __linux__
+#include <sys/syscall.h>
+
 /* Replaces the function of the C library. On those systems, SO_REUSEADDR allows a bind to one address beside a listener
  * at all addresses. Linux allows it if both sockets have SO_REUSEPORT. The symbol is named directly, because the C
  * libraries declare the function with different types. */

@@ -10,7 +10,7 @@
 /* The value of a readable disk is its number of transactions. */
 enum disk { EMPTY, OLD, NEWER, NEWEST, UNREADABLE, DISKS };
 enum process { DOWN, TO_START, RUNNING, LOADING, PAUSED, TO_RESUME, PROCESSES };
-enum { KINDS = DISKS * PROCESSES, VOTERS_MOST = 5 };
+enum { KINDS = (int)DISKS * (int)PROCESSES, VOTERS_MOST = 5 };
 
 static struct quorum quorum;
 static struct start_scene scene;
