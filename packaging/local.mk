@@ -152,9 +152,10 @@ clean-local:
 # Packages for pip, npm, Maven, Go and Rust, and archives with the static programs for these machines, in dist/. The programs for other machines
 # than this one are built in cross/.
 MACHINES = linux-x86_64 linux-aarch64 macos-x86_64 macos-aarch64
+PACKAGES_DIR = dist
 .PHONY: packages cross release-check
 packages: portable cross
-	$(AM_V_at)rm -rf dist && $(MAKE_PACKAGES) dist $$programs
+	$(AM_V_at)rm -rf '$(PACKAGES_DIR)' && $(MAKE_PACKAGES) '$(PACKAGES_DIR)' $$programs
 MAKE_PACKAGES = $(SOURCE_DATE) && programs= && for machine in $(MACHINES); do \
 	    case $$machine in linux-$(host_cpu)) folder=portable ;; *) folder=cross/$$machine/portable ;; esac; \
 	    programs="$$programs $$folder/$(PACKAGE)-$(VERSION)-$$machine"; done && \
@@ -163,7 +164,7 @@ MAKE_PACKAGES = $(SOURCE_DATE) && programs= && for machine in $(MACHINES); do \
 # Everything that can be verified without publishing. The second build shows that the packages are reproducible.
 release-check: packages
 	$(AM_V_at)rm -rf cross/again && $(MAKE_PACKAGES) cross/again $$programs
-	$(AM_V_at)$(PYTHON) $(srcdir)/packaging/release_check.py dist cross/again
+	$(AM_V_at)$(PYTHON) $(srcdir)/packaging/release_check.py '$(PACKAGES_DIR)' cross/again
 
 # The programs with the C library of Alpine, in cross/musl, for tests/packages/check_musl_runs.py.
 .PHONY: musl

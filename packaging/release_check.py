@@ -54,9 +54,10 @@ def files_in(package: Path) -> dict[str, bytes]:
 
 
 def members(packed: bytes, strip: bool = True) -> Iterator[tuple[str, bytes]]:
+    """Yields the files of an archive. A symlink has the content of its target."""
     with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
-        for member in archive:
-            if member.isfile():
+        for member in archive.getmembers():
+            if member.isfile() or member.issym():
                 content = archive.extractfile(member)
                 assert content
                 yield member.name.split("/", 1)[1] if strip else member.name, content.read()
@@ -101,6 +102,14 @@ def machines_for(package: Path) -> set[str]:
     return {f"{named[1]}-{named[2].replace('aarch64', 'arm64')}"} if named else MACHINES
 
 
+def is_beside(files: dict[str, bytes], launcher: str, name: str) -> bool:
+    """Returns whether the folder of a launcher has this program for the same machine. The static launcher for Linux contains the other
+    programs, so a script can start it instead."""
+    content = files.get(launcher[:-len("pseudo-cluster")] + name, b"")
+    machine = machine_of(files[launcher])
+    return machine_of(content) == machine or (machine.startswith("linux-") and f'/pseudo-cluster" {name} '.encode() in content)
+
+
 def check_programs(package: Path, files: dict[str, bytes], wanted: set[str]) -> None:
     programs = {name: content for name, content in files.items()
                 if re.search(r"(^|/)(bin|scripts)/pseudo-cluster$", name) and not content.startswith(b"#!")}
@@ -112,6 +121,9 @@ def check_programs(package: Path, files: dict[str, bytes], wanted: set[str]) -> 
         where = (package.name if len(wanted) == 1 else name).replace("x86_64", "amd64")
         words = {labels.get(word, word) for word in re.split(r"[-_./]", where)}
         report({system, cpu} <= words, f"{package.name}: {name} is labelled {system}-{cpu}", where)
+
+        missing = [other for other in ("zkserver", "zkcli") if not is_beside(files, name, other)]
+        report(not missing, f"{package.name}: zkserver and zkcli are beside {name}", f"missing: {missing}")
 
 
 # --- metadata ---

@@ -21,6 +21,7 @@ QUICK_TESTS = \
 	tests/repo/check_library_names.sh \
 	tests/repo/check_manual.py \
 	tests/repo/check_mentions.py \
+	tests/repo/check_needs.py \
 	tests/repo/check_phrases.py \
 	tests/repo/check_rings.py \
 	tests/repo/check_top.py \
@@ -55,11 +56,12 @@ SLOW_TESTS = \
 	tests/packages/check_install.py \
 	tests/packages/check_workflows.py \
 	tests/e2e/tools/test_torture.sh
-# check_arm64.py builds and tests the packages for Linux on x86-64 and arm64. No test builds the programs for macOS, because their libraries
-# are compiled from source, which takes a quarter of an hour. `make packages` builds them.
+# check_arm64.py runs the packages for Linux on arm64. check_packages.py builds the packages for all machines. Its first run compiles the
+# libraries for macOS, which takes a quarter of an hour.
 NIGHTLY_TESTS = \
 	tests/check_nightly.py \
 	tests/packages/check_arm64.py \
+	tests/packages/check_packages.py \
 	tests/packages/check_reproducible.py \
 	tests/packages/check_musl_runs.py \
 	tests/sim/check_search_late.sh \

@@ -20,6 +20,7 @@ TOP = os.path.dirname(os.path.dirname(HERE))
 sys.path.insert(0, os.path.join(TOP, "tests", "support"))
 
 MARK = "PACKAGES_INSIDE"
+LIMIT_S = 1200  # for a command that hangs
 CHROOT = shutil.which("chroot") or "/usr/sbin/chroot"
 
 
@@ -50,20 +51,20 @@ def enter(own_user: bool = False, target: str | None = None) -> None:
     os.execvp(command[0], command + [sys.executable, "-B"] + sys.argv)
 
 
-def outcome(command: list[str], cwd: str | None = None, **env: str) -> tuple[int, str]:
+def outcome(command: list[str], cwd: str | None = None, seconds: int = LIMIT_S, **env: str) -> tuple[int, str]:
     """Returns the exit status and the output of a command. env replaces the environment if it is given."""
     done = subprocess.run(command, check=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          timeout=1200, cwd=cwd, env=env or None)
+                          timeout=seconds, cwd=cwd, env=env or None)
     return done.returncode, done.stdout
 
 
-def make(*arguments: str) -> None:
+def make(*arguments: str, seconds: int = LIMIT_S) -> None:
     """Runs make in the build folder, under a lock for one test at a time. A target that cannot be made skips the test."""
     builddir = os.path.abspath(os.environ.get("top_builddir", "."))
     folder = os.open(builddir, os.O_RDONLY)
     try:
         fcntl.flock(folder, fcntl.LOCK_EX)
-        status, said = outcome(["make", "-s", "-C", builddir, *arguments])
+        status, said = outcome(["make", "-s", "-C", builddir, *arguments], seconds=seconds)
     finally:
         os.close(folder)
     for reason in ("build on Debian or Ubuntu", "no static program takes sanitizers", "Failed to fetch", "apt-get could not install",
