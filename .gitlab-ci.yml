@@ -39,6 +39,7 @@ nightly:
 
 nightly-ring:
   extends: check
+  timeout: 150 minutes
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   script:

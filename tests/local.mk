@@ -122,13 +122,14 @@ check-apache: test-helpers
 check-interop: test-helpers
 	top_builddir=. $(srcdir)/tests/run --folder interop
 
-# Each package, installed in an isolated environment. debian.py creates a Debian system; this takes minutes and a mirror. macos.py checks that
-# all sources compile for macOS. libraries.py also compiles the packages for pip, npm, Maven and Go from a clone.
+# Each package, installed in an isolated environment. debian.py creates a Debian system; this takes minutes and a mirror. macos.py compiles and
+# links all programs and tests for macOS. libraries.py also compiles the packages for pip, npm, Maven and Go from a clone.
 check-packages: check-debian check-macos check-libraries
 check-debian:
 	$(AM_V_at)top_builddir=. $(PYTHON) -B $(srcdir)/tests/packages/debian.py || test $$? = 77
 check-macos:
-	$(AM_V_at)$(PYTHON) -B $(srcdir)/tests/packages/macos.py $(PYTHON) . || test $$? = 77
+	$(AM_V_at)rm -rf cross/macos-check && $(MKDIR_P) cross/macos-check && $(MAKE) -s $(AM_MAKEFLAGS) distdir distdir=cross/macos-check/sources
+	$(AM_V_at)$(PYTHON) -B $(srcdir)/tests/packages/macos.py cross/macos-check/sources cross/macos-check/build
 check-libraries: packages
 	$(AM_V_at)$(PYTHON) -B $(srcdir)/tests/packages/libraries.py dist
 .PHONY: check-apache check-interop check-packages check-debian check-macos check-libraries

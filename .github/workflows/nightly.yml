@@ -27,7 +27,7 @@ jobs:
 
   ring:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 150
     container:
       image: debian:bookworm
       options: --privileged # the tests create namespaces

@@ -24,9 +24,9 @@ class Headers(unittest.TestCase):
         """Collects the headers of the libraries and of the kernel, because /usr/include also has those of glibc."""
         self.headers = Path(tempfile.mkdtemp(prefix="pseudo-cluster-musl-"))
         self.addCleanup(shutil.rmtree, self.headers)
-        macos.gather(str(self.headers))
+        macos.gather(self.headers)
         machine = subprocess.check_output(["gcc", "-print-multiarch"], text=True).strip()
-        for name in "linux", "asm-generic", machine + "/asm", "mit-krb5", "et", "com_err.h":
+        for name in "linux", "asm-generic", machine + "/asm":
             (self.headers / Path(name).name).symlink_to("/usr/include/" + name)
 
     def errors(self, sources):

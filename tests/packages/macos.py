@@ -1,76 +1,142 @@
 #!/usr/bin/env python3
-"""usage: macos.py PYTHON BUILD [FILE...]
+"""usage: macos.py SOURCES BUILD
 
-Checks with clang that each source file compiles for macOS on Apple's processors; nothing is linked or run. The headers of libc come
-from the package ziglang of the given Python (pip install ziglang), and those of the libraries from this system. BUILD contains
-config.h."""
+Runs configure for a Mac with Apple's processor, and compiles and links all programs and tests in the folder BUILD, without optimization.
+Nothing is run. SOURCES is a folder with a configure script, in which nothing has been built.
+
+The compiler of zig has most headers of macOS and the symbols of libSystem. The folder macos_sdk stands in for the other headers. The libraries
+of this machine stand in for those of Homebrew, with their headers and their lists of symbols. `./bootstrap tests` installs them."""
 
 from __future__ import annotations
 
-import concurrent.futures
+import argparse
 import glob
 import os
+import re
 import shutil
 import subprocess
 import sys
-import tempfile
+from collections.abc import Iterable
+from pathlib import Path
 
-TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-LIBRARIES = ("event2", "event*.h", "evutil.h", "openssl", "sqlite3.h", "zlib.h", "zconf.h", "snappy*.h", "jansson*.h", "yaml.h", "gsasl*.h",
-             "curses.h", "ncurses*.h", "unctrl.h", "editline/readline.h", "histedit.h")
-# The first two are libraries that only Linux builds. The others need headers that ziglang lacks.
-OMITTED = ("launcher/cluster/apache/wallclock", "launcher/cluster/network/resolver.c", "lib/os/names/services.c",
-           "lib/secure/kerberos_error.c", "lib/secure/sasl_gssapi.c")
-# Macros that newer compilers define for the system.
-SYSTEM = "#define TARGET_OS_MAC 1\n#define TARGET_OS_OSX 1\n#define TARGET_CPU_ARM64 1\n#define TARGET_OS_IPHONE 0\n"
-
-
-def main(python: str, build: str, *files: str) -> int:
-    place = [python, "-c", "import os, ziglang; print(os.path.dirname(ziglang.__file__))"]
-    found = subprocess.run(place, check=False, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    if found.returncode != 0 or not shutil.which("clang"):
-        print(f"macOS is not looked at: it takes clang, and `{python} -m pip install ziglang`")
-        return 77
-    with tempfile.TemporaryDirectory(prefix="pseudo-cluster-macos-") as headers:
-        gather(headers)
-        libc = found.stdout.strip() + "/lib/libc/"
-        command = ["clang", "-target", "arm64-apple-macosx13.0", "-std=gnu11", "-fsyntax-only", "-Werror", "-Wall", "-Wextra", "-nostdlibinc",
-                   "-isystem", headers, "-isystem", libc + "include/any-darwin-any", "-isystem", libc + "darwin",
-                   "-DHAVE_CONFIG_H", "-D_DARWIN_C_SOURCE", "-I" + build, "-Ilib", "-Iserver", "-I."]
-        wanted = files or [os.path.relpath(path, TOP) for folder in ("lib", "server", "client", "launcher")
-                           for path in sorted(glob.glob(os.path.join(glob.escape(TOP), folder, "**/*.c"), recursive=True))]
-        sources = [path for path in wanted if not path.startswith(OMITTED)]
-        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            bad = [path for path, good in zip(sources, pool.map(lambda path: reads(command, path), sources)) if not good]
-    print(f"macOS: {len(sources) - len(bad)} of {len(sources)} files compile")
-    print("not checked: " + ", ".join(OMITTED))
-    return 1 if bad or not sources else 0
+HERE = Path(__file__).resolve().parent
+SDK = HERE / "macos_sdk"
+HEADERS = ("event2", "event*.h", "evutil.h", "openssl", "sqlite3.h", "zlib.h", "zconf.h", "snappy*.h", "jansson*.h", "yaml.h", "gsasl*.h",
+           "curses.h", "ncurses*.h", "unctrl.h", "editline/readline.h", "histedit.h", "check.h", "check_stdint.h", "mit-krb5", "et", "com_err.h")
+# For each module of pkg-config, the files with its symbols. The programs load the last two libraries on demand.
+MODULES = {"libevent_core": ["libevent_core.so"], "libevent_extra": ["libevent_extra.so"], "sqlite3": ["libsqlite3.so"], "zlib": ["libz.so"],
+           "libcrypto": ["libcrypto.so"], "libssl": ["libssl.so"], "jansson": ["libjansson.so"], "yaml-0.1": ["libyaml.so"],
+           "libedit": ["libedit.so"], "ncursesw": ["libncursesw.so.6", "libtinfo.so.6"], "libgsasl": ["libgsasl.so"],
+           "check": ["libcheck_pic.a"], "mit-krb5-gssapi": [], "snappy": []}
+RESOLVER = "/usr/lib/libresolv.9.dylib"
 
 
-def gather(folder: str) -> None:
+def output(*command: str) -> str:
+    return subprocess.check_output(command, text=True).strip()
+
+
+def gather(folder: Path) -> None:
     """Creates a folder with only the headers of the libraries, because the system's folder also has those of another libc."""
-    machine = subprocess.run(["cc", "-dumpmachine"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
-    for place in ("/usr/include", "/usr/include/" + machine):
-        for name in LIBRARIES:
+    for place in ("/usr/include", "/usr/include/" + output("cc", "-dumpmachine")):
+        for name in HEADERS:
             for path in glob.glob(f"{place}/{name}"):
-                to = os.path.join(folder, os.path.relpath(path, place))
-                os.makedirs(os.path.dirname(to), exist_ok=True)
+                to = folder / os.path.relpath(path, place)
+                to.parent.mkdir(parents=True, exist_ok=True)
                 if os.path.isdir(path):
                     shutil.copytree(path, to, dirs_exist_ok=True)
                 else:
-                    shutil.copy(path, to)
-    with open(folder + "/TargetConditionals.h", "w") as f:
-        f.write(SYSTEM)
+                    shutil.copy2(path, to)
 
 
-def reads(command: list[str], path: str) -> bool:
-    done = subprocess.run([*command, path], check=False, cwd=TOP, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    if done.returncode != 0:
-        print(done.stdout, end="", flush=True)
-    return done.returncode == 0
+def symbols_of(library: str) -> set[str]:
+    table = "--extern-only" if library.endswith(".a") else "--dynamic"
+    listed = output("nm", table, "--defined-only", output("cc", "-print-file-name=" + library))
+    return set(re.findall(r"(?m)^\w+ [BDRTVWi] (\w+)", listed))
+
+
+def write_library(path: Path, installed_as: str, symbols: Iterable[str]) -> None:
+    """Writes a list of symbols that the linker accepts in place of a library, like those in Apple's SDK."""
+    path.write_text(f"""--- !tapi-tbd
+tbd-version: 4
+targets: [ arm64-macos ]
+install-name: '{installed_as}'
+exports:
+  - targets: [ arm64-macos ]
+    symbols: [ {", ".join("_" + symbol for symbol in sorted(symbols))} ]
+...
+""", encoding="utf-8")
+
+
+def make_system(root: Path) -> None:
+    """Creates the headers, the libraries and the files for pkg-config that a Mac with Homebrew has, and that zig lacks."""
+    for folder in "usr/lib", "homebrew/lib/pkgconfig":
+        (root / folder).mkdir(parents=True, exist_ok=True)
+    write_library(root / "usr/lib/libresolv.tbd", RESOLVER, set(re.findall(r"res_9_\w+", (SDK / "resolv.h").read_text(encoding="utf-8"))))
+
+    headers, libraries = root / "homebrew/include", root / "homebrew/lib"
+    gather(headers)
+    for module, files in MODULES.items():
+        name = module.removeprefix("lib")
+        write_library(libraries / f"lib{name}.tbd", f"/opt/homebrew/lib/lib{name}.dylib", {symbol for file in files for symbol in symbols_of(file)})
+        (libraries / f"pkgconfig/{module}.pc").write_text(f"""Name: {module}
+Description: {module}
+Version: {output("pkg-config", "--modversion", module)}
+Cflags: -isystem {headers} -isystem {headers}/mit-krb5
+Libs: -L{libraries} -l{name}
+""", encoding="utf-8")
+
+
+def build_programs(sources: Path, build: Path) -> None:
+    zig = output("sh", str(sources / "packaging/cross/zig"))
+    root = build / "system"
+    make_system(root)
+    env = {**os.environ, "PKG_CONFIG_LIBDIR": str(root / "homebrew/lib/pkgconfig"), "PKG_CONFIG_PATH": "",
+           "ZIG_GLOBAL_CACHE_DIR": str(build / "zig-cache"), "ZIG_LOCAL_CACHE_DIR": str(build / "zig-cache")}
+    env.pop("MAKEFLAGS", None)  # the jobserver's descriptors are not inherited
+
+    # Without optimization, zig would add debug information and a sanitizer. With the flag r, its ar keeps only one of several files with
+    # the same name.
+    subprocess.run([sources / "configure", "-q", "--host=aarch64-apple-darwin", "--enable-werror", f"CC={zig} cc -target aarch64-macos.12.0",
+                    f"AR={zig} ar", "ARFLAGS=cq", f"RANLIB={zig} ranlib", "CFLAGS=-O0 -g0 -fno-sanitize=undefined -Wno-date-time",
+                    f"CPPFLAGS=-isystem {SDK}", f"LDFLAGS=-L{root}/usr/lib"], cwd=build, env=env, check=True)
+
+    # The launcher would print the completions for shells, but it cannot run here.
+    jobs = os.environ.get("JOBS") or str(os.cpu_count())
+    subprocess.run(["make", "-s", "-k", "-j" + jobs, "V=1", f"LAUNCHER={shutil.which('true')}", "check", "TESTS="], cwd=build, env=env, check=True)
+
+
+def problems_of(build: Path) -> list[str]:
+    """A failed probe of configure would omit code from the build without an error."""
+    omitted = re.findall(r"#undef (HAVE_\w+)", (build / "config.h").read_text(encoding="utf-8"))
+    problems = [f"configure has not defined {name}" for name in omitted if name not in ("HAVE_LINUX_CODE", "HAVE_MINIX_CONFIG_H")]
+
+    for name in "pseudo-cluster", "zkserver", "zkcli":
+        if not (build / name).read_bytes().startswith(b"\xcf\xfa\xed\xfe"):
+            problems.append(f"{name} is no program for macOS")
+    if RESOLVER.encode() not in (build / "zkcli").read_bytes():
+        problems.append(f"zkcli does not load {RESOLVER}")
+    return problems
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(usage=(__doc__ or "").removeprefix("usage: "))
+    parser.add_argument("sources", type=Path)
+    parser.add_argument("build", type=Path)
+    args = parser.parse_args()
+
+    build = args.build.resolve()
+    try:
+        build_programs(args.sources.resolve(), build)
+        problems = problems_of(build)
+    except subprocess.CalledProcessError as e:
+        problems = [f"{os.path.basename(e.cmd[0])} has exited with {e.returncode}"]
+
+    for problem in problems:
+        print("macOS: " + problem)
+    if not problems:
+        print("macOS: all programs and tests compile and link")
+    return 1 if problems else 0
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 3:
-        sys.exit((__doc__ or "").splitlines()[0])
-    sys.exit(main(sys.argv[1], os.path.abspath(sys.argv[2]), *sys.argv[3:]))
+    sys.exit(main())
