@@ -7,6 +7,22 @@
 #include "launcher/terminal/fields.h"
 #include "store/check/salvage.h"
 
+/* The field that a diagnosis has in addition to those of the event. */
+struct refusal_fields {
+    const char *refusal;
+};
+
+static json_t *describe(struct store_verdict *v)
+{
+    json_t *fields = json_object();
+    if (v->health == STORE_DAMAGED)
+        FIELDS_SET(fields, TRACE_LOAD_FAILED, (part, v->part == STORE_PART_LOG ? "log" : "snapshot"), (file, v->file),
+                   (intact, v->intact_zxid > 0 ? v->intact_zxid : 0), (can_salvage, v->can_salvage));
+    if (v->health == STORE_DAMAGED && v->may_be_copy) FIELD_SET(fields, TRACE_LOAD_FAILED, may_be_copy, true);
+    store_verdict_clear(v);
+    return fields;
+}
+
 json_t *damage_diagnose(struct disk_place place)
 {
     struct store_verdict v = {0};
@@ -14,20 +30,30 @@ json_t *damage_diagnose(struct disk_place place)
         apache_check(place.data_dir, place.log_dir, NULL, NULL, &v);
     else
         store_check(place.data_dir, place.log_dir, &v);
+    return describe(&v);
+}
 
-    json_t *fields = json_object();
-    if (v.health == STORE_DAMAGED)
-        FIELDS_SET(fields, TRACE_LOAD_FAILED, (part, v.part == STORE_PART_LOG ? "log" : "snapshot"), (file, v.file),
-                   (intact, v.intact_zxid > 0 ? v.intact_zxid : 0), (can_salvage, v.can_salvage));
-    if (v.health == STORE_DAMAGED && v.may_be_copy) FIELD_SET(fields, TRACE_LOAD_FAILED, may_be_copy, true);
-    store_verdict_clear(&v);
+json_t *damage_diagnose_refused(struct disk_place place)
+{
+    struct store_verdict v = {0};
+    const char *refusal = apache_check_refused(place.data_dir, place.log_dir, &v);
+    json_t *fields = describe(&v);
+    if (refusal) FIELD_SET(fields, refusal_fields, refusal, refusal);
     return fields;
+}
+
+json_t *damage_event(const json_t *fields)
+{
+    json_t *event = json_copy((json_t *)fields);
+    json_object_del(event, FIELD_KEY(refusal_fields, refusal));
+    return event;
 }
 
 char *damage_text(const json_t *fields)
 {
     const char *part = FIELD(fields, TRACE_LOAD_FAILED, part);
     if (!*part) return xstrdup("it cannot load its data");
+    if (*FIELD(fields, refusal_fields, refusal)) return xstrdup(FIELD(fields, refusal_fields, refusal));
     if (strcmp(part, "snapshot") == 0) return xstrdup("a snapshot that it needs is damaged or missing");
 
     /* Apache ZooKeeper stores its epochs beside the log, in acceptedEpoch and currentEpoch. */

@@ -30,12 +30,24 @@ bool disk_set_aside(struct disk_place place, char **folder, char **why)
     return ok;
 }
 
+/* zkserver converts the files of Apache ZooKeeper at its start. */
+static bool uses_apache_files(struct disk_place place)
+{
+    const bool is_apache = place.format == DISK_APACHE;
+    place.format = DISK_ANY_FORMAT;
+    return is_apache || disk_find_format(place) == DISK_APACHE;
+}
+
 bool disk_salvage(struct disk_place place, int64_t *zxid, char **folder, char **why)
 {
-    bool is_apache = place.format == DISK_APACHE;
-    place.format = DISK_ANY_FORMAT;
-    is_apache |= disk_find_format(place) == DISK_APACHE;
-    return (is_apache ? apache_salvage : store_salvage)(place.data_dir, place.log_dir, zxid, folder, why) == 0;
+    if (uses_apache_files(place)) return apache_salvage_refused(place.data_dir, place.log_dir, zxid, folder, why) == 0;
+    return store_salvage(place.data_dir, place.log_dir, zxid, folder, why) == 0;
+}
+
+bool disk_raise_epoch(struct disk_place place, int64_t epoch, char **why)
+{
+    if (uses_apache_files(place)) return apache_raise_epoch(place.data_dir, epoch, why) == 0;
+    return store_raise_epoch(place.data_dir, place.log_dir, epoch, why) == 0;
 }
 
 /* --- a copy for another server --- */

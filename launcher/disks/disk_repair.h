@@ -10,8 +10,11 @@
 
 /* Empties a disk. */
 bool disk_set_aside(struct disk_place place, char **folder, char **why);
-/* Keeps the history up to the damage, which ends at *zxid (store/check/salvage.h). */
+/* Keeps the history up to the damage, which ends at *zxid (store/check/salvage.h). If Apache's files show no damage,
+ * their server must have refused them. */
 bool disk_salvage(struct disk_place place, int64_t *zxid, char **folder, char **why);
+/* Sets the accepted epoch of a whole or empty disk, unless it is higher. */
+bool disk_raise_epoch(struct disk_place place, int64_t epoch, char **why);
 /* Gives a disk the files of another one, whose server has the same engine. */
 bool disk_replace(struct disk_place place, struct disk_place source, char **folder, char **why);
 

@@ -37,7 +37,7 @@ bool ledger_is_valid(const struct ledger *l)
 {
     const struct ledger_verdicts *v = &l->verdicts;
     const int64_t last = l->last;
-    if (l->format != LEDGER_FORMAT || !is_within(last, INT64_MAX >> 16)) return false;
+    if (!ledger_is_format(l->format) || !is_within(last, INT64_MAX >> 16)) return false;
 
     bool has_valid_places = is_within(v->read, last) && is_within(v->term, last) && is_within(v->tip, last);
     return has_valid_places && is_within(v->lost, last) && is_within(v->n_losses, last) &&

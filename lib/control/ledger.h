@@ -25,7 +25,8 @@
 #define LEDGER_PATH "run/ledger"
 
 enum {
-    LEDGER_FORMAT = 1,
+    LEDGER_FORMAT = 2,
+    LEDGER_FORMAT_OLDEST = 1, /* it has zeros in the fields of format 2 */
     LEDGER_ENTRIES = 1 << 15,
     LEDGER_PATH_SIZE = 72, /* a longer path is shortened */
     LEDGER_PAGE = 4096,
@@ -33,6 +34,7 @@ enum {
     LEDGER_SERVERS = 256, /* the ids of the servers are below this number */
     LEDGER_LOSSES = 8,    /* only the latest losses keep their details */
     LEDGER_LOSS_PATHS = 5,
+    LEDGER_STAMPS = 64,
 };
 
 enum ledger_kind {
@@ -121,6 +123,13 @@ enum ledger_standing {
     LEDGER_EARLIER, /* the server has served only before a break */
 };
 
+/* The reason why a server has not served with its present data. */
+enum ledger_wait {
+    LEDGER_WAIT_NONE,
+    LEDGER_WAIT_REPLACED, /* the data may lack transactions that the server has acknowledged */
+    LEDGER_WAIT_GROWN,    /* the server has stored further transactions without the supervisor */
+};
+
 /* The end of the history on a disk. */
 struct ledger_end {
     int64_t zxid;
@@ -130,10 +139,10 @@ struct ledger_end {
 
 /* The data of one server (launcher/supervisor/process/losses_disks.c). */
 struct ledger_disk {
-    struct ledger_end end; /* only in the state LEDGER_DISK_READ */
+    struct ledger_end end; /* at the last recorded exit; exact only in the state LEDGER_DISK_READ */
     int64_t replaced_at;   /* the number of the last entry when the data were last deleted or replaced; or 0 */
     uint8_t state;
-    uint8_t awaits_leader; /* the server has not served with a leader since that time */
+    uint8_t awaits_leader; /* enum ledger_wait; 0 if the server has served with a leader since that time */
     uint8_t standing;
     uint8_t is_salvaged; /* its data are the result of a salvage, and the verdict has not seen a leader since */
     uint32_t set_aside;  /* disk_set_aside_stamp() at its last start or exit */
@@ -157,6 +166,14 @@ struct ledger_verdicts {
 
     struct ledger_disk disks[LEDGER_SERVERS];
     int64_t standing_since[LEDGER_SERVERS]; /* the number of the entry at which each disk has got its standing */
+
+    /* Format 2 adds the following fields. lineage_cover() evaluates them. */
+    int64_t behind_at;     /* not 0: writes may be missing, until a term is established at or after this number */
+    int64_t highest_epoch; /* of the earlier terms of this history */
+    uint64_t boot;         /* boot_id() of the last supervisor */
+    uint8_t is_closed;     /* all servers have exited, and the file was synced afterwards */
+    uint8_t has_open_term; /* the supervisor copies the writes of the present leader from its log */
+    uint32_t commit_stamps[LEDGER_STAMPS]; /* disk_traces.commits at the last recorded exit, by id modulo the size */
 };
 
 struct ledger {
@@ -164,7 +181,8 @@ struct ledger {
     _Atomic int64_t last;   /* the number of the newest entry, which may be incomplete */
     _Atomic int64_t missed; /* not 0 if a process could not append an entry */
     struct ledger_verdicts verdicts;
-    uint8_t unused[LEDGER_HEADER - 3 * sizeof(int64_t) - sizeof(struct ledger_verdicts)]; /* zeros */
+    _Atomic int64_t applied; /* since format 2: the last transaction of the last leader, even if it has no entry */
+    uint8_t unused[LEDGER_HEADER - 4 * sizeof(int64_t) - sizeof(struct ledger_verdicts)]; /* zeros */
     struct ledger_entry entries[LEDGER_ENTRIES];
 };
 _Static_assert(offsetof(struct ledger, entries) == LEDGER_HEADER, "the format fixes the place of the entries");
@@ -172,6 +190,11 @@ _Static_assert(offsetof(struct ledger, entries) == LEDGER_HEADER, "the format fi
 static inline struct ledger_entry *ledger_slot(struct ledger *l, int64_t number)
 {
     return &l->entries[((uint64_t)number - 1) % LEDGER_ENTRIES];
+}
+
+static inline bool ledger_is_format(int64_t format)
+{
+    return format >= LEDGER_FORMAT_OLDEST && format <= LEDGER_FORMAT;
 }
 
 /* Returns false if the counters in the header contradict each other. */

@@ -39,6 +39,7 @@ static void on_applied(void *arg, struct slice txn)
     struct ledger_entry e = {0};
     ledger_describe(&e, txn);
     if (e.kind == LEDGER_WRITE || tree_digest(zab_tree(z)) != t->digest) append(t, &e, zab_tree(z));
+    atomic_store_explicit(&t->file.ledger->applied, e.zxid, memory_order_relaxed);
 }
 
 static void end_term(struct term *t)
@@ -97,6 +98,7 @@ void term_update(struct messages *o)
     if (!t->base || now != LEADERSHIP_SERVING) return;
     int32_t epoch = (int32_t)zxid_epoch(zab_zxid(z));
     append(t, &(struct ledger_entry){.kind = LEDGER_ESTABLISHED, .zxid = tree_zxid(tree), .epoch = epoch}, tree);
+    atomic_store_explicit(&t->file.ledger->applied, tree_zxid(tree), memory_order_relaxed);
     t->is_established = true;
 }
 

@@ -54,7 +54,7 @@ int ledger_file_open(struct ledger_file *f, const char *path)
     if (fd < 0) return -1;
 
     int64_t format = 0;
-    if (!has_size(fd) || pread(fd, &format, sizeof format, 0) != sizeof format || format != LEDGER_FORMAT) {
+    if (!has_size(fd) || pread(fd, &format, sizeof format, 0) != sizeof format || !ledger_is_format(format)) {
         errno = EINVAL;
         return abandon(fd);
     }
@@ -81,8 +81,8 @@ bool ledger_file_is_intact(const struct ledger_file *f)
 struct ledger *ledger_file_copy(const struct ledger_file *f)
 {
     struct ledger *copy = xcalloc(1, sizeof *copy);
-    if (f->ledger && ledger_is_valid(f->ledger)) memcpy(copy, f->ledger, used_size(f->ledger));
     copy->format = LEDGER_FORMAT;
+    if (f->ledger && ledger_is_valid(f->ledger)) memcpy(copy, f->ledger, used_size(f->ledger));
     copy->missed = 0;
     return copy;
 }
@@ -110,6 +110,11 @@ int ledger_file_share(struct ledger_file *f, const char *path)
     if (map(f, fd) != 0) return -1;
     free(copy);
     return 0;
+}
+
+bool ledger_file_sync(const struct ledger_file *f)
+{
+    return f->is_shared && !f->map.has_failed && msync(f->ledger, sizeof *f->ledger, MS_SYNC) == 0;
 }
 
 /* Marks the file as incomplete. The header may be a private page, so the file is written directly. */

@@ -13,7 +13,7 @@ struct ledger_file {
     struct mapped_guard map;
 };
 
-/* Maps an existing file. Returns 0, or -1 with errno, which is EINVAL if the file is no ledger of this format. */
+/* Maps an existing file. Returns 0, or -1 with errno, which is EINVAL if the file is no ledger of a known format. */
 int ledger_file_open(struct ledger_file *f, const char *path);
 
 /* Returns false if a shared ledger is damaged, or if a process could not append an entry. */
@@ -25,6 +25,9 @@ void ledger_file_unshare(struct ledger_file *f);
 /* Replaces the file by the ledger in memory, and maps it. No other process may use the file. Returns 0, or -1 with
  * errno. After a failure, the ledger stays in memory. */
 int ledger_file_share(struct ledger_file *f, const char *path);
+
+/* Makes the file durable. Returns false on failure, or if the ledger is only in memory. */
+bool ledger_file_sync(const struct ledger_file *f);
 
 /* Has no effect if the file is not open. */
 void ledger_file_close(struct ledger_file *f);

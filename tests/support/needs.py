@@ -200,6 +200,7 @@ LINUX = Feature("this build omits the code for Linux", lambda: built_with("LINUX
 SASL = Feature("this build has no GNU SASL", lambda: built_with("GSASL"))
 
 PROC = Feature("this machine has no /proc", lambda: os.path.exists("/proc/self/status"))
+BOOT_ID = Feature("this machine has no boot id", lambda: os.path.exists("/proc/sys/kernel/random/boot_id") or succeeds(["sysctl", "kern.bootsessionuuid"]))
 PROC_LIMITS = Feature("this machine has no /proc/PID/limits", lambda: os.path.exists("/proc/self/limits"))
 PROC_SIGNALS = Feature("this machine has no signal masks in /proc", lambda: b"SigCgt:" in Path("/proc/self/status").read_bytes())
 DEV_FULL = Feature("this machine has no /dev/full", lambda: os.path.exists("/dev/full"))

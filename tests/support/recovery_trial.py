@@ -1,5 +1,7 @@
 """One trial with several damaged disks: each is damaged at a known write, and the trial then runs `heal` and the printed advice.
 
+Before the damage, a server may be stopped or isolated, and miss writes and elections. A client stays connected, and must be accepted afterwards.
+
 The trial reads the files itself to find the longest readable history. It uses neither the plan nor the store's code."""
 from __future__ import annotations
 
@@ -47,6 +49,8 @@ class Cluster:
         self.folder.mkdir()
         self.zxids: list[int] = []
         self.story: list[str] = []
+        self.away: int | None = None  # the server that is stopped or isolated
+        self.client: tuple[wire.Conn, wire.Session, int] | None = None  # with the last zxid that it has seen
         self.env = {key: value for key, value in os.environ.items() if not key.startswith(("PSEUDO_CLUSTER", "ZOOKEEPER_"))}
         self.env.update(HOME=folder, XDG_STATE_HOME=folder, XDG_RUNTIME_DIR=folder, PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
         if IS_APACHE:
@@ -72,9 +76,16 @@ class Cluster:
         client.connect(timeout=60000)
         return client
 
+    def serving(self) -> Any:
+        return next(row for row in self.status()["servers"] if row["serving"] and row["id"] != self.away)
+
+    def keep_client(self) -> None:
+        client = self.connect(self.serving())
+        client.sync()
+        self.client = client, client.session, max(self.zxids[-1], int(self.serving()["zxid"], 16))
+
     def write(self, count: int) -> None:
-        rows = [row for row in self.status()["servers"] if row["serving"]]
-        with self.connect(rows[0]) as client:
+        with self.connect(self.serving()) as client:
             for _ in range(count):
                 client.create(path_of(len(self.zxids)))
                 self.zxids.append(client.exists(path_of(len(self.zxids))).czxid)
@@ -133,7 +144,7 @@ class Cluster:
 
 
 def prepare(cluster: Cluster, rnd: random.Random) -> int:
-    """Writes a history, and stops all servers. Returns their number."""
+    """Writes a history, and stops all servers except an isolated one. Returns the number of servers."""
     voters, observers = 3 if IS_APACHE else rnd.choice([3, 3, 5]), int(rnd.random() < 0.3)
     options = "--engine apache --timeout 180s --set preAllocSize=64" if IS_APACHE else rnd.choice(["--fast", "--fast", ""])
     cluster.do(f"up {voters} --observers {observers} {options}")
@@ -143,18 +154,35 @@ def prepare(cluster: Cluster, rnd: random.Random) -> int:
     if not IS_APACHE and rnd.random() < 0.3:
         cluster.do("snapshot")
     cluster.write(rnd.randint(3, 10))
-    if rnd.random() < 0.6:
-        cluster.do("stop follower")
-    cluster.write(rnd.randint(3, 10))
-    cluster.do(rnd.choice(["kill all", "kill all", "stop all"]))
+    absence = rnd.choice(["stop", "stop", "isolate", "isolate", None, None])
+    if absence:
+        cluster.away = rnd.choice([row["id"] for row in cluster.status()["servers"] if row["role"] == "follower"])
+        cluster.do(f"cli -server {cluster.away} sync /")
+        cluster.do(f"{absence} {cluster.away} --timeout 180s")
+
+    elections = rnd.choice([0, 1, 2]) if absence else 0
+    if not elections or rnd.random() < 0.5:
+        cluster.write(rnd.randint(3, 10))
+    for _ in range(elections):
+        cluster.do("restart leader --timeout 180s")
+    cluster.keep_client()
+
+    stopped = [str(server) for server in range(1, voters + observers + 1) if server != cluster.away]
+    cluster.do(f"{rnd.choice(['kill', 'kill', 'stop'])} {','.join(stopped)} --timeout 180s")
     return voters + observers
 
 
+def is_isolating(cluster: Cluster) -> bool:
+    return bool(cluster.status()["faults"])
+
+
 def spoil(cluster: Cluster, servers: int, rnd: random.Random) -> list[int]:
-    """Damages at least two disks, and sometimes empties a further one. Returns the damaged servers."""
+    """Damages disks of stopped servers, and sometimes empties a further one. Returns the damaged servers.
+
+    Beside an isolated server, the emptied one starts again. The two would elect a leader as soon as the isolation ends."""
     damaged = []
-    order = rnd.sample(range(1, servers + 1), servers)
-    wanted = rnd.randint(2, servers)
+    order = rnd.sample([row["id"] for row in cluster.status()["servers"] if not row["pid"]], k=servers - is_isolating(cluster))
+    wanted = rnd.randint(1, len(order) - 1) if is_isolating(cluster) else rnd.randint(2, servers)
     for server in order:
         first, end = cluster.in_snapshot(server), cluster.readable(server)
         if len(damaged) < wanted and first < end:
@@ -162,7 +190,9 @@ def spoil(cluster: Cluster, servers: int, rnd: random.Random) -> list[int]:
             damaged.append(server)
 
     intact = [server for server in order if server not in damaged]
-    if intact and rnd.random() < 0.3:
+    if intact and is_isolating(cluster) and rnd.random() < 0.7:
+        cluster.do(f"lose-data {intact[0]} --timeout 180s")
+    elif intact and rnd.random() < 0.3:
         cluster.story.append(f"empty zoo{intact[0]}")
         shutil.rmtree(cluster.files(intact[0]))
     return damaged
@@ -195,7 +225,7 @@ def recover(cluster: Cluster, damaged: list[int], lost: int, rnd: random.Random)
     """Runs `heal`, which must either suffice, or announce the loss and change no disk."""
     before = cluster.contents(damaged)
     cluster.story.append("heal")
-    healed = cluster.run("heal --timeout 180s")
+    healed = cluster.run("heal --all --timeout 180s")
     check(healed.returncode == (lost > 0), cluster.story, f"{lost} writes are unreadable, but: {healed.stdout}{healed.stderr}")
     if not lost:
         return
@@ -214,6 +244,15 @@ def verify(cluster: Cluster, kept: int) -> None:
             client.sync()
             found = [bool(client.exists(path_of(n))) for n in range(len(cluster.zxids))]
         check(found == [n < kept for n in range(len(found))], cluster.story, f"{kept} writes were readable, but {row['name']} has {sum(found)}")
+
+    assert cluster.client
+    _, session, seen = cluster.client
+    host, port = status["servers"][0]["client"].split(":")
+    with wire.Conn((host, int(port))) as client:
+        try:
+            client.resume(session, last_zxid=seen)  # the session may have expired, but the server must answer
+        except (wire.Closed, ConnectionError):
+            check(False, cluster.story, f"a client that has seen {seen:#x} is refused at {status['servers'][0]['zxid']}")
 
     verdict, lost = status["lost_writes"], len(cluster.zxids) - kept
     check((verdict["count"], verdict["exact"]) == (lost, True), cluster.story, f"{lost} writes are lost, but the verdict is {verdict}")
@@ -251,4 +290,6 @@ def run(seed: int) -> Outcome:
         try:
             return play(cluster, random.Random(seed))
         finally:
+            if cluster.client:
+                cluster.client[0].sock.close()
             cluster.run("down")

@@ -36,19 +36,59 @@ static FILE *open_tail(const char *path)
     return f;
 }
 
-bool apache_log_failed_to_load(const char *path)
+/* Returns true for a line of a stack trace that shows a cause outside the content of the files. The system's messages
+ * can be translated, so a failed system call is found by its class or its method. */
+static bool blames_environment(const char *line)
 {
-    FILE *f = open_tail(path);
-    if (!f) return false;
+    static const char *const signs[] = {
+        "Error:",                /* the JVM lacks memory, a class or a native library */
+        "Error\n",               /* the same without a message */
+        "FileNotFoundException", /* a file cannot be opened or created */
+        "java.nio.file.",
+        "FileOutputStream.",
+        "FileInputStream.read", /* the disk has failed. The end of a file is detected in a caller */
+        "FileDescriptor.sync",
+        "Unreasonable length", /* jute.maxbuffer is too low */
+    };
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (strstr(line, signs[i])) return true;
+    return false;
+}
 
-    bool was_loading = false;
+struct last_trace {
+    bool was_loading, blames_environment;
+};
+
+static struct last_trace read_last_trace(const char *path)
+{
+    struct last_trace trace = {0};
+    FILE *f = open_tail(path);
+    if (!f) return trace;
+
     for (char line[1024]; fgets(line, sizeof line, f);) {
         bool begins_trace = *line != '\t' && strstr(line, "Exception") && !strstr(line, "Caused by: ");
-        if (begins_trace || strstr(line, "Reading configuration from")) was_loading = false;
-        if (*line == '\t' && strstr(line, ".loadDataBase(")) was_loading = true;
+        if (strstr(line, "Reading configuration from")) trace = (struct last_trace){0};
+        if (begins_trace) trace.was_loading = false;
+        if (*line == '\t' && strstr(line, ".loadDataBase(")) trace.was_loading = true;
+
+        /* The last exception can be the consequence of an earlier error, such as a snapshot that could not be read. */
+        bool is_of_trace =
+            *line == '\t' || begins_trace || strncmp(line, "Caused by: ", 11) == 0 || strncmp(line, "java.", 5) == 0;
+        if (is_of_trace && blames_environment(line)) trace.blames_environment = true;
     }
     fclose(f);
-    return was_loading;
+    return trace;
+}
+
+bool apache_log_failed_to_load(const char *path)
+{
+    return read_last_trace(path).was_loading;
+}
+
+bool apache_log_refused_files(const char *path)
+{
+    const struct last_trace trace = read_last_trace(path);
+    return trace.was_loading && !trace.blames_environment;
 }
 
 char *apache_log_reason(const char *path)

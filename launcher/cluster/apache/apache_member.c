@@ -563,4 +563,5 @@ const struct member_kind apache_member = {.title = "Apache ZooKeeper",
                                           .speak = speak,
                                           .cannot = cannot,
                                           .last_words = apache_log_reason,
-                                          .failed_to_load = apache_log_failed_to_load};
+                                          .failed_to_load = apache_log_failed_to_load,
+                                          .refused_files = apache_log_refused_files};

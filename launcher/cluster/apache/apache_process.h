@@ -39,5 +39,7 @@ bool apache_clock_shift(int id, int64_t ms);
 char *apache_log_reason(const char *path);
 /* Returns true if the last exception of the last process was thrown while it loaded its data. */
 bool apache_log_failed_to_load(const char *path);
+/* Returns true if, in addition, neither the JVM nor the system nor a setting has caused that exception. */
+bool apache_log_refused_files(const char *path);
 
 #endif

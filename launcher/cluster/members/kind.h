@@ -54,6 +54,8 @@ struct member_kind {
     /* Returns true if its log shows that it has crashed while it loaded its data. The function is NULL if the server
      * reports that itself. */
     bool (*failed_to_load)(const char *log);
+    /* Returns true if the content of its files was the cause. The function is NULL in the same case. */
+    bool (*refused_files)(const char *log);
 };
 
 const struct member_kind *member_kind(enum engine e);

@@ -15,7 +15,11 @@
  * Sides. The write to keep is the newest write of the present history that any voter still has. A disk that lacks it
  * is merely behind, unless it reaches the zxid of that write, or has a lost write. In the first case, it can win an
  * election, and replace the write. In the second case, each history has a write that the other lacks, and only the
- * user can choose. A disk with both a lost write and the write to keep can undo the loss. */
+ * user can choose. A disk with both a lost write and the write to keep can undo the loss.
+ *
+ * Completeness. The ledger has each acknowledged write if three things are proven. Its file has kept all changes: it
+ * was synced at `down`, or the machine has not restarted. Each term was recorded to its end. And no disk has grown
+ * without a supervisor. A new leader defines the history again, so its election ends each doubt. */
 #include "launcher/history/losses/lineage.h"
 
 #include <assert.h>
@@ -43,7 +47,7 @@ void lineage_take_serving(struct lineage *h, int server, int64_t start)
     if (!h->ledger) return;
 
     struct ledger_verdicts *v = &h->ledger->verdicts;
-    v->disks[slot_of(server)].awaits_leader = false;
+    v->disks[slot_of(server)].awaits_leader = LEDGER_WAIT_NONE;
     v->disks[slot_of(server)].standing = LEDGER_CURRENT;
     v->standing_since[slot_of(server)] = h->ledger->last;
 }
@@ -58,7 +62,7 @@ void lineage_take_replaced(struct lineage *h, int server)
 {
     struct ledger_disk *disk = &h->ledger->verdicts.disks[slot_of(server)];
     disk->replaced_at = h->ledger->last;
-    disk->awaits_leader = true;
+    disk->awaits_leader = LEDGER_WAIT_REPLACED;
     disk->standing = LEDGER_UNSEEN;
 }
 
@@ -94,6 +98,7 @@ bool lineage_take_term(struct lineage *h, const struct ledger_entry *established
     if (repeats_zxids && h->origin.terms > 1) h->broken_us = now_us;
 
     h->applied = 0;
+    v->highest_epoch = lineage_highest_epoch(h);
     v->term = established->term;
     v->tip = established->number;
     v->epoch = established->epoch;
@@ -162,6 +167,85 @@ static bool has_returned(const struct lineage *h, int64_t zxid, uint64_t txn)
         if (zxid ? w.entry->txn == txn : is_lost_root) return true;
     }
     return false;
+}
+
+int64_t lineage_highest_epoch(const struct lineage *h)
+{
+    const struct ledger_verdicts *v = &h->ledger->verdicts;
+    return v->tip && v->epoch > v->highest_epoch ? v->epoch : v->highest_epoch;
+}
+
+/* --- completeness --- */
+
+/* Returns true if the file has each write of the servers that the last supervisor has run. */
+static bool has_survived(const struct ledger *l, uint64_t boot)
+{
+    const struct ledger_verdicts *v = &l->verdicts;
+    if (l->format > 1) return !v->has_open_term && (v->is_closed || (boot != 0 && v->boot == boot));
+
+    /* Format 1 shows only whether each exit was recorded. */
+    for (size_t i = 0; i < LEDGER_SERVERS; i++)
+        if (v->disks[i].state == LEDGER_DISK_IN_USE || v->disks[i].state == LEDGER_DISK_EXITED) return false;
+    return !v->is_partial;
+}
+
+bool lineage_has_grown(const struct lineage *h, int server, const struct disk_traces *traces)
+{
+    const struct ledger *l = h->ledger;
+    const struct ledger_disk *disk = &l->verdicts.disks[slot_of(server)];
+    const bool has_exact_end = disk->state == LEDGER_DISK_READ;
+    if (disk->state == LEDGER_DISK_NEW) return false;
+
+    /* A damage can hide the new transactions and the new epoch. */
+    const uint32_t commits = l->verdicts.commit_stamps[(unsigned)server % LEDGER_STAMPS];
+    if (traces->end.is_unknown && commits && traces->commits && traces->commits != commits) return true;
+
+    const bool has_new_epoch = traces->current_epoch > disk->end.epoch && traces->current_epoch > l->verdicts.epoch;
+    if (has_exact_end && disk->end.epoch >= 0 && has_new_epoch) return true;
+
+    /* A ledger from format 1 has no `applied` until its next leader. No transaction has the counter 0. */
+    const int64_t zxid = traces->zxid > traces->answered ? traces->zxid : traces->answered;
+    if ((!has_exact_end && l->applied == 0) || zxid_counter(zxid) == 0) return false;
+    return zxid > l->applied && zxid > disk->end.zxid;
+}
+
+/* A running server can follow a leader that the supervisor has not started. */
+static bool has_foreign_term(const struct lineage *h, int server, int64_t zxid)
+{
+    const struct ledger_verdicts *v = &h->ledger->verdicts;
+    const bool may_be_abandoned = v->lost > 0 || v->disks[slot_of(server)].standing == LEDGER_EARLIER;
+    return !may_be_abandoned && zxid_epoch(zxid) > v->epoch && zxid_counter(zxid) > 0;
+}
+
+/* The last slots can be incomplete, but their writes were never acknowledged. */
+static bool has_unread_entry(struct ledger *l)
+{
+    const struct ledger_verdicts *v = &l->verdicts;
+    for (int64_t number = l->last; number > v->read && number > l->last - LEDGER_ENTRIES; number--) {
+        const struct ledger_entry *e = ledger_entry(l, number);
+        if (e && (number > v->tip || e->term != v->term)) return true;
+    }
+    return false;
+}
+
+enum ledger_cover lineage_cover(const struct lineage *h, const struct ledger_evidence *e)
+{
+    assert(e->n <= MEMBERS_MAX);
+    const struct ledger_verdicts *v = &h->ledger->verdicts;
+    if (v->behind_at || (!e->is_kept && !has_survived(h->ledger, e->boot))) return COVER_BEHIND;
+    if (!v->tip || has_unread_entry(h->ledger)) return COVER_UNREAD;
+
+    for (size_t i = 0; i < e->n; i++) {
+        const bool is_watched = (e->watched & member_bit((int)i)) != 0;
+        if (!is_watched && lineage_has_grown(h, e->ids[i], &e->traces[i])) return COVER_BEHIND;
+        if (has_foreign_term(h, e->ids[i], e->traces[i].zxid)) return COVER_BEHIND;
+    }
+    return COVER_COMPLETE;
+}
+
+void lineage_take_doubt(struct lineage *h)
+{
+    h->ledger->verdicts.behind_at = h->ledger->last + 1;
 }
 
 /* --- the disks --- */

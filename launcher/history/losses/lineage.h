@@ -7,7 +7,7 @@
 
 #include "control/ledger.h"
 #include "launcher/cluster/member.h"
-#include "launcher/disks/disk_choice.h"
+#include "launcher/disks/disk_traces.h"
 #include "zab/quorum.h"
 
 struct lineage {
@@ -53,6 +53,33 @@ const struct ledger_entry *lineage_last_write(const struct lineage *h);
 int64_t lineage_acknowledged(const struct lineage *h, int64_t marked);
 /* Returns false if all disks belong to one history, so that lineage_sort() is unnecessary. */
 bool lineage_may_have_forked(const struct lineage *h);
+
+/* Returns the highest epoch in which a leader has served since the history began, or 0. */
+int64_t lineage_highest_epoch(const struct lineage *h);
+
+/* The facts outside the ledger that decide whether it is complete. Servers are identified by index. */
+struct ledger_evidence {
+    bool is_kept;  /* the caller is the supervisor that keeps the ledger, and has just read the logs of its leader */
+    uint64_t boot; /* boot_id() */
+
+    size_t n;
+    int ids[MEMBERS_MAX];
+    struct disk_traces traces[MEMBERS_MAX];
+    member_set watched; /* the caller runs these servers, or has not yet recorded their exit */
+};
+
+enum ledger_cover {
+    COVER_COMPLETE, /* the present history in the ledger ends with the last acknowledged write */
+    COVER_UNREAD,   /* the ledger has no present history, or has entries that may replace it */
+    COVER_BEHIND,   /* a leader may have acknowledged writes that the ledger lacks */
+};
+
+/* Only COVER_COMPLETE proves that a disk with the writes of the ledger has each acknowledged write. */
+enum ledger_cover lineage_cover(const struct lineage *h, const struct ledger_evidence *e);
+/* Returns true if the disk of a stopped server has more than the ledger and its last recorded exit explain. */
+bool lineage_has_grown(const struct lineage *h, int server, const struct disk_traces *traces);
+/* Stores COVER_BEHIND until the next leader, because its evidence can disappear. */
+void lineage_take_doubt(struct lineage *h);
 
 /* The disks as they are now, by index. */
 struct lineage_disks {

@@ -202,6 +202,7 @@ static void begin_history(struct ledger *l)
     v->is_partial = false;
     v->excuse = EXCUSE_NONE;
     v->first_loss = v->n_losses;
+    v->highest_epoch = 0;
 }
 
 /* Begins a history with the newest write, which has completed an import. */
@@ -266,12 +267,22 @@ static void judge_late(struct ledger *l, const struct loss_context *c)
     free(m.writes);
 }
 
+/* The ledger is complete from this term on. Only a quorum of whole disks proves that the leader has the earlier writes
+ * that the ledger may lack. */
+static void end_doubt(struct ledger_verdicts *v, const struct ledger_entry *established, const struct loss_context *c)
+{
+    if (!v->behind_at || established->number < v->behind_at) return;
+    v->behind_at = 0;
+    if (!v->excuse && !c->has_whole_quorum(c->arg, established->server)) v->is_partial = true;
+}
+
 static void take_established(struct ledger *l, const struct ledger_entry *e, const struct loss_context *c)
 {
     struct ledger_verdicts *v = &l->verdicts;
     const int64_t former_tip = v->tip, late = v->excuse ? 0 : v->late;
     if (lineage_take_term(c->lineage, e, c->is_standalone, c->now_us)) {
         v->late = 0;
+        end_doubt(v, e, c);
         judge(l, former_tip, c);
         if (late && !find_fork(l, late, v->tip).is_overwritten) judge(l, late, c);
         v->excuse = EXCUSE_NONE;
@@ -311,9 +322,9 @@ static void take_entry(struct ledger *l, struct ledger_entry *e, const struct lo
     case LEDGER_SIDE_EFFECT: take_transaction(l, e, c); break;
     case LEDGER_DATA_RESET:
         begin_history(l);
-        l->verdicts.tip = 0;
+        l->verdicts.tip = l->verdicts.behind_at = 0;
         break;
-    case LEDGER_DATA_CONTINUED: l->verdicts.tip = l->verdicts.late = 0; break;
+    case LEDGER_DATA_CONTINUED: l->verdicts.tip = l->verdicts.late = l->verdicts.behind_at = 0; break;
     case LEDGER_DATA_CHANGED: l->verdicts.excuse = e->flags & LEDGER_UNPROVEN ? EXCUSE_UNPROVEN : EXCUSE_CHANGED; break;
     case LEDGER_TREE_REPLACED: take_import(c->lineage); break;
     }

@@ -21,6 +21,8 @@ struct loss_context {
     void *arg;
     enum presence (*log_contains)(void *arg, int server, const struct ledger_entry *txn);
     bool (*leads)(void *arg, int server);                    /* whether the server serves as a leader at present */
+    /* Whether the server was elected with data as new as those of a quorum of whole disks. */
+    bool (*has_whole_quorum)(void *arg, int server);
     void (*judged)(void *arg, int server);                   /* called for each established term */
     void (*lost)(void *arg, const struct ledger_loss *loss); /* called after the ledger has stored the loss */
     void (*excused)(void *arg, enum loss_excuse excuse);     /* called if changed data begin a new history */

@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/znodes/state.h"
+#include "os/process/boot_id.h"
 #include "store/apache/apache_files.h"
 #include "store/ledger_file.h"
 #include "store/server_files.h"
@@ -183,18 +184,14 @@ static void read_last_write(struct sources *s)
     free(path);
     if (!h.ledger) return;
 
-    /* The supervisor copies the writes of an Apache leader from its log, so they are complete only after its exit. */
-    bool is_complete = !has_unread_reset(h.ledger);
+    struct ledger_evidence evidence = {.boot = boot_id(), .n = s->n};
     for (size_t i = 0; i < s->n; i++) {
-        const struct member *m = &s->cluster.members[i];
-        bool is_leading = m->id == lineage_leader(&h) && disk_of(&h, m)->state == LEDGER_DISK_IN_USE;
-        if (is_leading && disk_find_format(DISK_OF(&s->list[i])) != DISK_SQLITE) is_complete = false;
+        evidence.ids[i] = s->cluster.members[i].id;
+        evidence.traces[i] = disk_traces_read(DISK_OF(&s->list[i]));
     }
 
-    /* Entries of a later term are not followed. */
     advance_tip(h.ledger);
-    is_complete &= h.ledger->verdicts.read == h.ledger->last || h.ledger->verdicts.tip == h.ledger->last;
-    const struct ledger_entry *write = is_complete ? lineage_last_write(&h) : NULL;
+    const struct ledger_entry *write = lineage_cover(&h, &evidence) == COVER_COMPLETE ? lineage_last_write(&h) : NULL;
     if (write) {
         s->last_write_zxid = write->zxid;
         s->last_write_txn = write->txn;

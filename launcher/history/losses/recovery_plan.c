@@ -9,8 +9,11 @@
  * gives its files to a voter. Each other damaged disk is emptied, and so is each disk that would outvote the source.
  * The rule for starts then keeps the empty servers from electing one of their own. All former files stay in damaged-N.
  *
- * The loss. It consists of the writes in the ledger that the source lacks. If the ledger may be incomplete, only a
- * quorum of whole disks proves that nothing else is lost: each acknowledged write is on one of them. */
+ * The epoch. A leader chooses an epoch above those that its quorum has accepted. The emptied disks no longer show
+ * theirs, so each possible leader first accepts the highest epoch that a disk or the ledger has.
+ *
+ * The loss. It consists of the writes in the ledger that the source lacks. Unless the ledger is proven complete,
+ * only a quorum of whole disks proves that nothing else is lost: each acknowledged write is on one of them. */
 #include "launcher/history/losses/recovery_plan.h"
 
 #include <assert.h>
@@ -163,27 +166,57 @@ static void exclude_lookalikes(struct recovery_plan *plan, const struct recovery
     }
 }
 
-/* --- the loss --- */
+/* --- the epoch --- */
 
-static bool has_complete_ledger(const struct recovery_scene *scene)
+/* A damaged file can contain any number, and a leader needs room above it. */
+enum { DAMAGED_EPOCH_MOST = 1 << 30 };
+
+static int64_t find_highest_epoch(const struct recovery_scene *scene)
 {
-    const struct ledger_verdicts *v = &scene->lineage->ledger->verdicts;
-    if (!v->tip || v->is_partial) return false;
-
-    /* A later epoch shows that servers have run without the supervisor, unless it is that of an abandoned history. */
-    for (size_t i = 0; i < scene->n && v->lost == 0; i++) {
-        const int64_t zxid = scene->disks[i].end.zxid;
-        if (zxid_epoch(zxid) > v->epoch && zxid_counter(zxid) > 0) return false;
+    int64_t highest = lineage_highest_epoch(scene->lineage);
+    for (size_t i = 0; i < scene->n; i++) {
+        const struct disk_traces *t = &scene->evidence->traces[i];
+        const int64_t most = scene->disks[i].state == SURVEY_WHOLE ? INT32_MAX : DAMAGED_EPOCH_MOST;
+        const int64_t epochs[] = {t->accepted_epoch, t->current_epoch, zxid_epoch(t->zxid), scene->disks[i].end.epoch};
+        for (size_t k = 0; k < sizeof epochs / sizeof *epochs; k++)
+            if (epochs[k] > highest && epochs[k] < most) highest = epochs[k];
     }
-    return true;
+    return highest;
 }
+
+static void choose_epoch(struct recovery_plan *plan, const struct recovery_scene *scene)
+{
+    if (scene->is_standalone) {
+        plan->repeats_zxids = recovery_plan_changes(plan) && plan->zxid < scene->lineage->ledger->applied;
+        return;
+    }
+
+    plan->epoch = find_highest_epoch(scene);
+    for (int i = 0; i < (int)scene->n; i++) {
+        if (!contains(scene->voters & ~in_state(scene, SURVEY_UNKNOWN), i)) continue;
+
+        /* The state of the disk after the other steps. */
+        const int origin = i == plan->receiver ? plan->source : i;
+        const bool is_emptied = contains(plan->rebuilt, i);
+        const int64_t zxid = is_emptied ? 0 : scene->disks[origin].end.zxid;
+        int64_t accepted = zxid_epoch(zxid);
+        const int64_t stored = scene->evidence->traces[origin].accepted_epoch;
+        if (!is_emptied && scene->disks[origin].state == SURVEY_WHOLE && stored > accepted) accepted = stored;
+        if (zxid == plan->zxid && accepted < plan->epoch) plan->raised |= member_bit(i);
+    }
+
+    plan->repeats_zxids = (plan->raised & ~scene->managed) && zxid_epoch(plan->zxid) < plan->epoch;
+    plan->raised &= scene->managed;
+}
+
+/* --- the loss --- */
 
 static bool has_whole_quorum(const struct recovery_scene *scene)
 {
     member_set with_data = 0;
     for (size_t i = 0; i < scene->n; i++)
         if (scene->disks[i].end.zxid != 0) with_data |= member_bit((int)i);
-    return is_quorum(scene->quorum, with_data & in_state(scene, SURVEY_WHOLE) & ~scene->changed);
+    return is_quorum(scene->quorum, with_data & in_state(scene, SURVEY_WHOLE) & ~scene->reduced);
 }
 
 /* The walk goes backwards, so each distinct path moves to the front of the list. */
@@ -202,15 +235,37 @@ static void list_paths(struct recovery_plan *plan, struct ledger *l, int64_t kep
     }
 }
 
-static void judge_loss(struct recovery_plan *plan, const struct recovery_scene *scene, struct shortfall lacks)
+static void judge_loss(struct recovery_plan *plan, const struct recovery_scene *scene, struct shortfall lacks,
+                       bool has_complete_ledger)
 {
-    bool is_exact = !lacks.is_lower_bound && has_complete_ledger(scene);
+    bool is_exact = !lacks.is_lower_bound && has_complete_ledger;
     if (lacks.count == 0 && has_whole_quorum(scene)) is_exact = true;
 
     plan->lost = lacks.count;
     if (lacks.count > 0) plan->loss = RECOVERY_LOSES;
     if (!is_exact) plan->loss = RECOVERY_MAY_LOSE;
     list_paths(plan, scene->lineage->ledger, lacks.first);
+}
+
+/* --- the servers that run --- */
+
+static void find_spoilers(struct recovery_plan *plan, const struct recovery_scene *scene,
+                          const struct lineage_disks *disks, struct shortfall of_source, bool has_complete_ledger)
+{
+    member_set unfit = 0;
+    for (int i = 0; i < (int)scene->n; i++) {
+        if (!contains(scene->voting, i)) continue;
+
+        const struct shortfall lacks = find_shortfall(scene, disks, scene->disks[i].end.zxid ? i : RECOVERY_NOBODY);
+        const bool is_proven = has_complete_ledger && !lacks.is_lower_bound;
+        const bool may_lack_more = !is_proven && scene->disks[i].end.zxid != plan->zxid;
+        const bool repeats_epoch = !scene->is_standalone && scene->evidence->traces[i].accepted_epoch < plan->epoch;
+        if (lacks.count > of_source.count || may_lack_more || repeats_epoch) unfit |= member_bit(i);
+    }
+
+    /* A disk that the plan empties can win with the votes of any others. */
+    if (is_quorum(scene->quorum, unfit | scene->elsewhere)) plan->spoilers = unfit;
+    if (is_quorum(scene->quorum, scene->voting | scene->elsewhere)) plan->spoilers |= plan->rebuilt & scene->voting;
 }
 
 /* --- public functions --- */
@@ -238,9 +293,14 @@ void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene 
     plan->source = source.index;
     choose_steps(plan, scene);
     exclude_lookalikes(plan, scene, &disks, source.lacks);
-    judge_loss(plan, scene, source.lacks);
+    choose_epoch(plan, scene);
+
+    const bool has_complete_ledger = lineage_cover(scene->lineage, scene->evidence) == COVER_COMPLETE;
+    judge_loss(plan, scene, source.lacks, has_complete_ledger);
+    find_spoilers(plan, scene, &disks, source.lacks, has_complete_ledger);
 
     plan->unknown = in_state(scene, SURVEY_UNKNOWN);
+    plan->was_only_emptied = !in_state(scene, SURVEY_DAMAGED) && !plan->unknown && !plan->rebuilt;
     plan->lacks_quorum = !is_quorum(scene->quorum, (scene->members & ~plan->unknown) | scene->elsewhere);
 
     const member_set rival = lineage_sort(scene->lineage, &disks).source & ~member_bit(plan->source);

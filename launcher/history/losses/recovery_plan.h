@@ -21,6 +21,11 @@ struct recovery_scene {
     member_set managed;   /* the launcher may change their files */
     member_set apache;    /* they have the other engine */
     member_set changed;   /* the user has replaced their data since their exit */
+    member_set reduced;   /* they may have lost transactions since they last served, without any damage */
+    member_set voting;    /* they vote as soon as no fault prevents it */
+    bool is_standalone;   /* the only server has no epochs */
+
+    const struct ledger_evidence *evidence; /* with the same indexes */
 };
 
 enum recovery_loss {
@@ -41,11 +46,20 @@ struct recovery_plan {
     int receiver;       /* a voter that gets the files of a source which cannot lead; or RECOVERY_NOBODY */
     member_set rebuilt; /* these servers start empty, and copy the data of the leader */
 
+    /* A server refuses a client that has seen a later zxid, so the next leader must exceed each known epoch. */
+    int64_t epoch;
+    member_set raised;  /* they can become leader, and must first store `epoch` as accepted */
+    bool repeats_zxids; /* no step can prevent it */
+
+    member_set
+        spoilers; /* voting servers that must stop before a fault ends, because they could elect without the plan */
+
     member_set unknown; /* their disks stay as they are */
     bool lacks_quorum;  /* the other servers cannot elect a leader, so the plan cannot be carried out */
 
     enum recovery_loss loss;
     int64_t lost;
+    bool was_only_emptied; /* no disk is damaged or unknown, and the plan discards no data */
     size_t n_paths;
     char paths[LEDGER_LOSS_PATHS][LEDGER_PATH_SIZE]; /* the first distinct paths of the lost writes */
 
@@ -54,7 +68,7 @@ struct recovery_plan {
 
 void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene *scene);
 
-/* Returns the servers whose files the plan changes. */
+/* Returns the servers whose transactions the plan changes. */
 member_set recovery_plan_changes(const struct recovery_plan *plan);
 
 #endif

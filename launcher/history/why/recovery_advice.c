@@ -155,14 +155,12 @@ static void add_steps_by_hand(struct recovery_advice *a, const struct data_choic
     }
 }
 
-/* Returns "zoo1,zoo2" for the servers that are in a list of ids, or else for the damaged ones. The caller frees it. */
-static char *target_text(const struct cluster_status *cluster, const json_t *ids)
+/* Returns "zoo1,zoo2" for the damaged servers. The caller frees it. */
+static char *damaged_text(const struct cluster_status *cluster)
 {
     struct bytes target = {0};
-    servers_each(row, cluster) {
-        bool is_chosen = ids ? numbers_contain(ids, row->id) : row->damage != NULL;
-        if (is_chosen) bytes_printf(&target, "%szoo%" PRId64, target.len ? "," : "", row->id);
-    }
+    servers_each(row, cluster)
+        if (row->damage) bytes_printf(&target, "%szoo%" PRId64, target.len ? "," : "", row->id);
     return bytes_text(&target);
 }
 
@@ -179,22 +177,13 @@ static void add_heal(struct recovery_advice *a, const struct data_choice *c)
     bool is_led = !FIELD_HAS(cluster->recovery, status_recovery, source);
     a->is_complete = !has_other_obstacle(cluster) && !(is_led && return_abandoned(cluster));
 
-    /* These servers would elect a leader with older data as soon as `heal` connects them. */
-    struct advice heal = {0};
-    const json_t *rivals = FIELD(cluster->newest_data, status_newest_data, rivals);
-    if (!is_led && json_array_size(rivals) > 0) {
-        char *target = target_text(cluster, rivals);
-        advice_then(&heal, c->call, "stop %s", target);
-        free(target);
-    }
-
-    advice_then(&heal, c->call, "heal");
+    struct advice heal = advice_new(c->call, "heal");
     if (a->can_lose) advice_add(&heal, "--accept-loss");
 
     /* After the steps by hand, no damage makes `heal` start the servers together with the removal of a fault. */
     if (a->n > 0 && json_array_size(cluster->broken) > 0 && !is_led) advice_add(&heal, "--all");
     if (is_led && (!a->is_complete || a->n > 0)) {
-        char *target = target_text(cluster, NULL);
+        char *target = damaged_text(cluster);
         advice_add(&heal, "%s", target);
         free(target);
     }

@@ -93,6 +93,8 @@ void why_add_epoch_behind(struct why *w, const struct why_scene *s, const struct
             xasprintf("the server cannot start, even with `restart`. It went down during a synchronisation: it had "
                       "stored the leader's history, but had not yet updated currentEpoch. Its log says: %s",
                       row->last_words));
+    if (row->damage) return; /* the plan of a recovery has the remedy */
+
     why_add_once(&w->advice, "this is a defect of Apache ZooKeeper. Wait until the other servers have a leader. Then "
                              "delete the version-2 folders of this server, so that it copies the leader's data");
     suggest_copy(w, s, id);

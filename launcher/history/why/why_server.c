@@ -329,10 +329,10 @@ bool why_gone(struct why *w, const struct why_scene *s, const struct server_stat
                 xstrdup("the server received SIGTERM and has not exited yet"));
     else if (row->obstacle == OBSTACLE_LOCKED)
         why_add_locked(w, row);
-    else if (row->damage)
-        why_add_damage(w, s, row);
     else if (has_epoch_behind_log(row))
         why_add_epoch_behind(w, s, row);
+    else if (row->damage)
+        why_add_damage(w, s, row);
     else if (row->state == SERVER_CRASHED)
         add_crash(w, s, row);
     else if (row->state == SERVER_DOWN)

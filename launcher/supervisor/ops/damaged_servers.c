@@ -4,11 +4,14 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/file_damage.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
+#include "launcher/disks/disk_repair.h"
 #include "launcher/history/why/recovery_advice.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/data_health.h"
+#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/recovery.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
@@ -85,21 +88,46 @@ void op_fail_with_plan(struct op *o)
     recovery_advice_free(&advice);
 }
 
+static json_t *raise_epochs(const void *arg, char **why)
+{
+    const struct op *o = arg;
+    const struct losses *losses = o->supervisor->losses;
+    targets_each(v, o) {
+        const bool is_raised = (losses->raised & server_bit(v)) != 0;
+        if (is_raised && !disk_raise_epoch(member_engine_disk(v->member), losses->raised_epoch, why)) return NULL;
+    }
+    return json_object();
+}
+
 bool op_start_after_plan(struct op *o)
 {
+    struct supervisor *s = o->supervisor;
     if (!o->awaits_plan) return true;
-    if (recovery_prepare(o->supervisor) == RECOVERY_SURVEYS) return false;
+    const enum recovery_stage stage = recovery_prepare(s);
+    if (stage == RECOVERY_SURVEYS) return false;
 
-    json_t *plan = recovery_status(o->supervisor);
-    bool needs_heal = FIELD_HAS(plan, status_recovery, source);
-    json_decref(plan);
-    if (needs_heal) {
-        o->error = xstrdup("no server was started, because no intact voter has each acknowledged write");
+    struct recovery_plan plan = {0};
+    json_t *described = stage == RECOVERY_HAS_FACTS ? recovery_decide(s, &plan) : NULL;
+    const bool is_led = !FIELD_HAS(described, status_recovery, source);
+    json_decref(described);
+
+    /* A loss by emptied disks is reported after the start. The rule for starts handles an abandoned history. */
+    const bool observer_has_more = plan.receiver != RECOVERY_NOBODY || plan.rebuilt & ~s->cluster->quorum.voters;
+    if (!is_led && (recovery_damaged(s) || observer_has_more || (plan.lost > 0 && plan.unknown))) {
+        o->error = xstrdup("no server was started, because the disks need a recovery first");
         op_fail_with_plan(o);
-    } else {
-        o->awaits_plan = false;
-        op_submit_start(
-            o, (struct start_request){.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true});
+        return true;
     }
-    return needs_heal;
+
+    o->awaits_plan = false;
+    s->losses->raised = plan.raised & ~plan.rebuilt & op_target_set(o);
+    s->losses->raised_epoch = plan.epoch;
+    const struct start_request start = {.start = op_target_set(o), .policy = START_KEEP_DATA, .awaits_choice = true};
+    if (s->losses->raised)
+        op_submit(
+            o, (struct job){.kind = JOB_CHANGE, .servers = s->losses->raised, .signal = SUPERVISE_STOP, .start = start},
+            &(struct job_steps){.run = raise_epochs});
+    else
+        op_submit_start(o, start);
+    return false;
 }

@@ -19,17 +19,21 @@ void op_put_plan(struct bytes *note, struct op *o);
 /* Appends the same to o->error, which may be NULL. */
 void op_fail_with_plan(struct op *o);
 
-/* Starts the targets of an `up` after the survey, or fails it with the plan if files must change first. Does nothing
+/* Starts the targets of an `up` after the survey, or fails it with the plan if data must change first. Does nothing
  * unless o->awaits_plan is set. Returns false while it waits. */
 bool op_start_after_plan(struct op *o);
 
 /* --- heal_disks.c --- */
 
-/* The state of a `heal`. The operation sets the first three fields. */
+/* The state of a `heal`. The operation sets the first four fields. */
 struct recovering {
     bool accepts_loss;
+    bool accepts_emptying; /* it accepts a loss if the disks were only emptied */
     bool has_all_servers; /* the command has no TARGET */
     bool has_started;     /* the start of the intact targets has been requested */
+
+    enum { FAULTS_UNCHECKED, FAULTS_AWAIT_PLAN, FAULTS_MAY_END } faults;
+    bool has_stopped; /* it has stopped the servers that could spoil the plan, so it must start all servers */
 
     struct recovery_plan plan; /* of the last job */
     member_set changed;        /* the servers whose files the jobs have changed */
@@ -38,6 +42,9 @@ struct recovering {
     bool promises_data;        /* it fails above that number */
 };
 
+/* Makes a plan while the faults are still in place, and stops the servers that could spoil it. Returns false while it
+ * waits. Fails the operation if the end of the faults could lose writes without consent. */
+bool op_secure_plan(struct op *o);
 /* Returns true if no target may start before op_recover() has a plan. */
 bool op_must_plan(struct op *o, const struct recovering *r);
 /* Carries out the plan, and starts the targets. Returns false while it waits. Fails the operation, and changes no disk,

@@ -80,6 +80,22 @@ static bool replace(json_t *steps, const struct server *v, const struct server *
     return ok;
 }
 
+static bool raise_epochs(json_t *steps, const struct op *o, member_set servers, char **why)
+{
+    const int64_t epoch = recovering(o)->plan.epoch;
+    targets_each(v, o) {
+        if (!(servers & server_bit(v))) continue;
+        if (!disk_raise_epoch(member_engine_disk(v->member), epoch, why)) return false;
+
+        /* The lines about a salvage or a rebuild already report a change of these files. */
+        if (recovery_plan_changes(&recovering(o)->plan) & server_bit(v)) continue;
+        add_step(steps, v, NULL,
+                 xasprintf("raised the accepted epoch of zoo%d to %" PRId64 ", so that clients can reconnect",
+                           v->member->id, epoch));
+    }
+    return true;
+}
+
 static json_t *change_files(const void *arg, char **why)
 {
     const struct op *o = arg;
@@ -90,8 +106,10 @@ static json_t *change_files(const void *arg, char **why)
     bool ok = !plan->salvages || salvage(steps, &servers[plan->source], plan->zxid, why);
     if (ok && plan->receiver != RECOVERY_NOBODY)
         ok = replace(steps, &servers[plan->receiver], &servers[plan->source], why);
+    if (ok) ok = raise_epochs(steps, o, plan->raised & ~plan->rebuilt, why);
     for (size_t i = 0; i < o->supervisor->n && ok; i++)
         if (plan->rebuilt & member_bit((int)i)) ok = replace(steps, &servers[i], NULL, why);
+    if (ok) ok = raise_epochs(steps, o, plan->raised & plan->rebuilt, why);
     return OBJECT(repair_work, (steps, steps), (error, *why));
 }
 
@@ -103,6 +121,11 @@ static bool record_changes(void *arg, char **why)
     (void)why;
     struct op *o = arg;
     const struct recovery_plan *plan = &recovering(o)->plan;
+
+    /* The verdict counts only the writes that the ledger lists. */
+    const bool gives_up_unknown = plan->loss == RECOVERY_MAY_LOSE && recovery_plan_changes(plan);
+    if (gives_up_unknown) ledger_of(o->supervisor)->verdicts.is_partial = true;
+
     targets_each(v, o) {
         if (!(recovery_plan_changes(plan) & server_bit(v))) continue;
 
@@ -154,7 +177,21 @@ static struct start_request request_for(const struct op *o, member_set used)
     return request;
 }
 
-/* described: the plan as JSON. */
+static bool has_consent(const struct recovering *r)
+{
+    return r->accepts_loss || (r->accepts_emptying && r->plan.was_only_emptied);
+}
+
+static void accept_loss(struct op *o)
+{
+    struct recovering *r = recovering(o);
+    if (r->accepts_loss && r->plan.loss == RECOVERY_LOSES)
+        r->accepted = ledger_of(o->supervisor)->verdicts.lost + r->plan.lost;
+    if (r->accepts_loss && r->plan.loss == RECOVERY_MAY_LOSE) r->accepted = INT64_MAX;
+    r->promises_data |= o->keeps_data;
+}
+
+/* described: the plan as JSON. used: the servers of its steps, apart from those that only get a higher epoch. */
 static void submit(struct op *o, const json_t *described, member_set used)
 {
     struct recovering *r = recovering(o);
@@ -163,10 +200,10 @@ static void submit(struct op *o, const json_t *described, member_set used)
         op_report_step(o, NULL, xstrdup(json_string_value(json_array_get(sentences, i))));
     json_decref(sentences);
 
-    if (r->accepts_loss && r->plan.loss == RECOVERY_LOSES)
-        r->accepted = ledger_of(o->supervisor)->verdicts.lost + r->plan.lost;
-    if (r->accepts_loss && r->plan.loss == RECOVERY_MAY_LOSE) r->accepted = INT64_MAX;
-    r->promises_data |= o->keeps_data;
+    if (r->plan.repeats_zxids)
+        op_report_step(o, NULL,
+                       xstrdup("the servers will refuse a client that has seen a later zxid; restart such clients"));
+    accept_loss(o);
 
     /* The rule for starts would wait for the data of a server that the plan does not use. */
     r->postponed = used ? r->plan.unknown & op_target_set(o) : 0;
@@ -174,8 +211,8 @@ static void submit(struct op *o, const json_t *described, member_set used)
     r->has_started = true;
 
     const struct job job = {
-        .kind = JOB_CHANGE, .servers = used, .signal = SUPERVISE_STOP, .start = request_for(o, used)};
-    if (used)
+        .kind = JOB_CHANGE, .servers = used | r->plan.raised, .signal = SUPERVISE_STOP, .start = request_for(o, used)};
+    if (job.servers)
         op_submit(o, job, &(struct job_steps){.act = record_changes, .run = change_files, .take = report_changes});
     else
         op_submit_start(o, job.start);
@@ -201,6 +238,11 @@ static bool is_up(const struct server *v)
     return v->state == SERVER_UP;
 }
 
+static bool is_loading(const struct server *v)
+{
+    return v->state == SERVER_STARTING || v->state == SERVER_RESTARTING;
+}
+
 static bool is_guarded(const struct server *v)
 {
     return !member_has_managed_data(v->member);
@@ -211,7 +253,7 @@ static bool is_allowed(const struct op *o, member_set used)
 {
     const struct supervisor *s = o->supervisor;
     const struct recovering *r = recovering(o);
-    if (r->plan.lacks_quorum || (r->plan.loss != RECOVERY_KEEPS_ALL && !r->accepts_loss)) return false;
+    if (r->plan.lacks_quorum || (r->plan.loss != RECOVERY_KEEPS_ALL && !has_consent(r))) return false;
     if (recovery_plan_changes(&r->plan) & servers_where(s, is_guarded)) return false;
     if (r->has_all_servers) return true;
 
@@ -235,6 +277,13 @@ static void refuse(struct op *o)
     op_fail_with_plan(o);
 }
 
+/* An election without a write loses it, even if no disk needs a change. */
+static bool lacks_consent(const struct op *o)
+{
+    const struct recovering *r = recovering(o);
+    return r->plan.lost > 0 && !has_consent(r) && !disks_begin_new_history(o->supervisor);
+}
+
 /* Returns false if the operation must wait, and decide again afterwards. */
 static bool carry_out(struct op *o, const json_t *described)
 {
@@ -250,18 +299,21 @@ static bool carry_out(struct op *o, const json_t *described)
     const member_set source = plan->receiver != RECOVERY_NOBODY ? member_bit(plan->source) : 0;
     const member_set used = recovery_plan_changes(plan) | source;
 
-    /* An election without a write loses it, even if no disk needs a change. */
-    bool lacks_consent = plan->lost > 0 && !r->accepts_loss && !disks_begin_new_history(s);
-    bool only_starts = !is_led && !used && !r->has_started && !lacks_consent;
+    bool only_starts = !is_led && !used && !r->has_started && !lacks_consent(o);
     bool may_proceed = is_led ? used || !r->has_started : only_starts || (used && is_allowed(o, used));
     if (!may_proceed) {
         refuse(o);
         return true;
     }
 
-    if (!op_claim(o, used | op_target_set(o), SCOPE_SERVERS)) return false;
-    for (size_t i = 0; i < s->n; i++) o->target[i] |= (used & member_bit((int)i)) != 0;
-    const member_set running = used & servers_where(s, has_process);
+    /* A new history may begin with any epoch. A server that stays down cannot become leader. */
+    plan->raised &= used | op_target_set(o) | servers_where(s, has_process);
+    if (!used && disks_begin_new_history(s)) plan->raised = plan->repeats_zxids = 0;
+
+    const member_set needed = used | plan->raised;
+    if (!op_claim(o, needed | op_target_set(o), SCOPE_SERVERS)) return false;
+    for (size_t i = 0; i < s->n; i++) o->target[i] |= (needed & member_bit((int)i)) != 0;
+    const member_set running = needed & servers_where(s, has_process);
     if (running) {
         /* The next plan must start these servers again, even if it needs no step. */
         r->has_started = false;
@@ -274,11 +326,45 @@ static bool carry_out(struct op *o, const json_t *described)
 
 /* --- public functions --- */
 
+bool op_secure_plan(struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    struct recovering *r = recovering(o);
+    if (r->has_stopped || !recovery_may_be_needed(s)) return true;
+    if (servers_where(s, is_loading) || recovery_survey(s) != RECOVERY_HAS_FACTS) return false;
+
+    json_decref(recovery_decide(s, &r->plan));
+    const member_set changes = recovery_plan_changes(&r->plan), spoilers = r->plan.spoilers;
+    const bool is_unproven = changes && r->plan.loss != RECOVERY_KEEPS_ALL && !has_consent(r);
+    if (lacks_consent(o) || is_unproven) {
+        o->error = xstrdup("no fault was removed, because the servers could then elect a leader");
+        o->outcome = op_outcome_after(o, IMPACT_RESTORES);
+        op_fail_with_plan(o);
+        return true;
+    }
+    if (spoilers && !r->has_all_servers) {
+        o->error = xasprintf("no fault was removed, because the running servers could then elect a leader with older "
+                             "data; to bring back all servers in a safe order: %s",
+                             op_advise(o, "heal"));
+        o->exit_code = EXIT_FAILED;
+        return true;
+    }
+
+    accept_loss(o);
+    if (!spoilers) return true;
+    if (!op_claim(o, spoilers, SCOPE_SERVERS)) return false;
+
+    const member_set running = spoilers & servers_where(s, has_process);
+    r->has_stopped = true;
+    if (running) op_submit(o, (struct job){.kind = JOB_CHANGE, .servers = running, .signal = SUPERVISE_STOP}, NULL);
+    return !running;
+}
+
 bool op_must_plan(struct op *o, const struct recovering *r)
 {
     struct supervisor *s = o->supervisor;
     if (quorum_is_possible(s)) return false;
-    return op_damaged_targets(o) || (r->has_all_servers && recovery_misses_write(s));
+    return op_damaged_targets(o) || (r->has_all_servers && (recovery_may_be_needed(s) || recovery_misses_write(s)));
 }
 
 bool op_recover(struct op *o)

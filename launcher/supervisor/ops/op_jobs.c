@@ -59,6 +59,12 @@ bool op_claim(struct op *o, member_set servers, enum job_scope scope)
     return true;
 }
 
+void op_begin_again(struct op *o)
+{
+    o->phase = PHASE_AWAITING_OWNER;
+    supervisor_end_iteration_soon(o->supervisor);
+}
+
 bool start_must_wait(const struct supervisor *s, const struct op *o, member_set servers)
 {
     return lifecycle_blocker(&s->lifecycle, &(struct job){.kind = JOB_START, .command = o, .servers = servers}) != NULL;

@@ -14,6 +14,8 @@
  * After false, `begin` must return true, and `done` false. The same function is called again when the owner has
  * finished, so that it decides with fresh facts. */
 bool op_claim(struct op *o, member_set servers, enum job_scope scope);
+/* Lets `begin` run again in the next iteration, with the same state. `done` must return false afterwards. */
+void op_begin_again(struct op *o);
 /* Returns true if a start of these servers would have to wait for another command. o may be NULL. */
 bool start_must_wait(const struct supervisor *s, const struct op *o, member_set servers);
 

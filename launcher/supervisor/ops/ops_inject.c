@@ -290,6 +290,12 @@ static bool return_servers(struct op *o)
     return true;
 }
 
+/* Returns true if the end of a fault can cause an election before a recovery has its plan. */
+static bool may_elect_blindly(struct supervisor *s)
+{
+    return is_quorum(&s->cluster->quorum, recovery_voting(s) | s->cluster->unlisted) && recovery_may_be_needed(s);
+}
+
 static bool begin_heal(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
@@ -299,9 +305,20 @@ static bool begin_heal(struct op *o, const json_t *request)
     for (size_t i = 0; i < s->n && all; i++) o->target[i] = !(one && one->owner) && injected_any(&s->faults, i);
     if (!all && !op_begin_targets(o, request)) return false;
     for (size_t i = 0; i < s->n; i++) any |= o->target[i] && injected_any(&s->faults, i);
+
+    struct recovering *recovery = &injecting(o)->recovery;
+    recovery->accepts_loss = FIELD(request, heal_request, accept_loss);
+    recovery->accepts_emptying = FIELD(request, any_request, allow_loss);
+    recovery->has_all_servers = all;
+    if (any && FIELD(request, heal_request, processes) && recovery->faults == FAULTS_UNCHECKED &&
+        may_elect_blindly(s)) {
+        recovery->faults = FAULTS_AWAIT_PLAN;
+        return true;
+    }
+
     struct bytes text = {0};
     op_put_targets(&text, o);
-    if (!one || one->fatal) prepare_revival(o);
+    if ((!one || one->fatal) && !recovery->has_stopped) prepare_revival(o);
     for (size_t i = 0; i < s->n; i++)
         if (o->target[i]) heal_server(o, i, request);
     if (all) any |= heal_others(o, only, &text);
@@ -319,9 +336,7 @@ static bool begin_heal(struct op *o, const json_t *request)
     injecting(o)->has_healed = any;
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
     may_return |= FIELD(request, heal_request, processes) && (has_damaged(o, all) || (all && recovery_is_needed(s)));
-    bool returns = may_return && choose_returning(o, all);
-    injecting(o)->recovery =
-        (struct recovering){.accepts_loss = FIELD(request, heal_request, accept_loss), .has_all_servers = all};
+    bool returns = (may_return || recovery->has_stopped) && choose_returning(o, all);
 
     /* The owner for which the command has waited may have started the servers. They must still serve. */
     bool has_effect = any || o->turn;
@@ -352,9 +367,21 @@ const char *op_advise_heal(struct op *o)
     return has_faults && has_away ? op_advise_in(o, IN_NOTE, "heal --all") : op_advise_in(o, IN_NOTE, "heal");
 }
 
+/* Lets begin_heal() remove the faults when that is safe. Returns true if the operation has failed instead. */
+static bool await_plan(struct op *o)
+{
+    if (!o->error && !op_secure_plan(o)) return false;
+    if (o->error) return true;
+
+    injecting(o)->recovery.faults = FAULTS_MAY_END;
+    op_begin_again(o);
+    return false;
+}
+
 static bool heal_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
+    if (injecting(o)->recovery.faults == FAULTS_AWAIT_PLAN) return await_plan(o);
     revive(o);
     if (o->n_jobs || o->has_failed) return o->has_failed;
     if (injecting(o)->returns && !op_recover(o)) return false;

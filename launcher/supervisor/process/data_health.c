@@ -20,7 +20,11 @@ static json_t *run_check(const void *server, char **why)
 {
     (void)why;
     const struct server *v = server;
-    return damage_diagnose(member_engine_disk(v->member));
+    const struct member_kind *kind = member_kind(v->member->engine);
+
+    /* Only a failed start leaves a reason before the check. */
+    const bool is_refused = v->data.reason && kind->refused_files && kind->refused_files(v->member->log);
+    return (is_refused ? damage_diagnose_refused : damage_diagnose)(member_engine_disk(v->member));
 }
 
 static bool proves_damage(const json_t *reason)
@@ -45,7 +49,7 @@ static void end_check(void *server, const struct job *job, char *why)
     v->data.check = NULL;
     if (why) fprintf(stderr, "cannot check the files of zoo%d: %s\n", v->member->id, why);
     if (v->data.reason && job->result != JOB_CANCELLED)
-        send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, json_copy(v->data.reason));
+        send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, damage_event(v->data.reason));
     free(why);
 }
 

@@ -35,7 +35,7 @@ static void leave_file(struct supervisor *s)
 {
     ledger_file_unshare(&s->losses->file);
     s->lineage.ledger = s->losses->file.ledger;
-    ledger_of(s)->verdicts.is_partial = true;
+    proof_take_gap(s);
     if (s->lineage.origin.entry > ledger_of(s)->last) s->lineage.origin.entry = 0;
 }
 
@@ -90,10 +90,18 @@ static bool leads(void *arg, int id)
     return v && v->state == SERVER_UP && view_leads(&v->view, NULL);
 }
 
+static bool has_whole_quorum(void *arg, int id)
+{
+    const struct judging *j = arg;
+    const struct server *v = server_by_id(j->supervisor, id);
+    return v && proof_has_whole_quorum(v);
+}
+
 static void on_judged(void *arg, int id)
 {
     const struct judging *j = arg;
     const struct server *v = server_by_id(j->supervisor, id);
+    if (!ledger_of(j->supervisor)->verdicts.behind_at) j->supervisor->losses->witnesses.seen = 0;
     if (v && !v->member_adapter) j->supervisor->losses->unjudged[server_index(v)]--;
 }
 
@@ -144,6 +152,7 @@ void losses_judge(struct supervisor *s)
                                          .arg = &j,
                                          .log_contains = log_contains,
                                          .leads = leads,
+                                         .has_whole_quorum = has_whole_quorum,
                                          .judged = on_judged,
                                          .lost = on_lost,
                                          .excused = on_excused};
@@ -173,7 +182,8 @@ void losses_judge(struct supervisor *s)
     /* The term of a leader that has already been replaced cannot be read from its log. */
     for (size_t i = 0; i < s->n; i++)
         if (losses->unjudged[i] > 0) losses->unjudged[i] = 0;
-    if (!losses->file.is_shared) ledger_of(s)->verdicts.is_partial = true;
+    if (!losses->file.is_shared) proof_take_gap(s);
+    ledger_of(s)->verdicts.has_open_term = losses->transcript.leader != NULL;
 }
 
 void losses_judge_if_due(struct supervisor *s)
@@ -329,13 +339,15 @@ void losses_open(struct supervisor *s)
     s->losses = xcalloc(1, sizeof *s->losses);
     struct ledger_file *file = &s->losses->file;
 
+    bool is_new = false;
     if (ledger_file_open(file, LEDGER_PATH) != 0) {
-        bool is_new = errno == ENOENT;
+        is_new = errno == ENOENT;
         leave_file(s);
-        file->ledger->verdicts.is_partial = !is_new;
+        if (is_new) file->ledger->verdicts.behind_at = file->ledger->verdicts.is_partial = 0;
     }
     leave_failed_file(s);
     return_to_file(s);
+    proof_begin(s, is_new);
 
     /* A killed supervisor has not recorded the exits of its servers. */
     for (size_t id = 0; id < LEDGER_SERVERS; id++) {
@@ -363,6 +375,7 @@ void losses_close(struct supervisor *s)
         losses_judge(s);
         disks_read_ends(s);
         return_to_file(s);
+        proof_end(s);
     }
     last_copy_close(s);
     s->lineage.ledger = NULL;

@@ -21,14 +21,26 @@ struct transcript {
     int64_t served_us;     /* when the newest leader of any kind began to serve */
 };
 
+/* The disks at their last start, or at the beginning of a doubt about the ledger. By index. */
+struct witnesses {
+    bool has_checked_all; /* this supervisor has compared each disk with the ledger */
+    member_set seen, whole;
+    struct history_end ends[MEMBERS_MOST];
+};
+
 struct losses {
     struct ledger_file file;
     bool is_due; /* a server has begun or ceased to serve since the last verdict */
     /* By index: the number of times that the server has reported that it leads, minus that of its judged terms. */
     int64_t unjudged[MEMBERS_MOST];
     struct transcript transcript;
+    struct witnesses witnesses;
     struct last_copies *copies;  /* the state of last_copy.c, or NULL */
     struct survey_slot *surveys; /* the state of recovery.c, or NULL */
+
+    /* The step that `up` takes from the plan of a recovery. */
+    member_set raised;
+    int64_t raised_epoch;
 
     json_t *described; /* the losses of the status, or NULL; a search for their copies reads files */
     int64_t described_us;
@@ -95,10 +107,30 @@ bool disks_await_verdict(struct supervisor *s);
 /* Returns true if the user has replaced the data of all servers, so that the verdict ignores the earlier writes. */
 bool disks_begin_new_history(const struct supervisor *s);
 
+/* Returns true if the disk has been emptied, salvaged or replaced by older data since its server last served. */
+bool disk_is_reduced(const struct server *v, const struct disk_traces *traces);
+/* Returns true if the data of a member have been deleted or replaced since it last served. */
+bool disks_were_replaced(const struct supervisor *s);
+
 /* Finds the disks of abandoned histories. Reads no file unless the history may have forked. */
 struct lineage_sides disks_sort(struct supervisor *s);
 /* Returns true if the files of the server lack the last write of the present history for certain. */
 bool disk_lacks_last_write(const struct server *v);
+
+/* --- losses_proof.c --- */
+
+/* Called when the ledger has been opened, and when the last server has exited. */
+void proof_begin(struct supervisor *s, bool is_new);
+void proof_end(struct supervisor *s);
+/* Records that the ledger lacks writes. Their loss cannot be detected, so the verdict is a lower bound. */
+void proof_take_gap(struct supervisor *s);
+
+/* Compares the disk of a stopped server with the ledger, before a start or a command changes it. */
+void proof_check_disk(struct server *v);
+/* Reads the disks of all members into *evidence, and returns the result of lineage_cover(). */
+enum ledger_cover proof_check_all(struct supervisor *s, struct ledger_evidence *evidence);
+/* Returns true if this leader has started with data as new as those of a quorum of whole disks. */
+bool proof_has_whole_quorum(const struct server *leader);
 
 /* --- losses_transcript.c --- */
 

@@ -38,6 +38,26 @@ static bool is_rebuilt(const struct server *v)
     return stamp != 0 && disk_of(v)->set_aside != 0 && stamp != disk_of(v)->set_aside;
 }
 
+static bool has_grown(const struct server *v, const struct disk_traces *traces)
+{
+    return traces->end.zxid >= disk_of(v)->end.zxid && lineage_has_grown(&v->of->lineage, v->member->id, traces);
+}
+
+bool disk_is_reduced(const struct server *v, const struct disk_traces *traces)
+{
+    if (disk_of(v)->awaits_leader == LEDGER_WAIT_REPLACED || is_rebuilt(v)) return true;
+    return is_changed(v) && !has_grown(v, traces);
+}
+
+bool disks_were_replaced(const struct supervisor *s)
+{
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        if (v->member->membership != MEMBER_IN || disk_of(v)->state == LEDGER_DISK_NEW) continue;
+        if (disk_of(v)->awaits_leader == LEDGER_WAIT_REPLACED || is_rebuilt(v) || is_changed(v)) return true;
+    }
+    return false;
+}
+
 bool disk_lacks_last_write(const struct server *v)
 {
     const struct ledger_entry *write = lineage_last_write(&v->of->lineage);
@@ -71,19 +91,36 @@ bool disks_begin_new_history(const struct supervisor *s)
     return find_excuse(s) != EXCUSE_NONE;
 }
 
+static uint32_t *commit_stamp_of(const struct server *v)
+{
+    return &ledger_of(v->of)->verdicts.commit_stamps[(unsigned)v->member->id % LEDGER_STAMPS];
+}
+
+static void read_end(const struct server *v)
+{
+    struct ledger_disk *disk = disk_of(v);
+    if (disk->state != LEDGER_DISK_EXITED) return;
+    record_set_aside(v);
+
+    /* A clean stop leaves no record of the commits, and 0 would prove nothing. */
+    enum { NO_RECORD = 2 };
+    const uint32_t stamp = disk_commit_stamp(DISK_OF(v->member));
+    *commit_stamp_of(v) = stamp ? stamp : NO_RECORD;
+
+    /* A disk that is already empty at the exit must not count as emptied by the user afterwards. */
+    const int64_t former = disk->end.zxid;
+    if (member_has_no_log(v->member))
+        disk->state = LEDGER_DISK_DELETED;
+    else
+        disk->state = member_read_end(v->member, &disk->end) ? LEDGER_DISK_READ : LEDGER_DISK_UNKNOWN;
+
+    /* The signs beyond a damage must not count as growth afterwards. */
+    if (disk->state == LEDGER_DISK_UNKNOWN && disk->end.zxid < former) disk->end.zxid = former;
+}
+
 void disks_read_ends(struct supervisor *s)
 {
-    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
-        struct ledger_disk *disk = disk_of(v);
-        if (disk->state != LEDGER_DISK_EXITED) continue;
-        record_set_aside(v);
-
-        /* A disk that is already empty at the exit must not count as emptied by the user afterwards. */
-        if (member_has_no_log(v->member))
-            disk->state = LEDGER_DISK_DELETED;
-        else
-            disk->state = member_read_end(v->member, &disk->end) ? LEDGER_DISK_READ : LEDGER_DISK_UNKNOWN;
-    }
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) read_end(v);
 }
 
 /* --- starts, exits and deletions --- */
@@ -100,11 +137,17 @@ void losses_server_starts(struct server *v)
 
     /* The new process may truncate the log from which the verdict on an Apache leader is read. */
     if (s->losses->transcript.leader) losses_judge_if_due(s);
+    proof_check_disk(v);
 
     const enum ledger_disk_state state = disk_of(v)->state;
     bool has_changed = is_changed(v), was_rebuilt = is_rebuilt(v);
     const uint8_t standing = disk_of(v)->standing;
-    if ((has_changed && state != LEDGER_DISK_NEW) || was_rebuilt) note_replaced(v);
+    if ((has_changed && state != LEDGER_DISK_NEW) || was_rebuilt) {
+        const struct disk_traces traces = disk_traces_read(DISK_OF(v->member));
+        const bool is_reduced = disk_is_reduced(v, &traces);
+        note_replaced(v);
+        if (!is_reduced) disk_of(v)->awaits_leader = LEDGER_WAIT_GROWN;
+    }
 
     /* A copy of the cluster's folder also has new times, and a salvage keeps a part of the same history. */
     if (!has_changed && !member_has_no_log(v->member)) disk_of(v)->standing = standing;
@@ -114,6 +157,7 @@ void losses_server_starts(struct server *v)
     struct ledger_entry note = {.kind = LEDGER_DATA_CHANGED, .flags = excuse == EXCUSE_UNPROVEN ? LEDGER_UNPROVEN : 0};
     if (excuse) ledger_file_append(&s->losses->file, &note);
     disk_of(v)->state = LEDGER_DISK_IN_USE;
+    *commit_stamp_of(v) = 0;
     record_set_aside(v);
 }
 
@@ -133,7 +177,10 @@ void losses_expect_deletion(struct server *v)
 void losses_before_deletion(struct server *v)
 {
     const struct losses *losses = v->of->losses;
-    if (losses && losses->transcript.leader) losses_judge_if_due(v->of);
+    if (!losses) return;
+    if (losses->transcript.leader) losses_judge_if_due(v->of);
+    proof_check_disk(v);
+    read_end(v);
 }
 
 void losses_after_deletion(struct server *v)

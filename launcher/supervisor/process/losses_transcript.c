@@ -60,12 +60,14 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
     struct logged_writes w = {xcalloc(WRITES_MOST, sizeof *w.ring), 0};
     struct disk_reader *readers = xcalloc(s->n, sizeof *readers), *own = &readers[server_index(leader)];
     disk_open(own, DISK_OF(leader->member), DISK_BOUNDED, NULL);
-    bool is_whole = disk_tail(own, t->zxid, add_write, &w) == DISK_OK && w.n <= WRITES_MOST;
+    const enum disk_status status = disk_tail(own, t->zxid, add_write, &w);
+    bool is_whole = status == DISK_OK && w.n <= WRITES_MOST;
 
     /* The leader has reported a transaction that its files do not contain, so somebody has deleted them. */
     if (zxid_counter(leader->view.zxid) > 0 && leader->view.zxid > own->summary.extent.last &&
         !supervise_alive(leader->state))
-        s->losses->file.ledger->verdicts.is_partial = true;
+        proof_take_gap(s);
+    if (own->summary.extent.last > 0) ledger_of(s)->applied = own->summary.extent.last;
 
     size_t oldest = w.n > WRITES_MOST ? w.n - WRITES_MOST : 0, end = count_committed(leader, &w, oldest, readers);
     for (size_t i = oldest; i < end; i++) {
@@ -81,7 +83,7 @@ static int64_t append_writes(struct supervisor *s, int64_t parent)
     }
 
     /* No entry marks the gap, so a loss of the omitted writes would not be detected. */
-    if (!is_whole && end == oldest) s->losses->file.ledger->verdicts.is_partial = true;
+    if ((!is_whole && end == oldest) || status == DISK_DAMAGED) proof_take_gap(s);
 
     for (size_t i = 0; i < s->n; i++) disk_close(&readers[i]);
     free(readers);

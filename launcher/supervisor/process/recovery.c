@@ -109,7 +109,13 @@ static bool awaits_election(struct supervisor *s)
 enum recovery_stage recovery_prepare(struct supervisor *s)
 {
     if (acknowledges_writes(s)) return RECOVERY_HAS_FACTS;
-    if (awaits_election(s) || s->ending) return RECOVERY_AWAITS_ELECTION;
+    return awaits_election(s) ? RECOVERY_AWAITS_ELECTION : recovery_survey(s);
+}
+
+enum recovery_stage recovery_survey(struct supervisor *s)
+{
+    if (acknowledges_writes(s)) return RECOVERY_HAS_FACTS;
+    if (s->ending) return RECOVERY_AWAITS_ELECTION;
     if (!s->losses->surveys) s->losses->surveys = xcalloc(MEMBERS_MOST, sizeof *s->losses->surveys);
 
     bool has_all = true;
@@ -155,6 +161,17 @@ static void describe_disk(struct disk_survey *disk, const struct server *v, bool
     if (has_other_obstacle || obstacle == OBSTACLE_LOCKED) *disk = (struct disk_survey){0};
 }
 
+member_set recovery_voting(const struct supervisor *s)
+{
+    member_set voting = 0;
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        const bool runs = supervise_running(v->state) || v->state == SERVER_RESTARTING;
+        const bool is_revived = server_disk_failed(v) && !server_disk_works(v) && !server_is_damaged(v);
+        if (is_member(v) && (runs || is_revived)) voting |= server_bit(v);
+    }
+    return voting & s->cluster->quorum.voters;
+}
+
 json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan)
 {
     /* The newest writes of an Apache leader are only in its log. */
@@ -162,13 +179,19 @@ json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan)
     s->losses->is_due |= !is_led;
     losses_judge(s);
 
+    struct ledger_evidence evidence = {0};
+    if (!is_led) proof_check_all(s, &evidence);
+
     struct disk_survey *disks = xcalloc(s->n, sizeof *disks);
     struct recovery_scene scene = {.lineage = &s->lineage,
                                    .quorum = &s->cluster->quorum,
                                    .is_led = is_led,
                                    .n = s->n,
                                    .disks = disks,
-                                   .elsewhere = s->cluster->unlisted};
+                                   .elsewhere = s->cluster->unlisted,
+                                   .voting = recovery_voting(s),
+                                   .is_standalone = s->cluster->members[0].standalone,
+                                   .evidence = &evidence};
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         const size_t i = server_index(v);
         scene.ids[i] = v->member->id;
@@ -181,6 +204,7 @@ json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan)
         if (member_engine_disk(v->member).format == DISK_APACHE) scene.apache |= server_bit(v);
         if (disks[i].state == SURVEY_WHOLE && member_disk_is_changed(&s->lineage, v->member))
             scene.changed |= server_bit(v);
+        if (!is_led && disk_is_reduced(v, &evidence.traces[i])) scene.reduced |= server_bit(v);
     }
 
     recovery_plan_make(plan, &scene);
@@ -201,7 +225,7 @@ member_set recovery_damaged(const struct supervisor *s)
 struct glance {
     bool misses_write; /* no voter reaches the last acknowledged write; else the other fields are incomplete */
     member_set readable, reaching, damaged;
-    bool has_voter_with_data;
+    bool has_voter_with_data, has_damaged_observer;
 };
 
 static struct glance glance_at_disks(struct supervisor *s)
@@ -219,6 +243,7 @@ static struct glance glance_at_disks(struct supervisor *s)
         if (disk_is_known(&disk)) g.readable |= server_bit(v);
         g.has_voter_with_data |= can_lead(v) && disk.status == DISK_OK && disk.extent.last > 0;
         if (disk.status == DISK_DAMAGED) g.damaged |= server_bit(v);
+        g.has_damaged_observer |= !can_lead(v) && !disk_is_known(&disk);
     }
     g.misses_write = write != NULL;
     return g;
@@ -229,13 +254,53 @@ bool recovery_misses_write(struct supervisor *s)
     return glance_at_disks(s).misses_write && !disks_begin_new_history(s);
 }
 
+/* Returns true if the voters can elect a leader although those with data are no quorum, and if that leader may repeat
+ * an epoch, or lack a write that the ledger does not list. */
+static bool lacks_proof(struct supervisor *s)
+{
+    /* A new cluster has nothing to lose. */
+    bool has_files = false;
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++)
+        has_files |= is_member(v) && !member_has_no_log(v->member);
+    if (!has_files) return false;
+
+    struct ledger_evidence evidence;
+    const bool is_complete = proof_check_all(s, &evidence) == COVER_COMPLETE;
+    member_set readable = 0, with_data = 0, voters = 0;
+    struct history_end ends[MEMBERS_MAX] = {{0}};
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        const struct history_end end = ends[server_index(v)] = evidence.traces[server_index(v)].end;
+        if (is_member(v) && !end.is_unknown) readable |= server_bit(v);
+        if (end.zxid > 0) with_data |= server_bit(v);
+        if (can_lead(v)) voters |= server_bit(v);
+    }
+    if (is_quorum(&s->cluster->quorum, with_data) || !is_quorum(&s->cluster->quorum, readable)) return false;
+
+    const int newest = disk_choose_newest(ends, voters & with_data);
+    const bool is_outdated = newest >= 0 && evidence.traces[newest].accepted_epoch < lineage_highest_epoch(&s->lineage);
+    if (is_outdated && !disks_begin_new_history(s)) return true;
+
+    for (const struct server *v = s->servers; !is_complete && v < s->servers + s->n; v++) {
+        const struct history_end end = ends[server_index(v)];
+        if (end.is_unknown && (newest >= 0 || !can_lead(v))) return true;
+        if (!can_lead(v) && end.zxid > (newest < 0 ? 0 : ends[newest].zxid)) return true;
+    }
+    return false;
+}
+
 bool recovery_precedes_start(struct supervisor *s)
 {
+    if (!s->losses) return false;
     const struct glance g = glance_at_disks(s);
 
-    /* The rule for starts already gives empty servers no quorum beside a damaged one. */
-    bool may_have_more = g.reaching || (g.damaged && g.has_voter_with_data);
-    return g.misses_write && may_have_more && is_quorum(&s->cluster->quorum, g.readable);
+    /* The rule for starts already gives empty servers no quorum beside a damaged voter. */
+    bool may_have_more = g.reaching || g.has_damaged_observer || (g.damaged && g.has_voter_with_data);
+    return (g.misses_write && may_have_more && is_quorum(&s->cluster->quorum, g.readable)) || lacks_proof(s);
+}
+
+bool recovery_may_be_needed(struct supervisor *s)
+{
+    return s->losses && !acknowledges_writes(s) && (recovery_damaged(s) || disks_were_replaced(s));
 }
 
 bool recovery_is_needed(struct supervisor *s)

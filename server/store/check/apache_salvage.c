@@ -1,7 +1,8 @@
 /* Checks and salvages the files of Apache ZooKeeper.
  *
  * Apache loads the newest valid snapshot, and then each log that can have a later transaction. It takes a cut for the
- * end of a log. Source: FileSnap.java, FileTxnLog.java, FileTxnSnapLog.java (3.8.0). */
+ * end of a log. It also refuses some files from which the whole history can be read (find_refusal()).
+ * Source: FileSnap.java, FileTxnLog.java, FileTxnSnapLog.java (3.8.0). */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -22,8 +23,15 @@
 
 enum { MAGIC_SIZE = 4, KNOWN_VERSION = 2, UNPACKED_MOST = 1 << 30 };
 
+enum strictness {
+    ONLY_DAMAGE,
+    KNOWN_REFUSALS, /* files are damaged if any release refuses them for a known reason */
+    WAS_REFUSED,    /* the files are damaged in any case */
+};
+
 struct apache_inspection {
     const char *data_dir, *log_dir;
+    enum strictness strictness;
     reader_record_fn *fn;
     void *arg;
 
@@ -32,6 +40,11 @@ struct apache_inspection {
     size_t usable_snapshots; /* the number of snapshots up to the one that a start loads */
     size_t usable_logs;      /* the number of logs before the damage */
     size_t usable_bytes;     /* the intact transactions of the next log end here; 0 if it has none */
+    int64_t loaded;          /* the zxid of the snapshot that a start loads */
+
+    const char *refusal; /* why Apache refuses files without any other damage, or NULL */
+    size_t spoilt_logs;  /* the number of logs up to a damaged one that the snapshot covers */
+    bool needs_rewrite;  /* the reason for the refusal is unknown */
 };
 
 /* --- the check --- */
@@ -94,7 +107,8 @@ static bool choose_snapshot(struct apache_inspection *in)
     free(folder);
 
     /* The snapshot of the first start contains an empty tree, so a salvage can write it again. */
-    return in->snapshots.n > 0 && list[0].zxid == 0;
+    const int64_t first = in->logs.n > 0 ? in->logs.list[0].zxid : 0;
+    return (in->snapshots.n > 0 && list[0].zxid == 0) || first == 1 || first == zxid_make(1, 1);
 }
 
 /* Raises the intact zxid. Returns false if the history ends at a damage or at a gap. */
@@ -139,7 +153,7 @@ static bool check_log(struct apache_inspection *in, const char *path)
 
 static void check_history(struct apache_inspection *in)
 {
-    const int64_t loaded = in->verdict.intact_zxid;
+    const int64_t loaded = in->loaded = in->verdict.intact_zxid;
     for (size_t i = 0; i < in->logs.n; in->usable_logs = ++i) {
         bool is_covered = i + 1 < in->logs.n && in->logs.list[i + 1].zxid - 1 <= loaded;
         if (!is_covered && !check_log(in, in->logs.list[i].path)) return;
@@ -147,8 +161,8 @@ static void check_history(struct apache_inspection *in)
 
     /* The logs do not replace a skipped snapshot that the server has received from a leader. A snapshot whose zxid
      * only begins an epoch may contain nothing new. */
-    const struct apache_file *newest = &in->snapshots.list[in->snapshots.n - 1];
-    if (newest->zxid > in->verdict.intact_zxid && zxid_counter(newest->zxid) > 0)
+    const struct apache_file *newest = in->snapshots.n > 0 ? &in->snapshots.list[in->snapshots.n - 1] : NULL;
+    if (newest && newest->zxid > in->verdict.intact_zxid && zxid_counter(newest->zxid) > 0)
         note_damage(in, STORE_PART_SNAPSHOT, newest->path);
 }
 
@@ -164,6 +178,56 @@ static void check_epochs(struct apache_inspection *in)
     free(path);
 }
 
+static bool is_empty_file(const char *path)
+{
+    int64_t size = 0;
+    return dir_file_size(path, &size, NULL) == 0 && size == 0;
+}
+
+static void note_refusal(struct apache_inspection *in, const char *file, const char *cause)
+{
+    if (in->verdict.health == STORE_WHOLE) in->refusal = cause;
+    note_damage(in, STORE_PART_LOG, file);
+}
+
+/* Apache begins to read in the last log that starts at or before its snapshot, even if the snapshot covers that log. */
+static void check_covered_log(struct apache_inspection *in)
+{
+    size_t n = 0;
+    while (n < in->logs.n && in->logs.list[n].zxid <= in->loaded) n++;
+    if (n == 0 || n == in->logs.n || in->logs.list[n].zxid - 1 > in->loaded) return;
+
+    struct apache_inspection covered = {.verdict.intact_zxid = in->loaded};
+    check_log(&covered, in->logs.list[n - 1].path);
+    if (covered.verdict.health == STORE_DAMAGED) {
+        in->spoilt_logs = n;
+        note_refusal(in, in->logs.list[n - 1].path, "an older log is damaged");
+    }
+    store_verdict_clear(&covered.verdict);
+}
+
+/* Source: ZOOKEEPER-2332, QuorumPeer.java (loadDataBase). A missing file stands for the epoch of the last zxid. */
+static void find_refusal(struct apache_inspection *in)
+{
+    for (size_t i = in->logs.n; i-- > 0;)
+        if (is_empty_file(in->logs.list[i].path)) note_refusal(in, in->logs.list[i].path, "one of its logs is empty");
+    check_covered_log(in);
+
+    int64_t accepted, current;
+    const int64_t last = zxid_epoch(in->verdict.intact_zxid);
+    apache_dir_epochs(in->data_dir, &accepted, &current);
+    if (current < 0) current = last;
+
+    char *folder = apache_folder(in->data_dir);
+    if (current < last) note_refusal(in, folder, "its file currentEpoch is older than its last zxid");
+    if ((accepted < 0 ? last : accepted) < current)
+        note_refusal(in, folder, "its file acceptedEpoch is missing, or older than currentEpoch");
+
+    in->needs_rewrite = in->strictness == WAS_REFUSED && in->verdict.health == STORE_WHOLE;
+    if (in->needs_rewrite) note_refusal(in, folder, "Apache ZooKeeper refuses its files");
+    free(folder);
+}
+
 /* The caller frees the lists and the verdict. */
 static void inspect(struct apache_inspection *in)
 {
@@ -175,6 +239,7 @@ static void inspect(struct apache_inspection *in)
 
     if (in->snapshots.n + in->logs.n > 0 && choose_snapshot(in)) check_history(in);
     check_epochs(in);
+    if (in->strictness != ONLY_DAMAGE) find_refusal(in);
     v->can_salvage = v->health == STORE_DAMAGED && v->intact_zxid > 0;
 }
 
@@ -221,19 +286,36 @@ static int write_epochs(const struct apache_inspection *in, char **why)
     return write_epoch(in->data_dir, "currentEpoch", last, why);
 }
 
-static int write_empty_snapshot(const char *data_dir, char **why)
+static int write_snapshot(const char *data_dir, struct tree *tree, int64_t zxid, char **why)
 {
-    struct tree *empty = tree_new(1);
-    struct tree_snapshot *elements = tree_snapshot_begin(empty);
+    struct tree_snapshot *elements = tree_snapshot_begin(tree);
     struct bytes file = {0};
     apache_snapshot_begin(&file);
     while (tree_snapshot_chunk(elements, &file, UNPACKED_MOST)) continue;
     apache_snapshot_end(&file, 0, NULL);
     tree_snapshot_end(elements);
-    tree_free(empty);
 
-    const int rc = write_file(data_dir, "snapshot.0", &file, why);
+    char *name = xasprintf("snapshot.%" PRIx64, (uint64_t)zxid);
+    const int rc = write_file(data_dir, name, &file, why);
+    free(name);
     bytes_free(&file);
+    return rc;
+}
+
+static int write_empty_snapshot(const char *data_dir, char **why)
+{
+    struct tree *empty = tree_new(1);
+    const int rc = write_snapshot(data_dir, empty, 0, why);
+    tree_free(empty);
+    return rc;
+}
+
+static int remove_file(const char *path, char **why)
+{
+    char *folder = dir_parent(path);
+    int rc = dir_remove(path, why);
+    if (rc == 0) rc = dir_sync(folder, why);
+    free(folder);
     return rc;
 }
 
@@ -241,12 +323,15 @@ static int write_empty_snapshot(const char *data_dir, char **why)
 static int remove_from(const struct apache_files *files, size_t first, char **why)
 {
     int rc = 0;
-    for (size_t i = files->n; i-- > first && rc == 0;) {
-        char *folder = dir_parent(files->list[i].path);
-        rc = dir_remove(files->list[i].path, why);
-        if (rc == 0) rc = dir_sync(folder, why);
-        free(folder);
-    }
+    for (size_t i = files->n; i-- > first && rc == 0;) rc = remove_file(files->list[i].path, why);
+    return rc;
+}
+
+/* Deletes the files before an index, the oldest first. */
+static int remove_before(const struct apache_files *files, size_t end, char **why)
+{
+    int rc = 0;
+    for (size_t i = 0; i < end && rc == 0; i++) rc = remove_file(files->list[i].path, why);
     return rc;
 }
 
@@ -259,12 +344,25 @@ static int cut_log(const char *path, size_t size, char **why)
     return rc;
 }
 
+/* Deletes the logs that add nothing to the history, but make Apache refuse it. The older snapshots need them. */
+static int drop_refused(const struct apache_inspection *in, char **why)
+{
+    int rc = in->spoilt_logs > 0 ? remove_before(&in->snapshots, in->usable_snapshots - 1, why) : 0;
+    if (rc == 0) rc = remove_before(&in->logs, in->spoilt_logs, why);
+    for (size_t i = in->spoilt_logs; i < in->usable_logs && rc == 0; i++)
+        if (is_empty_file(in->logs.list[i].path)) rc = remove_file(in->logs.list[i].path, why);
+    return rc;
+}
+
 /* The damaged log changes last, because it keeps the server from a start until then. */
 static int drop_unusable(const struct apache_inspection *in, char **why)
 {
+    const bool has_first_snapshot = in->snapshots.n > 0 && in->snapshots.list[0].zxid == 0;
+    const size_t kept_snapshots = in->usable_snapshots > 0 ? in->usable_snapshots : has_first_snapshot;
     int rc = in->usable_snapshots == 0 ? write_empty_snapshot(in->data_dir, why) : 0;
     if (rc == 0) rc = write_epochs(in, why);
-    if (rc == 0) rc = remove_from(&in->snapshots, in->usable_snapshots > 0 ? in->usable_snapshots : 1, why);
+    if (rc == 0) rc = remove_from(&in->snapshots, kept_snapshots, why);
+    if (rc == 0) rc = drop_refused(in, why);
 
     bool keeps_part = in->usable_logs < in->logs.n && in->usable_bytes > 0;
     if (rc == 0) rc = remove_from(&in->logs, in->usable_logs + keeps_part, why);
@@ -272,29 +370,83 @@ static int drop_unusable(const struct apache_inspection *in, char **why)
     return rc;
 }
 
+/* Replaces all snapshots and logs by one snapshot of the whole history. */
+static int rewrite(const struct apache_inspection *in, char **why)
+{
+    const struct apache_reading how = {.data_dir = in->data_dir, .log_dir = in->log_dir, .at = APACHE_NEWEST};
+    struct apache_state state;
+    if (apache_dir_read(&state, &how, why) != 0) return -1;
+
+    int rc = write_snapshot(in->data_dir, state.tree, state.zxid, why);
+    for (size_t i = 0; i < in->snapshots.n && rc == 0; i++) {
+        const char *path = in->snapshots.list[i].path;
+        const bool is_new =
+            in->snapshots.list[i].zxid == state.zxid && !strchr(strrchr(path, '/') + sizeof "/snapshot", '.');
+        if (!is_new) rc = remove_file(path, why);
+    }
+    if (rc == 0) rc = write_epochs(in, why);
+    if (rc == 0) rc = remove_before(&in->logs, in->logs.n, why);
+    apache_state_free(&state);
+    return rc;
+}
+
+static void check(struct apache_inspection *in, struct store_verdict *v)
+{
+    inspect(in);
+    *v = in->verdict;
+    apache_files_free(&in->snapshots);
+    apache_files_free(&in->logs);
+}
+
+static int salvage(struct apache_inspection *in, int64_t *zxid, char **folder, char **why)
+{
+    inspect(in);
+    *zxid = in->verdict.intact_zxid;
+
+    int rc = salvage_keep_originals(in->data_dir, in->log_dir, &in->verdict, folder, why);
+    if (rc == 0) rc = in->needs_rewrite ? rewrite(in, why) : drop_unusable(in, why);
+    if (rc != 0 && *folder && why) fail_with(why, "%s. The original files are in %s", *why, *folder);
+
+    store_verdict_clear(&in->verdict);
+    apache_files_free(&in->snapshots);
+    apache_files_free(&in->logs);
+    return rc;
+}
+
 /* --- public functions --- */
 
 void apache_check(const char *data_dir, const char *log_dir, reader_record_fn *fn, void *arg, struct store_verdict *v)
 {
-    struct apache_inspection in = {.data_dir = data_dir, .log_dir = log_dir, .fn = fn, .arg = arg};
-    inspect(&in);
-    *v = in.verdict;
-    apache_files_free(&in.snapshots);
-    apache_files_free(&in.logs);
+    check(&(struct apache_inspection){.data_dir = data_dir, .log_dir = log_dir, .fn = fn, .arg = arg}, v);
+}
+
+const char *apache_check_refused(const char *data_dir, const char *log_dir, struct store_verdict *v)
+{
+    struct apache_inspection in = {.data_dir = data_dir, .log_dir = log_dir, .strictness = WAS_REFUSED};
+    check(&in, v);
+    return in.refusal;
 }
 
 int apache_salvage(const char *data_dir, const char *log_dir, int64_t *zxid, char **folder, char **why)
 {
-    struct apache_inspection in = {.data_dir = data_dir, .log_dir = log_dir};
-    inspect(&in);
-    *zxid = in.verdict.intact_zxid;
+    struct apache_inspection in = {.data_dir = data_dir, .log_dir = log_dir, .strictness = KNOWN_REFUSALS};
+    return salvage(&in, zxid, folder, why);
+}
 
-    int rc = salvage_keep_originals(data_dir, log_dir, &in.verdict, folder, why);
-    if (rc == 0) rc = drop_unusable(&in, why);
-    if (rc != 0 && *folder && why) fail_with(why, "%s. The original files are in %s", *why, *folder);
+int apache_salvage_refused(const char *data_dir, const char *log_dir, int64_t *zxid, char **folder, char **why)
+{
+    struct apache_inspection in = {.data_dir = data_dir, .log_dir = log_dir, .strictness = WAS_REFUSED};
+    return salvage(&in, zxid, folder, why);
+}
 
-    store_verdict_clear(&in.verdict);
-    apache_files_free(&in.snapshots);
-    apache_files_free(&in.logs);
+int apache_raise_epoch(const char *data_dir, int64_t epoch, char **why)
+{
+    char *folder = layout_folder(data_dir);
+    int rc = dir_make("folder", folder, why);
+    free(folder);
+
+    int64_t accepted, current;
+    apache_dir_epochs(data_dir, &accepted, &current);
+    if (rc == 0 && accepted < epoch) rc = write_epoch(data_dir, "acceptedEpoch", epoch, why);
     return rc;
 }

@@ -214,3 +214,35 @@ int store_salvage_complete(const char *data_dir, const char *log_dir, char **why
     layout_unlock(&locks);
     return rc;
 }
+
+static void skip_snapshot(void *arg, int64_t zxid, struct slice elements)
+{
+    (void)arg;
+    (void)zxid;
+    (void)elements;
+}
+
+static void skip_record(void *arg, int64_t zxid, int64_t committed, struct slice record)
+{
+    (void)committed;
+    skip_snapshot(arg, zxid, record);
+}
+
+int store_raise_epoch(const char *data_dir, const char *log_dir, int64_t epoch, char **why)
+{
+    struct store *store = store_open(&(struct store_config){.data_dir = data_dir, .data_log_dir = log_dir}, why);
+    if (!store) return -1;
+
+    struct store_epochs stored;
+    if (store_load(store, &(struct store_sink){.snapshot = skip_snapshot, .record = skip_record}, &stored, why) != 0) {
+        store_close(store);
+        return -1;
+    }
+
+    const struct disk_op op = {.type = DISK_EPOCHS,
+                               .ticket = 1,
+                               .accepted_epoch = epoch,
+                               .current_epoch = stored.current < 0 ? 0 : stored.current};
+    if (stored.accepted < epoch) store_submit(store, &op, 1);
+    return store_finish(store, why);
+}

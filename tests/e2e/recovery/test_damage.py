@@ -205,10 +205,10 @@ class Plan(Case):
             with contextlib.closing(sqlite3.connect(self.files(sid) / "log.sqlite")) as db, db:
                 self.assertEqual(db.execute("update log set sum = 1 where path = ?", [path]).rowcount, 1)
 
-    def accept_loss(self, *paths):
-        """The variable of the fixtures is no consent."""
+    def accept_loss(self, *paths, is_damaged=True):
+        """After damage, the variable of the fixtures is no consent."""
         before = self.contents(1)
-        self.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = "1"
+        self.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = str(int(is_damaged))
         failure = self.done(self.c, "heal", code=1)
         del self.env["PSEUDO_CLUSTER_ALLOW_LOSS"]
         self.assertEqual((self.moved(), self.why()["remedies"], self.contents(1)), ([], [], before))
@@ -268,7 +268,18 @@ class Plan(Case):
         for sid in 2, 3:
             shutil.rmtree(self.files(sid))
         self.assertEqual(self.why()["remedies"], [])
-        self.accept_loss("/late")
+        self.accept_loss("/late", is_damaged=False)
+
+    def test_the_variable_of_the_fixtures_accepts_a_loss_by_emptied_disks(self):
+        self.start("3", "--fast")
+        self.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = "1"
+        self.do("cli -server 3 sync /kept", "kill 3", "cli create /late", "kill 1,2", "lose-data 1", "kill 1", "lose-data 2")
+        self.do("heal --all", "assert serving = 3", "assert lost-writes = 1")
+
+        # The writes of an import are not listed, so their number is unknown.
+        self.ok(self.c, "export", os.path.join(self.folder, "tree.json"))
+        self.ok(self.c, "import", os.path.join(self.folder, "tree.json"), "--replace")
+        self.do("partition 1 / 2 / 3", "lose-data all", "heal", "assert serving = 3", "assert lost-writes >= 1")
 
     def test_a_new_history_needs_no_consent(self):
         self.start("3", "--fast")

@@ -12,6 +12,7 @@ from pathlib import Path
 import advice
 import harness
 import launcher_case
+import needs
 from ensemble import DEADLINE, program, wait_for
 
 
@@ -212,7 +213,7 @@ class Verdicts(Case):
         self.crash()
         self.empty(2, 3)
         self.assertEqual(self.pc(self.dir, "up")[0], 1)
-        self.assert_lost(1, "/last")
+        self.assert_lost(1, "/last", exact=needs.BOOT_ID.present)
 
     @harness.slow
     def test_a_status_during_elections_keeps_the_result_exact(self):
@@ -262,8 +263,9 @@ class PendingVerdicts(Case):
         self.begin()
         self.do("partition 1 / 2 / 3", "lose-data all")
         self.assert_pending()
-        self.pc(self.dir, "heal")
-        self.do("wait lost-writes = 2")
+        self.done(self.dir, "heal", code=1)
+        self.assert_pending()
+        self.do("heal --accept-loss", "wait lost-writes = 2")
         self.assert_lost(2, "/paid", "/later")
 
     def test_a_script_does_not_pass_before_the_election(self):
@@ -404,7 +406,7 @@ class NewHistories(Case):
         self.crash()
         self.empty(1, 2)
         self.do("up --no-start", "restart 1,2")
-        self.assert_lost(2, "/paid", "/later")
+        self.assert_lost(2, "/paid", "/later", exact=needs.BOOT_ID.present)
 
     def test_import_replaces_the_tree(self):
         self.begin()

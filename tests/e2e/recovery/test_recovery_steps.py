@@ -128,8 +128,8 @@ class Apache(Case):
         for about in ((), ("zoo3",)):
             why = self.causes(folder, *about)
             self.assertIn(cause, [c["cause"] for c in why["causes"]])
-            self.assertEqual([line.split()[-2:] for line in why["remedies"]], [["lose-data", "zoo3"]])
-        self.ok(folder, "lose-data", "zoo3", "--timeout", "3m")
+            self.assertEqual([line.split()[-1] for line in why["remedies"]], ["heal"])
+        self.ok(folder, "heal", "--timeout", "3m")
         self.assertTrue(self.causes(folder)["well"])
 
     def test_why_repairs_a_server_whose_epoch_is_behind_its_log(self):

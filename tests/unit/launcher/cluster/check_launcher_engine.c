@@ -65,13 +65,19 @@ TEST(other_engines_are_refused)
 
 /* --- the reason in the log --- */
 
-static char *reason_in(const char *text)
+/* path: a template for mkstemp(). */
+static void write_log(char *path, const char *text)
 {
-    char path[] = "/tmp/apache-log-XXXXXX";
     int fd = mkstemp(path);
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
     close(fd);
+}
+
+static char *reason_in(const char *text)
+{
+    char path[] = "/tmp/apache-log-XXXXXX";
+    write_log(path, text);
     char *reason = apache_log_reason(path);
     unlink(path);
     return reason;
@@ -94,6 +100,31 @@ TEST(the_log_names_the_reason)
         char *reason = reason_in(cases[i][0]);
         ck_assert_pstr_eq(reason, cases[i][1]);
         free(reason);
+    }
+}
+
+TEST(only_the_content_of_its_files_is_a_refusal)
+{
+#define LOADING "\tat org.apache.zookeeper.server.ZKDatabase.loadDataBase(ZKDatabase.java:285)\n"
+    static const struct {
+        const char *log;
+        bool is_refusal;
+    } cases[] = {
+        {"java.io.EOFException\n" LOADING, true},
+        {"java.lang.RuntimeException: Unable to run\n" LOADING "Caused by: java.io.IOException: CRC check failed\n",
+         true},
+        {"java.lang.OutOfMemoryError: x\nINFO Reading configuration from: a\njava.io.EOFException\n" LOADING, true},
+        {"java.net.BindException: Address already in use\n\tat a.b(C.java:1)\n", false},
+        {"Exception in thread \"main\" java.lang.OutOfMemoryError: Java heap space\n" LOADING, false},
+        {"java.lang.NoClassDefFoundError: org/xerial/snappy/SnappyCodec\n" LOADING, false},
+        {"java.io.FileNotFoundException: log.1 (Permission denied)\n" LOADING, false},
+        {"java.io.IOException: No space\n\tat java.io.FileOutputStream.writeBytes(Native Method)\n" LOADING, false},
+        {"java.io.IOException: Unreasonable length = 2000000\n" LOADING, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char path[] = "/tmp/apache-log-XXXXXX";
+        write_log(path, cases[i].log);
+        ck_assert_msg(apache_log_refused_files(path) == cases[i].is_refusal, "%s", cases[i].log);
+        unlink(path);
     }
 }
 

@@ -324,6 +324,60 @@ TEST(the_empty_first_snapshot_of_apache_is_written_again)
     free(originals);
 }
 
+TEST_LOOP(logs_from_the_first_transaction_need_no_snapshot, 0, 2)
+{
+    const bool is_purged = _i;
+    put_file(data_2, "currentEpoch", SLICE_OF("0"));
+    write_apache_log((struct content){0}, is_purged ? 3 : 0, 9);
+    assert_survey(here(), SURVEY_DAMAGED, is_purged ? 0 : 9);
+
+    int64_t zxid;
+    char *originals;
+    ck_assert_int_eq(disk_salvage(here(), &zxid, &originals, &why), !is_purged);
+    if (!is_purged) assert_survey(here(), SURVEY_WHOLE, 9);
+    free(originals);
+}
+
+static const char *refusal(void)
+{
+    struct store_verdict v;
+    const char *cause = apache_check_refused(data, logs, &v);
+    ck_assert(v.health == STORE_DAMAGED && v.can_salvage && v.intact_zxid == 9);
+    store_verdict_clear(&v);
+    return cause;
+}
+
+TEST_LOOP(a_salvage_removes_the_reason_of_a_refusal_by_apache, 0, 5)
+{
+    static const char *const causes[] = {"older log", "is empty", "acceptedEpoch", "acceptedEpoch", "refuses"};
+    write_apache((struct content){.last = 9, .snapshot = 3, .flipped = _i == 0 ? 2 : 0});
+    if (_i == 1) put_file(logs_2, "log.a", SLICE_OF(""));
+    if (_i == 2) put_file(data_2, "acceptedEpoch", SLICE_OF("1"));
+    if (_i == 3) ck_assert_int_eq(unlink("data/version-2/acceptedEpoch"), 0);
+    assert_survey(here(), SURVEY_WHOLE, 9);
+    ck_assert_ptr_nonnull(strstr(refusal(), causes[_i]));
+
+    int64_t zxid;
+    char *originals;
+    ck_assert_msg(disk_salvage(here(), &zxid, &originals, &why), "%s", why);
+    assert_survey(here(), SURVEY_WHOLE, 9);
+    ck_assert_int_eq(disk_check(here(), DISK_TO_COPY_TREE, &why), DISK_OK);
+    ck_assert_ptr_nonnull(strstr(refusal(), "refuses"));
+
+    /* Only an unknown reason costs the newest log. */
+    ck_assert_int_eq(access("log/version-2/log.4", F_OK) == 0, _i < 4);
+    free(originals);
+}
+
+TEST_LOOP(only_the_accepted_epoch_is_raised, 0, FORMATS)
+{
+    write_disk(_i, (struct content){.last = 9, .snapshot = 3});
+    ck_assert_msg(disk_raise_epoch(here(), 7, &why), "%s", why);
+    ck_assert_msg(disk_raise_epoch(here(), 5, &why), "%s", why);
+    const struct store_extent e = disk_summarize(here()).extent;
+    ck_assert(e.accepted_epoch == 7 && e.current_epoch == 2 && e.last == 9);
+}
+
 TEST_LOOP(a_server_with_one_folder_gets_the_files_of_two, 0, FORMATS)
 {
     write_disk(_i, (struct content){.base = 3, .last = 9, .snapshot = 3});

@@ -62,7 +62,7 @@ static void on_excused(void *arg, enum loss_excuse excuse)
 static int64_t judge(void)
 {
     loss_verdicts_update(
-        &(struct loss_context){&lineage, false, 1, NULL, log_contains, leads, on_judged, on_lost, on_excused});
+        &(struct loss_context){&lineage, false, 1, NULL, log_contains, leads, NULL, on_judged, on_lost, on_excused});
     return verdicts->lost;
 }
 

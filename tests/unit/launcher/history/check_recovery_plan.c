@@ -1,7 +1,7 @@
 /* Tests the plan of a recovery with all combinations of the disks of three voters and an observer.
  *
  * A model carries out each plan. It knows each disk as a set of transactions, and uses neither the ledger nor the
- * survey. */
+ * survey. The ledger is complete, behind, damaged or absent. */
 #include <check.h>
 
 #include "launcher/history/losses/loss_verdict.h"
@@ -101,6 +101,7 @@ static struct ledger ledger;
 static struct lineage lineage;
 static struct quorum quorum;
 static struct disk_survey surveys[SERVERS];
+static struct ledger_evidence evidence;
 
 static void ignore_term(void *arg, int server)
 {
@@ -135,14 +136,22 @@ static void lead(int epoch, int tree, int writes)
         snprintf(e.path, sizeof e.path, "/%d", write);
         append(&e, tree);
     }
+    ledger.applied = last_zxid(tree);
     loss_verdicts_update(&(struct loss_context){.lineage = &lineage, .judged = ignore_term, .lost = ignore_loss});
+}
+
+static void clear_ledger(void)
+{
+    memset(&ledger, 0, LEDGER_HEADER);
+    ledger.format = LEDGER_FORMAT;
+    lineage.ledger = &ledger;
+    lineage_begin(&lineage, 1);
+    evidence = (struct ledger_evidence){.is_kept = true, .n = SERVERS, .ids = {1, 2, 3, 4}};
 }
 
 static void setup(void)
 {
-    memset(&ledger, 0, LEDGER_HEADER);
-    lineage.ledger = &ledger;
-    lineage_begin(&lineage, 1);
+    clear_ledger();
     lead(1, 0, FIRST_EPOCH);
     lead(2, FIRST_EPOCH, W4 | W5);
 
@@ -165,9 +174,23 @@ static void survey(struct disk_survey *s, struct model_disk disk, bool has_log)
         if (disk.readable & 1 << t) s->tail[s->n_tail++] = (struct surveyed_txn){zxids[t], 1U << t};
 }
 
+/* A damage hides the epochs. The stamp of the commits shows the epoch in which the server has last run. */
+static struct disk_traces traces_of(struct model_disk disk)
+{
+    if (disk.condition == LOCKED) return (struct disk_traces){.end.is_unknown = true};
+
+    struct disk_traces t = {.zxid = last_zxid(disk.readable), .commits = (uint32_t)disk.epoch};
+    t.end = (struct history_end){.is_unknown = disk.condition == BROKEN};
+    if (disk.condition == INTACT) t.current_epoch = t.accepted_epoch = disk.epoch;
+    return t;
+}
+
 static struct recovery_scene scene_of(const struct model_disk *disks, bool has_logs)
 {
-    for (int i = 0; i < SERVERS; i++) survey(&surveys[i], disks[i], has_logs);
+    for (int i = 0; i < SERVERS; i++) {
+        survey(&surveys[i], disks[i], has_logs);
+        evidence.traces[i] = traces_of(disks[i]);
+    }
     return (struct recovery_scene){.lineage = &lineage,
                                    .quorum = &quorum,
                                    .n = SERVERS,
@@ -175,7 +198,8 @@ static struct recovery_scene scene_of(const struct model_disk *disks, bool has_l
                                    .disks = surveys,
                                    .members = ALL,
                                    .voters = VOTERS,
-                                   .managed = ALL};
+                                   .managed = ALL,
+                                   .evidence = &evidence};
 }
 
 static struct recovery_plan plan_of(struct recovery_scene scene)
@@ -262,7 +286,7 @@ TEST(a_plan_after_any_step_keeps_as_much)
 
 TEST(with_an_incomplete_ledger_only_a_whole_quorum_proves_that_nothing_is_lost)
 {
-    ledger.verdicts.is_partial = true;
+    lineage_take_doubt(&lineage);
     for (int combination = 0; combination < COMBINATIONS; combination++) {
         struct model_disk disks[SERVERS];
         choose_disks(disks, combination);
@@ -271,6 +295,119 @@ TEST(with_an_incomplete_ledger_only_a_whole_quorum_proves_that_nothing_is_lost)
 
         bool is_proven = with_data >= 2 && most_readable(disks) == count_writes(WRITES);
         ck_assert_int_eq(plan_of(scene_of(disks, true)).loss, is_proven ? RECOVERY_KEEPS_ALL : RECOVERY_MAY_LOSE);
+    }
+}
+
+enum ledger_state { COMPLETE, REBOOTED, NO_BOOT_ID, OPEN_TERM, FORMAT_1, RUN_BY_HAND, DAMAGED, ABSENT, LEDGER_STATES };
+
+/* Leaves the ledger as the next supervisor finds it. A ledger that is behind has only the first epoch. */
+static void spoil_ledger(enum ledger_state state)
+{
+    if (state == COMPLETE) return;
+    clear_ledger();
+    if (state == DAMAGED) lineage_take_doubt(&lineage);
+    if (state == DAMAGED || state == ABSENT) return;
+
+    lead(1, 0, FIRST_EPOCH);
+    struct ledger_verdicts *v = &ledger.verdicts;
+    evidence.is_kept = false;
+    evidence.boot = state == NO_BOOT_ID ? 0 : 7;
+    v->boot = state == REBOOTED ? 6 : evidence.boot;
+    v->has_open_term = state == OPEN_TERM;
+    v->is_closed = state == RUN_BY_HAND;
+    if (state == FORMAT_1) ledger.format = 1;
+
+    for (int id = 1; id <= SERVERS; id++) {
+        v->disks[id].state = v->is_closed ? LEDGER_DISK_READ : LEDGER_DISK_IN_USE;
+        v->disks[id].end = (struct ledger_end){.zxid = last_zxid(FIRST_EPOCH | PROPOSAL), .epoch = 1};
+        v->commit_stamps[id] = v->is_closed;
+    }
+}
+
+/* A quorum has acknowledged the last write. So if several intact voters lack it, all but one have been restored. */
+static member_set restored_voters(const struct model_disk *disks)
+{
+    member_set lagging = 0;
+    for (int i = 0; i < OBSERVER; i++)
+        if (disks[i].condition == INTACT && disks[i].readable && !(disks[i].readable & W5)) lagging |= member_bit(i);
+    return lagging & (lagging - 1);
+}
+
+/* A run without the supervisor cannot be detected if the user has removed each disk that took part. */
+static bool shows_second_epoch(const struct model_disk *disks)
+{
+    for (int i = 0; i < SERVERS; i++)
+        if (disks[i].condition != LOCKED && disks[i].epoch == 2) return true;
+    return false;
+}
+
+TEST_LOOP(no_state_of_the_ledger_hides_a_loss, 0, LEDGER_STATES)
+{
+    spoil_ledger((enum ledger_state)_i);
+    for (int combination = 0; combination < COMBINATIONS; combination++) {
+        struct model_disk disks[SERVERS];
+        choose_disks(disks, combination);
+        if (_i == RUN_BY_HAND && !shows_second_epoch(disks)) continue;
+
+        struct recovery_scene scene = scene_of(disks, true);
+        scene.reduced = restored_voters(disks);
+        int whole = 0;
+        for (int i = 0; i < OBSERVER; i++)
+            whole += disks[i].condition == INTACT && disks[i].readable && !(scene.reduced & member_bit(i));
+
+        const struct recovery_plan plan = plan_of(scene);
+        carry_out(disks, &plan);
+        const int kept = elect(disks);
+        if (kept < 0) continue;
+
+        const int lost = count_writes(WRITES & ~kept);
+        ck_assert_msg(plan.loss == RECOVERY_MAY_LOSE ? plan.lost <= lost : plan.lost == lost, "combination %d",
+                      combination);
+        ck_assert_msg(plan.loss != RECOVERY_KEEPS_ALL || lost == 0, "combination %d", combination);
+        ck_assert_msg(whole < 2 || plan.loss == RECOVERY_KEEPS_ALL, "combination %d", combination);
+    }
+}
+
+TEST(each_possible_leader_has_accepted_the_last_epoch)
+{
+    for (int combination = 0; combination < COMBINATIONS; combination++) {
+        struct model_disk disks[SERVERS];
+        choose_disks(disks, combination);
+        const struct recovery_plan plan = plan_of(scene_of(disks, true));
+        carry_out(disks, &plan);
+
+        const int kept = elect(disks);
+        for (int i = 0; i < OBSERVER; i++) {
+            const int64_t accepted = plan.raised & member_bit(i) ? plan.epoch : disks[i].epoch;
+            if (disks[i].condition == INTACT && disks[i].readable == kept) ck_assert_int_eq(accepted, 2);
+        }
+    }
+}
+
+TEST_LOOP(the_servers_that_keep_running_cannot_elect_less_than_the_plan_keeps, COMPLETE, REBOOTED + 1)
+{
+    spoil_ledger((enum ledger_state)_i);
+    for (int combination = 0; combination < COMBINATIONS; combination++) {
+        struct model_disk disks[SERVERS];
+        choose_disks(disks, combination);
+        struct recovery_scene scene = scene_of(disks, true);
+        for (int i = 0; i < OBSERVER; i++)
+            if (disks[i].condition == INTACT) scene.voting |= member_bit(i);
+        const struct recovery_plan plan = plan_of(scene);
+
+        /* Any two of them can be the first to exchange their votes. */
+        for (int late = 0; late < OBSERVER; late++) {
+            struct model_disk voting[SERVERS];
+            choose_disks(voting, combination);
+            for (int i = 0; i < OBSERVER; i++)
+                if (i == late || plan.spoilers & member_bit(i)) voting[i].condition = LOCKED;
+            const int kept = elect(voting);
+            ck_assert_msg(kept < 0 || count_writes(kept) == most_readable(disks), "combination %d", combination);
+
+            bool has_last_epoch = false;
+            for (int i = 0; i < OBSERVER; i++) has_last_epoch |= voting[i].condition == INTACT && voting[i].epoch == 2;
+            ck_assert_msg(kept < 0 || has_last_epoch || _i != COMPLETE, "combination %d", combination);
+        }
     }
 }
 
@@ -302,7 +439,26 @@ TEST(a_later_epoch_than_that_of_the_ledger_makes_the_loss_unknown)
 {
     struct recovery_scene scene = scene_of((struct model_disk[]){whole, early, early, early}, true);
     surveys[0].end = (struct history_end){.epoch = 3, .zxid = 0x300000001};
+    evidence.traces[0].zxid = surveys[0].end.zxid;
     ck_assert_int_eq(plan_of(scene).loss, RECOVERY_MAY_LOSE);
+}
+
+TEST(a_synced_ledger_is_complete_after_a_reboot)
+{
+    const struct recovery_scene scene = scene_of((struct model_disk[]){whole, early, early, early}, true);
+    evidence.is_kept = false;
+    evidence.boot = 7;
+    ck_assert_int_eq(plan_of(scene).loss, RECOVERY_MAY_LOSE);
+    ledger.verdicts.is_closed = true;
+    ck_assert_int_eq(plan_of(scene).loss, RECOVERY_KEEPS_ALL);
+}
+
+TEST(the_epoch_of_an_unmanaged_disk_stays)
+{
+    struct recovery_scene scene = scene_of((struct model_disk[]){{INTACT, FIRST_EPOCH, 1}, early, early, early}, true);
+    scene.managed = ALL & ~1;
+    const struct recovery_plan plan = plan_of(scene);
+    ck_assert(plan.source == 0 && plan.raised == 0 && plan.repeats_zxids);
 }
 
 TEST(a_snapshot_that_the_user_has_put_there_proves_nothing)
