@@ -22,7 +22,9 @@ launcher/cluster/faults/list.c: launcher/local.mk
 	    echo '    &verb_add, &verb_remove, &verb_snapshot, NULL};'; } >$@.part && mv $@.part $@
 
 # The requests that the supervisor carries out. launcher/supervisor/ops/ops_NAME.c contains NAME_ops.
-OPS = certificate client cluster committed damage data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
+# ops_service.c comes first, because its variants take each request whose target is a service.
+OPS = service
+OPS += certificate client cluster committed damage data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net
 OPS += partition pause requests restart rolling snapshot start step traffic up usage
 launcher/supervisor/ops/list.c: launcher/local.mk
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && { \

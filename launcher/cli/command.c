@@ -11,7 +11,6 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
-#include "launcher/cli/fault_command.h"
 #include "launcher/cli/help_screen.h"
 #include "launcher/cluster/topology.h"
 #include "launcher/system/program.h"
@@ -44,7 +43,7 @@ static void describe(struct command *c, const struct verb *v)
                           .undo = v->undo,
                           .operands = OPERANDS_MANY,
                           .operand_rows = verb_operand_rows(v),
-                          .run = fault_run};
+                          .run = verb_command_run};
 }
 
 void commands_begin(void)

@@ -44,6 +44,8 @@ struct command_entry {
 };
 /* The overview (launcher/commands/overview.c), terminated by an empty entry. */
 extern const struct command_entry command_entries[];
+/* The function `run` of each verb (launcher/commands/verb_command.c). */
+int verb_command_run(const struct command *self, struct globals *g, int argc, char **argv);
 
 /* All commands in the order of the help, terminated by NULL. commands_begin() creates the table and must be called
  * first. */

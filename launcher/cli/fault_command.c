@@ -13,6 +13,7 @@
 #include "launcher/cli/fault_verdict.h"
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/members/client_processes.h"
+#include "launcher/cluster/services.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/events/timeline.h"
@@ -120,23 +121,22 @@ static void note_operand_units(const struct verb *v, char *const *operands, int 
         if (option_takes_milliseconds(&rows[i])) talk_milliseconds(operands[i], NULL);
 }
 
-int fault_run(const struct command *self, struct globals *g, int argc, char **argv)
+json_t *fault_parse(const struct command *self, struct globals *g, int argc, char **argv, int *exit)
 {
     const struct verb *v = verb_find(self->name);
     verb_skip_redundant(v, &argc, argv);
     char *negative = verb_take_negative(&argc, argv);
     json_t *request = verb_request(v);
-    int exit = EXIT_DONE;
-    if (!command_parse_request(self, g, argc, argv, request, &exit)) {
+    if (!command_parse_request(self, g, argc, argv, request, exit)) {
         json_decref(request);
-        return exit;
+        return NULL;
     }
     char *why = verb_take_operands(v, request, (size_t)(argc - optind), argv + optind, negative);
     if (why) {
         json_decref(request);
-        exit = command_usage(self, "%s", why);
+        *exit = command_usage(self, "%s", why);
         free(why);
-        return exit;
+        return NULL;
     }
     note_operand_units(v, argv + optind, argc - optind);
 
@@ -147,13 +147,17 @@ int fault_run(const struct command *self, struct globals *g, int argc, char **ar
     if (test && *test) json_object_set_new(request, FIELD_KEY(any_request, test), word_json(test));
     g->for_ms = FIELD(request, any_request, for_ms);
     if (FIELD(request, clients_request, pid)) FIELD_SET(request, clients_request, pid_space, sandbox_pid_space());
-    return fault_request(self, g, request);
+    return request;
 }
 
 /* Replaces targets that refer to clients by the ids of their servers, because the supervisor accepts only servers. */
 static bool name_servers(const struct cluster *c, json_t *request, char **why)
 {
     json_t *target = FIELD_JSON(request, target_request, target), *groups = FIELD(request, partition_request, groups);
+    bool signals_service = keeper_order_named(FIELD(request, any_request, cmd)) != KEEPER_ORDERS &&
+                           target_has_service(FIELD(request, target_request, target));
+    if (signals_service) return true;
+
     char *named = json_is_string(target) ? whose_server(c, json_string_value(target), why) : NULL;
     if (named) json_string_set(target, named);
     free(named);
@@ -241,7 +245,7 @@ static void hear(void *arg, const json_t *line)
     timeline_add(show->timeline, &event);
 }
 
-int fault_request(const struct command *self, const struct globals *g, json_t *request)
+int fault_request(const struct command *self, const struct globals *g, json_t *request, const struct service_step *step)
 {
     struct cluster_handle ensemble;
     int exit = cluster_handle_open(&ensemble, g);
@@ -268,9 +272,14 @@ int fault_request(const struct command *self, const struct globals *g, json_t *r
     struct event_listener listener = {hear, g->json ? NULL : quiet_time, &show};
     command_interruptible(self, g, ensemble.cluster.call);
     json_t *end = cluster_handle_request(&ensemble, request, &listener);
-    interrupt_release();
     if (is_judged && FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE)
         fault_verdict_add(end, g, allows_missed);
+
+    const json_t *services = FIELD(end, result_line, service_ids);
+    if (step && services) step->run(step->arg, &ensemble, services, end);
+    json_object_del(end, FIELD_KEY(result_line, service_ids));
+    interrupt_release();
+
     if (g->json && end) talk_json(end);
     if (!g->json && end) print_outcome(&show, end, &ensemble.cluster);
     if (show.timeline) timeline_free(show.timeline);

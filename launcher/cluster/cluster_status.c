@@ -81,6 +81,7 @@ struct cluster_status cluster_status_of(const json_t *object)
         .authenticates = FIELD(object, status_cluster, sasl) || FIELD(object, status_cluster, kerberos),
         .attached = FIELD_HAS(object, status_cluster, attached),
         .probes = FIELD(object, status_cluster, probe),
+        .services = FIELD(object, status_cluster, services),
         .supervisor = FIELD(object, status_cluster, supervisor),
         .sync_limit_ms = FIELD(object, status_cluster, sync_limit_ms),
 

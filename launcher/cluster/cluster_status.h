@@ -86,6 +86,7 @@ struct cluster_status {
     const json_t *broken; /* an object for each active fault */
     const json_t *newest_data; /* a struct status_newest_data if a start could lose writes, else NULL */
     const json_t *recovery;    /* a struct status_recovery, or NULL */
+    const json_t *services;    /* an array of struct status_service (services.h), or NULL */
 
     struct {
         int64_t count;

@@ -10,6 +10,7 @@ struct status_cluster {
     int64_t supervisor, sync_limit_ms, leader, epoch, voters, running, needed, joined, stopped_us, stopped_slept_us;
     json_t *servers, *quorum, *faults, *broken;
     json_t *newest_data, *recovery, *lost_writes;
+    json_t *services; /* struct status_service of services.h */
     json_t *notes; /* only after `attach` */
 };
 
@@ -129,6 +130,7 @@ struct status_client {
 struct status_ending {
     const char *verb;
     const char *client; /* the one client that the fault follows, or "" */
+    int64_t due_us;     /* by the clock of events */
 };
 
 /* The field `at_step`. */

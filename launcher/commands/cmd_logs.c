@@ -14,6 +14,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/control_client.h"
+#include "launcher/cluster/services.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/logs/log_time.h"
@@ -30,9 +31,11 @@ enum { SET_BACK_US = 60 * 1000 * 1000 };
 
 struct log_file {
     int id;
+    const char *service; /* its name, or NULL for the log of a server */
     char *path;
     int fd;
     off_t at;             /* position of the next read */
+    off_t end;            /* reads stop here, because a service can write without end; 0: they do not */
     struct bytes partial; /* data without a newline at the end */
     int64_t last_us;      /* the local time of the last line, or 0 */
     int64_t changed_us;   /* the modification time of the file, which no time zone affects */
@@ -77,7 +80,9 @@ static void open_at_tail(struct log_file *l, long lines)
     char block[CHUNK];
     l->fd = open(l->path, O_RDONLY | O_CLOEXEC);
     struct stat st;
-    if (lines == LINES_ALL || l->fd < 0 || fstat(l->fd, &st) != 0) return;
+    if (l->fd < 0 || fstat(l->fd, &st) != 0) return;
+    if (l->service && !given.following) l->end = st.st_size;
+    if (lines == LINES_ALL) return;
     l->at = st.st_size;
     if (lines == 0) return;
     /* The newline at the end of the file does not begin another line. */
@@ -110,9 +115,15 @@ static bool read_more(struct log_file *l)
     struct stat st;
     if (l->fd < 0) l->fd = open(l->path, O_RDONLY | O_CLOEXEC);
     if (l->fd < 0) return false;
-    if (fstat(l->fd, &st) == 0 && st.st_size < l->at) l->at = 0; /* the file was truncated */
+
+    /* The log of a service keeps its end when it is truncated, and those lines have been printed. */
+    bool is_truncated = fstat(l->fd, &st) == 0 && st.st_size < l->at;
+    if (is_truncated) l->at = l->service && st.st_size > CHUNK ? st.st_size : 0;
+    if (l->end && (is_truncated || l->at >= l->end)) return false;
+
     bytes_consume(&l->partial, 0);
-    ssize_t n = pread(l->fd, bytes_room(&l->partial, CHUNK), CHUNK, l->at);
+    size_t most = l->end && l->end - l->at < CHUNK ? (size_t)(l->end - l->at) : CHUNK;
+    ssize_t n = pread(l->fd, bytes_room(&l->partial, CHUNK), most, l->at);
     if (n <= 0) return false;
     bytes_grew(&l->partial, (size_t)n);
     l->at += n;
@@ -122,6 +133,7 @@ static bool read_more(struct log_file *l)
 /* A line of a log in the output of --json. */
 struct log_line_object {
     int64_t id;
+    const char *service;
     json_t *line;
 };
 
@@ -136,7 +148,7 @@ static void print_object(const struct log_file *l, struct slice line)
         text = json_stringn(copy, len);
         free(copy);
     }
-    json_t *object = OBJECT(log_line_object, (id, l->id), (line, text));
+    json_t *object = OBJECT(log_line_object, (id, l->id), (line, text), (service, l->service));
     talk_json(object);
     json_decref(object);
 }
@@ -147,7 +159,8 @@ static void print_line(const struct log_file *l, struct slice line, enum look lo
         print_object(l, line);
         return;
     }
-    if (look == LOOK_PREFIX) printf("zoo%-2d | ", l->id);
+    if (look == LOOK_PREFIX && l->service) printf("%-5s | ", l->service);
+    if (look == LOOK_PREFIX && !l->service) printf("zoo%-2d | ", l->id);
     terminal_write(stdout, line.p, (size_t)line.len);
 }
 
@@ -251,6 +264,51 @@ static void follow(const struct cluster *c, struct log_file *logs, size_t n, enu
     }
 }
 
+/* Prints the logs, and frees their content. */
+static void print_logs(const struct globals *g, const struct cluster *c, struct log_file *logs, size_t n)
+{
+    enum look look = g->json ? LOOK_JSON : n > 1 ? LOOK_PREFIX : LOOK_PLAIN;
+    if (n > 0 && !logs->service) print_tails(logs, n, look);
+
+    /* The lines of a service need not have times, and its last words need no line feed. */
+    for (struct log_file *l = logs; l < logs + n && l->service; l++) {
+        print_new(l, look);
+        if (given.following || bytes_waiting(&l->partial) == 0) continue;
+        bytes_u8(&l->partial, '\n');
+        print_line(l, next_line(l), look);
+    }
+
+    if (given.following) follow(c, logs, n, look);
+    for (size_t i = 0; i < n; i++) {
+        close(logs[i].fd);
+        free(logs[i].path);
+        bytes_free(&logs[i].partial);
+    }
+}
+
+static int show_service_logs(const struct globals *g, const struct cluster *c, const char *target)
+{
+    char *why = NULL;
+    json_t *names = target_service_names(target, &why);
+    if (!names) return talk_fail(EXIT_USAGE, why);
+
+    size_t n = json_array_size(names);
+    struct log_file *logs = xcalloc(n, sizeof *logs);
+    for (size_t i = 0; i < n; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        logs[i] =
+            (struct log_file){.id = NO_SERVER, .service = name, .path = xasprintf("%s/" SERVICE_LOG, c->dir, name)};
+        open_at_tail(&logs[i], wanted_lines());
+        if (logs[i].fd < 0) fail_with(&why, "service %s has no log: %s: %s", name, logs[i].path, strerror(errno));
+    }
+
+    if (!why) print_logs(g, c, logs, n);
+    for (size_t i = 0; why && i < n; i++) free(logs[i].path);
+    free(logs);
+    json_decref(names);
+    return why ? talk_fail(EXIT_REFUSED, why) : EXIT_DONE;
+}
+
 static int show_logs(const struct globals *g, const char *target)
 {
     int exit = cluster_refuse_attached(g, "logs");
@@ -258,6 +316,12 @@ static int show_logs(const struct globals *g, const char *target)
     struct cluster cluster;
     char *why = NULL;
     if (cluster_locate(&cluster, g, &why) != 0) return talk_fail(EXIT_USAGE, why);
+    if (target_has_service(target)) {
+        exit = show_service_logs(g, &cluster, target);
+        cluster_free(&cluster);
+        return exit;
+    }
+
     struct candidate all[MEMBERS_MOST];
     size_t n = find_logs(&cluster, all), chosen = 0;
     if (n == 0) return talk_fail(EXIT_FAILED, xasprintf("there are no logs in %s/logs", cluster.dir));
@@ -272,14 +336,7 @@ static int show_logs(const struct globals *g, const char *target)
             .id = all[i].id, .path = xasprintf("%s/logs/zoo%d.log", cluster.dir, all[i].id), .fd = -1};
         open_at_tail(&logs[chosen++], wanted_lines());
     }
-    enum look look = g->json ? LOOK_JSON : chosen > 1 ? LOOK_PREFIX : LOOK_PLAIN;
-    print_tails(logs, chosen, look);
-    if (given.following) follow(&cluster, logs, chosen, look);
-    for (size_t i = 0; i < chosen; i++) {
-        close(logs[i].fd);
-        free(logs[i].path);
-        bytes_free(&logs[i].partial);
-    }
+    print_logs(g, &cluster, logs, chosen);
     cluster_free(&cluster);
     return EXIT_DONE;
 }
@@ -297,7 +354,8 @@ const struct command cmd_logs = {
     .name = "logs",
     .args = "[TARGET] [-f] [-n LINES]",
     .summary = "Print the log files of the servers.",
-    .help = "Without TARGET, all logs are merged by time. If the cluster is down, TARGET must be an id or a name.\n",
+    .help = "Without TARGET, all logs are merged by time. If the cluster is down, TARGET must be an id or a name. "
+            "service:NAME selects the output of a service of `spawn`.\n",
     .options = option_rows,
     .notes = "Examples\n"
              "  pseudo-cluster logs leader -f\n"

@@ -1,4 +1,5 @@
 /* Implements `pseudo-cluster status`. */
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/xalloc.h"
@@ -8,6 +9,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cli/older_programs.h"
 #include "launcher/cli/table.h"
+#include "launcher/cluster/services.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
@@ -94,6 +96,23 @@ static int print_target(const struct cluster *c, const struct globals *g, json_t
     return EXIT_DONE;
 }
 
+static void put_services(struct bytes *b, const json_t *services)
+{
+    if (!services) return;
+
+    struct text_table table = text_table_begin("SERVICE STATE PID RESTARTS");
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        const json_t *service = json_array_get(services, i);
+        int64_t pid = FIELD(service, status_service, pid);
+        text_table_add(&table, xstrdup(FIELD(service, status_service, name)));
+        text_table_add(&table, service_state_text(service));
+        text_table_add(&table, pid ? xasprintf("%" PRId64, pid) : xstrdup("-"));
+        text_table_add(&table, xasprintf("%" PRId64, FIELD(service, status_service, restarts)));
+    }
+    bytes_printf(b, "\n");
+    text_table_end(&table, b);
+}
+
 static void print_status(const struct cluster_status *cluster, const char *call)
 {
     struct bytes b = {0};
@@ -101,6 +120,7 @@ static void print_status(const struct cluster_status *cluster, const char *call)
     losses_put(&b, cluster);
     bytes_printf(&b, "\n");
     servers_put(&b, cluster);
+    put_services(&b, cluster->services);
     recovery_advice_put(&b, cluster, call);
     addresses_put(&b, cluster);
     put_guarantees(&b, cluster);

@@ -9,6 +9,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/services.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
@@ -18,10 +19,12 @@
 #include "launcher/testing/clients/client_wait.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/assertion_usage.h"
+#include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
 #include "os/screen.h"
 
 static long limit_ms = 30000; /* 0: no limit */
+static bool has_limit;        /* --timeout is given */
 static struct condition_options options;
 
 /* --- conditions of `assert` --- */
@@ -163,6 +166,72 @@ static int wait_for_clients(const struct command *self, struct globals *g, int n
     return why ? talk_fail(exit, why) : exit;
 }
 
+/* --- services --- */
+
+/* Returns the ids of the services with this name, as a new array; NULL with *why if there is none. */
+static json_t *find_services(struct cluster_handle *ensemble, const char *name, char **why)
+{
+    json_t *listing = services_list(ensemble, NULL), *ids = NULL;
+    const json_t *all = FIELD(listing, result_line, services);
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (strcmp(FIELD(json_array_get(all, i), status_service, name), name) != 0) continue;
+        if (!ids) ids = json_array();
+        json_array_append(ids, FIELD_JSON(json_array_get(all, i), status_service, id));
+    }
+    if (!ids) *why = service_missing_text(all, name);
+    json_decref(listing);
+    return ids;
+}
+
+static int print_verdict(const struct globals *g, struct cluster_handle *ensemble,
+                         const struct service_results *results)
+{
+    json_t *verdict = OBJECT(result_line, (exit, EXIT_DONE)), *end = cluster_handle_status(ensemble);
+    service_results_report(results, verdict);
+    if (g->json) {
+        print_end(g, end);
+    } else if (FIELD(verdict, result_line, exit) == EXIT_DONE) {
+        printf(results->n ? "no service has failed\n" : "there is no service; `spawn` starts one\n");
+    }
+    if (results->note) terminal_line(g->json ? stderr : stdout, "%s", FIELD(verdict, result_line, note));
+
+    json_decref(end);
+    return talk_end(verdict);
+}
+
+static int wait_for_services(const struct command *self, struct globals *g, int n_filters, char **filters)
+{
+    struct usage_filter filter = {.accepted = FILTER_BIT(FILTER_SERVICE)};
+    char *why = NULL;
+    for (int i = 0; i < n_filters && !why; i++) why = usage_filter_take(&filter, "services", filters[i]);
+    if (why) {
+        int exit = command_usage(self, "%s", why);
+        free(why);
+        return exit;
+    }
+
+    struct cluster_handle ensemble;
+    int exit = cluster_handle_open(&ensemble, g);
+    if (exit) return exit;
+    json_t *ids = filter.client.by ? find_services(&ensemble, filter.client.value, &why) : NULL;
+    if (why) {
+        cluster_handle_close(&ensemble);
+        return talk_fail(EXIT_REFUSED, why);
+    }
+
+    struct services_wait wait = {.ids = ids};
+    if (has_limit) wait.until_us = limit_ms ? clock_us() + limit_ms * US_PER_MS : INT64_MAX;
+    command_interruptible(self, g, ensemble.cluster.call);
+    struct service_results results = services_wait(&ensemble, &wait);
+    interrupt_release();
+
+    exit = print_verdict(g, &ensemble, &results);
+    service_results_free(&results);
+    json_decref(ids);
+    cluster_handle_close(&ensemble);
+    return exit;
+}
+
 /* --- the states that are no conditions --- */
 
 static const struct state_row {
@@ -173,6 +242,8 @@ static const struct state_row {
     {"serving", "serving", "all running servers serve, and writes are acknowledged", .operands = NULL},
     {"leader", "leader", "there is a leader that is not the target of a pending `kill --at`", .operands = NULL},
     {"clients", "clients [FILTER]", "each client that has lost its connection is back", .filters = CLIENT_FILTERS},
+    {"services", "services", "no service of `spawn` has failed, and each is connected again",
+     .filters = FILTER_BIT(FILTER_SERVICE)},
     {"role", "role ID ROLE", "the server is leader, follower, observer, standalone or looking",
      .operands = OPERAND_ROWS(OPERAND("server", PARAM_SERVER),
                               OPERAND("role", PARAM_CHOICE, .choices = "leader follower observer standalone looking"))},
@@ -215,6 +286,7 @@ static char *take_timeout(const struct option_row *row, const char *value)
     int64_t us = 0;
     char *why = strcmp(value, "0") == 0 ? NULL : option_parse_time(row, value, &us);
     limit_ms = (long)(us / US_PER_MS);
+    has_limit = true;
     return why;
 }
 
@@ -253,6 +325,8 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
     if (!command_parse(self, g, argc, argv, &exit)) return exit;
     if (optind < argc && !options.value_is_file && strcmp(argv[optind], "clients") == 0)
         return wait_for_clients(self, g, argc - optind - 1, argv + optind + 1);
+    if (optind < argc && !options.value_is_file && strcmp(argv[optind], "services") == 0)
+        return wait_for_services(self, g, argc - optind - 1, argv + optind + 1);
 
     json_t *request = options.value_is_file ? NULL : make_request(argc - optind, argv + optind, limit_ms);
     if (!request) return wait_for_condition(self, g, argc - optind, argv + optind, limit_ms);
@@ -272,22 +346,32 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
 
 const struct command cmd_wait = {
     .name = "wait",
-    .args = "serving | leader | clients | role ID ROLE | read-only ID | CONDITION",
-    .summary = "Wait for servers, clients, or a condition of `assert`.",
+    .args = "serving | leader | clients | services | role ID ROLE | read-only ID | CONDITION",
+    .summary = "Wait for servers, clients, services, or a condition of `assert`.",
     .help = "",
     .put_rows = put_states,
     .describe_rows = describe_states,
     .options = option_rows,
     .notes = "A client is away if it has lost its connection in this test without closing its session, and its process "
              "still exists. It is back when that session, or a new one of its process, has been connected for 200 ms. "
-             "FILTER is client:PID or session:ID, and the wait fails if that client has exited while it was away. "
+             "FILTER is client:PID, service:NAME or session:ID, and the wait fails if that client has exited while it "
+             "was away. "
              "If a process has no session, its PID selects its descendants. The wait warns about each process that has "
              "exited after a fault had cut its connection, and that has left ephemeral znodes. `wait clients` does not "
              "wait for a first connection, and needs zkserver on all servers.\n"
              "\n"
+             "`wait services` judges all services, or only service:NAME. An exit fails if its status is not 0, if a "
+             "signal caused it, or if a fault had disconnected the service. An exit that a command has caused does not "
+             "fail. Each session that a fault has cut must be back within 30 s, the session timeout if that is longer, "
+             "or --timeout. A later session of the service that sends a request also counts. The wait then watches for "
+             "exits for one more second. It waits for the end of a --for, and heals nothing. If the service is paused, "
+             "or if no server accepts it, only its exits count, with a warning. If the processes of sessions are "
+             "unknown, as with Apache ZooKeeper or on macOS, only statuses and signals count.\n"
+             "\n"
              "Examples\n"
              "  pseudo-cluster wait serving\n"
              "  pseudo-cluster wait clients client:4711\n"
+             "  pseudo-cluster wait services\n"
              "  pseudo-cluster wait role 2 follower --timeout 5s\n"
              "  pseudo-cluster wait znode /workers/w1\n"
              "  pseudo-cluster wait children /workers '>=' 3\n"
@@ -295,7 +379,8 @@ const struct command cmd_wait = {
              "Active faults are listed on standard error. The wait fails at once if the condition cannot become true "
              "any more, such as `always` after a violation.\n"
              "\n"
-             "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server or mark, "
+             "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server, service "
+             "or mark, "
              "5 timeout.\n",
     .operands = OPERANDS_MANY,
     .left = "nothing was changed",

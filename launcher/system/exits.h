@@ -11,8 +11,8 @@
     X(EXIT_TIMEOUT, 5, "timeout")                                                                                      \
     X(EXIT_PORT_BUSY, 6, "a port is used by another program")                                                          \
     X(EXIT_NO_ENSEMBLE, 125, "`run` could not start the ensemble")                                                     \
-    X(EXIT_NO_EXEC, 126, "the command given to `run` cannot be executed")                                              \
-    X(EXIT_NO_COMMAND, 127, "the command given to `run` was not found (128+n means that signal n killed it)")          \
+    X(EXIT_NO_EXEC, 126, "the command given to `run` or `spawn` cannot be executed")                                   \
+    X(EXIT_NO_COMMAND, 127, "the command of `run` or `spawn` was not found (128+n means that signal n killed it)")     \
     X(EXIT_INTERRUPTED, 130, "interrupted by Ctrl-C; the message says what was already done")
 
 #define EXIT_ENUM(name, code, text) name = code,

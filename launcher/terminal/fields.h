@@ -184,6 +184,8 @@ struct result_line {
     json_t *checking;     /* after `certificate revoked`: the ids of the servers that check revocation */
     json_t *recovered;    /* after `up`: the ids of the servers that it has started with existing data */
     struct hex recovered_zxid; /* the highest zxid of these data */
+    json_t *services;          /* after `services` and `end-services`: struct status_service */
+    json_t *service_ids;       /* the services that a command has changed, or whose test has ended */
     json_t *steps;        /* of a rolling restart */
     json_t *sessions;     /* of the one client that the fault follows */
     int64_t dropped, expired; /* the numbers of connections and sessions */

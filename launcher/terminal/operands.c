@@ -22,8 +22,8 @@ char *take_none(json_t *request, size_t n, char *const *words)
 /* Returns true if the word has the form of a TARGET. */
 static bool resembles_target(const char *word)
 {
-    static const char *const beginnings[] = {"zoo", "leader", "follower", "observer", "random",
-                                             "all", "down",   "session:", "owner:",   "client:"};
+    static const char *const beginnings[] = {"zoo",  "leader",   "follower", "observer", "random",  "all",
+                                             "down", "session:", "owner:",   "client:",  "service:"};
     for (size_t i = 0; i < sizeof beginnings / sizeof *beginnings; i++)
         if (strncmp(word, beginnings[i], strlen(beginnings[i])) == 0) return true;
 

@@ -354,6 +354,12 @@ char *options_take(const struct option_row *rows, int option, const char *value,
     const struct option_row *r = options_row(rows, option);
     if (r->take) return r->take(r, value);
 
+    static const char prefix[] = "service:";
+    if (r->takes_service && strncmp(value, prefix, strlen(prefix)) == 0) {
+        json_object_set_new(request, "service", word_json(value + strlen(prefix)));
+        return NULL;
+    }
+
     switch (r->type) {
     case PARAM_FLAG:
         if (r->flag) *r->flag = true;

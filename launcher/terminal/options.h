@@ -48,6 +48,7 @@ struct option_row {
     int64_t least, most;
     bool bare_is_seconds; /* a time without a unit is in seconds; false: in milliseconds */
     bool key_is_ms;       /* the request has this time in milliseconds; false: in microseconds */
+    bool takes_service;   /* the value can be service:NAME, which sets the field `service` instead of `key` */
     bool repeats;         /* it can be given several times; a request has the values as an array */
     const char *choices; /* separated by blanks; the default, which can be another word, follows after a colon */
     char letter;         /* a short option that the help omits, or 0 */

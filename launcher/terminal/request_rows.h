@@ -33,7 +33,8 @@ REQUEST(slow_clients_request, "slow-clients",
         KEY(NUMBER, gap_us) KEY(NUMBER, limit) KEY(NUMBER, end_us) KEY(FLAG, silent) KEY(FLAG, requests))
 REQUEST(drop_clients_request, "drop-clients", KEY(TEXT, target) KEY(FLAG, refuse) KEY(FLAG, cut))
 REQUEST(clients_request, "slow-clients drop-clients",
-        KEY(NUMBER, share) KEY(HEX, session) KEY(TEXT, owner) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(JSON, chosen))
+        KEY(NUMBER, share) KEY(HEX, session) KEY(TEXT, owner) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(JSON, chosen)
+        KEY(TEXT, service))
 REQUEST(armed_request, "drop-request drop-reply drop-event delay-write",
         KEY(TEXT, target) KEY(TEXT, path) KEY(HEX, session) KEY(FLAG, no_wait) KEY(NUMBER, op))
 REQUEST(disk_request, "disk", KEY(TEXT, target) KEY(TEXT, mode) KEY(NUMBER, slow_us))
@@ -61,4 +62,8 @@ REQUEST(reset_request, "reset", KEY(TEXT, name) KEY(FLAG, unseen) KEY(NUMBER, ep
 REQUEST(follow_request, "follow",
         KEY(TEXT, path) KEY(NUMBER, session) KEY(FLAG, reads) KEY(TEXT, kill_at) KEY(FLAG, unsent))
 REQUEST(traffic_request, "traffic", KEY(TEXT, start) KEY(FLAG, stop))
+REQUEST(keep_request, "keep",
+        KEY(TEXT, name) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(TEXT, ready) KEY(FLAG, lazy) KEY(FLAG, restart))
+REQUEST(services_request, "services end-services", KEY(JSON, ids))
+REQUEST(mark_service_request, "mark-service", KEY(NUMBER, id) KEY(NUMBER, pid) KEY(FLAG, blocked))
 REQUEST(ui_request, "ui", KEY(TEXT, folder))

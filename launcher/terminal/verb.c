@@ -226,13 +226,15 @@ void verb_put_notes(struct bytes *b, const struct verb *v)
 {
     put_examples(b, v);
     if (strstr(operands_of(v), "TARGET") || strstr(operands_of(v), "SIDE"))
-        bytes_printf(b, "\n"
-                        "TARGET is an id (2), a name (zoo2), leader, follower, follower:2 (the second follower), "
-                        "followers, observer, observers, random, all, or down (the servers that are not running). To "
-                        "select the server that "
-                        "a client is connected to, use session:0x..., owner:/path (the owner of an ephemeral znode) or "
-                        "client:PID. Separate several targets with commas (1,leader). If TARGET is the only operand, "
-                        "spaces can separate ids (1 2) or words (leader zoo1).\n");
+        bytes_printf(
+            b, "\n"
+               "TARGET is an id (2), a name (zoo2), leader, follower, follower:2 (the second follower), "
+               "followers, observer, observers, random, all, or down (the servers that are not running). To "
+               "select the server that "
+               "a client is connected to, use session:0x..., owner:/path (the owner of an ephemeral znode) or "
+               "client:PID. For `kill`, `stop`, `start`, `restart`, `pause` and `resume`, service:NAME is a "
+               "service of `spawn`. Separate several targets with commas (1,leader). If TARGET is the only operand, "
+               "spaces can separate ids (1 2) or words (leader zoo1).\n");
     bytes_printf(b, "\nExit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such target, "
                     "or its state does not "
                     "allow this, 5 timeout.\n");

@@ -207,6 +207,11 @@ EVENT(TRACE_HIT, "hit", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, fault) KEY(TE
       "event, for example `set /visits`")
 EVENT(TRACE_MISSED, "missed", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, reason) KEY(FLAG, undetected) KEY(FLAG, failed),
       "a fault found no client, ended `undetected`, or `failed` after `--no-wait`")
+EVENT(TRACE_SERVICE, "service", 'd', SUPERVISOR,
+      KEY(TEXT, service) KEY(TEXT, change) KEY(NUMBER, pid) KEY(TEXT, signal) KEY(NUMBER, exit) KEY(FLAG, ordered)
+      KEY(FLAG, restarts) KEY(TEXT, output),
+      "`change` is started, ready, blocked (by a fault), killed, stopped, paused, resumed, exited, or lost (its keeper "
+      "was killed). An exit is `ordered` if a command caused it")
 EVENT(TRACE_UNAVAILABLE, "unavailable", 'd', SUPERVISOR, KEY(TEXT, cause) KEY(TEXT, text) KEY(NUMBER, since),
       "an [outage](#availability) began. If the cause of the outage changes, the event is sent again, and `since` is "
       "the time at which the outage began")

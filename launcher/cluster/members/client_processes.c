@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "launcher/cluster/services.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 
@@ -23,7 +24,11 @@ struct client_processes client_processes_find(struct client_word word, const str
     /* Each process descends from the pid 1, so that pid is more likely a mistake, such as the id of a server. */
     long root = 0;
     bool is_pid = word.by == CLIENT_BY_PROCESS && parse_number(word.value, 2, INT32_MAX, &root);
-    if (!is_pid || has_session(word, sessions, counts)) return p;
+    if (word.by == CLIENT_BY_SERVICE)
+        root = (long)FIELD(service_find(sessions->services, word.value), status_service, keeper);
+    else if (!is_pid || has_session(word, sessions, counts))
+        return p;
+    if (!root) return p;
 
     /* The records include the processes that have exited, but Apache ZooKeeper writes none. */
     usage_each(ancestor, &counts->ancestors)

@@ -1,5 +1,6 @@
 /* The processes that client:PID or client:NAME selects. Tests start services through scripts and build tools, so a pid
- * whose process has no session selects the descendants of that process. */
+ * whose process has no session selects the descendants of that process. service:NAME selects the descendants of the
+ * keeper of that service. */
 #ifndef LAUNCHER_CLIENT_PROCESSES_H
 #define LAUNCHER_CLIENT_PROCESSES_H
 

@@ -18,6 +18,7 @@
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/security/security.h"
+#include "launcher/cluster/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
 #include "launcher/terminal/advice.h"
@@ -266,7 +267,7 @@ static void find_disconnected(struct sessions *s)
 
 void sessions_read(struct sessions *s, const struct cluster *cluster, const struct cluster_status *status)
 {
-    *s = (struct sessions){.n_listings = status->n, .leader = status->leader};
+    *s = (struct sessions){.n_listings = status->n, .services = status->services, .leader = status->leader};
     json_t *end = status->attached ? NULL : ask_servers(cluster, "usage");
     s->is_other_release = is_other_release(end);
     s->test_began_us = FIELD(end, result_line, test_began_us);
@@ -354,14 +355,22 @@ bool connection_is_counted(const struct connection *c, const struct request_coun
 
 /* --- words that select clients --- */
 
+static const char *const prefixes[] = {[CLIENT_BY_SESSION] = "session:",
+                                       [CLIENT_BY_OWNER] = "owner:",
+                                       [CLIENT_BY_PROCESS] = "client:",
+                                       [CLIENT_BY_SERVICE] = SERVICE_PREFIX};
+
 struct client_word client_word_of(const char *word)
 {
-    static const char *const prefixes[] = {
-        [CLIENT_BY_SESSION] = "session:", [CLIENT_BY_OWNER] = "owner:", [CLIENT_BY_PROCESS] = "client:"};
-    for (struct client_word w = {.by = CLIENT_BY_SESSION}; w.by <= CLIENT_BY_PROCESS; w.by++)
+    for (struct client_word w = {.by = CLIENT_BY_SESSION}; w.by <= CLIENT_BY_SERVICE; w.by++)
         if (strncmp(word, prefixes[w.by], strlen(prefixes[w.by])) == 0)
             return (struct client_word){w.by, word + strlen(prefixes[w.by])};
     return (struct client_word){.by = CLIENT_NONE};
+}
+
+bool client_word_is_of_process(struct client_word w)
+{
+    return w.by == CLIENT_BY_PROCESS || w.by == CLIENT_BY_SERVICE;
 }
 
 int64_t client_word_session(struct client_word w, const struct sessions *s)
@@ -388,10 +397,11 @@ int64_t client_word_session(struct client_word w, const struct sessions *s)
 
 char *client_word_problem(struct client_word w, const char *call)
 {
-    const char *problem = w.by == CLIENT_BY_PROCESS ? platform_clients_problem() : NULL;
+    const char *problem = client_word_is_of_process(w) ? platform_clients_problem() : NULL;
     if (!problem) return NULL;
-    return advice_after(xasprintf("cannot use client:%s: %s; use session:ID, and list the sessions", w.value, problem),
-                        advice_new(call, "sessions"));
+    return advice_after(
+        xasprintf("cannot use %s%s: %s; use session:ID, and list the sessions", prefixes[w.by], w.value, problem),
+        advice_new(call, "sessions"));
 }
 
 bool client_word_names(struct client_word w, int64_t pid, const char *process)

@@ -44,6 +44,7 @@ struct sessions {
     struct usage_list disconnected; /* merged; the live sessions for which no server has listed a connection */
     struct server_listing listings[MEMBERS_MOST];
     size_t n_listings;
+    const json_t *services; /* of the status */
     int64_t leader;        /* its id, or NO_SERVER */
     int64_t test_began_us; /* the start of the current test on a shared ensemble, by the clock of events; or 0 */
     int64_t origin_us;     /* the time of the last `up` or `reset`, by the same clock; 0 if it is unknown */
@@ -74,15 +75,17 @@ bool sessions_have_live(const struct sessions *s, int64_t session);
 /* Returns true if the counts contain all requests of the session of this connection. */
 bool connection_is_counted(const struct connection *c, const struct request_counts *counts);
 
-/* --- words that select clients: session:ID, owner:PATH, client:PID, client:NAME --- */
+/* --- words that select clients: session:ID, owner:PATH, client:PID, client:NAME, service:NAME --- */
 
 struct client_word {
-    enum { CLIENT_NONE, CLIENT_BY_SESSION, CLIENT_BY_OWNER, CLIENT_BY_PROCESS } by;
+    enum { CLIENT_NONE, CLIENT_BY_SESSION, CLIENT_BY_OWNER, CLIENT_BY_PROCESS, CLIENT_BY_SERVICE } by;
     const char *value; /* borrowed */
 };
 
 /* Returns CLIENT_NONE in `by` for any other word. */
 struct client_word client_word_of(const char *word);
+/* Returns true if the word selects sessions by their processes. */
+bool client_word_is_of_process(struct client_word w);
 /* Returns the session that session:ID or owner:PATH (control/znode_owner.h) selects; 0 if there is none. */
 int64_t client_word_session(struct client_word w, const struct sessions *s);
 /* Returns an error message if this system cannot evaluate the word, which the caller frees; otherwise NULL. */

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_step.h"
+#include "launcher/cluster/services.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_step.h"
 #include "launcher/terminal/fields.h"
@@ -72,8 +73,24 @@ static bool is_expire_command(const struct event_line *event)
            strcmp(FIELD(event, TRACE_SESSION_EXPIRED, reason), reason_text(REASON_ORDERED)) == 0;
 }
 
+/* Returns NULL if the event only follows from an earlier one. */
+static const struct event_word *word_of_service(const struct event_line *event)
+{
+    static const struct event_word fault = {"service-fault", ""}, other = {"service", ""};
+    switch (service_change_of(event->line)) {
+    case CHANGE_KILLED:
+    case CHANGE_STOPPED:
+    case CHANGE_PAUSED: return &fault;
+    case CHANGE_READY:
+    case CHANGE_BLOCKED: return NULL;
+    default: return FIELD(event, TRACE_SERVICE, ordered) ? NULL : &other;
+    }
+}
+
 static const struct event_word *word_of(const struct event_line *event)
 {
+    if (event->kind == TRACE_SERVICE) return word_of_service(event);
+
     static const struct event_word expire = {"expire", "expired"};
     if (is_expire_command(event)) return &expire;
     return event->kind < TRACE_KINDS && words[event->kind].kind ? &words[event->kind] : NULL;
@@ -198,7 +215,11 @@ static char *what_text(const struct events_log *log, const struct incident *i)
     } else if (f->kind == TRACE_RECONFIG) {
         bytes_printf(&b, "a client changed the membership: ");
         members_put(&b, f->line);
-    } else if (f->kind == TRACE_SLEPT) {
+    } else if (f->kind == TRACE_SERVICE && strcmp(FIELD(f, any_event, verb), "restart") == 0) {
+        bytes_printf(&b, "service %s restarted", FIELD(f, TRACE_SERVICE, service));
+    } else if (service_change_of(f->line) == CHANGE_STARTED) {
+        bytes_printf(&b, "service %s started", FIELD(f, TRACE_SERVICE, service));
+    } else if (f->kind == TRACE_SLEPT || f->kind == TRACE_SERVICE) {
         trace_sentence(&b, f, false, DETAIL_ALL);
     } else if (f->kind == TRACE_ATTACHED) {
         bytes_printf(&b, "attached to %d server%s", i->run->servers, plural(i->run->servers));
@@ -290,6 +311,7 @@ static bool joins(const struct incident_search *w, const struct event_line *even
     if (is_expire_command(cause) && is_expire_command(event)) return t - w->expired_us <= TOGETHER_US;
     int64_t op = FIELD(event, any_event, op);
     if (op) return op == FIELD(cause, any_event, op);
+    if (event->kind == TRACE_SERVICE) return false;
     bool alike =
         cause->kind == event->kind && strcmp(FIELD(cause, any_event, verb), FIELD(event, any_event, verb)) == 0;
     return alike && t - now->at_us <= TOGETHER_US;
@@ -324,13 +346,14 @@ static void begin(struct incident_search *w, size_t first, size_t cause)
                                 .leader_after = NO_SERVER};
     const struct event_word *word = word_of(event);
     bool boot = event->kind == TRACE_STARTED && !same_run;
-    w->now->kind = boot                             ? "boot"
-                   : event->kind == TRACE_EXITED    ? "crash"
-                   : event->kind == TRACE_DOWN      ? "down"
-                   : event->kind == TRACE_STEP      ? step_fault_verb(at_step_of(event->line).fault)
-                   : *FIELD(event, any_event, verb) ? FIELD(event, any_event, verb)
-                   : word                           ? word->kind
-                                                    : "lost";
+    w->now->kind = boot                                   ? "boot"
+                   : event->kind == TRACE_EXITED          ? "crash"
+                   : event->kind == TRACE_DOWN            ? "down"
+                   : event->kind == TRACE_STEP            ? step_fault_verb(at_step_of(event->line).fault)
+                   : event->kind == TRACE_SERVICE && word ? word->kind
+                   : *FIELD(event, any_event, verb)       ? FIELD(event, any_event, verb)
+                   : word                                 ? word->kind
+                                                          : "lost";
     w->changing = strcmp(w->now->kind, "add") == 0 || strcmp(w->now->kind, "remove") == 0;
     w->now->stopped = boot;
     w->now->over = !boot;
@@ -367,6 +390,7 @@ static void mark_lost(struct incident_search *w, size_t at)
     /* The begin of monitoring, a server that can be reached again, or an expired session is never a cause. */
     bool idle =
         strcmp(now->kind, "attach") == 0 || strcmp(now->kind, "reachable") == 0 || strcmp(now->kind, "expire") == 0;
+    idle |= w->log->events[now->cause].kind == TRACE_SERVICE;
     idle |= strcmp(now->kind, "logs") == 0 && t > now->at_us;
     bool explained = !now->over || (!now->stopped && !idle && t - now->at_us < EXPLAINS_US);
     if (!explained) begin(w, w->first_loss != SIZE_MAX ? w->first_loss : at, at);
@@ -691,7 +715,7 @@ int64_t incident_unavailable_us(const struct incident *i, int64_t now_us)
 
 bool incident_is_fault(const struct incident *incident)
 {
-    static const char *const repairs[] = {"boot", "reset", "start", "resume", "heal"};
+    static const char *const repairs[] = {"boot", "reset", "start", "resume", "heal", "service"};
     for (size_t i = 0; i < sizeof repairs / sizeof *repairs; i++)
         if (strcmp(incident->kind, repairs[i]) == 0) return false;
     return true;

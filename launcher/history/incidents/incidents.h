@@ -49,7 +49,8 @@ struct incident {
     size_t cause;                 /* index of the event that caused it */
     int64_t at_us;                /* time of its beginning */
     char *what;                   /* description: "zoo3 (leader) killed with SIGKILL" */
-    /* "boot", "kill", "stop", "pause", "resume", "start", "crash", "sleep", "lost", or the name of a verb; for an
+    /* "boot", "kill", "stop", "pause", "resume", "start", "crash", "sleep", "lost", or the name of a verb;
+     * "service-fault" if a command has signalled a service, and "service" for its other changes; for an
      * attached ensemble "attach", "unreachable", "reachable" or "lost" */
     const char *kind;
     int64_t marks[INCIDENT_MARKS];       /* 0 if the phase was not reached */

@@ -18,7 +18,7 @@ struct ending {
     const struct fault *fault;
     bool target[MEMBERS_MOST]; /* by index */
     char *client;              /* the one client that the fault follows, or "" */
-    int64_t lasts_us;
+    int64_t lasts_us, due_us;
     struct event *due;
     bool is_due; /* its time has passed */
 };
@@ -136,7 +136,8 @@ json_t *endings_json(struct supervisor *s)
         bool is_active = false;
         for (size_t i = 0; i < s->n; i++) is_active |= e->target[i] && lasts(e, &s->servers[i]);
         if (is_active)
-            json_array_append_new(all, OBJECT(status_ending, (verb, e->fault->verb.name), (client, e->client)));
+            json_array_append_new(
+                all, OBJECT(status_ending, (verb, e->fault->verb.name), (client, e->client), (due_us, e->due_us)));
     }
     return all;
 }
@@ -151,6 +152,7 @@ void ending_plan(struct op *o, int64_t lasts_ms, const char *client)
     e->fault = o->fault;
     e->client = xstrdup(client);
     e->lasts_us = lasts_ms * 1000;
+    e->due_us = clock_us() + e->lasts_us;
     memcpy(e->target, o->target, sizeof e->target);
     e->due = evtimer_new(o->supervisor->base, on_due, e);
     event_add(e->due, &in);

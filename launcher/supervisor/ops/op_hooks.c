@@ -89,7 +89,6 @@ static void put_messages(struct bytes *b, struct server *v, bool starts)
 
 const struct supervisor_hooks op_hooks = {.begin = op_begin,
                                           .leave = op_drop,
-                                          .take_samples = samples_take,
                                           .sign = sign,
                                           .notify = notify,
                                           .on_event = on_event,

@@ -300,11 +300,6 @@ void usage_clear(struct supervisor *s);
 /* Writes the names and the present addresses of the servers, if the cluster has host names and they have changed. */
 void hostnames_publish(struct supervisor *s);
 
-/* --- ops_traffic.c --- */
-
-/* Records the samples that a `traffic` command has sent, and passes them on. */
-void samples_take(struct command_client *c);
-
 /* --- ops_extension.c --- */
 
 /* Call `begin` and `end` of the registered extension, if there is one (extension.h). */

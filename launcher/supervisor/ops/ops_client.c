@@ -14,6 +14,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/services.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/sandbox.h"
@@ -325,8 +326,14 @@ static bool begin_following(struct op *o, const json_t *request)
                             op_advise(o, "wait leader")));
         return false;
     }
+    const char *name = FIELD_OR(request, clients_request, service, NULL);
+    const struct service *service = name ? service_named(s, name) : NULL;
+    if (name && !service) return op_refuse(o, EXIT_REFUSED, service_missing(s, name));
+
     f->request = json_deep_copy(request);
     f->pid = sandbox_outer_pid(FIELD(request, clients_request, pid_space), (pid_t)FIELD(request, clients_request, pid));
+    if (service) f->pid = service->keeper_pid; /* all processes of the service descend from it */
+    if (service) FIELD_SET(f->request, clients_request, pid, service->pid);
     if (!parse_session(FIELD_TEXT(request, clients_request, session), &f->session)) f->session = 0;
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)

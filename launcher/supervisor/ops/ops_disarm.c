@@ -6,7 +6,9 @@
  * were opened in a stored period belong to its scope (testing/clients/earlier_sessions.h).
  *
  * Time cannot separate tests that overlap, so a request can name its test ($PSEUDO_CLUSTER_TEST). Such a test has its
- * own period, from its first fault until its own `heal --armed`. No other period includes its faults. */
+ * own period, from its first fault until its own `heal --armed`. No other period includes its faults.
+ *
+ * A service of `spawn` belongs to a period in the same way. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +18,7 @@
 #include "launcher/history/incidents/missed_faults.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
+#include "launcher/supervisor/process/services.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
@@ -51,7 +54,8 @@ static json_t *period_of_test(struct op *o)
 void op_assign_to_test(struct op *o, const json_t *request)
 {
     const char *test = FIELD(request, any_request, test);
-    if (!*test || !o->fault || FIELD(request, heal_request, armed)) return;
+    bool has_owner = o->fault || strcmp(o->name, "keep") == 0;
+    if (!*test || !has_owner || FIELD(request, heal_request, armed)) return;
 
     o->test = xstrdup(test);
     json_array_append_new(FIELD(period_of_test(o), fault_period, requests_us), json_integer(o->since_us));
@@ -137,6 +141,20 @@ static bool cancels(const struct op *o, int64_t requested_us)
     return !state->is_own && !fault_periods_own(open, requested_us) && !fault_periods_contain(open, requested_us);
 }
 
+/* Names the services whose owner ends. The command judges and ends them. */
+static void claim_services(struct op *o)
+{
+    json_t *ids = NULL;
+    services_each(v, o->supervisor)
+    {
+        if (v->is_claimed || !cancels(o, v->spawned_us)) continue;
+        if (!ids) ids = json_array();
+        json_array_append_new(ids, json_integer(v->id));
+        v->is_claimed = true;
+    }
+    FIELD_SET(o->fields, result_line, service_ids, ids);
+}
+
 static bool begin(struct op *o, const json_t *request)
 {
     struct supervisor *s = o->supervisor;
@@ -145,6 +163,7 @@ static bool begin(struct op *o, const json_t *request)
         (struct disarming){.has_scope = *scope, .is_own = FIELD(request, heal_request, own)};
     FIELD_SET(o->fields, result_line, deferred, remove_periods(s, scope, test));
     release_operations(s, test);
+    claim_services(o);
 
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];

@@ -41,12 +41,26 @@ static char *start(const struct supervisor *s, const char *options)
     return why;
 }
 
+/* Records the samples that a `traffic` command has sent, and passes them on. */
+static void take_samples(struct command_client *c)
+{
+    struct evbuffer *in = bufferevent_get_input(c->wire);
+    size_t len;
+    for (char *line; (line = evbuffer_readln(in, &len, EVBUFFER_EOL_LF)); free(line)) {
+        json_t *sample = json_loadb(line, len, 0, NULL);
+        const struct event_line event = event_line_of(sample);
+        if (event.kind == TRACE_SAMPLE && event.sid == NO_SERVER) tell(c->of, &event);
+        json_decref(sample);
+    }
+    if (evbuffer_get_length(in) > LINE_MOST) evbuffer_drain(in, evbuffer_get_length(in));
+}
+
 /* Closes the connections of all `traffic` commands, which then end. */
 static void stop(struct supervisor *s)
 {
     list_each_safe(l, &s->clients) {
         struct command_client *c = list_entry(l, struct command_client, link);
-        if (c->samples) client_leave(c);
+        if (c->take_lines == take_samples) client_leave(c);
     }
 }
 
@@ -70,21 +84,8 @@ static bool begin_traffic(struct op *o, const json_t *request)
     FIELD_SET(now, any_event, t, o->since_us);
     FIELD_SET(now, any_event, fact, trace_name(TRACE_CLUSTER));
     client_send(o->client, now);
-    o->client->samples = true;
+    o->client->take_lines = take_samples;
     return true;
-}
-
-void samples_take(struct command_client *c)
-{
-    struct evbuffer *in = bufferevent_get_input(c->wire);
-    size_t len;
-    for (char *line; (line = evbuffer_readln(in, &len, EVBUFFER_EOL_LF)); free(line)) {
-        json_t *sample = json_loadb(line, len, 0, NULL);
-        const struct event_line event = event_line_of(sample);
-        if (event.kind == TRACE_SAMPLE && event.sid == NO_SERVER) tell(c->of, &event);
-        json_decref(sample);
-    }
-    if (evbuffer_get_length(in) > LINE_MOST) evbuffer_drain(in, evbuffer_get_length(in));
 }
 
 const struct op_type traffic_ops[] = {{"traffic", begin_traffic, NULL, .flags = VERB_ALWAYS}, {0}};

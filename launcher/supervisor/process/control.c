@@ -89,8 +89,8 @@ static void on_line(struct bufferevent *wire, void *arg)
     struct command_client *c = arg;
     struct evbuffer *in = bufferevent_get_input(wire);
     size_t len;
-    if (c->samples) {
-        c->of->hooks->take_samples(c);
+    if (c->take_lines) {
+        c->take_lines(c);
         return;
     }
     char *line = evbuffer_readln(in, &len, EVBUFFER_EOL_LF);

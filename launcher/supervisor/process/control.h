@@ -14,12 +14,13 @@ struct command_client {
     struct bufferevent *wire;
     /* The timer that sends the lines after the command's first kill. It is NULL before that kill. */
     struct event *batch_end;
+    /* Reads the lines that follow the request, such as the samples of `traffic`. NULL if there are none. */
+    void (*take_lines)(struct command_client *c);
     struct op *op;      /* the operation it waits for, or NULL */
     char *call;         /* the command line prefix there, for suggested commands; NULL: that of the boot */
     bool listening;     /* it receives events */
     bool hears_all;     /* events of sessions included */
     bool hears_samples; /* samples of `traffic` included */
-    bool samples;       /* it runs `traffic`: its lines after the request are samples */
     bool hears_now;     /* events contain the state of their server */
     bool owner;         /* the command that started the supervisor */
     bool keeps_alive;   /* the supervisor exits when this connection ends */

@@ -20,8 +20,6 @@ struct supervisor_hooks {
     void (*begin)(struct command_client *c, const json_t *request);
     /* The connection of the operation has ended. */
     void (*leave)(struct op *o);
-    /* A `traffic` command has sent samples. */
-    void (*take_samples)(struct command_client *c);
     /* Adds the command of the operation to an event that it has caused. */
     void (*sign)(const struct op *o, json_t *event);
     /* Adds lines to the result of each command that concerns the server, or of all commands if it is NULL. */

@@ -23,6 +23,7 @@
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/recovery.h"
+#include "launcher/supervisor/process/services.h"
 #include "launcher/supervisor/process/start_order.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
@@ -490,6 +491,8 @@ json_t *cluster_json(struct supervisor *s, int64_t status_id)
     json_t *newest_data = is_electing ? NULL : start_order_status(s);
     if (newest_data) FIELD_SET(all, status_cluster, newest_data, newest_data);
     FIELD_SET(all, status_cluster, recovery, recovery_status(s));
+
+    FIELD_SET(all, status_cluster, services, services_json(s));
 
     const char *tls = tls_mode_name(s->cluster->topology.tls);
     if (tls) FIELD_SET(all, status_cluster, tls, tls);

@@ -91,6 +91,8 @@ struct supervisor {
     struct list former_ops; /* they have no caller, but the core still mentions them */
     struct list tasks;      /* of runner.c */
     struct list endings; /* faults that --for reverts */
+    struct list services; /* of services.c, in the order of their spawn */
+    int64_t service_id;   /* of the last one */
     struct rnd rnd;
     const char *zkserver;
     bool ephemeral;

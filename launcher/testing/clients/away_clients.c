@@ -184,6 +184,7 @@ static void find_replacements(struct away_search *s)
         if (!old) continue;
 
         old->is_replaced = true;
+        map_put(&s->away->replacements, (uint64_t)one->client.trail->session, s->away);
         one->predecessor = &old->client;
         one->is_selected |= old->is_selected;
     }
@@ -297,8 +298,19 @@ static bool read_evidence(struct away_clients *away, struct cluster_handle *ense
     return !*why && session_trails_read(&away->trails, ensemble, why);
 }
 
+static void clear_result(struct away_clients *away)
+{
+    free(away->all);
+    free(away->exited);
+    map_free(&away->replacements);
+    away->all = away->exited = NULL;
+    away->n = away->n_exited = away->n_connected = 0;
+    away->last_back_us = 0;
+}
+
 bool away_clients_find(struct away_clients *away, struct client_word selected)
 {
+    clear_result(away);
     struct away_search s = {.away = away};
     bool exists = !selected.by || selected_clients_find(&s.selected, selected, &away->sessions, &away->counts) ||
                   map_get(&away->trails.by_session, (uint64_t)s.selected.session);
@@ -324,8 +336,7 @@ bool away_clients_read(struct away_clients *away, struct cluster_handle *ensembl
 
 void away_clients_free(struct away_clients *away)
 {
-    free(away->all);
-    free(away->exited);
+    clear_result(away);
     session_trails_free(&away->trails);
     request_counts_free(&away->counts);
     sessions_free(&away->sessions);

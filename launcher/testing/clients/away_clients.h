@@ -49,6 +49,8 @@ struct away_clients {
     struct away_client *exited;
     size_t n_exited;
 
+    struct map replacements; /* the keys are the sessions that replace an ended one */
+
     enum brief_return brief_return;
 
     /* The evidence. */
@@ -66,7 +68,8 @@ struct away_clients {
  * caller calls away_clients_free(). */
 bool away_clients_read(struct away_clients *away, struct cluster_handle *ensemble, struct client_word selected,
                        enum brief_return brief_return, char **why);
-/* Applies the definition to the evidence and to at_us. Returns false if the selected client has never existed. */
+/* Applies the definition to the evidence and to at_us, and replaces an earlier result. Returns false if the selected
+ * client has never existed. */
 bool away_clients_find(struct away_clients *away, struct client_word selected);
 void away_clients_free(struct away_clients *away);
 

@@ -126,7 +126,8 @@ static bool can_recognise_returns(const struct away_clients *away, char **why)
 static int judge_exits(const struct away_clients *away, struct client_word selected, char **why)
 {
     bool is_name = selected.by == CLIENT_BY_PROCESS && selected.value[strspn(selected.value, "0123456789")];
-    if (!selected.by || away->n_exited == 0 || (is_name && away->n_connected > 0)) return EXIT_DONE;
+    bool has_successor = (is_name || selected.by == CLIENT_BY_SERVICE) && away->n_connected > 0;
+    if (!selected.by || away->n_exited == 0 || has_successor) return EXIT_DONE;
 
     struct incidents in;
     incidents_find(&in, &away->trails.log);

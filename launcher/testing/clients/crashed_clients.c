@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/members/client_processes.h"
+#include "launcher/cluster/services.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/terminal/fields.h"
 #include "os/clock.h"
@@ -151,6 +152,15 @@ static bool was_cut(const struct away_clients *away, const struct away_client *c
     return met->is_aimed_at && is_blocked;
 }
 
+bool client_was_cut(const struct away_clients *away, const struct away_client *client)
+{
+    const struct session_trail *trail = client->trail;
+    const struct faults_met met = find_faults(client, &away->trails.log);
+    bool has_worked =
+        trail->is_resumed ? !is_silent(away, trail) : usage_list_of(&away->counts.requests, trail->session).n > 0;
+    return (client->earlier_us && !has_worked) || has_returned_briefly(away, client) || was_cut(away, client, &met);
+}
+
 /* Returns the name of the fault that has cut the connection, which the caller frees; NULL if there is none. */
 static char *cut_text(const struct away_clients *away, const struct away_client *client, const struct incidents *in)
 {
@@ -225,6 +235,16 @@ static size_t count_sessions(const struct away_clients *away, int64_t pid)
     return n;
 }
 
+/* Adds the processes of the services of `spawn`, whose exits have a verdict of their own. */
+static void add_spawned(struct map *pids, const struct away_clients *away)
+{
+    for (size_t i = 0; i < json_array_size(away->status.services); i++) {
+        int64_t keeper = FIELD(json_array_get(away->status.services, i), status_service, keeper);
+        usage_each(ancestor, &away->counts.ancestors)
+            if (ancestor->number == keeper) map_put(pids, (uint64_t)ancestor->session, pids);
+    }
+}
+
 /* Returns the warning about the crashed clients that have left selected znodes, or NULL. Adds the number of these
  * znodes to *n_left. */
 static char *warning_about(const struct away_clients *away, const struct ephemeral_selection *selection,
@@ -232,9 +252,10 @@ static char *warning_about(const struct away_clients *away, const struct ephemer
 {
     if (away->n_exited == 0) return NULL;
 
-    struct map killed = {0};  /* the pids that the test has killed before a fault */
+    struct map killed = {0};  /* the pids that the test has killed before a fault, or has spawned */
     struct map crashed = {0}; /* the pids that the warning covers */
     client_processes_read_killed(&killed, away->status.dir);
+    add_spawned(&killed, away);
 
     struct incidents in = {0};
     struct bytes b = {0};

@@ -11,6 +11,10 @@
 
 #include "launcher/testing/clients/away_clients.h"
 
+/* Returns true if a fault has ended the last connection of a client, or if the client has left before it had shown that
+ * it was back. */
+bool client_was_cut(const struct away_clients *away, const struct away_client *client);
+
 /* Returns a warning about the selected clients that have crashed, which the caller frees; NULL if there are none. */
 char *crashed_clients_warning(const struct away_clients *away);
 /* Returns when each connected client will have shown that it has survived, or 0 if each has. A wait for the clients

@@ -44,7 +44,7 @@ void selected_clients_free(struct selected_clients *s)
 
 enum match selected_clients_match(const struct selected_clients *s, int64_t session)
 {
-    if (s->word.by == CLIENT_BY_PROCESS) return (enum match)(uintptr_t)map_get(&s->of_process, (uint64_t)session);
+    if (client_word_is_of_process(s->word)) return (enum match)(uintptr_t)map_get(&s->of_process, (uint64_t)session);
     return !s->session || session == s->session ? MATCH_YES : MATCH_NO;
 }
 
@@ -53,6 +53,8 @@ char *selected_clients_missing(struct client_word word, const char *call, bool s
     char *problem = client_word_problem(word, call);
     if (problem) return problem;
 
+    if (word.by == CLIENT_BY_SERVICE)
+        return xasprintf("no session of the service %s is known. `status` lists the services", word.value);
     if (word.by == CLIENT_BY_PROCESS) {
         const char *others = word.value[strspn(word.value, "0123456789")] ? "" : " or of its descendants";
         if (!suggests_wait)

@@ -11,6 +11,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "control/request_trace.h"
+#include "launcher/cluster/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/clients/earlier_sessions.h"
 #include "launcher/testing/clients/selected_clients.h"
@@ -49,6 +50,7 @@ static char *take_client(struct usage_filter *f, struct client_word client)
     if (client.by == CLIENT_BY_SESSION && !parse_session(client.value, &session))
         return xasprintf("a session id is a number such as 0x100a5c2f3e80000, not '%s'", client.value);
     if (client.by == CLIENT_BY_OWNER) return condition_check_path(client.value, false);
+    if (client.by == CLIENT_BY_SERVICE) return service_name_problem(client.value);
     return *client.value ? NULL : xstrdup("client: needs the pid or the name of a process");
 }
 
@@ -69,6 +71,7 @@ char *usage_filter_take(struct usage_filter *f, const char *what, const char *wo
     case FILTER_PATH: return f->path ? repeated(word) : condition_check_path(f->path = value, true);
     case FILTER_SESSION:
     case FILTER_OWNER:
+    case FILTER_SERVICE:
     case FILTER_CLIENT: return f->client.by ? repeated(word) : take_client(f, client_word_of(word));
     case FILTER_TYPE: return f->types ? repeated(word) : take_types(f, value);
     case FILTER_LOCK: return f->lock ? repeated(word) : condition_check_path(f->lock = value, true);

@@ -66,6 +66,7 @@ static const struct filter_row {
     {FILTER_OWNER, USAGE_END, "owner", "znode", "owner:PATH", "only the owner of this ephemeral znode or lock"},
     {FILTER_CLIENT, USAGE_END, "client", "process", "client:PID",
      "only the sessions of the process with this pid or name, or else of its descendants"},
+    {FILTER_SERVICE, USAGE_END, "service", "text", "service:NAME", "only the sessions of this service of `spawn`"},
     {FILTER_TYPE, USAGE_WATCH, "type", "word", "type:TYPE,...", "only watches of these types"},
     {FILTER_TYPE, USAGE_REQUESTS, "type", "word", "type:TYPE,...", "only requests of these types"},
     {FILTER_LOCK, USAGE_END, "lock", "znode", "lock:PATH", "the lock that a writer must own"},

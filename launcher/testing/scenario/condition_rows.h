@@ -25,13 +25,17 @@ enum filter_id {
     FILTER_SESSION,
     FILTER_OWNER,
     FILTER_CLIENT,
+    FILTER_SERVICE,
     FILTER_TYPE,
     FILTER_LOCK,
     FILTER_SINCE,
     FILTERS
 };
 #define FILTER_BIT(id) (1u << (id))
-enum { ALL_FILTERS = FILTER_BIT(FILTERS) - 1, CLIENT_FILTERS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT) };
+enum {
+    ALL_FILTERS = FILTER_BIT(FILTERS) - 1,
+    CLIENT_FILTERS = FILTER_BIT(FILTER_SESSION) | FILTER_BIT(FILTER_CLIENT) | FILTER_BIT(FILTER_SERVICE)
+};
 
 /* Returns the filter that a word such as "type:get" or "/a" begins with, and its value in *value, which points into the
  * word. Returns FILTERS if that filter is not among `accepted`, a set of FILTER_BIT(). */

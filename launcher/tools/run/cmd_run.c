@@ -101,6 +101,7 @@ static struct run_process {
 static struct sandbox sandbox;
 static json_t *discarded; /* of sandbox_discarded() */
 static bool has_own_terminal;
+static struct service_results services;
 
 /* --- the command and the scenario --- */
 
@@ -133,10 +134,11 @@ static const int passed[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2}
 enum { PASSED = sizeof passed / sizeof *passed };
 static struct sigaction former[PASSED];
 
+static const struct sigaction passing = {.sa_sigaction = pass_on, .sa_flags = SA_SIGINFO | SA_RESTART};
+
 static void pass_signals(void)
 {
-    struct sigaction action = {.sa_sigaction = pass_on, .sa_flags = SA_SIGINFO | SA_RESTART};
-    for (size_t i = 0; i < PASSED; i++) sigaction(passed[i], &action, &former[i]);
+    for (size_t i = 0; i < PASSED; i++) sigaction(passed[i], &passing, &former[i]);
 }
 
 /* A signal that was ignored when `run` started is ignored by the command. */
@@ -218,8 +220,23 @@ static int begin_command(const struct run_request *w, char **why)
     return start_command(w->command, w->report.tap, why) < 0 ? -1 : 0;
 }
 
-/* Runs both and waits for both. A script that should run as long as the command uses `running`. */
-static void run_both(struct run_request *w, const char *folder)
+/* Judges and ends the services that the test has spawned. A signal ends `run` meanwhile, because no child gets it. */
+static void end_services(struct cluster_handle *ensemble)
+{
+    json_t *listing = services_list(ensemble, NULL);
+    bool has_services = json_array_size(FIELD(listing, result_line, services)) > 0;
+    json_decref(listing);
+    if (!has_services) return;
+
+    for (size_t i = 0; i < PASSED; i++) sigaction(passed[i], &former[i], NULL);
+    bool has_failed = scenario.exit || (command.exit && command.exit != RUN_EXIT_UNDECIDED);
+    services = services_wait(ensemble, &(struct services_wait){.only_exits = has_failed, .ends = true});
+    for (size_t i = 0; i < PASSED; i++) sigaction(passed[i], &passing, NULL);
+}
+
+/* Runs both and waits for both. A script that should run as long as the command uses `running`. ensemble: NULL if it is
+ * borrowed. */
+static void run_both(struct run_request *w, const char *folder, struct cluster_handle *ensemble)
 {
     char *why = NULL;
     run_export_programs();
@@ -235,6 +252,7 @@ static void run_both(struct run_request *w, const char *folder)
     if (w->scenario) start_scenario(w, folder);
     await_jobs();
     if (w->scenario && !scenario.exit) scenario.exit = script_check_failures(folder);
+    if (ensemble) end_services(ensemble); /* they can run in the sandbox */
 
     discarded = sandbox_discarded(&sandbox, w->command);
     sandbox_close(&sandbox);
@@ -269,6 +287,10 @@ static int report(const struct run_request *w, struct cluster_handle *ensemble)
                                      .again = (const char *)w->again.data};
     struct run_outcome outcome;
     run_outcome_begin(&outcome, &test, scenario.began_us, scenario.took_us);
+
+    run_outcome_take_services(&outcome, &services);
+    if (services.note && !w->report.quiet) terminal_line(stderr, "pseudo-cluster: note: %s", services.note);
+    service_results_free(&services);
 
     /* await_jobs() sets took_us only if the clients have exited before the test. */
     bool traffic_has_failed = w->traffic && (!w->report.traffic || (traffic.exit && traffic.took_us));
@@ -348,7 +370,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     if (run_borrow(&lent, &given.topology, given.engine, given.scenario || given.traffic || given.sandbox)) {
         access_variables(&lent, set_variable, NULL);
         given.report.html = NULL; /* the record of requests belongs to `explore` */
-        run_both(&given, lent.dir);
+        run_both(&given, lent.dir, NULL);
         return command.exit;
     }
     if (given.sandbox && (exit = run_enter_sandbox(&given.topology))) return exit;
@@ -373,7 +395,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     }
     if (given.report.html || (given.scenario && given.command))
         json_decref(cluster_handle_request(&ensemble, OBJECT(any_request, (cmd, "record")), NULL));
-    run_both(&given, ensemble.cluster.dir);
+    run_both(&given, ensemble.cluster.dir, &ensemble);
     exit = report(&given, &ensemble);
     ensemble.keep = given.keep && exit != EXIT_DONE;
     if (ensemble.keep) terminal_line(stderr, "pseudo-cluster: the folder was kept: %s", ensemble.cluster.dir);
@@ -397,7 +419,8 @@ const struct command cmd_run = {
              "  pseudo-cluster run --traffic rate=100 --faults kill-leader.sh\n"
              "\n"
              "Exit codes: if the command fails, `run` exits with the same code, or with 128+n if signal n killed the "
-             "command. Otherwise: 1 the fault script or --traffic failed, a fault was never triggered, or a report was "
+             "command. Otherwise: 1 the fault script, a service or --traffic failed, a fault was never triggered, or a "
+             "report was "
              "not written; 2 usage; 125 the ensemble did not start; 126 the command cannot be executed; 127 the "
              "command was not found.\n",
     .operands = OPERANDS_COMMAND,

@@ -117,6 +117,20 @@ void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log
     add_losses(o, log, since_us, deferred);
 }
 
+/* --- services --- */
+
+void run_outcome_take_services(struct run_outcome *o, const struct service_results *services)
+{
+    for (size_t i = 0; i < services->n; i++) {
+        const struct service_result *one = &services->all[i];
+        enum check_result result = one->text ? CHECK_SKIPPED : CHECK_PASSED;
+        char *name = xasprintf("service:%s", one->name);
+        run_outcome_add(o, CHECK_SERVICE, one->exit ? CHECK_FAILED : result, name,
+                        one->text ? xstrdup(one->text) : NULL);
+        free(name);
+    }
+}
+
 /* --- results --- */
 
 const struct run_check *run_outcome_problem(const struct run_outcome *o)
@@ -140,8 +154,10 @@ void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, cons
 {
     for (size_t i = 0; i < o->n; i++) {
         const struct run_check *c = &o->checks[i];
-        if (c->kind <= CHECK_COMMAND) continue;
-        bytes_printf(b, "%s%s%s: %s\n", prefix, c->result == CHECK_SKIPPED ? "warning: " : "", c->name, c->reason);
+        if (c->kind <= CHECK_COMMAND || c->result == CHECK_PASSED) continue;
+        bytes_printf(b, "%s%s", prefix, c->result == CHECK_SKIPPED ? "warning: " : "");
+        if (c->kind != CHECK_SERVICE) bytes_printf(b, "%s: ", c->name);
+        bytes_printf(b, "%s\n", c->reason);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "launcher/history/events/events.h"
 #include "launcher/testing/scenario/scenario.h"
 #include "launcher/testing/scenario/test_report.h"
+#include "launcher/testing/services/service_wait.h"
 
 /* A fixture that does not know whether its test has passed ends its command with this exit code. */
 enum { RUN_EXIT_UNDECIDED = 99 };
@@ -14,6 +15,7 @@ enum check_kind {
     CHECK_ASSERTION,
     CHECK_SCRIPT,
     CHECK_COMMAND,
+    CHECK_SERVICE, /* of `spawn`; its reason names it */
     /* The following checks are listed only if they have not passed. */
     CHECK_FAULT,   /* a fault has not struck, or too late */
     CHECK_EVENTS,  /* the event log is incomplete */
@@ -49,6 +51,7 @@ void run_outcome_begin(struct run_outcome *o, const struct test_result *test, in
 /* Adds the faults of missed_faults_find(). allows_missed: they are skipped and do not fail the run. */
 void run_outcome_take_faults(struct run_outcome *o, const struct events_log *log, int64_t since_us,
                              const json_t *deferred, bool allows_missed);
+void run_outcome_take_services(struct run_outcome *o, const struct service_results *services);
 /* Adds a check. Copies the name, and takes ownership of the reason. */
 void run_outcome_add(struct run_outcome *o, enum check_kind kind, enum check_result result, const char *name,
                      char *reason);

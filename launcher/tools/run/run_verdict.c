@@ -141,11 +141,10 @@ static bool is_script_broken(const struct test_result *t)
 
 static void put_headline(struct bytes *b, const struct run_outcome *o)
 {
-    static const char *const problems[] = {[CHECK_FAULT] = "a fault was never triggered",
-                                           [CHECK_EVENTS] = "the event log is incomplete",
-                                           [CHECK_TRAFFIC] = "the clients of `--traffic` failed",
-                                           [CHECK_SANDBOX] = "a file was discarded",
-                                           [CHECK_REPORT] = "a report was not written"};
+    static const char *const problems[] = {
+        [CHECK_SERVICE] = "a service failed",           [CHECK_FAULT] = "a fault was never triggered",
+        [CHECK_EVENTS] = "the event log is incomplete", [CHECK_TRAFFIC] = "the clients of `--traffic` failed",
+        [CHECK_SANDBOX] = "a file was discarded",       [CHECK_REPORT] = "a report was not written"};
     const struct test_result *t = o->test;
     const struct run_check *problem = run_outcome_problem(o);
     if (t->script_exit != 0 && t->exit == 0) {

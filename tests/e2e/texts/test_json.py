@@ -134,6 +134,10 @@ class Json(network_case.Case):
                      ("import", "--apache", file + "-apache", "--replace"), ("ps",), ("ui",), ("env",), ("version",), ("help",),
                      ("help", "kill"), ("status",)):
             self.assertTrue(run(*args), args)
+        run("spawn", "idle", "--lazy", "--", "sh", "-c", "echo hello; exec sleep 600")
+        for args in (("pause", "service:idle"), ("restart", "service:idle"), ("wait", "services"), ("status",), ("timeline",), ("kill", "service:idle")):
+            self.assertTrue(run(*args), args)
+        run("logs", "service:idle")
         run("torture", "--here", "--seconds", "1", "--clients", "2")
         self.objects(None, "torture", "--recovery", "--only", "DIFF voted kill")
         run("traffic", "--for", "2s")

@@ -15,7 +15,7 @@
 static int count_names(const json_t *request)
 {
     return !!FIELD_HAS(request, clients_request, session) + !!FIELD_HAS(request, clients_request, owner) +
-           !!FIELD_HAS(request, clients_request, pid);
+           !!FIELD_HAS(request, clients_request, pid) + !!FIELD_HAS(request, clients_request, service);
 }
 
 bool one_client_is_named(const json_t *request)
@@ -51,6 +51,8 @@ static json_t *chosen_of(const json_t *request)
         bytes_printf(&client, "session %s", session);
     else if (*owner)
         bytes_printf(&client, "the owner of %s", owner);
+    else if (FIELD_HAS(request, clients_request, service))
+        bytes_printf(&client, "service %s", FIELD(request, clients_request, service));
     else
         bytes_printf(&client, "process %" PRId64, FIELD(request, clients_request, pid));
     chosen = OBJECT(status_client, (client, bytes_text(&client)));

@@ -18,10 +18,15 @@
     {"session", "session", PARAM_SESSION, .value = "SESSION", .help = "affect only the client of this session"},       \
         {"owner", "owner", PARAM_PATH, .value = "PATH",                                                                \
          .help = "affect only the client that owns the ephemeral znode PATH, or that holds the lock at PATH"},         \
-    {                                                                                                                  \
-        "client", "pid", PARAM_NUMBER, .value = "PID", .least = 1, .most = INT32_MAX, .preset = PARAM_ABSENT,          \
-                                       .help = "affect only the clients in the process PID"                            \
-    }
+        {"client",                                                                                                     \
+         "pid",                                                                                                        \
+         PARAM_NUMBER,                                                                                                 \
+         .value = "PID",                                                                                               \
+         .least = 1,                                                                                                   \
+         .most = INT32_MAX,                                                                                            \
+         .preset = PARAM_ABSENT,                                                                                       \
+         .takes_service = true,                                                                                        \
+         .help = "affect only the clients in the process PID, or in service:NAME"}
 #define ONE_CLIENT_HELP                                                                                                \
     "With --session, --owner or --client, the fault affects only the selected client, on every server in TARGET "      \
     "(default: all servers). Sessions that the client's process opens later are also affected. Only --client also "    \

@@ -1,0 +1,115 @@
+/* What the supervisor, the keepers and the commands share about the services of `spawn`: names, states, events and
+ * messages. Pure.
+ *
+ * A keeper is the parent of one service (testing/services/keeper.h). It sends the request `keep`, and its connection
+ * then stays open. The supervisor sends orders on it, and the keeper sends reports. No message contains a command. */
+#ifndef LAUNCHER_SERVICES_H
+#define LAUNCHER_SERVICES_H
+
+#include "base/bytes.h"
+#include "launcher/terminal/fields.h"
+
+#define SERVICE_PREFIX "service:"
+/* The log of a service in the cluster's folder, as a format for its name. */
+#define SERVICE_LOG "logs/service-%s.log"
+
+enum { SERVICES_MOST = 32, SERVICE_RESTARTS_MOST = 3 };
+
+/* Returns NULL if a word can be the name of a service. Otherwise returns an error message, which the caller frees. */
+char *service_name_problem(const char *name);
+
+/* Returns true if a word of the target begins with SERVICE_PREFIX. */
+bool target_has_service(const char *target);
+/* Returns the names in a target such as "service:a,service:b", as a new array. Returns NULL with *why, which the caller
+ * frees, if a word is no service. */
+json_t *target_service_names(const char *target, char **why);
+
+/* --- the status --- */
+
+enum service_state {
+    SERVICE_STARTING, /* its keeper is about to start a process */
+    SERVICE_RUNNING,
+    SERVICE_PAUSED,
+    SERVICE_STOPPING,
+    SERVICE_DOWN,    /* a command has ended it */
+    SERVICE_EXITED,  /* with the status 0 */
+    SERVICE_CRASHED, /* with another status, or by a signal that no command has sent */
+    SERVICE_STATES
+};
+const char *service_state_name(enum service_state state);
+/* Returns true if the service has a process, or is about to get one. */
+bool service_state_is_alive(enum service_state state);
+
+/* An element of `services` in the status. docs/reference/json.md describes the fields. */
+struct status_service {
+    const char *name, *state, *signal, *log, *ready;
+    int64_t id, pid, keeper, exit, restarts;
+    bool lazy, restart;
+
+    /* Only in the answer to the request `services`. */
+    json_t *events;
+    int64_t spawned_us, due_us; /* by the clock of events; the latter is the end of its --for, or 0 */
+};
+/* Removes the fields that the status does not have. */
+void service_drop_private_fields(json_t *service);
+
+/* Returns the last element of the array with this name, or NULL. */
+const json_t *service_find(const json_t *services, const char *name);
+enum service_state service_state_of(const json_t *service);
+/* Returns "running" or "crashed (exit 1)", which the caller frees. */
+char *service_state_text(const json_t *service);
+/* Returns the error message for a name that the array lacks, which the caller frees. */
+char *service_missing_text(const json_t *services, const char *name);
+
+/* --- events --- */
+
+/* The field `change` of TRACE_SERVICE. */
+enum service_change {
+    CHANGE_STARTED,
+    CHANGE_READY,
+    CHANGE_BLOCKED, /* a fault prevents its first session, so no command waits until it is ready */
+    CHANGE_KILLED,
+    CHANGE_STOPPED,
+    CHANGE_PAUSED,
+    CHANGE_RESUMED,
+    CHANGE_EXITED,
+    CHANGE_LOST, /* its keeper has exited first, so its status is unknown */
+    SERVICE_CHANGES
+};
+const char *service_change_name(enum service_change change);
+/* Returns SERVICE_CHANGES for an unknown name. */
+enum service_change service_change_named(const char *name);
+/* Returns the change of an event, or SERVICE_CHANGES if the event has another kind. */
+enum service_change service_change_of(const json_t *event);
+
+/* Returns true for an exit that no command has caused, and that has a signal or a status other than 0. */
+bool service_event_is_crash(const json_t *event);
+/* Appends the sentence of an event: "service a exited with 1". */
+void service_put_event(struct bytes *b, const json_t *event);
+
+/* --- between the supervisor and a keeper --- */
+
+enum keeper_order {
+    ORDER_SYNC, /* only the answer, which follows the reports of all earlier exits */
+    ORDER_START,
+    ORDER_KILL,
+    ORDER_STOP,
+    ORDER_RESTART,
+    ORDER_PAUSE,
+    ORDER_RESUME,
+    ORDER_END, /* stop the service, and exit */
+    KEEPER_ORDERS
+};
+/* The names of ORDER_START to ORDER_RESUME are those of the commands. */
+const char *keeper_order_name(enum keeper_order order);
+/* Returns KEEPER_ORDERS for an unknown name. */
+enum keeper_order keeper_order_named(const char *name);
+
+/* An order, or its answer. The other lines of a keeper have the fields of TRACE_SERVICE. */
+struct keeper_line {
+    const char *order;
+    int64_t serial;
+    bool is_idle; /* in an answer: the service has no process, and will get none */
+};
+
+#endif

@@ -1,0 +1,67 @@
+/* Runs the command of a verb, with the steps for services that follow the answer of the supervisor. */
+#include <string.h>
+
+#include "base/text/typed.h"
+#include "launcher/cli/fault_command.h"
+#include "launcher/cluster/services.h"
+#include "launcher/terminal/outcome.h"
+#include "launcher/testing/services/service_ready.h"
+#include "launcher/testing/services/service_wait.h"
+#include "os/clock.h"
+
+/* Judges and ends the services of the test that `heal --armed` has ended. */
+static void end_services(void *unused, struct cluster_handle *ensemble, const json_t *ids, json_t *end)
+{
+    (void)unused;
+    struct service_results results = services_wait(ensemble, &(struct services_wait){.ids = ids, .ends = true});
+    service_results_report(&results, end);
+    service_results_free(&results);
+}
+
+/* Waits for the services that `start` or `restart` has started. */
+static void await_services(void *ready_wait, struct cluster_handle *ensemble, const json_t *ids, json_t *end)
+{
+    struct ready_wait *wait = ready_wait;
+    if (json_array_size(ids) == 0 || op_outcome_in(end) == OUTCOME_PENDING) return;
+
+    json_object_del(end, FIELD_KEY(result_line, note));
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        wait->id = json_integer_value(json_array_get(ids, i));
+        service_await_ready(ensemble, wait, end);
+    }
+    json_object_del(end, FIELD_KEY(ready_result, service));
+}
+
+static int start_services(const struct command *self, struct globals *g, json_t *request)
+{
+    struct cluster_handle ensemble;
+    int exit = cluster_handle_open(&ensemble, g);
+    if (exit) {
+        json_decref(request);
+        return exit;
+    }
+
+    struct map earlier;
+    ready_list_sessions(&earlier, &ensemble);
+    cluster_handle_close(&ensemble);
+
+    /* The timeout also covers the stop, which can take 5 s. */
+    int64_t until_us = clock_us() + (FIELD(request, any_request, timeout_ms) * US_PER_MS);
+    struct ready_wait wait = {.globals = g, .earlier = &earlier, .until_us = until_us};
+    const struct service_step step = {await_services, &wait};
+    exit = fault_request(self, g, request, FIELD(request, any_request, no_wait) ? NULL : &step);
+    map_free(&earlier);
+    return exit;
+}
+
+int verb_command_run(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    json_t *request = fault_parse(self, g, argc, argv, &exit);
+    if (!request) return exit;
+
+    bool starts = strcmp(self->name, "start") == 0 || strcmp(self->name, "restart") == 0;
+    if (starts && target_has_service(FIELD(request, target_request, target))) return start_services(self, g, request);
+    return fault_request(self, g, request,
+                         FIELD(request, heal_request, armed) ? &(struct service_step){end_services, NULL} : NULL);
+}

@@ -1,0 +1,207 @@
+/* Assigns sessions to services, and decides which of them a fault has cut. */
+#include "launcher/testing/services/service_evidence.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/services.h"
+#include "launcher/history/incidents/incidents.h"
+#include "launcher/system/platform.h"
+#include "launcher/testing/clients/crashed_clients.h"
+#include "launcher/testing/clients/selected_clients.h"
+#include "os/clock.h"
+
+/* --- faults --- */
+
+/* Returns the name of a fault, which the caller frees. */
+static char *fault_name(const struct incident *incident, const struct events_log *log)
+{
+    const char *command = FIELD(&log->events[incident->cause], any_event, command);
+    if (*command) return xasprintf("`%s`", command);
+    return strcmp(incident->kind, "expire") == 0 ? xstrdup("`expire`")
+                                                 : xasprintf("the incident \"%s\"", incident->what);
+}
+
+static void find_faults(struct service_evidence *e)
+{
+    const struct events_log *log = &e->away.trails.log;
+    struct incidents in;
+    incidents_find(&in, log);
+    e->faults.all = xcalloc(in.n + 1, sizeof *e->faults.all);
+    for (size_t i = 0; i < in.n; i++) {
+        const struct incident *incident = &in.all[i];
+        if (incident->run != &log->runs[log->n_runs - 1]) continue;
+
+        e->changed_us = incident->marks[MARK_WRITTEN] ? incident->marks[MARK_WRITTEN] : incident->at_us;
+        if (incident_is_fault(incident))
+            e->faults.all[e->faults.n++] = (struct test_fault){incident->at_us, fault_name(incident, log)};
+    }
+    incidents_free(&in);
+}
+
+void service_evidence_read(struct service_evidence *e, struct cluster_handle *ensemble)
+{
+    *e = (struct service_evidence){0};
+    struct away_clients *away = &e->away;
+    char *why = NULL;
+    away_clients_read(away, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
+    if (!away->at_us) away->at_us = clock_us();
+
+    /* A service belongs to its own test, which need not be the current one. */
+    away->sessions.test_began_us = 0;
+
+    bool has_other_servers = away->counts.uncounted.n > 0 || away->status.voters > (int64_t)away->status.n;
+    if (has_other_servers) {
+        e->unknown = why;
+        why = NULL;
+        session_trails_read(&away->trails, ensemble, &why); /* only for the faults */
+    } else if (platform_clients_problem()) {
+        e->unknown = xstrdup(platform_clients_problem());
+    }
+    e->problem = why;
+    find_faults(e);
+}
+
+void service_evidence_free(struct service_evidence *e)
+{
+    for (size_t i = 0; i < e->faults.n; i++) free(e->faults.all[i].name);
+    free(e->faults.all);
+    free(e->unknown);
+    free(e->problem);
+    away_clients_free(&e->away);
+}
+
+enum client_access access_for_new_session(const struct cluster_status *status, const json_t *endings)
+{
+    /* No fault for one client has this session. */
+    return client_access_of(status, endings, (struct client_key){.session = -1});
+}
+
+/* --- sessions --- */
+
+/* Returns true if the server has ended the session while its client was still connected. */
+static bool has_expired_first(const struct session_trail *trail)
+{
+    return trail->expired_us && (!trail->disconnected_us || trail->expired_us <= trail->disconnected_us);
+}
+
+/* Completes a session that is away, or that would be away if its process still existed. */
+static void take_absence(struct service_session *one, const struct service_evidence *e,
+                         const struct away_client *client, bool has_exited)
+{
+    one->access = has_exited
+                      ? access_for_new_session(&e->away.status, FIELD(e->away.trails.flushed, result_line, endings))
+                      : client->access;
+    if (client->state == AWAY_RECONNECTED) {
+        if (!has_exited) one->state = SESSION_RETURNING;
+        return;
+    }
+
+    const struct session_trail *trail = client->trail;
+    const struct test_fault *fault = test_fault_before(&e->faults, client->lost_us ? client->lost_us : INT64_MAX);
+    if (!fault) return;
+
+    /* A client that runs can also close its own connection, because the fault has delayed its replies. For a process
+     * that has exited, the exit is the more likely cause. */
+    bool has_met_fault = fault->at_us >= (client->earlier_us ? client->earlier_us : trail->connected_us);
+    bool is_cut = has_expired_first(trail) || client_was_cut(&e->away, client) || (has_met_fault && !has_exited);
+    if (!is_cut) return;
+
+    one->state = has_exited ? SESSION_ORPHANED : SESSION_CUT;
+    one->cut_us = fault->at_us;
+}
+
+/* Finds the sessions of the descendants of a keeper. */
+static void find_sessions(struct service_facts *facts, struct service_evidence *e, int64_t keeper, int64_t since_us)
+{
+    struct away_clients *away = &e->away;
+    char *pid = xasprintf("%" PRId64, keeper);
+    const struct client_word word = {CLIENT_BY_PROCESS, pid};
+    struct selected_clients selected;
+    selected_clients_find(&selected, word, &away->sessions, &away->counts);
+    away_clients_find(away, word);
+
+    /* A search of the connections can also find a process, but not after a fault has cut its connection. */
+    struct map recorded = {0}, by_id = {0};
+    usage_each(process, &away->counts.processes) map_put(&recorded, (uint64_t)process->session, &recorded);
+
+    struct service_session *all = xcalloc(away->trails.n + 1, sizeof *all);
+    size_t n = 0;
+    bool has_unknown = false;
+    for (size_t i = 0; i < away->trails.n; i++) {
+        const struct session_trail *trail = away->trails.all[i];
+        if (trail->connected_us < since_us || usage_list_of(&away->counts.own, trail->session).n > 0) continue;
+
+        bool is_recorded = map_get(&recorded, (uint64_t)trail->session) != NULL;
+        has_unknown |= !is_recorded;
+        if (!is_recorded || selected_clients_match(&selected, trail->session) != MATCH_YES) continue;
+
+        all[n] =
+            (struct service_session){.id = trail->session,
+                                     .timeout_ms = trail->timeout_ms,
+                                     .opened_us = trail->opened_us,
+                                     .connected_us = trail->connected_us,
+                                     .has_request = usage_list_of(&away->counts.requests, trail->session).n > 0,
+                                     .is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL};
+        map_put(&by_id, (uint64_t)trail->session, &all[n++]);
+    }
+
+    for (size_t i = 0; i < away->n + away->n_exited; i++) {
+        const struct away_client *client = i < away->n ? &away->all[i] : &away->exited[i - away->n];
+        struct service_session *one = map_get(&by_id, (uint64_t)client->trail->session);
+        if (one) take_absence(one, e, client, i >= away->n);
+    }
+
+    facts->sessions = all;
+    facts->n_sessions = n;
+    facts->back_us = away->last_back_us;
+    facts->knows_processes = n > 0 || !has_unknown;
+    map_free(&recorded);
+    map_free(&by_id);
+    selected_clients_free(&selected);
+    free(pid);
+}
+
+struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service)
+{
+    const struct away_clients *away = &e->away;
+    struct service_facts facts = {
+        .at_us = away->at_us,
+        .service = service,
+        .faults = &e->faults,
+        .access = access_for_new_session(&away->status, FIELD(away->trails.flushed, result_line, endings)),
+        .has_disconnected = away->sessions.disconnected.n > 0,
+        .changed_us = e->changed_us};
+    if (!e->unknown && !e->problem)
+        find_sessions(&facts, e, FIELD(service, status_service, keeper), FIELD(service, status_service, spawned_us));
+    return facts;
+}
+
+/* --- for a keeper --- */
+
+bool process_had_session(const char *dir, pid_t pid)
+{
+    struct request_counts counts;
+    request_counts_read_clients(&counts, dir);
+    bool has_session = false;
+    usage_each(process, &counts.processes) has_session |= process->number == pid;
+    usage_each(ancestor, &counts.ancestors) has_session |= ancestor->number == pid;
+    request_counts_free(&counts);
+    return has_session;
+}
+
+bool service_was_cut(struct cluster_handle *ensemble, pid_t keeper, int64_t started_us, int64_t exited_us)
+{
+    struct service_evidence e;
+    service_evidence_read(&e, ensemble);
+    json_t *service = OBJECT(status_service, (keeper, keeper), (spawned_us, started_us));
+    const struct service_facts facts = service_evidence_of(&e, service);
+    bool was_cut = service_cut_at_exit(&facts, started_us, exited_us) != NULL;
+
+    free((void *)facts.sessions);
+    json_decref(service);
+    service_evidence_free(&e);
+    return was_cut;
+}

@@ -1,0 +1,89 @@
+/* Writes the output of a service to its log, and extracts its last lines. */
+#include "launcher/testing/services/service_log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text/utf8.h"
+#include "base/xalloc.h"
+#include "os/files/remedy.h"
+
+enum {
+    KEPT_BYTES = 10 * 1000 * 1000,
+    SLACK_BYTES = 2 * 1000 * 1000, /* the file grows by this much before its end moves to its beginning */
+    CHUNK_BYTES = 64 << 10,
+
+    /* The end has room for a short traceback. */
+    END_BYTES = 2000,
+    END_LINES = 12
+};
+
+/* --- the file --- */
+
+bool service_log_open(struct service_log *log, const char *path, char **why)
+{
+    *log = (struct service_log){.fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    if (log->fd < 0) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
+    return log->fd >= 0;
+}
+
+void service_log_clear(struct service_log *log)
+{
+    log->size = ftruncate(log->fd, 0) == 0 ? 0 : lseek(log->fd, 0, SEEK_END);
+}
+
+/* The file keeps its name and its inode, so that a reader can follow it. */
+static void drop_beginning(struct service_log *log)
+{
+    char chunk[CHUNK_BYTES];
+    const off_t dropped = log->size - KEPT_BYTES;
+    off_t kept = 0;
+    for (ssize_t n; (n = pread(log->fd, chunk, sizeof chunk, dropped + kept)) > 0; kept += n)
+        if (pwrite(log->fd, chunk, (size_t)n, kept) != n) break;
+    if (ftruncate(log->fd, kept) == 0) log->size = kept;
+}
+
+void service_log_add(struct service_log *log, struct slice output)
+{
+    bytes_put(&log->recent, output.p, (size_t)output.len);
+    if (bytes_waiting(&log->recent) > END_BYTES) bytes_consume(&log->recent, bytes_waiting(&log->recent) - END_BYTES);
+
+    if (log->size + output.len > KEPT_BYTES + SLACK_BYTES) drop_beginning(log);
+    ssize_t n = pwrite(log->fd, output.p, (size_t)output.len, log->size);
+    if (n > 0) log->size += n;
+}
+
+/* --- the end --- */
+
+static char *last_lines(struct slice text)
+{
+    while (text.len > 0 && (text.p[text.len - 1] == '\n' || text.p[text.len - 1] == '\r')) text.len--;
+    int32_t begin = text.len;
+    for (int lines = 0; begin > 0; begin--)
+        if (text.p[begin - 1] == '\n' && ++lines == END_LINES) break;
+
+    struct bytes b = {0};
+    if (text.len > 0) terminal_put(&b, text.p + begin, (size_t)(text.len - begin));
+    return bytes_text(&b);
+}
+
+char *service_log_take_end(struct service_log *log)
+{
+    char *text = last_lines(bytes_slice(&log->recent));
+    bytes_free(&log->recent);
+    return text;
+}
+
+char *service_log_read_end(const char *path)
+{
+    uint8_t end[END_BYTES];
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return xstrdup("");
+
+    off_t size = lseek(fd, 0, SEEK_END);
+    ssize_t n = pread(fd, end, sizeof end, size > END_BYTES ? size - END_BYTES : 0);
+    close(fd);
+    return last_lines(slice_of(end, n > 0 ? (size_t)n : 0));
+}

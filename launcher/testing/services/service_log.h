@@ -1,0 +1,29 @@
+/* The log of a service: a file with a limited size, and the end of its text for messages. */
+#ifndef LAUNCHER_SERVICE_LOG_H
+#define LAUNCHER_SERVICE_LOG_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "base/bytes.h"
+
+struct service_log {
+    int fd;
+    off_t size;
+    struct bytes recent; /* the end of the output since service_log_take_end() */
+};
+
+/* Opens or creates the file, and keeps its content. Returns false with *why, which the caller frees. */
+bool service_log_open(struct service_log *log, const char *path, char **why);
+/* Empties the file. */
+void service_log_clear(struct service_log *log);
+/* Appends output, and keeps at least the last 10 MB. It drops the output if the disk is full, so that the service
+ * continues. */
+void service_log_add(struct service_log *log, struct slice output);
+
+/* Return the last lines, which the caller frees. Control characters are escaped, and the text is valid UTF-8. The first
+ * function returns only output that is newer than its previous call. */
+char *service_log_take_end(struct service_log *log);
+char *service_log_read_end(const char *path);
+
+#endif

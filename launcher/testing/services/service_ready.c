@@ -1,0 +1,348 @@
+/* Polls the sessions of a service, or its condition, until it is ready, exits or cannot connect. */
+#include "launcher/testing/services/service_ready.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "client/shell/terminal.h"
+#include "launcher/cluster/members/client_processes.h"
+#include "launcher/cluster/services.h"
+#include "launcher/system/text.h"
+#include "launcher/terminal/progress.h"
+#include "launcher/testing/services/service_evidence.h"
+#include "launcher/testing/services/service_text.h"
+#include "launcher/testing/services/service_wait.h"
+#include "os/clock.h"
+
+enum {
+    SETTLED_US = 300 * US_PER_MS,     /* without a change of its ephemeral znodes and watches */
+    UNSETTLED_US = 2000 * US_PER_MS,  /* after the first session, for a service that keeps changing them */
+    CHECK_MOST_US = 1000 * US_PER_MS, /* for one check of the condition, so that an exit ends the wait soon */
+    POLL_PAUSE_MS = 15
+};
+
+struct readiness {
+    struct cluster_handle *ensemble;
+    const struct ready_wait *wait;
+    json_t *listing;
+    const json_t *service; /* in the listing; NULL if the cluster has stopped */
+
+    struct ready_condition condition; /* parsed is NULL without --ready */
+    char *unmet;                      /* why it is false or unknown, or NULL */
+    bool needs_session;
+
+    /* The present process. */
+    int64_t pid;
+    struct map crashed; /* the sessions before a start by --restart; empty if there was none */
+    int64_t first_session_us, changed_us;
+    uint64_t digest; /* of its ephemeral znodes and watches */
+    bool may_miss_session;
+};
+
+bool ready_condition_parse(struct ready_condition *c, const char *text, char **why)
+{
+    *c = (struct ready_condition){0};
+    const char *wrong = words_split(&c->words, text);
+    if (wrong)
+        *why = xstrdup(wrong);
+    else
+        c->parsed = condition_parse((int)c->words.count, c->words.list, (struct condition_options){0}, why);
+    return c->parsed != NULL;
+}
+
+void ready_condition_free(struct ready_condition *c)
+{
+    if (c->parsed) condition_free(c->parsed);
+    words_free(&c->words);
+}
+
+/* --- sessions --- */
+
+/* The clients of the ensemble at one moment. It must not be moved. */
+struct client_census {
+    json_t *end;
+    struct cluster_status status;
+    struct sessions sessions;
+    struct request_counts counts;
+    struct map pids; /* session -> the pid of its last known process, as a pointer; 1 if that is unknown */
+};
+
+static void census_add(struct client_census *c, int64_t session, int64_t pid)
+{
+    if (usage_list_of(&c->counts.own, session).n > 0 || (!pid && map_get(&c->pids, (uint64_t)session))) return;
+    map_put(&c->pids, (uint64_t)session, (void *)(uintptr_t)(pid ? pid : 1)); /* NOLINT(performance-no-int-to-ptr) */
+}
+
+static void census_read(struct client_census *c, struct cluster_handle *ensemble)
+{
+    *c = (struct client_census){.end = cluster_handle_status(ensemble)};
+    c->status = cluster_status_in(c->end);
+    sessions_read(&c->sessions, &ensemble->cluster, &c->status);
+    request_counts_read_clients(&c->counts, ensemble->cluster.dir);
+
+    /* In a sandbox, a second record follows with the inner pid. The records of the ancestors have the outer one. */
+    connections_each(connection, &c->sessions) census_add(c, connection->session, connection->pid);
+    usage_each(process, &c->counts.processes) {
+        bool is_inner = process > c->counts.processes.items && process[-1].session == process->session &&
+                        slice_equal(process[-1].text, process->text) && process->number < process[-1].number;
+        if (!is_inner) census_add(c, process->session, process->number);
+    }
+    usage_each(item, &c->counts.requests) census_add(c, item->session, 0);
+}
+
+static void census_free(struct client_census *c)
+{
+    map_free(&c->pids);
+    request_counts_free(&c->counts);
+    sessions_free(&c->sessions);
+    json_decref(c->end);
+}
+
+void ready_list_sessions(struct map *earlier, struct cluster_handle *ensemble)
+{
+    struct client_census c;
+    census_read(&c, ensemble);
+    usage_each(item, &c.sessions.live) census_add(&c, item->session, 0);
+    *earlier = c.pids;
+    c.pids = (struct map){0};
+    census_free(&c);
+}
+
+static uint64_t digest_of(const struct usage_list *list, int64_t session)
+{
+    uint64_t digest = 0;
+    const struct usage_list owned = usage_list_of(list, session);
+    usage_each(item, &owned)
+        digest += hash_bytes(hash_u64((uint64_t)(session + item->type)), item->text.p, (size_t)item->text.len);
+    return digest;
+}
+
+/* Looks at the new sessions of the service. A session whose process is unknown counts as one of them. */
+static void look_at_sessions(struct readiness *r, const struct client_census *c)
+{
+    char *keeper = xasprintf("%" PRId64, FIELD(r->service, status_service, keeper));
+    struct client_processes own =
+        client_processes_find((struct client_word){CLIENT_BY_PROCESS, keeper}, &c->sessions, &c->counts);
+
+    bool has_session = false;
+    uint64_t digest = 0;
+    size_t at = 0;
+    for (const struct map_slot *slot; (slot = map_next(&c->pids, &at));) {
+        int64_t session = (int64_t)slot->key, pid = (int64_t)(uintptr_t)slot->value;
+        const void *before = map_get(r->crashed.count ? &r->crashed : r->wait->earlier, slot->key);
+        bool is_known = pid > 1;
+        if (is_known && !client_processes_contain(&own, pid, "")) continue;
+
+        /* A new process can resume the session of an earlier one. */
+        bool is_new = !before || (is_known && before != slot->value);
+        r->needs_session |= is_known && !is_new;
+        if (!is_new) continue;
+
+        has_session = true;
+        digest += digest_of(&c->sessions.ephemerals, session) + digest_of(&c->sessions.watches, session);
+    }
+
+    int64_t now_us = clock_us();
+    if (has_session && !r->first_session_us) r->first_session_us = r->changed_us = now_us;
+    if (digest != r->digest) r->changed_us = now_us;
+    r->digest = digest;
+    r->may_miss_session = c->counts.uncounted.n > 0;
+    client_processes_free(&own);
+    free(keeper);
+}
+
+static bool has_settled(const struct readiness *r)
+{
+    int64_t now_us = clock_us();
+    if (!r->first_session_us) return false;
+    return now_us >= r->changed_us + SETTLED_US || now_us >= r->first_session_us + UNSETTLED_US;
+}
+
+/* --- one poll --- */
+
+enum ready_state { READY_NOT_YET, READY_NOW, READY_BLOCKED, READY_ENDED };
+
+static bool condition_holds(struct readiness *r)
+{
+    struct assertion a = {0};
+    char *why = NULL;
+    int exit = condition_check(r->condition.parsed, r->wait->globals, clock_us() + CHECK_MOST_US, &a, &why);
+    bool holds = exit == EXIT_DONE && a.holds;
+    free(r->unmet);
+    r->unmet = exit == EXIT_DONE && !holds ? assertion_failure(&a) : why;
+    assertion_free(&a);
+    return holds;
+}
+
+static void read_service(struct readiness *r)
+{
+    json_t *ids = json_pack("[I]", (json_int_t)r->wait->id);
+    json_decref(r->listing);
+    r->listing = services_list(r->ensemble, ids);
+    r->service = json_array_get(FIELD(r->listing, result_line, services), 0);
+    json_decref(ids);
+}
+
+static enum ready_state look(struct readiness *r)
+{
+    read_service(r);
+    if (!r->service) return READY_ENDED;
+
+    /* The sessions of a process that has crashed do not count for the next one. */
+    enum service_state state = service_state_of(r->service);
+    if (state == SERVICE_STARTING) {
+        if (r->pid) map_free(&r->crashed);
+        if (r->pid) ready_list_sessions(&r->crashed, r->ensemble);
+        r->pid = r->first_session_us = 0;
+        return READY_NOT_YET;
+    }
+    r->pid = FIELD(r->service, status_service, pid);
+
+    struct client_census c;
+    census_read(&c, r->ensemble);
+    look_at_sessions(r, &c);
+    bool is_blocked = access_for_new_session(&c.status, NULL) != ACCESS_OPEN;
+    census_free(&c);
+
+    if (!service_state_is_alive(state)) return READY_ENDED;
+    if (is_blocked && !r->first_session_us) return READY_BLOCKED;
+    if (r->needs_session && !has_settled(r)) return READY_NOT_YET;
+    return !r->condition.parsed || condition_holds(r) ? READY_NOW : READY_NOT_YET;
+}
+
+/* Records the result for the present process. Returns false if that has just exited. */
+static bool mark(const struct readiness *r, enum ready_state state)
+{
+    json_t *request = OBJECT(mark_service_request, (cmd, "mark-service"), (id, r->wait->id), (pid, r->pid),
+                             (blocked, state == READY_BLOCKED));
+    json_t *end = cluster_handle_request(r->ensemble, request, NULL);
+    bool is_done = FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE;
+    json_decref(end);
+    return is_done;
+}
+
+/* --- results --- */
+
+static void add_note(json_t *end, struct bytes *line)
+{
+    const char *earlier = FIELD(end, result_line, note);
+    char *note = xasprintf("%s%s%s", earlier, *earlier ? "\n" : "", bytes_text(line));
+    FIELD_SET(end, result_line, note, note);
+    free(note);
+}
+
+static void report_end(struct readiness *r, json_t *end)
+{
+    const json_t *events = FIELD(r->service, status_service, events);
+    const json_t *exit = json_array_get(events, json_array_size(events) - 1);
+    struct bytes b = {0};
+    service_put_event(&b, exit);
+
+    bool is_unmet = r->condition.parsed && !condition_holds(r);
+    if (service_state_of(r->service) == SERVICE_EXITED && !is_unmet) {
+        if (!r->first_session_us && !r->may_miss_session && !r->condition.parsed)
+            terminal_line(stderr,
+                          "pseudo-cluster: warning: %s, and has had no session. If that is intended, use --lazy",
+                          bytes_text(&b));
+        add_note(end, &b);
+    } else {
+        /* The shell's codes for a missing program also cover a missing interpreter. */
+        int64_t code = FIELD(exit, TRACE_SERVICE, exit);
+        bytes_printf(&b, " before it was ready.");
+        service_put_output(&b, r->service, exit);
+        if (service_state_of(r->service) == SERVICE_CRASHED && !FIELD(r->service, status_service, restart))
+            bytes_printf(&b, "\nIf production restarts the service after such an exit, spawn it with --restart");
+        result_add_failure(end, code == EXIT_NO_COMMAND || code == EXIT_NO_EXEC ? (int)code : EXIT_FAILED,
+                           bytes_text(&b));
+    }
+    bytes_free(&b);
+}
+
+static void report_timeout(const struct readiness *r, json_t *end)
+{
+    const char *name = FIELD(r->service, status_service, name);
+    struct bytes b = {0};
+    if (r->unmet)
+        bytes_printf(&b, "timeout: service %s is not ready: %s.", name, r->unmet);
+    else
+        bytes_printf(&b, "timeout: service %s %s.", name,
+                     r->first_session_us ? "is still changing its znodes or watches" : "has not opened a session");
+    service_put_output(&b, r->service, NULL);
+    if (!r->unmet && !r->first_session_us)
+        bytes_printf(&b, "\nCheck that it connects to $ZOOKEEPER_CONNECT. If it connects only on demand, spawn it with "
+                         "--lazy. If it needs more time, use --timeout");
+    result_add_failure(end, EXIT_TIMEOUT, bytes_text(&b));
+    bytes_free(&b);
+    if (!r->wait->stops_at_timeout) return;
+
+    json_t *request = OBJECT(target_request, (cmd, "kill"));
+    json_object_set_new(request, FIELD_KEY(target_request, target), json_sprintf(SERVICE_PREFIX "%s", name));
+    json_decref(cluster_handle_request(r->ensemble, request, NULL));
+}
+
+static void report_start(const struct readiness *r, enum ready_state state, json_t *end)
+{
+    struct bytes b = {0};
+    bytes_printf(&b, "service %s (pid %" PRId64 ") ", FIELD(r->service, status_service, name), r->pid);
+    if (state == READY_NOW) {
+        bytes_printf(&b, "is ready after ");
+        put_duration(&b, clock_us() - r->wait->globals->started_us);
+    } else {
+        bytes_printf(&b, "has started%s", state == READY_BLOCKED ? ", but a fault prevents its session" : "");
+    }
+    add_note(end, &b);
+    bytes_free(&b);
+}
+
+static enum ready_state poll_until_ready(struct readiness *r)
+{
+    progress_begin("waiting until service %s is ready", FIELD(r->service, status_service, name));
+    enum ready_state state;
+    for (;;) {
+        int64_t began_us = clock_us();
+        state = look(r);
+        if ((state == READY_NOW || state == READY_BLOCKED) && !mark(r, state)) state = READY_NOT_YET;
+        if (state != READY_NOT_YET || clock_us() >= r->wait->until_us) break;
+
+        /* The pause leaves at least half of the time to the service. */
+        int64_t took_ms = (clock_us() - began_us) / US_PER_MS;
+        poll(NULL, 0, took_ms > POLL_PAUSE_MS ? (int)took_ms : POLL_PAUSE_MS);
+    }
+    progress_end();
+    return state;
+}
+
+void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end)
+{
+    struct readiness r = {.ensemble = ensemble, .wait = wait};
+    read_service(&r);
+
+    char *why = NULL;
+    const char *ready = FIELD(r.service, status_service, ready);
+    if (*ready) ready_condition_parse(&r.condition, ready, &why);
+    free(why);
+    r.needs_session = !r.condition.parsed;
+    const json_t *events = FIELD(r.service, status_service, events);
+    r.pid = FIELD(json_array_get(events, json_array_size(events) - 1), TRACE_SERVICE, pid);
+
+    bool waits = r.condition.parsed || !FIELD(r.service, status_service, lazy);
+    enum ready_state state = waits && r.service ? poll_until_ready(&r) : READY_NOT_YET;
+    if (!r.service)
+        result_add_failure(end, EXIT_FAILED, FIELD_OR(r.listing, result_line, error, "the cluster has stopped"));
+    else if (state == READY_ENDED)
+        report_end(&r, end);
+    else if (state == READY_NOT_YET && waits)
+        report_timeout(&r, end);
+    else
+        report_start(&r, state, end);
+
+    json_t *row = json_deep_copy(r.service);
+    service_drop_private_fields(row);
+    FIELD_SET(end, ready_result, service, row);
+    ready_condition_free(&r.condition);
+    json_decref(r.listing);
+    map_free(&r.crashed);
+    free(r.unmet);
+}

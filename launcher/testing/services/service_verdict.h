@@ -1,0 +1,108 @@
+/* The verdict about one service of `spawn`. Pure.
+ *
+ * 1. An exit fails if it has a signal or a status other than 0, or if a fault had disconnected the service at that
+ * time. It does not fail if a command has caused it, or if --restart has followed it.
+ * 2. Each session that a fault has cut must be back (clients/away_clients.h). A later session that has sent a request
+ *    can take its place. A process for which no command has waited until it was ready must open a session.
+ * 3. After such a return, the verdict watches for exits for WATCH_MS.
+ * 4. A service that is paused, or that no server accepts, only gets rule 1 and a warning.
+ * 5. With --lazy, or if the processes of sessions are unknown, only statuses and signals count.
+ *
+ * All times are by the clock of events. */
+#ifndef LAUNCHER_SERVICE_VERDICT_H
+#define LAUNCHER_SERVICE_VERDICT_H
+
+#include "launcher/testing/clients/client_access.h"
+
+enum { WATCH_MS = 1000, BACK_WITHIN_MS = 30000 };
+
+struct test_fault {
+    int64_t at_us;
+    char *name; /* for messages: "`kill leader`" */
+};
+
+/* The faults of the present run, the oldest first. */
+struct test_faults {
+    struct test_fault *all;
+    size_t n;
+};
+/* Returns the last fault that began at this time or earlier, or NULL. */
+const struct test_fault *test_fault_before(const struct test_faults *faults, int64_t at_us);
+
+struct service_session {
+    int64_t id, timeout_ms;
+    int64_t opened_us, connected_us; /* the latter is the start of its last connection */
+    enum {
+        SESSION_SETTLED,   /* it is connected, closed or replaced, or no fault has ended its connection */
+        SESSION_RETURNING, /* it has reconnected, but is not back yet */
+        SESSION_CUT,       /* by a fault; its process exists */
+        SESSION_ORPHANED   /* the same, but its process has exited */
+    } state;
+    int64_t cut_us;   /* for the last two states: when the fault began */
+    bool has_request; /* since its opening */
+    bool is_replacement;
+    enum client_access access;
+};
+
+/* What is known about a service at one moment. Pointers are borrowed. */
+struct service_facts {
+    int64_t at_us;
+    const json_t *service; /* a struct status_service with its events */
+    const struct test_faults *faults;
+    enum client_access access; /* for a new session */
+
+    bool knows_processes;
+    const struct service_session *sessions; /* in the order of their opening */
+    size_t n_sessions;
+    int64_t back_us; /* when the last of them was back; 0 if none has been away */
+
+    /* For the case that the processes are unknown. */
+    bool has_disconnected; /* any live session lacks a connection */
+    int64_t changed_us;    /* the last fault, repair or end of an outage */
+};
+
+/* What the verdict remembers between two moments. The caller sets the first two members. */
+struct service_watch {
+    int64_t since_us;       /* the start of the wait, or the end of the last --for */
+    bool is_open_ended;     /* the caller has its own limit, so a session never exceeds BACK_WITHIN_MS */
+    int64_t blocked_us;     /* since when no server has accepted the service; 0 if one does */
+    int64_t watch_until_us; /* 0 until all sessions have been back */
+};
+
+enum service_finding {
+    FINDING_PASSED,
+    FINDING_WATCHING, /* the service has passed, unless it exits within a moment */
+
+    /* Warnings. */
+    FINDING_PAUSED,
+    FINDING_BLOCKED,
+
+    /* These are failures if `is_final` is true. */
+    FINDING_CHANGING, /* a command or --restart is stopping or starting it */
+    FINDING_NO_SESSION,
+    FINDING_NOT_BACK,
+
+    /* Failures. */
+    FINDING_CRASHED,
+    FINDING_EXITED_CUT,
+    FINDING_EXITED_BLOCKED /* with 0, while a fault had prevented its first session */
+};
+
+struct service_verdict {
+    enum service_finding finding;
+    bool is_final;
+    const json_t *exit;                    /* the event of a failed exit */
+    const struct service_session *session; /* the one that was cut, or NULL */
+    const struct test_fault *fault;        /* the last one before the failure, or NULL */
+    int64_t allowed_ms;                    /* the time for a session */
+};
+
+/* Judges a service, and updates *watch. The result borrows from the facts. */
+struct service_verdict service_judge(const struct service_facts *facts, struct service_watch *watch);
+bool service_verdict_fails(const struct service_verdict *verdict);
+
+/* Returns a session that a fault had cut when the processes of one start exited, or NULL. */
+const struct service_session *service_cut_at_exit(const struct service_facts *facts, int64_t started_us,
+                                                  int64_t exited_us);
+
+#endif

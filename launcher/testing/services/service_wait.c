@@ -1,0 +1,224 @@
+/* Polls the services until each has a final verdict. */
+#include "launcher/testing/services/service_wait.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+#include "base/text/typed.h"
+#include "base/xalloc.h"
+#include "client/shell/terminal.h"
+#include "launcher/cluster/services.h"
+#include "launcher/cluster/status_fields.h"
+#include "launcher/system/exits.h"
+#include "launcher/terminal/progress.h"
+#include "launcher/testing/services/service_evidence.h"
+#include "launcher/testing/services/service_text.h"
+#include "os/clock.h"
+
+/* Each poll makes the servers write their reports. */
+enum { POLL_PAUSE_MS = 40 };
+
+struct judging {
+    struct cluster_handle *ensemble;
+    const struct services_wait *wait;
+    json_t *ids; /* in the order of the results */
+    struct service_watch *watches;
+    struct service_results results;
+
+    /* The end of the last --for that was active at the start. `every` can add further ones without end. */
+    int64_t faults_end_us;
+};
+
+static json_t *request_services(struct cluster_handle *ensemble, const char *cmd, const json_t *ids)
+{
+    return cluster_handle_request(ensemble, OBJECT(services_request, (cmd, cmd), (ids, json_deep_copy(ids))), NULL);
+}
+
+json_t *services_list(struct cluster_handle *ensemble, const json_t *ids)
+{
+    return request_services(ensemble, "services", ids);
+}
+
+/* Returns the last end of a --for up to a time, or 0 if there is none. */
+static int64_t last_due_us(const json_t *listing, int64_t until_us)
+{
+    const json_t *lists[] = {FIELD(listing, result_line, endings), FIELD(listing, result_line, services)};
+    int64_t last_us = 0;
+    for (size_t k = 0; k < sizeof lists / sizeof *lists; k++) {
+        for (size_t i = 0; i < json_array_size(lists[k]); i++) {
+            int64_t due_us = FIELD(json_array_get(lists[k], i), status_ending, due_us);
+            if (due_us > last_us && due_us <= until_us) last_us = due_us;
+        }
+    }
+    return last_us;
+}
+
+static void set_result(struct service_result *result, int exit, char *text)
+{
+    free(result->text);
+    result->exit = exit;
+    result->text = text;
+}
+
+/* Updates the result of one service. Returns true if it is final. */
+static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, const json_t *service, bool awaits_for)
+{
+    struct service_result *result = &j->results.all[at];
+    struct service_watch *watch = &j->watches[at];
+    const struct service_facts facts = service_evidence_of(e, service);
+    if (awaits_for) *watch = (struct service_watch){.since_us = facts.at_us, .is_open_ended = watch->is_open_ended};
+
+    const struct service_verdict verdict = service_judge(&facts, watch);
+    bool has_timed_out = j->wait->until_us && facts.at_us >= j->wait->until_us;
+    bool is_final = verdict.is_final && (verdict.exit || !awaits_for);
+    struct bytes text = {0};
+    if (service_verdict_fails(&verdict) && is_final) {
+        service_put_verdict(&text, service, &verdict);
+        set_result(result, EXIT_FAILED, bytes_text(&text));
+    } else if (j->wait->only_exits) {
+        is_final = true;
+    } else if (e->problem) {
+        is_final = has_timed_out || facts.at_us >= watch->since_us + ((int64_t)3 * WATCH_MS * US_PER_MS);
+        if (is_final)
+            set_result(result, EXIT_FAILED, xasprintf("cannot check service %s, because %s", result->name, e->problem));
+    } else if (is_final) {
+        service_put_verdict(&text, service, &verdict);
+        set_result(result, EXIT_DONE, text.len ? bytes_text(&text) : NULL);
+    } else if (has_timed_out && (awaits_for || verdict.finding != FINDING_WATCHING)) {
+        is_final = true;
+        bytes_printf(&text, "timeout: ");
+        if (awaits_for)
+            bytes_printf(&text, "service %s has no verdict, because a fault with --for has not ended", result->name);
+        else
+            service_put_verdict(&text, service, &verdict);
+        set_result(result, EXIT_TIMEOUT, bytes_text(&text));
+    }
+
+    if (is_final && !facts.knows_processes && !e->problem && !j->results.note)
+        j->results.note = xasprintf("only the statuses and signals of services were checked, because %s",
+                                    e->unknown ? e->unknown : "the processes of their sessions are unknown");
+    free((void *)facts.sessions);
+    return is_final;
+}
+
+/* Returns the element with this id, or NULL. */
+static const json_t *find_by_id(const json_t *listing, const json_t *id)
+{
+    const json_t *services = FIELD(listing, result_line, services);
+    for (size_t i = 0; i < json_array_size(services); i++)
+        if (json_equal(FIELD_JSON(json_array_get(services, i), status_service, id), id))
+            return json_array_get(services, i);
+    return NULL;
+}
+
+/* Judges each service that has not failed, because it can still exit while the wait for another one lasts. Returns true
+ * if all have a final result, or if one has failed. */
+static bool judge_all(struct judging *j, const json_t *listing)
+{
+    struct service_evidence e;
+    service_evidence_read(&e, j->ensemble);
+    bool awaits_for = last_due_us(listing, j->faults_end_us) != 0, are_final = true, has_failure = false;
+    for (size_t i = 0; i < j->results.n; i++) {
+        struct service_result *result = &j->results.all[i];
+        const json_t *service = find_by_id(listing, json_array_get(j->ids, i));
+        if (service) {
+            are_final &= judge_one(j, i, &e, service, awaits_for);
+        } else {
+            const char *why =
+                listing ? FIELD_OR(listing, result_line, error, "its test has ended") : "the cluster has stopped";
+            set_result(result, EXIT_FAILED, xasprintf("cannot check service %s, because %s", result->name, why));
+        }
+        has_failure |= result->exit != EXIT_DONE;
+    }
+    service_evidence_free(&e);
+
+    if (awaits_for) progress_begin("waiting for the end of a fault with --for");
+    if (!awaits_for) progress_begin("waiting for the services");
+    return are_final || has_failure;
+}
+
+/* Ends the services. One that has crashed since its verdict still fails. */
+static void end_all(struct judging *j)
+{
+    progress_begin("stopping the services");
+    json_t *listing = request_services(j->ensemble, "end-services", j->ids);
+    for (size_t i = 0; i < j->results.n; i++) {
+        const json_t *service = find_by_id(listing, json_array_get(j->ids, i));
+        const struct service_facts facts = {.service = service, .faults = &(struct test_faults){0}};
+        const struct service_verdict verdict = service_judge(&facts, &(struct service_watch){0});
+        if (verdict.finding != FINDING_CRASHED || j->results.all[i].exit != EXIT_DONE) continue;
+
+        struct bytes text = {0};
+        service_put_verdict(&text, service, &verdict);
+        set_result(&j->results.all[i], EXIT_FAILED, bytes_text(&text));
+    }
+    json_decref(listing);
+}
+
+static void judging_begin(struct judging *j, const json_t *listing)
+{
+    const json_t *services = FIELD(listing, result_line, services);
+    size_t n = json_array_size(services);
+    j->ids = json_array();
+    j->watches = xcalloc(n + 1, sizeof *j->watches);
+    j->results = (struct service_results){.all = xcalloc(n + 1, sizeof *j->results.all), .n = n};
+    j->faults_end_us = last_due_us(listing, INT64_MAX);
+    for (size_t i = 0; i < n; i++) {
+        const json_t *service = json_array_get(services, i);
+        json_array_append(j->ids, FIELD_JSON(service, status_service, id));
+        j->watches[i] = (struct service_watch){.since_us = clock_us(), .is_open_ended = j->wait->until_us != 0};
+        j->results.all[i].name = xstrdup(FIELD(service, status_service, name));
+    }
+}
+
+struct service_results services_wait(struct cluster_handle *ensemble, const struct services_wait *wait)
+{
+    struct judging j = {.ensemble = ensemble, .wait = wait};
+    int64_t poll_began_us = clock_us();
+    json_t *listing = services_list(ensemble, wait->ids);
+    judging_begin(&j, listing);
+
+    while (j.results.n > 0 && !judge_all(&j, listing)) {
+        /* The pause leaves at least half of the time to the servers and the services. */
+        int64_t took_ms = (clock_us() - poll_began_us) / US_PER_MS;
+        poll(NULL, 0, took_ms > POLL_PAUSE_MS ? (int)took_ms : POLL_PAUSE_MS);
+
+        poll_began_us = clock_us();
+        json_decref(listing);
+        listing = services_list(ensemble, j.ids);
+    }
+
+    if (j.results.n > 0 && wait->ends) end_all(&j);
+    progress_end();
+    json_decref(listing);
+    json_decref(j.ids);
+    free(j.watches);
+    return j.results;
+}
+
+void service_results_free(struct service_results *results)
+{
+    for (size_t i = 0; i < results->n; i++) {
+        free(results->all[i].name);
+        free(results->all[i].text);
+    }
+    free(results->all);
+    free(results->note);
+}
+
+void service_results_report(const struct service_results *results, json_t *end)
+{
+    for (size_t i = 0; i < results->n; i++) {
+        const struct service_result *result = &results->all[i];
+        if (result->exit != EXIT_DONE)
+            result_add_failure(end, result->exit, result->text);
+        else if (result->text)
+            terminal_line(stderr, "pseudo-cluster: warning: %s", result->text);
+    }
+    if (!results->note) return;
+
+    const char *earlier = FIELD(end, result_line, note);
+    char *note = xasprintf("%s%snote: %s", earlier, *earlier ? "\n" : "", results->note);
+    FIELD_SET(end, result_line, note, note);
+    free(note);
+}
