@@ -145,12 +145,12 @@ static bool cancels(const struct op *o, int64_t requested_us)
 static void claim_services(struct op *o)
 {
     json_t *ids = NULL;
-    services_each(v, o->supervisor)
+    services_each(service, o->supervisor)
     {
-        if (v->is_claimed || !cancels(o, v->spawned_us)) continue;
+        if (service->is_claimed || !cancels(o, service->spawned_us)) continue;
         if (!ids) ids = json_array();
-        json_array_append_new(ids, json_integer(v->id));
-        v->is_claimed = true;
+        json_array_append_new(ids, json_integer(service->id));
+        service->is_claimed = true;
     }
     FIELD_SET(o->fields, result_line, service_ids, ids);
 }

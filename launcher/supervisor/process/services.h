@@ -30,9 +30,9 @@ struct service {
 };
 
 /* The present service may be removed in the loop. */
-#define services_each(service, s)                                                                                      \
-    for (struct service *service = service_after(s, NULL), *service##_next;                                            \
-         (service) && (service##_next = service_after(s, service), true); (service) = service##_next)
+#define services_each(one, s)                                                                                          \
+    for (struct service *one = service_after(s, NULL), *one##_next;                                                    \
+         (one) && (one##_next = service_after(s, one), true); (one) = one##_next)
 /* Returns the first service if `after` is NULL, else the next one. Returns NULL after the last. */
 struct service *service_after(const struct supervisor *s, const struct service *after);
 
