@@ -1,0 +1,62 @@
+"""A service for the tests of `spawn`. It registers /NAME, and reacts to the loss of its connection as MODE says.
+
+usage: sample_service.py NAME MODE
+  return   reconnects, and opens a new session if the old one has ended
+  crash    prints its last words, and exits with 3
+  finish   exits with 0
+  give-up  keeps running without a connection
+  late     reconnects, and exits with 3 after half a second"""
+import contextlib
+import itertools
+import os
+import select
+import signal
+import sys
+
+import wire
+
+
+def connect(session):
+    """Returns a connection with this session, or with a new one."""
+    for address in itertools.cycle(os.environ["ZOOKEEPER_CONNECT"].split(",")):
+        host, _, port = address.rpartition(":")
+        with contextlib.suppress(OSError, wire.Closed, AssertionError):
+            zk = wire.Conn((host, int(port)), timeout=2)
+            if session and zk.resume(session).id:
+                return zk
+            if not session:
+                zk.connect(timeout=30000)
+                return zk
+            session = None
+        select.select([], [], [], 0.02)
+    return None
+
+
+def serve(zk, name):
+    """Returns when the connection has ended."""
+    with zk, contextlib.suppress(OSError, wire.Closed):
+        zk.sock.settimeout(60)
+        if not zk.exists("/" + name):
+            zk.create("/" + name, flags=wire.EPHEMERAL)
+        while not select.select([zk.sock], [], [], 5)[0]:
+            zk.ping()
+
+
+def main(name, mode):
+    zk = connect(None)
+    serve(zk, name)
+    if mode == "crash":
+        print("warning: my last words \x1b[2J", file=sys.stderr)
+        sys.exit(3)
+    if mode == "give-up":
+        signal.pause()
+    if mode == "late":
+        signal.signal(signal.SIGALRM, lambda *_: os._exit(3))
+        signal.setitimer(signal.ITIMER_REAL, 0.5)
+    while mode != "finish":
+        zk = connect(zk.session)
+        serve(zk, name)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

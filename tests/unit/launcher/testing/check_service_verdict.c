@@ -1,0 +1,203 @@
+/* Tests of the verdict about a service, with given times in ms. */
+#include <check.h>
+
+#include "base/text/typed.h"
+#include "launcher/cluster/services.h"
+#include "launcher/testing/services/service_verdict.h"
+#include "tests/lib/unit.h"
+
+enum { SESSIONS_MOST = 8, FAULT_MS = 1000, WAIT_MS = 2000 };
+
+static json_t *service;
+static struct service_session sessions[SESSIONS_MOST];
+static struct service_facts facts;
+static struct service_watch watch;
+static char fault_name[] = "`kill leader`";
+static struct test_fault fault = {(int64_t)FAULT_MS * US_PER_MS, fault_name};
+static const struct test_faults faults = {&fault, 1};
+
+static int64_t us(int64_t ms)
+{
+    return ms * US_PER_MS;
+}
+
+static json_t *add_event(enum service_change change, int64_t at_ms, enum service_state state)
+{
+    json_t *event = OBJECT(TRACE_SERVICE, (t, us(at_ms)), (change, service_change_name(change)));
+    json_array_append_new(FIELD(service, status_service, events), event);
+    FIELD_SET(service, status_service, state, service_state_name(state));
+    return event;
+}
+
+static json_t *add_exit(int64_t at_ms, int status)
+{
+    json_t *event = add_event(CHANGE_EXITED, at_ms, status ? SERVICE_CRASHED : SERVICE_EXITED);
+    return FIELD_SET(event, TRACE_SERVICE, exit, status);
+}
+
+static struct service_session *add_session(int64_t opened_ms)
+{
+    struct service_session *one = &sessions[facts.n_sessions++];
+    *one = (struct service_session){.opened_us = us(opened_ms), .connected_us = us(opened_ms), .has_request = true};
+    return one;
+}
+
+static void cut(struct service_session *one, bool has_exited)
+{
+    one->state = has_exited ? SESSION_ORPHANED : SESSION_CUT;
+    one->cut_us = fault.at_us;
+}
+
+/* The service is ready, and has one session. */
+static void setup(void)
+{
+    service = OBJECT(status_service, (name, "a"), (events, json_array()));
+    facts =
+        (struct service_facts){.service = service, .faults = &faults, .knows_processes = true, .sessions = sessions};
+    watch = (struct service_watch){.since_us = us(WAIT_MS)};
+    add_event(CHANGE_STARTED, 10, SERVICE_RUNNING);
+    add_session(20);
+    add_event(CHANGE_READY, 320, SERVICE_RUNNING);
+}
+
+static void teardown(void)
+{
+    json_decref(service);
+}
+
+static struct service_verdict judge_at(int64_t at_ms)
+{
+    facts.at_us = us(at_ms);
+    return service_judge(&facts, &watch);
+}
+
+#define assert_verdict(at_ms, expected, final)                                                                         \
+    do {                                                                                                               \
+        const struct service_verdict verdict = judge_at(at_ms);                                                        \
+        ck_assert_int_eq(verdict.finding, expected);                                                                   \
+        ck_assert_int_eq(verdict.is_final, final);                                                                     \
+    } while (0)
+
+CASE("exits", setup, teardown)
+
+TEST(an_undisturbed_service_passes_at_once)
+{
+    assert_verdict(WAIT_MS, FINDING_PASSED, true);
+}
+
+TEST(each_combination_of_an_exit)
+{
+    enum { FAILS = 1, CUT = 2, ORDERED = 4, RESTARTS = 8, LAZY = 16, UNKNOWN = 32, ALL = 64 };
+    for (int c = 0; c < ALL; c++) {
+        teardown();
+        setup();
+        FIELD_SET(service, status_service, lazy, (c & LAZY) != 0);
+        facts.knows_processes = !(c & UNKNOWN);
+        if (c & CUT) cut(sessions, true);
+        FIELDS_SET(add_exit(1100, c & FAILS), TRACE_SERVICE, (ordered, (c & ORDERED) != 0),
+                   (restarts, (c & RESTARTS) != 0));
+
+        bool is_excused = c & (ORDERED | RESTARTS), is_cut = (c & CUT) && !(c & (LAZY | UNKNOWN));
+        const struct service_verdict verdict = judge_at(WAIT_MS);
+        ck_assert_msg(service_verdict_fails(&verdict) == (!is_excused && ((c & FAILS) || is_cut)), "combination %d", c);
+    }
+}
+
+TEST(a_fault_after_the_exit_has_not_cut_it)
+{
+    cut(sessions, true);
+    add_exit(FAULT_MS - 1, 0);
+    assert_verdict(WAIT_MS, FINDING_PASSED, true);
+}
+
+TEST(a_session_of_the_next_process_does_not_excuse_an_exit)
+{
+    cut(sessions, true);
+    add_exit(1100, 0);
+    add_event(CHANGE_STARTED, 1200, SERVICE_RUNNING);
+    add_session(1300);
+    assert_verdict(WAIT_MS, FINDING_EXITED_CUT, true);
+}
+
+TEST(a_service_that_was_blocked_cannot_finish_without_a_session)
+{
+    facts.n_sessions = 0;
+    add_event(CHANGE_BLOCKED, 330, SERVICE_RUNNING);
+    add_exit(1100, 0);
+    assert_verdict(WAIT_MS, FINDING_EXITED_BLOCKED, true);
+}
+
+CASE("returns", setup, teardown)
+
+TEST(a_session_gets_30_seconds_or_its_timeout)
+{
+    cut(sessions, false);
+    assert_verdict(WAIT_MS + 29999, FINDING_NOT_BACK, false);
+    assert_verdict(WAIT_MS + 30000, FINDING_NOT_BACK, true);
+    sessions->timeout_ms = 40000;
+    assert_verdict(WAIT_MS + 39999, FINDING_NOT_BACK, false);
+}
+
+TEST(the_watch_lasts_a_second_and_no_later_fault_prolongs_it)
+{
+    facts.back_us = us(1500);
+    assert_verdict(2499, FINDING_WATCHING, false);
+    cut(sessions, false);
+    assert_verdict(2500, FINDING_PASSED, true);
+}
+
+TEST(a_later_session_counts_after_a_request)
+{
+    cut(sessions, false);
+    struct service_session *later = add_session(1500);
+    later->has_request = false;
+    assert_verdict(WAIT_MS, FINDING_NOT_BACK, false);
+    later->has_request = true;
+    assert_verdict(WAIT_MS, FINDING_WATCHING, false);
+}
+
+TEST(a_running_process_needs_a_successor_for_each_session)
+{
+    cut(sessions, false);
+    cut(add_session(30), false);
+    add_session(1500);
+    add_session(1600)->is_replacement = true;
+    assert_verdict(5000, FINDING_NOT_BACK, false);
+
+    cut(&sessions[0], true);
+    cut(&sessions[1], true);
+    assert_verdict(5000, FINDING_PASSED, true);
+}
+
+TEST(a_lasting_fault_excuses_only_the_sessions_that_it_blocks)
+{
+    cut(sessions, false);
+    sessions->access = ACCESS_BLOCKED;
+    assert_verdict(WAIT_MS, FINDING_WATCHING, false);
+    assert_verdict(WAIT_MS + WATCH_MS, FINDING_BLOCKED, true);
+
+    cut(add_session(30), false);
+    assert_verdict(WAIT_MS + WATCH_MS, FINDING_NOT_BACK, false);
+}
+
+TEST(a_process_for_which_no_command_has_waited_needs_a_session)
+{
+    FIELD_SET(add_exit(1100, 1), TRACE_SERVICE, restarts, true);
+    add_event(CHANGE_STARTED, 1600, SERVICE_RUNNING);
+    assert_verdict(WAIT_MS, FINDING_NO_SESSION, false);
+    add_session(2100);
+    assert_verdict(3099, FINDING_WATCHING, false);
+    assert_verdict(3100, FINDING_PASSED, true);
+}
+
+TEST(without_processes_it_watches_until_no_session_is_disconnected)
+{
+    facts.knows_processes = false;
+    facts.has_disconnected = true;
+    assert_verdict(4000, FINDING_WATCHING, false);
+    facts.has_disconnected = false;
+    assert_verdict(4100, FINDING_WATCHING, false);
+    assert_verdict(5100, FINDING_PASSED, true);
+}
+
+UNIT("service_verdict")
