@@ -20,7 +20,7 @@ struct loss_context {
 
     void *arg;
     enum presence (*log_contains)(void *arg, int server, const struct ledger_entry *txn);
-    bool (*leads)(void *arg, int server);                    /* whether the server serves as a leader at present */
+    bool (*leads)(void *arg, int server); /* whether the server serves as a leader at present */
     /* Whether the server was elected with data as new as those of a quorum of whole disks. */
     bool (*has_whole_quorum)(void *arg, int server);
     void (*judged)(void *arg, int server);                   /* called for each established term */

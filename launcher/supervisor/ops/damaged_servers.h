@@ -29,8 +29,8 @@ bool op_start_after_plan(struct op *o);
 struct recovering {
     bool accepts_loss;
     bool accepts_emptying; /* it accepts a loss if the disks were only emptied */
-    bool has_all_servers; /* the command has no TARGET */
-    bool has_started;     /* the start of the intact targets has been requested */
+    bool has_all_servers;  /* the command has no TARGET */
+    bool has_started;      /* the start of the intact targets has been requested */
 
     enum { FAULTS_UNCHECKED, FAULTS_AWAIT_PLAN, FAULTS_MAY_END } faults;
     bool has_stopped; /* it has stopped the servers that could spoil the plan, so it must start all servers */
