@@ -42,7 +42,7 @@ sim_LDADD = libsim.a libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
 
 # The simulator of the supervisor's core. It also links only with pure code.
 TEST_HELPERS += sim_supervisor
-sim_supervisor_SOURCES = tests/sim/supervisor/main.c $(tests_sim_supervisor) $(supervisor_core) launcher/disks/disk_choice.c
+sim_supervisor_SOURCES = tests/sim/supervisor/main.c $(tests_sim_supervisor) $(supervisor_core) launcher/disks/disk_choice.c launcher/history/losses/start_rule.c
 sim_supervisor_LDADD = libcore.a libwire.a $(ZLIB_LIBS) $(CRYPTO_LIBS)
 
 # For tests/bugs/build: links PROGRAM with the copies of the PATCHED files in the folder WORK. The copies find their headers at the originals.

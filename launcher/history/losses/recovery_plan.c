@@ -268,7 +268,7 @@ static void find_spoilers(struct recovery_plan *plan, const struct recovery_scen
     if (is_quorum(scene->quorum, scene->voting | scene->elsewhere)) plan->spoilers |= plan->rebuilt & scene->voting;
 }
 
-/* --- public functions --- */
+/* --- the whole plan --- */
 
 void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene *scene)
 {
@@ -310,4 +310,71 @@ void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene 
 member_set recovery_plan_changes(const struct recovery_plan *plan)
 {
     return plan->rebuilt | member_bit(plan->receiver) | (plan->salvages ? member_bit(plan->source) : 0);
+}
+
+/* --- the starts --- */
+
+/* Returns the zxid that a complete voter must reach, as far as one disk proves it. Apache's logs mark no commit. But a
+ * quorum stores an epoch before its first transaction, so a quorum with earlier epochs contains a restored disk. */
+static int64_t proven_zxid(const struct quorum *quorum, const struct history_end *ends, struct history_end proof)
+{
+    const int64_t beginning = zxid_make(zxid_epoch(proof.zxid), 0);
+    if (beginning <= proof.committed) return proof.committed;
+
+    member_set earlier = 0;
+    for (int i = 0; i < MEMBERS_MAX; i++)
+        if (ends[i].zxid > 0 && ends[i].epoch < zxid_epoch(proof.zxid)) earlier |= member_bit(i);
+    return is_quorum(quorum, earlier) ? beginning : proof.committed;
+}
+
+int64_t recovery_acknowledged(const struct lineage *lineage, const struct quorum *quorum,
+                              const struct history_end *ends, member_set abandoned)
+{
+    int64_t marked = 0;
+    for (int i = 0; i < MEMBERS_MAX; i++) {
+        const int64_t proven = contains(abandoned, i) ? 0 : proven_zxid(quorum, ends, ends[i]);
+        if (proven > marked) marked = proven;
+    }
+    return lineage_acknowledged(lineage, marked);
+}
+
+/* A leader replaces the data of a server with its own epoch, and may keep no copy of the lost writes. */
+static member_set find_abandoned(const struct repair_scene *scene)
+{
+    return scene->sides.with_lost | (scene->is_led ? scene->sides.ahead : scene->sides.outranking);
+}
+
+bool recovery_needs_ends(const struct repair_scene *scene)
+{
+    return !scene->is_led || find_abandoned(scene);
+}
+
+struct start_repair recovery_plan_starts(const struct repair_scene *scene)
+{
+    struct start_repair repair = {.sides = scene->sides, .abandoned = find_abandoned(scene), .can_win = true};
+    if (!recovery_needs_ends(scene)) return repair;
+
+    /* The state after the rebuild of the abandoned disks. */
+    struct start_scene after = scene->servers;
+    after.running &= ~repair.abandoned;
+    after.loading &= ~repair.abandoned;
+    for (int i = 0; i < MEMBERS_MAX; i++)
+        if (contains(repair.abandoned, i)) after.ends[i] = (struct history_end){0};
+    after.acknowledged = recovery_acknowledged(scene->lineage, after.quorum, after.ends, 0);
+
+    repair.complete = start_decide(&after, 0, START_KEEP_DATA).complete;
+    const member_set incomplete = after.voters & ~repair.complete, voting = after.running | after.loading;
+    repair.is_at_risk = !scene->is_led && is_quorum(after.quorum, incomplete);
+    if (!repair.is_at_risk) return repair;
+
+    if (is_quorum(after.quorum, incomplete & voting)) repair.rivals = incomplete & voting;
+    after.running &= ~repair.rivals;
+    after.loading &= ~repair.rivals;
+
+    /* `heal --all` connects all servers, and then wants each one that does not run. */
+    const member_set wanted = after.voters & ~(after.running | after.loading | scene->blocked);
+    for (int i = 0; i < MEMBERS_MAX; i++) after.reaches[i] = after.voters;
+    const struct start_decision decision = start_decide(&after, wanted, START_KEEP_DATA);
+    repair.can_win = !decision.refuse && (repair.complete & (wanted | after.running | after.loading));
+    return repair;
 }

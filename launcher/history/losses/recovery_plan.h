@@ -5,6 +5,7 @@
 
 #include "launcher/disks/disk_survey.h"
 #include "launcher/history/losses/lineage.h"
+#include "launcher/history/losses/start_rule.h"
 
 /* The ensemble before a recovery. All pointers are borrowed. */
 struct recovery_scene {
@@ -70,5 +71,33 @@ void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene 
 
 /* Returns the servers whose transactions the plan changes. */
 member_set recovery_plan_changes(const struct recovery_plan *plan);
+
+/* --- the starts. This part needs no survey, so each status can use it --- */
+
+struct repair_scene {
+    const struct lineage *lineage;
+    struct lineage_sides sides;
+    bool is_led;                /* no start can cause an election */
+    struct start_scene servers; /* it needs `ends` only if recovery_needs_ends() is true */
+    member_set blocked;         /* their start would fail */
+};
+
+/* The way back to a leader with all data, from the present state. */
+struct start_repair {
+    struct lineage_sides sides;
+    member_set abandoned; /* servers to rebuild first; the next fields describe the state after that */
+    member_set complete;
+    bool is_at_risk;   /* the other voters are a quorum */
+    member_set rivals; /* running voters that elect an incomplete leader as soon as they are connected */
+    bool can_win;      /* `heal --all` refuses no server, after the rivals have been stopped */
+};
+
+bool recovery_needs_ends(const struct repair_scene *scene);
+struct start_repair recovery_plan_starts(const struct repair_scene *scene);
+
+/* Returns the highest zxid that is known to be committed. ends: MEMBERS_MAX elements. The abandoned disks prove none.
+ */
+int64_t recovery_acknowledged(const struct lineage *lineage, const struct quorum *quorum,
+                              const struct history_end *ends, member_set abandoned);
 
 #endif

@@ -5,7 +5,7 @@
 #define LAUNCHER_JOB_H
 
 #include "base/list.h"
-#include "launcher/supervisor/core/start_rule.h"
+#include "launcher/history/losses/start_rule.h"
 #include "launcher/supervisor/core/supervise.h"
 
 enum job_kind {

@@ -2,7 +2,6 @@
 #include "launcher/supervisor/process/start_order.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
@@ -11,7 +10,6 @@
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "wire/proto.h"
 
 /* --- sets of servers --- */
 
@@ -86,28 +84,6 @@ static void read_disks(const struct supervisor *s, struct history_end *ends)
     }
 }
 
-/* Returns the zxid that a complete voter must reach, as far as one disk proves it. Apache's logs mark no commit. But a
- * quorum stores an epoch before its first transaction, so a quorum with earlier epochs contains a restored disk. */
-static int64_t proven_zxid(const struct supervisor *s, const struct history_end *ends, struct history_end proof)
-{
-    member_set earlier = 0;
-    for (size_t i = 0; i < s->n; i++)
-        if (ends[i].zxid > 0 && ends[i].epoch < zxid_epoch(proof.zxid)) earlier |= member_bit((int)i);
-
-    const int64_t beginning = zxid_make(zxid_epoch(proof.zxid), 0);
-    return beginning > proof.committed && is_quorum(&s->cluster->quorum, earlier) ? beginning : proof.committed;
-}
-
-static int64_t acknowledged_zxid(const struct supervisor *s, const struct history_end *ends, member_set abandoned)
-{
-    int64_t marked = 0;
-    for (size_t i = 0; i < s->n; i++) {
-        const int64_t proven = contains(abandoned, i) ? 0 : proven_zxid(s, ends, ends[i]);
-        if (proven > marked) marked = proven;
-    }
-    return lineage_acknowledged(&s->lineage, marked);
-}
-
 /* Returns true if all members serve with a leader, so that no disk belongs to another history. */
 static bool is_united(struct supervisor *s)
 {
@@ -133,7 +109,7 @@ void start_order_read(struct supervisor *s, bool with_ends)
         disks.source = ENDS_READ;
         read_disks(s, disks.ends);
     }
-    disks.acknowledged = acknowledged_zxid(s, disks.ends, disks.abandoned);
+    disks.acknowledged = recovery_acknowledged(&s->lineage, &s->cluster->quorum, disks.ends, disks.abandoned);
     jobs_take_disks(s, &disks);
 }
 
@@ -172,41 +148,18 @@ char *start_notice_text(const struct supervisor *s, const struct lifecycle_outpu
 
 struct start_repair start_order_repair(struct supervisor *s)
 {
-    struct start_repair repair = {.can_win = true};
-    if (s->cluster->attached || is_united(s)) return repair;
+    if (s->cluster->attached || is_united(s)) return (struct start_repair){.can_win = true};
 
-    /* A leader replaces the data of a server with its own epoch, and may keep no copy of the lost writes. */
-    repair.sides = disks_sort(s);
-    repair.abandoned = repair.sides.with_lost | (is_led(s) ? repair.sides.ahead : repair.sides.outranking);
-    if (is_led(s) && !repair.abandoned) return repair;
-
-    struct history_end ends[MEMBERS_MOST] = {{0}};
-    read_disks(s, ends);
-    for (size_t i = 0; i < s->n; i++)
-        if (contains(repair.abandoned, i)) ends[i] = (struct history_end){0};
-
+    const struct lineage_sides sides = disks_sort(s);
     const struct ensemble_facts ensemble = start_order_ensemble(s);
-    struct start_scene scene = lifecycle_scene(&s->lifecycle, &ensemble, repair.abandoned);
-    memcpy(scene.ends, ends, sizeof ends);
-    scene.acknowledged = acknowledged_zxid(s, ends, 0);
-    repair.complete = start_decide(&scene, 0, START_KEEP_DATA).complete;
-    const member_set incomplete = scene.voters & ~repair.complete, voting = scene.running | scene.loading;
-    repair.is_at_risk = !is_led(s) && is_quorum(scene.quorum, incomplete);
-    if (!repair.is_at_risk) return repair;
-
-    if (is_quorum(scene.quorum, incomplete & voting)) repair.rivals = incomplete & voting;
-    scene.running &= ~repair.rivals;
-    scene.loading &= ~repair.rivals;
-
-    /* `heal --all` connects all servers, and then wants each one that does not run. */
-    member_set wanted = scene.voters & ~(scene.running | scene.loading);
-    for (size_t i = 0; i < s->n; i++) {
-        scene.reaches[i] = scene.voters;
-        if (server_obstacle(&s->servers[i]) != OBSTACLE_NONE) wanted &= ~member_bit((int)i);
-    }
-    const struct start_decision decision = start_decide(&scene, wanted, START_KEEP_DATA);
-    repair.can_win = !decision.refuse && (repair.complete & (wanted | scene.running | scene.loading));
-    return repair;
+    struct repair_scene scene = {.lineage = &s->lineage,
+                                 .sides = sides,
+                                 .is_led = ensemble.is_led,
+                                 .servers = lifecycle_scene(&s->lifecycle, &ensemble, 0)};
+    if (recovery_needs_ends(&scene)) read_disks(s, scene.servers.ends);
+    for (size_t i = 0; i < s->n && !scene.is_led; i++)
+        if (server_obstacle(&s->servers[i]) != OBSTACLE_NONE) scene.blocked |= member_bit((int)i);
+    return recovery_plan_starts(&scene);
 }
 
 int start_order_source(const struct supervisor *s, const struct lineage_sides *sides)

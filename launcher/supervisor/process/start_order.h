@@ -1,7 +1,9 @@
-/* The facts with which the core applies the rule for starts (core/start_rule.h), and the way back to all data. */
+/* The facts with which the core applies the rule for starts (history/losses/start_rule.h), and with which the plan
+ * finds the way back to all data. */
 #ifndef LAUNCHER_START_ORDER_H
 #define LAUNCHER_START_ORDER_H
 
+#include "launcher/history/losses/recovery_plan.h"
 #include "launcher/supervisor/process/children.h"
 
 /* Returns "zoo1, zoo2", which the caller frees. */
@@ -19,15 +21,7 @@ struct start_preview start_order_preview(struct supervisor *s, struct start_requ
 /* Returns the line for an OUTPUT_NOTICE other than NOTICE_NO_COPY. The caller frees it. */
 char *start_notice_text(const struct supervisor *s, const struct lifecycle_output *out);
 
-/* The way back to a leader with all data, from the present state. */
-struct start_repair {
-    struct lineage_sides sides;
-    member_set abandoned; /* servers to rebuild first; the next fields describe the state after that */
-    member_set complete;
-    bool is_at_risk;   /* the other voters are a quorum */
-    member_set rivals; /* running voters that elect an incomplete leader as soon as they are connected */
-    bool can_win;      /* `heal --all` refuses no server, after the rivals have been stopped */
-};
+/* Describes the ensemble to recovery_plan_starts(). */
 struct start_repair start_order_repair(struct supervisor *s);
 
 /* Returns the id of the server with which the ensemble can return to the lost writes, or NO_SERVER. */

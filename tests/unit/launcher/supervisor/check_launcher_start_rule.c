@@ -4,7 +4,7 @@
  * and whether the servers without it can elect a leader. */
 #include <check.h>
 
-#include "launcher/supervisor/core/start_rule.h"
+#include "launcher/history/losses/start_rule.h"
 #include "tests/lib/unit.h"
 
 /* The value of a readable disk is its number of transactions. */

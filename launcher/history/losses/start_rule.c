@@ -19,12 +19,12 @@
  * voters with older data get no quorum while the newest data are still loading. START_ACCEPT_LOSS applies only this
  * part of the rule.
  *
- * Two histories. The vote of an abandoned history (history/losses/lineage.c) can be the best one, although it lacks
+ * Two histories. The vote of an abandoned history (lineage.c) can be the best one, although it lacks
  * acknowledged writes. So START_KEEP_DATA decides without these voters, and defers them until there is a leader. They
  * are refused if the others cannot elect one. If one of them already runs, no start may complete a quorum.
  *
  * The rule cannot foresee everything: servers that already run can elect a leader without any start. */
-#include "launcher/supervisor/core/start_rule.h"
+#include "launcher/history/losses/start_rule.h"
 
 #include <assert.h>
 #include <limits.h>
