@@ -14,7 +14,7 @@
 #include "launcher/cluster/members/roster.h"
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/status_fields.h"
-#include "launcher/supervisor/process/supervisor.h"
+#include "launcher/supervisor/launch.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"

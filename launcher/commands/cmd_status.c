@@ -14,7 +14,7 @@
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/losses/loss_text.h"
-#include "launcher/history/why/recovery_advice.h"
+#include "launcher/history/why/why_damage.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/terminal/talk.h"
 

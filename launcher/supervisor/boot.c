@@ -13,7 +13,7 @@
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
-#include "launcher/supervisor/process/supervisor.h"
+#include "launcher/supervisor/launch.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
 #include "launcher/terminal/fields.h"

@@ -9,9 +9,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/history/why/return.h"
-#include "launcher/system/program.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/wrap.h"
 
 static const char *const loss_names[] = {
     [RECOVERY_KEEPS_ALL] = "none", [RECOVERY_LOSES] = "known", [RECOVERY_MAY_LOSE] = "unknown"};
@@ -236,27 +234,4 @@ json_t *recovery_advice_lines(const struct recovery_advice *a)
         add_text(lines, &line);
     }
     return lines;
-}
-
-bool recovery_advice_put(struct bytes *b, const struct cluster_status *cluster, const char *call)
-{
-    bool needs_recovery = cluster->recovery != NULL;
-    servers_each(row, cluster) needs_recovery |= row->damage != NULL;
-    if (!needs_recovery) return false;
-
-    struct recovery_advice a;
-    char *zkserver = program_beside("zkserver");
-    recovery_advise(&a, &(struct data_choice){cluster, call, zkserver ? zkserver : "zkserver"}, true);
-    json_t *lines = recovery_advice_lines(&a);
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const char *line = json_string_value(json_array_get(lines, i));
-        if (i < json_array_size(a.sentences))
-            put_wrapped(b, line, 0, 2);
-        else
-            bytes_printf(b, "%s\n", line);
-    }
-    json_decref(lines);
-    recovery_advice_free(&a);
-    free(zkserver);
-    return true;
 }

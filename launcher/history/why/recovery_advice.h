@@ -1,5 +1,5 @@
-/* The plan of a recovery (losses/recovery_plan.h) as JSON, in words, and as commands. `damage`, `heal`, `status`, `why`
- * and the errors of a start share it. */
+/* The plan of a recovery (recovery_plan.h) as JSON, in words, and as commands. `damage`, `heal`, `status`, `why`
+ * and the errors of a start share it. Pure. */
 #ifndef LAUNCHER_RECOVERY_ADVICE_H
 #define LAUNCHER_RECOVERY_ADVICE_H
 
@@ -28,7 +28,5 @@ void recovery_advice_free(struct recovery_advice *a);
 
 /* Returns the lines of the advice as a new array. */
 json_t *recovery_advice_lines(const struct recovery_advice *a);
-/* Appends these lines. Returns false if no recovery is needed. */
-bool recovery_advice_put(struct bytes *b, const struct cluster_status *cluster, const char *call);
 
 #endif

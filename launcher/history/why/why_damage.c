@@ -7,6 +7,8 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/history/why/recovery_advice.h"
+#include "launcher/system/program.h"
+#include "launcher/terminal/wrap.h"
 
 void why_add_damage(struct why *w, const struct why_scene *s, const struct server_status *row)
 {
@@ -125,4 +127,27 @@ bool why_failed_loads(struct why *w, const struct why_scene *s)
         w->alternative = advice_after(xstrdup("to repair them, or to list the writes that a repair would lose"), heal);
     }
     return has_failure;
+}
+
+bool recovery_advice_put(struct bytes *b, const struct cluster_status *cluster, const char *call)
+{
+    bool needs_recovery = cluster->recovery != NULL;
+    servers_each(row, cluster) needs_recovery |= row->damage != NULL;
+    if (!needs_recovery) return false;
+
+    struct recovery_advice a;
+    char *zkserver = program_beside("zkserver");
+    recovery_advise(&a, &(struct data_choice){cluster, call, zkserver ? zkserver : "zkserver"}, true);
+    json_t *lines = recovery_advice_lines(&a);
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const char *line = json_string_value(json_array_get(lines, i));
+        if (i < json_array_size(a.sentences))
+            put_wrapped(b, line, 0, 2);
+        else
+            bytes_printf(b, "%s\n", line);
+    }
+    json_decref(lines);
+    recovery_advice_free(&a);
+    free(zkserver);
+    return true;
 }

@@ -13,4 +13,7 @@ bool why_repair_damage(struct why *w, const struct why_scene *s);
 /* Adds the servers of a stopped cluster whose last start could not load the data. Returns false if there are none. */
 bool why_failed_loads(struct why *w, const struct why_scene *s);
 
+/* Appends the lines of recovery_advice_lines() for another command. Returns false if no recovery is needed. */
+bool recovery_advice_put(struct bytes *b, const struct cluster_status *cluster, const char *call);
+
 #endif

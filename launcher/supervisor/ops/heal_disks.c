@@ -1,17 +1,13 @@
 /* Carries out the plan of a recovery for `heal` (history/losses/recovery_plan.h).
  *
  * One job has all steps. It is submitted in the loop iteration in which the surveys were found current, and only when
- * its servers have no process, so nothing can come between the plan and its steps. The steps of the source come first,
- * and each leaves the longest history readable. So after an interruption, the next plan keeps the same writes. */
-#include <inttypes.h>
+ * its servers have no process, so nothing can come between the plan and its steps. */
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/file_damage.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/status_fields.h"
-#include "launcher/disks/disk_repair.h"
 #include "launcher/history/why/recovery_advice.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/op_jobs.h"
@@ -19,6 +15,7 @@
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/recovery.h"
+#include "launcher/supervisor/process/recovery_steps.h"
 #include "launcher/supervisor/process/status.h"
 
 /* The field of the last line of `heal`. */
@@ -26,119 +23,25 @@ struct repair_result {
     json_t *moved;
 };
 
-/* The result of the job's child process, and one of its steps. */
-struct repair_work {
-    json_t *steps; /* those before the first failure */
-    const char *error;
-};
-
-struct repair_step {
-    int64_t server;
-    const char *folder, *text;
-};
-
 static struct recovering *recovering(const struct op *o)
 {
     return &injecting(o)->recovery;
 }
 
-/* --- the steps, in the child process --- */
+/* --- the job --- */
 
-/* Frees the folder and the text. */
-static void add_step(json_t *steps, const struct server *v, char *folder, char *text)
+static bool record_changes(void *arg, char **why)
 {
-    json_array_append_new(steps, OBJECT(repair_step, (server, v->member->id), (folder, folder), (text, text)));
-    free(folder);
-    free(text);
-}
-
-static bool salvage(json_t *steps, const struct server *v, int64_t planned, char **why)
-{
-    int64_t zxid;
-    char *folder;
-    if (!disk_salvage(member_engine_disk(v->member), &zxid, &folder, why)) return false;
-
-    add_step(steps, v, folder,
-             xasprintf("salvaged the data of zoo%d up to zxid 0x%" PRIx64 "; the originals are in %s", v->member->id,
-                       (uint64_t)zxid, folder));
-    if (zxid < planned) *why = xasprintf("the files of zoo%d have changed during the salvage", v->member->id);
-    return zxid >= planned;
-}
-
-/* source: the server whose files it gets, or NULL. */
-static bool replace(json_t *steps, const struct server *v, const struct server *source, char **why)
-{
-    const struct disk_place place = member_engine_disk(v->member);
-    const char *kind = server_is_damaged(v) ? "damaged data" : "data";
-    char *folder;
-    bool ok = source ? disk_replace(place, member_engine_disk(source->member), &folder, why)
-                     : disk_set_aside(place, &folder, why);
-
-    const int id = v->member->id;
-    if (folder) add_step(steps, v, folder, xasprintf("moved the %s of zoo%d to %s", kind, id, folder));
-    if (ok && source) add_step(steps, v, NULL, xasprintf("copied the data of zoo%d to zoo%d", source->member->id, id));
-    return ok;
-}
-
-static bool raise_epochs(json_t *steps, const struct op *o, member_set servers, char **why)
-{
-    const int64_t epoch = recovering(o)->plan.epoch;
-    targets_each(v, o) {
-        if (!(servers & server_bit(v))) continue;
-        if (!disk_raise_epoch(member_engine_disk(v->member), epoch, why)) return false;
-
-        /* The lines about a salvage or a rebuild already report a change of these files. */
-        if (recovery_plan_changes(&recovering(o)->plan) & server_bit(v)) continue;
-        add_step(steps, v, NULL,
-                 xasprintf("raised the accepted epoch of zoo%d to %" PRId64 ", so that clients can reconnect",
-                           v->member->id, epoch));
-    }
+    (void)why;
+    struct op *o = arg;
+    recovery_steps_record(o->supervisor, &recovering(o)->plan);
     return true;
 }
 
 static json_t *change_files(const void *arg, char **why)
 {
     const struct op *o = arg;
-    const struct recovery_plan *plan = &recovering(o)->plan;
-    const struct server *servers = o->supervisor->servers;
-    json_t *steps = json_array();
-
-    bool ok = !plan->salvages || salvage(steps, &servers[plan->source], plan->zxid, why);
-    if (ok && plan->receiver != RECOVERY_NOBODY)
-        ok = replace(steps, &servers[plan->receiver], &servers[plan->source], why);
-    if (ok) ok = raise_epochs(steps, o, plan->raised & ~plan->rebuilt, why);
-    for (size_t i = 0; i < o->supervisor->n && ok; i++)
-        if (plan->rebuilt & member_bit((int)i)) ok = replace(steps, &servers[i], NULL, why);
-    if (ok) ok = raise_epochs(steps, o, plan->raised & plan->rebuilt, why);
-    return OBJECT(repair_work, (steps, steps), (error, *why));
-}
-
-/* --- the job --- */
-
-/* The ledger learns of the changes first, because the supervisor may not survive them. */
-static bool record_changes(void *arg, char **why)
-{
-    (void)why;
-    struct op *o = arg;
-    const struct recovery_plan *plan = &recovering(o)->plan;
-
-    /* The verdict counts only the writes that the ledger lists. */
-    const bool gives_up_unknown = plan->loss == RECOVERY_MAY_LOSE && recovery_plan_changes(plan);
-    if (gives_up_unknown) ledger_of(o->supervisor)->verdicts.is_partial = true;
-
-    targets_each(v, o) {
-        if (!(recovery_plan_changes(plan) & server_bit(v))) continue;
-
-        unfinished_read(v);
-        losses_before_deletion(v);
-        bool is_source = plan->source == (int)server_index(v);
-        if (is_source)
-            losses_after_damage(v);
-        else
-            losses_after_deletion(v);
-        if (plan->salvages && !(plan->rebuilt & server_bit(v))) losses_after_salvage(v);
-    }
-    return true;
+    return recovery_steps_run(o->supervisor, &recovering(o)->plan, why);
 }
 
 static bool report_changes(void *arg, const json_t *result, char **why)

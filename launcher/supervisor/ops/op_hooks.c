@@ -1,6 +1,8 @@
-/* Passes the calls of process/ to the operations (process/hooks.h). */
+/* Passes the calls of process/ to the losses and the operations (process/hooks.h). */
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/ops/ops_step.h"
+#include "launcher/supervisor/process/losses.h"
+#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "os/files/text.h"
 
@@ -48,6 +50,7 @@ static void notify(struct supervisor *s, const struct server *v, struct slice li
 
 static void on_event(struct supervisor *s, const struct event_line *event)
 {
+    losses_take_event(s, event);
     list_each(link, &s->ops) {
         struct op *o = op_at(link);
         if (o->verb->on_event && o->phase != PHASE_AWAITING_OWNER) o->verb->on_event(o, event);
@@ -65,6 +68,7 @@ static void on_answer(struct supervisor *s, const json_t *answer)
 
 static void on_spawn(struct server *v)
 {
+    losses_server_starts(v);
     endings_server_starts(v);
     hostnames_publish(v->of);
 }
@@ -85,6 +89,7 @@ static void put_messages(struct bytes *b, struct server *v, bool starts)
     {
         if (t->put_messages) t->put_messages(b, v, starts);
     }
+    if (starts) losses_put_message(b, v);
 }
 
 const struct supervisor_hooks op_hooks = {.begin = op_begin,
@@ -95,6 +100,8 @@ const struct supervisor_hooks op_hooks = {.begin = op_begin,
                                           .on_answer = on_answer,
                                           .on_step = step_strike,
                                           .on_spawn = on_spawn,
+                                          .ensemble = start_order_ensemble,
+                                          .execute = start_order_execute,
                                           .apply_faults = apply_faults,
                                           .put_messages = put_messages,
                                           .will_revive = ops_will_revive};

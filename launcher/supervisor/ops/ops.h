@@ -7,6 +7,7 @@
 #ifndef LAUNCHER_OPS_H
 #define LAUNCHER_OPS_H
 
+#include "launcher/supervisor/launch.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/terminal/advice.h"
@@ -314,5 +315,11 @@ const struct op_type *extension_op(const char *name);
 bool op_message_done(struct op *o);
 /* Takes the answer to a control message if it belongs to this operation. */
 void op_on_answer(struct op *o, const json_t *answer);
+
+/* --- cluster_json.c --- */
+
+/* Returns the cluster as `status --json` prints it, a new reference. A server is silent if it has not answered the
+ * request with this id. */
+json_t *cluster_json(struct supervisor *s, int64_t status_id);
 
 #endif

@@ -91,8 +91,8 @@ static bool collect_answer(struct op *o)
 
     losses_judge_if_due(s);
     FIELDS_SET(o->fields, committed_result, (answer, json_incref(r->answer)), (leader, leader->member->id),
-               (epoch, leader->view.epoch), (origin_us, s->lineage.origin.at_us), (lost_us, s->lineage.broken_us));
-    if (s->lineage.origin.zxid >= 0) FIELD_SET(o->fields, committed_result, origin, s->lineage.origin.zxid);
+               (epoch, leader->view.epoch), (origin_us, s->lineage->origin.at_us), (lost_us, s->lineage->broken_us));
+    if (s->lineage->origin.zxid >= 0) FIELD_SET(o->fields, committed_result, origin, s->lineage->origin.zxid);
     return true;
 }
 

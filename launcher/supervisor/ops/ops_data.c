@@ -92,7 +92,7 @@ static bool install(void *arg, char **why)
     first_leader_begin(s, s->cluster->quorum.voters);
     losses_after_reset(s, r->continues ? LEDGER_DATA_CONTINUED : LEDGER_DATA_RESET);
     usage_clear(s);
-    s->sides = (struct lineage_sides){0};
+    *s->sides = (struct lineage_sides){0};
     outage_begin(s, o->since_us);
     return true;
 }

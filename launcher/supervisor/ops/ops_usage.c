@@ -8,6 +8,7 @@
 #include "control/usage_record.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/cluster/setup/clean/clean.h"
+#include "launcher/history/losses/lineage.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/terminal/fields.h"
@@ -21,7 +22,7 @@ static bool can_count(const struct server *v)
 
 void usage_clear(struct supervisor *s)
 {
-    lineage_begin(&s->lineage, clock_us());
+    lineage_begin(s->lineage, clock_us());
     struct failure ignored = failure_new();
     clean_folder(".", USAGE_FOLDER, &ignored);
     failure_clear(&ignored);
@@ -59,7 +60,7 @@ static bool begin_usage(struct op *o, const json_t *request)
     (void)request;
     FIELDS_SET(o->fields, result_line, (reported, json_array()), (usage_format, USAGE_FORMAT),
                (test_began_us, s->test_began_us));
-    FIELD_SET(o->fields, committed_result, origin_us, s->lineage.origin.at_us);
+    FIELD_SET(o->fields, committed_result, origin_us, s->lineage->origin.at_us);
     o->messages.first = s->message_id + 1;
     for (size_t i = 0; i < s->n; i++)
         if (s->servers[i].state == SERVER_UP && can_count(&s->servers[i]))

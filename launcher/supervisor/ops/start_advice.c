@@ -13,7 +13,7 @@
 void op_offer_choice(struct op *o)
 {
     struct supervisor *s = o->supervisor;
-    const struct lineage_sides sides = s->sides;
+    const struct lineage_sides sides = *s->sides;
     if (!sides.conflicting || !(s->lifecycle.refused & op_target_set(o))) return;
 
     json_t *status = cluster_json(s, o->status_id), *abandoned = servers_json(s, sides.with_lost | sides.outranking);

@@ -10,7 +10,6 @@
 #include "launcher/cluster/control_message.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
-#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/spawn.h"
 #include "launcher/terminal/fields.h"
@@ -144,7 +143,6 @@ bool faults_preload(struct server *v, int fd)
     injected_exited(&v->of->faults, (size_t)(v - v->of->servers));
     v->last_message = v->view.answered; /* the previous process will not answer any more */
     put_faults(&lines, v, true);
-    losses_put_message(&lines, v);
     first_leader_put_message(&lines, v);
     bool written = !lines.len || spawn_preload(fd, lines.data, lines.len);
     bytes_free(&lines);

@@ -13,7 +13,6 @@
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/jobs.h"
-#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
@@ -135,7 +134,6 @@ static void take_line(struct server *v, const char *text, size_t len)
     view_take(&v->view, &event, v->member->standalone);
     if (event.kind == TRACE_STATUS) last_writes_take(v, FIELD(line, TRACE_STATUS, writes));
     take_event(v, &event);
-    losses_take_event(v, &event);
     if (s->cluster->attached && led && leader_now(s) != led) outage_leader_replaced(s, event.at_us);
     supervisor_end_iteration_soon(s);
     if (event.kind == TRACE_ANSWER)

@@ -24,7 +24,6 @@
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/jobs.h"
 #include "launcher/supervisor/process/kdc.h"
-#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
@@ -81,9 +80,8 @@ void server_spawn(struct server *v)
     int pair[2] = {-1, -1};
     data_health_clear(v);
     unfinished_read(v);
-    losses_server_starts(v);
-    char *why = start_prepare(v);
     s->hooks->on_spawn(v);
+    char *why = start_prepare(v);
     v->begun_us = clock_us();
     view_reset(&v->view);
     v->disk_stamp = 0;
@@ -215,7 +213,6 @@ static void ended(struct server *v, int status)
     if (now == SERVER_CRASHED && led) outage_begin(s, now_us);
     if (now == SERVER_CRASHED) start_keep_record(v); /* the user may now edit a generated file */
     unfinished_exited(v, now_us, event);
-    losses_server_exited(v, FIELD(event, TRACE_EXITED, applied));
     send_own(s, TRACE_EXITED, now_us, v->member->id, event);
     server_report(v, SUPERVISE_EXITED);
     if (now == SERVER_CRASHED && WIFEXITED(status)) data_health_take_crash(v);

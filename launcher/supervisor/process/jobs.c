@@ -11,8 +11,6 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/kdc.h"
-#include "launcher/supervisor/process/last_copy.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "os/clock.h"
 
@@ -104,12 +102,14 @@ static void execute(struct supervisor *s, const struct lifecycle_output *out)
     case OUTPUT_STATE: s->servers[out->server].state = out->state; break;
     case OUTPUT_SPAWN: server_spawn(v); break;
     case OUTPUT_SIGNAL: server_send_signal(v, out->action, out->event); break;
-    case OUTPUT_COPY: last_copy_begin(v); break;
-    case OUTPUT_ABORT_COPY: last_copy_abort(v); break;
-    case OUTPUT_READ: start_order_read(s, out->with_ends); break;
+    case OUTPUT_COPY:
+    case OUTPUT_ABORT_COPY:
+    case OUTPUT_READ: s->hooks->execute(s, out); break;
     case OUTPUT_NOTICE:
-        starts_notify_all(s, out->notice == NOTICE_NO_COPY ? take_copy_error(&s->servers[out->server])
-                                                           : start_notice_text(s, out));
+        if (out->notice == NOTICE_NO_COPY)
+            starts_notify_all(s, take_copy_error(&s->servers[out->server]));
+        else
+            s->hooks->execute(s, out);
         break;
     }
 }
@@ -166,7 +166,7 @@ void jobs_end_iteration(struct supervisor *s)
     if (s->jobs.is_executing) return;
 
     for (bool has_acted = true; has_acted && lifecycle_is_busy(&s->lifecycle); has_acted = execute_all(s)) {
-        const struct ensemble_facts ensemble = start_order_ensemble(s);
+        const struct ensemble_facts ensemble = s->hooks->ensemble(s);
         const struct lifecycle_input input = {.kind = INPUT_TIME, .now_us = clock_us(), .ensemble = &ensemble};
         lifecycle_step(&s->lifecycle, &input, &s->jobs.update);
     }

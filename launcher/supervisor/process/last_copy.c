@@ -114,7 +114,7 @@ static bool is_safe(struct server *v)
     struct supervisor *s = v->of;
     losses_judge(s);
     copies_of(s)->secured &= ~server_bit(v);
-    const enum presence presence = member_has_lost_writes(&s->lineage, v->member);
+    const enum presence presence = member_has_lost_writes(s->lineage, v->member);
     if (presence == PRESENCE_NO) return true;
 
     char *folder = find_copy(v);

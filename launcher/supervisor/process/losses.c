@@ -34,9 +34,9 @@ static bool is_electing(struct supervisor *s)
 static void leave_file(struct supervisor *s)
 {
     ledger_file_unshare(&s->losses->file);
-    s->lineage.ledger = s->losses->file.ledger;
+    s->lineage->ledger = s->losses->file.ledger;
     proof_take_gap(s);
-    if (s->lineage.origin.entry > ledger_of(s)->last) s->lineage.origin.entry = 0;
+    if (s->lineage->origin.entry > ledger_of(s)->last) s->lineage->origin.entry = 0;
 }
 
 /* Returns true if it has left the file. */
@@ -58,7 +58,7 @@ static void return_to_file(struct supervisor *s)
     struct ledger_file *file = &s->losses->file;
     if (!file->is_shared && ledger_file_share(file, LEDGER_PATH) != 0)
         fprintf(stderr, "the number of lost writes is unknown: " LEDGER_PATH ": %s\n", strerror(errno));
-    s->lineage.ledger = file->ledger;
+    s->lineage->ledger = file->ledger;
 }
 
 /* --- the verdict --- */
@@ -146,7 +146,7 @@ void losses_judge(struct supervisor *s)
     if (!losses) return;
 
     struct judging j = {.supervisor = s};
-    const struct loss_context context = {.lineage = &s->lineage,
+    const struct loss_context context = {.lineage = s->lineage,
                                          .is_standalone = s->cluster->members[0].standalone,
                                          .now_us = clock_us(),
                                          .arg = &j,
@@ -248,12 +248,16 @@ static int64_t start_of_term(const struct server *v, const struct event_line *se
     return epoch > 0 ? zxid_make(epoch, 0) : -1;
 }
 
-void losses_take_event(struct server *v, const struct event_line *event)
+void losses_take_event(struct supervisor *s, const struct event_line *event)
 {
-    struct losses *losses = v->of->losses;
+    struct server *v = event->sid == NO_SERVER ? NULL : server_by_id(s, event->sid);
+    if (!v) return;
+    if (event->kind == TRACE_EXITED) losses_server_exited(v, FIELD(event, TRACE_EXITED, applied));
+
+    struct losses *losses = s->losses;
     bool is_led = v->view.role == ROLE_FOLLOWER || v->view.role == ROLE_OBSERVER || view_leads(&v->view, NULL);
     if (event->kind == TRACE_SERVING && is_led)
-        lineage_take_serving(&v->of->lineage, v->member->id, start_of_term(v, event));
+        lineage_take_serving(v->of->lineage, v->member->id, start_of_term(v, event));
 
     if (!ledger_of(v->of)) return;
     if (event->kind == TRACE_TRUNCATED) take_truncation(v, event);
@@ -335,6 +339,8 @@ void losses_put_message(struct bytes *b, struct server *v)
 
 void losses_open(struct supervisor *s)
 {
+    s->lineage = xcalloc(1, sizeof *s->lineage);
+    s->sides = xcalloc(1, sizeof *s->sides);
     if (s->cluster->attached) return;
     s->losses = xcalloc(1, sizeof *s->losses);
     struct ledger_file *file = &s->losses->file;
@@ -378,7 +384,7 @@ void losses_close(struct supervisor *s)
         proof_end(s);
     }
     last_copy_close(s);
-    s->lineage.ledger = NULL;
+    s->lineage->ledger = NULL;
     ledger_file_close(&s->losses->file);
     json_decref(s->losses->described);
     free(s->losses->surveys);

@@ -9,6 +9,7 @@
 #ifndef LAUNCHER_LOSSES_H
 #define LAUNCHER_LOSSES_H
 
+#include "launcher/history/losses/lineage.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "store/ledger_file.h"
@@ -49,7 +50,7 @@ struct losses {
 /* Returns NULL if the ensemble is attached. */
 static inline struct ledger *ledger_of(const struct supervisor *s)
 {
-    return s->lineage.ledger;
+    return s->lineage->ledger;
 }
 
 /* --- losses.c --- */
@@ -61,8 +62,8 @@ void losses_close(struct supervisor *s);
 /* Called after `reset` has replaced the data, and before a server starts. note: the entry that describes the reset. */
 void losses_after_reset(struct supervisor *s, enum ledger_kind note);
 
-/* Takes each event of a server or about a server, before it is recorded. Marks the applied writes in `truncated`. */
-void losses_take_event(struct server *v, const struct event_line *event);
+/* Takes each event before it is recorded. Marks the applied writes in `truncated`. */
+void losses_take_event(struct supervisor *s, const struct event_line *event);
 /* Reads the new entries of the ledger, so that s->lineage is up to date. */
 void losses_judge(struct supervisor *s);
 /* Makes a verdict that is due. */

@@ -134,7 +134,7 @@ static void search_former_members(struct search *s, const struct supervisor *of)
 /* A replaced leader can still serve for a while, but its history is not that of the ensemble. */
 static const struct server *judged_leader(struct supervisor *s)
 {
-    const struct server *v = server_by_id(s, lineage_leader(&s->lineage));
+    const struct server *v = server_by_id(s, lineage_leader(s->lineage));
     return v && view_leads(&v->view, NULL) ? v : NULL;
 }
 
@@ -185,7 +185,7 @@ static bool can_lead(const struct server *v)
 
 json_t *loss_find_rescue(struct supervisor *s)
 {
-    const struct ledger_entry *write = lineage_last_write(&s->lineage);
+    const struct ledger_entry *write = lineage_last_write(s->lineage);
     json_t *copy = NULL;
     for (const struct server *v = s->servers; write && !copy && v < s->servers + s->n; v++) {
         if (!can_lead(v) || member_kind(v->member->engine)->speak) continue;

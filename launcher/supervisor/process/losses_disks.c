@@ -20,7 +20,7 @@ static struct ledger_disk *disk_of(const struct server *v)
 
 static bool is_changed(const struct server *v)
 {
-    return member_disk_is_changed(&v->of->lineage, v->member);
+    return member_disk_is_changed(v->of->lineage, v->member);
 }
 
 /* The ledger of an earlier release has 0 in this field, which proves nothing. */
@@ -40,7 +40,7 @@ static bool is_rebuilt(const struct server *v)
 
 static bool has_grown(const struct server *v, const struct disk_traces *traces)
 {
-    return traces->end.zxid >= disk_of(v)->end.zxid && lineage_has_grown(&v->of->lineage, v->member->id, traces);
+    return traces->end.zxid >= disk_of(v)->end.zxid && lineage_has_grown(v->of->lineage, v->member->id, traces);
 }
 
 bool disk_is_reduced(const struct server *v, const struct disk_traces *traces)
@@ -60,7 +60,7 @@ bool disks_were_replaced(const struct supervisor *s)
 
 bool disk_lacks_last_write(const struct server *v)
 {
-    const struct ledger_entry *write = lineage_last_write(&v->of->lineage);
+    const struct ledger_entry *write = lineage_last_write(v->of->lineage);
     if (!write) return false;
 
     struct disk_reader reader;
@@ -127,7 +127,7 @@ void disks_read_ends(struct supervisor *s)
 
 static void note_replaced(const struct server *v)
 {
-    lineage_take_replaced(&v->of->lineage, v->member->id);
+    lineage_take_replaced(v->of->lineage, v->member->id);
 }
 
 void losses_server_starts(struct server *v)
@@ -164,7 +164,7 @@ void losses_server_starts(struct server *v)
 void losses_server_exited(struct server *v, int64_t applied)
 {
     if (!ledger_of(v->of)) return;
-    lineage_take_exit(&v->of->lineage, v->member->id, applied);
+    lineage_take_exit(v->of->lineage, v->member->id, applied);
     disk_of(v)->state = LEDGER_DISK_EXITED;
     v->of->losses->is_due = true;
 }
@@ -241,7 +241,7 @@ bool disks_await_verdict(struct supervisor *s)
 
 struct lineage_sides disks_sort(struct supervisor *s)
 {
-    if (!lineage_may_have_forked(&s->lineage)) return (struct lineage_sides){0};
+    if (!lineage_may_have_forked(s->lineage)) return (struct lineage_sides){0};
 
     /* The newest writes of an Apache leader are only in its log. */
     s->losses->is_due = true;
@@ -252,5 +252,5 @@ struct lineage_sides disks_sort(struct supervisor *s)
         if (s->servers[i].member->membership == MEMBER_IN) listed |= member_bit((int)i);
         if (member_can_lead(s->servers[i].member)) voters |= member_bit((int)i);
     }
-    return voters ? member_disks_sort(&s->lineage, s->cluster->members, listed, voters) : (struct lineage_sides){0};
+    return voters ? member_disks_sort(s->lineage, s->cluster->members, listed, voters) : (struct lineage_sides){0};
 }

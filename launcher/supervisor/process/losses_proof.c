@@ -22,7 +22,7 @@ void proof_begin(struct supervisor *s, bool is_new)
     struct ledger *l = ledger_of(s);
     struct ledger_verdicts *v = &l->verdicts;
     const struct ledger_evidence evidence = {.boot = boot_id()};
-    if (!is_new && lineage_cover(&s->lineage, &evidence) == COVER_BEHIND) lineage_take_doubt(&s->lineage);
+    if (!is_new && lineage_cover(s->lineage, &evidence) == COVER_BEHIND) lineage_take_doubt(s->lineage);
 
     const bool looks_closed = !is_new && (v->is_closed || l->format < LEDGER_FORMAT);
     l->format = LEDGER_FORMAT;
@@ -42,7 +42,7 @@ void proof_end(struct supervisor *s)
 void proof_take_gap(struct supervisor *s)
 {
     ledger_of(s)->verdicts.is_partial = true;
-    lineage_take_doubt(&s->lineage);
+    lineage_take_doubt(s->lineage);
 }
 
 /* --- the disks --- */
@@ -68,11 +68,11 @@ enum ledger_cover proof_check_all(struct supervisor *s, struct ledger_evidence *
 
     /* The disks are read first, because a new leader appends its term before it proposes anything. */
     losses_judge(s);
-    const enum ledger_cover cover = lineage_cover(&s->lineage, evidence);
+    const enum ledger_cover cover = lineage_cover(s->lineage, evidence);
     s->losses->witnesses.has_checked_all = true;
     if (cover != COVER_BEHIND || has_leader(s)) return cover;
 
-    if (!ledger_of(s)->verdicts.behind_at) lineage_take_doubt(&s->lineage);
+    if (!ledger_of(s)->verdicts.behind_at) lineage_take_doubt(s->lineage);
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         const bool has_witness = is_watched(v) && s->losses->witnesses.seen & server_bit(v);
         if (!has_witness) take_witness(v, &evidence->traces[server_index(v)]);
@@ -97,7 +97,7 @@ void proof_check_disk(struct server *v)
     const struct disk_traces traces = disk_traces_read(DISK_OF(v->member));
     if (is_doubted)
         take_witness(v, &traces);
-    else if (lineage_has_grown(&s->lineage, v->member->id, &traces))
+    else if (lineage_has_grown(s->lineage, v->member->id, &traces))
         proof_check_all(s, &evidence);
 }
 

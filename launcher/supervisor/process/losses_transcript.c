@@ -168,6 +168,6 @@ void transcript_establish(struct supervisor *s)
     /* These servers have begun to serve before the ledger had their term. */
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         bool is_recent = v->state == SERVER_UP && v->view.serving && v->view.served_us > t->leader->begun_us;
-        if (is_recent && v->view.epoch == t->leader->view.epoch) lineage_take_serving(&s->lineage, v->member->id, -1);
+        if (is_recent && v->view.epoch == t->leader->view.epoch) lineage_take_serving(s->lineage, v->member->id, -1);
     }
 }

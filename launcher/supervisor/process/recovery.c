@@ -183,7 +183,7 @@ json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan)
     if (!is_led) proof_check_all(s, &evidence);
 
     struct disk_survey *disks = xcalloc(s->n, sizeof *disks);
-    struct recovery_scene scene = {.lineage = &s->lineage,
+    struct recovery_scene scene = {.lineage = s->lineage,
                                    .quorum = &s->cluster->quorum,
                                    .is_led = is_led,
                                    .n = s->n,
@@ -202,7 +202,7 @@ json_t *recovery_decide(struct supervisor *s, struct recovery_plan *plan)
         if (can_lead(v)) scene.voters |= server_bit(v);
         if (member_has_managed_data(v->member)) scene.managed |= server_bit(v);
         if (member_engine_disk(v->member).format == DISK_APACHE) scene.apache |= server_bit(v);
-        if (disks[i].state == SURVEY_WHOLE && member_disk_is_changed(&s->lineage, v->member))
+        if (disks[i].state == SURVEY_WHOLE && member_disk_is_changed(s->lineage, v->member))
             scene.changed |= server_bit(v);
         if (!is_led && disk_is_reduced(v, &evidence.traces[i])) scene.reduced |= server_bit(v);
     }
@@ -232,7 +232,7 @@ static struct glance glance_at_disks(struct supervisor *s)
 {
     struct glance g = {0};
     losses_judge(s);
-    const struct ledger_entry *write = s->losses ? lineage_last_write(&s->lineage) : NULL;
+    const struct ledger_entry *write = s->losses ? lineage_last_write(s->lineage) : NULL;
     for (const struct server *v = s->servers; write && v < s->servers + s->n; v++) {
         if (!is_member(v)) continue;
 
@@ -277,7 +277,7 @@ static bool lacks_proof(struct supervisor *s)
     if (is_quorum(&s->cluster->quorum, with_data) || !is_quorum(&s->cluster->quorum, readable)) return false;
 
     const int newest = disk_choose_newest(ends, voters & with_data);
-    const bool is_outdated = newest >= 0 && evidence.traces[newest].accepted_epoch < lineage_highest_epoch(&s->lineage);
+    const bool is_outdated = newest >= 0 && evidence.traces[newest].accepted_epoch < lineage_highest_epoch(s->lineage);
     if (is_outdated && !disks_begin_new_history(s)) return true;
 
     for (const struct server *v = s->servers; !is_complete && v < s->servers + s->n; v++) {

@@ -7,7 +7,9 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/jobs.h"
+#include "launcher/supervisor/process/last_copy.h"
 #include "launcher/supervisor/process/losses.h"
+#include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
 
@@ -58,7 +60,7 @@ static bool is_led(struct supervisor *s)
 struct ensemble_facts start_order_ensemble(struct supervisor *s)
 {
     struct ensemble_facts e = {
-        .quorum = &s->cluster->quorum, .is_led = is_led(s), .may_have_forked = lineage_may_have_forked(&s->lineage)};
+        .quorum = &s->cluster->quorum, .is_led = is_led(s), .may_have_forked = lineage_may_have_forked(s->lineage)};
     const struct server *leader = leader_now(s);
     if (leader) e.term = leader->view.served_us;
 
@@ -100,16 +102,16 @@ void start_order_read(struct supervisor *s, bool with_ends)
 {
     losses_judge(s);
     const bool is_equal = is_united(s) && !with_ends;
-    s->sides = is_equal ? (struct lineage_sides){0} : disks_sort(s);
+    *s->sides = is_equal ? (struct lineage_sides){0} : disks_sort(s);
 
     struct disk_facts disks = {.source = is_equal ? ENDS_EQUAL : ENDS_SKIPPED,
-                               .abandoned = s->sides.outranking,
-                               .conflicting = s->sides.conflicting};
+                               .abandoned = s->sides->outranking,
+                               .conflicting = s->sides->conflicting};
     if (with_ends) {
         disks.source = ENDS_READ;
         read_disks(s, disks.ends);
     }
-    disks.acknowledged = recovery_acknowledged(&s->lineage, &s->cluster->quorum, disks.ends, disks.abandoned);
+    disks.acknowledged = recovery_acknowledged(s->lineage, &s->cluster->quorum, disks.ends, disks.abandoned);
     jobs_take_disks(s, &disks);
 }
 
@@ -124,7 +126,7 @@ struct start_preview start_order_preview(struct supervisor *s, struct start_requ
 
 /* --- notices and advice --- */
 
-char *start_notice_text(const struct supervisor *s, const struct lifecycle_output *out)
+static char *notice_text(const struct supervisor *s, const struct lifecycle_output *out)
 {
     static const char *const reasons[] = {
         [NOTICE_INCOMPLETE] = "it would complete a quorum without the newer data of",
@@ -146,13 +148,21 @@ char *start_notice_text(const struct supervisor *s, const struct lifecycle_outpu
     return text;
 }
 
+void start_order_execute(struct supervisor *s, const struct lifecycle_output *out)
+{
+    if (out->kind == OUTPUT_COPY) last_copy_begin(&s->servers[out->server]);
+    if (out->kind == OUTPUT_ABORT_COPY) last_copy_abort(&s->servers[out->server]);
+    if (out->kind == OUTPUT_READ) start_order_read(s, out->with_ends);
+    if (out->kind == OUTPUT_NOTICE) starts_notify_all(s, notice_text(s, out));
+}
+
 struct start_repair start_order_repair(struct supervisor *s)
 {
     if (s->cluster->attached || is_united(s)) return (struct start_repair){.can_win = true};
 
     const struct lineage_sides sides = disks_sort(s);
     const struct ensemble_facts ensemble = start_order_ensemble(s);
-    struct repair_scene scene = {.lineage = &s->lineage,
+    struct repair_scene scene = {.lineage = s->lineage,
                                  .sides = sides,
                                  .is_led = ensemble.is_led,
                                  .servers = lifecycle_scene(&s->lifecycle, &ensemble, 0)};
@@ -196,5 +206,5 @@ json_t *start_order_status(struct supervisor *s)
 
 bool start_order_needs_why(struct supervisor *s)
 {
-    return (lineage_may_have_forked(&s->lineage) && start_order_repair(s).abandoned) || start_order_has_rescue(s);
+    return (lineage_may_have_forked(s->lineage) && start_order_repair(s).abandoned) || start_order_has_rescue(s);
 }

@@ -18,8 +18,8 @@ void start_order_read(struct supervisor *s, bool with_ends);
  * request does not read the disks again. */
 struct start_preview start_order_preview(struct supervisor *s, struct start_request *request);
 
-/* Returns the line for an OUTPUT_NOTICE other than NOTICE_NO_COPY. The caller frees it. */
-char *start_notice_text(const struct supervisor *s, const struct lifecycle_output *out);
+/* Implements the hook `execute` (process/hooks.h). */
+void start_order_execute(struct supervisor *s, const struct lifecycle_output *out);
 
 /* Describes the ensemble to recovery_plan_starts(). */
 struct start_repair start_order_repair(struct supervisor *s);

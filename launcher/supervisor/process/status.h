@@ -55,8 +55,9 @@ const char *server_exit_reason(const struct server *v, const char *otherwise);
 /* "zoo1 is electing; zoo2 is starting": running servers that do not serve yet; "" if there are none. The caller frees
  * it. */
 char *not_serving_text(const struct supervisor *s);
-/* A server, and the cluster, as `status --json` prints them; new references. silent: the server did not answer. */
+/* Sets the ids of the servers, by index; NO_SERVER for one that has been removed. */
+void member_ids(const struct supervisor *s, int ids[MEMBERS_MOST]);
+/* A server as `status --json` prints it; a new reference. silent: the server did not answer. */
 json_t *server_json(const struct server *v, bool silent);
-json_t *cluster_json(struct supervisor *s, int64_t status_id);
 
 #endif

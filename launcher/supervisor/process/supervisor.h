@@ -19,12 +19,13 @@
 #include "launcher/cluster/cluster.h"
 #include "launcher/cluster/faults/common/injected.h"
 #include "launcher/cluster/network/relay.h"
-#include "launcher/history/losses/lineage.h"
 #include "launcher/supervisor/core/lifecycle.h"
 #include "launcher/supervisor/process/hooks.h"
 #include "launcher/system/awake.h"
 
 struct events;
+struct lineage;
+struct lineage_sides;
 struct losses;
 struct server;
 
@@ -67,17 +68,6 @@ struct kdc {
     int64_t clock_ms; /* the offset of its clock */
 };
 
-/* Arguments of supervisor_launch(). All pointers are borrowed. */
-struct supervisor_options {
-    struct cluster *cluster;
-    size_t n;
-    const char *zkserver;
-    bool ephemeral;  /* exits and deletes the folder when the command that started it exits */
-    bool foreground; /* after a successful boot, it exits when the command that started it exits */
-    bool no_start;   /* the boot starts no server */
-    long timeout_ms; /* of the first boot */
-};
-
 struct supervisor {
     struct event_base *base;
     struct cluster *cluster;
@@ -105,9 +95,9 @@ struct supervisor {
     struct first_leader first_leader;
     struct lifecycle lifecycle;
     struct jobs jobs;
-    struct lineage_sides sides;  /* at the last reading of the disks for a start */
+    struct lineage_sides *sides; /* at the last reading of the disks for a start */
     struct quorum former_quorum; /* of the list of members before the last `add` or `remove` */
-    struct lineage lineage;
+    struct lineage *lineage;     /* losses_open() allocates it, and `sides` */
     struct event *iteration_end, *listener, *sigchld, *sigterm, *sigint, *folder_due;
     /* Availability of writes: the state of servers, network and disks shows when they become unavailable
      * (availability.h), and an acknowledged write shows when they are available again. */
@@ -145,9 +135,6 @@ struct supervisor {
 
     struct bytes boot_warnings; /* of the servers of a temporary ensemble, one on each line */
 };
-
-/* Starts a supervisor, which boots the servers. Returns the connection on which it answers `up`; -1 with *why. */
-int supervisor_launch(const struct supervisor_options *o, char **why);
 
 static inline bool supervisor_deletes_folder(const struct supervisor *s)
 {
