@@ -6,7 +6,7 @@
 #include "launcher/cluster/setup/plan/plan.h"
 #include "launcher/cluster/setup/setup.h"
 #include "launcher/commands/up_private.h"
-#include "launcher/history/losses/member_disks.h"
+#include "launcher/history/disks/member_disks.h"
 #include "launcher/terminal/talk.h"
 
 /* A free port is 0 until the plan is carried out. */

@@ -137,7 +137,7 @@ struct ledger_end {
     int64_t epoch; /* the current epoch, or -1 if it is unknown */
 };
 
-/* The data of one server (launcher/supervisor/process/losses_disks.c). */
+/* The data of one server (launcher/supervisor/losses/losses_disks.c). */
 struct ledger_disk {
     struct ledger_end end; /* at the last recorded exit; exact only in the state LEDGER_DISK_READ */
     int64_t replaced_at;   /* the number of the last entry when the data were last deleted or replaced; or 0 */

@@ -365,7 +365,7 @@ plant_includes() {
     plant launcher/cluster/setup/write/confs.c '#include "net/planted.h"'
     plant launcher/supervisor/process/children.c '#include "launcher/supervisor/ops/ops.h"'
     plant launcher/supervisor/core/lifecycle.c '#include "launcher/supervisor/process/children.h"'
-    plant launcher/supervisor/ops/ops_start.c '    server_spawn(v);'
+    plant launcher/supervisor/ops/servers/ops_start.c '    server_spawn(v);'
     plant client/zk.c '#include "launcher/commands/planted.h"'
     plant lib/base/buf.c '#include "net/planted.h"'
     plant server/net/planted.c '#include "store/planted.h"'

@@ -1,9 +1,9 @@
 /* Changes of the members without restarts (reconfigEnabled=true). The servers keep the list of members. They write it
  * to files next to their configurations (docs/apache/reconfig.md 8), and the launcher follows these files.
  *
- * `add` and `remove` send the request to the leader over its control channel (supervisor/ops/ops_reconfig.c), which needs
- * no ACL and no secret. After each event `reconfigured`, the supervisor reads the list next to that server's
- * configuration, and updates targets, ports, quorums and run/topology.json.
+ * `add` and `remove` send the request to the leader over its control channel (supervisor/ops/servers/ops_reconfig.c),
+ * which needs no ACL and no secret. After each event `reconfigured`, the supervisor reads the list next to that
+ * server's configuration, and updates targets, ports, quorums and run/topology.json.
  *
  * - A new server that is not a member yet, and a server that a client has removed, continue to run without being
  *   members. Apache ZooKeeper cannot be restarted in this state: it exits if its list does not contain it.

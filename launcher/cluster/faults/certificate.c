@@ -3,8 +3,8 @@
  * The rejected certificate is created beside the server's own one, and the server uses it for new TLS connections.
  * `down` ends this fault. The launcher's connections that monitor the servers accept any certificate. Apache ZooKeeper
  * reads only its configured file, so that file is replaced. The supervisor serves the revocation list
- * (launcher/supervisor/process/crl.c), if possible on the same port after each start, because the certificates contain
- * the URL.
+ * (launcher/supervisor/ops/faults/crl.c), if possible on the same port after each start, because the certificates
+ * contain the URL.
  */
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
-#include "launcher/history/why/recovery_advice.h"
+#include "launcher/history/losses/recovery_advice.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/wrap.h"
 

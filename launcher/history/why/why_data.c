@@ -7,7 +7,7 @@
 #include "control/exit_code.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
-#include "launcher/history/why/data_choice.h"
+#include "launcher/history/losses/data_choice.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
 #include "launcher/system/text.h"

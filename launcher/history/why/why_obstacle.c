@@ -5,7 +5,7 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
-#include "launcher/history/why/data_choice.h"
+#include "launcher/history/losses/data_choice.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
 

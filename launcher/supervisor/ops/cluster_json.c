@@ -8,14 +8,14 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/disks/data_files.h"
 #include "launcher/disks/disk_reader.h"
+#include "launcher/supervisor/losses/losses.h"
+#include "launcher/supervisor/losses/recovery.h"
+#include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/data_health.h"
-#include "launcher/supervisor/process/losses.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/supervisor/process/recovery.h"
-#include "launcher/supervisor/process/services.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/status.h"
+#include "launcher/supervisor/services/services.h"
 
 /* Reads the last zxid from the files of a server that is down or paused. The last reported one may be older, and the
  * user can replace the files at any time. */

@@ -8,14 +8,14 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/status_fields.h"
-#include "launcher/history/why/recovery_advice.h"
+#include "launcher/history/losses/recovery_advice.h"
+#include "launcher/supervisor/losses/losses.h"
+#include "launcher/supervisor/losses/recovery.h"
+#include "launcher/supervisor/losses/recovery_steps.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/data_health.h"
-#include "launcher/supervisor/process/losses.h"
-#include "launcher/supervisor/process/recovery.h"
-#include "launcher/supervisor/process/recovery_steps.h"
 #include "launcher/supervisor/process/status.h"
 
 /* The field of the last line of `heal`. */

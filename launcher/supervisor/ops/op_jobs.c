@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/supervisor/process/start_order.h"
+#include "launcher/supervisor/losses/start_order.h"
 
 /* Takes ownership of why. */
 static void fail(struct op *o, char *why)

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/history/why/data_choice.h"
+#include "launcher/history/losses/data_choice.h"
+#include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/process/data_health.h"
-#include "launcher/supervisor/process/start_order.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 

@@ -1,5 +1,5 @@
-/* The calls from process/ up to the losses and the operations, which process/ does not include. ops/op_hooks.c defines
- * the only table. */
+/* The calls from process/ up to the losses and the operations, which process/ does not include. supervisor/op_hooks.c
+ * defines the only table. */
 #ifndef LAUNCHER_HOOKS_H
 #define LAUNCHER_HOOKS_H
 

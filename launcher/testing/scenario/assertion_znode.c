@@ -3,7 +3,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/security/security.h"
-#include "launcher/history/losses/member_disks.h"
+#include "launcher/history/disks/member_disks.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/testing/scenario/assertion.h"

@@ -2,8 +2,8 @@
  * send. This module opens their sessions, replaces sessions that have ended, and limits the rate and the number of
  * pending requests. Single-threaded; the caller polls.
  *
- * The samples of `traffic` go over the supervisor's socket (supervisor/ops/ops_traffic.c), which records them and passes
- * them to the commands that draw them. */
+ * The samples of `traffic` go over the supervisor's socket (supervisor/ops/queries/ops_traffic.c), which records them
+ * and passes them to the commands that draw them. */
 #ifndef LAUNCHER_CLIENTS_H
 #define LAUNCHER_CLIENTS_H
 

@@ -12,7 +12,7 @@
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/view.h"
-#include "launcher/history/losses/member_disks.h"
+#include "launcher/history/disks/member_disks.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"

@@ -1,7 +1,7 @@
 /* Opens the sources of a data command. */
 #include "launcher/tools/data/selection.h"
 
-#include "launcher/history/losses/member_disks.h"
+#include "launcher/history/disks/member_disks.h"
 #include "launcher/system/exits.h"
 
 int selection_open(struct selection *s, const struct globals *g, char **why)

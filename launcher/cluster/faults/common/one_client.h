@@ -1,7 +1,7 @@
 /* The parts of `drop-clients` and `slow-clients` for a fault that follows one client. Pure.
  *
  * A request names the client by --session, --owner or --client. The supervisor finds its process
- * (supervisor/ops/ops_client.c), and adds the result to the request as "chosen":
+ * (supervisor/ops/faults/ops_client.c), and adds the result to the request as "chosen":
  *
  *   {"client":"session 0x1f (python3, pid 4711)","session":"0x1f","pid":4711,"spared":["0x20"]}
  *

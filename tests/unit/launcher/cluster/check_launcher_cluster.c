@@ -19,7 +19,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
 #include "launcher/cluster/votes.h"
-#include "launcher/history/losses/member_disks.h"
+#include "launcher/history/disks/member_disks.h"
 #include "launcher/system/program.h"
 #include "launcher/system/text.h"
 #include "os/process/home.h"
