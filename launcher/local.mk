@@ -21,7 +21,7 @@ launcher/cluster/faults/list.c: launcher/local.mk
 	    echo 'const struct verb *const verb_table[] = {' && printf '    &fault_%s.verb,\n' $(FAULTS) && \
 	    echo '    &verb_add, &verb_remove, &verb_snapshot, NULL};'; } >$@.part && mv $@.part $@
 
-# The requests that the supervisor carries out. launcher/supervisor/ops/ops_NAME.c contains NAME_ops.
+# The requests that the supervisor carries out. The file ops_NAME.c below launcher/supervisor/ops contains NAME_ops.
 # ops_service.c comes first, because its variants take each request whose target is a service.
 OPS = service
 OPS += certificate client cluster committed damage data disarm follow inject kerberos kill kill_in_write kill_outage lose_data members message name net

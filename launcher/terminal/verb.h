@@ -4,7 +4,7 @@
  * This description is the source of the command line with its help and completion, the manual, the requests to the
  * supervisor, the shell functions of scenarios, the buttons of the web page, the table of requests in
  * docs/reference/json.md, and the generated methods of the fixtures. A verb that does more than to inject a fault also
- * needs its operation in one of the supervisor/ops/ops_*.c. After a change, run `make update`. */
+ * needs its operation in a file below supervisor/ops. After a change, run `make update`. */
 #ifndef LAUNCHER_VERB_H
 #define LAUNCHER_VERB_H
 

@@ -16,7 +16,9 @@ launcher="system terminal logs disks cluster znodes history supervisor cli testi
 # The folders of launcher/cluster/setup, in the same order.
 stages="records read plan write clean"
 # The folders of launcher/supervisor, in the same order.
-parts="core process ops"
+parts="core process services losses ops"
+# The largest number of files in one of them, or in a subfolder.
+files_most=30
 
 main() {
     expect_quiet "includes stay in their layer or below" check_includes "$src"
@@ -34,6 +36,10 @@ main() {
     objects_of launcher/supervisor/core >"$tmp/core-objects"
     expect_quiet "the core of the supervisor calls nothing that has effects" check_calls "$tmp/core-objects"
     expect_quiet "the core of the supervisor keeps no state of its own" check_state "$tmp/core-objects"
+    objects_of launcher/history/losses >"$tmp/losses-objects"
+    expect_quiet "the rules for lost writes call nothing that has effects" check_calls "$tmp/losses-objects"
+    expect_quiet "the rules for lost writes keep no state of their own" check_state "$tmp/losses-objects"
+    expect_quiet "no folder of the supervisor is crowded" check_sizes "$src"
     expect_quiet "only the core of the supervisor stops and starts servers" check_owner "$src"
     expect_quiet "the stages report a failure as one value" check_failures "$src"
     expect_quiet "external names are unique across the archives" check_names $archives
@@ -100,12 +106,16 @@ check_includes() {
                 complain("\"" name "\" is part of a running server, which the launcher is not")
             else if (to == "launcher/tools" && from == to && head_of(target, 3) != head_of(file, 3))
                 complain("tools never include each other: \"" name "\"")
-            else if (from ~ /^launcher\/(tools|twin|page|testing)$/ && target ~ /^launcher\/supervisor\/.*\//)
+            else if (from ~ /^launcher\/(cli|commands|tools|twin|page|testing|main.c)$/ && target ~ /^launcher\/supervisor\/.*\//)
                 complain("the parts of the supervisor are private; use cluster_handle.h instead of \"" name "\"")
             else if (head_of(file, 4) in rank && head_of(target, 4) in rank && rank[head_of(target, 4)] > rank[head_of(file, 4)])
                 complain("\"" name "\" belongs to a later stage of up")
             else if (head_of(file, 3) in rank && head_of(target, 3) in rank && rank[head_of(target, 3)] > rank[head_of(file, 3)])
                 complain("\"" name "\" belongs to a higher part of the supervisor")
+            else if (file ~ /^launcher\/supervisor\/process\// && target ~ /^launcher\/history\/(losses|disks)\//)
+                complain("the processes of the supervisor include nothing of the losses: \"" name "\"")
+            else if (file ~ /^launcher\/supervisor\/ops\// && target ~ /^launcher\/supervisor\/ops\/.*\// && head_of(target, 4) != head_of(file, 4))
+                complain("\"" name "\" is private to its kind of operation")
             else if (from == "server/net" && to == "server/store") complain("net and store never include each other: \"" name "\"")
         }
         function judge_system(name) {
@@ -182,9 +192,15 @@ check_disk_readers() {
 check_owner() {
     (
         cd "$1/launcher/supervisor" || exit
-        grep -rnE --include='*.c' '^ .*((server_spawn|server_send_signal|lifecycle_step)\(|->acting = |(v->|\]\.)state = )' process ops ./*.c |
-            grep -v '^process/jobs\.c:'
+        grep -rnE --include='*.c' '^ .*((server_spawn|server_send_signal|lifecycle_step)\(|->acting = |(v->|\]\.)state = )' . |
+            grep -vE '^\./(core/|process/jobs\.c:)'
     ) || :
+}
+
+# Prints each folder of the supervisor that has too many files.
+check_sizes() {
+    (cd "$1" && find launcher/supervisor -name '*.[ch]' ! -name list.c) | sed 's|/[^/]*$||' | sort | uniq -c |
+        awk -v most="$files_most" '$1 > most { print $2 " has " $1 " files; the limit is " most }'
 }
 
 # Differences between kinds of members belong in launcher/cluster/members/kind.h.
@@ -366,6 +382,12 @@ plant_includes() {
     plant launcher/supervisor/process/children.c '#include "launcher/supervisor/ops/ops.h"'
     plant launcher/supervisor/core/lifecycle.c '#include "launcher/supervisor/process/children.h"'
     plant launcher/supervisor/ops/servers/ops_start.c '    server_spawn(v);'
+    plant launcher/supervisor/process/channel.c '#include "launcher/supervisor/losses/losses.h"'
+    plant launcher/supervisor/process/jobs.c '#include "launcher/history/losses/lineage.h"'
+    plant launcher/supervisor/losses/losses.c '#include "launcher/supervisor/ops/ops.h"'
+    plant launcher/supervisor/ops/ops.c '#include "launcher/supervisor/ops/servers/ops_kill.h"'
+    plant launcher/supervisor/ops/faults/ops_net.c '#include "launcher/supervisor/ops/servers/ops_kill.h"'
+    plant launcher/commands/cmd_up.c '#include "launcher/supervisor/process/supervisor.h"'
     plant client/zk.c '#include "launcher/commands/planted.h"'
     plant lib/base/buf.c '#include "net/planted.h"'
     plant server/net/planted.c '#include "store/planted.h"'
@@ -394,6 +416,15 @@ plant_includes() {
     expect_found 'plan/ports.c:.*later stage'
     expect_found 'process/children.c:.*higher part of the supervisor'
     expect_found 'core/lifecycle.c:.*higher part of the supervisor'
+    expect_found 'process/channel.c:.*higher part of the supervisor'
+    expect_found 'process/jobs.c:.*nothing of the losses'
+    expect_found 'losses/losses.c:.*higher part of the supervisor'
+    expect_found 'ops/ops.c:.*private to its kind'
+    expect_found 'faults/ops_net.c:.*private to its kind'
+    expect_found 'cmd_up.c:.*parts of the supervisor are private'
+    for number in $(seq "$files_most"); do plant "launcher/supervisor/core/planted$number.h" '/* A planted header. */'; done
+    look check_sizes "$tmp"
+    expect_found 'supervisor/core has'
     look check_owner "$tmp"
     expect_found 'ops_start.c:.*server_spawn'
     plant launcher/cluster/setup/plan/plan.h 'int planted(char **why);'

@@ -78,7 +78,7 @@ json_t *recovery_steps_run(const struct supervisor *s, const struct recovery_pla
     if (ok) ok = raise_epochs(steps, s, plan, plan->raised & ~plan->rebuilt, why);
     for (size_t i = 0; i < s->n && ok; i++)
         if (plan->rebuilt & member_bit((int)i)) ok = replace(steps, &servers[i], NULL, why);
-    if (ok) ok = raise_epochs(steps, s, plan, plan->raised & plan->rebuilt, why);
+    if (ok) raise_epochs(steps, s, plan, plan->raised & plan->rebuilt, why);
     return OBJECT(repair_work, (steps, steps), (error, *why));
 }
 
