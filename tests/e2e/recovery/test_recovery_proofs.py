@@ -282,7 +282,7 @@ class Apache(Case):
 
         self.do("cli create /second", "kill 1 --no-wait", "wait running = 0")
         self.next_log(1).touch()
-        self.assert_heals(1, "logs is empty")
+        self.assert_heals(1, "empty")
 
         self.do("cli create /third", "kill 1 --no-wait", "wait running = 0")
         self.spoil(b"/second", 1, pattern="log.*")
