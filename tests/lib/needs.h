@@ -90,6 +90,6 @@ static inline bool process_can_drop_privileges(void)
     uid_t user = geteuid();
     return privileges_drop() && privileges_restore(user);
 }
-#define KEEPS_PRIVILEGES "this user can ignore the permissions of files, and cannot act as another user"
+#define KEEPS_PRIVILEGES "this user ignores the permissions of files like root, but cannot act as another user"
 
 #endif
