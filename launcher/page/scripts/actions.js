@@ -1,6 +1,7 @@
-// The actions for servers, links and sessions. Each is a command line; most buttons come from the launcher's table of
+// The actions for servers, services, links and sessions. Each is a command line; most buttons come from the launcher's table of
 // verbs.
 import { isId, runs } from "./model.js";
+import { serviceRuns } from "./services.js";
 import { ask } from "./show.js";
 
 const verbs = await (await fetch("verbs")).json();
@@ -70,6 +71,15 @@ export function ofServer(server, model) {
 export function ofEnsemble(model) {
   const rank = ({ verb }) => (USUAL.includes(verb) ? USUAL.indexOf(verb) : USUAL.length);
   return { usual: actionsFor(ENSEMBLE, {}, model).sort((a, b) => rank(a) - rank(b)), groups: [] };
+}
+
+const OF_SERVICES = ["kill", "stop", "restart", "pause", "resume"]; // the verbs that accept service:NAME
+
+/** Returns the actions for a service. They are those of a server in the same state that need no option. */
+export function ofService(service, model) {
+  const target = `service:${service.name}`;
+  const all = actionsFor(SERVER, { state: serviceRuns(service) ? service.state : "down" }, model, [target]);
+  return { usual: OF_SERVICES.flatMap((verb) => all.filter(({ words }) => words === `${verb} ${target}`)), groups: [] };
 }
 
 export const ofLink = (a, b, link, model) => ({ usual: actionsFor(LINK, { ...link, faults: link.cut || link.delay ? link : {} }, model, [a.id, b.id]), groups: [] });

@@ -5,7 +5,8 @@ import { nameServers } from "./show.js";
 
 /**
  * @typedef {{fact: string, sid: number, t: number, op?: number, verb?: string, command?: string, text?: string, session?: string,
- *   at?: string, count: number, exact: boolean}} Event Only "writes-lost" has `count` and `exact`.
+ *   at?: string, says?: string, service?: string, change?: string, output?: string, count: number, exact: boolean}} Event
+ *   Only "writes-lost" has `count` and `exact`.
  */
 /**
  * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
@@ -13,13 +14,14 @@ import { nameServers } from "./show.js";
  *   An object of `timeline --json`.
  */
 /**
- * @typedef {{t: number, at: Date, what: string, command?: string, armed?: string, step?: number}} Action
+ * @typedef {{t: number, at: Date, what: string, command?: string, armed?: string, step?: number, isByTimer?: boolean}} Action
  *   t: its time by the clock of events. armed: the verb of a fault that waits for a step. step: its number in a rolling restart.
+ *   isByTimer: it ends a `--for`.
  */
 /**
- * @typedef {{key: string, first: Action, last: Action, incidents: Incident[]}} Episode
+ * @typedef {{key: string, first: Action, last: Action, previous?: Action, incidents: Incident[]}} Episode
  *   last: the action that the cards explain. first: an earlier action that explains it, or else the same. That is the fault which
- *   `--for` has reverted, or the fault during whose outage the command has acted.
+ *   `--for` has reverted, or the fault during whose outage the command has acted. previous: the last action of the episode before it.
  */
 
 /** The events by which a command acts on a server. */
@@ -43,8 +45,10 @@ function isFailedStart({ incidents }, { kind, facts }) {
  * @param {Incident} incident */
 function isReversal({ first, last }, incident) {
   const cause = causeOf(incident);
-  const isBySupervisor = cause !== undefined && !cause.command && ["heal", "restart", "start", "resume"].includes(incident.kind);
-  return isBySupervisor && first === last && / --for[ =]/.test(first.command ?? "");
+  const isOfServers = cause !== undefined && !cause.command && ["heal", "restart", "start", "resume"].includes(incident.kind);
+  const { service, change = "" } = incident.facts.find(({ t, fact }) => t === incident.t && fact === "service") ?? {};
+  const isOfService = !cause && ["started", "resumed"].includes(change) && (first.command ?? "").split(/[ ,]/).includes(`service:${service}`);
+  return (isOfServers || isOfService) && first === last && / --for[ =]/.test(first.command ?? "");
 }
 
 /** Returns the action with which an incident begins. The title of `lose-data` describes only its beginning, so its result replaces it.
@@ -63,7 +67,7 @@ function firstAction(incident) {
  * @returns {Action[]} */
 function laterActions(incident, next) {
   const isLater = (op = 0) => op > (causeOf(incident)?.op ?? 0) && !(next && op === causeOf(next)?.op);
-  const acts = incident.facts.filter(({ fact, op }) => isLater(op) && (fact === "fault" || ACTS.includes(fact)));
+  const acts = incident.facts.filter(({ fact, op }) => isLater(op) && ["fault", "service", ...ACTS].includes(fact));
 
   return [...new Set(acts.map(({ op }) => op))].map((op) => {
     const events = acts.filter((event) => event.op === op);
@@ -71,8 +75,11 @@ function laterActions(incident, next) {
     const fault = events.find(({ fact }) => fact === "fault");
     const act = ACTS.find((name) => events.some(({ fact }) => fact === name));
     const names = nameServers(events.filter(({ fact }) => fact === act).map(({ sid }) => sid));
-    const what = fault?.text ? inPastTense(fault.text, incident.facts.filter((event) => event.t >= t)) : `${names} ${act}`;
-    return { t, at: new Date(Date.parse(incident.at) + (t - incident.t) / 1000), what, command, armed: fault?.at && fault.verb, step: stepOf(fault)?.number };
+    const done = act ? `${names} ${act}` : (events[events.length - 1].says ?? "");
+    const what = fault?.text ? inPastTense(fault.text, incident.facts.filter((event) => event.t >= t)) : done;
+    const at = new Date(Date.parse(incident.at) + (t - incident.t) / 1000);
+    const isByTimer = !command && events[0].fact !== "service"; // the start of a service never names its command
+    return { t, at, what, command, isByTimer, armed: fault?.at && fault.verb, step: stepOf(fault)?.number };
   });
 }
 
@@ -114,13 +121,13 @@ export function episodesOf(incidents, actions) {
   for (const [i, incident] of incidents.entries()) {
     const first = firstAction(incident);
     const isExtension = episodes.length > 0 && extend(episodes[episodes.length - 1], incident);
-    if (!isExtension) episodes.push({ key: `i${incident.incident}`, first, last: first, incidents: [incident] });
+    if (!isExtension) episodes.push({ key: `i${incident.incident}`, first, last: first, previous: episodes.at(-1)?.last, incidents: [incident] });
 
-    // A command during an outage shares the incident of that outage. An action without a command ends a `--for`.
+    // A command during an outage shares the incident of that outage.
     for (const last of laterActions(incident, incidents[i + 1])) {
       const previous = episodes[episodes.length - 1];
       const key = `c${last.t}`;
-      if (!last.command || (last.step ?? 1) > 1) previous.last = { ...last, command: previous.last.command };
+      if (last.isByTimer || (last.step ?? 1) > 1) previous.last = { ...last, command: previous.last.command };
       else if (last.armed || !incident.writes_stopped) episodes.push({ key, first: last, last, incidents: [] });
       else episodes.push({ key, first, last, incidents: [incident] });
     }

@@ -3,6 +3,7 @@ import { hasOutage } from "./episodes.js";
 import { lengthOf } from "./incidents.js";
 import { describeLosses, hasLoss, lossesIn } from "./losses.js";
 import { isLost } from "./model.js";
+import { drawServiceOutput, isServiceCrash } from "./services.js";
 import { isOfService } from "./sessions.js";
 import { at, duration, html, prose, timeOfDay } from "./show.js";
 import { trafficRanAt } from "./traffic.js";
@@ -41,14 +42,16 @@ function describeEffect(incident, present, isLast) {
   const { all = 0, counted, running = 0, needed = 0 } = present.cluster?.quorum ?? {};
   const lasts = !over && Boolean(present.stopped);
   const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
-  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", verdict?.text ?? ""].filter(Boolean);
+  const crashes = incident.facts.filter((event) => isServiceCrash(event) && event.t !== incident.t).map(({ says }) => says ?? "");
+  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", ...new Set(crashes), verdict?.text ?? ""].filter(Boolean);
+  const isAboutService = kind.startsWith("service");
   const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
     : `the servers have reported no effect on a client${over ? "" : " yet"}`;
 
   const losses = present.cluster?.lost_writes;
   const lost = isLast && !hasLoss(incident) ? describeLosses(losses ? [losses] : []) : "";
   return [
-    ...(effects.length > 0 ? effects : [none]),
+    ...(effects.length > 0 || isAboutService ? effects : [none]),
     lost && `From an earlier incident: ${lost.replace("At least", "at least")}`,
     isLast ? describeDueElection(present) : "",
   ].filter(Boolean);
@@ -64,14 +67,26 @@ function remedyOf(incident) {
   return isOnlyTraffic && !hasLoss(incident) ? "" : (verdict?.remedy ?? "");
 }
 
+/** Returns the time from the previous command to the exit of a service; "" if the episode is no such exit, or follows no command.
+ * @param {Episode} episode */
+function describeExitDelay({ first, previous, incidents }) {
+  const isExit = incidents[0]?.facts.some(({ t, fact, change }) => t === first.t && fact === "service" && change === "exited");
+  return isExit && previous?.command ? `It exited ${duration(first.t - previous.t)} after \`${previous.command}\`` : "";
+}
+
 /** Returns the texts of the card.
  * @param {Episode} episode
  * @param {State} present
  * @param {boolean} isLast */
-function describe({ first, last, incidents }, present, isLast) {
+function describe(episode, present, isLast) {
+  const { first, last, incidents } = episode;
   const outage = incidents.filter(hasOutage).at(-1);
-  const judged = incidents.find(hasLoss) ?? incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0);
+  // The verdict of an exit would describe another client, which the previous fault has disconnected.
+  const delay = describeExitDelay(episode);
+  const judged = incidents.find(hasLoss) ?? (delay ? outage : (incidents.find(({ verdict }) => verdict) ?? outage ?? incidents.at(0)));
+  const { service = "", output = "" } = incidents.flatMap(({ facts }) => facts).filter(isServiceCrash).at(-1) ?? {};
   return {
+    crash: { service, output },
     title: describeLosses(incidents.flatMap(lossesIn)) || (isLast ? "Verdict" : "Earlier incident"),
     isLoss: incidents.some(hasLoss),
     time: timeOfDay(last.at),
@@ -79,7 +94,7 @@ function describe({ first, last, incidents }, present, isLast) {
     headline: last.what,
     length: outage?.over ? lengthOf(outage, false) : "", // the header shows an outage that lasts
     isDiscarded: judged !== undefined && judged.writes.length > 0 && judged.writes.every(({ fate }) => fate === "discarded"),
-    effect: [...(last === first ? [] : [`Before that: ${first.what}`]), ...(judged ? describeEffect(judged, present, isLast) : [])],
+    effect: [...(last === first ? [] : [`Before that: ${first.what}`]), delay, ...(judged ? describeEffect(judged, present, isLast) : [])].filter(Boolean),
     remedy: judged ? remedyOf(judged) : "",
   };
 }
@@ -97,13 +112,15 @@ export function showLatest(episode, present, isLast, drawReplayButton) {
   if (key === drawn) return;
   drawn = key;
 
-  const { title, isLoss, time, command, headline, length, isDiscarded, effect, remedy } = texts;
+  const { title, isLoss, time, command, headline, length, isDiscarded, effect, remedy, crash } = texts;
   const heading = html("h2", {}, `${title} `, html("time", {}, time), " ", command ? html("code", { class: "word" }, command) : null);
   const marks = [length ? html("span", { class: "badge" }, length) : null, " ", isDiscarded ? html("span", { class: "discard" }, "write discarded") : null];
   card.classList.toggle("with-loss", isLoss);
   card.replaceChildren(
     html("div", { class: "title" }, heading, length ? drawReplayButton() : null),
     html("p", { class: "headline" }, ...prose(headline), " ", ...marks),
-    html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session|disconnected) /.test(text)))),
-    remedy ? drawChange(remedy) : "");
+    html("p", { class: "effect" }, ...effect.flatMap((text) => prose(`${text}. `, /^(the|session|service|disconnected) /.test(text)))),
+    remedy ? drawChange(remedy) : "",
+    crash.output ? drawServiceOutput(crash.service, crash.output) : "");
+  card.querySelector("pre")?.scrollTo(0, 1e6); // an error is at the end of the output
 }

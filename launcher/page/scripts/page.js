@@ -17,6 +17,7 @@ import { electedOf, isId, leaveAll, nearest, newModel, take } from "./model.js";
 import { Panel } from "./panel.js";
 import { presentOf } from "./present.js";
 import { findPage } from "./rejoin.js";
+import { isServiceCrash, showServices } from "./services.js";
 import { countSessions, nameSessions } from "./sessions.js";
 import { Stage } from "./stage.js";
 import { beginStrip, showStrip } from "./strip.js";
@@ -155,10 +156,12 @@ function holdScreen() {
   heldUntil = performance.now() + HOLD_MS;
 }
 
-/** Returns true for an event that a replay must not hide: one of another command, or the failure or the start of a server. */
-function isNews({ fact, op }) {
+/** Returns true for an event that a replay must not hide: one of another command, the failure or the start of a server, or the crash of
+ * a service. */
+function isNews(line) {
+  const { fact, op } = line;
   const isOtherCommand = Boolean(op) && !stage.replay.incident.facts.some((event) => event.op === op);
-  return isOtherCommand || ["unavailable", "exited", "lost-leader", "started"].includes(fact);
+  return isOtherCommand || isServiceCrash(line) || ["unavailable", "exited", "lost-leader", "started"].includes(fact);
 }
 
 /** Returns true if an incident has started servers, or has ended an earlier outage. Its replay would show the fault that is gone. */
@@ -245,6 +248,7 @@ function showPresent() {
   }
   showHead();
   showReplayWrites();
+  showServices((connected && present.cluster?.services) || [], panel.chosen?.service, choose);
   showEpisode();
 }
 
@@ -490,6 +494,6 @@ followTogether(listen);
 setInterval(() => (showMoment(), present.cluster && panel.show(), requestFrame()), 200);
 setInterval(watchPlaces, 100);
 setInterval(() => document.hidden || !connected || logs.look(), 200);
-setInterval(() => document.hidden || !connected || (updateSessions(), tree.look()), 1000);
+setInterval(() => document.hidden || !connected || (updateSessions(), tree.look(), panel.readOutput()), 1000);
 setInterval(() => document.hidden || !connected || at("causes").matches(":hover, :focus-within") || showWhy(), 10000); // it contains durations
 beginFrames(frame);

@@ -1,10 +1,13 @@
-// The panel of actions: for the selected server, link or session, or for the whole ensemble.
-import { carryOut, newAction, obstacleOf, ofEnsemble, ofLink, ofServer, ofSession, searchActions } from "./actions.js";
+// The panel of actions: for the selected server, service, link or session, or for the whole ensemble.
+import { carryOut, newAction, obstacleOf, ofEnsemble, ofLink, ofServer, ofService, ofSession, searchActions } from "./actions.js";
 import { refuseClick } from "./clicks.js";
 import { showOutcome, withCommands } from "./command_bar.js";
 import { isId, linkOf } from "./model.js";
+import { describeServiceState, drawServiceOutput } from "./services.js";
 import { clientOf } from "./sessions.js";
 import { at, duration, html, prose, read, rememberOpen } from "./show.js";
+
+const [OUTPUT_LINES, OUTPUT_COLUMNS] = [12, 300]; // of a service; `logs` prints the rest
 
 const labelled = (name, value) => (value === null || value === undefined || value === "" ? [] : [html("dt", {}, name), html("dd", {}, String(value))]);
 
@@ -20,15 +23,15 @@ function askFirst(action) {
 export class Panel {
   /** model: the present. onDone(words, date) is called when a command that began at that date has succeeded. */
   constructor(model, stage, onDone) {
-    // opened: the titles of the groups that the user has opened. listed: the texts of the active faults.
-    Object.assign(this, { model, stage, onDone, chosen: null, story: [], drawn: "", state: "", opened: new Set(), listed: [] });
+    // opened: the titles of the groups that the user has opened. listed: the texts of the active faults. output: that of the selected service.
+    Object.assign(this, { model, stage, onDone, chosen: null, story: [], output: "", isReading: false, drawn: "", state: "", opened: new Set(), listed: [] });
     this.search = html("input", { id: "search", type: "search", placeholder: "Search more actions", "aria-label": "Search more actions", oninput: () => this.showGroups(this.describe()) });
     this.groups = html("div");
   }
 
-  /** Selects { server }, { link: [a, b] } or { session }, or nothing. */
+  /** Selects { server }, { service }, { link: [a, b] } or { session }, or nothing. */
   choose(what) {
-    Object.assign(this, { chosen: what, story: [] });
+    Object.assign(this, { chosen: what, story: [], output: "" });
     this.stage.picture.chosen = what?.server ?? null;
     if (this.stage.replay) this.stage.picture.redraw();
     this.search.value = "";
@@ -39,8 +42,9 @@ export class Panel {
 
   /** Returns the title, the facts and the actions for the selection; null if it does not exist any more. */
   describe() {
-    const { server, link, session } = this.chosen ?? {};
+    const { server, service, link, session } = this.chosen ?? {};
     if (isId(server)) return this.describeServer(this.model.servers.get(server));
+    if (service) return this.describeService(this.model.cluster.services?.find(({ name }) => name === service));
     if (link) return this.describeLink(...link.map((id) => this.model.servers.get(id)));
     if (session) return this.describeSession(session);
     return { title: "Inject a fault", facts: [], ...ofEnsemble(this.model) };
@@ -50,6 +54,26 @@ export class Panel {
     if (!server) return null;
     const facts = [...labelled("zxid", this.stage.replay ? null : server.zxid), ...labelled("clients", server.connections), ...labelled("client port", server.client), ...labelled("process", server.pid)];
     return { title: server.name, state: [server.state, server.role], facts, ...ofServer(server, this.model), links: [...this.model.servers.values()].filter(({ id }) => id !== server.id).map(({ id }) => [server.id, id]) };
+  }
+
+  describeService(service) {
+    if (!service) return null;
+    const facts = [...labelled("state", describeServiceState(service)), ...labelled("process", service.pid), ...labelled("restarts after a crash", service.restarts || null)];
+    return { title: `Service ${service.name}`, state: service.state, facts, ...ofService(service, this.model) };
+  }
+
+  /** Reads the end of the output of the selected service, unless a reading is in progress. */
+  async readOutput() {
+    const { chosen } = this;
+    if (!chosen?.service || this.isReading) return;
+    this.isReading = true;
+    const rows = await read("logs", { target: `service:${chosen.service}`, lines: OUTPUT_LINES }).catch(({ message }) => [{ line: message }]);
+    this.isReading = false;
+
+    const output = rows.map(({ line }) => (line.length > OUTPUT_COLUMNS ? `${line.slice(0, OUTPUT_COLUMNS)}…` : line)).join("\n");
+    if (this.chosen !== chosen || output === this.output) return;
+    this.output = output;
+    this.showStory();
   }
 
   describeLink(a, b) {
@@ -66,9 +90,10 @@ export class Panel {
     return { title: `Session ${session}`, state: holder, facts, ...(holder === undefined ? { usual: [], groups: [] } : ofSession(session, this.model)) };
   }
 
-  /** Shows the result of `why` for the selected server or session. */
+  /** Shows the result of `why` for the selected server or session, or the output of the selected service. */
   async tellStory() {
     const { chosen } = this;
+    if (chosen?.service) return this.readOutput();
     if (!isId(chosen?.server) && !chosen?.session) return;
     const about = chosen.session ?? `zoo${chosen.server}`;
     const nameOf = (server) => (isId(server) && `zoo${server}` !== about ? `zoo${server}: ` : "");
@@ -81,8 +106,16 @@ export class Panel {
   /** Shows the sentences of `why` that the list of active faults does not have. listed: the texts of that list. */
   showStory(listed = this.listed) {
     this.listed = listed;
+    if (this.chosen?.service) return this.showOutput();
     const sentences = new Set(this.story.filter(({ text }) => !listed.includes(text)).map(({ sentence }) => sentence));
     at("story")?.replaceChildren(...[...sentences].map((sentence) => html("p", {}, ...prose(sentence, true))));
+  }
+
+  showOutput() {
+    const drawn = drawServiceOutput(this.chosen.service, this.output);
+    if (!this.output || drawn.isEqualNode(at("story").firstChild)) return;
+    at("story").replaceChildren(drawn);
+    drawn.scrollTop = drawn.scrollHeight;
   }
 
   /** Shows the selection. Its facts change with each write, so its buttons stay as they are if possible: a click ends on
@@ -121,7 +154,7 @@ export class Panel {
     this.showGroups(what);
     at("chosen").replaceChildren(
       html("div", { class: "title" }, html("h2", {}, what.title), close),
-      watched ? "" : this.drawButtons(what.usual, !isId(this.chosen?.server)),
+      watched ? "" : this.drawButtons(what.usual, !isId(this.chosen?.server) && !this.chosen?.service),
       watched || what.groups.length === 0 ? "" : html("div", {}, this.search, this.groups),
       html("dl", { id: "facts" }),
       html("div", { id: "story" }),

@@ -22,7 +22,7 @@ let numbers = new Map();
 function drawEpisode(episode, isShown) {
   const { key, first, last, incidents } = episode;
   const [kind, effect] = effectOf(episode);
-  const label = (last.command ?? first.what).replaceAll("`", "");
+  const label = (last.command ?? last.what).replaceAll("`", "");
   const story = [...new Set([first, last])].map(({ what }) => what).join(", then ").replaceAll("`", "");
   const listed = incidents.length > 0 && `incident${incidents.length > 1 ? "s" : ""} ${incidents.map(({ incident }) => incident).join(", ")} in the details`;
   const title = [`${timeOfDay(last.at)} ${story}`, effect, listed].filter(Boolean).join("; ");

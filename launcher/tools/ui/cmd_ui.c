@@ -21,7 +21,7 @@ const struct command cmd_ui = {
     .name = "ui",
     .args = "[--no-browser]",
     .summary = "Open a live web page of the ensemble, with buttons for faults.",
-    .help = "Click a server or a network link to inject a fault. The bar at the bottom shows the command that a button "
+    .help = "Click a server, a link or a service to inject a fault. The bar at the bottom shows the command that a button "
             "runs. You can edit or copy this command. The Heal button runs `heal`, then `resume` for paused servers "
             "and `restart` for servers that are down.\n"
             "\n"

@@ -14,10 +14,11 @@
 #include "launcher/terminal/event_line.h"
 #include "launcher/tools/ui/ui_private.h"
 
-/* The characters that a value may contain. They exclude options and file names. */
+/* The characters that a value may contain. They exclude file names. */
 #define HEX     "0123456789abcdefx"
 #define NUMBERS "0123456789"
 #define WORDS   "abcdefghijklmnopqrstuvwxyz" NUMBERS
+#define TARGETS WORDS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_-:"
 
 static const struct ui_reading {
     const char *of, *key; /* key: NULL if the command has no parameter */
@@ -33,12 +34,15 @@ static const struct ui_reading {
     {"timeline", "last", "--last", NUMBERS},
     {"timeline", "samples", "--samples", WORDS},
     {"why", "about", NULL, WORDS},
+    {"logs", "target", NULL, TARGETS},
+    {"logs", "lines", "--lines", NUMBERS},
     {"sessions", NULL, NULL, NULL},
 };
 enum { READINGS = sizeof readings / sizeof *readings, WORDS_MOST = 5 + 2 * READINGS + 1 };
 
 static bool fits(const struct ui_reading *r, const char *value)
 {
+    if (*value == '-') return false; /* an option */
     return r->made_of ? *value && value[strspn(value, r->made_of)] == '\0' : *value == '/';
 }
 
@@ -63,7 +67,7 @@ int reader_start(struct ui_command *started, const struct evkeyvalq *query, cons
         words[n++] = value;
     }
     if (known) return reader_run(started, (char **)words, call, why);
-    *why = xstrdup("the parameter `of` must be tree, log, timeline, why or sessions");
+    *why = xstrdup("the parameter `of` must be tree, log, logs, timeline, why or sessions");
     return -1;
 }
 

@@ -155,6 +155,7 @@ const scenes = {
   ...require("./page_logs.cjs"),
   ...require("./page_outage.cjs"),
   ...require("./page_reports.cjs"),
+  ...require("./page_services.cjs"),
   ...require("./page_visit.cjs"),
 
   async kill(page, old) {

@@ -8,6 +8,7 @@ import { drawRecovery, firstCell } from "./recovery.js";
 import { Stage } from "../stage.js";
 import { showRecorded } from "../chart.js";
 import { recordedSeries } from "../series.js";
+import { drawRecordedServices } from "../services.js";
 import { at, copyText, duration, html, prose, setText } from "../show.js";
 import { drawVerdict } from "../verdict.js";
 
@@ -86,12 +87,13 @@ const drawResults = (results) =>
 
 document.title = verdict ? verdict.headline.replaceAll("`", "") : explored ? `explore: ${name}` : `Timeline of ${name}`;
 at("latest").before(...[
-  verdict && (verdict.outage ? drawOutageReport(verdict) : drawVerdict(verdict, "verdict")), test && drawTest(test), ...(recovery ? drawRecovery(recovery, showIncidentsOf) : []),
+  verdict && (verdict.outage ? drawOutageReport(verdict) : drawVerdict(verdict, "verdict")), test && drawTest(test), drawRecordedServices(incidents),
+  ...(recovery ? drawRecovery(recovery, showIncidentsOf) : []),
   ...(explored?.findings ?? []).map((finding, i) => drawVerdict(finding, `f${i + 1}`)), explored?.results.length > 0 && drawResults(explored.results),
 ].filter(Boolean));
 document.body.classList.add("report");
 for (const id of ["writes", "older", "replay-live"]) at(id).hidden = true;
-for (const id of ["data", "chosen", "why", "connect", "election", "logs", "strip", "latency", "traffic-now", "sharing"]) at(id).remove();
+for (const id of ["data", "chosen", "services", "why", "connect", "election", "logs", "strip", "latency", "traffic-now", "sharing"]) at(id).remove();
 setText(at("name"), test ? "run" : explored ? `explore -- ${name}` : name);
 at("incidents").classList.add("all");
 incidents.reverse();

@@ -1,0 +1,103 @@
+"""Tests the services of `spawn` on the page and in the reports. The scenes are in page_services.cjs."""
+import json
+import os
+import urllib.parse
+
+import browser
+import harness
+import ui_case
+from ensemble import program, wait_for
+
+MARKUP = "</script><img src=x><marquee>`text`</marquee>"
+# It prints its argument in red, and exits with 3 after SIGUSR1.
+WORKER = ["sh", "-c", r'trap "exit 3" USR1; printf "\033[31m%s\033[0m\n" "$0"; while :; do sleep 0.1; done', MARKUP]
+
+
+class Spawning:
+    def spawn(self, folder):
+        """Starts the service `worker`, and returns its row of the status when it handles SIGUSR1."""
+        self.ok(folder, "spawn", "worker", "--lazy", "--", *WORKER)
+        wait_for("the output of the service", lambda: "marquee" in self.ok(folder, "logs", "service:worker"))
+        return self.status(folder)["services"][0]
+
+
+class Requests(Spawning, ui_case.Case):
+    def post(self, path, body):
+        return self.ask(path, "POST", json.dumps(body), Origin="http://" + self.host, Content_Type="application/json")
+
+    def test_no_request_starts_a_command(self):
+        folder = self.page()
+        worker = self.spawn(folder)
+        proof = os.path.join(self.folder, "started")
+        command = ["touch", proof]
+        line = " ".join(command)
+
+        # Each command of the program gets the command line as its operands, and no other service can be the result.
+        for name in [entry["name"] for entry in self.objects(None, "help")] + ["keep"]:
+            for words in (f"{name} other -- {line}", f"{name} service:worker -- {line}", f"{name} 1s spawn other -- {line}"):
+                status, _, text = self.do({"words": words})
+                self.assertTrue(status == 400 or json.loads(text)["exit"] != 0, words)
+        for query in ({"of": "spawn"}, {"of": "logs", "target": f"service:worker; {line}"}, {"of": "logs", "target": "--follow"}):
+            self.assertEqual(self.ask("read?" + urllib.parse.urlencode(query))[0], 400, query)
+        self.assertEqual(self.post("follow", {"words": ["spawn", "other", "--", *command]})[0], 400)
+        self.assertEqual(self.post("traffic", {"start": "rate=1 -- " + line})[0], 400)
+        self.assertEqual(self.post("learn", {"lesson": 1, "part": line})[0], 400)
+        self.assertEqual(self.do({"cmd": "keep", "name": "other", "command": command})[0], 400)
+        self.assertNotEqual(json.loads(self.do({"words": "start service:other"})[2])["exit"], 0)
+
+        # A restart runs the command of `spawn` again, and ignores further fields.
+        answer = self.do({"words": "restart service:worker", "command": command, "argv": command})
+        self.assertEqual(json.loads(answer[2])["exit"], 0)
+        wait_for("the second start", lambda: self.ask("read?of=logs&target=service:worker")[2].count("<marquee>") == 2)
+        restarted, = self.status(folder)["services"]
+        self.assertEqual((restarted["name"], restarted["state"]), ("worker", "running"))
+        self.assertNotEqual(restarted["pid"], worker["pid"])
+        self.assertFalse(os.path.exists(proof))
+
+
+@harness.peers
+class Services(Spawning, browser.Browser):
+    def test_the_buttons_signal_a_service_and_its_output_stays_text(self):
+        folder = self.page(3)
+        self.assertFalse(self.see("hasServices")["isShown"])
+        worker = self.spawn(folder)
+        seen = self.see("serviceButtons")
+        self.assertEqual((seen["row"].split(), seen["hidden"]), (["worker", "running", "pid", str(worker["pid"])], []))
+        self.assertEqual((seen["output"], seen["markup"]), (MARKUP, 0))
+
+        alive = ["Kill", "Stop", "Restart"]
+        self.assertEqual(seen["buttons"], [[*alive, "Resume"], [*alive, "Pause"], ["Start"], [*alive, "Pause"]])
+        self.assertEqual(seen["strip"][2:5], ["#3 pause service:worker", "#4 resume service:worker", "#5 kill service:worker"])
+        self.assertRegex(seen["strip"][5], "start.*worker|worker.*start")
+
+        last = self.see("serviceFor", program("pseudo-cluster"), "-C", folder, "pause", "--for", "100ms", "service:worker")["last"]
+        self.assertEqual(last, "#7 pause --for 100ms service:worker")
+
+    def test_a_crash_is_on_the_top_card_and_in_the_report(self):
+        folder = self.page(3)
+        worker = self.spawn(folder)
+        self.ok(folder, "kill", "leader")
+        seen = self.see("serviceCrash", worker["pid"])
+        self.assertRegex(seen["card"], "(?s)service worker exited with 3.* after kill leader")
+        self.assertIn(MARKUP, seen["card"])
+        self.assertNotIn("no effect", seen["card"])
+        self.assertEqual((seen["row"].split(), seen["markup"]), (["worker", "crashed", "(exit", "3)"], 0))
+        self.assertEqual(seen["header"], "Writes available")
+
+        path = os.path.join(self.folder, "incidents.html")
+        self.ok(folder, "timeline", "--html", path)
+        self.address = "file://" + path
+        self.check_report()
+
+    def test_the_report_of_run_shows_a_crashed_service(self):
+        path = os.path.join(self.folder, "report.html")
+        script = '"$PSEUDO_CLUSTER" spawn worker --ready "znode /never" -- sh -c \'echo "$0"; exit 3\' "$0"'
+        self.assertEqual(self.pc(None, "run", "--report", path, "--", "sh", "-c", script, MARKUP)[0], 1)
+        self.address = "file://" + path
+        self.check_report()
+
+    def check_report(self):
+        seen = self.see("recordedService")
+        self.assertRegex(seen["text"], r"(?s)started, pid \d+.*exited with 3")
+        self.assertIn(MARKUP, seen["text"])
+        self.assertEqual(seen["markup"], 0)
