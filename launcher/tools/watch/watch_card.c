@@ -94,7 +94,8 @@ static const struct event_line *last_event(const struct story *s, int64_t sid, e
     return NULL;
 }
 
-/* Returns the time until all recovering servers have served clients; -1 if one has not. */
+/* Returns the time from the first start, or else from the cause, until all recovering servers have served clients.
+ * Returns -1 if one has not. */
 static int64_t recovery_us(const struct story *s)
 {
     int64_t end_us = 0;
@@ -104,6 +105,9 @@ static int64_t recovery_us(const struct story *s)
         if (!serving) return -1;
         if (serving->at_us > end_us) end_us = serving->at_us;
     }
+
+    for (const struct event_line *e = s->first; e < s->end; e++)
+        if (e->kind == TRACE_STARTED) return end_us - e->at_us;
     return end_us - s->incident->at_us;
 }
 
