@@ -48,7 +48,7 @@ int64_t watch_traffic_bars(const struct watch_traffic *t, int64_t now_us, struct
 
 /* --- the data, updated from the supervisor's messages (watch_model.c) --- */
 
-/* The size of a target such as "zoo2", and the most transactions that the screen shows of the logs. */
+/* The size of a target such as "zoo2" or "service:a", and the most transactions that the screen shows of the logs. */
 enum { WATCH_TARGET_SIZE = 80, WATCH_LOG_ROWS = 8 };
 
 struct watch_server {
@@ -79,6 +79,7 @@ struct watch_model {
     int64_t stopped_us, stopped_slept_us;
     char **faults; /* one sentence for each fault */
     size_t n_faults;
+    json_t *services; /* the latest struct status_service of each name (services.h), or NULL */
     int64_t sync_limit_us;
     struct watch_history history;
     struct watch_list list;

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/services.h"
 #include "launcher/system/text.h"
 #include "launcher/tools/watch/watch.h"
 #include "launcher/tools/watch/watch_keys.h"
@@ -187,6 +188,75 @@ static int put_servers_as_rows(const struct watch_model *m, struct cells *c, int
     return row;
 }
 
+/* --- services --- */
+
+/* Draws a service such as "a running (pid 4711)". Returns its width, also if the row is outside the cells. */
+static int put_service(const struct watch_model *m, struct cells *c, int row, int column, size_t index)
+{
+    static const enum style styles[SERVICE_STATES + 1] = {
+        [SERVICE_STARTING] = STYLE_WARN, [SERVICE_RUNNING] = STYLE_GOOD, [SERVICE_PAUSED] = STYLE_BAD,
+        [SERVICE_STOPPING] = STYLE_WARN, [SERVICE_DOWN] = STYLE_BAD,     [SERVICE_CRASHED] = STYLE_BAD};
+    const json_t *service = json_array_get(m->services, index);
+    const char *name = FIELD(service, status_service, name);
+    int64_t pid = FIELD(service, status_service, pid);
+    char *state = service_state_text(service), *process = pid ? xasprintf(" (pid %" PRId64 ")", pid) : xstrdup("");
+    int name_width = strlen(name) < NAME_COLUMNS ? (int)strlen(name) : NAME_COLUMNS;
+    int width = name_width + 1 + (int)(strlen(state) + strlen(process));
+
+    bool is_selected = watch_is_service_selected(m, index);
+    if (is_selected) cells_put(c, row, column - 1, STYLE_BAR, ">");
+    column = cells_put_name(c, row, column, is_selected ? STYLE_BAR : STYLE_STRONG, name);
+    column = cells_put(c, row, column + 1, styles[service_state_of(service)], state);
+    cells_put(c, row, column, STYLE_DIM, process);
+    free(state);
+    free(process);
+    return width;
+}
+
+/* Draws the services from `first` on into all rows that they need. Returns the index of the first one that does not
+ * fit, and the number of rows in *n_rows. */
+static size_t put_page_of_services(const struct watch_model *m, struct cells *c, int most_rows, size_t first,
+                                   int *n_rows)
+{
+    enum { GAP = 3, COUNT_WIDTH = 10 }; /* COUNT_WIDTH: of the number of the other services, in the last row */
+    struct cells none = cells_part(c, 0, 0);
+    int row = 0, column = LABEL;
+    size_t i = first;
+    for (; i < json_array_size(m->services); i++) {
+        int width = put_service(m, &none, 0, 0, i);
+        bool is_last_row = row + 1 == most_rows;
+        if (column > LABEL && column + width > c->width - (is_last_row ? COUNT_WIDTH : 0)) {
+            if (is_last_row) break;
+            row++;
+            column = LABEL;
+        }
+        column += put_service(m, c, row, column, i) + GAP;
+    }
+    *n_rows = row + 1;
+    return i;
+}
+
+/* If the services do not fit, draws the page with the selected one. */
+static int put_services(const struct watch_model *m, struct cells *c, int row)
+{
+    size_t n = json_array_size(m->services), selected = 0, first = 0, end;
+    if (n == 0) return row;
+    for (size_t i = 0; i < n; i++)
+        if (watch_is_service_selected(m, i)) selected = i;
+
+    int most_rows = c->height >= COLUMNS_HEIGHT ? 4 : 2, n_rows;
+    struct cells none = cells_part(c, 0, 0), part = cells_part(c, row, most_rows);
+    while ((end = put_page_of_services(m, &none, most_rows, first, &n_rows)) <= selected) first = end;
+    put_page_of_services(m, &part, most_rows, first, &n_rows);
+    cells_put(&part, 0, 1, STYLE_DIM, "SERVICES");
+    if (end - first == n) return row + n_rows;
+
+    char *others = xasprintf(" +%zu more", n - (end - first));
+    cells_put(&part, most_rows - 1, c->width - (int)strlen(others), STYLE_DIM, others);
+    free(others);
+    return row + most_rows;
+}
+
 /* --- faults, timeline and bars --- */
 
 /* Appends the servers that are down or paused, such as "zoo1 down, zoo2 paused". */
@@ -293,7 +363,8 @@ static void put_timeline(const struct watch_model *m, struct cells *c, int row, 
         bytes_printf(&hint, "Enter open/fold  PgUp/PgDn scroll  Esc back to the present");
     else
         bytes_printf(&hint, "%s select an incident", up_down);
-    if (!m->list.top_us && !m->attached) bytes_printf(&hint, "  %s select a server", left_right);
+    if (!m->list.top_us && !m->attached) 
+        bytes_printf(&hint, "  %s select a server%s", left_right, m->services && !c->ascii ? " or service" : "");
     cells_put_rule(c, row, "TIMELINE", bytes_text(&hint));
     bytes_free(&hint);
 
@@ -403,9 +474,10 @@ struct watch_layout watch_render(const struct watch_model *m, struct cells *c)
     enum { SPACIOUS_ROWS = 21 };
     for (int i = 0; i < c->width * c->height; i++) c->at[i] = (struct cell){" ", STYLE_PLAIN};
     bool columns = m->n && (c->width - LABEL) / (int)m->n >= COLUMN_LEAST && c->height >= COLUMNS_HEIGHT;
-    int gap = c->height - (columns ? FIELDS : (int)m->n) >= SPACIOUS_ROWS;
+    int gap = c->height - (columns ? FIELDS : (int)m->n) - (m->services != NULL) >= SPACIOUS_ROWS;
     int row = columns ? put_servers_as_columns(m, c, 1 + gap) : put_servers_as_rows(m, c, 1 + gap);
-    row = put_faults(m, c, row + gap);
+    row = put_services(m, c, row + gap);
+    row = put_faults(m, c, row);
     row = put_countdown(m, c, row);
     row = put_traffic(m, c, row);
 

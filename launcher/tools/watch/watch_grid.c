@@ -76,6 +76,17 @@ int cells_put(struct cells *c, int row, int column, enum style style, const char
     return cells_put_most(c, row, column, c->width, style, text);
 }
 
+int cells_put_name(struct cells *c, int row, int column, enum style style, const char *name)
+{
+    enum { END_COLUMNS = 10 };
+    size_t len = strlen(name);
+    if (len <= NAME_COLUMNS) return cells_put(c, row, column, style, name);
+
+    column = cells_put_most(c, row, column, NAME_COLUMNS - END_COLUMNS - 2, style, name);
+    column = cells_put(c, row, column, style, "..");
+    return cells_put(c, row, column, style, name + len - END_COLUMNS);
+}
+
 int cells_put_sentence(struct cells *c, int row, int column, enum style style, const char *text)
 {
     /* In a narrower space, one sentence would fill the screen. It then stays on one row. */

@@ -46,6 +46,10 @@ int cells_width(const char *text);
 int cells_put_most(struct cells *c, int row, int column, int most, enum style style, const char *text);
 /* Writes a text up to the right edge. Returns the next column. */
 int cells_put(struct cells *c, int row, int column, enum style style, const char *text);
+/* Writes a name in ASCII. A name with more than NAME_COLUMNS columns loses its middle, because similar
+ * names often differ at the end. Returns the next column. */
+enum { NAME_COLUMNS = 32 };
+int cells_put_name(struct cells *c, int row, int column, enum style style, const char *name);
 /* Writes a sentence between a column and the right edge. Returns the number of rows that it needs. */
 int cells_put_sentence(struct cells *c, int row, int column, enum style style, const char *text);
 /* Fills a row with one character. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/services.h"
 #include "launcher/terminal/verb.h"
 
 /* The keys that act on the selection. Without one, the descriptions of the verbs determine their targets. */
@@ -28,13 +29,21 @@ struct choice {
 
 static size_t count_choices(const struct watch_model *m)
 {
-    return m->attached ? 0 : m->n;
+    return m->attached ? 0 : m->n + json_array_size(m->services);
 }
 
+/* The services follow the servers. */
 static struct choice choice_at(const struct watch_model *m, size_t index)
 {
-    struct choice choice = {.is_paused = m->servers[index].state == SERVER_PAUSED};
-    snprintf(choice.target, sizeof choice.target, "zoo%d", m->servers[index].id);
+    struct choice choice = {0};
+    if (index < m->n) {
+        choice.is_paused = m->servers[index].state == SERVER_PAUSED;
+        snprintf(choice.target, sizeof choice.target, "zoo%d", m->servers[index].id);
+    } else {
+        const json_t *service = json_array_get(m->services, index - m->n);
+        choice.is_paused = service_state_of(service) == SERVICE_PAUSED;
+        snprintf(choice.target, sizeof choice.target, SERVICE_PREFIX "%s", FIELD(service, status_service, name));
+    }
     return choice;
 }
 
@@ -58,12 +67,22 @@ void watch_select_next(struct watch_model *m, bool forward)
     memcpy(m->selected, choice_at(m, index).target, sizeof m->selected);
 }
 
-bool watch_is_selected(const struct watch_model *m, const struct watch_server *v)
+static bool is_selected(const struct watch_model *m, size_t index)
 {
-    return find_selection(m) == (size_t)(v - m->servers) && !m->attached;
+    return *m->selected && strcmp(choice_at(m, index).target, m->selected) == 0;
 }
 
-/* Returns the verb of one of the selection_keys. */
+bool watch_is_selected(const struct watch_model *m, const struct watch_server *v)
+{
+    return is_selected(m, (size_t)(v - m->servers));
+}
+
+bool watch_is_service_selected(const struct watch_model *m, size_t index)
+{
+    return is_selected(m, m->n + index);
+}
+
+/* Returns the verb of one of the selection_keys, or NULL if it does not apply to the selection. */
 static const char *verb_for_selection(const struct watch_model *m, int key)
 {
     size_t index = find_selection(m);
@@ -72,7 +91,7 @@ static const char *verb_for_selection(const struct watch_model *m, int key)
     case 'k': return "kill";
     case 'r': return "restart";
     case 'p': return is_paused ? "resume" : "pause";
-    default: return "isolate";
+    default: return target_has_service(m->selected) ? NULL : "isolate";
     }
 }
 
@@ -101,8 +120,12 @@ static char *line_of(const struct watch_model *m, const struct verb *v, const st
 
 char *watch_key_command(const struct watch_model *m, int key, char **why)
 {
-    if (*m->selected && key > 0 && key <= 'z' && strchr(selection_keys, key))
-        return xasprintf("%s %s", verb_for_selection(m, key), m->selected);
+    if (*m->selected && key > 0 && key <= 'z' && strchr(selection_keys, key)) {
+        const char *verb = verb_for_selection(m, key);
+        if (verb) return xasprintf("%s %s", verb, m->selected);
+        *why = xasprintf("key %c: only a server can be isolated; select one with Left or Right", key);
+        return NULL;
+    }
 
     /* Several verbs can share a key. The first one with a target acts. */
     const struct verb *idle = NULL;
@@ -183,7 +206,7 @@ void watch_put_footer(const struct watch_model *m, struct cells *c)
     int row = c->height - 1, column = 1;
     cells_fill(c, row, STYLE_PLAIN, " ");
     if (*m->selected) {
-        column = cells_put(c, row, column, STYLE_BAR, m->selected);
+        column = cells_put_name(c, row, column, STYLE_BAR, m->selected);
         column = cells_put(c, row, column, STYLE_PLAIN, ":") + 1;
     }
 

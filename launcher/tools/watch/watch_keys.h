@@ -8,6 +8,8 @@
 /* Selects the next or the previous server or service. */
 void watch_select_next(struct watch_model *m, bool forward);
 bool watch_is_selected(const struct watch_model *m, const struct watch_server *v);
+/* Returns true if the element of m->services with this index is selected. */
+bool watch_is_service_selected(const struct watch_model *m, size_t index);
 
 /* Returns the command line of a key, such as "kill leader". Otherwise returns NULL, with a note for the user in *why if
  * the key has no target. The caller frees both. */

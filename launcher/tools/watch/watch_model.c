@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/faults/fault.h"
+#include "launcher/cluster/services.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
@@ -114,6 +115,18 @@ static void set_lags(struct watch_model *m)
     }
 }
 
+/* A name can be used again, and then means the latest service. */
+static void take_services(struct watch_model *m, const json_t *services)
+{
+    json_decref(m->services);
+    m->services = services ? json_array() : NULL;
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        json_t *service = json_array_get(services, i);
+        if (service_find(services, FIELD(service, status_service, name)) == service)
+            json_array_append(m->services, service);
+    }
+}
+
 static void take_cluster(struct watch_model *m, const json_t *object)
 {
     const struct cluster_status status = cluster_status_of(object), *cluster = &status;
@@ -140,6 +153,7 @@ static void take_cluster(struct watch_model *m, const json_t *object)
         take_links(&m->servers[i], cluster->servers[i].faults, m->n - 1);
     }
     set_lags(m);
+    take_services(m, cluster->services);
     for (size_t i = 0; i < m->n_faults; i++) free(m->faults[i]);
     m->n_faults = json_array_size(faults);
     m->faults = xrealloc(m->faults, (m->n_faults + 1) * sizeof *m->faults);
@@ -172,6 +186,7 @@ void watch_model_free(struct watch_model *m)
 {
     for (size_t i = 0; i < m->n_faults; i++) free(m->faults[i]);
     watch_history_free(&m->history);
+    json_decref(m->services);
     free(m->logs);
     free(m->faults);
     *m = (struct watch_model){0};

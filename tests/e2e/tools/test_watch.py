@@ -393,6 +393,32 @@ class Teaching(Case):
         t.tmux("resize-window", "-x", "120", "-y", "40")
         t.see(r"LOGS[\s\S]*\n 0x2\w+ +\+ +\+ +\+ ")
 
+    def test_services(self):
+        def state():
+            return {service["name"]: service["state"] for service in self.status(folder)["services"]}
+
+        folder = self.up(3)
+        t = self.watch(folder)
+        self.assertNotIn("SERVICES", t.screen())
+        for name in "a", "b":
+            self.ok(folder, "spawn", name, "--lazy", "--", "sleep", "600")
+        t.see(r"SERVICES a running \(pid %d\) +b running" % self.status(folder)["services"][0]["pid"])
+        self.kill_leader(t, folder)
+
+        t.keys("Left")
+        t.see(r"(?m)>b running[\s\S]*^ service:b: k \w+  r restart  p pause  h heal ")
+        t.keys("i")
+        t.see(r"key i: only")
+        for key, expected in ("p", "paused"), ("p", "running"), ("k", "down"), ("r", "running"):
+            t.keys("x", key)
+            t.see(">b " + expected)
+            self.assertEqual(state(), {"a": "running", "b": expected})
+        t.see(r"service b \w*started")
+        self.assertEqual(self.status(folder)["faults"], [])
+
+        t.keys("Right")
+        t.see(r"(?m)^ zoo1: .* i isolate ")
+
     def test_new_events_do_not_move_the_selection(self):
         folder = self.up(3)
         for seconds in range(1, 4):

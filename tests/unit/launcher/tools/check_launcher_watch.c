@@ -422,6 +422,35 @@ TEST(keys_act_on_the_selection)
     ck_command('k', "kill zoo2");
 }
 
+TEST(each_of_many_services_can_be_selected)
+{
+    enum { SERVICES = 32 };
+    json_t *services = json_array();
+    json_array_append_new(services, json_pack("{s:s,s:s}", "name", "worker-1", "state", "exited"));
+    for (int i = 1; i <= SERVICES; i++) {
+        json_t *name = i == 3 ? json_sprintf("%060d", i) : json_sprintf("worker-%d", i);
+        json_array_append_new(services, i == 2 ? json_pack("{s:o,s:s,s:i}", "name", name, "state", "crashed", "exit", 1)
+                                               : json_pack("{s:o,s:s,s:i}", "name", name, "state", "running", "pid", i));
+    }
+    json_t *status = json_pack("{s:s,s:[{s:i}],s:o}", "fact", "cluster", "servers", "id", 1, "services", services);
+    watch_model_take(&model, status);
+    json_decref(status);
+
+    watch_select_next(&model, true);
+    for (int i = 1; i <= SERVICES; i++) {
+        watch_select_next(&model, true);
+        render(80, 24);
+        if (i == 3) ck_screen("services");
+        char shown[40];
+        snprintf(shown, sizeof shown, i == 3 ? ">000" : ">worker-%d ", i);
+        ck_assert_int_gt(row_with(shown), 0);
+        ck_assert_int_eq(row_with("isolate"), -1);
+        ck_assert_int_eq(row_with("h heal"), 23);
+    }
+    ck_command('k', "kill service:worker-32");
+    ck_command('i', NULL);
+}
+
 TEST(the_countdown_ends_with_sync_limit)
 {
     take_cluster(&model, 3, "{}", "");
