@@ -263,5 +263,3 @@ EVENT(TRACE_SAMPLE, "sample", 'd', TRAFFIC,
       "`errors` the failures of each kind. `waiting_us` is the longest time that a client has been without a "
       "successful reply at `t`. `outage_since` and `outage_until` describe the longest outage of a client that has "
       "ended in the interval, or are null. Such an outage begins with a request that fails, or has no reply for 250 ms")
-EVENT(TRACE_NOTE, "note", 'd', INTERNAL, KEY(TEXT, text) KEY(FLAG, begins),
-      "`watch` adds a line to its timeline, for example after a key press")

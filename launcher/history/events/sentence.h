@@ -42,15 +42,7 @@ void trace_explain(json_t *line, bool leading[SENTENCE_SIDS]);
 bool trace_follow_leader(const struct event_line *event, bool leading[SENTENCE_SIDS]);
 
 /* The severity of an event, for coloured output. */
-enum severity {
-    SEVERITY_PLAIN,
-    SEVERITY_GOOD,
-    SEVERITY_WARN,
-    SEVERITY_BAD,
-    SEVERITY_LEAD,
-    SEVERITY_MINOR,
-    SEVERITY_HEADING
-};
+enum severity { SEVERITY_PLAIN, SEVERITY_GOOD, SEVERITY_WARN, SEVERITY_BAD, SEVERITY_LEAD, SEVERITY_MINOR };
 enum severity trace_severity(const struct event_line *event);
 
 #endif
