@@ -363,7 +363,7 @@ static void put_timeline(const struct watch_model *m, struct cells *c, int row, 
         bytes_printf(&hint, "Enter open/fold  PgUp/PgDn scroll  Esc back to the present");
     else
         bytes_printf(&hint, "%s select an incident", up_down);
-    if (!m->list.top_us && !m->attached) 
+    if (!m->list.top_us && !m->attached)
         bytes_printf(&hint, "  %s select a server%s", left_right, m->services && !c->ascii ? " or service" : "");
     cells_put_rule(c, row, "TIMELINE", bytes_text(&hint));
     bytes_free(&hint);
@@ -409,11 +409,13 @@ static void put_logs(const char *output, struct cells *c)
 /* Returns the number of rows that the logs get of those below the rule of the timeline. */
 static int rows_for_logs(const struct watch_model *m, int room)
 {
-    /* The timeline keeps a row for the votes of each server, and TIMELINE_ROWS for the steps and other entries. */
-    enum { TIMELINE_ROWS = 12, HEADING_ROWS = 2, TRANSACTIONS_LEAST = 3 };
-    int spare = room - TIMELINE_ROWS - (int)m->n;
-    if (m->attached || m->help || m->n == 0 || spare < HEADING_ROWS + TRANSACTIONS_LEAST) return 0;
-    return spare < HEADING_ROWS + WATCH_LOG_ROWS ? spare : HEADING_ROWS + WATCH_LOG_ROWS;
+    /* Beside a row for the votes of each server, an election needs CARD_ROWS. The logs grow only if earlier entries have
+     * EARLIER_ROWS. */
+    enum { CARD_ROWS = 9, EARLIER_ROWS = 3, ROWS_LEAST = 5, ROWS_MOST = 2 + WATCH_LOG_ROWS };
+    int spare = room - CARD_ROWS - (int)m->n, rows = spare - EARLIER_ROWS;
+    if (m->attached || m->help || m->n == 0 || spare < ROWS_LEAST) return 0;
+    if (rows < ROWS_LEAST) return ROWS_LEAST;
+    return rows < ROWS_MOST ? rows : ROWS_MOST;
 }
 
 /* Formats the name, the number of servers if `count`, and the leader. */

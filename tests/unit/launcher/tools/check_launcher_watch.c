@@ -429,8 +429,9 @@ TEST(each_of_many_services_can_be_selected)
     json_array_append_new(services, json_pack("{s:s,s:s}", "name", "worker-1", "state", "exited"));
     for (int i = 1; i <= SERVICES; i++) {
         json_t *name = i == 3 ? json_sprintf("%060d", i) : json_sprintf("worker-%d", i);
-        json_array_append_new(services, i == 2 ? json_pack("{s:o,s:s,s:i}", "name", name, "state", "crashed", "exit", 1)
-                                               : json_pack("{s:o,s:s,s:i}", "name", name, "state", "running", "pid", i));
+        json_array_append_new(services, i == 2
+                                            ? json_pack("{s:o,s:s,s:i}", "name", name, "state", "crashed", "exit", 1)
+                                            : json_pack("{s:o,s:s,s:i}", "name", name, "state", "running", "pid", i));
     }
     json_t *status = json_pack("{s:s,s:[{s:i}],s:o}", "fact", "cluster", "servers", "id", 1, "services", services);
     watch_model_take(&model, status);
