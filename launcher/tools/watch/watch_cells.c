@@ -409,8 +409,8 @@ static void put_logs(const char *output, struct cells *c)
 /* Returns the number of rows that the logs get of those below the rule of the timeline. */
 static int rows_for_logs(const struct watch_model *m, int room)
 {
-    /* Beside a row for the votes of each server, an election needs CARD_ROWS. The logs grow only if earlier entries have
-     * EARLIER_ROWS. */
+    /* Beside a row for the votes of each server, an election needs CARD_ROWS. The logs grow only if earlier entries
+     * have EARLIER_ROWS. */
     enum { CARD_ROWS = 9, EARLIER_ROWS = 3, ROWS_LEAST = 5, ROWS_MOST = 2 + WATCH_LOG_ROWS };
     int spare = room - CARD_ROWS - (int)m->n, rows = spare - EARLIER_ROWS;
     if (m->attached || m->help || m->n == 0 || spare < ROWS_LEAST) return 0;
