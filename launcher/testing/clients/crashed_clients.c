@@ -317,30 +317,29 @@ static bool has_exit(const struct request_counts *counts, const struct sessions 
 }
 
 /* Returns true if the owner of a selected znode has exited. The servers are asked only if some client has exited. */
-static bool has_exited_owner(struct cluster_handle *ensemble, const struct ephemeral_selection *selection)
+static bool has_exited_owner(const struct cluster *cluster, const struct cluster_status *status,
+                             const struct ephemeral_selection *selection)
 {
     struct request_counts counts;
-    request_counts_read_clients(&counts, ensemble->cluster.dir);
-    json_t *end = has_exit(&counts, NULL, selection) ? cluster_handle_status(ensemble) : NULL;
+    request_counts_read_clients(&counts, cluster->dir);
 
     bool has_owner = false;
-    if (FIELD(end, result_line, cluster)) {
-        const struct cluster_status status = cluster_status_in(end);
+    if (has_exit(&counts, NULL, selection)) {
         struct sessions sessions;
-        sessions_read(&sessions, &ensemble->cluster, &status);
+        sessions_read(&sessions, cluster, status);
         has_owner = has_exit(&counts, &sessions, selection);
         sessions_free(&sessions);
     }
-    json_decref(end);
     request_counts_free(&counts);
     return has_owner;
 }
 
-char *crashed_owners_find(struct cluster_handle *ensemble, const struct ephemeral_selection *selection, int64_t *n_left)
+char *crashed_owners_find(struct cluster_handle *ensemble, const struct cluster_status *status,
+                          const struct ephemeral_selection *selection, int64_t *n_left)
 {
     /* Most conditions need no reading of the event log, which can be long. */
     *n_left = 0;
-    if (!has_exited_owner(ensemble, selection)) return NULL;
+    if (!has_exited_owner(&ensemble->cluster, status, selection)) return NULL;
 
     struct away_clients away;
     char *unknown = NULL;

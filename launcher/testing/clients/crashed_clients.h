@@ -30,7 +30,7 @@ struct ephemeral_selection {
 
 /* Returns a warning about the crashed clients that have left selected znodes, which the caller frees. *n_left is the
  * number of these znodes. Returns NULL if there are none, or if this is unknown. It waits for no client. */
-char *crashed_owners_find(struct cluster_handle *ensemble, const struct ephemeral_selection *selection,
-                          int64_t *n_left);
+char *crashed_owners_find(struct cluster_handle *ensemble, const struct cluster_status *status,
+                          const struct ephemeral_selection *selection, int64_t *n_left);
 
 #endif

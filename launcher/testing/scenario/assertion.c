@@ -585,6 +585,45 @@ static int check_past(struct globals *g, struct condition *w, const struct clust
     return code;
 }
 
+/* --- the znodes of crashed clients --- */
+
+/* Returns true for a condition about the present znodes. */
+static bool is_about_znodes(const struct condition *w)
+{
+    return (w->kind->subject == SUBJECT_ZNODE || w->id == CONDITION_EPHEMERALS) && !is_about_past(w);
+}
+
+/* Returns true if a true condition about znodes would be false without this many of the znodes that it examines. */
+static bool needs_znodes(const struct condition *w, const struct assertion *a, int64_t n_removed)
+{
+    if (w->id == CONDITION_ZNODE) return n_removed > 0 && !znode_holds(w, &(struct znode_value){0});
+
+    int64_t count = w->id == CONDITION_CHILDREN ? w->znode.value.n_children : a->least;
+    return !relation_holds(w->relation, count > n_removed ? count - n_removed : 0, w->value.number);
+}
+
+/* Adds a warning if a true condition about znodes depends on the ephemeral znodes of a client that has crashed. */
+static void warn_of_crashed_owners(struct globals *g, const struct condition *w, const struct cluster_status *cluster,
+                                   struct assertion *a)
+{
+    struct cluster_handle ensemble;
+    bool can_need_znodes = w->relation == RELATION_OTHER || needs_znodes(w, a, INT64_MAX);
+    if (!can_need_znodes || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
+
+    struct ephemeral_selection selection = {.depth = w->id == CONDITION_ZNODE ? EPHEMERAL_AT : EPHEMERAL_CHILDREN,
+                                            .path = w->of};
+    if (w->id == CONDITION_EPHEMERALS)
+        selection = (struct ephemeral_selection){EPHEMERAL_WITHIN, w->filter.path, w->filter.client};
+
+    int64_t n_left = 0;
+    char *warning = crashed_owners_find(&ensemble, cluster, &selection, &n_left);
+    if (warning && needs_znodes(w, a, n_left))
+        a->crashes = warning;
+    else
+        free(warning);
+    cluster_handle_close(&ensemble);
+}
+
 /* --- the check for each condition --- */
 
 static int check_server(struct globals *g, struct condition *w, const struct cluster_status *cluster,
@@ -647,6 +686,8 @@ static int check(struct globals *g, struct condition *w, struct assertion *a, ch
         code = check_servers(w, &cluster, a, why);
     else
         code = check_leader(g, w, &cluster, a, why);
+
+    if (code == EXIT_DONE && a->holds && is_about_znodes(w)) warn_of_crashed_owners(g, w, &cluster, a);
     json_decref(end);
     return code;
 }
@@ -685,42 +726,6 @@ static int recheck_with_clients(struct globals *g, struct condition *w, int64_t 
     a->crashes = crashes;
     cluster_handle_close(&ensemble);
     return code;
-}
-
-/* Returns true for a condition about the present znodes. */
-static bool is_about_znodes(const struct condition *w)
-{
-    return (w->kind->subject == SUBJECT_ZNODE || w->id == CONDITION_EPHEMERALS) && !is_about_past(w);
-}
-
-/* Returns true if a true condition about znodes would be false without this many of the znodes that it examines. */
-static bool needs_znodes(const struct condition *w, const struct assertion *a, int64_t n_removed)
-{
-    if (w->id == CONDITION_ZNODE) return n_removed > 0 && !znode_holds(w, &(struct znode_value){0});
-
-    int64_t count = w->id == CONDITION_CHILDREN ? w->znode.value.n_children : a->least;
-    return !relation_holds(w->relation, count > n_removed ? count - n_removed : 0, w->value.number);
-}
-
-/* Adds a warning if a true condition about znodes depends on the ephemeral znodes of a client that has crashed. */
-static void warn_of_crashed_owners(struct globals *g, const struct condition *w, struct assertion *a)
-{
-    struct cluster_handle ensemble;
-    bool can_need_znodes = w->relation == RELATION_OTHER || needs_znodes(w, a, INT64_MAX);
-    if (!can_need_znodes || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;
-
-    struct ephemeral_selection selection = {.depth = w->id == CONDITION_ZNODE ? EPHEMERAL_AT : EPHEMERAL_CHILDREN,
-                                            .path = w->of};
-    if (w->id == CONDITION_EPHEMERALS)
-        selection = (struct ephemeral_selection){EPHEMERAL_WITHIN, w->filter.path, w->filter.client};
-
-    int64_t n_left = 0;
-    char *warning = crashed_owners_find(&ensemble, &selection, &n_left);
-    if (warning && needs_znodes(w, a, n_left))
-        a->crashes = warning;
-    else
-        free(warning);
-    cluster_handle_close(&ensemble);
 }
 
 /* --- conditions --- */
@@ -802,7 +807,6 @@ int condition_check(struct condition *w, struct globals *g, int64_t until_us, st
     int64_t checked_us = clock_us();
     int code = check(g, w, a, why);
     if (code == EXIT_DONE && is_provisional(w, a)) code = recheck_with_clients(g, w, checked_us, a, why);
-    if (code == EXIT_DONE && a->holds && is_about_znodes(w)) warn_of_crashed_owners(g, w, a);
 
     if (code == EXIT_FAILED && *why) {
         a->is = xstrdup("unknown");
