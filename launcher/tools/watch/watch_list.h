@@ -18,7 +18,7 @@ struct watch_list {
     int top_row;         /* the number of its rows that are scrolled out */
     int64_t open_us[WATCH_OPEN_MOST];
     size_t n_open;
-    int64_t known_us; /* the last entry at the time of the last key; a later election opens by itself */
+    int64_t known_us; /* the last entry at the time of the last key; a later election is shown open */
 };
 
 enum list_key { LIST_UP, LIST_DOWN, LIST_PAGE_UP, LIST_PAGE_DOWN, LIST_ENTER };

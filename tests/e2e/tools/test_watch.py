@@ -402,13 +402,13 @@ class Teaching(Case):
         self.assertNotIn("SERVICES", t.screen())
         for name in "a", "b":
             self.ok(folder, "spawn", name, "--lazy", "--", "sleep", "600")
-        t.see(r"SERVICES a running \(pid %d\) +b running" % self.status(folder)["services"][0]["pid"])
+        t.see(r"SERVICES +a running \(pid %d\) +b running" % self.status(folder)["services"][0]["pid"])
         self.kill_leader(t, folder)
 
         t.keys("Left")
         t.see(r"(?m)>b running[\s\S]*^ service:b: k \w+  r restart  p pause  h heal ")
         t.keys("i")
-        t.see(r"key i: only")
+        t.see(r"key i: .* isolated")
         for key, expected in ("p", "paused"), ("p", "running"), ("k", "down"), ("r", "running"):
             t.keys("x", key)
             t.see(">b " + expected)
