@@ -1,5 +1,5 @@
 // The services of `spawn`: their list on the live page, and their events in a report.
-import { at, html, timeOfDay } from "./show.js";
+import { at, html, setText, timeOfDay } from "./show.js";
 
 /** @typedef {{name: string, state: string, pid?: ?number, exit?: number, signal?: string, restarts?: number}} Service A row of the status. */
 /**
@@ -43,6 +43,12 @@ const SERVICE_COLOURS = { running: "good", starting: "warn", paused: "warn", sto
 export function showServices(services, chosen, choose) {
   const list = /** @type {HTMLElement} */ (at("service-list"));
   /** @type {HTMLElement} */ (at("services")).hidden = services.length === 0;
+
+  // A long list scrolls, so the title counts the services.
+  const crashed = services.filter(({ state }) => state === "crashed").length;
+  const count = `${services.filter(serviceRuns).length} of ${services.length} run${crashed > 0 ? `, ${crashed} crashed` : ""}`;
+  setText(at("service-count"), count, crashed > 0 ? "hint bad" : "hint");
+
   const names = services.map(({ name }) => name);
   if (names.join() !== [...list.children].map((button) => button.getAttribute("data-service")).join())
     list.replaceChildren(...names.map((name) => html("button", { type: "button", "data-service": name, onclick: () => choose({ service: name }) })));
@@ -67,7 +73,7 @@ function drawRecordedService(name, events) {
   const omitted = events.length - SERVICE_EVENTS_SHOWN;
   const rows = events.slice(-SERVICE_EVENTS_SHOWN).map((event) => html("tr", {},
     html("td", {}, timeOfDay(event.date)),
-    html("td", { class: isServiceCrash(event) ? "bad" : null }, event.says?.replace(`service ${name} `, "")),
+    html("td", { class: isServiceCrash(event) ? "bad" : null }, event.says?.replace(`service ${name} `, ""), event.ordered ? ", as expected" : ""),
     html("td", { class: "number" }, html("a", { href: `#i${event.incident}` }, `incident ${event.incident}`))));
 
   return html("div", { "data-service": name }, html("h3", {}, name),

@@ -40,7 +40,8 @@ module.exports = {
     await page.locator("#latest pre").waitFor();
     await rowOf(page, "worker").filter({ hasText: "crashed" }).waitFor();
     const [card, row] = [await page.locator("#latest").innerText(), await rowOf(page, "worker").innerText()];
-    return { card, row, markup: await countMarkup(page), header: await page.locator("#writes").innerText() };
+    const count = await page.locator("#service-count").innerText();
+    return { card, row, count, markup: await countMarkup(page), header: await page.locator("#writes").innerText() };
   },
 
   /** Runs a command with `--for` on a service, and waits for the end of that time. Returns the last entry of the strip. */

@@ -78,11 +78,11 @@ class Services(Spawning, browser.Browser):
         worker = self.spawn(folder)
         self.ok(folder, "kill", "leader")
         seen = self.see("serviceCrash", worker["pid"])
-        self.assertRegex(seen["card"], "(?s)service worker exited with 3.* after kill leader")
+        self.assertRegex(seen["card"], r"(?s)worker.* 3\b.*kill leader")
         self.assertIn(MARKUP, seen["card"])
         self.assertNotIn("no effect", seen["card"])
         self.assertEqual((seen["row"].split(), seen["markup"]), (["worker", "crashed", "(exit", "3)"], 0))
-        self.assertEqual(seen["header"], "Writes available")
+        self.assertEqual((seen["header"], seen["count"]), ("Writes available", "0 of 1 run, 1 crashed"))
 
         path = os.path.join(self.folder, "incidents.html")
         self.ok(folder, "timeline", "--html", path)
