@@ -151,6 +151,7 @@ static const struct failure_row {
     [FAILURE_ADMIN_SERVER] = {"no AdminServer", .words = {"Problem starting AdminServer"}},
     [FAILURE_PERMISSION] = {"permission denied", .words = {"Permission denied", "AccessDeniedException",
                                                            "Unable to create data dir", "Cannot write to"}},
+    [FAILURE_BIND] = {"port not available", .words = {"net.BindException"}},
     [FAILURE_MYID] = {"wrong myid", .words = {"not in the peer list", "myid file is missing", "is not a number"}},
     [FAILURE_NO_SNAPSHOT] = {"no snapshot", .words = {"No snapshot found"}},
     [FAILURE_CHECKSUM] = {"wrong checksum", .words = {"CRC check failed", "CRC corruption"}},

@@ -32,6 +32,7 @@ enum line_failure {
     FAILURE_FOREIGN_ADDRESS,
     FAILURE_ADMIN_SERVER,
     FAILURE_PERMISSION,
+    FAILURE_BIND, /* one of the above, in another language */
     FAILURE_MYID,
     FAILURE_NO_SNAPSHOT,
     FAILURE_CHECKSUM,

@@ -39,6 +39,7 @@ const struct wording wordings[] = {
     {BY_ANY, "Too many open files", .kind = LINE_FATAL, .is_text = true},
     {BY_ANY, "Address already in use", .kind = LINE_FATAL, .is_text = true},
     {BY_ANY, "BindException: Cannot assign requested address", .kind = LINE_FATAL, .is_text = true},
+    {BY_ANY, "java.net.BindException", .kind = LINE_FATAL, .is_text = true},
     {BY_ANY, "Severe unrecoverable error", .kind = LINE_FATAL, .is_text = true},
     {BY_SERVER, "Unable to load database on disk", .kind = LINE_FATAL, .failure = FAILURE_DATABASE, .is_text = true},
     {BY_SERVER, "Unable to start AdminServer", .kind = LINE_FATAL, .failure = FAILURE_ADMIN_SERVER, .is_text = true},

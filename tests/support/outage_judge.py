@@ -33,6 +33,7 @@ QUOTATIONS = {
 EFFECTS = ("elected", "sessions")
 # The recorder passes the complete log of each server, and damages no data.
 ASKS_FOR_SERVER_LOG = re.compile(r"\badd (?!the system log|the logs? of the client)[^.]*\blog|\b(is|are) missing|lack lines")
+CLOCK = r"\d\d:\d\d:\d\d\.\d+"
 HARMS_DATA = re.compile(r"\b(move|(?<!an )(?<!is )empty|delete|remove)\b[^.]*\b(folders?|files?)\b|trust\.empty")
 
 
@@ -87,6 +88,18 @@ def faults_of(actions: list[Json]) -> Iterator[Fault]:
             yield Fault(kind, servers, Span(action["began"], next(ends, math.inf)))
 
 
+class Log:
+    """The timestamps of one server, in milliseconds. It uses no code of `postmortem`."""
+
+    def __init__(self, path: str) -> None:
+        entries = [(round(time_of(f"{second}.{ms}Z") * 1000), text)
+                   for second, ms, text in re.findall(r"(?m)^(\d{4}-\S+ [\d:]+),(\d{3}) (.*)", read(path))]
+        self.stamps = sorted(stamp for stamp, _ in entries)
+        self.starts = [stamp for stamp, text in entries if "Reading configuration from" in text]
+        # An fsync is logged at its end, with its length.
+        self.fsync_begins = [stamp - int(ms) for stamp, text in entries for ms in re.findall(r"fsync-ing .* took (\d+)", text)]
+
+
 class Truth:
     """The faults and the commits of one recording."""
 
@@ -94,6 +107,8 @@ class Truth:
         recorded = json.loads(read(*logs_in(folder, "truth.json*")))
         self.ended: float = recorded["ended"]
         self.logs = logs_in(folder, "zk*")
+        self.log_of = {int(re.findall(r"zk(\d+)\.log", path)[-1]): Log(path) for path in self.logs}
+        self.tick_s: float = recorded["tick_ms"] / 1000
         # A leader checks its timeouts once in each tick.
         self.detection_s: float = (SYNC_LIMIT + 1) * recorded["tick_ms"] / 1000 + REACTION_S
         self.faults = list(faults_of(recorded["actions"]))
@@ -136,8 +151,15 @@ class Truth:
         if len(stopped) < len(self.logs):
             return 0
 
-        stamps = (stamp for log in self.logs for stamp in re.findall(r"(?m)^\d{4}-\S+ [\d:]+", read(log)))
-        return begin.since - max(time for time in (time_of(stamp + "Z") for stamp in stamps) if time < begin.since)
+        return begin.since - max(stamp / 1000 for log in self.log_of.values() for stamp in log.stamps if stamp / 1000 < begin.since)
+
+    def is_logged(self, time: float) -> bool:
+        """Returns whether a line has this timestamp, or reports an fsync that began at this time."""
+        return any(round(time * 1000) in log.stamps + log.fsync_begins for log in self.log_of.values())
+
+    def precedes_timeout(self, time: float) -> bool:
+        """Returns whether a line has been logged exactly syncLimit ticks after this time."""
+        return self.is_logged(time + SYNC_LIMIT * self.tick_s)
 
     def has_served(self, server: int | None, span: Span) -> bool:
         return any(zxid and server in (None, through) and span.contains(attempt) for through, attempt, zxid in self.attempts)
@@ -156,7 +178,9 @@ def wrong_lengths(answer: Json, truth: Truth) -> Iterator[str]:
     for gap in truth.outages():
         parts = [outage for outage in answer["outages"] if span_of(outage, truth).overlaps(gap.shortest)]
         if not parts:
-            yield f"missed: the outage of {gap.shortest}"
+            doubts = (time_of(entry["at"]) for entry in answer["undecided"] if "writes may have been unavailable" in entry["text"])
+            if not any(gap.longest.widened(truth.tick_s).contains(Span(at, at)) for at in doubts):
+                yield f"missed: the outage of {gap.shortest}"
             continue
 
         stated = sum(span_of(outage, truth).length for outage in parts)
@@ -182,12 +206,16 @@ def false_outages(answer: Json, truth: Truth) -> Iterator[str]:
             yield f"writes: they were acknowledged during the reported outage of {span}"
 
 
+def times_in(cause: Json, pattern: str, text: str | None = None) -> list[float]:
+    """Returns the times that the one group of a pattern finds in the text of a cause. The text has no dates."""
+    since = time_of(cause["since"])
+    clocks = re.findall(pattern, text or cause["text"])
+    return [since + math.remainder(time_of(f"{cause['since'][:11]}{clock}Z") - since, 86400) for clock in clocks]
+
+
 def stated_times(cause: Json) -> list[float]:
     """Returns the begin of a cause, and the times in its first sentence."""
-    since = time_of(cause["since"])
-    clocks = re.findall(r"\d\d:\d\d:\d\d\.\d+", cause["text"].split(". ")[0])
-    offsets = [math.remainder(time_of(f"{cause['since'][:11]}{clock}Z") - since, 86400) for clock in clocks]
-    return [since + offset for offset in [0, *offsets]]
+    return [time_of(cause["since"]), *times_in(cause, CLOCK, cause["text"].split(". ")[0])]
 
 
 def cited_entries(cause: Json) -> Iterator[str]:
@@ -227,19 +255,92 @@ def has_happened(cause: Json, truth: Truth) -> bool:
     }.get(code))
 
 
+def wrong_restart(cause: Json, log: Log) -> Iterator[str]:
+    starts = [round(time * 1000) for time in times_in(cause, f"(?:started again at|times until) ({CLOCK})")]
+    if not set(starts) <= set(log.starts):
+        yield "no start is logged at that time"
+
+    # The printed length is rounded to its last digit.
+    for bound, minutes, number, unit in re.findall(r"its last line (at most )?(?:(\d+) min )?([\d.]+) (m?s) before", cause["text"]):
+        unit_ms = 1 if unit == "ms" else 1000
+        stated_ms = int(minutes or 0) * 60000 + float(number) * unit_ms
+        rounding_ms = unit_ms / 10 ** len(number.partition(".")[2]) if minutes or float(number) >= 10 else 1
+        silent_ms = starts[0] - max(stamp for stamp in log.stamps if stamp < starts[0])
+        if silent_ms > stated_ms + rounding_ms or (not bound and silent_ms < stated_ms - rounding_ms):
+            yield f"the last line precedes the start by {silent_ms} ms"
+
+
+def wrong_times(cause: Json, truth: Truth) -> Iterator[str]:
+    """Yields the reason for each false time of a cause. Only an estimate may be computed from a timeout."""
+    server, since = cause["server"], time_of(cause["since"])
+    estimates = times_in(cause, f"(?:about|ensemble since) ({CLOCK})")
+    for time in [since, *times_in(cause, CLOCK)]:
+        is_estimate = time in estimates or time == since
+        if not truth.is_logged(time) and not (is_estimate and truth.precedes_timeout(time)):
+            yield "no line has one of its times"
+
+    if server in truth.log_of:
+        yield from wrong_restart(cause, truth.log_of[server])
+
+    exits = times_in(cause, f"exited (?:at|between) ({CLOCK})") + times_in(cause, f"exited between {CLOCK} and ({CLOCK})")
+    if exits:
+        stated = Span(exits[0], exits[-1]).widened(TOLERANCE_S)
+        if not any(stated.since <= fault.span.since for fault in truth.during(stated, "kill", server)):
+            yield "the server was not killed at that time"
+
+    if "it logged nothing" in cause["text"]:
+        begin, end = (round(time * 1000) for time in times_in(cause, CLOCK)[:2])
+        if any(begin < stamp < end for stamp in truth.log_of[server].stamps):
+            yield "the server has logged a line in that time"
+
+    for time in times_in(cause, f"connected to a leader again at ({CLOCK})"):
+        if any(fault.span.widened(-TOLERANCE_S).contains(Span(time, time)) for fault in truth.during(Span(time, time), "kill", server)):
+            yield "the server was down at that time"
+
+
+def explains(cause: Json, outage: Span, truth: Truth) -> bool:
+    """Returns False if a cause began after its outage, or if its server acknowledged a write between the cause and the outage."""
+    times = stated_times(cause)
+    begin, end = min(times), max(times)
+    if cause["cause"] == "died" and "started again" in cause["text"]:
+        # The last line of a process may be much older than its end.
+        started = times_in(cause, f"started again at ({CLOCK})")[0]
+        begin = max((fault.span.since for fault in truth.during(Span(begin, started), "kill", cause["server"])), default=begin)
+    if cause["cause"] == "disk":
+        end += TOLERANCE_S
+
+    has_healed = cause["server"] and truth.has_served(cause["server"], Span(max(begin, end), outage.since))
+    return begin <= outage.until and not has_healed
+
+
+def wrong_causes(part: Json, truth: Truth) -> Iterator[str]:
+    """Judges the causes of an outage, or the other problems."""
+    for cause in part["causes"]:
+        statement = f"{cause['cause']} of server {cause['server']}: {cause['text']}"
+        if not has_happened(cause, truth):
+            yield f"cause: {statement}"
+        elif cause["cause"] not in EFFECTS:
+            yield from (f"time: {reason}: {statement}" for reason in wrong_times(cause, truth))
+            if "since" in part and not explains(cause, span_of(part, truth), truth):
+                yield f"blame: the outage of {span_of(part, truth)} is not due to {statement}"
+
+
 def failures(answer: Json, truth: Truth) -> Iterator[str]:
     """Yields each wrong or missing statement. Its first word is the kind of failure."""
     yield from wrong_lengths(answer, truth)
     yield from false_outages(answer, truth)
 
     for outage in answer["outages"]:
+        span = span_of(outage, truth)
+        has_logged_begin = truth.is_logged(span.since) or truth.precedes_timeout(span.since)
+        if not has_logged_begin or (outage["until"] and not truth.is_logged(span.until)):
+            yield f"time: no line has a time of the outage of {span}"
         if all(cause["cause"] in EFFECTS for cause in outage["causes"]):
-            yield f"cause: the outage of {span_of(outage, truth)} has none"
+            yield f"cause: the outage of {span} has none"
 
     parts = [*answer["outages"], answer["rest"]]
-    for cause in (cause for part in parts for cause in part["causes"]):
-        if not has_happened(cause, truth):
-            yield f"cause: {cause['cause']} of server {cause['server']}: {cause['text']}"
+    for part in parts:
+        yield from wrong_causes(part, truth)
 
     texts = answer["limits"] + [text for part in parts for text in part["unknown"] + part["advice"]]
     texts += [entry["text"] for entry in answer["undecided"] + answer["notes"] + answer["sessions"]]

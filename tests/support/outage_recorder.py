@@ -1,4 +1,4 @@
-"""Records a random outage of real Apache ZooKeeper servers: outage_recorder.py SEED FOLDER
+"""Records a random outage of real Apache ZooKeeper servers: outage_recorder.py SEED FOLDER [--rolling]
 
 The folder gets the complete log of each server, and truth.json with the injected faults and with each attempt to write. The seed determines
 the release, the ensemble and the faults. The program needs a network namespace of its own, which tests/outages/judge creates."""
@@ -26,6 +26,7 @@ SYNC_LIMIT = 5
 RECONFIG = 16  # the operation of the client protocol
 WRITE_INTERVAL_S = 0.2
 RECOVERY_LIMIT_S = 180
+READINESS_LIMIT_S = 30  # a rolling restart continues after this time, although the last server does not serve
 CONNECTION_ERRORS = (OSError, AssertionError, wire.Closed)
 
 # A fault yields the seconds until its next step, so that several faults can overlap in one thread.
@@ -225,6 +226,20 @@ def hasty_restart(recording: Recording, choice: random.Random) -> Steps:
         yield choice.uniform(0, 2)
 
 
+def rolling_restart(recording: Recording, choice: random.Random) -> Steps:
+    """Restarts each server as a deployment does. It waits for a write through the restarted server, for a fixed time, or hardly at all."""
+    pace = choice.choice(("write", "fixed", "hasty"))
+    for writer in choice.sample(recording.writers, len(recording.writers)):
+        recording.kill([writer.member])
+        yield choice.choice((0, choice.uniform(0, 3)))
+        recording.start(writer.member)
+
+        started = time.time()
+        while pace == "write" and not writer.has_written_since(started) and time.time() < started + READINESS_LIMIT_S:
+            yield WRITE_INTERVAL_S
+        yield choice.uniform(3, 6) if pace == "fixed" else choice.uniform(0, 2)
+
+
 def freeze(recording: Recording, choice: random.Random) -> Steps:
     """Pauses servers for more than syncLimit ticks. A shorter pause leaves no line in any log."""
     targets = [member for member in recording.targets(choice) if member.running() and not member.paused]
@@ -297,14 +312,17 @@ def reconfig(recording: Recording, choice: random.Random) -> Steps:
 FAULTS: tuple[Callable[[Recording, random.Random], Steps], ...] = (crash, power_failure, hasty_restart, freeze, partition, stall, reconfig)
 
 
-def inject(recording: Recording) -> list[str]:
-    """Runs one to three faults to their end, and returns their names."""
+def inject(recording: Recording, is_rolling: bool) -> list[str]:
+    """Runs one to three faults to their end, and returns their names. is_rolling: a rolling restart and at most one other fault."""
     choice = recording.random
-    faults = choice.choices(FAULTS, k=choice.randint(1, 3))
+    if is_rolling:
+        faults = [rolling_restart, *choice.choices((crash, freeze, partition, stall), k=choice.randint(0, 1))]
+    else:
+        faults = choice.choices(FAULTS, k=choice.randint(1, 3))
     due, waiting = time.monotonic() + recording.timeout_s + 2, []
     for number, fault in enumerate(faults):
         waiting.append((due, number, fault(recording, random.Random(choice.random()))))
-        due += choice.uniform(1, 30)
+        due += choice.uniform(1, 10 if is_rolling else 30)
 
     while waiting:
         due, number, steps = heapq.heappop(waiting)
@@ -315,7 +333,7 @@ def inject(recording: Recording) -> list[str]:
     return [fault.__name__ for fault in faults]
 
 
-def record(seed: int, folder: Path) -> None:
+def record(seed: int, folder: Path, is_rolling: bool) -> None:
     recording = Recording(seed)
     observers = [member.sid for member in recording.members if member.observer]
     for writer in recording.writers:
@@ -324,7 +342,7 @@ def record(seed: int, folder: Path) -> None:
     recording.wait_for_writes()
 
     # An ensemble that does not recover is a valid recording.
-    faults = inject(recording)
+    faults = inject(recording, is_rolling)
     with contextlib.suppress(ensemble.Timeout):
         recording.wait_for_writes()
 
@@ -339,4 +357,4 @@ def record(seed: int, folder: Path) -> None:
 
 
 if __name__ == "__main__":
-    record(int(sys.argv[1]), Path(sys.argv[2]))
+    record(int(sys.argv[1]), Path(sys.argv[2]), "--rolling" in sys.argv[3:])

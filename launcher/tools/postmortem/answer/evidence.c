@@ -90,7 +90,7 @@ static void add_unproven_outages(json_t *limits, const struct story *s)
     size_t n = 0;
     for (size_t i = 0; i < s->n_undecided; i++) {
         if (s->undecided[i].kind != ABOUT_OUTAGE || !is_asked(s, &s->undecided[i])) continue;
-        if (n++ == 0) first = &s->undecided[i];
+        if (n++ == 0 || s->undecided[i].logged_us < first->logged_us) first = &s->undecided[i];
     }
     if (!first) return;
 

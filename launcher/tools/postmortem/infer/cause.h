@@ -97,6 +97,7 @@ struct cause_row {
     bool follows_any_loss; /* its lines are only an effect while a server is lost or starts */
     bool rests_on_absence; /* it is concluded from lines that are not in the logs, so it needs complete logs */
     bool is_symptom;       /* it names no cause, so the answer adds the lines of all servers from that time */
+    bool ends_with_line;   /* the server works as before after the last line, and does not have to rejoin */
     const char *brief;     /* for the list of outages, if the server is absent */
     const char *listed;    /* for that list, if the server is present and the code alone would claim too much */
     enum absence absence;

@@ -45,6 +45,8 @@ static const struct cause_advice of_errors[] = {
         .failure = FAILURE_PORT_IN_USE, .needs_ensemble = true},
     {"the server cannot listen on an address that its machine does not have. Check clientPortAddress and the server's "
      "own server.N line. Behind NAT, set quorumListenOnAllIPs=true", .failure = FAILURE_FOREIGN_ADDRESS},
+    {"use `ss -ltnp` to find the process that listens on this port. If there is none, check that the machine has the "
+     "configured address, and that the user may open the port", .failure = FAILURE_BIND},
     {"the AdminServer needs port 8080 by default. Choose another port with admin.serverPort, or set "
      "admin.enableServer=false", .failure = FAILURE_ADMIN_SERVER},
     {"the user that runs the server must be able to write to dataDir and dataLogDir", .failure = FAILURE_PERMISSION},
@@ -133,14 +135,15 @@ static const struct cause_row cause_rows[] = {
                 .from = 30600, .fixed_in = 30601})},
     [CAUSE_AWAY] = {"away", .rests_on_absence = true, .fault = REPEAT_KILL},
     [CAUSE_NO_DATA] = {"no-data", .is_symptom = true},
-    [CAUSE_SLOW] = {"slow", .rests_on_absence = true, .fault = REPEAT_SLOW_LINKS,
+    [CAUSE_SLOW] = {"slow", .rests_on_absence = true, .ends_with_line = true, .fault = REPEAT_SLOW_LINKS,
         ADVICE({"check zk_avg_quorum_ack_latency and zk_avg_fsynctime, which `mntr` reports in 3.6 and later", .from = 30600})},
     [CAUSE_UNKNOWN] = {.code = "unknown"},
 
     [CAUSE_DISK] = {"disk", LINE_FSYNC, "had a slow disk, or its process or machine was paused: an fsync took %d", .is_own_fault = true,
-        .listed = "slow disk or pause", .fault = REPEAT_SLOW_DISK, .advice = of_disks},
+        .ends_with_line = true, .listed = "slow disk or pause", .fault = REPEAT_SLOW_DISK, .advice = of_disks},
     [CAUSE_JVM_PAUSE] = {"jvm-pause", LINE_PAUSE, "was paused for %d, according to its own log", .is_of_clients = true,
-        .fault = REPEAT_SHORT_PAUSE, ADVICE({.text = "check the GC log, swapping and CPU throttling of the paused process"})},
+        .ends_with_line = true, .fault = REPEAT_SHORT_PAUSE,
+        ADVICE({.text = "check the GC log, swapping and CPU throttling of the paused process"})},
     [CAUSE_ERROR] = {"error", LINE_FATAL, "logged %q", .is_of_clients = true, .advice = of_errors},
     [CAUSE_SAME_MYID] = {"same-myid", LINE_SAME_ID, "had the same myid as another server: %q",
         ADVICE({.text = "each server needs its own myid, and its own address in the server.N lines"})},
@@ -169,7 +172,7 @@ static const struct cause_row cause_rows[] = {
     [CAUSE_SASL] = {"sasl", LINE_SASL, "logged %q", .is_of_clients = true,
         ADVICE({.text = "compare the user, the password or the principal in the JAAS files of both ends"})},
     [CAUSE_TOO_MANY] = {"too-many", LINE_TOO_MANY,
-        "rejected connections from %t, because that address already had %n connections",
+        "rejected connections from %t, because that address already had %n connections", .ends_with_line = true,
         ADVICE({.text = "look for a client that leaks connections, or raise maxClientCnxns if many clients share an address"})},
     [CAUSE_OVERSIZE] = {"oversize", LINE_OVERSIZE,
         "rejected a message or record because its length field had an unacceptable value: %n bytes",
@@ -179,6 +182,7 @@ static const struct cause_row cause_rows[] = {
                         "the same higher value on all servers and clients"})},
     [CAUSE_CLIENT_AHEAD] = {"client-ahead", LINE_CLIENT_AHEAD,
         "refused the client at %t, because the client has seen zxid %z and this server's last zxid is only %Z",
+        .ends_with_line = true,
         ADVICE({.text = "if all servers refuse the client, they have lost data or belong to another ensemble. Check "
                         "that dataDir is on persistent storage. The client keeps reconnecting with the same zxid until you restart the "
                         "client"})},
@@ -186,7 +190,7 @@ static const struct cause_row cause_rows[] = {
         .listed = "no acknowledgement within syncLimit", .fault = REPEAT_DROP_LINKS,
         ADVICE({.text = "look for slow fsyncs and pauses in the logs of the follower and the leader, and check the network between them"})},
     [CAUSE_RESET] = {"reset", LINE_CONNECTION_ERROR, "logged that client connections were reset",
-        .follows_any_loss = true, .fault = REPEAT_DROP_CLIENTS},
+        .follows_any_loss = true, .ends_with_line = true, .fault = REPEAT_DROP_CLIENTS},
     [CAUSE_NO_CHANNEL] = {"no-channel", LINE_NO_CHANNEL, "could not resolve %t",
         ADVICE({"check the names in the server.N lines. In Kubernetes, the headless service needs publishNotReadyAddresses",
                 .failure = FAILURE_UNKNOWN_HOST},

@@ -88,6 +88,14 @@ static bool find_death(const struct suspect *x, struct finding *f)
     int64_t start_us = x->start ? x->start->at_us : FOREVER;
     if (x->loss.is_silent || !has_ended(x) || x->loss.back_us < start_us - JVM_START_US) return false;
 
+    /* A leader that is frozen logs the loss late. The other servers log the end of their connections for elections. */
+    int64_t last_us = x->start ? story_last_line_before_start(x->story, x->start) : activity_last(x->lines, FOREVER);
+    const struct log_record *broken =
+        story_about(x->story, LINE_BROKEN, x->id, later_us(last_us + CLOCK_ERROR_US, f->since_us - LONGEST_PAUSE_US),
+                    f->since_us - CLOCK_ERROR_US);
+    if (broken) f->since_us = broken->at_us;
+    cite(&f->evidence, broken);
+
     f->until_us = start_us;
     cite(&f->evidence, x->start ? x->start : story_refusal(x->story, x->id, f->since_us - REACTION_US, FOREVER));
     f->unknown = xstrdup("why the process exited. To find out, run `journalctl -k | grep -i oom`, or read the events "
@@ -175,6 +183,10 @@ static bool find_freeze(const struct suspect *x, struct finding *f)
     bool is_late = x->loss.is_silent && resumed_us >= x->loss.seen_us + SCHEDULING_US && has_left;
     if (!is_proven && !is_late) return false;
 
+    /* A server that has served again since the loss was frozen only afterwards. */
+    if (times_overlap(&x->story->serves[x->id], x->loss.seen_us + 1, resumed_us - 1)) return false;
+
+    f->since_us = later_us(f->since_us, activity_last(x->lines, resumed_us - 1));
     f->until_us = resumed_us;
     cite(&f->evidence, story_last(x->story, ANY_KIND, x->id, 0, resumed_us - 1));
     cite(&f->evidence,
@@ -378,6 +390,7 @@ static void collect_losses(struct story *s, const struct outage *o, struct outag
 {
     const struct term *t = &s->terms[o->term];
     l->n = 0;
+    int64_t timed_out_us = FOREVER;
     l->of_leader = (struct loss){.term = o->term, .since_us = o->since_us, .seen_us = FOREVER, .back_us = FOREVER};
     for (size_t i = o->first_loss; i < s->n_losses && s->losses[i].since_us < o->until_us; i++) {
         struct loss *x = &s->losses[i];
@@ -388,9 +401,14 @@ static void collect_losses(struct story *s, const struct outage *o, struct outag
             l->of_leader.line = x->line;
         else if (!l->of_leader.other_end)
             l->of_leader.other_end = x->line;
-        l->of_leader.is_silent |= x->is_silent && x->since_us > o->since_us - REACTION_US;
+        if (x->is_silent && x->since_us > o->since_us - REACTION_US)
+            timed_out_us = earlier_us(timed_out_us, x->seen_us);
         l->of_leader.seen_us = earlier_us(l->of_leader.seen_us, x->seen_us);
     }
+
+    /* A follower may exit while the others wait for the leader. Only their timeout shows how long it had to answer. */
+    l->of_leader.is_silent = timed_out_us < FOREVER;
+    if (l->of_leader.is_silent) l->of_leader.seen_us = timed_out_us;
     l->has_recent = l->of_leader.line != NULL;
     if (!l->has_recent) {
         l->of_leader.line = t->stop;

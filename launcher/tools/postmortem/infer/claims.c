@@ -41,6 +41,12 @@ static bool has_unknown_order(const struct story *s, const struct claim *c)
     return false;
 }
 
+static bool has_only_silent_leader(const struct story *s, const struct claim *c)
+{
+    (void)s;
+    return c->outage->has_silent_leader;
+}
+
 static bool lacks_witnesses(const struct story *s, const struct claim *c)
 {
     (void)s;
@@ -253,6 +259,10 @@ static const struct claim_rule rules[] = {
     {"unknown-order", CLAIM_OUTAGE | CLAIM_CAUSE | CLAIM_BLAME, ~(BIT(CAUSE_SILENT) | BIT(CAUSE_GONE)), has_unknown_order,
      "a server changed its role in an order that `postmortem` does not recognise", "the system log of its machine"},
 
+    {"leader-was-silent", CLAIM_OUTAGE, 0, has_only_silent_leader,
+     "the leader logged nothing while another server had no leader. The leader may have been paused, so writes may "
+     "have been unavailable",
+     "the logs of the clients"},
     {"too-few-witnesses", CLAIM_OUTAGE, 0, lacks_witnesses,
      "the other servers may have had a quorum", "the logs of the other servers"},
     {"votes-name-a-leader", CLAIM_NO_LEADER, 0, votes_name_leader,

@@ -181,6 +181,15 @@ static uint64_t details_key(const struct log_record *r, const char *sentence)
     return strchr(sentence, '%') ? hash_bytes(0, details, sizeof details) : 0;
 }
 
+/* Returns true if a line cannot continue an episode. */
+static bool follows_end(const struct story *s, const struct episode *e, const struct log_record *r)
+{
+    /* The attempts to reach the leaders of several elections do not add up to a lasting problem. */
+    bool has_found_leader = r->line.kind == LINE_NO_LEADER_PORT && r->author < FIRST_CLIENT &&
+                            times_overlap(&s->serves[r->author], e->last->at_us + 1, r->at_us - 1);
+    return has_found_leader || r->at_us - e->last->at_us > EPISODE_GAP_US;
+}
+
 static void find_episodes(struct story *s, enum cause cause, int authors)
 {
     struct record_list lines = story_lines(s, cause_row(cause)->evidence, authors, 0, FOREVER);
@@ -192,7 +201,7 @@ static void find_episodes(struct story *s, enum cause cause, int authors)
         uint64_t key = episode_key(s, r);
         if (!key) continue;
         size_t number = (size_t)(uintptr_t)map_get(&open, key);
-        if (!number || r->at_us - all[number - 1].last->at_us > EPISODE_GAP_US) {
+        if (!number || follows_end(s, &all[number - 1], r)) {
             all = array_room(all, n, sizeof *all);
             all[n++] = (struct episode){.first = r, .worst = r};
             map_put(&open, key, (void *)(uintptr_t)(number = n));

@@ -58,9 +58,11 @@ static void add_goodbye(struct story *s, size_t term, int server, const struct l
         story_first(s, LINE_LOST_LEADER, ANY_AUTHOR, goodbye->at_us - margin_us, goodbye->at_us + margin_us) != NULL;
     if (!server && (!is_silent || is_logged_by_follower)) return;
 
-    /* A leader may miss the end of a follower's process, and time out later. The connection for elections shows it. */
+    /* A leader may miss the end of a follower's process, and time out later. The connection for elections shows it.
+     * The last packet precedes that end by at most half a tick. */
     int64_t since_us = goodbye->at_us - s->timeout_us;
-    const struct log_record *broken = story_about(s, LINE_BROKEN, server, since_us, since_us + margin_us);
+    const struct log_record *broken =
+        story_about(s, LINE_BROKEN, server, since_us, since_us + margin_us / 2 + SCHEDULING_US);
     if (is_silent && broken)
         add_loss(s, term, server, broken, false);
     else
@@ -98,6 +100,26 @@ static int compare_losses(const void *a, const void *b)
     return x->server - y->server;
 }
 
+/* Returns the time of the next connection of a known follower to a leader, or FOREVER. */
+static int64_t return_us(const struct story *s, const struct loss *l)
+{
+    /* The other end may log the begin of the lost connection after this loss. In one log, the order is certain. */
+    int64_t sure_us = l->since_us + BOTH_ENDS_US;
+    const struct log_record *quick = l->line->author == l->server
+                                         ? story_last(s, LINE_SERVING, l->server, l->seen_us, sure_us)
+                                         : story_about(s, LINE_LEARNER, l->server, l->seen_us, sure_us);
+    if (quick && quick > l->line) return quick->at_us;
+
+    /* Joins that follow each other closely are one interval, in which only the lines have the exact times. */
+    int64_t back_us = activity_next(&s->joins[l->server], sure_us);
+    if (back_us > sure_us) return back_us;
+    const struct log_record *next =
+        record_earlier(story_about(s, LINE_LEARNER, l->server, sure_us, sure_us + REACTION_US),
+                       record_earlier(story_first(s, LINE_SYNCED, l->server, sure_us, sure_us + REACTION_US),
+                                      story_first(s, LINE_SERVING, l->server, sure_us, sure_us + REACTION_US)));
+    return next ? next->at_us : back_us;
+}
+
 /* Merges the sorted reports of both ends. The earlier one is right, because the other end may have been frozen. */
 static void merge_losses(struct story *s, size_t first)
 {
@@ -110,7 +132,7 @@ static void merge_losses(struct story *s, size_t first)
             continue;
         }
         /* The logs cannot show the return of an unknown follower. */
-        l.back_us = l.server ? activity_next(&s->joins[l.server], l.since_us + BOTH_ENDS_US) : l.seen_us + SYNC_US;
+        l.back_us = l.server ? return_us(s, &l) : l.seen_us + SYNC_US;
         const struct log_record *back = story_about(s, LINE_LEARNER, l.server, l.back_us, l.back_us + REACTION_US);
         l.has_left = back && s->terms[l.term].leader && back->author != s->terms[l.term].leader;
         s->losses[n++] = l;

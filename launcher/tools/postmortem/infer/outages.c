@@ -120,6 +120,15 @@ static int64_t find_stalls(struct story *s, size_t term, size_t first_loss)
 
         /* A leader that has kept its role for longer had a quorum. */
         if (again_us > story_detected_us(s, running_us)) continue;
+
+        /* A follower that was paused with its leader loses the connection when both resume, which prolongs the outage.
+         */
+        struct outage *last = s->n_outages ? &s->outages[s->n_outages - 1] : NULL;
+        if (last && last->term == term && l->since_us <= last->until_us && is_proven) {
+            if (again_us > last->until_us) last->evidence.lines[1] = back;
+            last->until_us = later_us(last->until_us, again_us);
+            continue;
+        }
         add_outage(s,
                    (struct outage){l->since_us, again_us, term, first_loss, .has_lost_quorum = is_proven,
                                    .may_begin_earlier = !elected && s->voters > 3, .evidence = {{l->line, back}, 2}});
@@ -342,6 +351,57 @@ static void find_first_outage(struct story *s)
     add_outage(s, o);
 }
 
+/* A leader logs each vote that it receives, and each timeout of a follower. If it logs neither while a server searches
+ * for it, it may have been paused. It keeps its role if enough followers were paused with it, and then no line shows
+ * the outage. Adds that time to `silences`, and as an open question. */
+static void find_silent_leader(struct story *s, const struct log_record *election, struct log_activity *silences)
+{
+    int64_t at_us = election->at_us, tick_us = s->tick_ms * 1000;
+    int leader = story_leader_at(s, at_us);
+    if (leader == election->author || !story_log_covers(s, leader, at_us)) return;
+
+    const struct log_record *lost = story_last(s, LINE_LOST_LEADER, election->author, at_us - ELECTION_US, at_us);
+    bool has_timed_out = lost && lost->line.failure == FAILURE_TIMEOUT;
+    int64_t since_us = has_timed_out ? lost->at_us - s->timeout_us : at_us;
+    int64_t quiet_us = has_timed_out ? since_us + tick_us / 2 + ONE_ACTION_US : at_us - ONE_ACTION_US;
+    int64_t answered_us = activity_next(&s->logs->authors[leader].activity, quiet_us);
+    if (answered_us == FOREVER) return;
+
+    /* If only the network has failed, both ends time out together, and the leader receives no vote. */
+    bool is_late = answered_us > at_us + (has_timed_out ? tick_us : QUORUM_CHECK_US);
+    const struct log_record *vote = story_about(s, LINE_VOTE, election->author, answered_us, answered_us + REACTION_US);
+    bool has_just_resumed = has_timed_out && answered_us > lost->at_us + SCHEDULING_US && vote &&
+                            story_first(s, LINE_VOTE, leader, answered_us, answered_us + REACTION_US);
+    if (!is_late && !has_just_resumed) return;
+
+    int64_t until_us = answered_us - REACTION_US;
+    bool has_served = times_overlap(&s->serves[election->author], at_us, until_us) ||
+                      story_first(s, LINE_COMMITTED, ANY_AUTHOR, quiet_us, until_us) ||
+                      story_first(s, LINE_ESTABLISHED, ANY_AUTHOR, quiet_us, until_us);
+    bool is_known = story_outage_in(s, since_us, answered_us) || times_overlap(&s->unproven, since_us, answered_us) ||
+                    times_overlap(silences, since_us, answered_us);
+    if (has_served || is_known) return;
+
+    struct outage o = {since_us, answered_us, NO_TERM, .has_silent_leader = true};
+    cite(&o.evidence, has_timed_out ? lost : election);
+    struct claim claim = claim_of_outage(s, &o);
+    claim.server = leader;
+    story_add_undecided(s, &claim, claim_check(s, &claim));
+    activity_add(silences, since_us, answered_us);
+}
+
+static void find_silent_leaders(struct story *s)
+{
+    struct log_activity silences = {0};
+    struct record_list elections = story_lines(s, LINE_ELECTION, ANY_AUTHOR, 0, FOREVER);
+    activity_sort(&s->unproven);
+    for (size_t i = 0; i < elections.n; i++) find_silent_leader(s, elections.all[i], &silences);
+
+    for (size_t i = 0; i < silences.n; i++)
+        activity_add(&s->unproven, silences.spans[i].from_us, silences.spans[i].until_us);
+    activity_free(&silences);
+}
+
 static void collect_times(struct story *s)
 {
     for (size_t i = 0; i < s->n_losses; i++) {
@@ -367,5 +427,6 @@ void story_find_outages(struct story *s)
 {
     find_first_outage(s);
     for (size_t term = 0; term < s->n_terms; term++) find_outages_of_term(s, term);
+    find_silent_leaders(s);
     collect_times(s);
 }

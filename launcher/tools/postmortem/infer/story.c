@@ -171,12 +171,36 @@ int64_t quorum_from(const int64_t *ready_us, int needed, int64_t at_us)
     return at_us;
 }
 
+/* Returns the last timestamp up to a time that is known to stand in the log of a server, or 0. Among lines that follow
+ * each other closely, only the first one, the last one and those with a record keep their times. */
+static int64_t last_timestamp(const struct story *s, int server, int64_t until_us)
+{
+    int64_t end_us = activity_last_end(&s->logs->authors[server].activity, until_us);
+    const struct log_record *r = story_last(s, ANY_KIND, server, end_us, until_us);
+    return r && end_us ? r->at_us : end_us;
+}
+
 int64_t story_last_line_us(const struct story *s, int server, int64_t until_us)
 {
-    int64_t last_us = activity_last(&s->logs->authors[server].activity, until_us);
+    int64_t last_us = last_timestamp(s, server, until_us);
     for (const struct log_record *r; (r = story_last(s, LINE_BLOCKED_START, server, last_us - START_US, last_us));)
-        last_us = activity_last(&s->logs->authors[server].activity, r->at_us - JVM_START_US);
+        last_us = last_timestamp(s, server, r->at_us - JVM_START_US);
     return last_us;
+}
+
+int64_t story_last_line_before_start(const struct story *s, const struct log_record *start)
+{
+    /* A new process, or the program that contains it, may log these lines before it reads its configuration. */
+    static const bool may_precede_start[LINE_KINDS] = {
+        [LINE_WARNING] = true, [LINE_ROUTINE] = true,    [LINE_VERSION] = true,
+        [LINE_TICK] = true,    [LINE_SYNC_LIMIT] = true, [LINE_STANDALONE] = true};
+    int64_t until_us = start->at_us - JVM_START_US;
+    struct record_list recent = story_lines(s, ANY_KIND, start->author, until_us, start->at_us);
+    for (size_t i = recent.n; i-- > 0;) {
+        const struct log_record *r = recent.all[i];
+        if (r < start && !may_precede_start[r->line.kind]) return story_last_line_us(s, start->author, r->at_us);
+    }
+    return story_last_line_us(s, start->author, until_us);
 }
 
 int64_t story_next_term_us(const struct story *s, size_t term)
@@ -286,9 +310,41 @@ void story_add(struct story *s, struct finding f)
     }
 }
 
+/* Returns the last time up to the end of an outage at which a trouble is known to have lasted. The lines of one finding
+ * may be minutes apart, with the whole outage between two of them. */
+static int64_t last_sign_us(const struct story *s, const struct finding *f, const struct outage *o)
+{
+    enum line_kind kind = cause_row(f->cause)->evidence;
+    if (!kind || f->until_us <= o->until_us) return f->until_us;
+
+    int author = f->evidence.lines[0]->author;
+    const struct log_record *next = story_first(s, kind, author, o->until_us, f->until_us);
+    if (next && f->amount_us && delay_begin_us(next) <= o->until_us) return o->until_us;
+    const struct log_record *last = story_last(s, kind, author, f->since_us, o->until_us);
+    return last ? last->at_us : f->since_us;
+}
+
+/* Returns true if a trouble was not over when an outage began. */
+static bool lasts_until_outage(const struct story *s, const struct finding *f, const struct outage *o)
+{
+    int64_t sign_us = last_sign_us(s, f, o);
+    if (sign_us >= o->since_us) return true;
+
+    bool has_rejoined = f->server && (times_overlap(&s->serves[f->server], sign_us + 1, o->since_us) ||
+                                      times_overlap(&s->joins[f->server], sign_us + 1, o->since_us));
+    bool ends_by_itself = cause_row(f->cause)->ends_with_line;
+    if (has_rejoined && !ends_by_itself) return false;
+    return o->since_us - sign_us <= (ends_by_itself && !o->may_begin_earlier ? REACTION_US : s->timeout_us);
+}
+
 void story_add_trouble(struct story *s, struct finding f)
 {
     f.outage = story_outage_in(s, f.since_us, f.until_us + s->timeout_us);
+    if (f.outage && !lasts_until_outage(s, &f, &s->outages[f.outage - 1])) {
+        /* It may still belong to the outage before. */
+        size_t earlier = story_outage_in(s, f.since_us, s->outages[f.outage - 1].since_us - 1);
+        f.outage = earlier && lasts_until_outage(s, &f, &s->outages[earlier - 1]) ? earlier : 0;
+    }
     f.was_leader = f.server && story_leader_at(s, f.since_us) == f.server;
     story_add(s, f);
 }
@@ -403,8 +459,8 @@ static void note_assumed_settings(struct story *s)
 static bool is_blocked_start(const struct story *s, const struct log_record *r)
 {
     const struct log_record *error = story_start_error(s, r);
-    return error && error->line.failure == FAILURE_PORT_IN_USE &&
-           !story_first(s, LINE_STATE, r->author, r->at_us, error->at_us);
+    bool may_be_in_use = error && (error->line.failure == FAILURE_PORT_IN_USE || error->line.failure == FAILURE_BIND);
+    return may_be_in_use && !story_first(s, LINE_STATE, r->author, r->at_us, error->at_us);
 }
 
 /* After a `reconfig`, a server logs its next role with the phase of its last one, directly before it takes that role.

@@ -78,6 +78,7 @@ struct outage {
     bool is_unbounded;      /* the lines give neither an upper nor a lower bound of its length */
     bool assumes_timeout;   /* its begin is computed from the default of syncLimit */
     bool has_lost_quorum;   /* the leader was lost, and not only the connection of one follower */
+    bool has_silent_leader; /* its only sign is a leader that logs nothing during the election of another server */
     struct evidence evidence;
 };
 
@@ -260,6 +261,8 @@ static inline int64_t outage_length_us(const struct story *s, const struct outag
 bool story_has_log(const struct story *s, int server);
 /* Returns the time of the last line up to a time that is known to be of the running server, or 0. */
 int64_t story_last_line_us(const struct story *s, int server, int64_t until_us);
+/* Likewise for the process before a start. Its log may have later lines that either process has written. */
+int64_t story_last_line_before_start(const struct story *s, const struct log_record *start);
 /* Returns true if the server has a log whose first line is not later than this time. */
 bool story_log_begins_by(const struct story *s, int server, int64_t at_us);
 /* Returns true if the server has a log that begins by this time and does not end before it. */
@@ -305,7 +308,7 @@ const struct log_record *story_start_error(const struct story *s, const struct l
 bool story_is_same_start(const struct story *s, const struct log_record *first, const struct log_record *second);
 /* Adds a finding if its claim passes the rules, and else an open question. Takes ownership of its texts. */
 void story_add(struct story *s, struct finding f);
-/* Likewise, and assigns it to the outage that it overlaps or shortly precedes. */
+/* Likewise, and assigns it to an outage that it overlaps, or that begins before the trouble is over. */
 void story_add_trouble(struct story *s, struct finding f);
 /* Like story_add(), and puts the server's role before the text. outage: as in a finding. */
 void story_add_with_role(struct story *s, struct finding f, size_t outage);

@@ -13,27 +13,41 @@ struct line_run {
 
 /* --- restarts that no other server has logged --- */
 
+/* Returns the number of the outage during which a restarted server was down, or 0. */
+static size_t outage_of_restart(const struct story *s, const struct finding *f)
+{
+    size_t number = story_outage_in(s, earlier_us(f->since_us + REACTION_US, f->until_us), f->until_us);
+    const struct outage *o = number ? &s->outages[number - 1] : NULL;
+    if (!o || f->until_us <= o->until_us) return number;
+
+    /* A later start shows that only if the server has missed an election, which each running server logs. */
+    bool has_election = o->term == NO_TERM || o->until_us >= story_next_term_us(s, o->term);
+    return has_election && f->since_us <= o->sure_us + LAST_LINES_US ? number : 0;
+}
+
 static void add_restarts(struct story *s, int id, const struct line_run *e)
 {
+    const struct log_author *author = &s->logs->authors[id];
     struct finding f = {CAUSE_DIED,
                         id,
-                        story_last_line_us(s, id, e->first->at_us - JVM_START_US),
+                        story_last_line_before_start(s, e->first),
                         .until_us = e->first->at_us,
                         .is_stated = true,
                         .may_be_shorter = true};
     struct bytes text = {0};
     bytes_printf(&text, "was started again at %s", CLOCK(e->first->at_us));
     if (e->n > 1) bytes_printf(&text, " (%zu times until %s)", e->n, CLOCK(e->last->at_us));
+    bool has_later_line = times_overlap(&author->activity, f.since_us + 1, f.until_us - 1);
     if (f.since_us)
-        bytes_printf(&text, ". The previous process logged its last line %s before the restart",
-                     elapsed_text(&s->logs->authors[id], f.until_us - f.since_us).text);
+        bytes_printf(&text, ". The previous process logged its last line %s%s before the restart",
+                     has_later_line ? "at most " : "", elapsed_text(author, f.until_us - f.since_us).text);
     if (!f.since_us) f.since_us = f.until_us;
     f.text = bytes_text(&text);
     cite(&f.evidence, e->first);
     cite(&f.evidence, e->last);
     /* The error before the start is the finding that has the advice. */
     f.is_effect = story_last(s, LINE_FATAL, id, f.since_us - EXIT_US, f.until_us) != NULL;
-    f.outage = story_outage_in(s, earlier_us(f.since_us + REACTION_US, f.until_us), f.until_us);
+    f.outage = outage_of_restart(s, &f);
     f.was_leader = story_leader_at(s, f.since_us) == id;
     story_add(s, f);
 }

@@ -53,7 +53,8 @@ const struct meaning common_meanings[] = {
     {"port-in-use", MEANING_PROBLEM, "Address already in use|Address in use",
      "The port is already in use, either by another process or by this process.",
      "find the process with `ss -ltnp`. If there is none, check whether the configuration uses the port twice"},
-    {"foreign-address", MEANING_PROBLEM, "BindException: Cannot assign requested address",
+    {"foreign-address", MEANING_PROBLEM,
+     "BindException: Cannot assign requested address|net.BindException: Cannot assign requested address",
      "The process tried to listen on an address that its machine does not have.",
      "check clientPortAddress, and the address in the server.N line for this server. Behind NAT, set "
      "quorumListenOnAllIPs=true"},
@@ -98,7 +99,8 @@ const struct meaning common_meanings[] = {
     /* Programs use these two phrases for other things, so a pattern includes the exception or the command. */
     {"permission", MEANING_PROBLEM,
      "FileNotFoundException*Permission denied|IOException*Permission denied|SocketException*Permission denied|"
-     "BindException*Permission denied|sh: *Permission denied|mkdir: *Permission denied|file.AccessDeniedException",
+     "BindException*Permission denied|net.BindException*Permission denied|"
+     "sh: *Permission denied|mkdir: *Permission denied|file.AccessDeniedException",
      "The process has no permission to use a file or a port.",
      "check the owner and the permissions of the file. If the process was once started as root, some files may still "
      "belong to root"},
@@ -107,6 +109,13 @@ const struct meaning common_meanings[] = {
      "mkdir: *No such file|NoSuchFileException|IllegalArgumentException: * file is missing",
      "A file or a folder does not exist.",
      "check the path and the mounts"},
+    /* The JVM translates the messages of the system. These rows apply if those above find no English message. */
+    {"bind", MEANING_PROBLEM, "net.BindException",
+     "The process could not open a port. The port is in use, the machine does not have the address, or the process has "
+     "no permission.",
+     "look for another process on that port with `ss -ltnp`. If there is none, check the address in the configuration"},
+    {"file-not-opened", MEANING_PROBLEM, "FileNotFoundException", "A file could not be opened.",
+     "check that the file exists, and check its owner and its permissions"},
     {"class-path", MEANING_PROBLEM,
      "NoClassDefFoundError|ClassNotFoundException|NoSuchMethodError|UnsupportedClassVersionError|"
      "Could not find or load main class",

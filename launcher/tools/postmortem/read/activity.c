@@ -82,6 +82,13 @@ int64_t activity_last(const struct log_activity *a, int64_t at_us)
     return i < a->n && a->spans[i].from_us <= at_us ? at_us : i ? a->spans[i - 1].until_us : 0;
 }
 
+int64_t activity_last_end(const struct log_activity *a, int64_t at_us)
+{
+    size_t i = span_at(a, at_us + 1);
+    if (i < a->n && a->spans[i].from_us <= at_us) return a->spans[i].from_us;
+    return i ? a->spans[i - 1].until_us : 0;
+}
+
 /* Returns a copy of the text, and frees the buffer. */
 static struct short_text short_text_of(struct bytes *b)
 {

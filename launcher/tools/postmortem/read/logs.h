@@ -200,6 +200,8 @@ void activity_free(struct log_activity *a);
 int64_t activity_next(const struct log_activity *a, int64_t at_us);
 /* Returns the time of the last line up to this time, or 0. */
 int64_t activity_last(const struct log_activity *a, int64_t at_us);
+/* Returns the last time up to this one at which an interval begins or ends, or 0. A line has exactly that time. */
+int64_t activity_last_end(const struct log_activity *a, int64_t at_us);
 
 /* Frees a map together with its values. */
 void map_free_values(struct map *m);
