@@ -383,8 +383,9 @@ const struct command cmd_explore = {
     .args = "[--] COMMAND",
     .summary = "Test whether a command survives a fault at each of its requests.",
     .help = "Runs the command three times without a fault, and records its ZooKeeper requests. Then reruns the command "
-            "to inject each fault at each request. Each run has its own server. As with `run`, ZOOKEEPER_CONNECT "
-            "contains the connect string. TMPDIR is a separate folder for each run, and PSEUDO_CLUSTER_FAULT contains "
+            "to inject each fault at each request. Each run has its own server. ZOOKEEPER_CONNECT lists "
+            "its address three times, so that clients reconnect without a pause; ${ZOOKEEPER_CONNECT%%,*} is one "
+            "address. TMPDIR is a separate folder for each run, and PSEUDO_CLUSTER_FAULT contains "
             "the names of the run's faults.\n"
             "\n"
             "A run is broken if the command fails, hangs or loses data, or if its znodes differ from those of a run "

@@ -261,6 +261,14 @@ class Refused(Case):
         self.assertEqual(status, 4)
         self.assertIn("ZOOKEEPER_CONNECT", err)
 
+    @harness.slow
+    def test_the_advice_for_a_command_that_accepts_one_address(self):
+        command = '; case $ADDRESS in *,*) exit 1;; esac; %s -server "$ADDRESS" ls /' % shlex.quote(program("zkcli"))
+        status, _, err = self.pc(None, "explore", "--faults", "request-lost", "--requests", "delete *", "--", "sh", "-c", "ADDRESS=$ZOOKEEPER_CONNECT" + command)
+        self.assertEqual(status, 4)
+        advised, = re.findall(r"\$\{ZOOKEEPER_CONNECT\S*\}", err)
+        self.ok(None, "explore", "--faults", "request-lost", "--requests", "delete *", "--", "sh", "-c", "ADDRESS=" + advised + command)
+
     def test_wrong_options(self):
         for options in (("--engine", "apache"), ("--only", "set /a"), ("--faults", "replylost"), ("--jobs", "0"),
                         ("--until", "znod /a"), ("--for", "-1")):

@@ -98,6 +98,15 @@ bool run_restarts_empty(const struct run *twice, const struct run *once)
     "a second server that runs while the first is running, or a server that uses TLS, SASL or an engine other than "   \
     "zkserver"
 
+#define IN_SANDBOX                                                                                                     \
+    ". With --sandbox, the command has its own network and /tmp, and cannot connect to outside ports. It sees a file " \
+    "of the real /tmp only if the file's path appears in the command line or in an environment variable"
+
+/* A command that accepts only one address fails before its first request. */
+#define ONE_ADDRESS                                                                                                    \
+    ". $ZOOKEEPER_CONNECT lists the address of the server three times; if the command needs one address, use "         \
+    "${ZOOKEEPER_CONNECT%%,*} in `sh -c`"
+
 const char *run_advice(const struct run *r)
 {
     const unsigned *loans = r->ensemble.loans.of;
@@ -106,16 +115,11 @@ const char *run_advice(const struct run *r)
     if (loans[LENDER_LENT] > 0 && r->exit != 0)
         return ". `explore` replaces all servers that the command starts with a single server. Exclude the tests that "
                "need an election or their own server settings";
-    if (r->setup->sandbox && r->exit != 0)
-        return ". With --sandbox, the command has its own network and /tmp, and cannot connect to outside ports. It "
-               "sees a file of the real /tmp only if the file's path appears in the command line or in an environment "
-               "variable";
+    if (r->setup->sandbox && r->exit != 0) return r->log.n > 0 ? IN_SANDBOX : IN_SANDBOX ONE_ADDRESS;
     if (r->log.n > 0) return "";
     if (!r->setup->command) return ". The test must connect to the server that `explore` starts for the run";
-    if (r->setup->ensemble->topology.first_port)
-        return ". The address of the server is in $ZOOKEEPER_CONNECT; --port changes its port";
-    return ". The address of the server is in $ZOOKEEPER_CONNECT. If localhost:2181 is hard-coded in the command, add "
-           "--sandbox";
+    if (r->setup->ensemble->topology.first_port) return ONE_ADDRESS ". --port changes the port of the server";
+    return ONE_ADDRESS ". If localhost:2181 is hard-coded in the command, add --sandbox";
 }
 
 void run_add_gaps(const struct run *r, struct gaps *gaps)
