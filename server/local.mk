@@ -15,7 +15,7 @@ zkserver_LDADD = libfaults.a libadmin.a libnet.a libstore.a libcore.a libconf.a 
 	$(SECURE_LIBS) $(LIBEVENT_LIBS) $(SQLITE_LIBS)
 
 # The files with control messages. server/faults/NAME.c contains NAME_messages.
-MESSAGES = at_request certificate clients clock committed crash disk_mode expire follow links members snapshot status stepdown steps term usage
+MESSAGES = admin_port at_request certificate clients clock committed crash disk_mode expire follow links members snapshot status stepdown steps term usage
 nodist_libfaults_a_SOURCES = server/faults/list.c
 CLEANFILES += server/faults/list.c
 server/faults/list.c: server/local.mk

@@ -69,6 +69,11 @@ const char *member_source(const struct member *m)
     return m->own ? m->own : m->cfg;
 }
 
+bool member_has_users_conf(const struct member *m)
+{
+    return m->own || m->conf == PLAN_CONF_KEEP;
+}
+
 char *member_path(const struct member *m, const char *path)
 {
     return start_place_from_base(&m->place, path);

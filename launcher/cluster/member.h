@@ -85,6 +85,8 @@ void member_take_pace(struct member *m, const struct member *from);
 
 /* Returns the path of the configuration that the user edits for this member. */
 const char *member_source(const struct member *m);
+/* Returns true if the user has written that file. */
+bool member_has_users_conf(const struct member *m);
 /* Returns one of the member's paths as a path for the calling process. The caller frees it. */
 char *member_path(const struct member *m, const char *path);
 

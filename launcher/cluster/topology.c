@@ -362,6 +362,8 @@ void topology_load(struct topology *t, const char *dir)
     json_int_t apaches = json_integer_value(json_object_get(note, "apaches"));
     if (good && apaches >= ENGINE_ALL && apaches <= MEMBERS_MOST) t->apaches = (int)apaches;
     if (good) load_members(t, json_object_get(note, "members"));
+    t->is_twin = good && json_is_true(json_object_get(note, "twin"));
+    t->has_twin_members = good && json_is_true(json_object_get(note, "twin_members"));
     t->has_leaving = json_is_integer(json_object_get(note, "leaving"));
     t->leaving = (int)json_integer_value(json_object_get(note, "leaving"));
     t->leaving_keeps_data = json_is_true(json_object_get(note, "leaving_keeps_data"));
@@ -383,6 +385,7 @@ struct topology_note {
     int64_t apaches;
     const char *apache_release;
     json_t *members;
+    bool twin, twin_members;
     int64_t leaving;
     bool leaving_keeps_data;
 };
@@ -413,6 +416,8 @@ bool topology_store(const struct topology *t, const char *dir, char **why)
     if (t->apaches) FIELD_SET(note, topology_note, apaches, t->apaches);
     if (t->release) FIELD_SET(note, topology_note, apache_release, t->release);
     if (t->n_members) FIELD_SET(note, topology_note, members, members_json(t));
+    if (t->is_twin) FIELD_SET(note, topology_note, twin, true);
+    if (t->has_twin_members) FIELD_SET(note, topology_note, twin_members, true);
     if (t->has_leaving) FIELD_SET(note, topology_note, leaving, t->leaving);
     if (t->has_leaving) FIELD_SET(note, topology_note, leaving_keeps_data, t->leaving_keeps_data);
     char *text = json_dumps(note, JSON_COMPACT);
@@ -433,6 +438,7 @@ void topology_drop_members(struct topology *t)
     free(t->members);
     t->members = NULL;
     t->n_members = 0;
+    t->has_twin_members = false;
 }
 
 void topology_free(struct topology *t)

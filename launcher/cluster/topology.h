@@ -45,6 +45,8 @@ struct topology {
     struct member *members;
     size_t n_members;
     bool keeps_only_ids; /* the members have the ids of the previous voters, but the properties of the options */
+    bool is_twin;        /* `up --like` has copied the settings */
+    bool has_twin_members; /* it has copied the members, and no command has changed them */
     bool has_leaving;    /* the removal of a member was interrupted */
     int leaving;         /* its id */
     bool leaving_keeps_data;

@@ -37,6 +37,7 @@ int up_take_twin(struct up *up, struct twin_setup *twin, const struct command *s
 
     up->boot.n = twin->twin.servers - twin->twin.observers;
     up->has_source = true;
+    twin_print_warnings(&twin->twin, "up");
     if (g->json) {
         up->fields = OBJECT(like_fields, (like, twin_setup_json(twin)));
         return EXIT_DONE;

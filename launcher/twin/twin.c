@@ -9,8 +9,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "conf/portability.h"
 #include "launcher/system/limits.h"
 #include "wire/membership.h"
 
@@ -135,6 +137,7 @@ void twin_free(struct twin *t)
     }
     free(t->rows);
     json_decref(t->noted);
+    bytes_free(&t->warnings);
     *t = (struct twin){0};
 }
 
@@ -367,6 +370,60 @@ static void take_line(struct twin *t, const struct original *o, size_t at, const
     }
 }
 
+/* --- lines that Apache ZooKeeper ignores or rejects --- */
+
+/* Takes ownership of the text, which may be NULL. *n counts the warnings. */
+static void warn(struct twin *t, size_t *n, const struct original_line *l, char *text)
+{
+    if (text && (*n)++ < CONF_DIFFERENCES_MOST) {
+        char *line = xasprintf("%s: %s: %s", l->place, l->key, text);
+        line_put(&t->warnings, line, strlen(line));
+        bytes_u8(&t->warnings, '\n');
+        free(line);
+    }
+    free(text);
+}
+
+/* Returns true if the twin has the setting of this line, and no other line gives it to Apache ZooKeeper. */
+static bool is_only_source(const struct original_conf *c, const struct original_line *l,
+                           const struct topology *topology)
+{
+    const char *key = conf_plain_key(l->key);
+    const struct original_line *plain = key != l->key && !conf_is_bare_property(key) ? original_line_of(c, key) : NULL;
+    bool is_replaced = plain && (plain > l || strcmp(plain->value, l->value) == 0);
+    return !l->is_property && !is_replaced && topology_sets(topology, key);
+}
+
+/* Returns why Apache ZooKeeper rejects a line because another one is missing, or NULL. */
+static const char *missing_line(const struct original *o, const struct original_conf *c, const struct original_line *l)
+{
+    /* An image or a start script may add the line. */
+    if (o->n_gaps || c->evidence != EVIDENCE_FILE) return NULL;
+    if (strcmp(l->key, "clientPortAddress") == 0 && !original_find(c, "clientPort")) return CONF_APACHE_NEEDS_PORT;
+
+    if (strcmp(l->key, "standaloneEnabled") != 0 || strcasecmp(l->value, "false") != 0) return NULL;
+    bool may_have_servers = original_lists_servers(c) || c->list_unknown || o->replicas > 1;
+    return may_have_servers ? NULL : CONF_APACHE_NEEDS_SERVERS;
+}
+
+static void warn_of_differences(struct twin *t, const struct original *o, const struct topology *options,
+                                const struct topology *topology)
+{
+    size_t n = 0;
+    for (size_t at = 0; at < o->n; at++) {
+        const struct original_conf *c = &o->confs[at];
+        for (const struct original_line *l = c->lines; l < c->lines + c->n; l++) {
+            const char *key = conf_plain_key(l->key);
+            if (l->unused || l->certainty != LINE_CERTAIN || earlier(o, at, key) || is_set(options, key)) continue;
+
+            const char *missing = missing_line(o, c, l);
+            if (missing) warn(t, &n, l, xstrdup(missing));
+            if (!l->is_property) warn(t, &n, l, conf_rejected_by_apache(l->key, l->value));
+            if (is_only_source(c, l, topology)) warn(t, &n, l, conf_ignored_by_apache(l->key));
+        }
+    }
+}
+
 /* --- settings that the original does not have --- */
 
 /* Gives the twin the defaults of ZooKeeper where the launcher or zkserver has other ones. */
@@ -423,11 +480,13 @@ bool twin_plan(struct twin *t, const struct original *o, struct topology *topolo
     if (ok && o->skips_usual)
         twin_note(t, TWIN_DIFFERS, xstrdup("zoo.cfg"), xstrdup("the whole file"), xstrdup(""),
                   "other files in the folder describe an ensemble; to copy zoo.cfg instead, give that file to --like");
+    if (ok) warn_of_differences(t, o, &options, topology);
     if (ok) take_metrics(t, o, topology);
     for (size_t i = 0; ok && i < o->n_gaps; i++)
         twin_note(t, TWIN_UNKNOWN, xstrdup(o->gaps[i].file), xstrdup(o->gaps[i].what), xstrdup(""), o->gaps[i].remedy);
     if (ok) take_defaults(t, o, topology);
-    topology->said = topology->resets = true;
+    topology->said = topology->resets = topology->is_twin = true;
+    topology->has_twin_members = topology->n_members > 0;
     topology_free(&options);
     return ok;
 }

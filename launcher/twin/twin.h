@@ -34,6 +34,8 @@ struct twin {
     struct twin_row *rows;
     size_t n, cap;
     json_t *noted; /* its keys are the lines of the rows */
+    /* One line for each line of the original that the twin accepts, and that Apache ZooKeeper ignores or rejects */
+    struct bytes warnings;
 };
 
 /* Adds the members and settings of the original to the topology, which contains the options of the command. Options
@@ -51,6 +53,8 @@ enum twin_rows { TWIN_ROWS_ALL, TWIN_ROWS_UNKNOWN };
 void twin_put_summary(struct bytes *b, const struct twin *t, const struct twin_source *source);
 /* Appends a table for each reason. Unknown parts come first. */
 void twin_put_rows(struct bytes *b, const struct twin *t, enum twin_rows which);
+/* Prints the warnings to standard error. command: "up" or "run". */
+void twin_print_warnings(const struct twin *t, const char *command);
 /* Returns {"servers", "observers", "kept", "unknown", "changes": [{"place", "line", "twin" (null if left out),
  * "reason", "unknown"}], "defaults": [line]}; a new reference. */
 json_t *twin_json(const struct twin *t);

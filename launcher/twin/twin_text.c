@@ -4,11 +4,13 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "client/shell/terminal.h"
 #include "launcher/cli/table.h"
 #include "launcher/terminal/event_line.h"
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/twin/twin.h"
+#include "os/files/text.h"
 
 void twin_put_summary(struct bytes *b, const struct twin *t, const struct twin_source *source)
 {
@@ -90,6 +92,12 @@ void twin_put_rows(struct bytes *b, const struct twin *t, enum twin_rows which)
         put_cause(b, t, TWIN_DIFFERS);
     }
     bytes_u8(b, '\n');
+}
+
+void twin_print_warnings(const struct twin *t, const char *command)
+{
+    for (struct slice rest = bytes_slice(&t->warnings), line; text_line(&rest, &line);)
+        terminal_line(stderr, "pseudo-cluster %s: warning: %.*s", command, SLICE_ARG(line));
 }
 
 /* The field `like` in the output of `up --json`. */

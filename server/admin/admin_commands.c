@@ -225,7 +225,7 @@ static void put_figures(const struct admin_state *v, const struct figures *f, st
     json_put_begin(p, "server_stats");
     json_put_int(p, "packets_sent", f->sent);
     json_put_int(p, "packets_received", f->received);
-    json_put_int(p, "fsync_threshold_exceed_count", 0);
+    json_put_int(p, "fsync_threshold_exceed_count", v->slow_syncs);
     put_sizes(p, "client_response_stats", s->reply_last, s->reply_min, s->reply_max);
     json_put_int(p, "data_dir_size", dir_size(v->conf->data_dir));
     json_put_int(p, "log_dir_size", dir_size(v->conf->data_log_dir));

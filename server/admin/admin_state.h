@@ -33,6 +33,8 @@ struct admin_state {
     int64_t leading_us;     /* start time as leader; 0 if not the leader */
     int64_t received, sent; /* four-letter words since the last reset, because Apache counts them as packets */
     int64_t trace_mask;
+    int64_t slow_syncs;                  /* fsyncs above fsync.warningthresholdms */
+    bool leaves_default_port;            /* another member gets the default port of the admin pages */
     struct refusals snapshots, restores; /* requested on admin pages */
     struct summary restore_time;
     bool restore_waits; /* a snapshot was received, and is installed at the end of the loop iteration */

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "conf/dynamic.h"
+#include "conf/portability.h"
 #include "conf/table.h"
 #include "os/files/text.h"
 #include "wire/properties.h"
@@ -427,22 +428,57 @@ static int check(struct conf_reader *r)
     return check_timeouts(r) != 0 || check_security(r) != 0 ? -1 : check_ensemble(r);
 }
 
+/* --- differences from Apache ZooKeeper --- */
+
+/* Takes ownership of the text, which may be NULL. */
+static void add_difference(struct conf *c, int line, const char *key, char *text)
+{
+    if (text && line > 0 && c->n_differences < CONF_DIFFERENCES_MOST) {
+        char *entry = xasprintf("%s: %s", key, text);
+        make_one_line(entry);
+        c->differences[c->n_differences++] = (struct conf_difference){line, entry};
+    }
+    free(text);
+}
+
+/* Returns true if Apache ZooKeeper gets the same value from another line or from an option of the JVM. */
+static bool has_equivalent(const struct conf_reader *r, const struct properties *flags, const struct property *p)
+{
+    const char *plain = conf_plain_key(p->key);
+    bool is_bare = conf_is_bare_property(plain);
+    const struct property *other = is_bare ? NULL : properties_find(r->props, plain);
+
+    /* A later line replaces this one in zkserver. */
+    if (other && other->line > p->line) return true;
+    if (!other) other = properties_find(flags, is_bare ? plain : p->key);
+    return other && strcmp(other->value, p->value) == 0;
+}
+
+static void find_differences(const struct conf_reader *r, const struct properties *flags)
+{
+    struct conf *c = r->c;
+    if (!c->standalone_enabled && c->membership.n_servers == 0)
+        add_difference(c, line_of(r, "standaloneEnabled"), "standaloneEnabled", xstrdup(CONF_APACHE_NEEDS_SERVERS));
+    if (!c->serves_plain)
+        add_difference(c, line_of(r, "clientPortAddress"), "clientPortAddress", xstrdup(CONF_APACHE_NEEDS_PORT));
+
+    for (size_t i = 0; i < r->props->count; i++) {
+        const struct property *p = &r->props->items[i];
+        add_difference(c, p->line, p->key, conf_rejected_by_apache(p->key, p->value));
+
+        bool is_applied = conf_option_find(p->key) != NULL;
+        if (is_applied && !has_equivalent(r, flags, p))
+            add_difference(c, p->line, p->key, conf_ignored_by_apache(p->key));
+    }
+}
+
 /* --- public functions --- */
 
 /* Returns the key that zoo.cfg uses, or NULL if the property does not concern the server. */
 static const char *key_of_flag(const char *key)
 {
-    static const char prefix[] = "zookeeper.";
-    static const char *const bare[] = {"java.security.auth.login.config",
-                                       "java.security.krb5.conf",
-                                       "jute.maxbuffer",
-                                       "readonlymode.enabled",
-                                       "znode.container.checkIntervalMs",
-                                       "znode.container.maxNeverUsedIntervalMs"};
-    if (strncmp(key, prefix, sizeof prefix - 1) == 0) return key + sizeof prefix - 1;
-    for (size_t i = 0; i < sizeof bare / sizeof *bare; i++)
-        if (strcmp(key, bare[i]) == 0) return key;
-    return NULL;
+    const char *plain = conf_plain_key(key);
+    return plain != key || conf_is_bare_property(key) ? plain : NULL;
 }
 
 static bool is_in_file(const struct properties *props, const char *key)
@@ -510,6 +546,7 @@ int conf_parse_for(struct conf *c, const char *path, struct slice text, const st
     else if (read_flags(&r, &flags, &props) == 0 && read_entries(&r, &props) == 0 &&
              read_members(&r, &props, p->folder) == 0)
         rc = check(&r);
+    if (rc == 0) find_differences(&r, &flags);
     c->text = text_to_show((const char *)text.p, (size_t)text.len, &props);
     properties_free(&props);
     properties_free(&flags);
@@ -546,6 +583,7 @@ void conf_free(struct conf *c)
     conf_list_free(&c->enforced);
     for (size_t i = 0; i < c->n_warnings; i++) free(c->warnings[i]);
     for (size_t i = 0; i < c->n_notes; i++) free(c->notes[i]);
+    for (size_t i = 0; i < c->n_differences; i++) free(c->differences[i].text);
     membership_free(&c->membership);
     membership_free(&c->former);
     free((char *)c->core.next_text);

@@ -47,6 +47,13 @@ struct conf_tls {
     bool crl, ocsp; /* reject revoked certificates */
 };
 
+/* A line that Apache ZooKeeper ignores or rejects (portability.h). Further ones are not reported. */
+enum { CONF_DIFFERENCES_MOST = 20 };
+struct conf_difference {
+    int line;
+    char *text; /* "KEY: ...", without a newline */
+};
+
 /* The content of a zoo.cfg. Strings are never NULL, except where noted. The conf owns everything. */
 struct conf {
     char *path;
@@ -66,6 +73,7 @@ struct conf {
     char *guarantees;      /* core.weak as text */
     int32_t start_wait_ms; /* time before the server opens its ports */
     bool force_sync;
+    int32_t fsync_warning_ms;
     bool standalone_enabled, quorum_on_all_ips, digest_enabled;
     bool local_sessions; /* core.local_sessions is false if standalone */
     int32_t sessionless_ms;
@@ -136,7 +144,8 @@ struct conf {
     char *text;                                      /* the content of the file, with secrets masked */
     char **warnings; /* ignored settings and their places, one line each, without a newline */
     char **notes;    /* like warnings, but of no interest to most users */
-    size_t n_warnings, n_notes;
+    struct conf_difference differences[CONF_DIFFERENCES_MOST];
+    size_t n_warnings, n_notes, n_differences;
 };
 
 /* Reads and checks a file. Settings that are missing in the file are taken from the variables CONF_SERVER_FLAGS and

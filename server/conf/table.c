@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text/typed.h"
+#include "conf/portability.h"
 #include "wire/proto.h"
 #include "wire/user_digest.h"
 
@@ -161,6 +162,10 @@ static const struct conf_option options[] = {
     {"forceSync", CONF_NO, AT(force_sync), 0, 0, "yes",
      "no: acknowledge a transaction without waiting for fsync. Killing the server process then loses no data, but a "
      "power failure or kernel crash loses the last transactions",
+     PROPERTY},
+    {"fsync.warningthresholdms", CONF_INT, AT(fsync_warning_ms), INT32_MIN, INT32_MAX, "1000",
+     "the server logs Apache's warning if an fsync of the transaction log takes longer than this time in ms. "
+     "`pseudo-cluster disk all slow 1500ms` causes it",
      PROPERTY},
     {"autopurge.snapRetainCount", CONF_INT, AT(purge_keep), INT32_MIN, INT32_MAX, "3",
      "number of snapshots that a purge keeps; at least 3", 0},
@@ -568,7 +573,6 @@ static const struct conf_option options[] = {
     APACHE("snapSizeLimitInKb", "log files"),
     APACHE("preAllocSize", "log files"),
     APACHE("txnLogSizeLimitInKb", "log files"),
-    APACHE("fsync.warningthresholdms", "log files"),
     APACHE("commitLogCount", "synchronising learners"),
     APACHE("snapshotSizeFactor", "synchronising learners"),
     APACHE("flushDelay", "batches of the log"),
@@ -616,16 +620,10 @@ const struct conf_option *conf_options(size_t *n)
     return options;
 }
 
-static const char *without_prefix(const char *key)
-{
-    static const char prefix[] = "zookeeper.";
-    return strncmp(key, prefix, sizeof prefix - 1) == 0 ? key + sizeof prefix - 1 : key;
-}
-
 const char *conf_similar_key(const char *key)
 {
     static const char *const members[] = {"server.N", "group.N", "weight.N"};
-    const char *words[N_OPTIONS + 4], *bare = without_prefix(key);
+    const char *words[N_OPTIONS + 4], *bare = conf_plain_key(key);
     size_t n = 0;
     for (size_t i = 0; i < N_OPTIONS; i++)
         if (!strchr(options[i].key, '*')) words[n++] = options[i].key;
@@ -643,7 +641,7 @@ static bool matches(const char *pattern, const char *key)
 
 const struct conf_option *conf_option_find(const char *key)
 {
-    const char *bare = without_prefix(key);
+    const char *bare = conf_plain_key(key);
     for (size_t i = 0; i < N_OPTIONS; i++)
         if (matches(options[i].key, options[i].flags & PROPERTY ? bare : key)) return &options[i];
     return NULL;

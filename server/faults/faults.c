@@ -148,5 +148,6 @@ struct supervision *faults_open(struct loop *l, int fd, int64_t sid)
     power_watch();
     messages_init(&f->messages, f->control);
     control_poll(f->control);
+    f->of_server.leaves_admin_port = f->messages.leaves_admin_port;
     return &f->of_server;
 }

@@ -46,6 +46,7 @@ struct messages {
     struct znode_copy *copies; /* of the znodes that commands are reading in parts; the newest first */
     struct term *term;         /* NULL unless the server has a ledger */
     bool has_copy;             /* the message "copied" has arrived */
+    bool leaves_admin_port;    /* the message "leave_admin_port" has arrived */
     struct {
         int64_t id, op;
         enum point_fault fault;

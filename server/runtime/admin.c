@@ -215,7 +215,8 @@ static void open_pages(struct admin *a)
     char *why = NULL, at[ADDRESS_TEXT_MAX];
     if (!open_tls(a)) return;
     const struct http_tls tls = {a->tls, c->admin_https};
-    a->pages = listen_at(a, c->admin_address, c->admin_port, tls, page_on_request, &a->pages_at, &why);
+    if (c->admin_port_given || !a->v->leaves_default_port)
+        a->pages = listen_at(a, c->admin_address, c->admin_port, tls, page_on_request, &a->pages_at, &why);
     if (!a->pages && !c->admin_port_given)
         a->pages = listen_at(a, c->admin_address, 0, tls, page_on_request, &a->pages_at, &why);
     if (!a->pages) {

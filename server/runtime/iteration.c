@@ -164,6 +164,14 @@ static void on_disk_event(void *arg)
             log_line(LOG_WARN_LINE, "%s", e.error);
             if (s->supervision) s->supervision->warning(s->supervision, e.error);
             continue;
+        case STORE_SLOW_SYNC:
+            /* Alerts search for this text, so it is that of Apache ZooKeeper, including its mistakes. */
+            log_line(LOG_WARN_LINE,
+                     "fsync-ing the write ahead log in SyncThread:%" PRId64 " took %" PRId64 "ms which will adversely "
+                     "effect operation latency.File size is %" PRId64 " bytes. See the ZooKeeper troubleshooting guide",
+                     s->conf->core.standalone ? 0 : s->conf->myid, e.took_ms, e.file_bytes);
+            s->admin_state.slow_syncs += e.syncs;
+            continue;
         case STORE_FAILED: disk_failed(s, e.error); break;
         }
 

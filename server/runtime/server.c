@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -181,10 +182,12 @@ static void log_store_report(void *arg, const char *line)
 struct store *server_open_store(const struct zkserver *s, char **why)
 {
     int64_t sync_limit_ms = (int64_t)s->conf->core.sync_limit * s->conf->core.tick_ms;
+    int64_t threshold_ms = s->conf->fsync_warning_ms > 0 ? s->conf->fsync_warning_ms : 0;
     const struct store_config config = {.data_dir = s->conf->data_dir,
                                         .data_log_dir = s->conf->data_log_dir,
                                         .relaxed = !s->conf->force_sync,
                                         .tick_ms = s->conf->core.tick_ms,
+                                        .slow_sync_ms = threshold_ms + 1,
                                         .write_limit_ms = s->conf->core.standalone ? 0 : sync_limit_ms,
                                         .listener.report = log_store_report};
     return store_open(&config, why);
@@ -297,6 +300,18 @@ static void log_folders(const struct conf *c)
     free(log);
 }
 
+/* The configuration of a supervised server also contains the options of `up`, so `up` reports the user's lines. */
+static void note_differences(const struct zkserver *s)
+{
+    const struct conf *c = s->conf;
+    for (size_t i = 0; i < c->n_differences && !s->supervision; i++) {
+        char *note = xasprintf("note: %s:%d: %s", c->path, c->differences[i].line, c->differences[i].text);
+        log_line(LOG_INFO_LINE, "%s", note);
+        if (s->ready_fd >= 0) dprintf(s->ready_fd, "%s\n", note);
+        free(note);
+    }
+}
+
 static int begin(struct zkserver *s, const struct store_epochs *epochs)
 {
     /* Logged only after a successful start, so that a server that cannot start prints a single line with the reason. */
@@ -306,6 +321,7 @@ static int begin(struct zkserver *s, const struct store_epochs *epochs)
     for (size_t i = 0; i < s->conf->n_warnings; i++) log_line(LOG_WARN_LINE, "%s", s->conf->warnings[i]);
     s->mutes_warnings = false;
     for (size_t i = 0; i < s->conf->n_notes; i++) log_line(LOG_DEBUG_LINE, "%s", s->conf->notes[i]);
+    note_differences(s);
     jvm_log_ignored();
     if (s->security.tls_doubt) log_line(LOG_WARN_LINE, "%s", s->security.tls_doubt);
     if (s->security.sasl_doubt) log_line(LOG_WARN_LINE, "%s", s->security.sasl_doubt);
@@ -313,6 +329,7 @@ static int begin(struct zkserver *s, const struct store_epochs *epochs)
     if (store_warning(s->store)) log_line(LOG_WARN_LINE, "%s", store_warning(s->store));
     members_open(s);
     s->certs = certs_watch(s->loop, &s->security, s->conf);
+    s->admin_state.leaves_default_port = s->supervision && s->supervision->leaves_admin_port;
     s->admin = admin_new(s->loop, &s->admin_state, s->net);
     return server_start(s, epochs);
 }

@@ -34,6 +34,7 @@ struct supervision {
     void (*close)(struct supervision *s);
 
     bool has_copy; /* the supervisor has a copy of the data with which the server has started */
+    bool leaves_admin_port; /* another member gets the default port of the admin pages */
 };
 
 /* Opens the control channel and takes over fd. Applies the disk faults that were set before the start. */

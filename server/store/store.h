@@ -60,6 +60,7 @@ struct store_config {
     /* The time after which a write that is not durable costs the server its place in the quorum. On a slow disk, the
      * store postpones maintenance that could delay a write for so long. 0: there is no limit. */
     int64_t write_limit_ms;
+    int64_t slow_sync_ms; /* a commit that waits so long for the disk causes STORE_SLOW_SYNC; 0: none does */
     struct store_listener listener;
 };
 
@@ -117,7 +118,8 @@ enum store_event_type {
     STORE_SNAPSHOT_DONE,
     STORE_PURGED,
     STORE_REMARK,
-    STORE_FAILED
+    STORE_FAILED,
+    STORE_SLOW_SYNC,
 };
 struct store_event {
     enum store_event_type type;
@@ -126,6 +128,9 @@ struct store_event {
     size_t snapshots;  /* PURGED: the number of deleted snapshots */
     const char *error; /* one line, valid until the next call. FAILED: the server must stop serving and exit.
                         * REMARK: a line for the server's log */
+    /* SLOW_SYNC: the number of slow commits since the last such event, the longest one, and the size of the write-ahead
+     * log after it. */
+    int64_t syncs, took_ms, file_bytes;
 };
 bool store_poll(struct store *s, struct store_event *e);
 

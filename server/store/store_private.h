@@ -370,6 +370,7 @@ struct store {
     char *warning;      /* for store_warning() */
     int64_t snapshot;   /* the zxid of the snapshot that store_load() uses, or -1 */
     int damaged_snapshots;
+    int64_t slow_sync_ms; /* as in the configuration */
     struct store_listener listener;
     struct layout_locks locks;
     struct log log;
@@ -405,6 +406,7 @@ struct store {
     int64_t snap_zxid;
     char *error, *remark, *told_remark; /* NULL: none */
     struct store_event purged;          /* waits for store_poll() if its type is STORE_PURGED */
+    struct store_event slow_sync;       /* likewise for STORE_SLOW_SYNC */
     void (*wake)(void *arg);
     void *wake_arg;
 };

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "launcher/cluster/admin_port.h"
 #include "launcher/cluster/control_message.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
@@ -142,6 +143,8 @@ bool faults_preload(struct server *v, int fd)
     memset(v->told, 0, sizeof v->told);
     injected_exited(&v->of->faults, (size_t)(v - v->of->servers));
     v->last_message = v->view.answered; /* the previous process will not answer any more */
+    if (!member_kind(v->member->engine)->speak && admin_port_is_of_other(v->of->cluster, v->member))
+        server_put_message(&lines, v, OBJECT(control_message, (cmd, "leave_admin_port")));
     put_faults(&lines, v, true);
     first_leader_put_message(&lines, v);
     bool written = !lines.len || spawn_preload(fd, lines.data, lines.len);

@@ -29,6 +29,7 @@ int run_twin(const struct twin_source *source, struct topology *topology, long *
         twin_note(&twin, TWIN_DIFFERS, xstrdup("default"), xstrdup("forceSync=yes"), xstrdup("no"),
                   "`run` skips fsync, unless you add --set forceSync=yes");
     if (ok && (!quiet || twin.unknown)) print_rows(&twin, source, quiet ? TWIN_ROWS_UNKNOWN : TWIN_ROWS_ALL);
+    if (ok) twin_print_warnings(&twin, "run");
     *voters = (long)(twin.servers - twin.observers);
     twin_free(&twin);
     original_free(&original);

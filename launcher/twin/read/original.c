@@ -98,6 +98,12 @@ struct original_line *original_put(struct original_conf *c, const char *key, con
     return l;
 }
 
+void original_confirm(struct original_conf *c, const char *key, const char *value)
+{
+    const struct original_line *l = original_find(c, key);
+    if (l && strcmp(l->value, value) == 0) c->lines[l - c->lines].is_property = true;
+}
+
 void original_put_defaults(struct original_conf *c, const char *lines, const char *place)
 {
     char *copy = xstrdup(lines), *at = NULL;
@@ -137,6 +143,7 @@ void original_take_lines(struct original_conf *c, struct original_conf *from)
         struct original_line *l = original_put(c, old->key, old->value, xstrdup(old->place));
         l->unused = old->unused;
         l->certainty = old->certainty;
+        l->is_property = old->is_property;
     }
     c->list_unknown |= from->list_unknown;
     original_conf_free(from);

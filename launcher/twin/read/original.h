@@ -22,6 +22,7 @@ struct original_line {
     char *place;        /* "zoo.cfg:12", "compose.yaml, zoo1: ZOO_TICK_TIME" */
     const char *unused; /* why it is not a setting of ZooKeeper, or NULL */
     enum certainty certainty;
+    bool is_property; /* the JVM has a system property with this value, under the name that Apache ZooKeeper reads */
 };
 
 #define DROPPED_BY_LATER_LINE "a later line has the same key, and ZooKeeper uses only the last one"
@@ -95,6 +96,8 @@ struct original_conf *original_add(struct original *o);
 void original_conf_free(struct original_conf *c);
 /* Adds a line, and takes ownership of place. A later line with the same key replaces it. */
 struct original_line *original_put(struct original_conf *c, const char *key, const char *value, char *place);
+/* Sets `is_property` of the line with this key, with or without the prefix, if it has this value. */
+void original_confirm(struct original_conf *c, const char *key, const char *value);
 /* Adds those of the lines "KEY=VALUE KEY=VALUE ..." whose key the configuration does not have. */
 void original_put_defaults(struct original_conf *c, const char *lines, const char *place);
 /* Adds a line that has no effect, and takes ownership of place. The reason is a constant. */

@@ -5,6 +5,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "conf/portability.h"
 #include "launcher/twin/read/original.h"
 #include "launcher/twin/read/yaml.h"
 #include "os/files/assignments.h"
@@ -41,6 +42,10 @@ static void put_property(struct original_conf *c, const struct property *p, cons
                       "another line of the copied configuration takes precedence over this JVM option");
     else
         free(place);
+
+    /* With the prefix, a property such as zookeeper.jute.maxbuffer has no effect. */
+    bool is_read = (!option || option->flags & CONF_PROPERTY) && (key == p->key || !conf_is_bare_property(key));
+    if (is_read) original_confirm(c, key, p->value);
 }
 
 void original_put_flags(struct original_conf *c, const char *flags, const char *name)

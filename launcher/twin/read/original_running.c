@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "conf/portability.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/twin/read/original_read.h"
 #include "launcher/znodes/remote.h"
@@ -220,6 +221,12 @@ static bool read_admin(struct original_conf *c, const struct host *h, uint16_t p
         if (ours && json_is_string(v) && !is_default(key, json_string_value(v)) &&
             !original_find(c, key + sizeof prefix - 1))
             original_put(c, key + sizeof prefix - 1, json_string_value(v), xasprintf("JVM of %s: %s", h->name, key));
+    }
+    json_object_foreach(all, key, v)
+    {
+        const char *plain = conf_plain_key(key);
+        bool is_read = conf_is_bare_property(plain) == (plain == key);
+        if (is_read && json_is_string(v)) original_confirm(c, plain, json_string_value(v));
     }
     bool ok = first != NULL;
     json_decref(first);

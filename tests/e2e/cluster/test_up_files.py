@@ -43,6 +43,17 @@ class Case(launcher_case.Case):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 
+class AdminPort(Case):
+    def test_the_default_port_is_kept_for_the_lowest_id(self):
+        """Port 8080 need not be free, so the test checks only the servers that must not have it."""
+        for i in (1, 2, 3):
+            self.write(f"conf/zoo{i}.cfg", self.conf(i).replace("admin.enableServer=false\n", ""))
+        self.ok(None, "up", "--no-start", "conf")
+        self.ok(None, "start", "2", "3")
+        for server in self.objects(None, "status", code=0)[0]["servers"][1:]:
+            self.assertRegex(server["admin"], r":(?!8080/)\d+/")
+
+
 class Tutorial(Case):
     def unpack(self, files):
         with tarfile.open(self.here / "tutorial.tar", "w") as archive:

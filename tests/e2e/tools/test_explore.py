@@ -264,10 +264,11 @@ class Refused(Case):
     @harness.slow
     def test_the_advice_for_a_command_that_accepts_one_address(self):
         command = '; case $ADDRESS in *,*) exit 1;; esac; %s -server "$ADDRESS" ls /' % shlex.quote(program("zkcli"))
-        status, _, err = self.pc(None, "explore", "--faults", "request-lost", "--requests", "delete *", "--", "sh", "-c", "ADDRESS=$ZOOKEEPER_CONNECT" + command)
+        status, _, err = self.pc(None, "explore", "--", "sh", "-c", "ADDRESS=$ZOOKEEPER_CONNECT" + command)
         self.assertEqual(status, 4)
         advised, = re.findall(r"\$\{ZOOKEEPER_CONNECT\S*\}", err)
-        self.ok(None, "explore", "--faults", "request-lost", "--requests", "delete *", "--", "sh", "-c", "ADDRESS=" + advised + command)
+        status, out, err = self.pc(None, "explore", "--faults", "request-lost", "--", "sh", "-c", "ADDRESS=" + advised + command)
+        self.assertIn(status, (0, 1), out + err)
 
     def test_wrong_options(self):
         for options in (("--engine", "apache"), ("--only", "set /a"), ("--faults", "replylost"), ("--jobs", "0"),

@@ -74,9 +74,11 @@ static json_t *options_of(const struct topology *t, const struct topology *plann
     if (t->kerberos) add_flag(o, "--kerberos");
     if (t->apaches) add_option(o, "--engine", xstrdup("apache"));
 
-    if (has_list) add_flag(o, "the changes of `add`, `remove` and `restart`");
+    if (has_list)
+        add_flag(o, t->has_twin_members ? "the servers of the twin" : "the changes of `add`, `remove` and `restart`");
     if (only_ids && has_restart_changes(t)) add_flag(o, "the changes of `restart`");
-    for (size_t i = 0; i < t->settings.n; i++) add_setting(o, &t->settings.items[i]);
+    if (t->is_twin && t->settings.n) add_flag(o, "the settings of the twin");
+    for (size_t i = 0; i < t->settings.n && !t->is_twin; i++) add_setting(o, &t->settings.items[i]);
     return o;
 }
 
@@ -231,6 +233,13 @@ static void add_env_files(struct cluster *c, const struct survey *s)
     if (files.len > 0) cluster_add_notice(c, xasprintf("the servers get the variables of %.*s", SLICE_ARG(files)));
 }
 
+/* These are no warnings, because the user may never give the files to Apache ZooKeeper. */
+static void add_differences(struct cluster *c, json_t *differences)
+{
+    settings_each_key(text, differences)
+        cluster_add_notice(c, xasprintf("note: %s: %s", settings_get(differences, text), text));
+}
+
 void plan_add_notices(const struct plan *p, struct cluster *c)
 {
     json_t *previous = options_of(&p->survey.previous.topology, &c->topology);
@@ -250,4 +259,5 @@ void plan_add_notices(const struct plan *p, struct cluster *c)
     if (c->files || p->site.files.n) add_omitted(p, c);
     add_working_folders(c);
     add_env_files(c, &p->survey);
+    add_differences(c, p->survey.differences);
 }

@@ -110,7 +110,8 @@ struct survey {
     struct member_facts members[MEMBERS_MOST]; /* by the index in the cluster */
     struct bytes env_files;                    /* the paths of zookeeper-env.sh and java.env, separated by commas */
     struct bytes env_problems;                 /* one line for each line of these files that has no effect */
-    bool has_earlier_import;                   /* an earlier `up --import` has converted all members */
+    json_t *differences; /* by the text of a conf_difference: its places in the user's files; NULL if there is none */
+    bool has_earlier_import; /* an earlier `up --import` has converted all members */
 
     /* The member whose removal was interrupted */
     struct disk leaving;

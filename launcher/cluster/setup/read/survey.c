@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "conf/conf.h"
 #include "launcher/cluster/setup/read/read.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
@@ -310,6 +311,28 @@ static void read_env_files(struct survey *s, const struct start_place *place)
     deployment_env_free(&env);
 }
 
+/* Collects the lines of the user's file that Apache ZooKeeper treats differently, unless an option replaces them. */
+static void read_differences(struct survey *s, const struct cluster *c, const struct member *m)
+{
+    struct conf conf;
+    char *path = member_path(m, member_source(m));
+    start_place_read(&m->place, &conf, path, NULL);
+    for (const struct conf_difference *d = conf.differences; d < conf.differences + conf.n_differences; d++) {
+        char *key = xasprintf("%.*s", (int)strcspn(d->text, ":"), d->text);
+        bool is_replaced = topology_sets(&c->topology, key);
+        free(key);
+        if (is_replaced) continue;
+
+        if (!s->differences) s->differences = json_object();
+        const char *earlier = json_string_value(json_object_get(s->differences, d->text));
+        char *places = xasprintf("%s%s%s:%d", earlier ? earlier : "", earlier ? ", " : "", member_source(m), d->line);
+        json_object_set_new_nocheck(s->differences, d->text, json_string_nocheck(places));
+        free(places);
+    }
+    conf_free(&conf);
+    free(path);
+}
+
 void survey_read(struct survey *s, const struct cluster *c, const struct member *leaving)
 {
     for (size_t i = 0; i < c->n; i++) {
@@ -322,6 +345,7 @@ void survey_read(struct survey *s, const struct cluster *c, const struct member 
         if (is_rewritten) facts->generated = start_record_of(c, m->id)->generated;
         if (m->own) facts->users_text = conf_text(m->own);
         if (m->own || facts->generated) facts->settings = settings_read(m);
+        if (member_has_users_conf(m)) read_differences(s, c, m);
         if (has_new_env_folder(c, m)) read_env_files(s, &m->place);
     }
     if (!leaving->cfg) return;
@@ -395,6 +419,7 @@ void survey_free(struct survey *s)
     }
     bytes_free(&s->env_files);
     bytes_free(&s->env_problems);
+    json_decref(s->differences);
     disk_free(&s->leaving);
     cluster_free(&s->previous);
 }

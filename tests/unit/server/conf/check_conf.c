@@ -570,6 +570,40 @@ TEST(sample_has_every_option)
     }
 }
 
+/* Apache ZooKeeper 3.10 has ignored or rejected each line of the first list, and has applied those of the second. */
+TEST(lines_that_apache_treats_differently_get_a_note)
+{
+    static const char *const different[] = {"zookeeper.skipACL=yes",
+                                            "zookeeper.superUser.1=a",
+                                            "zookeeper.jute.maxbuffer=5000",
+                                            "znode.container.checkIntervalMs=1",
+                                            "standaloneEnabled=false",
+                                            "syncEnabled=1",
+                                            "clientPortListenBacklog=many",
+                                            "dataLogDir=",
+                                            "groupName=a"};
+    static const char *const same[] = {"skipACL=yes",
+                                       "zookeeper.skipACL=yes\nskipACL=yes",
+                                       "zookeeper.tickTime=5",
+                                       "zookeeper.preAllocSize=1",
+                                       "syncEnabled=FALSE",
+                                       "clientPortAddress=127.0.0.1",
+                                       THREE "standaloneEnabled=false\ngroup.1=1:2:3"};
+    enum { DIFFERENT = sizeof different / sizeof *different, SAME = sizeof same / sizeof *same };
+    for (size_t i = 0; i < DIFFERENT + SAME; i++) {
+        char *text = xasprintf(LEAST "%s\n", i < DIFFERENT ? different[i] : same[i - DIFFERENT]);
+        ck_assert_int_eq(parse(text), 0);
+        ck_assert_msg(c.n_differences == (i < DIFFERENT), "%zu notes for %s", c.n_differences, text);
+        if (c.n_differences) ck_assert_int_eq(c.differences[0].line, 3);
+        conf_free(&c);
+        free(text);
+    }
+
+    ck_assert_int_eq(parse("dataDir=/d\nclientPortAddress=127.0.0.1\nserver.1=h:1:2;2181\n"), 0);
+    ck_assert_uint_eq(c.n_differences, 1);
+    conf_free(&c);
+}
+
 TEST(each_option_is_listed_once)
 {
     size_t n;

@@ -199,6 +199,7 @@ static void wake(void *arg)
             journal_note(&journal, NOTE_DONE, e.zxid);
             break;
         case STORE_PURGED:
+        case STORE_SLOW_SYNC:
         case STORE_REMARK: break;
         case STORE_FAILED:
             if (!d.armed) fail("the store failed: %s", e.error);

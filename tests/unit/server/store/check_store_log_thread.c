@@ -20,7 +20,7 @@ TEST(only_the_newest_event_of_a_kind_is_reported_and_the_first_failure)
     struct store *s = open_store();
     for (int n = 1; n <= 2; n++) {
         for (enum store_event_type type = STORE_PERSISTED; type <= STORE_REMARK; type++)
-            store_notify(s, &(struct store_event){type, (uint64_t)n, n, 1, n == 1 ? "a" : "b"});
+            store_notify(s, &(struct store_event){type, (uint64_t)n, n, 1, .error = n == 1 ? "a" : "b"});
     }
     ck_assert_str_eq(events(s), "persisted 2 remark b0 done 2 more 0 purged 2");
     store_notify(s, &(struct store_event){.type = STORE_REMARK, .error = "c"});

@@ -1,0 +1,98 @@
+/* Decides how Apache ZooKeeper treats a line of zoo.cfg. */
+#include "conf/portability.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/xalloc.h"
+#include "conf/conf.h"
+#include "wire/membership.h"
+
+const char *conf_plain_key(const char *key)
+{
+    return strncmp(key, CONF_PREFIX, strlen(CONF_PREFIX)) == 0 ? key + strlen(CONF_PREFIX) : key;
+}
+
+bool conf_is_bare_property(const char *plain_key)
+{
+    static const char *const bare[] = {"java.security.auth.login.config",
+                                       "java.security.krb5.conf",
+                                       "jute.maxbuffer",
+                                       "readonlymode.enabled",
+                                       "znode.container.checkIntervalMs",
+                                       "znode.container.maxNeverUsedIntervalMs"};
+    for (size_t i = 0; i < sizeof bare / sizeof *bare; i++)
+        if (strcmp(plain_key, bare[i]) == 0) return true;
+    return false;
+}
+
+char *conf_ignored_by_apache(const char *key)
+{
+    const char *plain = conf_plain_key(key);
+    if (conf_is_bare_property(plain))
+        return xasprintf("applied here, but Apache ZooKeeper ignores it; Apache reads only the JVM option -D%s", plain);
+
+    const struct conf_option *o = plain != key ? conf_option_find(plain) : NULL;
+    if (!o || o->type >= CONF_UNUSED) return NULL;
+    return xstrdup("applied here, but Apache ZooKeeper ignores a key with the prefix \"" CONF_PREFIX
+                   "\" in zoo.cfg; remove the prefix");
+}
+
+/* --- values --- */
+
+static bool is_number(const char *value)
+{
+    char *end = NULL;
+    errno = 0;
+    (void)strtoll(value, &end, 10); /* NOLINT(readability-magic-numbers): the base */
+    return end != value && !*end && errno == 0;
+}
+
+static bool is_truth_value(const char *value)
+{
+    return strcasecmp(value, "true") == 0 || strcasecmp(value, "false") == 0;
+}
+
+static bool has_text(const char *value)
+{
+    return *value != '\0';
+}
+
+/* Apache parses these values when it starts. zkserver ignores the setting, or treats an empty value as none. */
+static const struct {
+    const char *key;
+    bool (*is_valid)(const char *value);
+    const char *remedy;
+} parsed[] = {
+    {"clientPortListenBacklog", is_number, "use a number"},
+    {"connectToLearnerMasterLimit", is_number, "use a number"},
+    {"quorum.cnxn.threads.size", is_number, "use a number"},
+    {"jvm.pause.info-threshold.ms", is_number, "use a number"},
+    {"jvm.pause.warn-threshold.ms", is_number, "use a number"},
+    {"jvm.pause.sleep.time.ms", is_number, "use a number"},
+    {"multiAddress.reachabilityCheckTimeoutMs", is_number, "use a number"},
+    {"syncEnabled", is_truth_value, "use true or false"},
+    {"jvm.pause.monitor", is_truth_value, "use true or false"},
+    {"multiAddress.enabled", is_truth_value, "use true or false"},
+    {"multiAddress.reachabilityCheckEnabled", is_truth_value, "use true or false"},
+    {"dataLogDir", has_text, "set a value, or remove this line"},
+    {"dynamicConfigFile", has_text, "set a value, or remove this line"},
+    {"secureClientPortAddress", has_text, "set a value, or remove this line"},
+    {"metricsProvider.className", has_text, "set a value, or remove this line"},
+};
+
+char *conf_rejected_by_apache(const char *key, const char *value)
+{
+    for (size_t i = 0; i < sizeof parsed / sizeof *parsed; i++)
+        if (strcmp(key, parsed[i].key) == 0 && !parsed[i].is_valid(value))
+            return xasprintf("Apache ZooKeeper does not start with this value; %s", parsed[i].remedy);
+
+    /* Apache takes each key with one of these beginnings for a part of a hierarchical quorum. */
+    bool resembles_group = strncmp(key, "group", strlen("group")) == 0 || strncmp(key, "weight", strlen("weight")) == 0;
+    if (!resembles_group || membership_groups_key(key)) return NULL;
+    return xstrdup(
+        "Apache ZooKeeper does not start with an unknown key that begins with \"group\" or \"weight\"; remove "
+        "this line");
+}
