@@ -7,11 +7,6 @@
 #include "launcher/terminal/fields.h"
 #include "store/check/salvage.h"
 
-/* The field that a diagnosis has in addition to those of the event. */
-struct refusal_fields {
-    const char *refusal;
-};
-
 static json_t *describe(struct store_verdict *v)
 {
     json_t *fields = json_object();
@@ -38,22 +33,15 @@ json_t *damage_diagnose_refused(struct disk_place place)
     struct store_verdict v = {0};
     const char *refusal = apache_check_refused(place.data_dir, place.log_dir, &v);
     json_t *fields = describe(&v);
-    if (refusal) FIELD_SET(fields, refusal_fields, refusal, refusal);
+    if (refusal) FIELD_SET(fields, TRACE_LOAD_FAILED, refusal, refusal);
     return fields;
-}
-
-json_t *damage_event(const json_t *fields)
-{
-    json_t *event = json_copy((json_t *)fields);
-    json_object_del(event, FIELD_KEY(refusal_fields, refusal));
-    return event;
 }
 
 char *damage_text(const json_t *fields)
 {
     const char *part = FIELD(fields, TRACE_LOAD_FAILED, part);
     if (!*part) return xstrdup("it cannot load its data");
-    if (*FIELD(fields, refusal_fields, refusal)) return xstrdup(FIELD(fields, refusal_fields, refusal));
+    if (*FIELD(fields, TRACE_LOAD_FAILED, refusal)) return xstrdup(FIELD(fields, TRACE_LOAD_FAILED, refusal));
     if (strcmp(part, "snapshot") == 0) return xstrdup("a snapshot that it needs is damaged or missing");
 
     /* Apache ZooKeeper stores its epochs beside the log, in acceptedEpoch and currentEpoch. */

@@ -11,8 +11,6 @@
 json_t *damage_diagnose(struct disk_place place);
 /* Does the same for files that Apache ZooKeeper has refused at its start. That refusal proves damage. */
 json_t *damage_diagnose_refused(struct disk_place place);
-/* Returns only the fields of the event, a new reference. */
-json_t *damage_event(const json_t *fields);
 
 /* Returns a text such as "its log is damaged after zxid 0x100000005" for these fields. The caller frees it. */
 char *damage_text(const json_t *fields);

@@ -141,9 +141,10 @@ EVENT(TRACE_READY, "ready", 'd', SERVER,
       "the server listens on its ports, after its start or after a restore. An attached server answers for the first "
       "time, and reports only `engine` and `version`")
 EVENT(TRACE_LOAD_FAILED, "load-failed", 'd', SERVER,
-      KEY(TEXT, part) KEY(TEXT, file) KEY(HEX, intact) KEY(FLAG, can_salvage) KEY(FLAG, may_be_copy),
+      KEY(TEXT, part) KEY(TEXT, file) KEY(HEX, intact) KEY(FLAG, can_salvage) KEY(FLAG, may_be_copy) KEY(TEXT, refusal),
       "the server cannot load its data, or has found damage. The [fields](json.md#damage) are present only if damage "
-      "is proven. `may_be_copy`: a restored copy of a running server looks the same")
+      "is proven. `may_be_copy`: a restored copy of a running server looks the same. `refusal`: why Apache refuses "
+      "readable files")
 EVENT(TRACE_EXITING, "exiting", 'd', SERVER, KEY(NUMBER, exit) KEY(TEXT, text),
       "the server is about to exit. `exit` is the exit code, and `text` is the reason")
 EVENT(TRACE_DYING, "dying", 'd', SERVER,

@@ -49,7 +49,7 @@ static void end_check(void *server, const struct job *job, char *why)
     v->data.check = NULL;
     if (why) fprintf(stderr, "cannot check the files of zoo%d: %s\n", v->member->id, why);
     if (v->data.reason && job->result != JOB_CANCELLED)
-        send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, damage_event(v->data.reason));
+        send_own(v->of, TRACE_LOAD_FAILED, clock_us(), v->member->id, json_copy(v->data.reason));
     free(why);
 }
 

@@ -91,6 +91,13 @@ class Ledger(Case):
         self.create("/late")
         self.do("damage 1,2 log", "heal", "assert lost-writes = 0")
 
+    def test_a_single_server_and_a_new_size_need_no_ledger_either(self):
+        self.start("1", "--fast")
+        for size in "1", "3":
+            self.crash()
+            self.reboot()
+            self.do(f"up {size}", "cli get /kept", "assert lost-writes = 0")
+
     def test_after_a_reboot_only_a_quorum_of_whole_disks_is_a_proof(self):
         self.start("3")
         self.create("/late")
@@ -270,6 +277,7 @@ class Apache(Case):
         """A release that accepts the files needs no repair."""
         if self.pc(self.c, "start", str(sid), "--timeout", "90s")[0] != 0:
             self.assert_cause(sid, cause)
+            self.assertRegex(" ".join(self.ok(self.c, "timeline").split()), cause)
             self.do("heal --timeout 90s")
         self.do(f"cli -server {sid} get /kept", "assert lost-writes = 0")
 
@@ -309,7 +317,8 @@ class Apache(Case):
     @harness.peers
     def test_a_term_that_nobody_has_recorded(self):
         self.begin("1")
-        self.do("cli create /late")
+        self.crash()
+        self.do("up --timeout 90s", "assert lost-writes = 0", "cli create /late")
         self.crash()
         self.spoil(b"/late", 1, pattern="log.*")
         self.assert_unknown_loss()
