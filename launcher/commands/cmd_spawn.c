@@ -1,6 +1,9 @@
 /* Implements `pseudo-cluster spawn`. */
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
@@ -13,6 +16,7 @@
 #include "launcher/testing/services/service_ready.h"
 #include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
+#include "os/process/loan.h"
 
 static struct {
     struct service_spec spec;
@@ -54,9 +58,27 @@ static void add_cluster_variable(void *list, const char *name, const char *value
     append_text(list, value ? xasprintf("%s=%s", name, value) : xstrdup(name));
 }
 
+/* Returns true if the ensemble is that of a run of `explore`, and reports the service to it. */
+static bool report_to_explore(const struct cluster *cluster)
+{
+    char *path = cluster_path(cluster, LOAN_SERVICES_PATH);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    free(path);
+    if (fd < 0) return false;
+
+    dprintf(fd, "%s\n", given.spec.name);
+    close(fd);
+    return true;
+}
+
 /* Starts the keeper. Returns an exit code with *why, or 0 with the id of the service. */
 static int launch(struct cluster_handle *ensemble, int64_t *id, char **why)
 {
+    if (report_to_explore(&ensemble->cluster)) {
+        *why = xasprintf("service %s was not started. " LOAN_NO_SERVICES, given.spec.name);
+        return EXIT_REFUSED;
+    }
+
     json_t *status = cluster_handle_status(ensemble), *variables = json_array();
     const struct access access = {ensemble->cluster.dir, cluster_status_in(status).connect};
     access_variables(&access, add_cluster_variable, variables);

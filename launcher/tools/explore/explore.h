@@ -66,6 +66,8 @@ bool own_ensemble_end_record(const struct own_ensemble *e, char **why);
 pid_t own_ensemble_client(const struct own_ensemble *e, uint16_t port, uint16_t server_port);
 /* Reports the owner of a session; see session_fault_name(). */
 void own_ensemble_name_session(const struct own_ensemble *e, const struct logged_session *s);
+/* Returns true if the test has called `spawn`, which has refused to start its service. */
+bool own_ensemble_has_refused_service(const struct own_ensemble *e);
 /* Expires a session. */
 void own_ensemble_expire(const struct own_ensemble *e, int64_t session);
 /* Begins to delete the ensemble, and frees the structure's content. */
@@ -136,6 +138,7 @@ struct run {
     bool late;           /* it exceeded the time limit, but was not silent */
     bool killed;         /* the fault has killed a process */
     bool service_failed; /* `exit` is that of the service */
+    bool has_spawned;    /* the test has called `spawn`, so `exit` is not 0 */
     struct contents contents;
     char *error;
     struct run_ports ports;

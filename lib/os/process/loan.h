@@ -16,6 +16,15 @@
  * client's port, and the relay's port towards the client. `explore` finds the process of a client with it. */
 #define LOAN_RELAYED_PATH "run/relayed"
 
+/* A file in FOLDER that marks the ensemble as that of a run. `spawn` starts no service there, because nothing would
+ * judge it. It writes the name of the service into the file, so that `explore` can report the cause. */
+#define LOAN_SERVICES_PATH "run/refused-services"
+
+/* The message of both commands for that case. */
+#define LOAN_NO_SERVICES                                                                                               \
+    "`explore` cannot check a service of `spawn`. To inject faults at the requests of a service, start it with "       \
+    "`explore --service COMMAND`"
+
 enum loan_request {
     LOAN_EMPTY,    /* the borrower would start without data */
     LOAN_RESUMED,  /* the borrower has had a loan of this run, and would start with those data */

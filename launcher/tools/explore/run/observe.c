@@ -9,6 +9,7 @@
 #include "launcher/testing/output/test_output.h"
 #include "launcher/tools/explore/judge/aliases.h"
 #include "launcher/tools/explore/plan/races.h"
+#include "os/process/loan.h"
 
 enum {
     SILENT_TIMES = 10,             /* a run hangs after this multiple of the longest silence without a fault, */
@@ -92,7 +93,9 @@ static const struct run *run_series(struct observation *x, struct pool *p, size_
 static void refuse_failure(struct pool *p, const struct run *r)
 {
     struct error_text e = error_text_find(run_output(r));
-    if (r->late)
+    if (r->has_spawned)
+        pool_fail(p, EXIT_REFUSED, xstrdup(LOAN_NO_SERVICES));
+    else if (r->late)
         pool_fail(
             p, EXIT_REFUSED,
             xstrdup(

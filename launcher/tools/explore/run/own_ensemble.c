@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
@@ -85,6 +86,17 @@ static pid_t server_of(struct cluster_handle *e)
     return pid;
 }
 
+/* Creates the file that makes `spawn` refuse. Returns NULL, or an error message that the caller frees. */
+static char *forbid_services(const char *dir)
+{
+    char *path = xasprintf("%s/" LOAN_SERVICES_PATH, dir), *why = NULL;
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) why = xasprintf("cannot create %s: %s", path, strerror(errno));
+    if (fd >= 0) close(fd);
+    free(path);
+    return why;
+}
+
 /* Reports the ensemble to the owner, and lends its server until the owner closes the socket. */
 static void serve(const struct run_setup *setup, struct cluster_handle *e)
 {
@@ -93,6 +105,7 @@ static void serve(const struct run_setup *setup, struct cluster_handle *e)
     uint16_t port;
     int listener = lender_listen(&port);
     if (listener < 0) why = xasprintf("cannot listen on a loopback port: %s", strerror(errno));
+    if (!why) why = forbid_services(e->cluster.dir);
     if (why || (setup->sandbox && open_sandbox(&sandbox, setup, e, &why) != 0)) {
         talk_fail(EXIT_NO_ENSEMBLE, why);
         return;
@@ -265,6 +278,15 @@ void own_ensemble_expire(const struct own_ensemble *e, int64_t session)
 }
 
 /* --- the end --- */
+
+bool own_ensemble_has_refused_service(const struct own_ensemble *e)
+{
+    char *path = xasprintf("%s/" LOAN_SERVICES_PATH, e->dir);
+    struct stat file;
+    bool has_name = stat(path, &file) == 0 && file.st_size > 0;
+    free(path);
+    return has_name;
+}
 
 static void count_loans(struct own_ensemble *e)
 {

@@ -252,7 +252,8 @@ static void read_contents(struct run *r)
 static void end_run(struct run *r, int exit)
 {
     char *why = NULL;
-    r->exit = exit;
+    r->has_spawned = own_ensemble_has_refused_service(&r->ensemble);
+    r->exit = exit == 0 && r->has_spawned ? EXIT_REFUSED : exit; /* the test can ignore the error of `spawn` */
     r->ended_us = r->log.ended_us = clock_us();
     r->state = RUN_OVER;
     run_note_ports(r);
