@@ -2,7 +2,7 @@
 
 import harness
 import user_project
-from examples import example
+from examples import client_example, example, service_example
 from user_project import forms, replaced
 
 ARM = "ensemble.drop_reply_with(pseudo_cluster::typed::DropReplyOptions::new().no_wait());"
@@ -48,7 +48,7 @@ class Cargo(user_project.Case):
         cls.shell("cargo init --vcs none --lib")
         cls.follow_readme("rust")
 
-        first = example("rust", "rust")
+        first = client_example("rust", "rust")
         explored = replaced(example("rust", "rust,ignore", "Every fault at every request"), r"// \.\.\.", ADDS_JOB)
         explored = replaced(explored, r"ExploreOptions::new\(\)", 'pseudo_cluster::typed::ExploreOptions::new().only("create /job#:reply lost")')
 
@@ -59,6 +59,11 @@ class Cargo(user_project.Case):
         first_and_calls = f"{first}pub fn calls() {{\nuse pseudo_cluster::typed::*;\n{calls}}}\n"  # calls() is only compiled
         own += PROVIDERS % user_project.always_example("rust", "rust,ignore")
         cls.write("tests/example.rs", f"{first_and_calls}{own}{shared}\nmod second {{ {first} }}\n#[test]\nfn adds_one_job() {{ {explored} }}\n")
+
+    def test_service(self):
+        for name, text in zip(("tests/worker.rs", "src/bin/worker.rs"), service_example("rust", "rust")):
+            self.write(name, text)
+        self.assertIn("ok. 1 passed", self.shell("cargo test --test worker"))
 
     def test_green_and_red(self):
         self.assert_forms(self.shell("cargo test --test example _form_", status=101), r"^---- \w*", sets=2)

@@ -4,7 +4,7 @@ import re
 
 import harness
 import user_project
-from examples import example
+from examples import client_example, example, service_example
 from user_project import forms, replaced
 
 ARM = "ensemble.DropReply(zktest.DropReplyOptions{NoWait: true})"
@@ -56,7 +56,7 @@ class Go(user_project.Case):
         cls.shell("go mod init example.test/service")
         cls.follow_readme("go")
 
-        first = example("go", "go")
+        first = client_example("go", "go")
         parallel = replaced(first[first.index("func Test") :], r"^func Test.*", "func TestParallelN(t *testing.T) {\nt.Parallel()")
         explored = replaced(example("go", "go", "Every fault at every request"), r"^\s*\.\.\.$", ADDS_JOB)
 
@@ -69,6 +69,11 @@ class Go(user_project.Case):
 
     def assert_passes(self, flags, tests=1):
         self.assertEqual(self.shell(f"go test -v -count=1 -vet=off {flags}").count("--- PASS"), tests)
+
+    def test_service(self):
+        for name, text in zip(("main_test.go", "main.go"), service_example("go", "go")):
+            self.write("worker/" + name, text)
+        self.assert_passes("./worker")
 
     def test_green_and_red(self):
         self.assert_forms(self.shell("go test -vet=off -run Form", status=1), r"--- FAIL: \S*", sets=2)

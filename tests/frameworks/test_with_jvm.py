@@ -12,7 +12,7 @@ import harness
 import jvm
 import maven
 import user_project
-from examples import example
+from examples import client_example, example, service_example
 from user_project import NEWEST, TOP, forms, replaced
 
 GRADLE = "9.3.1"
@@ -59,7 +59,7 @@ fun main() = pseudocluster.Ensemble.start(1).use { zk ->
 
 def copies(heading="", language="java"):
     """Returns an example as two classes, which would fail on a shared ensemble, and as a class with its green and red forms."""
-    text = example("junit5", language, heading)
+    text = example("junit5", language, heading) if heading else client_example("junit5", language)
     if heading:
         body = textwrap.indent(example("junit5", "java", "Other frameworks"), "    ")
         head = "@Test\n  public void survivesItsLeader()" if language == "java" else 'test("survives its leader")'
@@ -113,13 +113,17 @@ class Jvm(user_project.Case):
         recipe = re.search(r"(?s)```java\n(.*?)```", (TOP / "docs/reference/recipes.md").read_text())[1]
         self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
 
+        for name, text in zip(("test/java/WorkerTest", "main/java/Worker"), service_example("junit5", "java")):
+            self.write(f"src/{name}.java", text)
+
         passed = "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0\n"
         finding = "again: mvn .*" + user_project.FINDING
-        out = self.shell("mvn -B test -Dtest=FormsTest,SharedFormsTest,LeakTest,JobTest#annotated", status=1)
+        out = self.shell("mvn -B test -Dtest=FormsTest,SharedFormsTest,LeakTest,WorkerTest,JobTest#annotated", status=1)
         self.assertRegex(out, finding)
         self.assertRegex(out, "FAILURE!.* in JobTest")
         self.assert_forms(out, r"^\[ERROR\] \w+\.\w+", sets=2)
         self.assertRegex(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0.* LeakTest")
+        self.assertRegex(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0.* WorkerTest")
         self.assertIn(passed, self.shell(f"mvn -B test -Dtest=FirstTest,SecondTest -D{PARALLEL}.enabled=true -D{PARALLEL}.mode.default=concurrent"))
         self.assertRegex(self.shell(f"mvn -B test -Dtest=JobTest#unchanged {EXPLORES}", status=1), finding)
 

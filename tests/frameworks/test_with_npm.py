@@ -4,7 +4,7 @@ import re
 
 import harness
 import user_project
-from examples import example
+from examples import client_example, service_example
 from user_project import forms, replaced
 
 VERSIONS = {"vitest": "3.2.4", "vite": "6.3.5", "mocha": "10.8.2", "jest": "29.7.0", "typescript": "5.9.3"}
@@ -58,8 +58,8 @@ def block_with(text):
 
 
 def with_hooks(head):
-    """Returns the first example for a framework that has global functions, and no cleanup inside of a test."""
-    text = replaced(example("node", "js"), "^import test .*", "let cleanUp\nafterEach(() => cleanUp())")
+    """Adapts the example with a client to a framework that has global functions, and no cleanup inside of a test."""
+    text = replaced(client_example("node", "js"), "^import test .*", "let cleanUp\nafterEach(() => cleanUp())")
     return replaced(replaced(text, HEAD_OF_TEST, head), CLOSES_CLIENT, "cleanUp = () => client.close()")
 
 
@@ -69,7 +69,7 @@ def with_forms(text):
 
 
 def on_shared_ensemble(imports=""):
-    """Returns the first example with the hooks of the README. They are global unless there are imports."""
+    """Adapts the example with a client to the hooks of the README. They are global unless there are imports."""
     text = with_hooks(block_with("beforeAll") + "test('survives its leader', async () => {\n")
     return imports + "\n" + replaced(text, r"=> zk\)", "=> zk, {beforeEach, afterEach})") if imports else text
 
@@ -112,16 +112,21 @@ class Npm(user_project.Case):
         self.assertRegex(out, user_project.FINDING)
         self.assertIn("duplicated", out)
 
+    def test_service(self):
+        for name, text in zip(("service.mjs", "worker.mjs"), service_example("node", "js")):
+            self.write(name, text)
+        self.assertIn("# pass 1\n", self.shell("node --test --test-reporter=tap service.mjs"))
+
     def test_always(self):
-        imports = example("node", "js").partition("\n\n")[0]
+        imports = client_example("node", "js").partition("\n\n")[0]
         self.write("always.mjs", imports + PROVIDERS % user_project.always_example("node", "js", "Conditions for a period"))
         self.assert_providers(self.shell("node --test --test-reporter=tap always.mjs", status=1), "not ok .*")
 
     def test_node_test(self):
         has_option = "--test-concurrency" in self.shell("node --help")
-        self.assert_passes(example("node", "js"), ".node.mjs", "node --test", "--test-concurrency=2" if has_option else "", r"pass %d\n")
+        self.assert_passes(client_example("node", "js"), ".node.mjs", "node --test", "--test-concurrency=2" if has_option else "", r"pass %d\n")
         shared = on_shared_ensemble("import {test, before as beforeAll, beforeEach, afterEach, after as afterAll} from 'node:test'")
-        self.assert_forms(self.run_forms([example("node", "js"), shared], ".node.mjs", "node --test --test-reporter=tap"), "not ok .*", sets=2)
+        self.assert_forms(self.run_forms([client_example("node", "js"), shared], ".node.mjs", "node --test --test-reporter=tap"), "not ok .*", sets=2)
         self.write("explored.mjs", ADD_JOB + "import test from 'node:test'\nimport {explore} from 'pseudo-cluster'\n"
                    "test('adds one job', t => explore(t, (t, zk) => addJob(zk.hosts), {requests: '/job*'}))\n")
         self.assertRegex(self.shell("node --test-reporter=tap explored.mjs", status=1), r"not ok \d+ - " + user_project.FINDING)
@@ -129,7 +134,7 @@ class Npm(user_project.Case):
     @harness.nightly
     def test_vitest(self):
         self.install("vitest", "vite")
-        text = replaced(example("node", "js"), "^import test .*", "import {test} from 'vitest'")
+        text = replaced(client_example("node", "js"), "^import test .*", "import {test} from 'vitest'")
         text = replaced(text, r"t\.after", "t.onTestFinished")
         self.assert_passes(text, ".test.mjs", "vitest run", "--maxWorkers=2", r"Tests +%d passed")
         shared = on_shared_ensemble("import {test, beforeAll, beforeEach, afterEach, afterAll} from 'vitest'")

@@ -79,7 +79,7 @@ def prepare() -> None:
         install(project, language)
     project.env["GOARCH"] = "arm64"
     project.run("go", "-C", "service", "test", "-c", "-o", "service.test", ".")
-    project.write("test_example.py", libraries.example("pytest", "python"))
+    project.write("test_example.py", libraries.client_example("pytest", "python"))
     shutil.copytree(DIST, PROJECT / "dist")
     compile_java(project)
     compile_rust(libraries)

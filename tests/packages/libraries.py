@@ -27,7 +27,7 @@ TOP = HERE.parent.parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TOP / "tests" / "fixtures"))
 
-from examples import example
+from examples import client_example, example
 
 URL = f"git+file://{TOP}"
 # Time in seconds that ZooKeeper's Java client sleeps when it closes a connection (ClientCnxnSocketNIO.cleanup), with any server.
@@ -116,7 +116,7 @@ def test_one_for_each_worker(zookeeper_session, n):
 def pip(project: Project) -> list[Callable[[], object]]:
     """Creates a virtual environment in which pytest finds the fixture."""
     tool = project.folder / "venv" / "bin"
-    project.write("test_example.py", example("pytest", "python"))
+    project.write("test_example.py", client_example("pytest", "python"))
     project.write("workers/test_workers.py", WORKERS)
 
     def install() -> None:
@@ -139,7 +139,7 @@ def pip(project: Project) -> list[Callable[[], object]]:
 
 def npm(project: Project) -> list[Callable[[], object]]:
     """Creates an empty project that uses node:test."""
-    project.write("example.test.mjs", example("node", "js"))
+    project.write("example.test.mjs", client_example("node", "js"))
     return [lambda: (project.run("npm", "init", "-y"), project.run("npm", "install", "-D", "node-zookeeper-client")),
             lambda: project.run("npm", "install", "-D", URL if project.compiles else project.package("pseudo-cluster-*.tgz")),
             lambda: project.expect("^. pass 1$", "node", "--test")]
@@ -147,7 +147,7 @@ def npm(project: Project) -> list[Callable[[], object]]:
 
 def go(project: Project) -> list[Callable[[], object]]:
     """Creates a module with a test. A clone contains no programs, so they are in PATH there."""
-    project.write("service/example_test.go", example("go", "go"))
+    project.write("service/example_test.go", client_example("go", "go"))
     # The standard library is compiled once per machine, not once per project.
     cache = subprocess.run(["go", "env", "GOCACHE"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
     project.env.update(GOCACHE=cache, GOFLAGS="-mod=mod", GOWORK="off", CGO_ENABLED="0")
@@ -174,7 +174,7 @@ def go(project: Project) -> list[Callable[[], object]]:
 
 def cargo(project: Project) -> list[Callable[[], object]]:
     """Creates a crate with a test. Our crate contains no programs, so they are in PATH."""
-    project.write("tests/example.rs", example("rust", "rust"))
+    project.write("tests/example.rs", client_example("rust", "rust"))
     linker = shutil.which("cc")  # every program needs it
     project.env["RUSTFLAGS"] = f"-Clinker={linker}"
 
@@ -208,7 +208,7 @@ def maven(project: Project) -> list[Callable[[], object]]:
         project.run(*mvn, "org.apache.maven.plugins:maven-install-plugin:3.1.3:help")
         (project.folder / "src/test/java/EmptyTest.java").unlink()
         project.write("pom.xml", pom)
-        project.write("src/test/java/SurvivalTest.java", example("junit5", "java"))
+        project.write("src/test/java/SurvivalTest.java", client_example("junit5", "java"))
 
     def install() -> None:
         if project.compiles:
