@@ -305,7 +305,7 @@ static void detach(struct keeper *k, int result)
 {
     setsid();
     int null = open("/dev/null", O_RDWR);
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) dup2(null, fd);
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO && null >= 0; fd++) dup2(null, fd);
     dup2(result, RESULT_FD);
     platform_close_from(RESULT_FD + 1);
     fcntl(RESULT_FD, F_SETFD, FD_CLOEXEC);

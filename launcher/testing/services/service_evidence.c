@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/services.h"
 #include "launcher/history/incidents/incidents.h"
@@ -54,12 +55,11 @@ void service_evidence_read(struct service_evidence *e, struct cluster_handle *en
 
     bool has_other_servers = away->counts.uncounted.n > 0 || away->status.voters > (int64_t)away->status.n;
     if (has_other_servers) {
-        e->unknown = why;
+        free(why);
         why = NULL;
         session_trails_read(&away->trails, ensemble, &why); /* only for the faults */
-    } else if (platform_clients_problem()) {
-        e->unknown = xstrdup(platform_clients_problem());
     }
+    e->is_blind = has_other_servers || platform_clients_problem();
     e->problem = why;
     find_faults(e);
 }
@@ -68,7 +68,6 @@ void service_evidence_free(struct service_evidence *e)
 {
     for (size_t i = 0; i < e->faults.n; i++) free(e->faults.all[i].name);
     free(e->faults.all);
-    free(e->unknown);
     free(e->problem);
     away_clients_free(&e->away);
 }
@@ -164,6 +163,28 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     free(pid);
 }
 
+/* Returns the time by which a server of the service will have detected that it has no leader or no quorum. Returns 0
+ * if the service has no connection to such a server. */
+static int64_t find_coming_cut(const struct service_evidence *e, const struct service_facts *facts)
+{
+    const struct cluster_status *status = &e->away.status;
+    struct map own = {0};
+    for (size_t i = 0; i < facts->n_sessions; i++) map_put(&own, (uint64_t)facts->sessions[i].id, &own);
+
+    /* A leader that has lost its quorum keeps its clients for a moment, although it has no role any more. */
+    bool is_coming = false;
+    connections_each(c, &e->away.sessions) {
+        const struct server_status *server = c->at->server;
+        bool lacks_quorum = status->stopped_us || server->reach < status->votes.needed || !server_has_role(server);
+        is_coming |= lacks_quorum && server->state != SERVER_READ_ONLY &&
+                     (!facts->knows_processes || map_get(&own, (uint64_t)c->session));
+    }
+    map_free(&own);
+
+    /* A leader checks its quorum only once in each tick, and syncLimit is at least one tick. */
+    return is_coming ? e->changed_us + (2 * status->sync_limit_ms * US_PER_MS) : 0;
+}
+
 struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service)
 {
     const struct away_clients *away = &e->away;
@@ -174,8 +195,9 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .access = access_for_new_session(&away->status, FIELD(away->trails.flushed, result_line, endings)),
         .has_disconnected = away->sessions.disconnected.n > 0,
         .changed_us = e->changed_us};
-    if (!e->unknown && !e->problem)
+    if (!e->is_blind && !e->problem)
         find_sessions(&facts, e, FIELD(service, status_service, keeper), FIELD(service, status_service, spawned_us));
+    facts.cut_by_us = find_coming_cut(e, &facts);
     return facts;
 }
 

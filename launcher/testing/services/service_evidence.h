@@ -10,7 +10,7 @@ struct service_evidence {
     struct away_clients away;
     struct test_faults faults;
     int64_t changed_us;
-    char *unknown; /* why the processes of all sessions are unknown, or NULL */
+    bool is_blind; /* the processes of all sessions are unknown */
     char *problem; /* why no verdict about sessions is possible although it should be, or NULL */
 };
 

@@ -17,9 +17,10 @@
 #include "os/clock.h"
 
 enum {
-    SETTLED_US = 300 * US_PER_MS,     /* without a change of its ephemeral znodes and watches */
-    UNSETTLED_US = 2000 * US_PER_MS,  /* after the first session, for a service that keeps changing them */
-    CHECK_MOST_US = 1000 * US_PER_MS, /* for one check of the condition, so that an exit ends the wait soon */
+    SETTLED_US = 300 * US_PER_MS,        /* without a change of its ephemeral znodes and watches */
+    EMPTY_SETTLED_US = 1000 * US_PER_MS, /* while it has none on Apache ZooKeeper, whose first replies are slow */
+    UNSETTLED_US = 2000 * US_PER_MS,     /* after the first session, for a service that keeps changing them */
+    CHECK_MOST_US = 1000 * US_PER_MS,    /* for one check of the condition, so that an exit ends the wait soon */
     POLL_PAUSE_MS = 15
 };
 
@@ -38,7 +39,8 @@ struct readiness {
     struct map crashed; /* the sessions before a start by --restart; empty if there was none */
     int64_t first_session_us, changed_us;
     uint64_t digest; /* of its ephemeral znodes and watches */
-    bool may_miss_session;
+
+    bool has_other_servers; /* they record no session, so a brief one can be missed */
 };
 
 bool ready_condition_parse(struct ready_condition *c, const char *text, char **why)
@@ -148,7 +150,7 @@ static void look_at_sessions(struct readiness *r, const struct client_census *c)
     if (has_session && !r->first_session_us) r->first_session_us = r->changed_us = now_us;
     if (digest != r->digest) r->changed_us = now_us;
     r->digest = digest;
-    r->may_miss_session = c->counts.uncounted.n > 0;
+    r->has_other_servers = c->counts.uncounted.n > 0;
     client_processes_free(&own);
     free(keeper);
 }
@@ -157,7 +159,9 @@ static bool has_settled(const struct readiness *r)
 {
     int64_t now_us = clock_us();
     if (!r->first_session_us) return false;
-    return now_us >= r->changed_us + SETTLED_US || now_us >= r->first_session_us + UNSETTLED_US;
+
+    int64_t settled_us = r->has_other_servers && !r->digest ? EMPTY_SETTLED_US : SETTLED_US;
+    return now_us >= r->changed_us + settled_us || now_us >= r->first_session_us + UNSETTLED_US;
 }
 
 /* --- one poll --- */
@@ -242,7 +246,7 @@ static void report_end(struct readiness *r, json_t *end)
 
     bool is_unmet = r->condition.parsed && !condition_holds(r);
     if (service_state_of(r->service) == SERVICE_EXITED && !is_unmet) {
-        if (!r->first_session_us && !r->may_miss_session && !r->condition.parsed)
+        if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed)
             terminal_line(stderr,
                           "pseudo-cluster: warning: %s, and has had no session. If that is intended, use --lazy",
                           bytes_text(&b));

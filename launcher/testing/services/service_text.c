@@ -65,6 +65,9 @@ void service_put_verdict(struct bytes *b, const json_t *service, const struct se
     switch (verdict->finding) {
     case FINDING_PASSED:
     case FINDING_WATCHING: break;
+    case FINDING_UNDETECTED:
+        bytes_printf(b, "the server of service %s has not detected the last fault yet", name);
+        break;
     case FINDING_PAUSED:
         bytes_printf(b, "service %s is paused, so only its exits were checked. To check that it reconnects, resume it",
                      name);

@@ -224,6 +224,10 @@ struct service_verdict service_judge(const struct service_facts *facts, struct s
     if (state != SERVICE_RUNNING) return exits;
 
     if (watch->watch_until_us) return watch_exits(facts, watch);
+
+    bool has_time = facts->at_us < watch->since_us + ((int64_t)BACK_WITHIN_MS * US_PER_MS);
+    if (facts->at_us < facts->cut_by_us && has_time) return (struct service_verdict){.finding = FINDING_UNDETECTED};
+
     if (!facts->knows_processes) return judge_blindly(facts, &start, watch);
     return FIELD(facts->service, status_service, lazy) ? judge_lazy(facts, watch)
                                                        : judge_sessions(facts, &start, watch);

@@ -4,7 +4,7 @@
  * time. It does not fail if a command has caused it, or if --restart has followed it.
  * 2. Each session that a fault has cut must be back (clients/away_clients.h). A later session that has sent a request
  *    can take its place. A process for which no command has waited until it was ready must open a session.
- * 3. After such a return, the verdict watches for exits for WATCH_MS.
+ * 3. After such a return, the verdict watches for exits for WATCH_MS. It also waits for a cut that is about to happen.
  * 4. A service that is paused, or that no server accepts, only gets rule 1 and a warning.
  * 5. With --lazy, or if the processes of sessions are unknown, only statuses and signals count.
  *
@@ -51,6 +51,9 @@ struct service_facts {
     const struct test_faults *faults;
     enum client_access access; /* for a new session */
 
+    /* If its server is about to detect a fault, and then to close its connection: the latest time for that. Else 0. */
+    int64_t cut_by_us;
+
     bool knows_processes;
     const struct service_session *sessions; /* in the order of their opening */
     size_t n_sessions;
@@ -72,6 +75,8 @@ struct service_watch {
 enum service_finding {
     FINDING_PASSED,
     FINDING_WATCHING, /* the service has passed, unless it exits within a moment */
+
+    FINDING_UNDETECTED, /* its server has not detected a fault yet */
 
     /* Warnings. */
     FINDING_PAUSED,

@@ -94,9 +94,9 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
         set_result(result, EXIT_TIMEOUT, bytes_text(&text));
     }
 
-    if (is_final && !facts.knows_processes && !e->problem && !j->results.note)
-        j->results.note = xasprintf("only the statuses and signals of services were checked, because %s",
-                                    e->unknown ? e->unknown : "the processes of their sessions are unknown");
+    if (is_final && !facts.knows_processes && !e->problem)
+        j->results.note = "only the statuses and signals of services were checked. The processes of sessions are "
+                          "unknown, as with Apache ZooKeeper, gVisor or macOS";
     free((void *)facts.sessions);
     return is_final;
 }
@@ -203,7 +203,6 @@ void service_results_free(struct service_results *results)
         free(results->all[i].text);
     }
     free(results->all);
-    free(results->note);
 }
 
 void service_results_report(const struct service_results *results, json_t *end)

@@ -20,7 +20,7 @@ struct service_result {
 struct service_results {
     struct service_result *all;
     size_t n;
-    char *note; /* why the verdict covers only statuses and signals, or NULL */
+    const char *note; /* a literal if the verdict covers only statuses and signals, or NULL */
 };
 
 /* Returns a result for each service, or none if the cluster has stopped or is of an older release. The caller calls

@@ -233,6 +233,14 @@ class Exits(Case):
             self.assertIn(part, message)
 
     @harness.slow
+    def test_a_crash_after_a_fault_that_the_servers_detect_late(self):
+        self.at = self.cluster("short")
+        self.do("up 3 --fast --tick 200ms")
+        self.spawn("a", sample("a", "crash"))
+        self.do("pause leader")
+        self.assertIn("exited with 3", self.fails(1, "wait services"))
+
+    @harness.slow
     def test_a_crash_after_the_return(self):
         self.spawn("a", sample("a", "late"))
         self.do("drop-clients all")
@@ -295,6 +303,12 @@ class Sessions(Case):
         self.do("drop-clients all --cut")
         self.assertIn("heal --all", self.fails(0, "wait services"))
         self.assertTrue(self.status(self.at)["faults"])
+
+    @harness.slow
+    def test_a_former_leader_is_no_server_for_a_service(self):
+        self.spawn("a", sample("a"))
+        self.do("kill followers")
+        self.assertIn("no server accepts", self.fails(0, "wait services"))
 
     def test_a_start_during_an_outage_owes_a_session(self):
         self.do("kill 1,2")
