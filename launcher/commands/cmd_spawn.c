@@ -171,7 +171,7 @@ const struct command cmd_spawn = {
     .summary = "Start your service, so that its crash fails the test.",
     .help = "The command gets the variables of `env` and its own process group. `spawn` returns when the service has a "
             "session whose ephemeral znodes and watches have not changed for 300 ms, and at most 2 s after its first "
-            "session. With Apache ZooKeeper, a session without any of them needs 1 s. It returns at once if the "
+            "session. With Apache ZooKeeper, a session without any of them needs 2 s. It returns at once if the "
             "service exits, or if a fault prevents sessions.\n"
             "\n"
             "service:NAME is a target of `kill`, `stop`, `start`, `restart`, `pause`, `resume` and `logs`. It selects "

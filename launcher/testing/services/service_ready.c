@@ -17,10 +17,9 @@
 #include "os/clock.h"
 
 enum {
-    SETTLED_US = 300 * US_PER_MS,        /* without a change of its ephemeral znodes and watches */
-    EMPTY_SETTLED_US = 1000 * US_PER_MS, /* while it has none on Apache ZooKeeper, whose first replies are slow */
-    UNSETTLED_US = 2000 * US_PER_MS,     /* after the first session, for a service that keeps changing them */
-    CHECK_MOST_US = 1000 * US_PER_MS,    /* for one check of the condition, so that an exit ends the wait soon */
+    SETTLED_US = 300 * US_PER_MS,     /* without a change of its ephemeral znodes and watches */
+    UNSETTLED_US = 2000 * US_PER_MS,  /* after the first session, for a service that keeps changing them */
+    CHECK_MOST_US = 1000 * US_PER_MS, /* for one check of the condition, so that an exit ends the wait soon */
     POLL_PAUSE_MS = 15
 };
 
@@ -160,8 +159,10 @@ static bool has_settled(const struct readiness *r)
     int64_t now_us = clock_us();
     if (!r->first_session_us) return false;
 
-    int64_t settled_us = r->has_other_servers && !r->digest ? EMPTY_SETTLED_US : SETTLED_US;
-    return now_us >= r->changed_us + settled_us || now_us >= r->first_session_us + UNSETTLED_US;
+    /* A new server of Apache ZooKeeper can need a second for its first write. */
+    bool may_be_first_write = r->has_other_servers && !r->digest;
+    bool is_still = now_us >= r->changed_us + SETTLED_US && !may_be_first_write;
+    return is_still || now_us >= r->first_session_us + UNSETTLED_US;
 }
 
 /* --- one poll --- */
