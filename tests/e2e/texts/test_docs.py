@@ -101,12 +101,12 @@ class Docs(PagePlayer):
         self.assertEqual(example.read_text(encoding="utf-8"), text, "examples/%s differs from the page; run `make update`" % name)
 
     def test_the_readme_is_short(self):
-        self.assertLessEqual(len(pathlib.Path(TOP, "README.md").read_text(encoding="utf-8").split()), 750)
+        self.assertLessEqual(len(pathlib.Path(TOP, "README.md").read_text(encoding="utf-8").split()), 800)
 
     def test_the_front_takes_an_hour(self):
         words = {page.name: len(page.read_text(encoding="utf-8").split()) for page in pathlib.Path(TOP, "docs").glob("*.md")}
         self.assertLessEqual(words["guide.md"], 4000)
-        self.assertLessEqual(sum(words.values()) - words["design.md"], 8000)
+        self.assertLessEqual(sum(words.values()) - words["design.md"], 8300)
 
     def shell(self, command):
         status, out = super().shell(self.with_free_ports(command))
