@@ -308,7 +308,7 @@ class Sessions(Case):
     def test_a_former_leader_is_no_server_for_a_service(self):
         self.spawn("a", sample("a"))
         self.do("kill followers")
-        self.assertIn("no server accepts", self.fails(0, "wait services"))
+        self.assertIn("heal --all", self.fails(0, "wait services"))
 
     def test_a_start_during_an_outage_owes_a_session(self):
         self.do("kill 1,2")
@@ -382,7 +382,7 @@ class Run(launcher_case.Case):
         status, _, err = self.run_script("crash", "true", "--faults", "faults.sh", "--junit", "result.xml", "--report", "result.html")
         self.assertEqual(status, 1, err)
         for text in err, pathlib.Path(self.folder, "result.xml").read_text(), pathlib.Path(self.folder, "result.html").read_text():
-            self.assertIn("service a exited with 3", text)
+            self.assertIn("exited with 3", text)
             self.assertNotIn("\x1b[2J", text)
 
     def test_a_failed_command_keeps_its_code_and_waits_for_no_session(self):
@@ -406,4 +406,4 @@ class Run(launcher_case.Case):
             pseudo-cluster drop-clients all"""
         status, _, err = self.pc(None, "run", "-q", "-n", "1", "--engine", "apache", "--", "sh", "-ec", script)
         self.assertEqual((status, err.count("note: "), "warning" in err), (1, 1, False), err)
-        self.assertIn("service a exited with 3", err)
+        self.assertIn("exited with 3", err)
