@@ -52,14 +52,14 @@ class Needs(unittest.TestCase):
 
         def two_parts():
             for name, present in ("first", True), ("second", False):
-                if needs.Feature("no " + name, lambda present=present: present).allows(name + " part"):
+                if needs.Feature("no_" + name, lambda present=present: present).allows(name + " part"):
                     ran.append(name)
 
         out = io.StringIO()
         result = harness.TapResult(out, lambda: None)
         unittest.TestSuite([unittest.FunctionTestCase(two_parts), unittest.FunctionTestCase(lambda: None)]).run(result)
         self.assertEqual((ran, result.passed, len(result.skipped)), (["first"], 2, 1))
-        self.assertRegex(out.getvalue(), r"\nok 2 - two_parts .*\[second part\] # SKIP no second\n")
+        self.assertRegex(out.getvalue(), r"\nok 2 - two_parts .*\[second part\] # SKIP no_second\n")
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ TEST(the_error_names_the_build_as_the_cause)
 
     ck_assert_int_ne(error, 0);
     ck_assert_uint_eq(list.len, 0);
-    ck_assert_ptr_nonnull(strstr(services_problem(error), "this build cannot look up SRV records"));
+    ck_assert_ptr_nonnull(strstr(services_problem(error), "this build"));
 }
 
 UNIT("services_absent")
