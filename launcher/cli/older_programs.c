@@ -13,6 +13,7 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
+#include "os/process/proc_folder.h"
 #include "os/screen.h"
 #include "store/dir.h"
 
@@ -21,7 +22,7 @@ enum program_age { PROGRAM_UNKNOWN, PROGRAM_CURRENT, PROGRAM_OLDER };
 /* /proc/PID/exe leads to the program even if its file has been replaced. `installed` may be NULL. */
 static enum program_age age_of_process(int64_t pid, const char *name, const char *installed)
 {
-    char *running = xasprintf("/proc/%" PRId64 "/exe", pid), *target = dir_link_target(running);
+    char *running = xasprintf(PROC_FOLDER "/%" PRId64 "/exe", pid), *target = dir_link_target(running);
 
     /* In another PID namespace, the number can belong to any program. */
     const char *slash = target ? strrchr(target, '/') : NULL;

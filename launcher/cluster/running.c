@@ -18,6 +18,7 @@
 #include "os/files/file.h"
 #include "os/files/folder.h"
 #include "os/files/lock.h"
+#include "os/process/proc_folder.h"
 #include "store/dir.h"
 
 /* Folder of the list in the state folder. Names of clusters cannot begin with a dot. */
@@ -111,7 +112,7 @@ static char *read_folder(const char *list, const char *pid)
     if (len > 0 && dir[len - 1] == '\n') dir[len - 1] = '\0'; /* further line breaks belong to the name */
 
     /* The supervisor updates the list within a second of a rename. Linux has the new path at once. */
-    char *link = xasprintf("/proc/%s/cwd", pid);
+    char *link = xasprintf(PROC_FOLDER "/%s/cwd", pid);
     char *renamed = *dir && access(dir, F_OK) != 0 ? dir_link_target(link) : NULL;
     if (renamed && is_held(renamed, LOCK_PATH)) snprintf(dir, sizeof dir, "%s", renamed);
     free(renamed);

@@ -9,8 +9,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "os/process/proc_folder.h"
 
-const struct control_groups own_control_groups = {"/proc/self/cgroup", "/sys/fs/cgroup"};
+const struct control_groups own_control_groups = {PROC_FOLDER "/self/cgroup", "/sys/fs/cgroup"};
 
 /* --- one group --- */
 

@@ -111,8 +111,11 @@ def problems_of(build: Path) -> list[str]:
     problems = [f"configure has not defined {name}" for name in omitted if name not in ("HAVE_LINUX_CODE", "HAVE_MINIX_CONFIG_H")]
 
     for name in "pseudo-cluster", "zkserver", "zkcli":
-        if not (build / name).read_bytes().startswith(b"\xcf\xfa\xed\xfe"):
+        program = (build / name).read_bytes()
+        if not program.startswith(b"\xcf\xfa\xed\xfe"):
             problems.append(f"{name} is no program for macOS")
+        for path in re.findall(rb"/proc/[!-~]*", program):
+            problems.append(f"{name} contains {path.decode()}, which `make release-check` rejects; see lib/os/process/proc_folder.h")
     if RESOLVER.encode() not in (build / "zkcli").read_bytes():
         problems.append(f"zkcli does not load {RESOLVER}")
     return problems

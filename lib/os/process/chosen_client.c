@@ -9,6 +9,7 @@
 #include "base/xalloc.h"
 #include "os/names/address.h"
 #include "os/process/platform.h"
+#include "os/process/proc_folder.h"
 
 /* --- the identity of a connection --- */
 
@@ -89,8 +90,8 @@ static int by_ports(const void *a, const void *b)
 static void read_connections(struct chosen_client *c)
 {
     c->connections = xmalloc(sizeof *c->connections);
-    add_connections(c, "/proc/net/tcp");
-    add_connections(c, "/proc/net/tcp6");
+    add_connections(c, PROC_FOLDER "/net/tcp");
+    add_connections(c, PROC_FOLDER "/net/tcp6");
     qsort(c->connections, c->n_connections, sizeof *c->connections, by_ports);
 }
 

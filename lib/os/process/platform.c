@@ -14,6 +14,7 @@
 
 #include "base/xalloc.h"
 #include "os/files/folder.h"
+#include "os/process/proc_folder.h"
 
 #ifdef __linux__
 int platform_reopen_pipe(int fd)
@@ -57,14 +58,14 @@ int64_t platform_files_open(void)
 size_t platform_socket_inodes(pid_t pid, unsigned long **inodes)
 {
     char path[64];
-    snprintf(path, sizeof path, "/proc/%ld/fd", (long)pid);
+    snprintf(path, sizeof path, PROC_FOLDER "/%ld/fd", (long)pid);
     struct folder_list fds = folder_list(path);
 
     size_t n = 0;
     *inodes = xcalloc(fds.n + 1, sizeof **inodes);
     for (size_t i = 0; i < fds.n; i++) {
         char target[64] = "";
-        snprintf(path, sizeof path, "/proc/%ld/fd/%s", (long)pid, fds.names[i]);
+        snprintf(path, sizeof path, PROC_FOLDER "/%ld/fd/%s", (long)pid, fds.names[i]);
         if (readlink(path, target, sizeof target - 1) > 0) n += sscanf(target, "socket:[%lu]", &(*inodes)[n]) == 1;
     }
     folder_list_free(&fds);

@@ -19,6 +19,7 @@
 #include "base/map.h"
 #include "base/xalloc.h"
 #include "os/clock.h"
+#include "os/process/proc_folder.h"
 
 enum {
     RECENT_MOST = 64,     /* owners */
@@ -81,14 +82,14 @@ static bool is_socket(struct descriptor d, unsigned long inode)
 {
     char path[64];
     unsigned long found;
-    snprintf(path, sizeof path, "/proc/%ld/fd/%d", (long)d.pid, d.fd);
+    snprintf(path, sizeof path, PROC_FOLDER "/%ld/fd/%d", (long)d.pid, d.fd);
     return d.pid > 0 && read_descriptor(AT_FDCWD, path, &found) && found == inode;
 }
 
 bool socket_owner_describe(pid_t pid, struct socket_owner *described, pid_t *its_parent)
 {
     char line[256];
-    snprintf(line, sizeof line, "/proc/%ld/status", (long)pid);
+    snprintf(line, sizeof line, PROC_FOLDER "/%ld/status", (long)pid);
     FILE *status = fopen(line, "re");
     if (!status) return false;
 
@@ -175,7 +176,7 @@ static bool continue_visit(struct socket_search *s, struct visit *visit)
     char name[32];
     struct descriptor d = visit->next;
     if (!s->folder) {
-        snprintf(name, sizeof name, "/proc/%ld/fd", (long)d.pid);
+        snprintf(name, sizeof name, PROC_FOLDER "/%ld/fd", (long)d.pid);
         s->folder = opendir(name);
         s->gap = 0;
         if (!s->folder) return false;
@@ -227,7 +228,7 @@ static void sort_visits(struct socket_search *s)
 
     /* Pids wrap around, so the highest one need not be the newest. */
     unsigned newest = 0;
-    FILE *load = fopen("/proc/loadavg", "re");
+    FILE *load = fopen(PROC_FOLDER "/loadavg", "re");
     if (load && fscanf(load, "%*s %*s %*s %*s %u", &newest) != 1) newest = 0;
     if (load) fclose(load);
     for (size_t i = 0; i < s->n_visits; i++) s->visits[i].order = newest - (unsigned)s->visits[i].next.pid;
@@ -267,7 +268,7 @@ static void pass_continue(struct socket_search *s)
         s->at++;
     } else if (s->stage == PASS_RECENT) {
         s->n_visits = s->at = 0;
-        s->folder = opendir("/proc");
+        s->folder = opendir(PROC_FOLDER);
         s->stage = PASS_LISTING;
     } else {
         while (pass_is_needed(s)) query_end(s, oldest_query(s));
