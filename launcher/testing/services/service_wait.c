@@ -137,6 +137,21 @@ static bool judge_all(struct judging *j, const json_t *listing)
     return are_final || has_failure;
 }
 
+/* Returns true if a service has had an event since the listing. The evidence of a verdict is newer than its listing, so
+ * a process that has exited between the two seems to be running, and to need no session. */
+static bool is_outdated(const struct judging *j, const json_t *listing)
+{
+    json_t *fresh = services_list(j->ensemble, j->ids);
+    bool differs = false;
+    for (size_t i = 0; i < j->results.n; i++) {
+        const json_t *id = json_array_get(j->ids, i);
+        differs |= json_array_size(FIELD(find_by_id(fresh, id), status_service, events)) >
+                   json_array_size(FIELD(find_by_id(listing, id), status_service, events));
+    }
+    json_decref(fresh);
+    return differs;
+}
+
 /* Ends the services. One that has crashed since its verdict still fails. */
 static void end_all(struct judging *j)
 {
@@ -144,13 +159,19 @@ static void end_all(struct judging *j)
     json_t *listing = request_services(j->ensemble, "end-services", j->ids);
     for (size_t i = 0; i < j->results.n; i++) {
         const json_t *service = find_by_id(listing, json_array_get(j->ids, i));
-        const struct service_facts facts = {.service = service, .faults = &(struct test_faults){0}};
-        const struct service_verdict verdict = service_judge(&facts, &(struct service_watch){0});
-        if (verdict.finding != FINDING_CRASHED || j->results.all[i].exit != EXIT_DONE) continue;
+        struct service_facts facts = {.service = service, .faults = &(struct test_faults){0}};
+        bool has_crashed = service_judge(&facts, &(struct service_watch){0}).finding == FINDING_CRASHED;
+        if (!has_crashed || j->results.all[i].exit != EXIT_DONE) continue;
 
+        /* Only the message needs the faults. */
+        struct service_evidence e;
+        service_evidence_read(&e, j->ensemble);
+        facts.faults = &e.faults;
+        const struct service_verdict verdict = service_judge(&facts, &(struct service_watch){0});
         struct bytes text = {0};
         service_put_verdict(&text, service, &verdict);
         set_result(&j->results.all[i], EXIT_FAILED, bytes_text(&text));
+        service_evidence_free(&e);
     }
     json_decref(listing);
 }
@@ -178,7 +199,13 @@ struct service_results services_wait(struct cluster_handle *ensemble, const stru
     json_t *listing = services_list(ensemble, wait->ids);
     judging_begin(&j, listing);
 
-    while (j.results.n > 0 && !judge_all(&j, listing)) {
+    /* `every` can cause events without end, so a verdict is repeated only once. */
+    for (bool is_repeated = false; j.results.n > 0;) {
+        if (judge_all(&j, listing)) {
+            if (is_repeated || !is_outdated(&j, listing)) break;
+            is_repeated = true;
+        }
+
         /* The pause leaves at least half of the time to the servers and the services. */
         int64_t took_ms = (clock_us() - poll_began_us) / US_PER_MS;
         poll(NULL, 0, took_ms > POLL_PAUSE_MS ? (int)took_ms : POLL_PAUSE_MS);
