@@ -229,6 +229,14 @@ static bool carry_out(struct op *o, const json_t *described)
 
 /* --- public functions --- */
 
+/* Returns true if the user's choice between two whole histories takes precedence over the plan. The rule for starts
+ * then protects the data, and `why` has the commands. */
+static bool is_left_to_user(struct supervisor *s)
+{
+    const struct lineage_sides sides = disks_sort(s);
+    return (sides.with_lost | sides.outranking) && !recovery_damaged(s) && !recovery_misses_write(s);
+}
+
 bool op_secure_plan(struct op *o)
 {
     struct supervisor *s = o->supervisor;
@@ -239,7 +247,7 @@ bool op_secure_plan(struct op *o)
     json_decref(recovery_decide(s, &r->plan));
     const member_set changes = recovery_plan_changes(&r->plan), spoilers = r->plan.spoilers;
     const bool is_unproven = changes && r->plan.loss != RECOVERY_KEEPS_ALL && !has_consent(r);
-    if (lacks_consent(o) || is_unproven) {
+    if ((lacks_consent(o) || is_unproven) && !is_left_to_user(s)) {
         o->error = xstrdup("no fault was removed, because the servers could then elect a leader");
         o->outcome = op_outcome_after(o, IMPACT_RESTORES);
         op_fail_with_plan(o);
@@ -267,7 +275,8 @@ bool op_must_plan(struct op *o, const struct recovering *r)
 {
     struct supervisor *s = o->supervisor;
     if (quorum_is_possible(s)) return false;
-    return op_damaged_targets(o) || (r->has_all_servers && (recovery_may_be_needed(s) || recovery_misses_write(s)));
+    if (op_damaged_targets(o)) return true;
+    return r->has_all_servers && (recovery_misses_write(s) || (recovery_may_be_needed(s) && !is_left_to_user(s)));
 }
 
 bool op_recover(struct op *o)
