@@ -68,9 +68,6 @@ static int64_t connected(int64_t opened_ms)
 /* Returns the session of the one client that is away, or NOBODY. */
 static int64_t away_at(int64_t at_ms)
 {
-    free(away.all);
-    free(away.exited);
-    away.n = away.n_exited = 0;
     away.at_us = us(at_ms);
     ck_assert(away_clients_find(&away, (struct client_word){.by = CLIENT_NONE}));
     ck_assert_uint_le(away.n, 1);
