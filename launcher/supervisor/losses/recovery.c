@@ -225,7 +225,8 @@ member_set recovery_damaged(const struct supervisor *s)
 struct glance {
     bool misses_write; /* no voter reaches the last acknowledged write; else the other fields are incomplete */
     member_set readable, reaching, damaged;
-    bool has_voter_with_data, has_damaged_observer;
+    bool has_damaged_observer;
+    int64_t of_voters, of_observers; /* the highest zxids on their readable disks */
 };
 
 static struct glance glance_at_disks(struct supervisor *s)
@@ -241,7 +242,8 @@ static struct glance glance_at_disks(struct supervisor *s)
         if (reaches && can_lead(v)) return g;
         if (reaches) g.reaching |= server_bit(v);
         if (disk_is_known(&disk)) g.readable |= server_bit(v);
-        g.has_voter_with_data |= can_lead(v) && disk.status == DISK_OK && disk.extent.last > 0;
+        int64_t *highest = can_lead(v) ? &g.of_voters : &g.of_observers;
+        if (disk.status == DISK_OK && disk.extent.last > *highest) *highest = disk.extent.last;
         if (disk.status == DISK_DAMAGED) g.damaged |= server_bit(v);
         g.has_damaged_observer |= !can_lead(v) && !disk_is_known(&disk);
     }
@@ -294,7 +296,8 @@ bool recovery_precedes_start(struct supervisor *s)
     const struct glance g = glance_at_disks(s);
 
     /* The rule for starts already gives empty servers no quorum beside a damaged voter. */
-    bool may_have_more = g.reaching || g.has_damaged_observer || (g.damaged && g.has_voter_with_data);
+    bool may_have_more = g.reaching || g.has_damaged_observer || (g.damaged && g.of_voters > 0);
+    if (g.misses_write && g.of_observers > g.of_voters && !disks_begin_new_history(s)) may_have_more = true;
     return (g.misses_write && may_have_more && is_quorum(&s->cluster->quorum, g.readable)) || lacks_proof(s);
 }
 

@@ -203,6 +203,16 @@ class PlanFirst(Case):
                 self.assertIn("heal", self.objects(self.c, "up", code=1)[-1]["commands"][0])
                 self.do("heal" if has_ledger else "heal --accept-loss", "cli get /late", "down --clean")
 
+    def test_up_consults_an_observer_that_has_only_some_of_the_missing_writes(self):
+        self.start("3", "--observers", "1", "--fast")
+        self.do("cli -server 1 sync /", "stop 1")
+        self.create("/late")
+        self.do("stop 4", "cli create /lost", "down")
+        for sid in 2, 3:
+            shutil.rmtree(self.files(sid))
+        self.assertEqual(self.objects(self.c, "up", code=1)[-1]["commands"][0][-1], "--accept-loss")
+        self.do("heal --accept-loss", "cli get /late", "assert lost-writes = 1")
+
 
 class WholeState(Case):
     def miss_elections(self):
