@@ -140,7 +140,7 @@ static void start(struct keeper *k)
 
     service_log_add(&k->log, slice_str(why));
     free(why);
-    k->run.status = W_EXITCODE(EXIT_NO_EXEC, 0);
+    k->run.status = EXIT_NO_EXEC << 8; /* as waitpid() reports it; musl has no W_EXITCODE() */
     report_exit(k);
     k->run.state = RUN_NONE;
 }
