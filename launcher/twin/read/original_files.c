@@ -1,4 +1,5 @@
 /* Finds the files of an original in the paths of --like, and passes each to the reader for its format. */
+#include <ctype.h>
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -319,11 +320,21 @@ static bool is_beside_usual(const struct conf_search *found, const char *path)
     return false;
 }
 
+/* Returns the number in a file name. That of a date such as 2024-01-02 is its year, because its day can be an id. */
+static long number_in(const char *name)
+{
+    for (const char *at = name; (at = strstr(at, "20")); at++) {
+        bool is_year = (at == name || !isdigit((unsigned char)at[-1])) && strspn(at, "0123456789") == 4;
+        if (is_year && at[4] && strchr("-_.", at[4]) && strspn(at + 5, "0123456789") == 2) return strtol(at, NULL, 10);
+    }
+    return conf_last_number(name);
+}
+
 /* Old copies of a zoo.cfg, such as zoo-2024.cfg, are no members. */
 static void skip_copies(struct conf_search *found)
 {
     for (struct found_conf *f = found->items; f < found->items + found->n; f++) {
-        long number = conf_last_number(file_name(f->path));
+        long number = number_in(file_name(f->path));
         bool may_be_copy = f->kind == FOUND_MEMBER && number >= 0 && is_beside_usual(found, f->path);
         if (!may_be_copy || names_server(f->path, number)) continue;
         f->kind = FOUND_SAMPLE;

@@ -161,6 +161,7 @@ spec:
                    "one-member": {"zoo.cfg": alone, "zoo2.cfg": member},
                    "variants": {"zoo.cfg": member, "zoo-dev.cfg": old, "zoo-test.cfg": old},
                    "dated": {"zoo.cfg": member, **{"zoo-%d.cfg" % year: old for year in range(2021, 2026)}},
+                   "days": {"zoo.cfg": member, **{"zoo-2024-01-0%d.cfg" % day: old for day in (1, 2, 3)}},
                    "ports": {"zoo.cfg": old, **{"zoo-%d.cfg" % port: member.replace("2181", str(port)) for port in (2181, 2182, 2183)}},
                    "both": {"zoo.cfg": alone, "zoo-2024.cfg": old, **numbered},
                    "backup": {"zoo.cfg": member, "old/zoo.cfg": old}}
