@@ -380,7 +380,11 @@ static void find_silent_leader(struct story *s, const struct log_record *electio
                       story_first(s, LINE_ESTABLISHED, ANY_AUTHOR, quiet_us, until_us);
     bool is_known = story_outage_in(s, since_us, answered_us) || times_overlap(&s->unproven, since_us, answered_us) ||
                     times_overlap(silences, since_us, answered_us);
-    if (has_served || is_known) return;
+
+    /* A server joins an established leader only after it has received that leader's own vote. */
+    const struct log_record *result = story_first(s, LINE_ELECTED, election->author, at_us, until_us);
+    bool has_found_leader = result && result->line.state == LOGGED_FOLLOWING;
+    if (has_served || has_found_leader || is_known) return;
 
     struct outage o = {since_us, answered_us, NO_TERM, .has_silent_leader = true};
     cite(&o.evidence, has_timed_out ? lost : election);
