@@ -256,7 +256,7 @@ bool recovery_misses_write(struct supervisor *s)
     return glance_at_disks(s).misses_write && !disks_begin_new_history(s);
 }
 
-/* Returns true if the voters can elect a leader although those with data are no quorum, and if that leader may repeat
+/* Returns true if the voters can elect a leader although the whole disks are no quorum, and if that leader may repeat
  * an epoch, or lack a write that the ledger does not list. */
 static bool lacks_proof(struct supervisor *s)
 {
@@ -268,15 +268,16 @@ static bool lacks_proof(struct supervisor *s)
 
     struct ledger_evidence evidence;
     const bool is_complete = proof_check_all(s, &evidence) == COVER_COMPLETE;
-    member_set readable = 0, with_data = 0, voters = 0;
+    member_set readable = 0, with_data = 0, whole = 0, voters = 0;
     struct history_end ends[MEMBERS_MAX] = {{0}};
     for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
         const struct history_end end = ends[server_index(v)] = evidence.traces[server_index(v)].end;
         if (is_member(v) && !end.is_unknown) readable |= server_bit(v);
         if (end.zxid > 0) with_data |= server_bit(v);
+        if (end.zxid > 0 && !disk_is_reduced(v, &evidence.traces[server_index(v)])) whole |= server_bit(v);
         if (can_lead(v)) voters |= server_bit(v);
     }
-    if (is_quorum(&s->cluster->quorum, with_data) || !is_quorum(&s->cluster->quorum, readable)) return false;
+    if (is_quorum(&s->cluster->quorum, whole) || !is_quorum(&s->cluster->quorum, readable)) return false;
 
     const int newest = disk_choose_newest(ends, voters & with_data);
     const bool is_outdated = newest >= 0 && evidence.traces[newest].accepted_epoch < lineage_highest_epoch(s->lineage);
