@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/services.h"
 #include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/events/timeline.h"
@@ -101,6 +102,16 @@ static void put_cell(struct bytes *b, int width, int64_t us)
     bytes_printf(b, "%*s", width, text);
 }
 
+/* Appends a line about the services that have crashed during the incident, if there are any. */
+static void put_crashes(struct bytes *b, const struct incident *i, int indent)
+{
+    if (i->n_crashes == 0) return;
+    bytes_printf(b, "%*sthen ", indent, "");
+    service_put_event(b, i->first_crash);
+    if (i->n_crashes > 1) bytes_printf(b, " (%d crashes in total)", i->n_crashes);
+    bytes_printf(b, "\n");
+}
+
 /* The numbers are widths in columns. */
 struct table_layout {
     const char *headings;
@@ -142,6 +153,7 @@ void incidents_table(struct bytes *b, const struct incident *all, size_t n, size
         for (enum incident_mark m = 0; m < INCIDENT_MARKS && i->stopped; m++)
             put_cell(b, t->phases[m], incident_phase(i, m));
         bytes_printf(b, "\n");
+        put_crashes(b, i, (int)(strstr(t->headings, "WHAT") - t->headings));
     }
 }
 

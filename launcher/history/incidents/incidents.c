@@ -30,6 +30,7 @@ struct incident_search {
     size_t first_loss;     /* index of the first event of a loss without a known cause, or SIZE_MAX */
     int64_t members;       /* the highest proposed version of the list of members */
     int64_t expired_us;    /* time of the last session that `expire` has ended */
+    int restarts_due;      /* services that have exited during the current incident, and that --restart will start */
     bool changing;         /* `add` or `remove` was executed, so the next version is its result */
     bool restarting[SIDS]; /* the next start of this server belongs to its restart */
 };
@@ -297,8 +298,18 @@ static bool completes_step(const struct event_line *step, const struct event_lin
     return event->sid == step->sid && (event->kind == TRACE_KILLED || event->kind == TRACE_PAUSED);
 }
 
-/* Returns true if the event belongs to the current incident: the same command caused both, or writes are still
- * unavailable. */
+/* Returns true if the event is an exit of a service, or the start by --restart after it, and the current incident can
+ * have caused it. A new incident would take the later effects on the other clients from that one. */
+static bool is_reaction_of_service(const struct incident_search *w, const struct event_line *event)
+{
+    enum service_change change = service_change_of(event->line);
+    bool is_reaction = change == CHANGE_EXITED || (change == CHANGE_STARTED && w->restarts_due > 0);
+    bool can_be_cause = strcmp(w->now->kind, "boot") != 0 && strcmp(w->now->kind, "service") != 0;
+    return is_reaction && can_be_cause && event->at_us - w->now->at_us < EXPLAINS_US;
+}
+
+/* Returns true if the event belongs to the current incident: the same command caused both, writes are still
+ * unavailable, or a service has reacted to it. */
 static bool joins(const struct incident_search *w, const struct event_line *event)
 {
     const struct incident *now = w->now;
@@ -311,7 +322,7 @@ static bool joins(const struct incident_search *w, const struct event_line *even
     if (is_expire_command(cause) && is_expire_command(event)) return t - w->expired_us <= TOGETHER_US;
     int64_t op = FIELD(event, any_event, op);
     if (op) return op == FIELD(cause, any_event, op);
-    if (event->kind == TRACE_SERVICE) return false;
+    if (event->kind == TRACE_SERVICE) return is_reaction_of_service(w, event);
     bool alike =
         cause->kind == event->kind && strcmp(FIELD(cause, any_event, verb), FIELD(event, any_event, verb)) == 0;
     return alike && t - now->at_us <= TOGETHER_US;
@@ -355,6 +366,7 @@ static void begin(struct incident_search *w, size_t first, size_t cause)
                    : word                                 ? word->kind
                                                           : "lost";
     w->changing = strcmp(w->now->kind, "add") == 0 || strcmp(w->now->kind, "remove") == 0;
+    w->restarts_due = 0;
     w->now->stopped = boot;
     w->now->over = !boot;
     w->first_loss = SIZE_MAX;
@@ -442,6 +454,10 @@ static void take(struct incident_search *w, size_t at)
         w->now->kind = "crash";
     }
     if (is_expire_command(event)) w->expired_us = event->at_us;
+    if (event->kind == TRACE_SERVICE) {
+        w->restarts_due += FIELD(event, TRACE_SERVICE, restarts);
+        w->restarts_due -= w->restarts_due > 0 && service_change_of(event->line) == CHANGE_STARTED;
+    }
     follow(w, at);
 }
 
@@ -497,6 +513,9 @@ static void count(struct incident *i, const struct event_line *f, bool is_cause)
         break;
     case TRACE_LAST_WRITE:
         if (i->stopped) take_last_write(i, f);
+        break;
+    case TRACE_SERVICE:
+        if (!is_cause && service_event_is_crash(f->line) && i->n_crashes++ == 0) i->first_crash = f->line;
         break;
     case TRACE_SESSION_LEFT: i->sessions_left++; break;
     case TRACE_SESSION_EXPIRED: i->sessions_expired++; break;

@@ -2,7 +2,8 @@
  *
  * An incident begins with the event of a verb, with a session that `expire` has ended, with a server that starts or
  * ends, or with a sleep of the machine. If none of these is the cause, it begins with the loss of the leader. All
- * events until writes are acknowledged again belong to it. Its times are those of the servers' events:
+ * events until writes are acknowledged again belong to it, and so does an exit of a service soon after it. Its times
+ * are those of the servers' events:
  *
  *   detected      the first server reports that it has lost its leader or its quorum, or that it has stopped serving
  *   voted         the last vote for the new leader
@@ -73,6 +74,9 @@ struct incident {
     int64_t client_last_us, client_first_us;
     int sessions_left, sessions_resumed, sessions_expired;
     int64_t resumed_us; /* time of the last resumed session; 0 if there is none */
+    /* The crashes of services other than its cause, and the event of the first one, which the log owns */
+    int n_crashes;
+    const json_t *first_crash;
 };
 
 struct incidents {
