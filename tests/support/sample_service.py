@@ -5,7 +5,8 @@ usage: sample_service.py NAME MODE
   crash    prints its last words, and exits with 3
   finish   exits with 0
   give-up  keeps running without a connection
-  late     reconnects, and exits with 3 after half a second"""
+  late     reconnects, and exits with 3 after half a second
+  timeout  has a short session timeout, and exits with 0 if a reply takes two thirds of it"""
 import contextlib
 import itertools
 import os
@@ -16,7 +17,7 @@ import sys
 import wire
 
 
-def connect(session):
+def connect(session, timeout_ms=30000):
     """Returns a connection with this session, or with a new one."""
     for address in itertools.cycle(os.environ["ZOOKEEPER_CONNECT"].split(",")):
         host, _, port = address.rpartition(":")
@@ -25,7 +26,7 @@ def connect(session):
             if session and zk.resume(session).id:
                 return zk
             if not session:
-                zk.connect(timeout=30000)
+                zk.connect(timeout=timeout_ms)
                 return zk
             session = None
         select.select([], [], [], 0.02)
@@ -42,7 +43,18 @@ def serve(zk, name):
             zk.ping()
 
 
+def ping_until_late():
+    with connect(None, 4000) as zk, contextlib.suppress(OSError, AssertionError):
+        zk.sock.settimeout(2.7)
+        while not select.select([zk.sock], [], [], 0.1)[0]:
+            zk.ping()
+
+
 def main(name, mode):
+    if mode == "timeout":
+        ping_until_late()
+        return
+
     zk = connect(None)
     serve(zk, name)
     if mode == "crash":

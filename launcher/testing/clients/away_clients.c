@@ -66,7 +66,7 @@ static bool works(const struct cluster_status *status, const struct server_statu
 
 static struct client_key key_of(const struct away_client *client)
 {
-    return (struct client_key){client->trail->session, client->pid};
+    return (struct client_key){.session = client->trail->session, .pid = client->pid};
 }
 
 static struct client_session session_of(const struct away_search *s, const struct session_trail *trail)

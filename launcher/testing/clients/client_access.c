@@ -40,8 +40,12 @@ static struct block block_at(const struct server_status *server, struct client_k
 
     const json_t *options = slow_options(server, client);
     const struct client_pace pace = client_pace_of(options);
-    if (pace.silent && pace.share == SHARE_ALL)
+    bool gets_no_reply = client.is_strict ? client_pace_blocks(&pace) : pace.silent;
+    if (gets_no_reply && pace.share == SHARE_ALL)
         return (struct block){"slow-clients", FIELD(options, status_client, client)};
+
+    if (client.is_strict && FIELD(faults, status_faults, nameless)) return (struct block){"drop-name", ""};
+    if (client.is_strict && *FIELD(faults, status_faults, certificate)) return (struct block){"certificate", ""};
     return (struct block){0};
 }
 

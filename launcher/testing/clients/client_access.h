@@ -8,6 +8,9 @@
 struct client_key {
     int64_t session;
     int64_t pid; /* 0: unknown */
+
+    /* It is assumed to resolve host names, to verify certificates, and to need a reply on each connection. */
+    bool is_strict;
 };
 
 enum client_access {

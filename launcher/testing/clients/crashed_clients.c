@@ -30,6 +30,7 @@ struct faults_met {
     const struct event_line *hit; /* the request at which a fault such as `drop-reply` has ended it, or NULL */
     bool is_aimed_at;             /* a fault can have reset or blocked the connection */
     bool ends_with_repair;        /* a long block has hidden the end of the connection until `heal` or `resume` */
+    bool was_starved;             /* before its end, `slow-clients` had withheld the replies for too long */
 };
 
 /* --- signs of life --- */
@@ -110,6 +111,7 @@ static struct faults_met find_faults(const struct away_client *client, const str
 
     struct faults_met met = {0};
     int64_t blocked_us = 0; /* when the present block began; 0 if there is none */
+    int64_t starved_us = 0; /* the same for replies that are missing or too late */
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
         if (event->run + 1 != log->n_runs || event->at_us > until_us || event->at_us < trail->connected_us) continue;
 
@@ -132,7 +134,12 @@ static struct faults_met find_faults(const struct away_client *client, const str
         bool may_block = is_dropped || (event->kind == TRACE_PAUSED && is_of_server);
         if (may_block && !blocked_us) blocked_us = event->at_us;
         met.is_aimed_at |= is_dropped || is_slowed || (has_new_credentials && selects(event, trail));
+
+        bool starves = FIELD(event, TRACE_FAULT, silent) || FIELD(event, TRACE_FAULT, delay_us) >= tolerated_us;
+        if (is_fault_of(event, "heal") || (is_slowed && !starves)) starved_us = 0;
+        if (is_slowed && starves && !starved_us) starved_us = event->at_us;
     }
+    met.was_starved = starved_us && client->lost_us - starved_us >= tolerated_us;
     return met;
 }
 
@@ -147,7 +154,7 @@ static bool was_cut(const struct away_clients *away, const struct away_client *c
     bool is_blocked = false;
     servers_each(server, &away->status) {
         if (server->id == trail->server)
-            is_blocked = client_is_blocked_at(server, (struct client_key){trail->session, client->pid});
+            is_blocked = client_is_blocked_at(server, (struct client_key){trail->session, .pid = client->pid});
     }
     return met->is_aimed_at && is_blocked;
 }
@@ -158,7 +165,8 @@ bool client_was_cut(const struct away_clients *away, const struct away_client *c
     const struct faults_met met = find_faults(client, &away->trails.log);
     bool has_worked =
         trail->is_resumed ? !is_silent(away, trail) : usage_list_of(&away->counts.requests, trail->session).n > 0;
-    return (client->earlier_us && !has_worked) || has_returned_briefly(away, client) || was_cut(away, client, &met);
+    if (met.was_starved || (client->earlier_us && !has_worked)) return true;
+    return has_returned_briefly(away, client) || was_cut(away, client, &met);
 }
 
 /* Returns the name of the fault that has cut the connection, which the caller frees; NULL if there is none. */

@@ -75,7 +75,7 @@ void service_evidence_free(struct service_evidence *e)
 enum client_access access_for_new_session(const struct cluster_status *status, const json_t *endings)
 {
     /* No fault for one client has this session. */
-    return client_access_of(status, endings, (struct client_key){.session = -1});
+    return client_access_of(status, endings, (struct client_key){.session = -1, .is_strict = true});
 }
 
 /* --- sessions --- */
@@ -90,9 +90,10 @@ static bool has_expired_first(const struct session_trail *trail)
 static void take_absence(struct service_session *one, const struct service_evidence *e,
                          const struct away_client *client, bool has_exited)
 {
-    one->access = has_exited
-                      ? access_for_new_session(&e->away.status, FIELD(e->away.trails.flushed, result_line, endings))
-                      : client->access;
+    const json_t *endings = FIELD(e->away.trails.flushed, result_line, endings);
+    const struct client_key key = {one->id, client->pid, .is_strict = true};
+    one->access =
+        has_exited ? access_for_new_session(&e->away.status, endings) : client_access_of(&e->away.status, endings, key);
     if (client->state == AWAY_RECONNECTED) {
         if (!has_exited) one->state = SESSION_RETURNING;
         return;
@@ -156,6 +157,10 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     facts->sessions = all;
     facts->n_sessions = n;
     facts->back_us = away->last_back_us;
+
+    /* `reset` deletes the records of the old sessions, so the first new session is the return. */
+    if (n > 0 && facts->reset_us > since_us && all[0].opened_us > facts->back_us) facts->back_us = all[0].opened_us;
+
     facts->knows_processes = n > 0 || !has_unknown;
     map_free(&recorded);
     map_free(&by_id);
@@ -175,6 +180,10 @@ static int64_t find_coming_cut(const struct service_evidence *e, const struct se
     bool is_coming = false;
     connections_each(c, &e->away.sessions) {
         const struct server_status *server = c->at->server;
+
+        /* A fault for clients is also an outage, but no server detects it. */
+        if (client_is_blocked_at(server, (struct client_key){c->session, .pid = c->pid})) continue;
+
         bool lacks_quorum = status->stopped_us || server->reach < status->votes.needed || !server_has_role(server);
         is_coming |= lacks_quorum && server->state != SERVER_READ_ONLY &&
                      (!facts->knows_processes || map_get(&own, (uint64_t)c->session));
@@ -194,6 +203,7 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .faults = &e->faults,
         .access = access_for_new_session(&away->status, FIELD(away->trails.flushed, result_line, endings)),
         .has_disconnected = away->sessions.disconnected.n > 0,
+        .reset_us = away->sessions.origin_us,
         .changed_us = e->changed_us};
     if (!e->is_blind && !e->problem)
         find_sessions(&facts, e, FIELD(service, status_service, keeper), FIELD(service, status_service, spawned_us));

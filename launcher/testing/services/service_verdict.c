@@ -157,7 +157,8 @@ static struct service_verdict judge_blindly(const struct service_facts *f, const
 {
     const struct test_fault *fault = test_fault_before(f->faults, f->at_us);
     bool is_lazy = FIELD(f->service, status_service, lazy);
-    bool is_disturbed = (fault && fault->at_us >= start->at_us) || (!start->is_ready && !is_lazy);
+    bool has_met_fault = (fault && fault->at_us >= start->at_us) || f->reset_us > start->at_us;
+    bool is_disturbed = has_met_fault || (!start->is_ready && !is_lazy);
     if (!is_disturbed) return (struct service_verdict){FINDING_PASSED, .is_final = true};
 
     bool may_reconnect = f->has_disconnected && f->at_us < watch->since_us + DISCONNECTED_MOST_US;

@@ -232,6 +232,22 @@ class Exits(Case):
         for part in "service a exited with 3", "`kill leader`", "| warning: my last words \\x1b[2J", "--restart":
             self.assertIn(part, message)
 
+    def test_a_crash_and_its_restart_belong_to_the_incident_of_the_fault(self):
+        self.spawn("a", sample("a", "crash"), "--restart")
+        self.do("drop-clients all")
+        wait_for("the restart", lambda: [s for s in [self.services()["a"]] if s["restarts"] and s["pid"]])
+
+        last = self.objects(self.at, "timeline")[-1]
+        changes = [event["change"] for event in last["facts"] if event["fact"] == "service"]
+        self.assertEqual((last["kind"], changes), ("drop-clients", ["exited", "started"]))
+        self.assertIn("exited with 3", self.do("timeline"))
+
+    @harness.slow
+    def test_a_crash_soon_after_a_reset(self):
+        self.spawn("a", sample("a", "late"))
+        self.do("reset")
+        self.assertIn("exited with 3", self.fails(1, "wait services"))
+
     @harness.slow
     def test_a_crash_after_a_fault_that_the_servers_detect_late(self):
         self.at = self.cluster("short")
@@ -301,8 +317,30 @@ class Sessions(Case):
 
         self.do("resume service:a")
         self.do("drop-clients all --cut")
-        self.assertIn("heal --all", self.fails(0, "wait services"))
+        self.assertIn("heal --all", self.fails(0, "wait services --timeout 15s"))
         self.assertTrue(self.status(self.at)["faults"])
+
+    @harness.slow
+    def test_a_fault_that_only_the_client_detects_also_blocks_it(self):
+        self.at = self.cluster("tls")
+        self.do("up 1 --fast --tls")
+        self.spawn("a", sample("a", "give-up"))
+        self.do("drop-clients all")
+        for number, fault in enumerate(("certificate all expired", "slow-clients all --break-after 10")):
+            self.do(fault)
+            self.spawn(f"new{number}", IDLE, "--timeout", "5s")
+            self.assertIn("heal --all", self.fails(0, "wait services service:a --timeout 10s"))
+            self.do("heal --all")
+        self.fails(5, "wait services service:a --timeout 200ms")
+
+    @harness.slow
+    def test_an_exit_with_0_because_replies_are_late_fails_after_the_repair(self):
+        for name, option in ("a", "--silent"), ("b", "--delay 5s"):
+            self.spawn(name, sample(name, "timeout"))
+            self.do("slow-clients all " + option)
+            self.await_state(name, "exited")
+            self.do("heal")
+            self.assertIn("slow-clients", self.fails(1, "wait services service:" + name))
 
     @harness.slow
     def test_a_former_leader_is_no_server_for_a_service(self):

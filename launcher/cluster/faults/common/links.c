@@ -22,12 +22,17 @@ struct client_pace client_pace_of(const json_t *options)
                                 .silent = FIELD(options, slow_clients_request, silent)};
 }
 
+bool client_pace_blocks(const struct client_pace *p)
+{
+    enum { ANSWER_BYTES = 256 }; /* enough for opening a session and one write */
+    return p->silent || (p->limit > 0 && p->limit < ANSWER_BYTES);
+}
+
 /* Returns the percentage of connections on which a client gets no responses. */
 static int64_t blocked_share(const struct links *l, size_t a)
 {
-    enum { ANSWER_BYTES = 256 }; /* enough for opening a session and one write */
     const struct client_pace *p = &l->pace[a];
-    int64_t silent = p->silent || (p->limit > 0 && p->limit < ANSWER_BYTES) ? p->share : 0;
+    int64_t silent = client_pace_blocks(p) ? p->share : 0;
     return l->cuts_clients[a] > silent ? l->cuts_clients[a] : silent;
 }
 

@@ -28,6 +28,8 @@ struct client_pace {
 
 /* Returns the faults that the options of `slow-clients` describe: those of a request, or the stored ones. */
 struct client_pace client_pace_of(const json_t *options);
+/* Returns true if an affected connection delivers too few responses for any work. */
+bool client_pace_blocks(const struct client_pace *p);
 
 struct links {
     size_t n;

@@ -39,6 +39,11 @@ void op_headline_of_client(struct op *o, const char *text, json_t *sessions)
     json_t *event = OBJECT(TRACE_FAULT, (verb, o->name), (text, text), (targets, op_target_ids(o)), (cut, cut_links(s)),
                            (sessions, json_incref(sessions)));
 
+    if (strcmp(o->name, "slow-clients") == 0) {
+        const struct client_pace pace = client_pace_of(o->request);
+        FIELDS_SET(event, TRACE_FAULT, (delay_us, pace.delay_us), (silent, pace.silent));
+    }
+
     bool can_be_fatal = o->fault && o->fault->fatal;
     targets_each(v, o) {
         if (can_be_fatal && o->fault->fatal(s->faults.faults[server_index(v)]))
