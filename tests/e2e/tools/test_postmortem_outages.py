@@ -59,6 +59,10 @@ class Outages(launcher_case.Case):
                         for outage, seconds in zip(answer["outages"], expected["seconds"]):
                             self.assertAlmostEqual(outage["lasted_us"] / 1e6, seconds, delta=expected.get("tolerance_s", TOLERANCE_S))
 
+    def test_the_election_of_an_isolated_leader_raises_no_doubt_about_its_successor(self):
+        answer = self.answer(*logs_in(os.path.join(TOP, "tests", "outages", "isolate-leader"), "*.log*"))
+        self.assertEqual((len(answer["outages"]), answer["undecided"]), (1, []))
+
     @harness.slow
     def test_no_recording_is_called_incomplete(self):
         for folder in FOLDERS:

@@ -351,6 +351,19 @@ static void find_first_outage(struct story *s)
     add_outage(s, o);
 }
 
+/* Returns true if the server that begins an election was the leader until its connection to its successor timed out at
+ * both ends together. Then the network between them has failed, so the successor cannot receive its votes. */
+static bool is_cut_off_leader(const struct story *s, const struct log_record *election, int successor)
+{
+    const struct log_record *lost =
+        story_last(s, LINE_LOST_LEADER, successor, election->at_us - s->timeout_us, election->at_us);
+    if (!lost || lost->line.failure != FAILURE_TIMEOUT) return false;
+
+    int64_t since_us = lost->at_us - (s->tick_ms * 1000), until_us = lost->at_us + (s->tick_ms * 1000);
+    const struct log_record *error = story_first(s, LINE_HANDLER_ERROR, election->author, since_us, until_us);
+    return error && error->line.failure == FAILURE_TIMEOUT;
+}
+
 /* A leader logs each vote that it receives, and each timeout of a follower. If it logs neither while a server searches
  * for it, it may have been paused. It keeps its role if enough followers were paused with it, and then no line shows
  * the outage. Adds that time to `silences`, and as an open question. */
@@ -359,6 +372,7 @@ static void find_silent_leader(struct story *s, const struct log_record *electio
     int64_t at_us = election->at_us, tick_us = s->tick_ms * 1000;
     int leader = story_leader_at(s, at_us);
     if (leader == election->author || !story_log_covers(s, leader, at_us)) return;
+    if (is_cut_off_leader(s, election, leader)) return;
 
     const struct log_record *lost = story_last(s, LINE_LOST_LEADER, election->author, at_us - ELECTION_US, at_us);
     bool has_timed_out = lost && lost->line.failure == FAILURE_TIMEOUT;
