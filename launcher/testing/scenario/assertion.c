@@ -606,6 +606,10 @@ static bool needs_znodes(const struct condition *w, const struct assertion *a, i
 static void warn_of_crashed_owners(struct globals *g, const struct condition *w, const struct cluster_status *cluster,
                                    struct assertion *a)
 {
+    /* The search asks each server, and would delay a result that is already known. */
+    servers_each(server, cluster)
+        if (server->state == SERVER_SILENT) return;
+
     struct cluster_handle ensemble;
     bool can_need_znodes = w->relation == RELATION_OTHER || needs_znodes(w, a, INT64_MAX);
     if (!can_need_znodes || cluster_handle_locate(&ensemble, g) != EXIT_DONE) return;

@@ -1,5 +1,6 @@
 """Tests the warning about a service that has exited after a fault, and the selection of a service by the pid of its start script."""
 
+import glob
 import os
 import re
 import shlex
@@ -154,6 +155,23 @@ class Crashes(Case):
         others = ("znode /base", "znode /base/b", "znode /base/a != old", "children /base >= 2", "children /base < 9", "children / 2",
                   "ephemerals >= 1", f"ephemerals client:{alive.pid} 1", "serving 1")
         self.assertEqual([words for words in others if self.warnings(f"assert {words}")], [])
+
+    def test_a_true_condition_does_not_wait_for_the_report_of_a_frozen_server(self):
+        def is_report_requested():
+            pattern = os.path.join(self.at, "run", "usage", "*.report")
+            for path in glob.glob(pattern):
+                os.remove(path)
+            self.do("assert znode /base")
+            return bool(glob.glob(pattern))
+
+        self.start(3)
+        self.service().exit()
+        self.assertTrue(is_report_requested())
+
+        pid = next(server["pid"] for server in self.status(self.at)["servers"] if server["role"] == "follower")
+        os.kill(pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        self.assertFalse(is_report_requested())
 
     def test_a_condition_does_not_warn_about_an_exit_without_a_fault(self):
         self.start()
