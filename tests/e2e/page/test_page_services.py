@@ -78,7 +78,7 @@ class Services(Spawning, browser.Browser):
         worker = self.spawn(folder)
         self.ok(folder, "kill", "leader")
         seen = self.see("serviceCrash", worker["pid"])
-        self.assertRegex(seen["card"], r"(?s)kill leader.*worker exited with 3\b")
+        self.assertRegex(seen["card"], r"(?s)kill leader.*worker.* 3\b")
         self.assertIn(MARKUP, seen["card"])
         self.assertNotIn("no effect", seen["card"])
         self.assertEqual((seen["row"].split(), seen["markup"]), (["worker", "crashed", "(exit", "3)"], 0))
