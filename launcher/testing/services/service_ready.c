@@ -257,8 +257,7 @@ static void report_end(struct readiness *r, json_t *end)
         int64_t code = FIELD(exit, TRACE_SERVICE, exit);
         bytes_printf(&b, " before it was ready.");
         service_put_output(&b, r->service, exit);
-        if (service_state_of(r->service) == SERVICE_CRASHED && !FIELD(r->service, status_service, restart))
-            bytes_printf(&b, "\nIf production restarts the service after such an exit, spawn it with --restart");
+        if (service_state_of(r->service) == SERVICE_CRASHED) service_put_crash_advice(&b, r->service, exit);
         result_add_failure(end, code == EXIT_NO_COMMAND || code == EXIT_NO_EXEC ? (int)code : EXIT_FAILED,
                            bytes_text(&b));
     }

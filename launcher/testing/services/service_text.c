@@ -6,6 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/services.h"
+#include "launcher/system/exits.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/services/service_log.h"
 #include "os/files/text.h"
@@ -21,6 +22,19 @@ void service_put_output(struct bytes *b, const json_t *service, const json_t *ex
     free(output);
 }
 
+void service_put_crash_advice(struct bytes *b, const json_t *service, const json_t *exit)
+{
+    if (service_change_of(exit) == CHANGE_LOST) return;
+
+    if (FIELD(exit, TRACE_SERVICE, exit) == EXIT_NO_COMMAND)
+        bytes_printf(b, "\nThis status usually means that a program is missing. In a script, check the interpreter "
+                        "after #!, and that the lines end with LF, not CRLF");
+    else if (FIELD(service, status_service, restart))
+        bytes_printf(b, "\n--restart has already started the service again %d times", SERVICE_RESTARTS_MOST);
+    else
+        bytes_printf(b, "\nIf production restarts the service after such an exit, spawn it with --restart");
+}
+
 static void put_exit(struct bytes *b, const json_t *service, const struct service_verdict *v)
 {
     service_put_event(b, v->exit);
@@ -31,14 +45,11 @@ static void put_exit(struct bytes *b, const json_t *service, const struct servic
     }
     bytes_printf(b, v->finding == FINDING_EXITED_BLOCKED ? ". It has never had a session." : ".");
     service_put_output(b, service, v->exit);
-    if (service_change_of(v->exit) == CHANGE_LOST) return;
 
     if (v->finding != FINDING_CRASHED)
         bytes_printf(b, "\nIf the service may finish without a connection, spawn it with --lazy");
-    else if (FIELD(service, status_service, restart))
-        bytes_printf(b, "\n--restart has already started the service again %d times", SERVICE_RESTARTS_MOST);
     else
-        bytes_printf(b, "\nIf production restarts the service after such an exit, spawn it with --restart");
+        service_put_crash_advice(b, service, v->exit);
 }
 
 static void put_missing_session(struct bytes *b, const json_t *service, const struct service_verdict *v)

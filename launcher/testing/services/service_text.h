@@ -9,6 +9,8 @@
 void service_put_verdict(struct bytes *b, const json_t *service, const struct service_verdict *verdict);
 /* Appends the end of the output as further lines. exit: the event of an exit; NULL for the present end of the log. */
 void service_put_output(struct bytes *b, const json_t *service, const json_t *exit);
+/* Appends a line with the remedy for a crash, if there is one. exit: the event of that crash. */
+void service_put_crash_advice(struct bytes *b, const json_t *service, const json_t *exit);
 
 /* Makes a last line fail with a message of several lines. Appends the message to an earlier error. */
 void result_add_failure(json_t *end, int exit, const char *lines);

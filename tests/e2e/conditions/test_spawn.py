@@ -131,6 +131,16 @@ class Start(Case):
             self.fails(code, "spawn " + words)
         self.assertEqual(self.services(), {})
 
+    def test_a_script_with_line_ends_of_windows(self):
+        script = pathlib.Path(self.folder, "start.sh")
+        script.write_bytes(b"#!/bin/sh\r\nexit 0\r\n")
+        script.chmod(0o755)
+        for message in self.fails(127, "spawn a -- ./start.sh"), self.fails(1, "wait services"):
+            self.assertEqual(("CRLF" in message, "--restart" in message), (True, False), message)
+
+        script.write_bytes(b"#!/bin/sh\nexit 0\n")
+        self.do("spawn a -- ./start.sh")
+
     def test_names_and_the_limit(self):
         for number in range(32):
             self.spawn(f"s{number}", IDLE, "--lazy")
