@@ -28,7 +28,8 @@ static void drop_events(struct watch_history *h, size_t n)
     memmove(log->events, log->events + n, log->n_events * sizeof *log->events);
 
     size_t n_kept = 0;
-    for (const struct events_outage *o = log->outages; o < log->outages + log->n_outages; o++) {
+    for (size_t i = 0; i < log->n_outages; i++) {
+        const struct events_outage *o = &log->outages[i];
         bool is_needed = !o->until_us || (log->n_events > 0 && o->until_us >= log->events[0].at_us);
         if (o->run == log->n_runs - 1 && is_needed) log->outages[n_kept++] = *o;
     }
