@@ -21,7 +21,7 @@ from typing import Any
 import advice
 import jvm
 import wire
-from ensemble import DEADLINE, ENGINE, package_flags, program
+from ensemble import DEADLINE, ENGINE, package_flags, program, wait_for
 
 IS_APACHE = ENGINE == "apache"
 
@@ -221,29 +221,41 @@ def follow(cluster: Cluster, source: str, printed: str) -> None:
     check(done.returncode == 0, cluster.story, f"`{lines[-1]}` fails: {done.stdout}{done.stderr}")
 
 
-def recover(cluster: Cluster, damaged: list[int], lost: int, rnd: random.Random) -> None:
-    """Runs `heal`, which must either suffice, or announce the loss and change no disk."""
+def has_queued_writes(cluster: Cluster) -> bool:
+    """The relay of an isolated Apache follower keeps the leader's proposals, and delivers them if the follower is still connected at `heal`."""
+    status = cluster.status()
+    return IS_APACHE and bool(status["faults"]) and any(row["serving"] for row in status["servers"] if row["id"] == cluster.away)
+
+
+def recover(cluster: Cluster, damaged: list[int], losses: range, rnd: random.Random) -> range:
+    """Runs `heal`, which must either suffice, or announce one of the possible losses and change no disk. Returns those that remain possible."""
     before = cluster.contents(damaged)
     cluster.story.append("heal")
     healed = cluster.run("heal --all --timeout 180s")
-    check(healed.returncode == (lost > 0), cluster.story, f"{lost} writes are unreadable, but: {healed.stdout}{healed.stderr}")
-    if not lost:
-        return
+    check(healed.returncode in {lost > 0 for lost in losses}, cluster.story, f"{losses[-1]} writes are unreadable, but: {healed.stdout}{healed.stderr}")
+    if healed.returncode == 0:
+        return range(1)
 
     check(cluster.contents(damaged) == before and not list(cluster.folder.glob("data/*/damaged-*")), cluster.story, "a disk has changed")
-    plan = cluster.status()["recovery"]
-    check((plan["loss"], plan["count"]) == ("known", lost), cluster.story, f"{lost} writes are unreadable, but the plan is {plan}")
+    plan = wait_for("the plan", lambda: cluster.status().get("recovery")) if len(losses) > 1 else cluster.status()["recovery"]
+    is_right = plan["count"] in losses and plan["loss"] == ("known" if plan["count"] else "none")
+    check(is_right, cluster.story, f"{losses[-1]} writes are unreadable, but the plan is {plan}")
     follow(cluster, rnd.choice(["heal", "why", "status"]), healed.stderr)
+    return range(losses.start, plan["count"] + 1)
 
 
-def verify(cluster: Cluster, kept: int) -> None:
+def verify(cluster: Cluster, losses: range) -> int:
+    """Returns the number of lost writes, on which all servers and the verdict must agree."""
     status = cluster.status()
     for row in status["servers"]:
         check(row["serving"], cluster.story, f"{row['name']} is {row['state']}")
         with cluster.connect(row) as client:
             client.sync()
             found = [bool(client.exists(path_of(n))) for n in range(len(cluster.zxids))]
-        check(found == [n < kept for n in range(len(found))], cluster.story, f"{kept} writes were readable, but {row['name']} has {sum(found)}")
+        lost = found.count(False)
+        is_right = lost in losses and found == sorted(found, reverse=True)
+        check(is_right, cluster.story, f"{len(found) - losses[-1]} writes were readable, but {row['name']} has {sum(found)}")
+        losses = range(lost, lost + 1)
 
     assert cluster.client
     _, session, seen = cluster.client
@@ -254,14 +266,16 @@ def verify(cluster: Cluster, kept: int) -> None:
         except (wire.Closed, ConnectionError):
             check(False, cluster.story, f"a client that has seen {seen:#x} is refused at {status['servers'][0]['zxid']}")
 
-    verdict, lost = status["lost_writes"], len(cluster.zxids) - kept
+    verdict, lost = status["lost_writes"], losses[-1]
     check((verdict["count"], verdict["exact"]) == (lost, True), cluster.story, f"{lost} writes are lost, but the verdict is {verdict}")
+    return lost
 
 
 def play(cluster: Cluster, rnd: random.Random) -> Outcome:
     servers = prepare(cluster, rnd)
     damaged = spoil(cluster, servers, rnd)
-    kept = max(cluster.readable(server) for server in range(1, servers + 1))
+    unreadable = len(cluster.zxids) - max(cluster.readable(server) for server in range(1, servers + 1))
+    losses = range(0 if has_queued_writes(cluster) else unreadable, unreadable + 1)
     if rnd.random() < 0.5:  # as in the fixtures; it is no consent
         cluster.env["PSEUDO_CLUSTER_ALLOW_LOSS"] = "1"
 
@@ -272,15 +286,15 @@ def play(cluster: Cluster, rnd: random.Random) -> Outcome:
         cluster.do("down")
 
     if way == "heal":
-        recover(cluster, damaged, len(cluster.zxids) - kept, rnd)
+        losses = recover(cluster, damaged, losses, rnd)
     else:
         cluster.story.append("up")
         started = cluster.run("up --timeout 180s")
         if started.returncode != 0 and advice.lines_of(started.stderr):
             follow(cluster, "up", started.stderr)
 
-    verify(cluster, kept)
-    return Outcome(", ".join(cluster.story), len(cluster.zxids) - kept)
+    lost = verify(cluster, losses)
+    return Outcome(", ".join(cluster.story), lost)
 
 
 def run(seed: int) -> Outcome:
