@@ -134,6 +134,8 @@ class Player(launcher_case.Case):
         self.look()
         if not needs.REFUSALS.present and any("Connection refused" in line for line in expected):
             out = out.replace(": no answer", ": Connection refused")
+        if any("had cut its connection. Its output" in line for line in expected) and not needs.SOCK_DIAG.present:
+            out = out.replace("`. Its output", "` had cut its connection. Its output")  # such a system cannot tell whose connection it was
         return self.compare(command, expected, status, out)
 
     def compare(self, command, expected, status, out):

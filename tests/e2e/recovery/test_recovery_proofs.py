@@ -1,4 +1,5 @@
 """Tests that a recovery claims only what it can prove, plans before it acts, and continues the whole state."""
+import contextlib
 import os
 import re
 import shutil
@@ -43,7 +44,8 @@ class Case(launcher_case.Case):
     def crash(self):
         status = self.status(self.c)
         for pid in [status["supervisor"]] + [row["pid"] for row in status["servers"] if row["pid"]]:
-            subprocess.run(["kill", f"-{signal.SIGKILL.value}", str(pid)], check=False, capture_output=True)
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
         self.pc(self.c, "down")
 
     def patch_ledger(self, offset, content):
