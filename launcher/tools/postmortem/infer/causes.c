@@ -101,8 +101,14 @@ static bool find_death(const struct suspect *x, struct finding *f)
     f->unknown = xstrdup("why the process exited. To find out, run `journalctl -k | grep -i oom`, or read the events "
                          "of the server's Kubernetes pod");
     struct bytes text = {0};
-    bytes_printf(&text, "exited %s: it was killed or stopped, or it crashed without logging a recognised error",
-                 MOMENT(f->since_us, x->loss.seen_us));
+    if (x->start && last_us > x->loss.seen_us + ONE_ACTION_US) {
+        /* The process has outlived the lost connection, so that does not show when it exited. */
+        f->since_us = last_us;
+        bytes_printf(&text, "exited between %s and %s", CLOCK(last_us), CLOCK(start_us));
+    } else {
+        bytes_printf(&text, "exited %s", MOMENT(f->since_us, x->loss.seen_us));
+    }
+    bytes_printf(&text, ": it was killed or stopped, or it crashed without logging a recognised error");
     if (x->start) bytes_printf(&text, ". It was started again at %s", CLOCK(start_us));
     return conclude(f, CAUSE_DIED, bytes_text(&text));
 }

@@ -30,6 +30,19 @@ static bool begins_with_drop(const struct story *s, const struct outage *o)
     return story_first(s, LINE_LAGGING, ANY_AUTHOR, o->since_us - REACTION_US, until_us) != NULL;
 }
 
+/* A leader logs each vote that it receives. Returns true if it has logged nothing since a server began to search for
+ * it, some time before the outage. It may have been paused before its end. */
+static bool begins_with_silence(const struct story *s, const struct outage *o)
+{
+    int leader = o->term == NO_TERM ? 0 : s->terms[o->term].leader;
+    if (!story_log_covers(s, leader, o->since_us)) return false;
+
+    int64_t last_us = activity_last(&s->logs->authors[leader].activity, o->since_us + ONE_ACTION_US);
+    int64_t from_us = later_us(last_us, s->terms[o->term].since_us) + ONE_ACTION_US;
+    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, o->since_us - QUORUM_CHECK_US);
+    return search && !times_overlap(&s->joins[search->author], search->at_us, o->since_us);
+}
+
 /* Adds the outage if its claim passes the rules, and else an open question. */
 static void add_outage(struct story *s, struct outage o)
 {
@@ -41,7 +54,7 @@ static void add_outage(struct story *s, struct outage o)
     const struct loss *timeout = first_timeout(s, &o);
     o.assumes_timeout = timeout && !s->has_sync_limit;
     o.may_begin_earlier |= timeout && loss_may_follow_pause(s, timeout);
-    o.may_begin_earlier |= begins_with_drop(s, &o);
+    o.may_begin_earlier |= begins_with_drop(s, &o) || begins_with_silence(s, &o);
     o.may_be_longer |= o.may_begin_earlier;
 
     struct claim claim = claim_of_outage(s, &o);
