@@ -39,7 +39,7 @@ static bool begins_with_silence(const struct story *s, const struct outage *o)
 
     int64_t last_us = activity_last(&s->logs->authors[leader].activity, o->since_us + ONE_ACTION_US);
     int64_t from_us = later_us(last_us, s->terms[o->term].since_us) + ONE_ACTION_US;
-    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, o->since_us - QUORUM_CHECK_US);
+    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, o->since_us - REACTION_US);
     return search && !times_overlap(&s->joins[search->author], search->at_us, o->since_us);
 }
 
