@@ -125,22 +125,29 @@ static void print_end(const struct globals *g, const json_t *end)
     printf("leader zoo%" PRId64 ", epoch %" PRId64 "\n", status.leader, status.epoch);
 }
 
+/* Reads the filters that follow `subject` on the command line. Returns 0, or reports a usage error and returns its exit
+ * code. */
+static int take_filters(const struct command *self, struct usage_filter *filter, const char *subject, int n_filters,
+                        char **filters)
+{
+    char *why = NULL;
+    for (int i = 0; i < n_filters && !why; i++) why = usage_filter_take(filter, subject, filters[i]);
+    int exit = why ? command_usage(self, "%s", why) : 0;
+    free(why);
+    return exit;
+}
+
 /* --- clients --- */
 
 static int wait_for_clients(const struct command *self, struct globals *g, int n_filters, char **filters)
 {
     struct usage_filter filter = {.accepted = CLIENT_FILTERS};
-    char *why = NULL;
-    for (int i = 0; i < n_filters && !why; i++) why = usage_filter_take(&filter, "clients", filters[i]);
-    if (why) {
-        int exit = command_usage(self, "%s", why);
-        free(why);
-        return exit;
-    }
-
     struct cluster_handle ensemble;
-    int exit = cluster_handle_open(&ensemble, g);
+    int exit = take_filters(self, &filter, "clients", n_filters, filters);
+    if (!exit) exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
+
+    char *why = NULL;
     command_interruptible(self, g, ensemble.cluster.call);
     progress_begin("waiting for the clients that are away");
     exit = clients_wait(&ensemble, filter.client, limit_ms ? clock_us() + limit_ms * US_PER_MS : INT64_MAX, &why);
@@ -202,17 +209,12 @@ static int print_verdict(const struct globals *g, struct cluster_handle *ensembl
 static int wait_for_services(const struct command *self, struct globals *g, int n_filters, char **filters)
 {
     struct usage_filter filter = {.accepted = FILTER_BIT(FILTER_SERVICE)};
-    char *why = NULL;
-    for (int i = 0; i < n_filters && !why; i++) why = usage_filter_take(&filter, "services", filters[i]);
-    if (why) {
-        int exit = command_usage(self, "%s", why);
-        free(why);
-        return exit;
-    }
-
     struct cluster_handle ensemble;
-    int exit = cluster_handle_open(&ensemble, g);
+    int exit = take_filters(self, &filter, "services", n_filters, filters);
+    if (!exit) exit = cluster_handle_open(&ensemble, g);
     if (exit) return exit;
+
+    char *why = NULL;
     json_t *ids = filter.client.by ? find_services(&ensemble, filter.client.value, &why) : NULL;
     if (why) {
         cluster_handle_close(&ensemble);
