@@ -30,17 +30,32 @@ static bool begins_with_drop(const struct story *s, const struct outage *o)
     return story_first(s, LINE_LAGGING, ANY_AUTHOR, o->since_us - REACTION_US, until_us) != NULL;
 }
 
-/* A leader logs each vote that it receives. Returns true if it has logged nothing since a server began to search for
- * it, some time before the outage. It may have been paused before its end. */
+/* Returns true if a follower's connection was reset at this time. The kernel resets a connection if its process exits
+ * with unread data, and a running leader reads at once. */
+static bool has_reset(const struct story *s, int64_t at_us)
+{
+    struct record_list lost = story_lines(s, LINE_LOST_LEADER, ANY_AUTHOR, at_us - REACTION_US, at_us + REACTION_US);
+    for (size_t i = 0; i < record_list_head(lost); i++)
+        if (lost.all[i]->line.failure == FAILURE_RESET) return true;
+    return false;
+}
+
+/* Returns true if the leader may have been paused before its end. It has logged nothing for some time before the
+ * outage, and has left a follower's packets or the votes of a searching server unread. A leader logs each vote that it
+ * reads. */
 static bool begins_with_silence(const struct story *s, const struct outage *o)
 {
-    int leader = o->term == NO_TERM ? 0 : s->terms[o->term].leader;
-    if (!story_log_covers(s, leader, o->since_us)) return false;
+    if (o->term == NO_TERM) return false;
 
+    int leader = s->terms[o->term].leader;
     int64_t last_us = activity_last(&s->logs->authors[leader].activity, o->since_us + ONE_ACTION_US);
     int64_t from_us = later_us(last_us, s->terms[o->term].since_us) + ONE_ACTION_US;
-    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, o->since_us - REACTION_US);
-    return search && !times_overlap(&s->joins[search->author], search->at_us, o->since_us);
+    int64_t until_us = o->since_us - REACTION_US;
+    if (from_us <= until_us && has_reset(s, o->since_us)) return true;
+
+    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, until_us);
+    return search && story_log_covers(s, leader, o->since_us) &&
+           !times_overlap(&s->joins[search->author], search->at_us, o->since_us);
 }
 
 /* Adds the outage if its claim passes the rules, and else an open question. */
