@@ -338,6 +338,9 @@ def failures(answer: Json, truth: Truth) -> Iterator[str]:
         if all(cause["cause"] in EFFECTS for cause in outage["causes"]):
             yield f"cause: the outage of {span} has none"
 
+    # The servers of a recording share one clock.
+    yield from (f"time: {note['text']}" for note in answer["notes"] if note["note"] == "clock")
+
     parts = [*answer["outages"], answer["rest"]]
     for part in parts:
         yield from wrong_causes(part, truth)

@@ -71,6 +71,10 @@ class Judge(launcher_case.Case):
         right["outages"][0]["causes"] += right["rest"]["causes"]
         self.assertEqual(kinds_of(right, truth), ["blame"] * len(right["rest"]["causes"]))
 
+    def test_a_difference_between_the_clocks_fails(self):
+        answer, truth = self.answer_and_truth("37")
+        self.assertEqual(kinds_of({**answer, "notes": [{"note": "clock", "text": "zoo1 was 300 ms ahead"}]}, truth), ["time"])
+
     def test_only_a_doubt_at_the_right_time_excuses_a_missed_outage(self):
         answer, truth = self.answer_and_truth("37")
         since = answer["outages"].pop()["since"]

@@ -22,6 +22,7 @@ struct shared_event {
     int sender;     /* the server that has logged it first, or 0 if this log does not show that */
     bool is_unique; /* false for votes without a transaction, which are the same in all new ensembles */
     bool is_commit; /* all servers that are connected to the leader log it */
+    bool is_vote;
 };
 
 struct author_clock {
@@ -71,7 +72,7 @@ static void collect_events(const struct logs *logs, struct author_clock *clocks)
                                    is_vote    ? l->peer
                                    : is_first ? r->author
                                               : 0,
-                                   !is_vote || (uint32_t)l->zxid != 0, is_commit};
+                                   !is_vote || (uint32_t)l->zxid != 0, is_commit, is_vote};
         map_put(&c->events, key_of(l), e);
     }
 }
@@ -154,6 +155,29 @@ static int64_t estimate_offset(const struct author_clock *clocks, int a, int b, 
     bool is_required = has_least ? bound_us > 0 : has_most && bound_us < 0;
     if (llabs(bound_us) < LOGGED_LATE_US) return 0;
     return is_required || is_confirmed(clocks, a, b, bound_us) ? bound_us : nearest_multiple(bound_us, ZONE_STEP_US);
+}
+
+/* Returns the estimated shift of a server's log if more events support it than a correct clock, and else the shift of
+ * that clock. The estimate rests on the extreme events of two logs, and a busy machine can delay any single line. */
+static int64_t verify_shift(const struct author_clock *clocks, int b, int64_t shift_us)
+{
+    int64_t zone_us = nearest_multiple(shift_us, ZONE_STEP_US), error_us = shift_us - zone_us, support = 0;
+    for (int a = 1; a < FIRST_CLIENT && error_us; a++) {
+        size_t at = 0;
+        for (struct map_slot *slot; clocks[a].is_placed && (slot = map_next(&clocks[b].events, &at));) {
+            const struct shared_event *x = map_get(&clocks[a].events, slot->key), *y = slot->value;
+            if (!x) continue;
+
+            /* An observer asks for the votes after a pause, so a slightly late vote is no sign of a wrong clock. */
+            int64_t earlier_by_us = x->at_us + clocks[a].shift_us - y->at_us - zone_us;
+            bool precedes_sending =
+                error_us > 0 ? x->sender == a && earlier_by_us > 0 : y->sender == b && earlier_by_us < 0;
+            bool agrees =
+                llabs(earlier_by_us - error_us) <= AGREE_US && (!y->is_vote || llabs(error_us) >= STALE_VOTE_US);
+            support += llabs(earlier_by_us) <= AGREE_US ? -1 : precedes_sending || agrees;
+        }
+    }
+    return support > 0 ? shift_us : zone_us;
 }
 
 /* --- logs that do not belong together --- */
@@ -252,6 +276,7 @@ static bool place_by(struct logs *logs, struct author_clock *clocks, int referen
                    (llabs(offset_us) < DAY_US * 2 / 3 || logs->authors[a].has_dates != logs->authors[b].has_dates);
     if (o.n == 0 || (o.n_unique == 0 && !is_zone && llabs(offset_us) > ZONE_STEP_US / 3)) return false;
     clocks[b].shift_us = clocks[a].shift_us - offset_us;
+    if (b < FIRST_CLIENT) clocks[b].shift_us = verify_shift(clocks, b, clocks[b].shift_us);
     note_shift(logs, reference, b, clocks[b].shift_us, within_us, o.n);
     return true;
 }
