@@ -20,7 +20,12 @@ static size_t outage_of_restart(const struct story *s, const struct finding *f)
     const struct outage *o = number ? &s->outages[number - 1] : NULL;
     if (!o || f->until_us <= o->until_us) return number;
 
-    /* A later start shows that only if the server has missed an election, which each running server logs. */
+    /* A paused process has not read the votes, so its exit resets the connections for elections. */
+    const struct log_record *broken = story_about(s, LINE_BROKEN, f->server, o->until_us, f->until_us);
+    if (broken && broken->line.failure == FAILURE_RESET) return 0;
+
+    /* A later start shows an exit before the outage only if the server has missed an election, which each running
+     * server logs. */
     bool has_election = o->term == NO_TERM || o->until_us >= story_next_term_us(s, o->term);
     return has_election && f->since_us <= o->sure_us + LAST_LINES_US ? number : 0;
 }
