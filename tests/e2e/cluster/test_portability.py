@@ -1,11 +1,14 @@
 """Tests the notes and warnings about lines of zoo.cfg that Apache ZooKeeper ignores or rejects, and Apache's warning about a slow fsync."""
 import json
+import os
 import pathlib
 import re
 import subprocess
 import urllib.request
 
-from ensemble import ports, program, wait_for
+import harness
+import wire
+from ensemble import Ensemble, ports, program, wait_for
 from like_case import Case
 
 DIFFERENT = "zookeeper.skipACL=yes\njute.maxbuffer=2000000\nstandaloneEnabled=false\n"
@@ -59,6 +62,11 @@ class Lines(Case):
         self.write("java.env", 'JVMFLAGS="-Dzookeeper.skipACL=yes -Djute.maxbuffer=2000000 -Dreadonlymode.enabled=false"\n')
         self.assertEqual(self.errors(None, "run", "-q", "--like", path, "--", "true"), "")
 
+    def test_a_twin_warns_of_a_jvm_option_with_a_needless_prefix(self):
+        path = self.zoo_cfg("")
+        self.write("java.env", 'JVMFLAGS="-Dzookeeper.jute.maxbuffer=2000000"\n')
+        self.assertRegex(self.errors(None, "run", "-q", "--like", path, "--", "true"), "warning: .*Apache reads only the JVM option -Djute.maxbuffer")
+
     def test_a_twin_does_not_miss_the_server_line_that_an_image_adds(self):
         path = self.write("compose.yml", "services:\n  zk:\n    image: zookeeper\n    environment:\n      - ZOO_STANDALONE_ENABLED=false\n")
         self.assertEqual(self.errors(None, "run", "-q", "--like", path, "--", "true"), "")
@@ -72,6 +80,28 @@ class Lines(Case):
         self.ok(self.twin_folder, "add")
         self.ok(self.twin_folder, "down")
         self.assertIn("`add`", self.errors(self.twin_folder, "up"))
+
+
+class JvmOptions(Case):
+    @harness.peers
+    def test_only_zkserver_applies_the_listed_options(self):
+        properties = ("zookeeper.jute.maxbuffer=1000", "zookeeper.maxClientCnxns=7")
+        ensemble = Ensemble(2, quorum=False, options={"maxClientCnxns": None}, engines=("ours", "apache"), properties=properties)
+        self.addCleanup(ensemble.close)
+        ours, apache = ensemble.members
+        ours.start({**os.environ, "SERVER_JVMFLAGS": " ".join(f"-D{option}" for option in properties)})
+        apache.start()
+        for member, connections in ((ours, 7), (apache, 60)):
+            member.wait_serving()
+            self.assertIn(f"maxClientCnxns={connections}\n", member.word("conf"))
+
+        large = wire.set_data("/", bytes(2000))
+        with wire.Conn(apache.address) as client:
+            client.connect()
+            client.ok(wire.SET, large)
+        with wire.Conn(ours.address) as client:
+            client.connect()
+            self.assertRaises(wire.Closed, client.ok, wire.SET, large)
 
 
 class SlowFsync(Case):
