@@ -82,6 +82,17 @@ static bool find_crash(const struct suspect *x, struct finding *f)
                     xasprintf("failed at %s with %s", CLOCK(error->at_us), QUOTE(x->story, QUOTE_ERROR, error)));
 }
 
+/* Returns the time by which a server has exited. A loss that it has logged itself does not show that. */
+static int64_t exited_by_us(const struct suspect *x, int64_t start_us)
+{
+    if (!x->loss.line || x->loss.line->author != x->id) return x->loss.seen_us;
+
+    int64_t from_us = x->loss.seen_us - ONE_ACTION_US;
+    const struct log_record *sign =
+        record_earlier(story_about(x->story, LINE_BROKEN, x->id, from_us, start_us), x->start);
+    return sign ? sign->at_us : x->loss.seen_us;
+}
+
 static bool find_death(const struct suspect *x, struct finding *f)
 {
     /* If it has returned without a start in its log, the log is incomplete. */
@@ -106,7 +117,7 @@ static bool find_death(const struct suspect *x, struct finding *f)
         f->since_us = last_us;
         bytes_printf(&text, "exited between %s and %s", CLOCK(last_us), CLOCK(start_us));
     } else {
-        bytes_printf(&text, "exited %s", MOMENT(f->since_us, x->loss.seen_us));
+        bytes_printf(&text, "exited %s", MOMENT(f->since_us, exited_by_us(x, start_us)));
     }
     bytes_printf(&text, ": it was killed or stopped, or it crashed without logging a recognised error");
     if (x->start) bytes_printf(&text, ". It was started again at %s", CLOCK(start_us));

@@ -3,14 +3,17 @@
 
 #include "launcher/tools/postmortem/infer/story.h"
 
-static void add_loss(struct story *s, size_t term, int server, const struct log_record *line, bool is_silent)
+static void add_loss(struct story *s, size_t term, int server, const struct log_record *line, enum line_failure failure)
 {
     const struct term *t = &s->terms[term];
     if (server == t->leader) return;
 
+    bool is_silent = failure == FAILURE_TIMEOUT;
     int64_t since_us = later_us(t->since_us, line->at_us - (is_silent ? s->timeout_us : 0));
     s->losses = array_room(s->losses, s->n_losses, sizeof *s->losses);
-    s->losses[s->n_losses++] = (struct loss){term, server, since_us, line->at_us, .is_silent = is_silent, .line = line};
+    s->losses[s->n_losses++] = (struct loss){
+        term,        server, since_us, line->at_us, .is_silent = is_silent, .is_reset = failure == FAILURE_RESET,
+        .line = line};
 }
 
 /* Returns the line that states why the leader has ended this connection, or NULL. */
@@ -64,9 +67,9 @@ static void add_goodbye(struct story *s, size_t term, int server, const struct l
     const struct log_record *broken =
         story_about(s, LINE_BROKEN, server, since_us, since_us + margin_us / 2 + SCHEDULING_US);
     if (is_silent && broken)
-        add_loss(s, term, server, broken, false);
+        add_loss(s, term, server, broken, FAILURE_CLOSED);
     else
-        add_loss(s, term, server, goodbye, is_silent);
+        add_loss(s, term, server, goodbye, reason->line.failure);
 }
 
 static void add_losses_of_leader(struct story *s, size_t term, int64_t until_us)
@@ -90,7 +93,7 @@ static void add_losses_of_leader(struct story *s, size_t term, int64_t until_us)
     const struct log_record *error = story_last(s, LINE_HANDLER_ERROR, t->leader, t->since_us, until_us);
     bool is_timeout = error && error->line.failure == FAILURE_TIMEOUT;
     if (is_timeout && !story_first(s, LINE_LOST_LEARNER, t->leader, error->at_us, FOREVER))
-        add_loss(s, term, 0, error, true);
+        add_loss(s, term, 0, error, FAILURE_TIMEOUT);
 }
 
 static int compare_losses(const void *a, const void *b)
@@ -170,8 +173,7 @@ void story_find_losses(struct story *s, size_t term)
 
     if (t->leader) add_losses_of_leader(s, term, until_us);
     struct record_list lost = story_lines(s, LINE_LOST_LEADER, ANY_AUTHOR, t->since_us, until_us);
-    for (size_t i = 0; i < lost.n; i++)
-        add_loss(s, term, lost.all[i]->author, lost.all[i], lost.all[i]->line.failure == FAILURE_TIMEOUT);
+    for (size_t i = 0; i < lost.n; i++) add_loss(s, term, lost.all[i]->author, lost.all[i], lost.all[i]->line.failure);
 
     if (s->n_losses == first) return;
     qsort(s->losses + first, s->n_losses - first, sizeof *s->losses, compare_losses);

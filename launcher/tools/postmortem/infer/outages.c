@@ -1,5 +1,7 @@
 /* Finds the outages. An outage lies between the end of one leader's quorum and the start of the next. Leaders log both,
  * and each new epoch proves one. The lost connections only show how long before that end the writes have stopped. */
+#include <stdlib.h>
+
 #include "base/xalloc.h"
 #include "launcher/tools/postmortem/infer/claims.h"
 
@@ -30,32 +32,44 @@ static bool begins_with_drop(const struct story *s, const struct outage *o)
     return story_first(s, LINE_LAGGING, ANY_AUTHOR, o->since_us - REACTION_US, until_us) != NULL;
 }
 
-/* Returns true if a follower's connection was reset at this time. The kernel resets a connection if its process exits
- * with unread data, and a running leader reads at once. */
-static bool has_reset(const struct story *s, int64_t at_us)
+/* Each running server logs the end of a term. Returns true if a server has logged nothing at that time, and has
+ * continued later without a restart. */
+static bool has_silent_server(const struct story *s, const struct outage *o)
 {
-    struct record_list lost = story_lines(s, LINE_LOST_LEADER, ANY_AUTHOR, at_us - REACTION_US, at_us + REACTION_US);
-    for (size_t i = 0; i < record_list_head(lost); i++)
-        if (lost.all[i]->line.failure == FAILURE_RESET) return true;
+    if (o->until_us < story_next_term_us(s, o->term)) return false;
+
+    for (int id = 1; id < APACHE_SIDS; id++) {
+        if (!story_log_covers(s, id, o->since_us)) continue;
+
+        int64_t next_us = activity_next(&s->logs->authors[id].activity, o->since_us - REACTION_US);
+        bool is_late = next_us > o->since_us + (s->tick_ms * 1000) + REACTION_US;
+        if (is_late && !story_first(s, LINE_START, id, o->since_us, next_us + JVM_START_US)) return true;
+    }
     return false;
 }
 
-/* Returns true if the leader may have been paused before its end. It has logged nothing for some time before the
- * outage, and has left a follower's packets or the votes of a searching server unread. A leader logs each vote that it
- * reads. */
+/* The kernel resets a connection if its process exits with unread data, as a paused process does. So does any busy
+ * server, so the reset is a sign of a pause only if another server is silent at the same time. */
+static bool begins_with_pause(const struct story *s, const struct outage *o)
+{
+    for (size_t i = o->first_loss; i < s->n_losses; i++) {
+        const struct loss *l = &s->losses[i];
+        if (l->is_reset && llabs(l->seen_us - o->since_us) <= REACTION_US) return has_silent_server(s, o);
+    }
+    return false;
+}
+
+/* A leader logs each vote that it receives. Returns true if it has logged nothing since a server began to search for
+ * it, some time before the outage. It may have been paused before its end. */
 static bool begins_with_silence(const struct story *s, const struct outage *o)
 {
-    if (o->term == NO_TERM) return false;
+    int leader = o->term == NO_TERM ? 0 : s->terms[o->term].leader;
+    if (!story_log_covers(s, leader, o->since_us)) return false;
 
-    int leader = s->terms[o->term].leader;
     int64_t last_us = activity_last(&s->logs->authors[leader].activity, o->since_us + ONE_ACTION_US);
     int64_t from_us = later_us(last_us, s->terms[o->term].since_us) + ONE_ACTION_US;
-    int64_t until_us = o->since_us - REACTION_US;
-    if (from_us <= until_us && has_reset(s, o->since_us)) return true;
-
-    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, until_us);
-    return search && story_log_covers(s, leader, o->since_us) &&
-           !times_overlap(&s->joins[search->author], search->at_us, o->since_us);
+    const struct log_record *search = story_last(s, LINE_ELECTION, ANY_AUTHOR, from_us, o->since_us - REACTION_US);
+    return search && !times_overlap(&s->joins[search->author], search->at_us, o->since_us);
 }
 
 /* Adds the outage if its claim passes the rules, and else an open question. */
@@ -69,7 +83,7 @@ static void add_outage(struct story *s, struct outage o)
     const struct loss *timeout = first_timeout(s, &o);
     o.assumes_timeout = timeout && !s->has_sync_limit;
     o.may_begin_earlier |= timeout && loss_may_follow_pause(s, timeout);
-    o.may_begin_earlier |= begins_with_drop(s, &o) || begins_with_silence(s, &o);
+    o.may_begin_earlier |= begins_with_drop(s, &o) || begins_with_pause(s, &o) || begins_with_silence(s, &o);
     o.may_be_longer |= o.may_begin_earlier;
 
     struct claim claim = claim_of_outage(s, &o);
