@@ -16,6 +16,7 @@ import textwrap
 import harness
 import launcher_case
 from ensemble import program
+from recordings import TOP, read
 
 OUTAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "outage")
 STAMP = re.compile(r"(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3})")
@@ -191,6 +192,14 @@ class Forms(Case):
             note = self.answer(*paths)["notes"][0]
             self.assertEqual(note["server"], 1)
             self.assertAlmostEqual(note["ahead_us"], seconds * 1000000, delta=100000)
+
+    def test_an_observer_is_aligned_by_a_log_that_is_shifted_itself(self):
+        ahead = {1: -3600, 2: -120, 6: -0.3}
+        folder = os.path.join(TOP, "tests", "outages", "seeds", "9085")
+        paths = [self.write(f"ahead{i}.log", shifted(read(folder, f"zk{i}.log.gz"), seconds)) for i, seconds in ahead.items()]
+        shifts = {note["server"]: note["ahead_us"] / 1e6 for note in self.answer(*paths)["notes"] if note["note"] == "clock"}
+        errors = [seconds - shifts.get(i, 0) for i, seconds in ahead.items()]
+        self.assertLess(max(errors) - min(errors), 0.5)
 
     def test_files_that_do_not_fit_are_named(self):
         other_day = shifted(example(1), 3 * 86400).replace("myid=1", "myid=4").replace("y id = 1", "y id = 4")

@@ -82,7 +82,7 @@ static bool find_crash(const struct suspect *x, struct finding *f)
                     xasprintf("failed at %s with %s", CLOCK(error->at_us), QUOTE(x->story, QUOTE_ERROR, error)));
 }
 
-/* Returns the time by which a server has exited. A loss that it has logged itself does not show that. */
+/* Returns the time by which a server has exited. If it has logged the loss itself, it was still running then. */
 static int64_t exited_by_us(const struct suspect *x, int64_t start_us)
 {
     if (!x->loss.line || x->loss.line->author != x->id) return x->loss.seen_us;

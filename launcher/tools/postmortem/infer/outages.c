@@ -48,13 +48,17 @@ static bool has_silent_server(const struct story *s, const struct outage *o)
     return false;
 }
 
-/* The kernel resets a connection if its process exits with unread data, as a paused process does. So does any busy
- * server, so the reset is a sign of a pause only if another server is silent at the same time. */
+/* The kernel resets a connection if a process exits with unread data, as a paused one does. A busy server can also do
+ * that. A reset therefore indicates a pause only if its server and another one are both silent. */
 static bool begins_with_pause(const struct story *s, const struct outage *o)
 {
     for (size_t i = o->first_loss; i < s->n_losses; i++) {
         const struct loss *l = &s->losses[i];
-        if (l->is_reset && llabs(l->seen_us - o->since_us) <= REACTION_US) return has_silent_server(s, o);
+        if (!l->is_reset || llabs(l->seen_us - o->since_us) > REACTION_US) continue;
+
+        int exited = l->line->author == l->server ? s->terms[l->term].leader : l->server;
+        if (!times_overlap(&s->logs->authors[exited].activity, l->seen_us - REACTION_US, l->seen_us))
+            return has_silent_server(s, o);
     }
     return false;
 }

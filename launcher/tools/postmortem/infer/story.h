@@ -64,7 +64,7 @@ struct loss {
     int64_t since_us, seen_us, back_us; /* the last packet, the first line about it, the next connection or FOREVER */
     bool has_left;                      /* that next connection is to another leader */
     bool is_silent;                     /* it was detected by a timeout */
-    bool is_reset;                      /* by the kernel of the other end */
+    bool is_reset;                      /* the kernel of the other end has reset the connection */
     bool is_explained;                  /* by a finding about an outage */
     const struct log_record *line, *other_end; /* the lines about it; either may be NULL */
 };

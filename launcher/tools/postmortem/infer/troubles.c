@@ -20,7 +20,7 @@ static size_t outage_of_restart(const struct story *s, const struct finding *f)
     const struct outage *o = number ? &s->outages[number - 1] : NULL;
     if (!o || f->until_us <= o->until_us) return number;
 
-    /* A paused process has not read the votes, so its exit resets the connections for elections. */
+    /* The exit of a paused process resets the connections for elections, so it may have followed the outage. */
     const struct log_record *broken = story_about(s, LINE_BROKEN, f->server, o->until_us, f->until_us);
     if (broken && broken->line.failure == FAILURE_RESET) return 0;
 

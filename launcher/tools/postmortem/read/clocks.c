@@ -157,27 +157,38 @@ static int64_t estimate_offset(const struct author_clock *clocks, int a, int b, 
     return is_required || is_confirmed(clocks, a, b, bound_us) ? bound_us : nearest_multiple(bound_us, ZONE_STEP_US);
 }
 
-/* Returns the estimated shift of a server's log if more events support it than a correct clock, and else the shift of
- * that clock. The estimate rests on the extreme events of two logs, and a busy machine can delay any single line. */
-static int64_t verify_shift(const struct author_clock *clocks, int b, int64_t shift_us)
+/* Returns shift_us if more events of log b fit it than usual_us. Otherwise returns usual_us. An estimate rests on the
+ * extreme events of two logs, and a busy machine can delay any single line. is_one_sided: it rests on one bound. */
+static int64_t verify_shift(const struct author_clock *clocks, int b, int64_t shift_us, int64_t usual_us,
+                            bool is_one_sided)
 {
-    int64_t zone_us = nearest_multiple(shift_us, ZONE_STEP_US), error_us = shift_us - zone_us, support = 0;
+    /* An observer sends no vote that another server logs, and requests the votes after a delay. */
+    int64_t error_us = shift_us - usual_us, support = 0;
+    bool may_be_delay = is_one_sided && llabs(error_us) < CLOCK_ERROR_US;
     for (int a = 1; a < FIRST_CLIENT && error_us; a++) {
         size_t at = 0;
         for (struct map_slot *slot; clocks[a].is_placed && (slot = map_next(&clocks[b].events, &at));) {
             const struct shared_event *x = map_get(&clocks[a].events, slot->key), *y = slot->value;
             if (!x) continue;
 
-            /* An observer asks for the votes after a pause, so a slightly late vote is no sign of a wrong clock. */
-            int64_t earlier_by_us = x->at_us + clocks[a].shift_us - y->at_us - zone_us;
+            int64_t earlier_by_us = x->at_us + clocks[a].shift_us - y->at_us - usual_us;
             bool precedes_sending =
                 error_us > 0 ? x->sender == a && earlier_by_us > 0 : y->sender == b && earlier_by_us < 0;
-            bool agrees =
-                llabs(earlier_by_us - error_us) <= AGREE_US && (!y->is_vote || llabs(error_us) >= STALE_VOTE_US);
-            support += llabs(earlier_by_us) <= AGREE_US ? -1 : precedes_sending || agrees;
+            bool fits = llabs(earlier_by_us - error_us) <= AGREE_US && !(y->is_vote && may_be_delay);
+            support += llabs(earlier_by_us) <= AGREE_US ? -1 : precedes_sending || fits;
         }
     }
-    return support > 0 ? shift_us : zone_us;
+    return support > 0 ? shift_us : usual_us;
+}
+
+/* Returns the shift nearest to shift_us at which a clock equals that of the reference or of another log, except for its
+ * time zone. */
+static int64_t usual_shift(int64_t shift_us, int64_t other_us)
+{
+    int64_t like_reference_us = nearest_multiple(shift_us, ZONE_STEP_US);
+    int64_t like_other_us = other_us + nearest_multiple(shift_us - other_us, ZONE_STEP_US);
+    return llabs(shift_us - like_other_us) + AGREE_US < llabs(shift_us - like_reference_us) ? like_other_us
+                                                                                            : like_reference_us;
 }
 
 /* --- logs that do not belong together --- */
@@ -275,8 +286,8 @@ static bool place_by(struct logs *logs, struct author_clock *clocks, int referen
     bool is_zone = llabs(offset_us - nearest_multiple(offset_us, ZONE_STEP_US)) < ZONE_ERROR_US &&
                    (llabs(offset_us) < DAY_US * 2 / 3 || logs->authors[a].has_dates != logs->authors[b].has_dates);
     if (o.n == 0 || (o.n_unique == 0 && !is_zone && llabs(offset_us) > ZONE_STEP_US / 3)) return false;
-    clocks[b].shift_us = clocks[a].shift_us - offset_us;
-    if (b < FIRST_CLIENT) clocks[b].shift_us = verify_shift(clocks, b, clocks[b].shift_us);
+    int64_t shift_us = clocks[a].shift_us - offset_us, usual_us = usual_shift(shift_us, clocks[a].shift_us);
+    clocks[b].shift_us = b < FIRST_CLIENT ? verify_shift(clocks, b, shift_us, usual_us, within_us == 0) : shift_us;
     note_shift(logs, reference, b, clocks[b].shift_us, within_us, o.n);
     return true;
 }
