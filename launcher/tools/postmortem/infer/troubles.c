@@ -13,6 +13,19 @@ struct line_run {
 
 /* --- restarts that no other server has logged --- */
 
+/* Returns false if a server that logged nothing from an outage until its restart may have been cut off or paused. */
+static bool was_down(const struct story *s, const struct finding *f, const struct outage *o)
+{
+    if (story_refusal(s, f->server, f->since_us, o->until_us + REACTION_US)) return true;
+
+    /* The exit of a paused process resets its connections for elections. */
+    const struct log_record *broken = story_about(s, LINE_BROKEN, f->server, o->until_us, f->until_us);
+    if (broken && broken->line.failure == FAILURE_RESET) return false;
+
+    /* A follower that is cut off logs nothing until its timeout. */
+    return o->term == NO_TERM || s->terms[o->term].leader == f->server || f->until_us > o->sure_us + s->timeout_us;
+}
+
 /* Returns the number of the outage during which a restarted server was down, or 0. */
 static size_t outage_of_restart(const struct story *s, const struct finding *f)
 {
@@ -20,14 +33,9 @@ static size_t outage_of_restart(const struct story *s, const struct finding *f)
     const struct outage *o = number ? &s->outages[number - 1] : NULL;
     if (!o || f->until_us <= o->until_us) return number;
 
-    /* The exit of a paused process resets the connections for elections, so it may have followed the outage. */
-    const struct log_record *broken = story_about(s, LINE_BROKEN, f->server, o->until_us, f->until_us);
-    if (broken && broken->line.failure == FAILURE_RESET) return 0;
-
-    /* A later start shows an exit before the outage only if the server has missed an election, which each running
-     * server logs. */
+    /* A later start belongs to the outage only if the server has missed its election. */
     bool has_election = o->term == NO_TERM || o->until_us >= story_next_term_us(s, o->term);
-    return has_election && f->since_us <= o->sure_us + LAST_LINES_US ? number : 0;
+    return has_election && f->since_us <= o->sure_us + LAST_LINES_US && was_down(s, f, o) ? number : 0;
 }
 
 static void add_restarts(struct story *s, int id, const struct line_run *e)
