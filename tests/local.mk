@@ -114,6 +114,10 @@ TEST_HELPERS += tests/helpers/long_sleep.so
 tests_helpers_long_sleep_so_SOURCES = tests/helpers/long_sleep.c
 tests_helpers_long_sleep_so_CFLAGS = $(tests_helpers_shared_folder_so_CFLAGS)
 tests_helpers_long_sleep_so_LDFLAGS = -shared
+TEST_HELPERS += tests/helpers/slow_reset.so
+tests_helpers_slow_reset_so_SOURCES = tests/helpers/slow_reset.c
+tests_helpers_slow_reset_so_CFLAGS = $(tests_helpers_shared_folder_so_CFLAGS)
+tests_helpers_slow_reset_so_LDFLAGS = -shared
 endif
 
 # Our end-to-end tests with Apache ZooKeeper, which must pass them as well, and ensembles with servers of both kinds.

@@ -56,6 +56,9 @@ static void append_record(struct requests *q, struct traced_frame f)
 static void record(const struct conn *c, const struct conn_requests *r, enum traced kind, struct slice frame)
 {
     append_record(c->net->requests, (struct traced_frame){0, kind, (int32_t)c->number, r->session, frame});
+
+    /* A test appends its marks to the record, so a fault must be there before its client detects it. */
+    if (kind == TRACED_LOST) requests_end_iteration(c->net);
 }
 
 void requests_note(struct net *n, enum traced kind, int64_t session)

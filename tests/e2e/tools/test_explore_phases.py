@@ -11,7 +11,7 @@ import unittest
 import explore_case
 import harness
 import shapes
-from ensemble import program
+from ensemble import NotAvailable, program
 
 TOP = pathlib.Path(__file__).resolve().parents[3]
 MOCHA = shutil.which(TOP / "linters" / "node_modules" / ".bin" / "mocha") or shutil.which("mocha")
@@ -134,6 +134,14 @@ class Marks(Case):
             echo teardown >>$PSEUDO_CLUSTER_MARKS; zkcli delete /a; zkcli create /a"""
         status, results, _ = self.explore_in_folder({}, "--faults", "request-lost", "--requests", "set *", "--", "sh", "-c", script)
         self.assertEqual((status, results), (1, {"set /a:request lost": "wrong data"}))
+
+    def test_a_fault_precedes_the_teardown_although_the_server_is_delayed(self):
+        try:
+            self.preload("slow_reset.so")
+        except NotAvailable as e:
+            self.skipTest(str(e))
+        self.env["ASAN_OPTIONS"] = "verify_asan_link_order=0"
+        self.test_a_teardown_that_creates_a_znode_hides_no_data()
 
     @harness.slow
     def test_the_setup_of_a_killed_script_changes_the_data(self):
