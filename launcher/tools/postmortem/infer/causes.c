@@ -90,6 +90,7 @@ static int64_t exited_by_us(const struct suspect *x, int64_t start_us)
     int64_t from_us = x->loss.seen_us - ONE_ACTION_US;
     const struct log_record *sign =
         record_earlier(story_about(x->story, LINE_BROKEN, x->id, from_us, start_us), x->start);
+    sign = record_earlier(sign, story_first(x->story, LINE_LOST_LEADER, ANY_AUTHOR, from_us, start_us));
     return sign ? sign->at_us : x->loss.seen_us;
 }
 
@@ -112,7 +113,7 @@ static bool find_death(const struct suspect *x, struct finding *f)
     f->unknown = xstrdup("why the process exited. To find out, run `journalctl -k | grep -i oom`, or read the events "
                          "of the server's Kubernetes pod");
     struct bytes text = {0};
-    if (x->start && last_us > x->loss.seen_us + ONE_ACTION_US) {
+    if (x->start && last_us > later_us(f->since_us, x->loss.seen_us) + ONE_ACTION_US) {
         /* The process has outlived the lost connection, so that does not show when it exited. */
         f->since_us = last_us;
         bytes_printf(&text, "exited between %s and %s", CLOCK(last_us), CLOCK(start_us));

@@ -330,7 +330,7 @@ static bool lasts_until_outage(const struct story *s, const struct finding *f, c
     int64_t sign_us = last_sign_us(s, f, o);
     if (sign_us >= o->since_us) return true;
 
-    /* A server that could not reach another one does not need it any more if it serves again. */
+    /* If the server that logged the error serves again, it has a quorum without the unreachable server. */
     bool is_unreachable = f->cause == CAUSE_NO_CHANNEL && !f->client;
     if (is_unreachable && story_first(s, LINE_SERVING, f->evidence.lines[0]->author, sign_us + 1, o->since_us))
         return false;

@@ -158,12 +158,14 @@ static int64_t estimate_offset(const struct author_clock *clocks, int a, int b, 
 }
 
 /* Returns shift_us if more events of log b fit it than usual_us. Otherwise returns usual_us. An estimate rests on the
- * extreme events of two logs, and a busy machine can delay any single line. is_one_sided: it rests on one bound. */
+ * extreme events of two logs, and a busy machine can delay any single line. is_one_sided is true if the estimate lacks
+ * an upper or a lower bound. */
 static int64_t verify_shift(const struct author_clock *clocks, int b, int64_t shift_us, int64_t usual_us,
                             bool is_one_sided)
 {
-    /* An observer sends no vote that another server logs, and requests the votes after a delay. */
     int64_t error_us = shift_us - usual_us, support = 0;
+
+    /* An observer only receives votes, and requests them after a delay. A small shift may be only that delay. */
     bool may_be_delay = is_one_sided && llabs(error_us) < CLOCK_ERROR_US;
     for (int a = 1; a < FIRST_CLIENT && error_us; a++) {
         size_t at = 0;
@@ -181,8 +183,7 @@ static int64_t verify_shift(const struct author_clock *clocks, int b, int64_t sh
     return support > 0 ? shift_us : usual_us;
 }
 
-/* Returns the shift nearest to shift_us at which a clock equals that of the reference or of another log, except for its
- * time zone. */
+/* Returns 0 or other_us, plus whole time zones, whichever is nearer to shift_us. */
 static int64_t usual_shift(int64_t shift_us, int64_t other_us)
 {
     int64_t like_reference_us = nearest_multiple(shift_us, ZONE_STEP_US);
