@@ -94,6 +94,12 @@ static int64_t exited_by_us(const struct suspect *x, int64_t start_us)
     return sign ? sign->at_us : x->loss.seen_us;
 }
 
+/* Returns true if a line, which may be NULL, shows that the leader has exited with unread data. */
+static bool is_reset_by_leader(const struct log_record *r)
+{
+    return r && r->line.kind == LINE_LOST_LEADER && r->line.failure == FAILURE_RESET;
+}
+
 static bool find_death(const struct suspect *x, struct finding *f)
 {
     /* If it has returned without a start in its log, the log is incomplete. */
@@ -110,8 +116,12 @@ static bool find_death(const struct suspect *x, struct finding *f)
 
     f->until_us = start_us;
     cite(&f->evidence, x->start ? x->start : story_refusal(x->story, x->id, f->since_us - REACTION_US, FOREVER));
-    f->unknown = xstrdup("why the process exited. To find out, run `journalctl -k | grep -i oom`, or read the events "
-                         "of the server's Kubernetes pod");
+    bool may_have_paused = last_us < f->since_us - REACTION_US &&
+                           (is_reset_by_leader(x->loss.line) || is_reset_by_leader(x->loss.other_end));
+    f->unknown =
+        xasprintf("why the process exited%s. To find out, run `journalctl -k | grep -i oom`, or read the events "
+                  "of the server's Kubernetes pod",
+                  may_have_paused ? ", and whether writes had stopped earlier because it was paused" : "");
     struct bytes text = {0};
     if (x->start && last_us > later_us(f->since_us, x->loss.seen_us) + ONE_ACTION_US) {
         /* The process has outlived the lost connection, so that does not show when it exited. */
