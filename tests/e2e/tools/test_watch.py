@@ -274,7 +274,7 @@ class Screen(Case):
                 t.keys(end)
             else:
                 os.kill(t.pid(), end)
-            screen = t.see("over")
+            screen = t.see(r"(?m)^over$")
             self.assertIn("exit=0", screen)
             self.assertNotIn("TIMELINE", screen, "the screen that was there before is there again")
             before, after = wait_for("the settings", t.settings)
