@@ -57,7 +57,7 @@ static void record(const struct conn *c, const struct conn_requests *r, enum tra
 {
     append_record(c->net->requests, (struct traced_frame){0, kind, (int32_t)c->number, r->session, frame});
 
-    /* A test appends its marks to the same file. The fault must precede each mark that follows it in the client. */
+    /* A test appends its marks to the same file. It must not append one before the fault is written. */
     if (kind == TRACED_LOST) requests_end_iteration(c->net);
 }
 

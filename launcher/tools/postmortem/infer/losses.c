@@ -11,9 +11,9 @@ static void add_loss(struct story *s, size_t term, int server, const struct log_
     bool is_silent = failure == FAILURE_TIMEOUT;
     int64_t since_us = later_us(t->since_us, line->at_us - (is_silent ? s->timeout_us : 0));
     s->losses = array_room(s->losses, s->n_losses, sizeof *s->losses);
-    s->losses[s->n_losses++] = (struct loss){
-        term,        server, since_us, line->at_us, .is_silent = is_silent, .is_reset = failure == FAILURE_RESET,
-        .line = line};
+    struct loss *l = &s->losses[s->n_losses++];
+    *l = (struct loss){term, server, since_us, line->at_us, .is_silent = is_silent, .line = line};
+    l->is_reset = failure == FAILURE_RESET;
 }
 
 /* Returns the line that states why the leader has ended this connection, or NULL. */

@@ -183,7 +183,7 @@ static int64_t verify_shift(const struct author_clock *clocks, int b, int64_t sh
     return support > 0 ? shift_us : usual_us;
 }
 
-/* Returns 0 or other_us, plus whole time zones, whichever is nearer to shift_us. */
+/* Returns 0 or other_us, plus whole time zones, whichever is nearer to shift_us. 0 wins if both are about as near. */
 static int64_t usual_shift(int64_t shift_us, int64_t other_us)
 {
     int64_t like_reference_us = nearest_multiple(shift_us, ZONE_STEP_US);
