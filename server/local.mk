@@ -13,15 +13,3 @@ bin_PROGRAMS += zkserver
 zkserver_SOURCES = server/cli/main.c $(server_cli) $(server_runtime)
 zkserver_LDADD = libfaults.a libadmin.a libnet.a libstore.a libcore.a libconf.a $(SECURE_ARCHIVES) $(BUILT_IN_LIBS) $(FIRST_LIBS) \
 	$(SECURE_LIBS) $(LIBEVENT_LIBS) $(SQLITE_LIBS)
-
-# The files with control messages. server/faults/NAME.c contains NAME_messages.
-MESSAGES = admin_port at_request certificate clients clock committed crash disk_mode expire follow links members snapshot status stepdown steps term usage
-nodist_libfaults_a_SOURCES = server/faults/list.c
-CLEANFILES += server/faults/list.c
-server/faults/list.c: server/local.mk
-	$(AM_V_GEN)$(MKDIR_P) $(@D) && { \
-	    echo '/* The tables of control messages. Made by server/local.mk. */' && echo '#include "faults/messages.h"' && \
-	    printf 'extern const struct message %s_messages[];\n' $(MESSAGES) && \
-	    echo 'const struct message *const message_tables[] = {' && \
-	    printf '    %s_messages,\n' $(MESSAGES) && \
-	    echo '    NULL};'; } >$@.part && mv $@.part $@

@@ -24,6 +24,7 @@ QUICK_TESTS = \
 	tests/repo/check_needs.py \
 	tests/repo/check_phrases.py \
 	tests/repo/check_rings.py \
+	tests/repo/check_tables.py \
 	tests/repo/check_top.py \
 	tests/sim/check_restarts.sh \
 	tests/sim/check_seeds.sh \

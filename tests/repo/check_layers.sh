@@ -199,7 +199,7 @@ check_owner() {
 
 # Prints each folder of the supervisor that has too many files.
 check_sizes() {
-    (cd "$1" && find launcher/supervisor -name '*.[ch]' ! -name list.c) | sed 's|/[^/]*$||' | sort | uniq -c |
+    (cd "$1" && find launcher/supervisor -name '*.[ch]') | sed 's|/[^/]*$||' | sort | uniq -c |
         awk -v most="$files_most" '$1 > most { print $2 " has " $1 " files; the limit is " most }'
 }
 
