@@ -8,6 +8,7 @@ import signal
 import stat
 import subprocess
 import tempfile
+import threading
 
 import ensemble
 import harness
@@ -55,9 +56,15 @@ class Kerberos(Case):
             self.kazoo(self.status(folder)["connect"]).get(path)
         port = self.kdc_port(folder)
         self.keep_ports(folder, port)
+
+        # kazoo gives up if a stopping server closes its connection during SASL. This listener blocks the thread that reconnects.
+        is_up_again = threading.Event()
+        self.addCleanup(is_up_again.set)
+        zk.add_listener(lambda _: is_up_again.wait())
         self.ok(folder, "down")
         self.assertFalse(self.kdc_answers(folder))
         self.ok(folder, "up")
+        is_up_again.set()
         self.assertEqual(self.kdc_port(folder), port)
         self.assertEqual(zk.retry(zk.get, path)[0], b"x")
         self.assertEqual(self.python_client(folder).get(path)[0], b"x")
