@@ -21,7 +21,7 @@ class Case(harness.Case):
         self.folder = tempfile.mkdtemp(prefix="pseudo-cluster-e2e-up-")
         self.addCleanup(shutil.rmtree, self.folder, True)
         # The tests must not use the user's clusters or settings.
-        self.env = {k: v for k, v in os.environ.items() if not k.startswith(("PSEUDO_CLUSTER", "ZOOKEEPER_", "MAKE"))}
+        self.env = {k: v for k, v in os.environ.items() if not k.startswith(("PSEUDO_CLUSTER", "ZOOKEEPER_", "MAKE", "PYTHONUNBUFFERED"))}
         self.env.update(HOME=self.folder, XDG_STATE_HOME=self.folder, XDG_RUNTIME_DIR=self.folder, TMPDIR=self.folder,
                         PSEUDO_CLUSTER_ZKSERVER=program("zkserver"))
 

@@ -260,3 +260,52 @@ struct error_text error_text_find(struct slice output)
     free(l.line);
     return e;
 }
+
+/* --- the last stack trace --- */
+
+/* Returns the last line for which a test is true, or l->n. */
+static size_t find_last(const struct text_lines *l, bool (*test)(struct slice line))
+{
+    for (size_t i = l->n; i-- > 0;)
+        if (test(l->line[i])) return i;
+    return l->n;
+}
+
+/* Python, Go and Rust begin a stack trace with fixed words. */
+static bool is_announcement(struct slice line)
+{
+    bool is_of_go = starts(line, "panic: ") || starts(line, "fatal error: ");
+    bool is_of_rust = starts(line, "thread '") && has(line, " panicked at ");
+    return is_of_go || is_of_rust || has(line, PYTHON_TRACEBACK);
+}
+
+/* Returns the first line after an announcement that is not part of its frames, or l->n. */
+static size_t announced_end(const struct text_lines *l, size_t first)
+{
+    size_t at = first + 1;
+    for (size_t i = at; i < l->n && i <= first + 2; i++)
+        if (starts(l->line[i], "stack backtrace:")) at = i + 1;
+    while (at < l->n && (starts(l->line[at], " ") || line_is_log(l->line[at]))) at++;
+    return at;
+}
+
+struct trace_place error_text_last_trace(struct slice output)
+{
+    struct text_lines l = split(output);
+    size_t first = find_last(&l, is_announcement), cause = first, frame = find_last(&l, line_is_frame);
+
+    /* A line of source code in Python, and a frame of Rust, can look like a frame of Java. */
+    size_t end = first < l.n ? announced_end(&l, first) : 0;
+    if (frame < l.n && frame >= end) {
+        first = cause = stack_begin(&l, frame);
+        for (size_t i = first; i < frame; i++)
+            if (starts(l.line[i], "Caused by: ")) cause = i;
+    } else if (end < l.n && first < l.n && has(l.line[first], PYTHON_TRACEBACK)) {
+        cause = end;
+    }
+
+    struct trace_place place = {0};
+    if (first < l.n) place = (struct trace_place){l.line[first].p, l.line[cause].p};
+    free(l.line);
+    return place;
+}

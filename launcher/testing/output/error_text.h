@@ -27,4 +27,13 @@ struct error_text {
  * must be an error that the client has reported. */
 struct error_text error_text_find(struct slice output);
 
+/* The places of a stack trace in an output. Both point to the beginning of a line. */
+struct trace_place {
+    const uint8_t *first; /* NULL if the output has no stack trace */
+    const uint8_t *cause; /* the exception of Python, or the last cause in another language; otherwise `first` */
+};
+
+/* Finds the last stack trace, even if the program has logged it and has continued. */
+struct trace_place error_text_last_trace(struct slice output);
+
 #endif

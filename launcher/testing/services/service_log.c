@@ -3,11 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/testing/services/service_excerpt.h"
 #include "os/files/remedy.h"
 
 enum {
@@ -15,9 +16,8 @@ enum {
     SLACK_BYTES = 2 * 1000 * 1000, /* the file grows by this much before its end moves to its beginning */
     CHUNK_BYTES = 64 << 10,
 
-    /* The end has room for a short traceback. */
-    END_BYTES = 2000,
-    END_LINES = 12
+    /* The search for a stack trace covers this much, because a service can log many lines after one. */
+    END_BYTES = 256 << 10
 };
 
 /* --- the file --- */
@@ -48,7 +48,8 @@ static void drop_beginning(struct service_log *log)
 void service_log_add(struct service_log *log, struct slice output)
 {
     bytes_put(&log->recent, output.p, (size_t)output.len);
-    if (bytes_waiting(&log->recent) > END_BYTES) bytes_consume(&log->recent, bytes_waiting(&log->recent) - END_BYTES);
+    size_t n_recent = bytes_waiting(&log->recent);
+    if (n_recent > (size_t)2 * END_BYTES) bytes_consume(&log->recent, n_recent - END_BYTES);
 
     if (log->size + output.len > KEPT_BYTES + SLACK_BYTES) drop_beginning(log);
     ssize_t n = pwrite(log->fd, output.p, (size_t)output.len, log->size);
@@ -57,33 +58,24 @@ void service_log_add(struct service_log *log, struct slice output)
 
 /* --- the end --- */
 
-static char *last_lines(struct slice text)
-{
-    while (text.len > 0 && (text.p[text.len - 1] == '\n' || text.p[text.len - 1] == '\r')) text.len--;
-    int32_t begin = text.len;
-    for (int lines = 0; begin > 0; begin--)
-        if (text.p[begin - 1] == '\n' && ++lines == END_LINES) break;
-
-    struct bytes b = {0};
-    if (text.len > 0) terminal_put(&b, text.p + begin, (size_t)(text.len - begin));
-    return bytes_text(&b);
-}
-
 char *service_log_take_end(struct service_log *log)
 {
-    char *text = last_lines(bytes_slice(&log->recent));
+    char *text = service_excerpt(bytes_slice(&log->recent));
     bytes_free(&log->recent);
     return text;
 }
 
 char *service_log_read_end(const char *path)
 {
-    uint8_t end[END_BYTES];
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) return xstrdup("");
 
+    uint8_t *end = xmalloc(END_BYTES);
     off_t size = lseek(fd, 0, SEEK_END);
-    ssize_t n = pread(fd, end, sizeof end, size > END_BYTES ? size - END_BYTES : 0);
+    ssize_t n = pread(fd, end, END_BYTES, size > END_BYTES ? size - END_BYTES : 0);
     close(fd);
-    return last_lines(slice_of(end, n > 0 ? (size_t)n : 0));
+
+    char *text = service_excerpt(slice_of(end, n > 0 ? (size_t)n : 0));
+    free(end);
+    return text;
 }

@@ -21,8 +21,8 @@ void service_log_clear(struct service_log *log);
  * continues. */
 void service_log_add(struct service_log *log, struct slice output);
 
-/* Return the last lines, which the caller frees. Control characters are escaped, and the text is valid UTF-8. The first
- * function returns only output that is newer than its previous call. */
+/* Return the excerpt of the output (service_excerpt.h), which the caller frees. The first function covers only output
+ * that is newer than its previous call. */
 char *service_log_take_end(struct service_log *log);
 char *service_log_read_end(const char *path);
 

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/cluster/services.h"
@@ -11,15 +12,27 @@
 #include "launcher/testing/services/service_log.h"
 #include "os/files/text.h"
 
+#define BEFORE_OUTPUT  " Its output ends with:"
+#define WITHOUT_OUTPUT " No output has arrived. It may be buffered: for Python, set PYTHONUNBUFFERED=1."
+
 /* Each line of the output gets a prefix, so that no reader takes it for a message of pseudo-cluster. */
 void service_put_output(struct bytes *b, const json_t *service, const json_t *exit)
 {
     char *output = FIELD_HAS(exit, TRACE_SERVICE, output) ? xstrdup(FIELD(exit, TRACE_SERVICE, output))
                                                           : service_log_read_end(FIELD(service, status_service, log));
-    bytes_printf(b, *output ? " Its output ends with:" : " It has printed nothing.");
+    bytes_printf(b, *output ? BEFORE_OUTPUT : WITHOUT_OUTPUT);
     for (struct slice rest = slice_str(output), line; text_line(&rest, &line);)
         bytes_printf(b, "\n  | %.*s", SLICE_ARG(line));
     free(output);
+}
+
+void service_put_headline(struct bytes *b, const char *message)
+{
+    size_t len = strcspn(message, "\n");
+    const char *const sequels[] = {strstr(message, BEFORE_OUTPUT), strstr(message, WITHOUT_OUTPUT)};
+    for (size_t i = 0; i < sizeof sequels / sizeof *sequels; i++)
+        if (sequels[i] && sequels[i] < message + len) len = (size_t)(sequels[i] - message);
+    bytes_put(b, message, len);
 }
 
 void service_put_crash_advice(struct bytes *b, const json_t *service, const json_t *exit)

@@ -9,6 +9,8 @@
 void service_put_verdict(struct bytes *b, const json_t *service, const struct service_verdict *verdict);
 /* Appends the end of the output as further lines. exit: the event of an exit; NULL for the present end of the log. */
 void service_put_output(struct bytes *b, const json_t *service, const json_t *exit);
+/* Appends the first line of a message of service_put_verdict(), without the words about the output. */
+void service_put_headline(struct bytes *b, const char *message);
 /* Appends a line with the remedy for a crash, if there is one. exit: the event of that crash. */
 void service_put_crash_advice(struct bytes *b, const json_t *service, const json_t *exit);
 
