@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Tests that no assertion contains a phrase of three or more words, so that an improved sentence in the product breaks only transcripts.
 
-Assertions must use fields of --json and exit codes, or a text in tests/transcripts, which UPDATE=1 rewrites (CONTRIBUTING.md)."""
+Assertions must use fields of --json and exit codes, or a text in tests/transcripts, which UPDATE=1 rewrites (CONTRIBUTING.md).
+Do not shorten a phrase to pass this check. tests/support/recorded.py reads a whole sentence from a transcript."""
 
 import ast
 import os

@@ -7,6 +7,7 @@ import subprocess
 import urllib.request
 
 import harness
+import recorded
 import wire
 from ensemble import Ensemble, ports, program, wait_for
 from like_case import Case
@@ -65,7 +66,8 @@ class Lines(Case):
     def test_a_twin_warns_of_a_jvm_option_with_a_needless_prefix(self):
         path = self.zoo_cfg("")
         self.write("java.env", 'JVMFLAGS="-Dzookeeper.jute.maxbuffer=2000000"\n')
-        self.assertRegex(self.errors(None, "run", "-q", "--like", path, "--", "true"), r"warning: .*-Djute\.maxbuffer")
+        warning = recorded.message_of("like.txt", "pseudo-cluster run -q --like prefixed/zoo.cfg -- true")
+        self.assertIn(warning, self.errors(None, "run", "-q", "--like", path, "--", "true"))
 
     def test_a_twin_does_not_miss_the_server_line_that_an_image_adds(self):
         path = self.write("compose.yml", "services:\n  zk:\n    image: zookeeper\n    environment:\n      - ZOO_STANDALONE_ENABLED=false\n")

@@ -10,6 +10,7 @@ import sys
 import harness
 import launcher_case
 import needs
+import recorded
 import sample_service
 from ensemble import program, wait_for
 
@@ -239,7 +240,7 @@ class Exits(Case):
         self.spawn("a", sample("a", "crash"))
         self.do("kill leader")
         message = self.fails(1, "wait services")
-        for part in "service a exited with 3", "`kill leader`", "| warning: my last words \\x1b[2J", "--restart":
+        for part in recorded.crash_of("a"), "`kill leader`", "| warning: my last words \\x1b[2J", "--restart":
             self.assertIn(part, message)
 
     def test_a_crash_and_its_restart_belong_to_the_incident_of_the_fault(self):
@@ -250,13 +251,13 @@ class Exits(Case):
         last = self.objects(self.at, "timeline")[-1]
         changes = [event["change"] for event in last["facts"] if event["fact"] == "service"]
         self.assertEqual((last["kind"], changes), ("drop-clients", ["exited", "started"]))
-        self.assertIn("exited with 3", self.do("timeline"))
+        self.assertIn(recorded.crash_of("a"), self.do("timeline"))
 
     @harness.slow
     def test_a_crash_soon_after_a_reset(self):
         self.spawn("a", sample("a", "late"))
         self.do("reset")
-        self.assertIn("exited with 3", self.fails(1, "wait services"))
+        self.assertIn(recorded.crash_of("a"), self.fails(1, "wait services"))
 
     @harness.slow
     def test_a_crash_after_a_fault_that_the_servers_detect_late(self):
@@ -264,13 +265,13 @@ class Exits(Case):
         self.do("up 3 --fast --tick 200ms")
         self.spawn("a", sample("a", "crash"))
         self.do("pause leader")
-        self.assertIn("exited with 3", self.fails(1, "wait services"))
+        self.assertIn(recorded.crash_of("a"), self.fails(1, "wait services"))
 
     @harness.slow
     def test_a_crash_after_the_return(self):
         self.spawn("a", sample("a", "late"))
         self.do("drop-clients all")
-        self.assertIn("exited with 3", self.fails(1, "wait services"))
+        self.assertIn(recorded.crash_of("a"), self.fails(1, "wait services"))
 
     @needs.SOCK_DIAG.required
     def test_an_exit_with_0_while_disconnected(self):
@@ -286,7 +287,7 @@ class Exits(Case):
         self.spawn("a", ("sh", "-c", '"$@" & false & exit 0', "sh", *sample("a", "crash")))
         self.assert_green()
         self.do("kill leader")
-        self.assertIn("exited with 3", self.fails(1, "wait services"))
+        self.assertIn(recorded.crash_of("a"), self.fails(1, "wait services"))
 
     @harness.slow
     def test_the_option_restart_accepts_three_exits(self):
@@ -356,7 +357,7 @@ class Sessions(Case):
     def test_a_former_leader_is_no_server_for_a_service(self):
         self.spawn("a", sample("a"))
         self.do("kill followers")
-        self.assertIn("heal --all", self.fails(0, "wait services"))
+        self.assertIn(recorded.service_text("no server"), self.fails(0, "wait services"))
 
     def test_a_start_during_an_outage_owes_a_session(self):
         self.do("kill 1,2")
@@ -430,7 +431,7 @@ class Run(launcher_case.Case):
         status, _, err = self.run_script("crash", "true", "--faults", "faults.sh", "--junit", "result.xml", "--report", "result.html")
         self.assertEqual(status, 1, err)
         for text in err, pathlib.Path(self.folder, "result.xml").read_text(), pathlib.Path(self.folder, "result.html").read_text():
-            self.assertIn("exited with 3", text)
+            self.assertIn(recorded.crash_of("a"), text)
             self.assertNotIn("\x1b[2J", text)
 
     def test_a_failed_command_keeps_its_code_and_waits_for_no_session(self):
@@ -454,4 +455,4 @@ class Run(launcher_case.Case):
             pseudo-cluster drop-clients all"""
         status, _, err = self.pc(None, "run", "-q", "-n", "1", "--engine", "apache", "--", "sh", "-ec", script)
         self.assertEqual((status, err.count("note: "), "warning" in err), (1, 1, False), err)
-        self.assertIn("exited with 3", err)
+        self.assertIn(recorded.crash_of("a"), err)

@@ -17,6 +17,7 @@ import time
 
 import harness
 import network_case
+import recorded
 from ensemble import DEADLINE, Timeout, built_with, program, wait_for
 
 
@@ -408,7 +409,7 @@ class Teaching(Case):
         t.keys("Left")
         t.see(r"(?m)>b running[\s\S]*^ service:b: k \w+  r restart  p pause  h heal ")
         t.keys("i")
-        t.see(r"key i: .* isolated")
+        t.see(r"\s+".join(map(re.escape, recorded.service_text("key i").split())))
         for key, expected in ("p", "paused"), ("p", "running"), ("k", "down"), ("r", "running"):
             t.keys("x", key)
             t.see(">b " + expected)

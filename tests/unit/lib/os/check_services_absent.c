@@ -2,8 +2,8 @@
 #include "config.h"
 
 #include <check.h>
-#include <string.h>
 
+#include "tests/lib/golden.h"
 #include "tests/lib/unit.h"
 
 #undef HAVE_CONFIG_H
@@ -19,7 +19,7 @@ TEST(the_error_names_the_build_as_the_cause)
 
     ck_assert_int_ne(error, 0);
     ck_assert_uint_eq(list.len, 0);
-    ck_assert_ptr_nonnull(strstr(services_problem(error), "this build"));
+    ck_golden("no resolver", services_problem(error));
 }
 
 UNIT("services_absent")

@@ -1,0 +1,28 @@
+"""Reads messages from tests/transcripts. A test can then check a whole sentence, and `make update` follows a change of its words."""
+
+from pathlib import Path
+
+TRANSCRIPTS = Path(__file__).resolve().parent.parent / "transcripts"
+
+
+def line_after(file: str, head: str) -> str:
+    """Returns the line behind `head`, without its indentation and the name of the program. Fails if there is none."""
+    lines = (TRANSCRIPTS / file).read_text(encoding="utf-8").splitlines()
+    message = lines[lines.index(head) + 1].strip().removeprefix("pseudo-cluster: ")
+    assert message, f"{file} has no output for {head}"
+    return message
+
+
+def message_of(file: str, command: str) -> str:
+    """Returns the first line that a command prints in a transcript."""
+    return line_after(file, "$ " + command)
+
+
+def service_text(name: str) -> str:
+    """Returns a text that check_service_text.c has recorded."""
+    return line_after("unit/check_service_text.txt", "== " + name)
+
+
+def crash_of(service: str) -> str:
+    """Returns the sentence about a service that has exited with the code 3."""
+    return service_text("exit code 3").replace("NAME", service)
