@@ -72,6 +72,9 @@ void service_drop_private_fields(json_t *service)
     json_object_del(service, FIELD_KEY(status_service, events));
     json_object_del(service, FIELD_KEY(status_service, spawned_us));
     json_object_del(service, FIELD_KEY(status_service, due_us));
+    json_object_del(service, FIELD_KEY(status_service, replaced));
+    json_object_del(service, FIELD_KEY(status_service, can_check));
+    json_object_del(service, FIELD_KEY(status_service, was_forced));
 }
 
 const json_t *service_find(const json_t *services, const char *name)
@@ -97,6 +100,12 @@ char *service_state_text(const json_t *service)
     return exit ? xasprintf("%s (exit %" PRId64 ")", state, exit) : xstrdup(state);
 }
 
+void service_put_forced(struct bytes *b, const char *name)
+{
+    bytes_printf(b, "note: service %s was killed with SIGKILL, because it had not exited %d s after SIGTERM\n", name,
+                 SERVICE_STOP_WITHIN_MS / 1000);
+}
+
 char *service_missing_text(const json_t *services, const char *name)
 {
     struct bytes b = {0};
@@ -111,7 +120,7 @@ char *service_missing_text(const json_t *services, const char *name)
 /* --- events --- */
 
 static const char *const change_names[SERVICE_CHANGES] = {"started", "ready",   "blocked", "killed", "stopped",
-                                                          "paused",  "resumed", "exited",  "lost"};
+                                                          "paused",  "resumed", "refused", "exited", "lost"};
 
 const char *service_change_name(enum service_change change)
 {
@@ -143,6 +152,9 @@ void service_put_event(struct bytes *b, const json_t *event)
     case CHANGE_STARTED: bytes_printf(b, "started, pid %" PRId64, FIELD(event, TRACE_SERVICE, pid)); break;
     case CHANGE_READY: bytes_printf(b, "is ready"); break;
     case CHANGE_BLOCKED: bytes_printf(b, "has no session yet, because a fault prevents sessions"); break;
+    case CHANGE_REFUSED:
+        bytes_printf(b, "keeps running, because %s is not permitted for a process of another user", signal);
+        break;
     case CHANGE_LOST: bytes_printf(b, "lost its keeper process, so its exit status is unknown"); break;
     case CHANGE_EXITED:
         if (*signal)
@@ -156,8 +168,8 @@ void service_put_event(struct bytes *b, const json_t *event)
 
 /* --- orders --- */
 
-static const char *const order_names[KEEPER_ORDERS] = {"sync",    "start", "kill",   "stop",
-                                                       "restart", "pause", "resume", "end"};
+static const char *const order_names[KEEPER_ORDERS] = {
+    "sync", "start", "kill", "stop", "restart", "pause", "resume", "end", "reset-restarts", "check", "cancel-check"};
 
 const char *keeper_order_name(enum keeper_order order)
 {

@@ -14,6 +14,8 @@
 #define SERVICE_LOG "logs/service-%s.log"
 
 enum { SERVICES_MOST = 32, SERVICE_RESTARTS_MOST = 3 };
+/* The time between SIGTERM and SIGKILL for `stop` and `restart`, as for a server. */
+enum { SERVICE_STOP_WITHIN_MS = 5000 };
 
 /* Returns NULL if a word can be the name of a service. Otherwise returns an error message, which the caller frees. */
 char *service_name_problem(const char *name);
@@ -43,12 +45,15 @@ bool service_state_is_alive(enum service_state state);
 /* An element of `services` in the status. docs/reference/json.md describes the fields. */
 struct status_service {
     const char *name, *state, *signal, *log, *ready;
-    int64_t id, pid, keeper, exit, restarts;
+    int64_t id, pid, keeper, checker, exit, restarts;
     bool lazy, restart;
 
     /* Only in the answer to the request `services`. */
     json_t *events;
     int64_t spawned_us, due_us; /* by the clock of events; the latter is the end of its --for, or 0 */
+    bool replaced;              /* a later service has its name */
+    bool can_check;             /* it has a check, and its keeper still accepts orders */
+    bool was_forced;            /* the last `stop` or `restart` has needed SIGKILL */
 };
 /* Removes the fields that the status does not have. */
 void service_drop_private_fields(json_t *service);
@@ -58,6 +63,8 @@ const json_t *service_find(const json_t *services, const char *name);
 enum service_state service_state_of(const json_t *service);
 /* Returns "running" or "crashed (exit 1)", which the caller frees. */
 char *service_state_text(const json_t *service);
+/* Appends the line of a note about `was_forced`, with its line feed. */
+void service_put_forced(struct bytes *b, const char *name);
 /* Returns the error message for a name that the array lacks, which the caller frees. */
 char *service_missing_text(const json_t *services, const char *name);
 
@@ -72,6 +79,7 @@ enum service_change {
     CHANGE_STOPPED,
     CHANGE_PAUSED,
     CHANGE_RESUMED,
+    CHANGE_REFUSED, /* the signal of the previous event, because a process belongs to another user */
     CHANGE_EXITED,
     CHANGE_LOST, /* its keeper has exited first, so its status is unknown */
     SERVICE_CHANGES
@@ -82,10 +90,33 @@ enum service_change service_change_named(const char *name);
 /* Returns the change of an event, or SERVICE_CHANGES if the event has another kind. */
 enum service_change service_change_of(const json_t *event);
 
+/* The field that an exit can have only in the answer to the request `services`. */
+struct listed_exit {
+    bool reported; /* `spawn`, `start` or `restart` has failed because of it */
+};
+
 /* Returns true for an exit that no command has caused, and that has a signal or a status other than 0. */
 bool service_event_is_crash(const json_t *event);
 /* Appends the sentence of an event: "service a exited with 1". */
 void service_put_event(struct bytes *b, const json_t *event);
+
+/* --- checks --- */
+
+enum check_state { CHECK_PENDING, CHECK_PASSED, CHECK_FAILED /* until its limit */ };
+
+/* The result of one run of --check. It has one of the fields `exit`, `signal`, `timed_out` and `error`. */
+struct check_result {
+    int64_t check; /* the serial of its order */
+    int64_t exit, took_us;
+    const char *signal, *output;
+    bool timed_out;
+    const char *error; /* why no check is possible */
+};
+
+/* The field of the last line for the request `check-service`. */
+struct check_answer {
+    json_t *result;
+};
 
 /* --- between the supervisor and a keeper --- */
 
@@ -98,6 +129,11 @@ enum keeper_order {
     ORDER_PAUSE,
     ORDER_RESUME,
     ORDER_END, /* stop the service, and exit */
+
+    /* These orders do not change the state of the service. */
+    ORDER_RESET_RESTARTS,
+    ORDER_CHECK, /* a struct check_result follows, unless another check or a cancellation precedes it */
+    ORDER_CANCEL_CHECK,
     KEEPER_ORDERS
 };
 /* The names of ORDER_START to ORDER_RESUME are those of the commands. */
@@ -105,11 +141,15 @@ const char *keeper_order_name(enum keeper_order order);
 /* Returns KEEPER_ORDERS for an unknown name. */
 enum keeper_order keeper_order_named(const char *name);
 
-/* An order, or its answer. The other lines of a keeper have the fields of TRACE_SERVICE. */
+/* An order, or its answer. Each other line of a keeper is a struct check_result, or has the fields of TRACE_SERVICE. */
 struct keeper_line {
     const char *order;
     int64_t serial;
     bool is_idle; /* in an answer: the service has no process, and will get none */
+
+    int64_t until_us; /* in ORDER_CHECK: the time at which the check is killed */
+    bool has_checks;  /* in ORDER_START: the supervisor supports --check */
+    bool was_forced;  /* in the report of an exit: SIGKILL has followed SIGTERM */
 };
 
 #endif

@@ -23,6 +23,7 @@ static void await_services(void *ready_wait, struct cluster_handle *ensemble, co
 {
     struct ready_wait *wait = ready_wait;
     if (json_array_size(ids) == 0 || op_outcome_in(end) == OUTCOME_PENDING) return;
+    if (FIELD(end, result_line, exit) == EXIT_FAILED) return; /* a service has refused the signal */
 
     json_object_del(end, FIELD_KEY(result_line, note));
     for (size_t i = 0; i < json_array_size(ids); i++) {

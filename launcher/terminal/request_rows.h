@@ -63,7 +63,9 @@ REQUEST(follow_request, "follow",
         KEY(TEXT, path) KEY(NUMBER, session) KEY(FLAG, reads) KEY(TEXT, kill_at) KEY(FLAG, unsent))
 REQUEST(traffic_request, "traffic", KEY(TEXT, start) KEY(FLAG, stop))
 REQUEST(keep_request, "keep",
-        KEY(TEXT, name) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(TEXT, ready) KEY(FLAG, lazy) KEY(FLAG, restart))
-REQUEST(services_request, "services end-services", KEY(JSON, ids))
-REQUEST(mark_service_request, "mark-service", KEY(NUMBER, id) KEY(NUMBER, pid) KEY(FLAG, blocked))
+        KEY(TEXT, name) KEY(NUMBER, pid) KEY(NUMBER, pid_space) KEY(TEXT, ready) KEY(FLAG, lazy) KEY(FLAG, restart)
+        KEY(NUMBER, checker))
+REQUEST(services_request, "services end-services reset-restarts", KEY(JSON, ids))
+REQUEST(mark_service_request, "mark-service", KEY(NUMBER, id) KEY(NUMBER, pid) KEY(FLAG, blocked) KEY(NUMBER, reported_us))
+REQUEST(check_service_request, "check-service", KEY(NUMBER, id) KEY(NUMBER, until_us))
 REQUEST(ui_request, "ui", KEY(TEXT, folder))

@@ -212,8 +212,8 @@ EVENT(TRACE_MISSED, "missed", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, reason)
 EVENT(TRACE_SERVICE, "service", 'd', SUPERVISOR,
       KEY(TEXT, service) KEY(TEXT, change) KEY(NUMBER, pid) KEY(TEXT, signal) KEY(NUMBER, exit) KEY(FLAG, ordered)
       KEY(FLAG, restarts) KEY(TEXT, output),
-      "`change` is started, ready, blocked (by a fault), killed, stopped, paused, resumed, exited, or lost (its keeper "
-      "was killed). An exit is `ordered` if a command caused it")
+      "`change` is started, ready, blocked (by a fault), killed, stopped, paused, resumed, refused (that signal), "
+      "exited, or lost (its keeper was killed). An exit is `ordered` if a command caused it")
 EVENT(TRACE_UNAVAILABLE, "unavailable", 'd', SUPERVISOR, KEY(TEXT, cause) KEY(TEXT, text) KEY(NUMBER, since),
       "an [outage](#availability) began. If the cause of the outage changes, the event is sent again, and `since` is "
       "the time at which the outage began")

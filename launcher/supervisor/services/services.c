@@ -80,6 +80,27 @@ void service_mark(struct service *service, enum service_change change)
     record(service, change, clock_us(), json_object());
 }
 
+void service_mark_reported(struct service *service, int64_t exited_us)
+{
+    for (size_t i = 0; i < json_array_size(service->events); i++) {
+        json_t *event = json_array_get(service->events, i);
+        if (FIELD(event, any_event, t) == exited_us) FIELD_SET(event, listed_exit, reported, true);
+    }
+}
+
+static void record_signal(struct service *service, enum service_change change, const char *signal,
+                          enum service_state state)
+{
+    record(service, change, clock_us(), OBJECT(TRACE_SERVICE, (signal, signal)));
+    service->state = state;
+}
+
+static void cancel_reversion(struct service *service)
+{
+    event_del(service->reversion);
+    service->due_us = 0;
+}
+
 /* --- reports --- */
 
 static void take_start(struct service *service, const json_t *report)
@@ -101,6 +122,7 @@ static void take_exit(struct service *service, const json_t *report)
         FIELD_SET(more, TRACE_SERVICE, exit, FIELD(report, TRACE_SERVICE, exit));
     record(service, CHANGE_EXITED, FIELD(report, any_event, t), more);
 
+    service->was_forced = FIELD(report, keeper_line, was_forced);
     service->restarts += restarts && !is_ordered;
     if (restarts)
         service->state = SERVICE_STARTING;
@@ -110,8 +132,20 @@ static void take_exit(struct service *service, const json_t *report)
         service->state = service_event_is_crash(last_event(service)) ? SERVICE_CRASHED : SERVICE_EXITED;
 }
 
+static void take_refusal(struct service *service, const json_t *report)
+{
+    cancel_reversion(service);
+    service->has_refused = true;
+    record_signal(service, CHANGE_REFUSED, FIELD(report, TRACE_SERVICE, signal),
+                  service->is_ending ? SERVICE_STOPPING : SERVICE_RUNNING);
+}
+
 static void take_report(struct service *service, const json_t *report)
 {
+    bool is_awaited_result = service->check && FIELD(report, check_result, check) == service->check;
+    if (is_awaited_result && !service->check_result) service->check_result = json_deep_copy(report);
+
+    if (service_change_of(report) == CHANGE_REFUSED) take_refusal(service, report);
     if (service_change_of(report) == CHANGE_STARTED) take_start(service, report);
     if (service_change_of(report) == CHANGE_EXITED) take_exit(service, report);
     if (!FIELD_HAS(report, keeper_line, serial)) return;
@@ -141,26 +175,21 @@ static void take_lines(struct command_client *c)
 
 /* --- orders --- */
 
-static void cancel_reversion(struct service *service)
+/* Steals the reference to the further fields of the line. */
+static void send_order(struct service *service, enum keeper_order order, json_t *line)
 {
-    event_del(service->reversion);
-    service->due_us = 0;
-}
-
-static void record_signal(struct service *service, enum service_change change, const char *signal,
-                          enum service_state state)
-{
-    record(service, change, clock_us(), OBJECT(TRACE_SERVICE, (signal, signal)));
-    service->state = state;
+    client_send(service->keeper,
+                FIELDS_SET(line, keeper_line, (order, keeper_order_name(order)), (serial, ++service->serial)));
 }
 
 void service_order(struct service *service, enum keeper_order order, int64_t op)
 {
     if (!service->keeper || service->is_ending) return;
-    client_send(service->keeper, OBJECT(keeper_line, (order, keeper_order_name(order)), (serial, ++service->serial)));
-    if (order == ORDER_SYNC) return;
+    send_order(service, order, order == ORDER_START ? OBJECT(keeper_line, (has_checks, true)) : json_object());
+    if (order == ORDER_SYNC || order == ORDER_RESET_RESTARTS) return;
 
     cancel_reversion(service);
+    service->was_forced = service->has_refused = false;
     service->op = op;
     bool is_alive = service_state_is_alive(service->state);
     switch (order) {
@@ -204,6 +233,28 @@ void service_revert_after(struct service *service, int64_t ms)
     event_add(service->reversion, &(struct timeval){.tv_sec = ms / 1000, .tv_usec = (int)(ms % 1000 * 1000)});
 }
 
+/* --- checks --- */
+
+bool service_can_check(const struct service *service)
+{
+    return FIELD(service->request, keep_request, checker) && service->keeper && !service->is_ending;
+}
+
+void service_begin_check(struct service *service, int64_t until_us)
+{
+    send_order(service, ORDER_CHECK, OBJECT(keeper_line, (until_us, until_us)));
+    service->check = service->serial;
+}
+
+void service_end_check(struct service *service)
+{
+    if (!service->check_result && service_can_check(service)) send_order(service, ORDER_CANCEL_CHECK, json_object());
+    json_decref(service->check_result);
+    service->check_result = NULL;
+    service->check = 0;
+    supervisor_end_iteration_soon(service->of); /* another command can be waiting for its check */
+}
+
 /* --- the list --- */
 
 struct service *service_add(struct command_client *keeper, const json_t *request, int64_t at_us)
@@ -217,6 +268,7 @@ struct service *service_add(struct command_client *keeper, const json_t *request
                                 .keeper = keeper,
                                 .events = json_array()};
     service->keeper_pid = own_pid(service, FIELD(request, keep_request, pid));
+    service->checker_pid = own_pid(service, FIELD(request, keep_request, checker));
     service->reversion = evtimer_new(s->base, on_reversion, service);
     list_append(&s->services, &service->link);
 
@@ -249,6 +301,7 @@ void service_remove(struct service *service)
     event_free(service->reversion);
     json_decref(service->request);
     json_decref(service->events);
+    json_decref(service->check_result);
     free(service);
 }
 
@@ -263,6 +316,7 @@ json_t *service_json(const struct service *service)
                          (restart, FIELD(service->request, keep_request, restart)),
                          (ready, FIELD_OR(service->request, keep_request, ready, NULL)));
     free(log);
+    if (FIELD(service->request, keep_request, checker)) FIELD_SET(row, status_service, checker, service->checker_pid);
 
     const json_t *last = last_event(service);
     if (service_state_is_alive(service->state) || service_change_of(last) != CHANGE_EXITED) return row;

@@ -14,6 +14,7 @@ struct service {
     int64_t spawned_us;            /* the time of that request, which decides the test that owns it */
     struct command_client *keeper; /* NULL after the keeper has exited */
     pid_t keeper_pid, pid;         /* as this process sees them; pid is that of the first process, and of the group */
+    pid_t checker_pid;             /* 0 without --check */
 
     enum service_state state;
     json_t *events; /* since the spawn, except those of earlier processes that a command has ended */
@@ -23,6 +24,13 @@ struct service {
     int64_t op;               /* the number of the last command that has sent an order; 0 after its effect */
     struct event *reversion;  /* the timer of --for */
     int64_t due_us;           /* when it expires, or 0 */
+
+    /* The effect of the last order for its processes. */
+    bool was_forced;  /* SIGKILL has followed SIGTERM */
+    bool has_refused; /* its last event is CHANGE_REFUSED */
+
+    int64_t check;        /* the serial of the order for the running check, or 0 */
+    json_t *check_result; /* of that check; NULL until it has arrived */
 
     bool is_ending;   /* its keeper has received ORDER_END */
     bool is_replaced; /* a later service has its name, so only the verdict includes it */
@@ -50,15 +58,23 @@ void service_lose_keeper(struct service *service);
 /* Deletes a service whose keeper has exited. */
 void service_remove(struct service *service);
 
-/* Sends an order, and records the signal that it causes. Each order except ORDER_SYNC cancels a pending --for. op: the
+/* Sends an order, and records the signal that it causes. Each order for its processes cancels a pending --for. op: the
  * number of the command, or 0. Does nothing if the keeper has exited or is ending. */
 void service_order(struct service *service, enum keeper_order order, int64_t op);
+/* Returns true if the service has a check, and its keeper still accepts orders. */
+bool service_can_check(const struct service *service);
+/* Orders a check, which is killed at until_us. No other check may be running. */
+void service_begin_check(struct service *service, int64_t until_us);
+/* Cancels the check if it is still running, and frees its result. */
+void service_end_check(struct service *service);
 /* Returns true if the keeper has answered all orders, or has exited. */
 bool service_has_answered(const struct service *service);
 /* Starts or resumes the service after this time. */
 void service_revert_after(struct service *service, int64_t ms);
 /* Records CHANGE_READY or CHANGE_BLOCKED for the present process. */
 void service_mark(struct service *service, enum service_change change);
+/* Records that a command has reported the exit at this time. */
+void service_mark_reported(struct service *service, int64_t exited_us);
 
 /* Returns the struct status_service, a new reference. */
 json_t *service_json(const struct service *service);

@@ -14,11 +14,13 @@
 #include "launcher/cluster/services.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/system/exits.h"
+#include "launcher/system/limits.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/program.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/spawn.h"
+#include "launcher/testing/services/checker.h"
 #include "launcher/testing/services/service_evidence.h"
 #include "launcher/testing/services/service_log.h"
 #include "os/clock.h"
@@ -28,13 +30,12 @@
 
 enum {
     END_WITHIN_MS = 2000,    /* between SIGTERM and SIGKILL at the end of a test */
-    STOP_WITHIN_MS = 5000,   /* the same for `stop` and `restart`, as for a server */
     KILLED_WITHIN_MS = 2000, /* a process that outlasts SIGKILL for this time belongs to another user, or is a zombie */
-    FIRST_RESTART_MS = 500,  /* each further restart waits twice as long, so that a short outage can end */
     LOOK_EVERY_MS = 20,      /* for processes that are no children of the keeper */
     CHUNK_BYTES = 64 << 10,  /* of output */
-    CHUNKS_IN_PIPE_MOST = 16, /* Linux lets a process enlarge a pipe to 1 MB */
-    RESULT_FD = 3             /* the pipe to `spawn` */
+    CHUNKS_IN_PIPE_MOST = 16,        /* Linux lets a process enlarge a pipe to 1 MB */
+    REQUEST_MOST = LINE_MOST - 1024, /* bytes; control_request() adds some fields */
+    RESULT_FD = 3                    /* the pipe to `spawn` */
 };
 
 /* The processes of one start of the service. */
@@ -50,6 +51,8 @@ struct service_run {
     int status;      /* of the first process that has failed, or 0 */
     int64_t started_us;
     int64_t kill_us; /* the time for SIGKILL, in RUN_STOPPING and RUN_CRASHED */
+    bool has_grace;  /* the last order has asked for an orderly exit */
+    bool was_forced; /* that exit has taken too long */
 };
 
 struct keeper {
@@ -57,12 +60,16 @@ struct keeper {
     const struct service_spec *spec;
     struct control control; /* fd is -1 after the supervisor has gone */
     struct service_log log;
-    int output[2];
+    int input[2], output[2]; /* input[0] is SPAWN_DEV_NULL without --stdin */
     bool adopts;
+    int64_t began_us;
+
+    struct checker checker;
+    int64_t check; /* the serial of the order for the running check, or 0 */
 
     struct service_run run;
     int64_t start_us; /* the earliest time for the next start; 0 if none is planned */
-    int restarts;
+    struct restart_count restarts;
     bool is_ending;
 };
 
@@ -90,6 +97,21 @@ static bool copy_output(struct keeper *k)
     return n > 0;
 }
 
+/* Returns the pause before --restart starts the service after this exit, or 0 if it does not. */
+static int64_t plan_restart(struct keeper *k, const json_t *exit)
+{
+    struct service_evidence e;
+    service_evidence_read(&e, k->ensemble);
+    json_t *service = OBJECT(status_service, (keeper, getpid()), (spawned_us, k->began_us), (lazy, k->spec->is_lazy));
+    const struct service_facts facts = service_evidence_of(&e, service);
+    int64_t pause_ms = service_plan_restart(&facts, k->run.started_us, exit, &k->restarts);
+
+    free((void *)facts.sessions);
+    json_decref(service);
+    service_evidence_free(&e);
+    return pause_ms;
+}
+
 /* Reports the exit of the service, and plans the restart of --restart. */
 static void report_exit(struct keeper *k)
 {
@@ -98,23 +120,39 @@ static void report_exit(struct keeper *k)
     for (int i = 0; i < CHUNKS_IN_PIPE_MOST && copy_output(k); i++) continue;
 
     bool is_ordered = run->state == RUN_STOPPING;
-    bool may_restart = k->spec->restarts && !is_ordered && k->restarts < SERVICE_RESTARTS_MOST;
-    if (may_restart) {
-        bool may_be_cut = run->status == 0 && !k->spec->is_lazy;
-        bool has_failed =
-            may_be_cut ? service_was_cut(k->ensemble, getpid(), run->started_us, at_us) : run->status != 0;
-        if (has_failed) k->start_us = at_us + ((int64_t)(FIRST_RESTART_MS << k->restarts++) * US_PER_MS);
-    }
-
     char *output = service_log_take_end(&k->log);
     json_t *line = OBJECT(TRACE_SERVICE, (t, at_us), (change, service_change_name(CHANGE_EXITED)),
-                          (ordered, is_ordered), (restarts, k->start_us != 0), (output, is_ordered ? NULL : output));
+                          (ordered, is_ordered), (output, is_ordered ? NULL : output));
+    free(output);
     if (WIFSIGNALED(run->status))
         FIELD_SET(line, TRACE_SERVICE, signal, signal_name(WTERMSIG(run->status)));
     else
         FIELD_SET(line, TRACE_SERVICE, exit, WEXITSTATUS(run->status));
-    report(k, line);
-    free(output);
+
+    if (is_ordered) k->restarts.killed_us = at_us;
+    int64_t pause_ms = k->spec->restarts && !is_ordered ? plan_restart(k, line) : 0;
+    if (pause_ms) k->start_us = at_us + (pause_ms * US_PER_MS);
+
+    FIELD_SET(line, TRACE_SERVICE, restarts, k->start_us != 0);
+    report(k, FIELD_SET(line, keeper_line, was_forced, run->was_forced));
+}
+
+static void report_refusal(struct keeper *k, int number)
+{
+    report(k, OBJECT(TRACE_SERVICE, (change, service_change_name(CHANGE_REFUSED)), (signal, signal_name(number))));
+}
+
+/* Passes the result of the running check on. */
+static void report_check(struct keeper *k)
+{
+    for (json_t *result; (result = checker_next_result(&k->checker));) {
+        if (FIELD(result, check_result, check) == k->check) k->check = 0;
+        report(k, result);
+    }
+    if (!k->check || k->checker.control.fd >= 0) return;
+
+    report(k, OBJECT(check_result, (check, k->check), (error, "the process that runs the checks has been killed")));
+    k->check = 0;
 }
 
 /* --- processes --- */
@@ -125,7 +163,7 @@ static void start(struct keeper *k)
     k->start_us = 0;
     k->run = (struct service_run){.state = RUN_ALIVE, .started_us = clock_us()};
     pid_t pid = spawn(&(struct spawn){.argv = k->spec->argv,
-                                      .in = SPAWN_DEV_NULL,
+                                      .in = k->input[0],
                                       .out = k->output[1],
                                       .err = k->output[1],
                                       .own_group = true,
@@ -163,6 +201,26 @@ static void signal_all(const struct keeper *k, int number)
     free(all);
 }
 
+/* Returns true if the service has a process to which the keeper may not send signals. */
+static bool has_foreign_process(const struct keeper *k)
+{
+    pid_t *all = NULL;
+    bool is_found = k->run.has_leader && kill(k->run.group, 0) != 0 && errno == EPERM;
+    for (size_t i = platform_descendants(getpid(), &all); i-- > 0 && !is_found;)
+        is_found = kill(all[i], 0) != 0 && errno == EPERM && platform_process_exists(all[i], NULL);
+    free(all);
+    return is_found;
+}
+
+/* Pauses all processes, or none. */
+static void pause_all(struct keeper *k)
+{
+    if (k->run.state == RUN_ALIVE && has_foreign_process(k))
+        report_refusal(k, SIGSTOP);
+    else
+        signal_all(k, SIGSTOP);
+}
+
 /* Ends all processes: with SIGKILL if within_ms is 0, and otherwise with SIGTERM first. */
 static void terminate(struct keeper *k, int64_t within_ms)
 {
@@ -171,6 +229,7 @@ static void terminate(struct keeper *k, int64_t within_ms)
     int64_t kill_us = clock_us() + (within_ms * US_PER_MS);
     if (!k->run.kill_us || kill_us < k->run.kill_us) k->run.kill_us = kill_us;
     if (k->run.state == RUN_ALIVE) k->run.state = RUN_STOPPING;
+    k->run.has_grace = within_ms == SERVICE_STOP_WITHIN_MS;
     signal_all(k, within_ms ? SIGTERM : SIGKILL);
     signal_all(k, SIGCONT);
 }
@@ -196,7 +255,16 @@ static void reap(struct keeper *k)
 
     bool has_children = pid == 0;
     bool is_gone = !run->has_leader && (k->adopts ? !has_children : kill(-run->group, 0) != 0);
-    is_gone |= run->kill_us && clock_us() > run->kill_us + ((int64_t)KILLED_WITHIN_MS * US_PER_MS);
+    bool is_overdue = run->kill_us && clock_us() > run->kill_us + ((int64_t)KILLED_WITHIN_MS * US_PER_MS);
+
+    /* A program such as sudo can pass SIGTERM on, so only the outcome shows that the order has failed. */
+    if (is_overdue && !is_gone && run->state == RUN_STOPPING && !k->is_ending && has_foreign_process(k)) {
+        *run = (struct service_run){RUN_ALIVE, run->group, run->has_leader, .started_us = run->started_us};
+        k->start_us = 0;
+        report_refusal(k, SIGKILL);
+        return;
+    }
+    is_gone |= is_overdue;
 
     /* Without a known session, the last process is the best evidence. */
     bool is_last_decisive = is_gone && orphan_status && !run->status;
@@ -215,7 +283,10 @@ static void reap(struct keeper *k)
 /* Sends a due SIGKILL, and carries out a due start. */
 static void act_on_time(struct keeper *k)
 {
-    if (k->run.kill_us && clock_us() >= k->run.kill_us) signal_all(k, SIGKILL);
+    if (k->run.kill_us && clock_us() >= k->run.kill_us) {
+        k->run.was_forced |= k->run.has_grace && k->run.state == RUN_STOPPING;
+        signal_all(k, SIGKILL);
+    }
     if (k->start_us && clock_us() >= k->start_us && k->run.state == RUN_NONE) start(k);
 }
 
@@ -227,12 +298,13 @@ static void carry_out(struct keeper *k, enum keeper_order order)
     reap(k);
 
     switch (order) {
-    case ORDER_PAUSE: signal_all(k, SIGSTOP); break;
+    case ORDER_PAUSE: pause_all(k); break;
     case ORDER_RESUME: signal_all(k, SIGCONT); break;
     case ORDER_KILL: terminate(k, 0); break;
     case ORDER_STOP:
-    case ORDER_RESTART: terminate(k, STOP_WITHIN_MS); break;
+    case ORDER_RESTART: terminate(k, SERVICE_STOP_WITHIN_MS); break;
     case ORDER_END: terminate(k, END_WITHIN_MS); break;
+    case ORDER_RESET_RESTARTS: k->restarts.n = 0; break;
     default: break;
     }
 
@@ -246,7 +318,12 @@ static void carry_out(struct keeper *k, enum keeper_order order)
 static void take_order(struct keeper *k, const json_t *line)
 {
     if (!FIELD_HAS(line, keeper_line, order)) return;
-    carry_out(k, keeper_order_named(FIELD(line, keeper_line, order)));
+    enum keeper_order order = keeper_order_named(FIELD(line, keeper_line, order));
+    carry_out(k, order);
+    if (order == ORDER_CHECK || order == ORDER_CANCEL_CHECK) {
+        k->check = order == ORDER_CHECK ? FIELD(line, keeper_line, serial) : 0;
+        if (!checker_order(&k->checker, line)) checker_close(&k->checker);
+    }
 
     bool has_process = k->run.state == RUN_ALIVE || k->run.state == RUN_STOPPING;
     report(k, OBJECT(keeper_line, (serial, FIELD(line, keeper_line, serial)), (is_idle, !has_process && !k->start_us)));
@@ -281,7 +358,10 @@ static void serve(struct keeper *k)
     while (!k->is_ending || k->run.state != RUN_NONE) {
         bool watches_group = k->run.state != RUN_NONE && !k->run.has_leader && !k->adopts;
         bool has_timer = watches_group || k->run.kill_us || k->start_us;
-        struct pollfd all[] = {{k->control.fd, POLLIN, 0}, {k->output[0], POLLIN, 0}, {wake_pipe[0], POLLIN, 0}};
+        struct pollfd all[] = {{k->control.fd, POLLIN, 0},
+                               {k->output[0], POLLIN, 0},
+                               {wake_pipe[0], POLLIN, 0},
+                               {k->checker.control.fd, POLLIN, 0}};
         poll(all, sizeof all / sizeof *all, has_timer ? LOOK_EVERY_MS : -1);
 
         char wakes[64];
@@ -289,6 +369,7 @@ static void serve(struct keeper *k)
         copy_output(k);
         reap(k);
         take_orders(k);
+        report_check(k);
         act_on_time(k);
     }
 }
@@ -310,7 +391,16 @@ static void detach(struct keeper *k, int result)
     platform_close_from(RESULT_FD + 1);
     fcntl(RESULT_FD, F_SETFD, FD_CLOEXEC);
 
+    /* The connection of the caller is among the closed descriptors. */
+    k->ensemble->link = HANDLE_UNCONNECTED;
+}
+
+/* Opens the pipes of the service, and makes this process the parent of its orphans. */
+static void prepare(struct keeper *k)
+{
     char *why = NULL;
+    if (k->spec->check && !checker_open(&k->checker, k->spec->check, &why)) refuse(EXIT_FAILED, why);
+    if (k->spec->keeps_stdin && !spawn_pipe(k->input, &why)) refuse(EXIT_FAILED, why);
     if (!spawn_pipe(wake_pipe, &why) || !spawn_pipe(k->output, &why)) refuse(EXIT_FAILED, why);
     const int nonblocking[] = {wake_pipe[0], wake_pipe[1], k->output[0]};
     for (size_t i = 0; i < sizeof nonblocking / sizeof *nonblocking; i++) fcntl(nonblocking[i], F_SETFL, O_NONBLOCK);
@@ -364,6 +454,13 @@ static void register_service(struct keeper *k)
                              (pid_space, sandbox_pid_space()), (ready, spec->ready), (lazy, spec->is_lazy),
                              (restart, spec->restarts));
     FIELD_SET(request, any_request, test, getenv("PSEUDO_CLUSTER_TEST"));
+    if (spec->check) FIELD_SET(request, keep_request, checker, k->checker.pid);
+
+    /* The supervisor closes the connection if a line is too long. */
+    size_t size = json_dumpb(request, NULL, 0, JSON_COMPACT);
+    if (size > REQUEST_MOST)
+        refuse(EXIT_USAGE, xasprintf("--ready: the condition is too long; the limit is about %d KB. Use --check for it",
+                                     REQUEST_MOST / 1000));
     control_request(&k->control, request);
 
     bool timed_out;
@@ -376,6 +473,10 @@ static void register_service(struct keeper *k)
             refuse((int)FIELD(line, result_line, exit), FIELD(line, result_line, error));
     }
 
+    if (spec->check && !FIELD(line, keeper_line, has_checks))
+        refuse(EXIT_REFUSED,
+               "the cluster runs an older supervisor, which lacks --check; restart it with `down` and `up`");
+
     service_log_clear(&k->log);
     take_order(k, line);
     json_decref(line);
@@ -383,9 +484,14 @@ static void register_service(struct keeper *k)
 
 __attribute__((noreturn)) static void keep(struct cluster_handle *ensemble, const struct service_spec *spec, int result)
 {
-    struct keeper k = {.ensemble = ensemble, .spec = spec};
+    struct keeper k = {.ensemble = ensemble,
+                       .spec = spec,
+                       .input = {SPAWN_DEV_NULL},
+                       .checker.control.fd = -1,
+                       .began_us = clock_us()};
     detach(&k, result);
     enter_surroundings(spec);
+    prepare(&k);
 
     char *why = NULL, *name = xasprintf(SERVICE_LOG, spec->name), *path = cluster_path(&ensemble->cluster, name);
     made_expect(ensemble->cluster.dir, name);
@@ -396,7 +502,9 @@ __attribute__((noreturn)) static void keep(struct cluster_handle *ensemble, cons
     register_service(&k);
     close(RESULT_FD);
     take_orders(&k); /* those that have arrived with the first one */
+    report_check(&k);
     serve(&k);
+    checker_close(&k.checker);
     _exit(EXIT_DONE);
 }
 

@@ -86,6 +86,12 @@ static bool has_expired_first(const struct session_trail *trail)
     return trail->expired_us && (!trail->disconnected_us || trail->expired_us <= trail->disconnected_us);
 }
 
+static bool is_alive(const struct sessions *sessions, const struct session_trail *trail)
+{
+    if (sessions_of_leader(sessions)) return sessions_have_live(sessions, trail->session);
+    return !trail->closed_us && !trail->expired_us;
+}
+
 /* Completes a session that is away, or that would be away if its process still existed. */
 static void take_absence(struct service_session *one, const struct service_evidence *e,
                          const struct away_client *client, bool has_exited)
@@ -143,6 +149,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
                                      .timeout_ms = trail->timeout_ms,
                                      .opened_us = trail->opened_us,
                                      .connected_us = trail->connected_us,
+                                     .is_alive = is_alive(&away->sessions, trail),
                                      .has_request = usage_list_of(&away->counts.requests, trail->session).n > 0,
                                      .is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL};
         map_put(&by_id, (uint64_t)trail->session, &all[n++]);
@@ -194,6 +201,20 @@ static int64_t find_coming_cut(const struct service_evidence *e, const struct se
     return is_coming ? e->changed_us + (2 * status->sync_limit_ms * US_PER_MS) : 0;
 }
 
+/* Returns true if a fault for one client blocks a running process of the service. */
+static bool has_blocked_process(const struct away_clients *away, const json_t *service)
+{
+    const json_t *endings = FIELD(away->trails.flushed, result_line, endings);
+    pid_t *all = NULL, keeper = (pid_t)FIELD(service, status_service, keeper);
+    bool is_blocked = false;
+    for (size_t i = keeper ? platform_descendants(keeper, &all) : 0; i-- > 0;) {
+        const struct client_key key = {.session = -1, .pid = all[i], .is_strict = true};
+        is_blocked |= client_access_of(&away->status, endings, key) == ACCESS_BLOCKED;
+    }
+    free(all);
+    return is_blocked;
+}
+
 struct service_facts service_evidence_of(struct service_evidence *e, const json_t *service)
 {
     const struct away_clients *away = &e->away;
@@ -202,6 +223,8 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .service = service,
         .faults = &e->faults,
         .access = access_for_new_session(&away->status, FIELD(away->trails.flushed, result_line, endings)),
+        .has_blocked_process = FIELD(service, status_service, can_check) && has_blocked_process(away, service),
+        .lacks_evidence = e->problem != NULL,
         .has_disconnected = away->sessions.disconnected.n > 0,
         .reset_us = away->sessions.origin_us,
         .changed_us = e->changed_us};
@@ -222,18 +245,4 @@ bool process_had_session(const char *dir, pid_t pid)
     usage_each(ancestor, &counts.ancestors) has_session |= ancestor->number == pid;
     request_counts_free(&counts);
     return has_session;
-}
-
-bool service_was_cut(struct cluster_handle *ensemble, pid_t keeper, int64_t started_us, int64_t exited_us)
-{
-    struct service_evidence e;
-    service_evidence_read(&e, ensemble);
-    json_t *service = OBJECT(status_service, (keeper, keeper), (spawned_us, started_us));
-    const struct service_facts facts = service_evidence_of(&e, service);
-    bool was_cut = service_cut_at_exit(&facts, started_us, exited_us) != NULL;
-
-    free((void *)facts.sessions);
-    json_decref(service);
-    service_evidence_free(&e);
-    return was_cut;
 }

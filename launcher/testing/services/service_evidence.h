@@ -29,7 +29,5 @@ enum client_access access_for_new_session(const struct cluster_status *status, c
 
 /* Returns true if the servers have recorded a session of this process or of one of its descendants. */
 bool process_had_session(const char *dir, pid_t pid);
-/* Returns true if a fault had disconnected the service of this keeper when it exited. */
-bool service_was_cut(struct cluster_handle *ensemble, pid_t keeper, int64_t started_us, int64_t exited_us);
 
 #endif

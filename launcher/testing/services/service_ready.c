@@ -1,16 +1,19 @@
-/* Polls the sessions of a service, or its condition, until it is ready, exits or cannot connect. */
+/* Polls the sessions of a service, or its condition, and then its check, until it is ready, exits or cannot connect. */
 #include "launcher/testing/services/service_ready.h"
 
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cluster/members/client_processes.h"
 #include "launcher/cluster/services.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/testing/services/service_check.h"
 #include "launcher/testing/services/service_evidence.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/testing/services/service_wait.h"
@@ -31,15 +34,17 @@ struct readiness {
 
     struct ready_condition condition; /* parsed is NULL without --ready */
     char *unmet;                      /* why it is false or unknown, or NULL */
-    bool needs_session;
+    bool needs_session, has_check;
 
     /* The present process. */
     int64_t pid;
     struct map crashed; /* the sessions before a start by --restart; empty if there was none */
     int64_t first_session_us, changed_us;
     uint64_t digest; /* of its ephemeral znodes and watches */
+    struct service_check check;
 
     bool has_other_servers; /* they record no session, so a brief one can be missed */
+    char *foreign;          /* names a process outside of the service that has opened a session meanwhile, or NULL */
 };
 
 bool ready_condition_parse(struct ready_condition *c, const char *text, char **why)
@@ -120,6 +125,22 @@ static uint64_t digest_of(const struct usage_list *list, int64_t session)
     return digest;
 }
 
+/* Returns "process 4711 (java)", which the caller frees. */
+static char *process_text(const struct client_census *c, int64_t pid)
+{
+    const char *name = "unknown";
+    connections_each(connection, &c->sessions)
+        if (connection->pid == pid) name = connection->process;
+    usage_each(process, &c->counts.processes)
+        if (process->number == pid) name = (const char *)process->text.p;
+
+    struct bytes b = {0};
+    bytes_printf(&b, "process %" PRId64 " (", pid);
+    line_put(&b, name, strlen(name));
+    bytes_u8(&b, ')');
+    return bytes_text(&b);
+}
+
 /* Looks at the new sessions of the service. A session whose process is unknown counts as one of them. */
 static void look_at_sessions(struct readiness *r, const struct client_census *c)
 {
@@ -134,11 +155,14 @@ static void look_at_sessions(struct readiness *r, const struct client_census *c)
         int64_t session = (int64_t)slot->key, pid = (int64_t)(uintptr_t)slot->value;
         const void *before = map_get(r->crashed.count ? &r->crashed : r->wait->earlier, slot->key);
         bool is_known = pid > 1;
-        if (is_known && !client_processes_contain(&own, pid, "")) continue;
+        if (is_known && !client_processes_contain(&own, pid, "")) {
+            if (!before && !r->foreign) r->foreign = process_text(c, pid);
+            continue;
+        }
 
         /* A new process can resume the session of an earlier one. */
         bool is_new = !before || (is_known && before != slot->value);
-        r->needs_session |= is_known && !is_new;
+        r->needs_session |= is_known && !is_new && r->condition.parsed;
         if (!is_new) continue;
 
         has_session = true;
@@ -201,8 +225,10 @@ static enum ready_state look(struct readiness *r)
         if (r->pid) map_free(&r->crashed);
         if (r->pid) ready_list_sessions(&r->crashed, r->ensemble);
         r->pid = r->first_session_us = 0;
+        service_check_clear(&r->check);
         return READY_NOT_YET;
     }
+    if (r->pid != FIELD(r->service, status_service, pid)) service_check_clear(&r->check);
     r->pid = FIELD(r->service, status_service, pid);
 
     struct client_census c;
@@ -213,13 +239,22 @@ static enum ready_state look(struct readiness *r)
 
     if (!service_state_is_alive(state)) return READY_ENDED;
     if (is_blocked && !r->first_session_us) return READY_BLOCKED;
-    if (r->needs_session && !has_settled(r)) return READY_NOT_YET;
-    return !r->condition.parsed || condition_holds(r) ? READY_NOW : READY_NOT_YET;
+
+    bool is_up = (!r->needs_session || has_settled(r)) && (!r->condition.parsed || condition_holds(r));
+    if (!r->has_check) return is_up ? READY_NOW : READY_NOT_YET;
+
+    if (is_up || r->check.is_running)
+        service_check_poll(&r->check, &r->ensemble->cluster, r->wait->id, r->wait->until_us);
+    if (is_up && r->check.state == CHECK_PASSED) return READY_NOW;
+    return is_blocked ? READY_BLOCKED : READY_NOT_YET;
 }
 
 /* Records the result for the present process. Returns false if that has just exited. */
 static bool mark(const struct readiness *r, enum ready_state state)
 {
+    /* A lazy service that has waited only for its check owes no session. */
+    if (state == READY_BLOCKED && !r->needs_session && !r->condition.parsed) return true;
+
     json_t *request = OBJECT(mark_service_request, (cmd, "mark-service"), (id, r->wait->id), (pid, r->pid),
                              (blocked, state == READY_BLOCKED));
     json_t *end = cluster_handle_request(r->ensemble, request, NULL);
@@ -246,8 +281,13 @@ static void report_end(struct readiness *r, json_t *end)
     service_put_event(&b, exit);
 
     bool is_unmet = r->condition.parsed && !condition_holds(r);
-    if (service_state_of(r->service) == SERVICE_EXITED && !is_unmet) {
-        if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed)
+    bool has_finished = service_state_of(r->service) == SERVICE_EXITED && !is_unmet;
+    service_check_clear(&r->check);
+    if (has_finished && r->has_check)
+        service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->wait->until_us);
+
+    if (has_finished && r->check.state != CHECK_FAILED) {
+        if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed && r->needs_session)
             terminal_line(stderr,
                           "pseudo-cluster: warning: %s, and has had no session. If that is intended, use --lazy",
                           bytes_text(&b));
@@ -258,8 +298,16 @@ static void report_end(struct readiness *r, json_t *end)
         bytes_printf(&b, " before it was ready.");
         service_put_output(&b, r->service, exit);
         if (service_state_of(r->service) == SERVICE_CRASHED) service_put_crash_advice(&b, r->service, exit);
+        if (r->check.state == CHECK_FAILED) {
+            bytes_printf(&b, "\nAfter that exit, ");
+            service_check_put_failure(&b, &r->check);
+        }
         result_add_failure(end, code == EXIT_NO_COMMAND || code == EXIT_NO_EXEC ? (int)code : EXIT_FAILED,
                            bytes_text(&b));
+
+        json_t *request = OBJECT(mark_service_request, (cmd, "mark-service"), (id, r->wait->id),
+                                 (reported_us, FIELD(exit, any_event, t)));
+        json_decref(cluster_handle_request(r->ensemble, request, NULL));
     }
     bytes_free(&b);
 }
@@ -268,16 +316,30 @@ static void report_timeout(const struct readiness *r, json_t *end)
 {
     const char *name = FIELD(r->service, status_service, name);
     struct bytes b = {0};
-    if (r->unmet)
-        bytes_printf(&b, "timeout: service %s is not ready: %s.", name, r->unmet);
-    else
-        bytes_printf(&b, "timeout: service %s %s.", name,
-                     r->first_session_us ? "is still changing its znodes or watches" : "has not opened a session");
+    bool has_failed_check = !r->unmet && r->check.result && r->check.state != CHECK_PASSED;
+    bool lacks_session = !r->unmet && !has_failed_check && !r->first_session_us;
+    bool has_timed_out = clock_us() >= r->wait->until_us;
+    bytes_printf(&b, "%sservice %s ", has_timed_out ? "timeout: " : "", name);
+    if (r->unmet) {
+        bytes_printf(&b, "is not ready: %s.", r->unmet);
+    } else if (has_failed_check) {
+        bytes_printf(&b, "is not ready: ");
+        service_check_put_failure(&b, &r->check);
+        bytes_printf(&b, "\nThe service has not exited.");
+    } else {
+        bytes_printf(&b, lacks_session ? "has not opened a session." : "is still changing its znodes or watches.");
+    }
     service_put_output(&b, r->service, NULL);
-    if (!r->unmet && !r->first_session_us)
+
+    if (lacks_session && r->foreign)
+        bytes_printf(&b,
+                     "\nnote: %s has opened a session meanwhile, but it does not descend from the command. If a daemon "
+                     "starts your program, as Gradle or Docker does, start the program directly, or use --ready",
+                     r->foreign);
+    if (lacks_session)
         bytes_printf(&b, "\nCheck that it connects to $ZOOKEEPER_CONNECT. If it connects only on demand, spawn it with "
                          "--lazy. If it needs more time, use --timeout");
-    result_add_failure(end, EXIT_TIMEOUT, bytes_text(&b));
+    result_add_failure(end, has_timed_out ? EXIT_TIMEOUT : EXIT_FAILED, bytes_text(&b));
     bytes_free(&b);
     if (!r->wait->stops_at_timeout) return;
 
@@ -308,7 +370,10 @@ static enum ready_state poll_until_ready(struct readiness *r)
         int64_t began_us = clock_us();
         state = look(r);
         if ((state == READY_NOW || state == READY_BLOCKED) && !mark(r, state)) state = READY_NOT_YET;
-        if (state != READY_NOT_YET || clock_us() >= r->wait->until_us) break;
+
+        /* The limit also ends a running check, whose output is needed. */
+        bool has_timed_out = clock_us() >= r->wait->until_us && !r->check.is_running;
+        if (state != READY_NOT_YET || has_timed_out || r->check.state == CHECK_FAILED) break;
 
         /* The pause leaves at least half of the time to the service. */
         int64_t took_ms = (clock_us() - began_us) / US_PER_MS;
@@ -327,11 +392,20 @@ void service_await_ready(struct cluster_handle *ensemble, const struct ready_wai
     const char *ready = FIELD(r.service, status_service, ready);
     if (*ready) ready_condition_parse(&r.condition, ready, &why);
     free(why);
-    r.needs_session = !r.condition.parsed;
+    r.needs_session = !r.condition.parsed && !FIELD(r.service, status_service, lazy);
+    r.has_check = FIELD_HAS(r.service, status_service, checker);
     const json_t *events = FIELD(r.service, status_service, events);
     r.pid = FIELD(json_array_get(events, json_array_size(events) - 1), TRACE_SERVICE, pid);
 
-    bool waits = r.condition.parsed || !FIELD(r.service, status_service, lazy);
+    if (FIELD(r.service, status_service, was_forced)) {
+        struct bytes note = {0};
+        service_put_forced(&note, FIELD(r.service, status_service, name));
+        note.len--; /* the line feed */
+        add_note(end, &note);
+        bytes_free(&note);
+    }
+
+    bool waits = r.needs_session || r.condition.parsed || r.has_check;
     enum ready_state state = waits && r.service ? poll_until_ready(&r) : READY_NOT_YET;
     if (!r.service)
         result_add_failure(end, EXIT_FAILED, FIELD_OR(r.listing, result_line, error, "the cluster has stopped"));
@@ -348,5 +422,7 @@ void service_await_ready(struct cluster_handle *ensemble, const struct ready_wai
     ready_condition_free(&r.condition);
     json_decref(r.listing);
     map_free(&r.crashed);
+    service_check_clear(&r.check);
+    free(r.foreign);
     free(r.unmet);
 }

@@ -31,8 +31,9 @@ struct ready_wait {
     bool stops_at_timeout;
 };
 
-/* Waits, and prints a warning if the service has exited without a session. Adds a line to the note of `end`, or the
- * failure to its error. Sets its field `service` to the last state. */
+/* Waits for the session or the condition, and then for the check. Prints a warning if the service has exited without a
+ * session. Adds a line to the note of `end`, or the failure to its error. Sets its field `service` to the last state.
+ */
 void service_await_ready(struct cluster_handle *ensemble, const struct ready_wait *wait, json_t *end);
 
 /* The field that this adds to a last line. */

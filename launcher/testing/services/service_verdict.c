@@ -2,15 +2,19 @@
 #include "launcher/testing/services/service_verdict.h"
 
 #include "base/text/typed.h"
-#include "launcher/cluster/services.h"
 
 enum {
     WATCH_US = WATCH_MS * US_PER_MS,
+    EVIDENCE_WITHIN_US = 3000 * US_PER_MS,
+
+    FIRST_RESTART_MS = 500, /* each further restart waits twice as long, so that a short outage can end */
+    UNCOUNTED_RESTART_MS = 1000,
 
     /* Without the processes of sessions, these times replace the evidence of a return. Apache's Java client needs up to
      * 2 s to reconnect, and a session of another client can stay disconnected until it expires. */
     RECONNECT_US = 2000 * US_PER_MS,
-    DISCONNECTED_MOST_US = 3000 * US_PER_MS
+    DISCONNECTED_MOST_US = 3000 * US_PER_MS,
+    KILLED_SESSION_MOST_US = 60000 * US_PER_MS /* ZooKeeper's default limit of session timeouts is 40 s */
 };
 
 /* One start of the service. */
@@ -84,12 +88,6 @@ static struct returns find_returns(const struct service_facts *f, int64_t starte
     return found;
 }
 
-const struct service_session *service_cut_at_exit(const struct service_facts *facts, int64_t started_us,
-                                                  int64_t exited_us)
-{
-    return facts->knows_processes ? find_returns(facts, started_us, exited_us).missing : NULL;
-}
-
 /* --- exits --- */
 
 static struct service_verdict judge_exit(const struct service_facts *f, const struct start *start, const json_t *event)
@@ -98,7 +96,10 @@ static struct service_verdict judge_exit(const struct service_facts *f, const st
     struct service_verdict v = {FINDING_PASSED, .is_final = true, .exit = event};
     if (FIELD(event, TRACE_SERVICE, ordered) || FIELD(event, TRACE_SERVICE, restarts)) return v;
 
-    v.session = service_cut_at_exit(f, start->at_us, at_us);
+    /* A corrected command must not inherit the failure of a mistyped one. */
+    if (FIELD(event, listed_exit, reported) && FIELD(f->service, status_service, replaced)) return v;
+
+    if (f->knows_processes) v.session = find_returns(f, start->at_us, at_us).missing;
     bool lacks_session = start->is_blocked && f->knows_processes && !first_session(f, start->at_us, at_us);
     if (service_event_is_crash(event))
         v.finding = FINDING_CRASHED;
@@ -132,6 +133,27 @@ static struct service_verdict judge_exits(const struct service_facts *f, struct 
     return (struct service_verdict){FINDING_PASSED, .is_final = true};
 }
 
+/* Returns true if a session of a process that a command has ended is still alive. */
+static bool has_killed_session(const struct service_facts *f, int64_t killed_us)
+{
+    if (!killed_us) return false;
+    if (!f->knows_processes) return f->has_disconnected && f->at_us < killed_us + KILLED_SESSION_MOST_US;
+
+    for (size_t i = 0; i < f->n_sessions; i++)
+        if (f->sessions[i].is_alive && f->sessions[i].connected_us <= killed_us) return true;
+    return false;
+}
+
+int64_t service_plan_restart(const struct service_facts *facts, int64_t started_us, const json_t *exit,
+                             struct restart_count *count)
+{
+    if (judge_exit(facts, &(struct start){.at_us = started_us}, exit).finding == FINDING_PASSED) return 0;
+
+    /* A service can refuse to start while the znode of its predecessor exists. That znode is a part of the fault. */
+    if (has_killed_session(facts, count->killed_us)) return UNCOUNTED_RESTART_MS;
+    return count->n < SERVICE_RESTARTS_MOST ? (int64_t)FIRST_RESTART_MS << count->n++ : 0;
+}
+
 /* --- a service that runs --- */
 
 static struct service_verdict watch_exits(const struct service_facts *f, const struct service_watch *watch)
@@ -146,9 +168,17 @@ static struct service_verdict await(const struct service_facts *f, const struct 
 {
     struct service_verdict v = {finding, .session = session};
     v.allowed_ms = later(BACK_WITHIN_MS, session ? session->timeout_ms : 0);
-    v.is_final = !watch->is_open_ended && f->at_us >= watch->since_us + (v.allowed_ms * US_PER_MS);
+    v.is_final = !watch->until_us && f->at_us >= watch->since_us + (v.allowed_ms * US_PER_MS);
     v.fault = test_fault_before(f->faults, session && session->cut_us ? session->cut_us : f->at_us);
     return v;
+}
+
+/* Returns the warning for a service that no server accepts. The delay also covers a server that is just starting. */
+static struct service_verdict watch_blocked(const struct service_facts *f, struct service_watch *watch)
+{
+    if (!watch->blocked_us) watch->blocked_us = f->at_us;
+    bool has_ended = f->at_us >= watch->blocked_us + WATCH_US;
+    return (struct service_verdict){has_ended ? FINDING_BLOCKED : FINDING_WATCHING, .is_final = has_ended};
 }
 
 /* Gives the service the time to react to the last fault, although no session shows when it does. */
@@ -192,15 +222,10 @@ static struct service_verdict judge_sessions(const struct service_facts *f, cons
 
     if (returns.missing || (needs_first && !first)) {
         enum client_access access = returns.missing ? returns.missing->access : f->access;
-        if (access != ACCESS_BLOCKED) {
-            watch->blocked_us = 0;
-            return await(f, watch, returns.missing ? FINDING_NOT_BACK : FINDING_NO_SESSION, returns.missing);
-        }
+        if (access == ACCESS_BLOCKED) return watch_blocked(f, watch);
 
-        /* The delay also covers a server that is just starting. */
-        if (!watch->blocked_us) watch->blocked_us = f->at_us;
-        bool has_ended = f->at_us >= watch->blocked_us + WATCH_US;
-        return (struct service_verdict){has_ended ? FINDING_BLOCKED : FINDING_WATCHING, .is_final = has_ended};
+        watch->blocked_us = 0;
+        return await(f, watch, returns.missing ? FINDING_NOT_BACK : FINDING_NO_SESSION, returns.missing);
     }
 
     for (size_t i = 0; i < f->n_sessions; i++)
@@ -212,26 +237,71 @@ static struct service_verdict judge_sessions(const struct service_facts *f, cons
     return watch_exits(f, watch);
 }
 
+/* Applies the rules 2 to 5. */
+static struct service_verdict judge_state(const struct service_facts *f, const struct start *start,
+                                          struct service_watch *watch)
+{
+    enum service_state state = service_state_of(f->service);
+    if (state != SERVICE_RUNNING) watch->watch_until_us = 0;
+    if (state == SERVICE_STARTING || state == SERVICE_STOPPING) return await(f, watch, FINDING_CHANGING, NULL);
+    if (state == SERVICE_PAUSED) return (struct service_verdict){FINDING_PAUSED, .is_final = true};
+    if (state != SERVICE_RUNNING) return (struct service_verdict){FINDING_PASSED, .is_final = true};
+
+    if (watch->watch_until_us) return watch_exits(f, watch);
+
+    bool has_time = f->at_us < watch->since_us + ((int64_t)BACK_WITHIN_MS * US_PER_MS);
+    if (f->at_us < f->cut_by_us && has_time) return (struct service_verdict){.finding = FINDING_UNDETECTED};
+
+    if (!f->knows_processes) return judge_blindly(f, start, watch);
+    return FIELD(f->service, status_service, lazy) ? judge_lazy(f, watch) : judge_sessions(f, start, watch);
+}
+
+/* --- the check --- */
+
+/* Applies rule 6 to a service that has passed the others. */
+static struct service_verdict judge_check(const struct service_facts *f, struct service_watch *watch)
+{
+    enum service_state state = service_state_of(f->service);
+    bool is_due = FIELD(f->service, status_service, can_check) && (state == SERVICE_RUNNING || state == SERVICE_EXITED);
+    if (!is_due || f->check == CHECK_PASSED) return (struct service_verdict){FINDING_PASSED, .is_final = true};
+
+    if (f->access == ACCESS_BLOCKED || f->has_blocked_process) return watch_blocked(f, watch);
+    watch->blocked_us = 0;
+
+    struct service_verdict v = {FINDING_CHECKING, .allowed_ms = BACK_WITHIN_MS};
+    for (size_t i = 0; i < f->n_sessions; i++) v.allowed_ms = later(v.allowed_ms, f->sessions[i].timeout_ms);
+    v.check_until_us = watch->until_us ? watch->until_us : watch->since_us + (v.allowed_ms * US_PER_MS);
+    if (f->check == CHECK_PENDING) return v;
+
+    /* A check can also fail before its limit, if its process cannot be started. */
+    v.finding = FINDING_CHECK_FAILED;
+    v.is_final = !watch->until_us || f->at_us < watch->until_us;
+    v.fault = test_fault_before(f->faults, f->at_us);
+    if (v.fault && v.fault->at_us < FIELD(f->service, status_service, spawned_us)) v.fault = NULL;
+    return v;
+}
+
+/* --- the verdict --- */
+
 struct service_verdict service_judge(const struct service_facts *facts, struct service_watch *watch)
 {
     struct start start = {0};
-    const struct service_verdict exits = judge_exits(facts, &start);
-    if (exits.finding != FINDING_PASSED) return exits;
+    struct service_verdict v = judge_exits(facts, &start);
+    if (v.finding != FINDING_PASSED || watch->only_exits) return v;
 
-    enum service_state state = service_state_of(facts->service);
-    if (state != SERVICE_RUNNING) watch->watch_until_us = 0;
-    if (state == SERVICE_STARTING || state == SERVICE_STOPPING) return await(facts, watch, FINDING_CHANGING, NULL);
-    if (state == SERVICE_PAUSED) return (struct service_verdict){FINDING_PAUSED, .is_final = true};
-    if (state != SERVICE_RUNNING) return exits;
+    bool is_late = watch->until_us && facts->at_us >= watch->until_us;
+    if (facts->awaits_for) *watch = (struct service_watch){.since_us = facts->at_us, .until_us = watch->until_us};
+    if (facts->lacks_evidence) {
+        bool is_final = is_late || facts->at_us >= watch->since_us + EVIDENCE_WITHIN_US;
+        return (struct service_verdict){FINDING_NO_EVIDENCE, .is_final = is_final};
+    }
 
-    if (watch->watch_until_us) return watch_exits(facts, watch);
+    v = facts->awaits_for ? (struct service_verdict){.finding = FINDING_AWAITS_FOR} : judge_state(facts, &start, watch);
+    if (v.finding == FINDING_PASSED) v = judge_check(facts, watch);
 
-    bool has_time = facts->at_us < watch->since_us + ((int64_t)BACK_WITHIN_MS * US_PER_MS);
-    if (facts->at_us < facts->cut_by_us && has_time) return (struct service_verdict){.finding = FINDING_UNDETECTED};
-
-    if (!facts->knows_processes) return judge_blindly(facts, &start, watch);
-    return FIELD(facts->service, status_service, lazy) ? judge_lazy(facts, watch)
-                                                       : judge_sessions(facts, &start, watch);
+    /* A watch ends by itself, and so does a check. */
+    v.has_timed_out = is_late && !v.is_final && v.finding != FINDING_WATCHING && v.finding != FINDING_CHECKING;
+    return v;
 }
 
 bool service_verdict_fails(const struct service_verdict *verdict)

@@ -1,17 +1,21 @@
 /* The verdict about one service of `spawn`. Pure.
  *
  * 1. An exit fails if it has a signal or a status other than 0, or if a fault had disconnected the service at that
- * time. It does not fail if a command has caused it, or if --restart has followed it.
+ *    time. It does not fail if a command has caused it, or if --restart has followed it. A second `spawn` of the name
+ *    excuses only an exit that `spawn`, `start` or `restart` has reported.
  * 2. Each session that a fault has cut must be back (clients/away_clients.h). A later session that has sent a request
  *    can take its place. A process for which no command has waited until it was ready must open a session.
  * 3. After such a return, the verdict watches for exits for WATCH_MS. It also waits for a cut that is about to happen.
  * 4. A service that is paused, or that no server accepts, only gets rule 1 and a warning.
  * 5. With --lazy, or if the processes of sessions are unknown, only statuses and signals count.
+ * 6. Then the check must succeed, if the service runs or has exited by itself, and a server accepts it.
+ * 7. The rules 2 to 6 wait for the end of each fault with --for.
  *
  * All times are by the clock of events. */
 #ifndef LAUNCHER_SERVICE_VERDICT_H
 #define LAUNCHER_SERVICE_VERDICT_H
 
+#include "launcher/cluster/services.h"
 #include "launcher/testing/clients/client_access.h"
 
 enum { WATCH_MS = 1000, BACK_WITHIN_MS = 30000 };
@@ -39,6 +43,7 @@ struct service_session {
         SESSION_ORPHANED   /* the same, but its process has exited */
     } state;
     int64_t cut_us;   /* for the last two states: when the fault began */
+    bool is_alive;    /* it has neither expired nor been closed */
     bool has_request; /* since its opening */
     bool is_replacement;
     enum client_access access;
@@ -50,6 +55,12 @@ struct service_facts {
     const json_t *service; /* a struct status_service with its events */
     const struct test_faults *faults;
     enum client_access access; /* for a new session */
+    bool has_blocked_process;  /* a fault for one client blocks a process; it is known only with a check */
+    bool lacks_evidence;       /* the sessions should be known, but are not */
+
+    /* The caller that waits sets these two. */
+    bool awaits_for;        /* a fault whose --for was active at the start of the wait has not ended */
+    enum check_state check; /* of the checks since the first of the latest verdicts with FINDING_CHECKING */
 
     /* If its server is about to detect a fault, and then to close its connection: the latest time for that. Else 0. */
     int64_t cut_by_us;
@@ -65,10 +76,11 @@ struct service_facts {
     int64_t changed_us;    /* the last fault, repair or end of an outage */
 };
 
-/* What the verdict remembers between two moments. The caller sets the first two members. */
+/* What the verdict remembers between two moments. The caller sets the first three members. */
 struct service_watch {
     int64_t since_us;       /* the start of the wait, or the end of the last --for */
-    bool is_open_ended;     /* the caller has its own limit, so a session never exceeds BACK_WITHIN_MS */
+    int64_t until_us;       /* the caller's limit, which replaces the time for a session; 0: it has none */
+    bool only_exits;        /* only rule 1 applies, so the first verdict is final */
     int64_t blocked_us;     /* since when no server has accepted the service; 0 if one does */
     int64_t watch_until_us; /* 0 until all sessions have been back */
 };
@@ -78,6 +90,8 @@ enum service_finding {
     FINDING_WATCHING, /* the service has passed, unless it exits within a moment */
 
     FINDING_UNDETECTED, /* its server has not detected a fault yet */
+    FINDING_AWAITS_FOR,
+    FINDING_CHECKING, /* the caller must repeat the check until `check_until_us` */
 
     /* Warnings. */
     FINDING_PAUSED,
@@ -87,6 +101,8 @@ enum service_finding {
     FINDING_CHANGING, /* a command or --restart is stopping or starting it */
     FINDING_NO_SESSION,
     FINDING_NOT_BACK,
+    FINDING_NO_EVIDENCE,
+    FINDING_CHECK_FAILED,
 
     /* Failures. */
     FINDING_CRASHED,
@@ -97,18 +113,27 @@ enum service_finding {
 struct service_verdict {
     enum service_finding finding;
     bool is_final;
+    bool has_timed_out;                    /* it is not final, and the caller's limit ends the wait */
     const json_t *exit;                    /* the event of a failed exit */
     const struct service_session *session; /* the one that was cut, or NULL */
     const struct test_fault *fault;        /* the last one before the failure, or NULL */
     int64_t allowed_ms;                    /* the time for a session */
+    int64_t check_until_us;
 };
 
 /* Judges a service, and updates *watch. The result borrows from the facts. */
 struct service_verdict service_judge(const struct service_facts *facts, struct service_watch *watch);
 bool service_verdict_fails(const struct service_verdict *verdict);
 
-/* Returns a session that a fault had cut when the processes of one start exited, or NULL. */
-const struct service_session *service_cut_at_exit(const struct service_facts *facts, int64_t started_us,
-                                                  int64_t exited_us);
+/* What --restart remembers. The caller sets killed_us, and may reset n. */
+struct restart_count {
+    int n;
+    int64_t killed_us; /* the last exit that a command has caused, or 0 */
+};
+
+/* Decides whether --restart follows an exit that no command has caused, and updates *count. Returns the pause before
+ * the start in ms, or 0 if there is no restart. Of the service, it needs only the field `lazy`. */
+int64_t service_plan_restart(const struct service_facts *facts, int64_t started_us, const json_t *exit,
+                             struct restart_count *count);
 
 #endif

@@ -11,6 +11,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/testing/services/service_check.h"
 #include "launcher/testing/services/service_evidence.h"
 #include "launcher/testing/services/service_text.h"
 #include "os/clock.h"
@@ -18,11 +19,18 @@
 /* Each poll makes the servers write their reports. */
 enum { POLL_PAUSE_MS = 40 };
 
+/* The state of the wait for one service. */
+struct judged {
+    struct service_watch watch;
+    struct service_check check;
+    int64_t event_us; /* its last event; a later one outdates the check */
+};
+
 struct judging {
     struct cluster_handle *ensemble;
     const struct services_wait *wait;
     json_t *ids; /* in the order of the results */
-    struct service_watch *watches;
+    struct judged *all;
     struct service_results results;
 
     /* The end of the last --for that was active at the start. `every` can add further ones without end. */
@@ -60,39 +68,59 @@ static void set_result(struct service_result *result, int exit, char *text)
     result->text = text;
 }
 
+static void put_failed_check(struct bytes *b, const json_t *service, const struct service_verdict *v,
+                             const struct service_check *check)
+{
+    bytes_printf(b, "service %s does not work", FIELD(service, status_service, name));
+    if (v->fault) bytes_printf(b, " after %s", v->fault->name);
+    bytes_printf(b, ": ");
+    service_check_put_failure(b, check);
+    bytes_printf(b, "\nThe service %s.",
+                 service_state_of(service) == SERVICE_EXITED ? "has exited with 0" : "is running");
+    service_put_output(b, service, NULL);
+}
+
+/* Returns the text of a verdict that ends the wait, which the caller frees; NULL if the service has simply passed. */
+static char *verdict_text(const json_t *service, const struct service_verdict *v, const struct service_check *check,
+                          const char *problem)
+{
+    const char *name = FIELD(service, status_service, name);
+    struct bytes b = {0};
+    if (v->has_timed_out) bytes_printf(&b, "timeout: ");
+
+    if (v->finding == FINDING_AWAITS_FOR)
+        bytes_printf(&b, "service %s has no verdict, because a fault with --for has not ended", name);
+    else if (v->finding == FINDING_NO_EVIDENCE)
+        bytes_printf(&b, "cannot check service %s, because %s", name, problem);
+    else if (v->finding == FINDING_CHECK_FAILED)
+        put_failed_check(&b, service, v, check);
+    else
+        service_put_verdict(&b, service, v);
+    return b.len ? bytes_text(&b) : NULL;
+}
+
 /* Updates the result of one service. Returns true if it is final. */
 static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, const json_t *service, bool awaits_for)
 {
-    struct service_result *result = &j->results.all[at];
-    struct service_watch *watch = &j->watches[at];
-    const struct service_facts facts = service_evidence_of(e, service);
-    if (awaits_for) *watch = (struct service_watch){.since_us = facts.at_us, .is_open_ended = watch->is_open_ended};
+    struct judged *one = &j->all[at];
+    const json_t *events = FIELD(service, status_service, events);
+    int64_t event_us = FIELD(json_array_get(events, json_array_size(events) - 1), any_event, t);
+    if (event_us != one->event_us) service_check_clear(&one->check);
+    one->event_us = event_us;
 
-    const struct service_verdict verdict = service_judge(&facts, watch);
-    bool has_timed_out = j->wait->until_us && facts.at_us >= j->wait->until_us;
-    bool is_final = verdict.is_final && (verdict.exit || !awaits_for);
-    struct bytes text = {0};
-    if (service_verdict_fails(&verdict) && is_final) {
-        service_put_verdict(&text, service, &verdict);
-        set_result(result, EXIT_FAILED, bytes_text(&text));
-    } else if (j->wait->only_exits) {
-        is_final = true;
-    } else if (e->problem) {
-        is_final = has_timed_out || facts.at_us >= watch->since_us + ((int64_t)3 * WATCH_MS * US_PER_MS);
-        if (is_final)
-            set_result(result, EXIT_FAILED, xasprintf("cannot check service %s, because %s", result->name, e->problem));
-    } else if (is_final) {
-        service_put_verdict(&text, service, &verdict);
-        set_result(result, EXIT_DONE, text.len ? bytes_text(&text) : NULL);
-    } else if (has_timed_out && (awaits_for || verdict.finding != FINDING_WATCHING)) {
-        is_final = true;
-        bytes_printf(&text, "timeout: ");
-        if (awaits_for)
-            bytes_printf(&text, "service %s has no verdict, because a fault with --for has not ended", result->name);
-        else
-            service_put_verdict(&text, service, &verdict);
-        set_result(result, EXIT_TIMEOUT, bytes_text(&text));
-    }
+    struct service_facts facts = service_evidence_of(e, service);
+    facts.awaits_for = awaits_for;
+    facts.check = one->check.state;
+    const struct service_verdict v = service_judge(&facts, &one->watch);
+    if (v.finding == FINDING_CHECKING)
+        service_check_poll(&one->check, &j->ensemble->cluster, FIELD(service, status_service, id), v.check_until_us);
+    else if (v.finding != FINDING_PASSED && v.finding != FINDING_CHECK_FAILED)
+        service_check_clear(&one->check);
+
+    bool is_final = v.is_final || v.has_timed_out;
+    int exit = v.has_timed_out ? EXIT_TIMEOUT : EXIT_DONE;
+    if (service_verdict_fails(&v)) exit = EXIT_FAILED;
+    if (is_final) set_result(&j->results.all[at], exit, verdict_text(service, &v, &one->check, e->problem));
 
     if (is_final && !facts.knows_processes && !e->problem)
         j->results.note = "only the statuses and signals of services were checked. The processes of sessions are "
@@ -160,14 +188,14 @@ static void end_all(struct judging *j)
     for (size_t i = 0; i < j->results.n; i++) {
         const json_t *service = find_by_id(listing, json_array_get(j->ids, i));
         struct service_facts facts = {.service = service, .faults = &(struct test_faults){0}};
-        bool has_crashed = service_judge(&facts, &(struct service_watch){0}).finding == FINDING_CRASHED;
-        if (!has_crashed || j->results.all[i].exit != EXIT_DONE) continue;
+        struct service_watch watch = {.only_exits = true};
+        if (service_judge(&facts, &watch).finding == FINDING_PASSED || j->results.all[i].exit != EXIT_DONE) continue;
 
         /* Only the message needs the faults. */
         struct service_evidence e;
         service_evidence_read(&e, j->ensemble);
         facts.faults = &e.faults;
-        const struct service_verdict verdict = service_judge(&facts, &(struct service_watch){0});
+        const struct service_verdict verdict = service_judge(&facts, &watch);
         struct bytes text = {0};
         service_put_verdict(&text, service, &verdict);
         set_result(&j->results.all[i], EXIT_FAILED, bytes_text(&text));
@@ -181,13 +209,13 @@ static void judging_begin(struct judging *j, const json_t *listing)
     const json_t *services = FIELD(listing, result_line, services);
     size_t n = json_array_size(services);
     j->ids = json_array();
-    j->watches = xcalloc(n + 1, sizeof *j->watches);
+    j->all = xcalloc(n + 1, sizeof *j->all);
     j->results = (struct service_results){.all = xcalloc(n + 1, sizeof *j->results.all), .n = n};
     j->faults_end_us = last_due_us(listing, INT64_MAX);
     for (size_t i = 0; i < n; i++) {
         const json_t *service = json_array_get(services, i);
         json_array_append(j->ids, FIELD_JSON(service, status_service, id));
-        j->watches[i] = (struct service_watch){.since_us = clock_us(), .is_open_ended = j->wait->until_us != 0};
+        j->all[i].watch = (struct service_watch){clock_us(), j->wait->until_us, .only_exits = j->wait->only_exits};
         j->results.all[i].name = xstrdup(FIELD(service, status_service, name));
     }
 }
@@ -215,11 +243,12 @@ struct service_results services_wait(struct cluster_handle *ensemble, const stru
         listing = services_list(ensemble, j.ids);
     }
 
+    for (size_t i = 0; i < j.results.n; i++) service_check_clear(&j.all[i].check);
     if (j.results.n > 0 && wait->ends) end_all(&j);
     progress_end();
     json_decref(listing);
     json_decref(j.ids);
-    free(j.watches);
+    free(j.all);
     return j.results;
 }
 

@@ -11,10 +11,9 @@ import harness
 import launcher_case
 import needs
 import recorded
-import sample_service
 from ensemble import program, wait_for
+from service_case import IDLE, Case, behind_pipe, is_running, sample
 
-IDLE = ("tail", "-f", "/dev/null")
 SEND = """
 import socket, sys
 s = socket.socket(socket.AF_UNIX)
@@ -22,63 +21,6 @@ s.connect("control.sock")
 s.sendall(sys.argv[1].encode() + b"\\n")
 print(s.makefile().readline())
 """
-
-
-def sample(name, mode="return"):
-    return sys.executable, "-B", sample_service.__file__, name, mode
-
-
-def behind_pipe(command):
-    """Returns a start script whose status is always 0."""
-    return "sh", "-c", '"$@" | cat', "sh", *command
-
-
-def is_running(pid):
-    """A zombie has exited. In a container, no process may reap it."""
-    try:
-        os.kill(pid, 0)
-    except ProcessLookupError:
-        return False
-    try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z"
-    except OSError:
-        return True
-
-
-class Case(launcher_case.Case):
-    servers = 1
-
-    def setUp(self):
-        super().setUp()
-        self.at = self.cluster()
-        self.ok(self.at, "up", str(self.servers), "--fast")
-
-    def do(self, command, *more):
-        return self.ok(self.at, *command.split(), *more)
-
-    def fails(self, code, command, *more):
-        status, out, err = self.pc(self.at, *command.split(), *more)
-        self.assertEqual(status, code, out + err)
-        return err
-
-    def spawn(self, name, command, *options):
-        return self.done(self.at, "spawn", name, *options, "--", *command)["service"]
-
-    def services(self):
-        return {service["name"]: service for service in self.status(self.at).get("services", [])}
-
-    def await_state(self, name, state):
-        return wait_for(f"{name} to be {state}", lambda: next((s for s in [self.services()[name]] if s["state"] == state), None))
-
-    def assert_green(self):
-        self.assertEqual(self.fails(0, "wait services"), "")
-
-    def stubborn_family(self, name):
-        """Spawns a script whose child ignores SIGTERM. Returns the pids of the keeper, the script and the child."""
-        script = 'trap "" TERM; tail -f /dev/null & echo $!; wait'
-        service = self.spawn(name, ("sh", "-c", script), "--lazy")
-        child = wait_for("the pid of the child", lambda: self.do(f"logs service:{name}"))
-        return service["keeper"], service["pid"], int(child)
 
 
 class Start(Case):
@@ -370,6 +312,13 @@ class Sessions(Case):
 
 
 class Ends(Case):
+    def stubborn_family(self, name):
+        """Spawns a script whose child ignores SIGTERM. Returns the pids of the keeper, the script and the child."""
+        script = 'trap "" TERM; tail -f /dev/null & echo $!; wait'
+        service = self.spawn(name, ("sh", "-c", script), "--lazy")
+        child = wait_for("the pid of the child", lambda: self.do(f"logs service:{name}"))
+        return service["keeper"], service["pid"], int(child)
+
     def assert_gone(self, pids):
         wait_for("the end of the processes", lambda: not any(map(is_running, pids)))
 

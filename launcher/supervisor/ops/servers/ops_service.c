@@ -1,10 +1,12 @@
 /* The requests about the services of `spawn`:
  *
- *   keep          a keeper registers its service. The operation lasts as long as that keeper
+ *   keep            a keeper registers its service. The operation lasts as long as that keeper
  *   kill, stop, start, restart, pause, resume, if the target is service:NAME
- *   services      lists all services with their events, after each keeper has reported its exits
- *   mark-service  records that a service is ready, or that a fault prevents its session
- *   end-services  ends services, and lists them for the last time */
+ *   services        lists all services with their events, after each keeper has reported its exits
+ *   reset-restarts  does the same, after each keeper has reset the count of --restart
+ *   end-services    ends services, and lists them for the last time
+ *   mark-service    records that a service is ready, that a fault prevents its session, or that its exit was reported
+ *   check-service   runs the check of a service once. The check is cancelled if the command leaves */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -14,16 +16,6 @@
 #include "launcher/supervisor/services/services.h"
 
 /* --- keep --- */
-
-/* Returns true if `spawn` has reported the failure of this service, because it has not become ready. */
-static bool has_failed_to_spawn(const struct service *service)
-{
-    for (size_t i = 0; i < json_array_size(service->events); i++) {
-        enum service_change change = service_change_of(json_array_get(service->events, i));
-        if (change == CHANGE_READY || change == CHANGE_BLOCKED) return false;
-    }
-    return service->state == SERVICE_CRASHED && !FIELD(service->request, keep_request, lazy);
-}
 
 /* Returns the service that has the same log, or NULL. Some file systems ignore the case of letters. */
 static struct service *find_namesake(const struct supervisor *s, const char *name)
@@ -64,8 +56,6 @@ static bool begin_keep(struct op *o, const json_t *request)
                                    service_name(former),
                                    op_advise(o, "stop " SERVICE_PREFIX "%s", service_name(former))));
 
-    /* A corrected command must not inherit the failure of a mistyped one. */
-    if (former && has_failed_to_spawn(former)) json_array_clear(former->events);
     if (former) service_order(former, ORDER_END, 0);
     if (!make_room(s))
         return op_refuse(
@@ -195,11 +185,23 @@ static bool signal_done(struct op *o)
     for (size_t i = 0; i < targets->n; i++) {
         const struct service *service = service_by_id(o->supervisor, targets->ids[i]);
         if (!service) continue;
-        bytes_printf(&note, "%sservice %s %s %s", note.len ? "\n" : "", service_name(service),
-                     service->state > SERVICE_DOWN ? "has" : "is", service_state_name(service->state));
+
+        /* `start` sends no order to a service that runs. */
+        bool is_ordered = numbers_contain(FIELD(o->fields, result_line, service_ids), service->id);
+        if (is_ordered && service->has_refused && !o->error) {
+            o->exit_code = EXIT_FAILED;
+            o->error = xasprintf("cannot %s service %s: one of its processes belongs to another user, so the signal is "
+                                 "not permitted, and the service keeps running. Run the service as your own user",
+                                 o->name, service_name(service));
+        }
+
+        if (note.len) bytes_u8(&note, '\n');
+        if (is_ordered && service->was_forced) service_put_forced(&note, service_name(service));
+        bytes_printf(&note, "service %s %s %s", service_name(service), service->state > SERVICE_DOWN ? "has" : "is",
+                     service_state_name(service->state));
     }
     o->note = bytes_text(&note);
-    o->outcome = OUTCOME_DONE;
+    if (!o->error) o->outcome = OUTCOME_DONE;
     return true;
 }
 
@@ -209,7 +211,7 @@ static char *signal_missing(const struct op *o)
     return service ? xasprintf("service %s is %s", service_name(service), service_state_name(service->state)) : NULL;
 }
 
-/* --- services, end-services --- */
+/* --- services, reset-restarts, end-services --- */
 
 static bool is_requested(const struct op *o, const struct service *service)
 {
@@ -225,8 +227,9 @@ static bool is_final(const struct op *o)
 static bool begin_listing(struct op *o, const json_t *request)
 {
     (void)request;
-    services_each(service, o->supervisor) if (is_requested(o, service))
-        service_order(service, is_final(o) ? ORDER_END : ORDER_SYNC, 0);
+    enum keeper_order order = is_final(o) ? ORDER_END : ORDER_SYNC;
+    if (keeper_order_named(o->name) == ORDER_RESET_RESTARTS) order = ORDER_RESET_RESTARTS;
+    services_each(service, o->supervisor) if (is_requested(o, service)) service_order(service, order, 0);
     return true;
 }
 
@@ -251,7 +254,9 @@ static bool listing_done(struct op *o)
         if (!is_requested(o, service)) continue;
         json_array_append_new(all,
                               FIELDS_SET(service_json(service), status_service, (events, json_copy(service->events)),
-                                         (spawned_us, service->spawned_us), (due_us, service->due_us)));
+                                         (spawned_us, service->spawned_us), (due_us, service->due_us),
+                                         (replaced, service->is_replaced), (can_check, service_can_check(service)),
+                                         (was_forced, service->was_forced)));
         if (is_final(o) && !service->keeper) service_remove(service);
     }
     FIELDS_SET(o->fields, result_line, (services, all), (endings, endings_json(o->supervisor)));
@@ -271,6 +276,11 @@ static char *listing_missing(const struct op *o)
 static bool begin_mark(struct op *o, const json_t *request)
 {
     struct service *service = service_by_id(o->supervisor, FIELD(request, mark_service_request, id));
+    if (service && FIELD(request, mark_service_request, reported_us)) {
+        service_mark_reported(service, FIELD(request, mark_service_request, reported_us));
+        return true;
+    }
+
     bool is_same_process =
         service && service->state == SERVICE_RUNNING && service->pid == FIELD(request, mark_service_request, pid);
     if (!is_same_process) return op_refuse(o, EXIT_REFUSED, xstrdup("that process has exited"));
@@ -278,6 +288,55 @@ static bool begin_mark(struct op *o, const json_t *request)
     supervisor_act_for(o->supervisor, NULL); /* the mark belongs to the start of the service */
     service_mark(service, FIELD(request, mark_service_request, blocked) ? CHANGE_BLOCKED : CHANGE_READY);
     return true;
+}
+
+/* --- check-service --- */
+
+struct check_turn {
+    int64_t id;
+    bool is_ordered; /* the running check of the service is that of this operation */
+};
+
+static bool begin_check(struct op *o, const json_t *request)
+{
+    ((struct check_turn *)o->state)->id = FIELD(request, check_service_request, id);
+    return true;
+}
+
+/* A service runs one check at a time, so the operation first waits for the check of another command. */
+static bool check_done(struct op *o)
+{
+    struct check_turn *turn = o->state;
+    struct service *service = service_by_id(o->supervisor, turn->id);
+    if (service && turn->is_ordered && service->check_result) {
+        FIELD_SET(o->fields, check_answer, result, json_incref(service->check_result));
+        return true;
+    }
+    if (!service || !service_can_check(service)) {
+        o->exit_code = EXIT_REFUSED;
+        o->error = xstrdup("the service has ended");
+        return true;
+    }
+
+    if (!service->check) {
+        service_begin_check(service, FIELD(o->request, check_service_request, until_us));
+        turn->is_ordered = true;
+    }
+    return false;
+}
+
+static char *check_missing(const struct op *o)
+{
+    const struct check_turn *turn = o->state;
+    return xstrdup(turn->is_ordered ? "the keeper process does not respond"
+                                    : "the check of another command is running");
+}
+
+static void drop_check(struct op *o)
+{
+    const struct check_turn *turn = o->state;
+    struct service *service = service_by_id(o->supervisor, turn->id);
+    if (service && turn->is_ordered) service_end_check(service);
 }
 
 #define OP_SIGNAL                                                                                                      \
@@ -294,5 +353,8 @@ const struct op_type service_ops[] = {
     {"services", begin_listing, listing_done, .flags = VERB_QUIET | VERB_ALWAYS | VERB_FOREIGN,
      .missing = listing_missing},
     {"end-services", begin_listing, listing_done, .flags = VERB_QUIET | VERB_ALWAYS, .missing = listing_missing},
+    {"reset-restarts", begin_listing, listing_done, .flags = VERB_QUIET | VERB_ALWAYS, .missing = listing_missing},
+    {"check-service", begin_check, check_done, .flags = VERB_QUIET | VERB_ALWAYS,
+     .state_size = sizeof(struct check_turn), .missing = check_missing, .drop = drop_check},
     {"mark-service", begin_mark, op_at_once, .flags = VERB_QUIET | VERB_ALWAYS},
     {0}};
