@@ -13,7 +13,8 @@
  *
  * Progress. The newest voter of a quorum of intact disks is complete. So no server is refused while all disks are
  * intact. Otherwise the incomplete voters start until one more would be a quorum, and a complete voter takes the place
- * of that one. With weights, it may be too light for that. The others then start as soon as they can receive its vote.
+ * of that one. With weights, it may be too light for that. The others then start as soon as they can receive its vote,
+ * if no link among them is cut. A vote that arrives only through another server gives its candidate no follower.
  *
  * Order. A server votes only after it has loaded its data, and an election waits only 200 ms for a better vote. So the
  * voters with older data get no quorum while the newest data are still loading. START_ACCEPT_LOSS applies only this
@@ -95,11 +96,25 @@ static member_set connected_to(const struct start_scene *scene, member_set from,
     return found;
 }
 
-/* Returns true if a voter of `sources` is connected to a quorum of `voting`. */
+/* Returns true if each server of the set reaches each other one. */
+static bool is_mesh(const struct start_scene *scene, member_set set)
+{
+    members_each(i, set) {
+        if (set & ~scene->reaches[i]) return false;
+    }
+    return true;
+}
+
+/* Returns true if a voter of `sources` can lead a quorum of `voting`. A voter follows only after it has received the
+ * votes of a quorum. */
 static bool can_elect(const struct start_scene *scene, member_set sources, member_set voting)
 {
-    members_each(i, sources & voting) {
-        if (is_quorum(scene->quorum, connected_to(scene, member_bit(i), voting))) return true;
+    member_set deciding = 0;
+    members_each(i, voting) {
+        if (is_quorum(scene->quorum, scene->reaches[i] & voting)) deciding |= member_bit(i);
+    }
+    members_each(i, sources & deciding) {
+        if (is_quorum(scene->quorum, scene->reaches[i] & deciding)) return true;
     }
     return false;
 }
@@ -114,12 +129,17 @@ static member_set hold_back(const struct start_scene *scene, member_set sources,
 
     /* The servers that can receive the vote of a source come first, because it needs them for its quorum. They adopt
      * that vote before a paused or separated server returns. */
-    members_each(i, wanted & ~sources & near) {
-        member_set rivals = (admitted | member_bit(i)) & connected_to(scene, member_bit(i), voting);
-        if (is_quorum(scene->quorum, rivals))
-            held |= member_bit(i);
-        else
-            admitted |= member_bit(i);
+    member_set direct = 0;
+    members_each(i, sources & voting) direct |= scene->reaches[i];
+    const member_set rounds[] = {near & direct, near & ~direct};
+    for (size_t round = 0; round < sizeof rounds / sizeof *rounds; round++) {
+        members_each(i, wanted & ~sources & rounds[round]) {
+            member_set rivals = (admitted | member_bit(i)) & connected_to(scene, member_bit(i), voting);
+            if (is_quorum(scene->quorum, rivals))
+                held |= member_bit(i);
+            else
+                admitted |= member_bit(i);
+        }
     }
 
     /* Any other server joins the paused and separated ones when their fault ends, which needs no start. */
@@ -146,10 +166,11 @@ static struct start_decision decide_in_one_history(const struct start_scene *sce
     /* Safety and progress. */
     if (policy == START_KEEP_DATA) {
         member_set held = hold_back(scene, decision.complete, active, joining);
+        const member_set near = connected_to(scene, decision.complete, active | joining);
         if (can_elect(scene, decision.complete, active | (joining & ~held)))
             decision.defer = held;
         else
-            decision.refuse = held & ~connected_to(scene, decision.complete, active | joining);
+            decision.refuse = is_mesh(scene, near) ? held & ~near : held;
         joining &= ~(decision.defer | decision.refuse);
     }
 

@@ -204,6 +204,33 @@ TEST(five_voters_of_which_one_may_be_isolated)
     check_all(5, true, 1);
 }
 
+TEST(three_voters_with_one_cut_link)
+{
+    int kinds[VOTERS_MOST] = {0};
+    set_voters(3, NULL);
+    do {
+        check_kinds(kinds, 0);
+        scene.reaches[0] &= ~member_bit(1);
+        scene.reaches[1] &= ~member_bit(0);
+
+        /* Only the two servers at the ends of that link cannot elect a leader together. */
+        const struct start_decision decision = start_decide(&scene, wanted, START_KEEP_DATA);
+        const member_set voting = scene.running | scene.loading | decision.start;
+        if (wanted && voting & member_bit(2)) check_safety(decision.start);
+    } while (next_kinds(kinds, false));
+}
+
+TEST(the_neighbour_of_the_newest_data_starts_first)
+{
+    set_voters(3, NULL);
+    set_servers((enum disk[]){OLD, EMPTY, NEWEST}, (enum process[]){TO_START, TO_START, RUNNING});
+    set_isolated(0);
+    scene.reaches[1] &= ~member_bit(2);
+    scene.reaches[2] &= ~member_bit(1);
+    const struct start_decision decision = start_decide(&scene, wanted, START_KEEP_DATA);
+    ck_assert(decision.start == member_bit(0) && decision.defer == member_bit(1));
+}
+
 TEST(no_start_lets_an_abandoned_history_vote)
 {
     int kinds[VOTERS_MOST] = {0};
