@@ -216,6 +216,7 @@ static void put_absent(struct bytes *b, const struct fault *f, const json_t *end
 {
     enum op_outcome outcome = op_outcome_in(end);
     bool has_remedy = outcome == OUTCOME_STEP || (outcome == OUTCOME_NO_QUORUM && f->shows == SHOWS_ROLES);
+    has_remedy |= f->shows == SHOWS_NOTE && strstr(FIELD(end, result_line, note), "\nto fix: ");
     if (has_remedy || outcome == OUTCOME_PENDING) return;
 
     put_damaged(b, end, c->call);

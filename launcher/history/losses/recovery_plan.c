@@ -249,10 +249,9 @@ static void judge_loss(struct recovery_plan *plan, const struct recovery_scene *
 
 /* --- the servers that run --- */
 
-static void find_spoilers(struct recovery_plan *plan, const struct recovery_scene *scene,
-                          const struct lineage_disks *disks, struct shortfall of_source, bool has_complete_ledger)
+static void find_unfit(struct recovery_plan *plan, const struct recovery_scene *scene,
+                       const struct lineage_disks *disks, struct shortfall of_source, bool has_complete_ledger)
 {
-    member_set unfit = 0;
     for (int i = 0; i < (int)scene->n; i++) {
         if (!contains(scene->voting, i)) continue;
 
@@ -260,12 +259,8 @@ static void find_spoilers(struct recovery_plan *plan, const struct recovery_scen
         const bool is_proven = has_complete_ledger && !lacks.is_lower_bound;
         const bool may_lack_more = !is_proven && scene->disks[i].end.zxid != plan->zxid;
         const bool repeats_epoch = !scene->is_standalone && scene->evidence->traces[i].accepted_epoch < plan->epoch;
-        if (lacks.count > of_source.count || may_lack_more || repeats_epoch) unfit |= member_bit(i);
+        if (lacks.count > of_source.count || may_lack_more || repeats_epoch) plan->unfit |= member_bit(i);
     }
-
-    /* A disk that the plan empties can win with the votes of any others. */
-    if (is_quorum(scene->quorum, unfit | scene->elsewhere)) plan->spoilers = unfit;
-    if (is_quorum(scene->quorum, scene->voting | scene->elsewhere)) plan->spoilers |= plan->rebuilt & scene->voting;
 }
 
 /* --- the whole plan --- */
@@ -297,7 +292,7 @@ void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene 
 
     const bool has_complete_ledger = lineage_cover(scene->lineage, scene->evidence) == COVER_COMPLETE;
     judge_loss(plan, scene, source.lacks, has_complete_ledger);
-    find_spoilers(plan, scene, &disks, source.lacks, has_complete_ledger);
+    find_unfit(plan, scene, &disks, source.lacks, has_complete_ledger);
 
     plan->unknown = in_state(scene, SURVEY_UNKNOWN);
     plan->was_only_emptied = !in_state(scene, SURVEY_DAMAGED) && !plan->unknown && !plan->rebuilt;
@@ -310,6 +305,40 @@ void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene 
 member_set recovery_plan_changes(const struct recovery_plan *plan)
 {
     return plan->rebuilt | member_bit(plan->receiver) | (plan->salvages ? member_bit(plan->source) : 0);
+}
+
+/* --- the end of faults --- */
+
+/* Returns the servers of `among` and those elsewhere that are connected to the leader; 0 if they are no quorum. */
+static member_set quorum_around(const struct electorate *e, int leader, member_set among)
+{
+    const member_set connected = (among | e->elsewhere) & ~e->apart[leader];
+    return contains(connected, leader) && is_quorum(e->quorum, connected) ? connected : 0;
+}
+
+member_set recovery_electors(const struct electorate *e)
+{
+    member_set electors = 0;
+    for (int leader = 0; leader < MEMBERS_MAX; leader++) electors |= quorum_around(e, leader, e->voting);
+    return electors;
+}
+
+/* Returns the servers of `voting` that can spoil the plan while the other ones are down. */
+static member_set spoilers_among(const struct recovery_plan *plan, const struct electorate *e, member_set voting)
+{
+    member_set spoilers = 0;
+    for (int leader = 0; leader < MEMBERS_MAX; leader++) {
+        /* A fit voter follows no unfit leader. But a disk that the plan empties can win with any votes. */
+        spoilers |= quorum_around(e, leader, voting & plan->unfit);
+        if (contains(plan->rebuilt, leader) && quorum_around(e, leader, voting)) spoilers |= member_bit(leader);
+    }
+    return spoilers & voting;
+}
+
+member_set recovery_spoilers(const struct recovery_plan *plan, const struct electorate *e, member_set busy)
+{
+    const member_set all = spoilers_among(plan, e, e->voting), idle = all & ~busy;
+    return spoilers_among(plan, e, e->voting & ~idle) ? all : idle;
 }
 
 /* --- the starts --- */

@@ -52,8 +52,7 @@ struct recovery_plan {
     member_set raised;  /* they can become leader, and must first store `epoch` as accepted */
     bool repeats_zxids; /* no step can prevent it */
 
-    member_set
-        spoilers; /* voting servers that must stop before a fault ends, because they could elect without the plan */
+    member_set unfit; /* voting servers that, as leader, may keep fewer writes than the plan or repeat an epoch */
 
     member_set unknown; /* their disks stay as they are */
     bool lacks_quorum;  /* the other servers cannot elect a leader, so the plan cannot be carried out */
@@ -71,6 +70,23 @@ void recovery_plan_make(struct recovery_plan *plan, const struct recovery_scene 
 
 /* Returns the servers whose transactions the plan changes. */
 member_set recovery_plan_changes(const struct recovery_plan *plan);
+
+/* --- the end of faults --- */
+
+/* The servers that can take part in an election after a `heal`. */
+struct electorate {
+    const struct quorum *quorum;
+    member_set voting;             /* they run, or start when their fault ends */
+    member_set elsewhere;          /* their votes count, but the launcher neither runs them nor cuts their links */
+    member_set apart[MEMBERS_MAX]; /* the servers to which the link of each server stays cut; symmetric */
+};
+
+/* Returns the servers that belong to a quorum whose members are all connected to one possible leader. */
+member_set recovery_electors(const struct electorate *e);
+
+/* Returns the servers that must stop before the faults end, because they could elect a leader that spoils the plan.
+ * The result omits the servers of `busy` if it suffices to stop the other ones. */
+member_set recovery_spoilers(const struct recovery_plan *plan, const struct electorate *e, member_set busy);
 
 /* --- the starts. This part needs no survey, so each status can use it --- */
 

@@ -25,15 +25,17 @@ bool op_start_after_plan(struct op *o);
 
 /* --- heal_disks.c --- */
 
-/* The state of a `heal`. The operation sets the first four fields. */
+/* The state of a `heal`. The operation sets the first five fields. */
 struct recovering {
     bool accepts_loss;
     bool accepts_emptying; /* it accepts a loss if the disks were only emptied */
-    bool has_all_servers;  /* the command has no TARGET */
+    member_set named;      /* the servers of TARGET; 0 if the command has none */
+    bool has_all_servers;  /* the command has no TARGET, or its recovery needs the servers outside TARGET */
     bool has_started;      /* the start of the intact targets has been requested */
 
     enum { FAULTS_UNCHECKED, FAULTS_AWAIT_PLAN, FAULTS_MAY_END } faults;
-    bool has_stopped; /* it has stopped the servers that could spoil the plan, so it must start all servers */
+    member_set stopped; /* the servers that could spoil the plan; the command must start them again */
+    bool awaits_load;   /* a server was loading when the faults ended, and may still report damage */
 
     struct recovery_plan plan; /* of the last job */
     member_set changed;        /* the servers whose files the jobs have changed */
@@ -42,6 +44,10 @@ struct recovering {
     bool promises_data;        /* it fails above that number */
 };
 
+/* Returns true if the end of the faults can cause an election before a recovery has its plan. */
+bool op_may_elect_blindly(const struct op *o);
+/* Returns true if a server is loading its data, or is about to. */
+bool op_finds_loading(const struct op *o);
 /* Makes a plan while the faults are still in place, and stops the servers that could spoil it. Returns false while it
  * waits. Fails the operation if the end of the faults could lose writes without consent. */
 bool op_secure_plan(struct op *o);

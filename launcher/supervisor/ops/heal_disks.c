@@ -141,9 +141,19 @@ static bool is_up(const struct server *v)
     return v->state == SERVER_UP;
 }
 
+static bool is_starting(const struct server *v)
+{
+    return v->state == SERVER_STARTING;
+}
+
 static bool is_loading(const struct server *v)
 {
-    return v->state == SERVER_STARTING || v->state == SERVER_RESTARTING;
+    return is_starting(v) || v->state == SERVER_RESTARTING;
+}
+
+static bool is_alive(const struct server *v)
+{
+    return supervise_alive(v->state);
 }
 
 static bool is_guarded(const struct server *v)
@@ -227,7 +237,41 @@ static bool carry_out(struct op *o, const json_t *described)
     return false;
 }
 
-/* --- public functions --- */
+/* --- the end of the faults --- */
+
+/* Describes the voters and their links as they will be when the command has removed its faults. */
+static struct electorate electorate_after(const struct op *o)
+{
+    const struct supervisor *s = o->supervisor;
+    const member_set named = recovering(o)->named;
+    struct electorate e = {&s->cluster->quorum, recovery_voting(s), s->cluster->unlisted, {0}};
+    if (!named) return e;
+
+    /* A server that has exited because of its disk stays down unless it is a target. */
+    e.voting &= named | servers_where(s, is_alive);
+
+    struct links after = {.n = s->n};
+    injected_cut_after(&s->faults, named, &after);
+    for (size_t a = 0; a < s->n; a++) {
+        for (size_t b = 0; b < s->n; b++)
+            if (!links_joined(&after, a, b)) e.apart[a] |= member_bit((int)b);
+    }
+    return e;
+}
+
+/* Returns the servers whose stop would take long, or would fail another command such as `lose-data --no-wait`. The rule
+ * for starts counts their votes, which is not true for a server whose process has yet to start. */
+static member_set busy_servers(const struct op *o)
+{
+    const struct supervisor *s = o->supervisor;
+    member_set awaited = 0;
+    list_each(link, &s->ops) {
+        /* NOLINTNEXTLINE(bugprone-casting-through-void): the cast of an intrusive list */
+        const struct op *other = list_entry(link, struct op, link);
+        if (other != o) awaited |= op_target_set(other);
+    }
+    return servers_where(s, is_starting) | (awaited & servers_where(s, is_up));
+}
 
 /* Returns true if the user's choice between two whole histories takes precedence over the plan. The rule for starts
  * then protects the data, and `why` has the commands. */
@@ -237,36 +281,59 @@ static bool is_left_to_user(struct supervisor *s)
     return (sides.with_lost | sides.outranking) && !recovery_damaged(s) && !recovery_misses_write(s);
 }
 
+/* --- public functions --- */
+
+bool op_may_elect_blindly(const struct op *o)
+{
+    struct supervisor *s = o->supervisor;
+    const member_set named = recovering(o)->named;
+
+    /* An election does not depend on the faults of clients, nor on those of a server that takes no part in it. */
+    member_set freed = named ? 0 : ~(member_set)0;
+    for (size_t i = 0; i < s->n; i++)
+        if (!injected_only_at_clients(&s->faults, i)) freed |= named & member_bit((int)i);
+
+    const struct electorate after = electorate_after(o);
+    return (recovery_electors(&after) & freed) && recovery_may_be_needed(s);
+}
+
+bool op_finds_loading(const struct op *o)
+{
+    return servers_where(o->supervisor, is_loading) != 0;
+}
+
 bool op_secure_plan(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     struct recovering *r = recovering(o);
-    if (r->has_stopped || !recovery_may_be_needed(s)) return true;
-    if (servers_where(s, is_loading) || recovery_survey(s) != RECOVERY_HAS_FACTS) return false;
+    if (r->stopped || !op_may_elect_blindly(o)) return true;
+    if (recovery_survey(s) != RECOVERY_HAS_FACTS) return false;
 
     json_decref(recovery_decide(s, &r->plan));
-    const member_set changes = recovery_plan_changes(&r->plan), spoilers = r->plan.spoilers;
+    const member_set changes = recovery_plan_changes(&r->plan);
     const bool is_unproven = changes && r->plan.loss != RECOVERY_KEEPS_ALL && !has_consent(r);
     if ((lacks_consent(o) || is_unproven) && !is_left_to_user(s)) {
+        /* The files of a loading server may be unreadable for a moment, and may have the missing writes. */
+        if (op_finds_loading(o)) return false;
+
         o->error = xstrdup("no fault was removed, because the servers could then elect a leader");
         o->outcome = op_outcome_after(o, IMPACT_RESTORES);
         op_fail_with_plan(o);
         return true;
     }
-    if (spoilers && !r->has_all_servers) {
-        o->error = xasprintf("no fault was removed, because the running servers could then elect a leader with older "
-                             "data; to bring back all servers in a safe order: %s",
-                             op_advise(o, "heal"));
-        o->exit_code = EXIT_FAILED;
-        return true;
-    }
 
     accept_loss(o);
+    const struct electorate after = electorate_after(o);
+    const member_set spoilers = recovery_spoilers(&r->plan, &after, busy_servers(o));
     if (!spoilers) return true;
     if (!op_claim(o, spoilers, SCOPE_SERVERS)) return false;
 
-    const member_set running = spoilers & servers_where(s, has_process);
-    r->has_stopped = true;
+    /* The stopped servers can copy the data of a fit voter. Without one, they need the whole recovery. */
+    const member_set fit = after.voting & ~r->plan.unfit & ~r->plan.rebuilt;
+    r->has_all_servers |= !fit || (spoilers & r->plan.rebuilt);
+    r->stopped = spoilers;
+
+    const member_set running = spoilers & servers_where(s, is_alive);
     if (running) op_submit(o, (struct job){.kind = JOB_CHANGE, .servers = running, .signal = SUPERVISE_STOP}, NULL);
     return !running;
 }
@@ -290,10 +357,10 @@ bool op_recover(struct op *o)
     }
 
     /* A target that is starting may still report damage. The crash of another one must not end the command before. */
-    bool is_starting = op_any_target_is(o, SERVER_STARTING);
-    if (is_starting && op_any_target_is(o, SERVER_CRASHED)) return false;
+    bool has_starting = op_any_target_is(o, SERVER_STARTING);
+    if (has_starting && op_any_target_is(o, SERVER_CRASHED)) return false;
     if (r->has_started && !(op_damaged_targets(o) & ~r->changed)) return true;
-    if (is_starting || recovery_prepare(o->supervisor) != RECOVERY_HAS_FACTS) return false;
+    if (has_starting || recovery_prepare(o->supervisor) != RECOVERY_HAS_FACTS) return false;
 
     json_t *described = recovery_decide(o->supervisor, &r->plan);
     bool is_over = carry_out(o, described);

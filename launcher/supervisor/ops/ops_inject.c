@@ -248,8 +248,14 @@ static bool is_away(const struct server *v)
 static bool choose_returning(struct op *o, bool all)
 {
     struct supervisor *s = o->supervisor;
+    const struct recovering *recovery = &injecting(o)->recovery;
     bool away[MEMBERS_MOST] = {false};
-    for (size_t i = 0; i < s->n; i++) away[i] = (all || o->target[i]) && is_away(&s->servers[i]);
+    for (size_t i = 0; i < s->n; i++) {
+        /* Outside TARGET, a disk fault remains, and would make its server exit again. */
+        const struct server *v = &s->servers[i];
+        bool is_needed = recovery->has_all_servers && server_disk_works(v);
+        away[i] = (all || o->target[i] || is_needed || recovery->stopped & server_bit(v)) && is_away(v);
+    }
     if (!memchr(away, true, s->n)) return false;
 
     memcpy(o->target, away, sizeof o->target);
@@ -261,6 +267,12 @@ static bool has_damaged(const struct op *o, bool all)
     for (size_t i = 0; i < o->supervisor->n; i++)
         if ((all || o->target[i]) && server_is_damaged(&o->supervisor->servers[i])) return true;
     return false;
+}
+
+/* Returns true if `heal TARGET` has stopped servers. The faults that remain may cut them off from the newest data. */
+static bool may_leave_down(const struct recovering *recovery)
+{
+    return recovery->named && recovery->stopped;
 }
 
 /* Resumes or starts the intact targets. Returns false with o->error if that would lose data. If a target is damaged,
@@ -279,7 +291,8 @@ static bool return_servers(struct op *o)
     injecting(o)->returns = true;
     struct recovering *recovery = &injecting(o)->recovery;
     recovery->has_started = !op_must_plan(o, recovery);
-    char *refusal = has_damaged(o, false) || !recovery->has_started ? NULL : op_start_refusal(o, &plan);
+    bool starts_some = has_damaged(o, false) || !recovery->has_started || may_leave_down(recovery);
+    char *refusal = starts_some ? NULL : op_start_refusal(o, &plan);
     if (refusal) return op_refuse(o, EXIT_REFUSED, refusal);
 
     char *who = op_targets_text(o);
@@ -290,10 +303,16 @@ static bool return_servers(struct op *o)
     return true;
 }
 
-/* Returns true if the end of a fault can cause an election before a recovery has its plan. */
-static bool may_elect_blindly(struct supervisor *s)
+/* Chooses the servers of TARGET. A word such as `follower` keeps its first meaning while the command makes its plan. */
+static bool choose_named(struct op *o, const json_t *request)
 {
-    return is_quorum(&s->cluster->quorum, recovery_voting(s) | s->cluster->unlisted) && recovery_may_be_needed(s);
+    struct recovering *recovery = &injecting(o)->recovery;
+    if (recovery->faults == FAULTS_UNCHECKED) {
+        if (!op_begin_targets(o, request)) return false;
+        recovery->named = op_target_set(o);
+    }
+    for (size_t i = 0; i < o->supervisor->n; i++) o->target[i] = (recovery->named & member_bit((int)i)) != 0;
+    return true;
 }
 
 static bool begin_heal(struct op *o, const json_t *request)
@@ -303,22 +322,22 @@ static bool begin_heal(struct op *o, const json_t *request)
     const struct fault *one = fault_find(only);
     bool all = !*target || strcmp(target, "all") == 0, any = false;
     for (size_t i = 0; i < s->n && all; i++) o->target[i] = !(one && one->owner) && injected_any(&s->faults, i);
-    if (!all && !op_begin_targets(o, request)) return false;
+    if (!all && !choose_named(o, request)) return false;
     for (size_t i = 0; i < s->n; i++) any |= o->target[i] && injected_any(&s->faults, i);
 
     struct recovering *recovery = &injecting(o)->recovery;
     recovery->accepts_loss = FIELD(request, heal_request, accept_loss);
     recovery->accepts_emptying = FIELD(request, any_request, allow_loss);
-    recovery->has_all_servers = all;
+    recovery->has_all_servers |= all;
     if (any && FIELD(request, heal_request, processes) && recovery->faults == FAULTS_UNCHECKED &&
-        may_elect_blindly(s)) {
+        op_may_elect_blindly(o)) {
         recovery->faults = FAULTS_AWAIT_PLAN;
         return true;
     }
 
     struct bytes text = {0};
     op_put_targets(&text, o);
-    if ((!one || one->fatal) && !recovery->has_stopped) prepare_revival(o);
+    if ((!one || one->fatal) && !recovery->stopped) prepare_revival(o);
     for (size_t i = 0; i < s->n; i++)
         if (o->target[i]) heal_server(o, i, request);
     if (all) any |= heal_others(o, only, &text);
@@ -334,9 +353,17 @@ static bool begin_heal(struct op *o, const json_t *request)
      * if the command would otherwise do nothing, or if a recovery needs their data. */
     any |= injecting(o)->has_healed;
     injecting(o)->has_healed = any;
+
+    /* A whole recovery must know each damaged disk. */
+    recovery->awaits_load = recovery->has_all_servers && recovery->faults == FAULTS_MAY_END && op_finds_loading(o);
+    if (recovery->awaits_load) {
+        free(who);
+        return true;
+    }
+
     bool may_return = any ? FIELD(request, heal_request, all) : FIELD(request, heal_request, processes);
     may_return |= FIELD(request, heal_request, processes) && (has_damaged(o, all) || (all && recovery_is_needed(s)));
-    bool returns = (may_return || recovery->has_stopped) && choose_returning(o, all);
+    bool returns = (may_return || recovery->stopped) && choose_returning(o, all);
 
     /* The owner for which the command has waited may have started the servers. They must still serve. */
     bool has_effect = any || o->turn;
@@ -378,14 +405,31 @@ static bool await_plan(struct op *o)
     return false;
 }
 
+/* Returns the servers that the rule for starts has left down, unless that fails the command. */
+static member_set left_down(const struct op *o)
+{
+    const struct supervisor *s = o->supervisor;
+    member_set down = 0;
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++)
+        if (is_away(v)) down |= server_bit(v);
+    return may_leave_down(&injecting(o)->recovery) ? down & s->lifecycle.refused : 0;
+}
+
 static bool heal_done(struct op *o)
 {
     struct supervisor *s = o->supervisor;
     if (injecting(o)->recovery.faults == FAULTS_AWAIT_PLAN) return await_plan(o);
+    if (injecting(o)->recovery.awaits_load) {
+        if (!op_finds_loading(o)) op_begin_again(o);
+        return false;
+    }
     revive(o);
     if (o->n_jobs || o->has_failed) return o->has_failed;
     if (injecting(o)->returns && !op_recover(o)) return false;
     op_excuse_loss(o, &injecting(o)->recovery);
+
+    const member_set refused = left_down(o);
+    for (size_t i = 0; i < s->n; i++) o->target[i] &= !(refused & member_bit((int)i));
     if (injecting(o)->returns && op_targets_failed(o)) return true;
     if (injecting(o)->returns && !op_targets_reported(o)) return false;
     if (!messages_answered(s) || !op_settled(o)) return false;
@@ -395,11 +439,12 @@ static bool heal_done(struct op *o)
     if (o->outcome == OUTCOME_NO_QUORUM) {
         bytes_printf(&b, "writes are still unavailable: no server can reach ");
         put_votes(&b, s, voters_needed(s));
+        if (refused) bytes_printf(&b, "\nto fix: %s", op_advise_heal(o));
         o->note = bytes_text(&b);
         return true;
     }
     if (!has_leader(s) || (leader && server_reach(leader) < voters_needed(s)) || outage_ends_soon(s)) return false;
-    if (!all_running_serve(s)) return op_finds_excluded(o);
+    if (!all_connected_serve(s)) return op_finds_excluded(o);
     if (injecting(o)->returns) {
         bytes_printf(&b, "healed: ");
         op_put_targets(&b, o);

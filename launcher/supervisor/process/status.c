@@ -223,18 +223,38 @@ void put_running_and_needed(struct bytes *b, const struct supervisor *s)
     json_decref(told);
 }
 
-bool all_running_serve(const struct supervisor *s)
+static bool all_serve_except(const struct supervisor *s, member_set ignored)
 {
     const struct server *leader = leader_now((struct supervisor *)s);
     for (size_t i = 0; i < s->n; i++) {
         const struct server *v = &s->servers[i];
-        if (!supervise_running(v->state)) continue;
+        if (!supervise_running(v->state) || ignored & server_bit(v)) continue;
         if (leader && !links_joined(&s->links, (size_t)(leader - s->servers), i)) continue;
         /* It has not detected yet that there is a new leader */
         bool past = leader && v != leader && v->view.role == ROLE_LEADER;
         if (!serves(v) || past) return false;
     }
     return true;
+}
+
+bool all_running_serve(const struct supervisor *s)
+{
+    return all_serve_except(s, 0);
+}
+
+bool all_connected_serve(const struct supervisor *s)
+{
+    const struct server *leader = leader_now((struct supervisor *)s);
+    member_set with_leader = 0, stranded = 0;
+    for (const struct server *v = s->servers; leader && v < s->servers + s->n; v++)
+        if (serves(v)) with_leader |= server_bit(v) & reached_by(leader);
+
+    /* A server joins an established leader only if a quorum reports that leader. */
+    for (const struct server *v = s->servers; v < s->servers + s->n; v++) {
+        const member_set reporting = (with_leader | s->cluster->unlisted) & reached_by(v);
+        if (with_leader & ~reporting && !is_quorum(&s->cluster->quorum, reporting)) stranded |= server_bit(v);
+    }
+    return all_serve_except(s, stranded);
 }
 
 bool none_serves(const struct supervisor *s)

@@ -36,6 +36,8 @@ void put_votes(struct bytes *b, const struct supervisor *s, size_t n);
 void put_running_and_needed(struct bytes *b, const struct supervisor *s);
 /* Whether all running servers that exchange packets with the leader serve. */
 bool all_running_serve(const struct supervisor *s);
+/* Returns the same, but ignores each server that is cut off from so many followers that it cannot join them. */
+bool all_connected_serve(const struct supervisor *s);
 /* Whether clients can write, computed from the state of servers, network and disks. */
 struct availability availability_now(struct supervisor *s);
 /* Whether no injected fault makes the server's disk fail, and the servers whose disks fail. */

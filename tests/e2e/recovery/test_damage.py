@@ -10,6 +10,7 @@ import advice
 import harness
 import launcher_case
 import recovery_trial
+import target_trial
 from ensemble import wait_for
 
 
@@ -368,6 +369,11 @@ class Plan(Case):
     @harness.slow
     def test_random_damage_of_several_disks(self):
         self.assertEqual({recovery_trial.run(seed).lost > 0 for seed in range(8)}, {False, True})
+
+    @harness.slow
+    def test_random_repairs_with_a_target(self):
+        for seed in range(3):
+            target_trial.run(seed)
 
 
 class Apache(Case):

@@ -8,6 +8,7 @@ import struct
 import subprocess
 from pathlib import Path
 
+import advice
 import harness
 import launcher_case
 from ensemble import DEADLINE, program, wait_for
@@ -168,16 +169,70 @@ class Ledger(Case):
         self.assertEqual(struct.unpack_from("=q", Path(self.c, "run/ledger").read_bytes(), FORMAT_AT), (2,))
 
 
-class PlanFirst(Case):
-    def isolate_and_write(self):
+class Isolating(Case):
+    def isolate_and_write(self, *options):
         """Only zoo2 and zoo3 have /paid."""
-        self.start("3")
+        self.start("3", *options)
         self.do("cli -server 1 sync /", "isolate 1", "cli -server 3 create /paid", "cli -server 3 ls /")
 
+
+class HealTarget(Isolating):
+    def pids(self):
+        return [row["pid"] for row in self.status(self.c)["servers"]]
+
+    def test_it_recovers_a_disk_that_the_target_needs(self):
+        self.isolate_and_write("--fast")
+        self.do("damage 3 log", "lose-data 2", "heal 1", "assert serving = 3", "cli get /paid", "assert lost-writes = 0")
+
+    def test_it_stops_no_server_if_the_emptied_one_stays_isolated(self):
+        self.isolate_and_write("--fast", "--tick", "100ms")
+        self.do("isolate 2", "lose-data 2")
+        before = self.pids()
+        self.do("heal 1", "cli -server 1 get /paid", "assert lost-writes = 0")
+        self.assertEqual(self.pids(), before)
+
+    def test_it_refuses_only_a_repair_that_allows_the_loss(self):
+        self.isolate_and_write("--fast")
+        self.do("kill 3", "lose-data 2", "slow-clients 2 --delay 1ms")
+        self.spoil(b"/paid", 3)
+        self.do("heal 2")
+        self.assertEqual(self.done(self.c, "heal", "1", code=1)["commands"][0][-1], "--accept-loss")
+        self.assertEqual(self.status(self.c)["servers"][0]["faults"]["cut_in"], [2, 3])
+        self.do("heal 1 --accept-loss", "assert serving = 2", "assert lost-writes = 1")
+
+    def test_a_server_stays_down_while_the_data_are_isolated(self):
+        self.isolate_and_write("--fast", "--tick", "100ms")
+        self.do("isolate 3", "lose-data 2")
+        printed = self.ok(self.c, "heal", "1")
+        self.assertEqual(sum(map(bool, self.pids())), 2)
+        (line,) = advice.lines_of(printed)
+        self.assertEqual(advice.paste(line, self.env).returncode, 0)
+        self.do("assert serving = 3", "cli get /paid", "assert lost-writes = 0")
+
+    def test_it_neither_awaits_nor_stops_a_loading_server(self):
+        self.isolate_and_write("--tick", "100ms")
+        self.do("disk 2 slow 60s", "lose-data 2 --no-wait")
+        loading = self.pids()[1]
+        command = [program("pseudo-cluster"), "-C", self.c, "heal", "1"]
+        with subprocess.Popen(command, env=self.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as heal:
+            try:
+                wait_for("the end of the isolation", lambda: not self.status(self.c)["servers"][0].get("faults"))
+                self.assertEqual(self.pids()[1], loading)
+                self.do("assert state 2 = starting")
+            finally:
+                self.do("kill 2")
+            self.assertEqual(heal.wait(DEADLINE), 0)
+        self.do("cli -server 1 get /paid")
+
+    def test_it_does_not_await_a_server_that_reaches_only_the_leader(self):
+        self.start("5", "--fast", "--tick", "100ms")
+        self.do("assert leader = zoo5", "partition 1 / 2,3,4,5", "wait state 1 = electing", "heal 5", "assert serving = 4")
+
+
+class PlanFirst(Isolating):
     def test_a_damaged_disk_has_the_last_write(self):
         self.isolate_and_write()
         self.do("damage 3 log", "lose-data 2")
-        self.assertEqual(self.done(self.c, "heal", "1", code=1)["commands"][0][-1], "heal")
         self.do("heal", "assert serving = 3", "cli get /paid", "assert lost-writes = 0")
 
     def test_a_stopped_server_has_the_last_write(self):

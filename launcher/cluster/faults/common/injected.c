@@ -43,6 +43,13 @@ bool injected_any(const struct injected *all, size_t server)
     return json_object_size(all->faults[server]) > 0;
 }
 
+bool injected_only_at_clients(const struct injected *all, size_t server)
+{
+    for (size_t i = 0; fault_list[i]; i++)
+        if (!fault_list[i]->clients_field && fault_is_in(fault_list[i], all->faults[server])) return false;
+    return true;
+}
+
 /* --- messages --- */
 
 static const char *message_of(const struct fault *f)
@@ -102,6 +109,21 @@ void injected_affect(const struct injected *all, struct links *l)
     for (size_t i = 0; fault_list[i]; i++)
         for (size_t server = 0; server < l->n && fault_list[i]->affect; server++)
             fault_list[i]->affect(l, server, all->faults[server]);
+}
+
+void injected_cut_after(const struct injected *all, uint64_t healed, struct links *l)
+{
+    struct injected *after = xcalloc(1, sizeof *after);
+    for (size_t server = 0; server < l->n; server++) after->faults[server] = json_deep_copy(all->faults[server]);
+    for (size_t server = 0; server < l->n; server++)
+        if (healed >> server & 1) injected_heal(after, server, "");
+
+    for (size_t server = 0; server < l->n; server++) {
+        for (size_t i = 0; fault_list[i]; i++)
+            if (fault_list[i]->cuts && fault_list[i]->affect) fault_list[i]->affect(l, server, after->faults[server]);
+        json_decref(after->faults[server]);
+    }
+    free(after);
 }
 
 /* --- descriptions --- */

@@ -20,6 +20,8 @@ bool injected_request(struct injected *all, const struct fault *f, size_t server
 void injected_heal(struct injected *all, size_t server, const char *only);
 /* Returns true if the server has a fault. */
 bool injected_any(const struct injected *all, size_t server);
+/* Returns true if each fault of the server affects only the connections of its clients. */
+bool injected_only_at_clients(const struct injected *all, size_t server);
 
 /* Returns the control message of this fault, and of those that share the message; a new reference. If the server has
  * received the same one already, returns NULL unless `always`. */
@@ -31,6 +33,8 @@ void injected_exited(struct injected *all, size_t server);
 
 /* Sets what the launcher does with the packets that it forwards. */
 void injected_affect(const struct injected *all, struct links *l);
+/* Sets the cuts of `l` that remain when the faults of some servers are removed. healed: a bit for each index. */
+void injected_cut_after(const struct injected *all, uint64_t healed, struct links *l);
 
 /* Returns `faults` of a server in `status --json`, a new reference. ids: by index; NO_SERVER: not a member. */
 json_t *injected_status(const struct injected *all, const struct links *l, size_t server, const int *ids);

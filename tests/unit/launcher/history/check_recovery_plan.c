@@ -394,13 +394,15 @@ TEST_LOOP(the_servers_that_keep_running_cannot_elect_less_than_the_plan_keeps, C
         for (int i = 0; i < OBSERVER; i++)
             if (disks[i].condition == INTACT) scene.voting |= member_bit(i);
         const struct recovery_plan plan = plan_of(scene);
+        const member_set spoilers =
+            recovery_spoilers(&plan, &(struct electorate){.quorum = scene.quorum, .voting = scene.voting}, 0);
 
         /* Any two of them can be the first to exchange their votes. */
         for (int late = 0; late < OBSERVER; late++) {
             struct model_disk voting[SERVERS];
             choose_disks(voting, combination);
             for (int i = 0; i < OBSERVER; i++)
-                if (i == late || plan.spoilers & member_bit(i)) voting[i].condition = LOCKED;
+                if (i == late || spoilers & member_bit(i)) voting[i].condition = LOCKED;
             const int kept = elect(voting);
             ck_assert_msg(kept < 0 || count_writes(kept) == most_readable(disks), "combination %d", combination);
 
@@ -409,6 +411,37 @@ TEST_LOOP(the_servers_that_keep_running_cannot_elect_less_than_the_plan_keeps, C
             ck_assert_msg(kept < 0 || has_last_epoch || _i != COMPLETE, "combination %d", combination);
         }
     }
+}
+
+/* --- the end of faults --- */
+
+static struct electorate three_voters(void)
+{
+    struct model_disk disks[SERVERS];
+    choose_disks(disks, 0);
+    return (struct electorate){.quorum = scene_of(disks, true).quorum, .voting = 7};
+}
+
+TEST(unfit_servers_spoil_the_plan_only_if_they_are_connected)
+{
+    const struct recovery_plan plan = {.unfit = 3};
+    struct electorate e = three_voters();
+    ck_assert_uint_eq(recovery_spoilers(&plan, &e, 0), 3);
+
+    e.apart[0] = 2;
+    e.apart[1] = 1;
+    ck_assert_uint_eq(recovery_spoilers(&plan, &e, 0), 0);
+    ck_assert_uint_eq(recovery_electors(&e), 7);
+
+    e.voting = 3;
+    ck_assert_uint_eq(recovery_electors(&e), 0);
+}
+
+TEST(a_busy_server_keeps_running_if_it_is_no_quorum)
+{
+    const struct electorate e = three_voters();
+    ck_assert_uint_eq(recovery_spoilers(&(struct recovery_plan){.unfit = 3}, &e, 1), 2);
+    ck_assert_uint_eq(recovery_spoilers(&(struct recovery_plan){.unfit = 3}, &e, 3), 3);
 }
 
 /* --- single cases --- */
