@@ -29,7 +29,14 @@ static bool share_port(const struct conf *a, const struct conf *b)
     return a->admin_port == b->admin_port && (strcmp(x, y) == 0 || is_wildcard(x) || is_wildcard(y));
 }
 
-bool admin_port_is_of_other(const struct cluster *c, const struct member *m)
+static bool precedes(const struct cluster *c, const struct member *a, const struct member *b, member_set preferred)
+{
+    const bool prefers_a = preferred & member_bit((int)(a - c->members));
+    const bool prefers_b = preferred & member_bit((int)(b - c->members));
+    return prefers_a == prefers_b ? a->id < b->id : prefers_a;
+}
+
+bool admin_port_is_of_other(const struct cluster *c, const struct member *m, member_set preferred)
 {
     /* A generated configuration sets the port, so the usual start reads no file. */
     if (!member_has_users_conf(m)) return false;
@@ -40,7 +47,8 @@ bool admin_port_is_of_other(const struct cluster *c, const struct member *m)
         if (other->id == m->id || other->membership != MEMBER_IN) continue;
 
         struct conf conf;
-        is_taken = read_admin(other, &conf) && share_port(&own, &conf) && (conf.admin_port_given || other->id < m->id);
+        const bool has_same_port = read_admin(other, &conf) && share_port(&own, &conf);
+        is_taken = has_same_port && (conf.admin_port_given || precedes(c, other, m, preferred));
         conf_free(&conf);
     }
     conf_free(&own);

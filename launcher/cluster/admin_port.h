@@ -6,7 +6,8 @@
 #include "launcher/cluster/cluster.h"
 
 /* Returns true if a member must leave the default port to another one: to a member that sets this port, or else to the
- * member with the lowest id that has the default. Reads the configurations. */
-bool admin_port_is_of_other(const struct cluster *c, const struct member *m);
+ * first member that has the default. The members of `preferred`, by index, come first, and then the lower ids. Reads
+ * the configurations. */
+bool admin_port_is_of_other(const struct cluster *c, const struct member *m, member_set preferred);
 
 #endif

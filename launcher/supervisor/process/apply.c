@@ -143,7 +143,8 @@ bool faults_preload(struct server *v, int fd)
     memset(v->told, 0, sizeof v->told);
     injected_exited(&v->of->faults, (size_t)(v - v->of->servers));
     v->last_message = v->view.answered; /* the previous process will not answer any more */
-    if (!member_kind(v->member->engine)->speak && admin_port_is_of_other(v->of->cluster, v->member))
+    if (!member_kind(v->member->engine)->speak &&
+        admin_port_is_of_other(v->of->cluster, v->member, v->of->first_started))
         server_put_message(&lines, v, OBJECT(control_message, (cmd, "leave_admin_port")));
     put_faults(&lines, v, true);
     first_leader_put_message(&lines, v);

@@ -91,6 +91,18 @@ static void execute_for_job(struct supervisor *s, const struct lifecycle_output 
     free(j);
 }
 
+/* All servers of one start become SERVER_DEFERRED before the first of them gets a process. */
+static void set_state(struct supervisor *s, int server, enum server_state state)
+{
+    member_set alive = 0, deferred = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        if (supervise_alive(s->servers[i].state)) alive |= member_bit((int)i);
+        if (s->servers[i].state == SERVER_DEFERRED) deferred |= member_bit((int)i);
+    }
+    if (state == SERVER_DEFERRED && alive == deferred) s->first_started = deferred | member_bit(server);
+    s->servers[server].state = state;
+}
+
 static void execute(struct supervisor *s, const struct lifecycle_output *out)
 {
     struct server *v = out->job ? NULL : &s->servers[out->server];
@@ -99,7 +111,7 @@ static void execute(struct supervisor *s, const struct lifecycle_output *out)
     case OUTPUT_WORK:
     case OUTPUT_ABORT_WORK:
     case OUTPUT_RESULT: execute_for_job(s, out); break;
-    case OUTPUT_STATE: s->servers[out->server].state = out->state; break;
+    case OUTPUT_STATE: set_state(s, out->server, out->state); break;
     case OUTPUT_SPAWN: server_spawn(v); break;
     case OUTPUT_SIGNAL: server_send_signal(v, out->action, out->event); break;
     case OUTPUT_COPY:

@@ -93,6 +93,7 @@ struct supervisor {
     int lock_fd, listen_fd;
     struct forks forks;
     struct first_leader first_leader;
+    member_set first_started; /* by the last start that began while no server ran; one gets the default admin port */
     struct lifecycle lifecycle;
     struct jobs jobs;
     struct lineage_sides *sides; /* at the last reading of the disks for a start */

@@ -2,6 +2,7 @@
 import io
 import pathlib
 import shutil
+import socket
 import subprocess
 import tarfile
 
@@ -44,14 +45,23 @@ class Case(launcher_case.Case):
 
 
 class AdminPort(Case):
-    def test_the_default_port_is_kept_for_the_lowest_id(self):
-        """Port 8080 need not be free, so the test checks only the servers that must not have it."""
+    def test_the_lowest_id_of_the_first_start_keeps_the_default_port(self):
+        """Without port 8080 on a loopback address of its own, the test checks only the servers that must not have that port."""
+        address = f"127.80.{self.ports[0] // 256}.{self.ports[0] % 256}"
+        try:
+            socket.create_server((address, 8080)).close()
+        except OSError:
+            address = ""
         for i in (1, 2, 3):
-            self.write(f"conf/zoo{i}.cfg", self.conf(i).replace("admin.enableServer=false\n", ""))
+            self.write(f"conf/zoo{i}.cfg", self.conf(i).replace("admin.enableServer=false", f"admin.serverAddress={address}"))
         self.ok(None, "up", "--no-start", "conf")
-        self.ok(None, "start", "2", "3")
-        for server in self.objects(None, "status", code=0)[0]["servers"][1:]:
-            self.assertRegex(server["admin"], r":(?!8080/)\d+/")
+
+        steps = {"start 2,3": [2], "kill 2; start 1": [], "start 2": [2], "restart all": [2], "stop all; start 3; start 1": [3], "stop all; start all": [1]}
+        for commands, expected in steps.items():
+            for command in commands.split("; "):
+                self.ok(None, *command.split())
+            owners = [server["id"] for server in self.status(None)["servers"] if server["pid"] and ":8080/" in server["admin"]]
+            self.assertIn(owners, [expected] if address else [expected, []], commands)
 
 
 class Tutorial(Case):
