@@ -437,6 +437,12 @@ class Excerpts(Case):
         self.assertEqual([causes(o) for o in answer["outages"]], [[("died", 1)]] * 2)
         self.assertNotIn("leader", self.ok(None, "postmortem", "one.log").split("again on")[0])
 
+    def test_a_standalone_server_gets_no_advice_about_a_majority(self):
+        rejected = "WARN Exception causing close of session 0x0 due to java.io.IOException: ZooKeeperServer not running"
+        for start, is_advised in (self.START, False), (self.START[:1], True):
+            self.answer_to((0, *start), (1, "INFO binding to port 0.0.0.0/0.0.0.0:2181"), (2, rejected))
+            self.assertEqual("majority" in self.ok(None, "postmortem", "one.log"), is_advised)
+
     def test_a_failed_start_neither_begins_nor_ends_an_outage(self):
         failure = "ERROR Unexpected exception, exiting abnormally\n"
         second = self.answer_to((0, *self.START), (60, *self.START, failure + "java.net.BindException: Address already in use"))

@@ -210,7 +210,7 @@ static const struct cause_row cause_rows[] = {
     [CAUSE_NOT_SERVING] = {"not-serving", LINE_NOT_SERVING,
         "rejected clients because it had no leader, or was starting or stopping", .follows_any_loss = true,
         ADVICE({.text = "check that a majority of the servers is running, and search the log for LOOKING and \"Cannot "
-     "open channel\""})},
+     "open channel\"", .needs_ensemble = true})},
 
     [CAUSE_CLIENT] = {"client", .fault = REPEAT_FOR_CLIENT, .advice = of_connections},
     [CAUSE_NO_CONNECTION] = {"no-connection", .fault = REPEAT_FOR_CLIENT, .advice = of_connections},
