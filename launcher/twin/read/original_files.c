@@ -292,7 +292,29 @@ static size_t choose_members(const struct conf_search *found, const char *usual,
     return n;
 }
 
-/* Returns true if the number is the id of a server that the file lists, or the client port of the file. */
+/* Returns true if a file name contains the first `len` characters of a host as a word. */
+static bool has_word(const char *name, const char *host, size_t len)
+{
+    bool is_named = false;
+    for (const char *at = name; len && *at && !is_named; at++) {
+        bool begins_word = at == name || !isalnum((unsigned char)at[-1]);
+        is_named = begins_word && strncasecmp(at, host, len) == 0 && !isalnum((unsigned char)at[len]);
+
+        /* A further number is a date, as in zk101-2024.cfg. */
+        is_named = is_named && !strpbrk(at + len, "0123456789");
+    }
+    return is_named;
+}
+
+/* Returns true if a file has the name of the host in a server line, with or without its domain. */
+static bool names_host(const char *name, const char *line)
+{
+    bool has_domain = !isdigit((unsigned char)*line);
+    return has_word(name, line, strcspn(line, ":")) || (has_domain && has_word(name, line, strcspn(line, ".:")));
+}
+
+/* Returns true if the number is the id of a server that the file lists, or the client port of the file, or if the file
+ * has the name of a listed host. */
 static bool names_server(const char *path, long number)
 {
     char *text = conf_text(path);
@@ -304,7 +326,8 @@ static bool names_server(const char *path, long number)
     settings_each_key(key, settings) {
         const char *value = settings_get(settings, key), *client = strchr(value, ';');
         if (strncmp(key, "server.", strlen("server.")) == 0)
-            is_named |= conf_last_number(key) == number || (client && conf_last_number(client) == number);
+            is_named |= conf_last_number(key) == number || (client && conf_last_number(client) == number) ||
+                        names_host(file_name(path), value);
         else if (strcmp(key, "clientPort") == 0 || strcmp(key, "secureClientPort") == 0)
             is_named |= conf_last_number(value) == number;
     }

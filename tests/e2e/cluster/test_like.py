@@ -154,6 +154,7 @@ spec:
         member, alone = "initLimit=5\nsyncLimit=2\ndataDir=/zk\nclientPort=2181\n" + listed, "dataDir=/zk\nclientPort=2181\n"
         old = member + "server.4=node4:2888:3888\n"
         numbered = {"zoo%d.cfg" % i: member for i in (1, 2, 3)}
+        by_host = alone + "".join("server.%d=zk10%d.example.org:2888:3888\n" % (i, i) for i in (1, 2, 3))
         layouts = {"standalone": {"zoo.cfg": alone, **numbered},
                    "template": {"zoo.cfg": old, **numbered},
                    "names": {"zoo.cfg": alone, **{"node%d.cfg" % i: member for i in (1, 2, 3)}},
@@ -163,6 +164,7 @@ spec:
                    "dated": {"zoo.cfg": member, **{"zoo-%d.cfg" % year: old for year in range(2021, 2026)}},
                    "days": {"zoo.cfg": member, **{"zoo-2024-01-0%d.cfg" % day: old for day in (1, 2, 3)}},
                    "ports": {"zoo.cfg": old, **{"zoo-%d.cfg" % port: member.replace("2181", str(port)) for port in (2181, 2182, 2183)}},
+                   "hosts": {"zoo.cfg": alone, "zk101-2024.cfg": by_host.replace("server.3", "server.4"), **{"zk10%d.cfg" % i: by_host for i in (1, 2, 3)}},
                    "both": {"zoo.cfg": alone, "zoo-2024.cfg": old, **numbered},
                    "backup": {"zoo.cfg": member, "old/zoo.cfg": old}}
         for name, files in layouts.items():
@@ -171,7 +173,7 @@ spec:
                     self.write(os.path.join(name, path), text)
                 out = self.ok(self.cluster(), "up", "--dry-run", "--like", os.path.join(self.source, name))
                 self.assertIn(": 3 servers", out.splitlines()[0])
-                self.assertEqual("whole file" in out, name in ("standalone", "template", "names", "one-member", "ports", "both"), out)
+                self.assertEqual("whole file" in out, name in ("standalone", "template", "names", "one-member", "ports", "hosts", "both"), out)
 
     def test_folders(self):
         lines = "".join("server.%d=node%d:2888:3888\n" % (i, i) for i in range(3))
