@@ -384,14 +384,27 @@ static void warn(struct twin *t, size_t *n, const struct original_line *l, char 
     free(text);
 }
 
-/* Returns true if the twin has the setting of this line, and no other line gives it to Apache ZooKeeper. */
-static bool is_only_source(const struct original_conf *c, const struct original_line *l,
-                           const struct topology *topology)
+/* Returns true if the twin has the value of this line, and if Apache ZooKeeper has another one without the line. */
+static bool makes_difference(const struct original_conf *c, const struct original_line *l,
+                             const struct topology *topology)
 {
     const char *key = conf_plain_key(l->key);
-    const struct original_line *plain = key != l->key && !conf_is_bare_property(key) ? original_line_of(c, key) : NULL;
-    bool is_replaced = plain && (plain > l || strcmp(plain->value, l->value) == 0);
-    return !l->is_property && !is_replaced && topology_sets(topology, key);
+    char *prefixed = xasprintf(CONF_PREFIX "%s", key);
+    const struct original_line *other = original_line_of(c, key == l->key ? prefixed : key);
+    free(prefixed);
+
+    /* The twin uses the later of the two spellings of a key. */
+    if (other && other->unused) other = NULL;
+    if (!topology_sets(topology, key) || (other && other > l)) return false;
+
+    /* Apache prefers the line without the prefix to a JVM option, and that to its default. */
+    const bool reads_other = other && key != l->key && !conf_is_bare_property(key);
+    if (!reads_other && l->property != PROPERTY_NONE) return l->property == PROPERTY_OTHER;
+
+    char *value = unquoted(l->value);
+    const bool is_same = conf_same_value(key, value, reads_other ? other->value : conf_apache_default(key));
+    free(value);
+    return !is_same;
 }
 
 /* Returns why Apache ZooKeeper rejects a line because another one is missing, or NULL. */
@@ -418,8 +431,8 @@ static void warn_of_differences(struct twin *t, const struct original *o, const 
 
             const char *missing = missing_line(o, c, l);
             if (missing) warn(t, &n, l, xstrdup(missing));
-            if (!l->is_property) warn(t, &n, l, conf_rejected_by_apache(l->key, l->value));
-            if (is_only_source(c, l, topology)) warn(t, &n, l, conf_ignored_by_apache(l->key));
+            if (l->property != PROPERTY_SAME) warn(t, &n, l, conf_rejected_by_apache(l->key, l->value));
+            if (makes_difference(c, l, topology)) warn(t, &n, l, conf_ignored_by_apache(l->key));
         }
     }
 }

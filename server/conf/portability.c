@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
+#include "conf/table.h"
 #include "wire/membership.h"
 
 const char *conf_plain_key(const char *key)
@@ -41,6 +42,42 @@ char *conf_ignored_by_apache(const char *key)
 }
 
 /* --- values --- */
+
+const char *conf_apache_default(const char *plain_key)
+{
+    if (strcmp(plain_key, "globalOutstandingLimit") == 0) return "1000";
+    if (strcmp(plain_key, "fips-mode") == 0) return "true";
+
+    const struct conf_option *o = conf_option_find(plain_key);
+    return o ? o->fallback : "";
+}
+
+/* Returns the text in the spelling of conf_value(), which the caller frees; NULL if the text is invalid. */
+static char *normalised(const struct conf_option *o, const char *text)
+{
+    /* The default stays in effect if the value of a Java property is no number. */
+    struct conf c = {0};
+    if (*o->fallback) conf_option_set(&c, o, o->fallback, NULL, NULL);
+
+    struct bytes value = {0};
+    const bool is_valid = conf_option_set(&c, o, text, NULL, NULL) == 0 && conf_value(&c, o->key, &value);
+    conf_options_free(&c);
+    return is_valid ? bytes_text(&value) : NULL;
+}
+
+bool conf_same_value(const char *plain_key, const char *a, const char *b)
+{
+    const struct conf_option *o = conf_option_find(plain_key);
+    if (o && o->type == CONF_CHOICE) return strcasecmp(a, b) == 0;
+    if (strcmp(a, b) == 0) return true;
+    if (!o || o->type >= CONF_STRING) return false;
+
+    char *x = normalised(o, a), *y = normalised(o, b);
+    const bool is_same = x && y && strcmp(x, y) == 0;
+    free(x);
+    free(y);
+    return is_same;
+}
 
 static bool is_number(const char *value)
 {

@@ -23,7 +23,13 @@ bool conf_is_bare_property(const char *plain_key);
 /* Returns a sentence with a remedy if Apache ZooKeeper ignores this key in zoo.cfg, although the setting has an effect
  * in zkserver. Otherwise returns NULL. The caller frees the sentence. */
 char *conf_ignored_by_apache(const char *key);
-/* Likewise if Apache ZooKeeper does not start with this line, although zkserver ignores it. */
+/* Returns the value of a setting in Apache ZooKeeper 3.9 if nothing sets it; "" if the setting is unknown. */
+const char *conf_apache_default(const char *plain_key);
+/* Returns true if both texts give the setting the same value, such as 0x400 and 1024. */
+bool conf_same_value(const char *plain_key, const char *a, const char *b);
+
+/* Returns a sentence like that of conf_ignored_by_apache() if Apache ZooKeeper does not start with this line, although
+ * zkserver ignores it. */
 char *conf_rejected_by_apache(const char *key, const char *value);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/secret.h"
 #include "base/xalloc.h"
+#include "conf/portability.h"
 #include "os/files/file.h"
 #include "os/files/text.h"
 #include "wire/properties.h"
@@ -100,8 +101,13 @@ struct original_line *original_put(struct original_conf *c, const char *key, con
 
 void original_confirm(struct original_conf *c, const char *key, const char *value)
 {
-    const struct original_line *l = original_find(c, key);
-    if (l && strcmp(l->value, value) == 0) c->lines[l - c->lines].is_property = true;
+    char *prefixed = xasprintf(CONF_PREFIX "%s", key);
+    struct original_line *lines[] = {original_line_of(c, key), original_line_of(c, prefixed)};
+    for (size_t i = 0; i < 2; i++) {
+        if (!lines[i] || lines[i]->property != PROPERTY_NONE) continue;
+        lines[i]->property = conf_same_value(key, lines[i]->value, value) ? PROPERTY_SAME : PROPERTY_OTHER;
+    }
+    free(prefixed);
 }
 
 void original_put_defaults(struct original_conf *c, const char *lines, const char *place)
@@ -143,7 +149,7 @@ void original_take_lines(struct original_conf *c, struct original_conf *from)
         struct original_line *l = original_put(c, old->key, old->value, xstrdup(old->place));
         l->unused = old->unused;
         l->certainty = old->certainty;
-        l->is_property = old->is_property;
+        l->property = old->property;
     }
     c->list_unknown |= from->list_unknown;
     original_conf_free(from);

@@ -16,13 +16,20 @@ enum certainty {
     LINE_UNKNOWN   /* a part of the value is unknown, and is replaced by '?' */
 };
 
+/* The system property of the JVM that Apache ZooKeeper reads for the setting of a line. */
+enum jvm_property {
+    PROPERTY_NONE,
+    PROPERTY_SAME, /* it has the value of the line */
+    PROPERTY_OTHER
+};
+
 /* A line of zoo.cfg, or a variable that has the same meaning. */
 struct original_line {
     char *key, *value;
     char *place;        /* "zoo.cfg:12", "compose.yaml, zoo1: ZOO_TICK_TIME" */
     const char *unused; /* why it is not a setting of ZooKeeper, or NULL */
     enum certainty certainty;
-    bool is_property; /* the JVM has a system property with this value, under the name that Apache ZooKeeper reads */
+    enum jvm_property property;
 };
 
 #define DROPPED_BY_LATER_LINE "a later line has the same key, and ZooKeeper uses only the last one"
@@ -96,7 +103,8 @@ struct original_conf *original_add(struct original *o);
 void original_conf_free(struct original_conf *c);
 /* Adds a line, and takes ownership of place. A later line with the same key replaces it. */
 struct original_line *original_put(struct original_conf *c, const char *key, const char *value, char *place);
-/* Sets `is_property` of the line with this key, with or without the prefix, if it has this value. */
+/* Sets `property` of the lines with this key, with or without the prefix. The first call for a line takes precedence.
+ */
 void original_confirm(struct original_conf *c, const char *key, const char *value);
 /* Adds those of the lines "KEY=VALUE KEY=VALUE ..." whose key the configuration does not have. */
 void original_put_defaults(struct original_conf *c, const char *lines, const char *place);

@@ -265,7 +265,7 @@ static void take_marked(struct reading *r, struct original_conf *to, struct orig
                          in_value && !server ? xasprintf("%s, %s", r->of->file, r->script.places[in_value].where)
                                              : xstrdup(old->place));
         l->unused = old->unused;
-        l->is_property = old->is_property;
+        l->property = old->property;
         if (in_value && !server) l->certainty = LINE_UNKNOWN;
         if (in_value && server && !strpbrk(strrchr(old->value, *BASH_MARK), ":") && !strchr(old->value, ';'))
             l->certainty = LINE_DOUBTFUL;
@@ -467,7 +467,7 @@ static void merge_run(struct reading *r, struct original_conf *run)
         struct original_line *l = original_put(c, other->key, other->value, xstrdup(other->place));
         l->unused = other->unused;
         l->certainty = other->certainty;
-        l->is_property = other->is_property;
+        l->property = other->property;
         if (r->runs) doubt_line(l, LINE_DOUBTFUL);
         differs |= r->runs > 0;
     }

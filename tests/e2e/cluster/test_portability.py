@@ -63,6 +63,19 @@ class Lines(Case):
         self.write("java.env", 'JVMFLAGS="-Dzookeeper.skipACL=yes -Djute.maxbuffer=2000000 -Dreadonlymode.enabled=false"\n')
         self.assertEqual(self.errors(None, "run", "-q", "--like", path, "--", "true"), "")
 
+    def test_a_twin_warns_only_if_apache_has_another_value(self):
+        def warned(lines, flags=""):
+            path = self.zoo_cfg("".join(line + "\n" for line in lines.split()))
+            self.write("java.env", f'JVMFLAGS="{flags}"\n')
+            return keys_of("warning", self.errors(self.cluster(), "up", "--dry-run", "--like", path))
+
+        defaults = "readonlymode.enabled=FALSE jute.maxbuffer=0xfffff zookeeper.skipACL=no zookeeper.globalOutstandingLimit=1000"
+        self.assertEqual(warned(defaults), set())
+        self.assertEqual(warned("jute.maxbuffer=4194304 snapCount=0x10 zookeeper.snapCount=16", "-Djute.maxbuffer=0x400000"), set())
+        self.assertEqual(warned(defaults, "-Djute.maxbuffer=1048575 -Djute.maxbuffer=0x400000"), {"jute.maxbuffer"})
+        self.assertEqual(warned("zookeeper.globalOutstandingLimit=20000"), {"zookeeper.globalOutstandingLimit"})
+        self.assertEqual(warned("skipACL=yes zookeeper.skipACL=no"), {"zookeeper.skipACL"})
+
     def test_a_twin_warns_of_a_jvm_option_with_a_needless_prefix(self):
         path = self.zoo_cfg("")
         self.write("java.env", 'JVMFLAGS="-Dzookeeper.jute.maxbuffer=2000000"\n')
