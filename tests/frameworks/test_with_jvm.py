@@ -109,7 +109,7 @@ class Jvm(user_project.Case):
 
     def test_maven(self):
         self.write_tests()
-        self.write_pom(replaced(example("junit5", "xml"), "curator-framework", "curator-recipes"))
+        self.write_pom(example("junit5", "xml"))
         recipe = re.search(r"(?s)```java\n(.*?)```", (TOP / "docs/reference/recipes.md").read_text())[1]
         self.write("src/test/java/LeakTest.java", LEAK_TEST % recipe)
 
