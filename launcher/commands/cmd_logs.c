@@ -25,7 +25,7 @@
 #include "launcher/terminal/talk.h"
 
 /* STAMP: length of the time at the beginning of a line, "2026-11-20 14:28:33.886". */
-enum { LINES_DEFAULT = 20, LINES_ALL = -1, CHUNK = 65536, STAMP = 23 };
+enum { LINES_DEFAULT = 20, LINES_ALL = -1, CHUNK = 65536, STAMP = 23, RECOGNISED = 64 };
 /* A smaller step back is a line that was written late, or a correction of the clock. */
 enum { SET_BACK_US = 60 * 1000 * 1000 };
 
@@ -37,6 +37,7 @@ struct log_file {
     off_t at;             /* position of the next read */
     off_t end;            /* reads stop here, because a service can write without end; 0: they do not */
     struct bytes partial; /* data without a newline at the end */
+    struct bytes recent;  /* of a service: the last bytes before `at`, at most RECOGNISED */
     int64_t last_us;      /* the local time of the last line, or 0 */
     int64_t changed_us;   /* the modification time of the file, which no time zone affects */
     int eras;             /* how often the local time goes back in the lines that were read */
@@ -110,15 +111,38 @@ static struct slice next_line(struct log_file *l)
     return line;
 }
 
+/* Returns true if the bytes that were read last are no longer at their place. The keeper of a service moves the end of
+ * its log to the beginning, and the file can have grown again since. */
+static bool has_moved(const struct log_file *l)
+{
+    uint8_t now[RECOGNISED];
+    size_t n = l->recent.len;
+    return n > 0 && (pread(l->fd, now, n, l->at - (off_t)n) != (ssize_t)n || memcmp(now, l->recent.data, n) != 0);
+}
+
+/* Continues at the end of a service's log, because most lines that it has kept have been printed. */
+static void skip_to_end(struct log_file *l, off_t size)
+{
+    fflush(stdout);
+    terminal_line(stderr,
+                  "pseudo-cluster: note: lines of service %s may be missing here, because its log was shortened",
+                  l->service);
+    l->at = size;
+    bytes_clear(&l->partial);
+}
+
 static bool read_more(struct log_file *l)
 {
     struct stat st;
     if (l->fd < 0) l->fd = open(l->path, O_RDONLY | O_CLOEXEC);
     if (l->fd < 0) return false;
 
-    /* The log of a service keeps its end when it is truncated, and those lines have been printed. */
-    bool is_truncated = fstat(l->fd, &st) == 0 && st.st_size < l->at;
-    if (is_truncated) l->at = l->service && st.st_size > CHUNK ? st.st_size : 0;
+    bool is_truncated = fstat(l->fd, &st) == 0 && (st.st_size < l->at || has_moved(l));
+    if (is_truncated) {
+        l->at = 0;
+        bytes_clear(&l->recent);
+        if (l->service && st.st_size > CHUNK) skip_to_end(l, st.st_size);
+    }
     if (l->end && (is_truncated || l->at >= l->end)) return false;
 
     bytes_consume(&l->partial, 0);
@@ -127,6 +151,11 @@ static bool read_more(struct log_file *l)
     if (n <= 0) return false;
     bytes_grew(&l->partial, (size_t)n);
     l->at += n;
+    if (l->service) {
+        size_t kept = n < RECOGNISED ? (size_t)n : RECOGNISED;
+        bytes_clear(&l->recent);
+        bytes_put(&l->recent, l->partial.data + l->partial.len - kept, kept);
+    }
     return true;
 }
 
@@ -283,6 +312,7 @@ static void print_logs(const struct globals *g, const struct cluster *c, struct 
         close(logs[i].fd);
         free(logs[i].path);
         bytes_free(&logs[i].partial);
+        bytes_free(&logs[i].recent);
     }
 }
 
