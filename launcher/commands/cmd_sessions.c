@@ -10,6 +10,7 @@
 #include "control/request_trace.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/table.h"
+#include "launcher/cluster/members/service_sessions.h"
 #include "launcher/cluster/members/sessions.h"
 #include "launcher/cluster/view.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -26,6 +27,14 @@
 
 static const char *mark, *unmark;
 static bool needs_all, lists_disconnected;
+
+/* The service of each session, while the answers are printed. */
+static struct map service_names;
+
+static const char *service_of(int64_t session)
+{
+    return map_get(&service_names, (uint64_t)session);
+}
 
 /* --- the figures of a connection --- */
 
@@ -117,7 +126,7 @@ struct session_object {
     int64_t server;
     const char *from;
     json_t *pid;
-    const char *process;
+    const char *process, *service;
     int64_t timeout_ms;
     json_t *watches, *ephemerals, *owns, *watched, *requests, *requests_by_type;
     json_t *unknown;
@@ -132,6 +141,7 @@ static void print_json(const struct connection *c, const struct figures *f)
                           (watched, watched_json(c, f)), (requests, number_json(f->n_requests)),
                           (requests_by_type, by_type_json(f)));
     FIELD_SET(line, session_object, unknown, unknown_json(f));
+    if (service_of(c->session)) FIELD_SET(line, session_object, service, service_of(c->session));
     talk_json(line);
     json_decref(line);
 }
@@ -151,6 +161,14 @@ static char *text_cell(const char *text)
     return bytes_text(&b);
 }
 
+static char *process_cell(const char *process, int64_t session)
+{
+    struct bytes b = {0};
+    line_put(&b, process, strlen(process));
+    if (service_of(session)) bytes_printf(&b, " (service %s)", service_of(session));
+    return bytes_text(&b);
+}
+
 static void put_table(struct bytes *b, const struct sessions *s, const struct request_counts *counts)
 {
     enum { COLUMNS = 9 };
@@ -167,7 +185,7 @@ static void put_table(struct bytes *b, const struct sessions *s, const struct re
         *cell++ = xasprintf("zoo%" PRId64, c->at->server->id);
         *cell++ = text_cell(c->from);
         *cell++ = number_cell(c->pid ? c->pid : UNKNOWN);
-        *cell++ = text_cell(*c->process ? c->process : "-");
+        *cell++ = process_cell(*c->process ? c->process : "-", c->session);
         *cell++ = bytes_text(&timeout);
         *cell++ = number_cell(f.n_ephemerals);
         *cell++ = number_cell(f.n_watches);
@@ -205,7 +223,7 @@ static size_t count_disconnected(const struct sessions *s, const struct request_
 struct disconnected_object {
     struct hex session;
     json_t *pid;
-    const char *process;
+    const char *process, *service;
     int64_t ephemerals;
     json_t *owns;
 };
@@ -227,13 +245,14 @@ static void print_disconnected(const struct globals *g, const struct sessions *s
 
         *cell++ = xasprintf("0x%" PRIx64, (uint64_t)item->session);
         *cell++ = number_cell(pid);
-        *cell++ = text_cell(name);
+        *cell++ = process_cell(name, item->session);
         *cell++ = number_cell((int64_t)owned.n);
         if (!g->json) continue;
 
         json_t *line = OBJECT(disconnected_object, (session, item->session), (pid, number_json(pid)),
                               (process, NULL_UNLESS(process, name)), (ephemerals, (int64_t)owned.n),
                               (owns, paths_json(&owned, 0)));
+        if (service_of(item->session)) FIELD_SET(line, disconnected_object, service, service_of(item->session));
         talk_json(line);
         json_decref(line);
     }
@@ -361,6 +380,7 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
     struct answers a;
     answers_read(&a, ensemble);
     if (needs_all || lists_disconnected) await_complete(&a, ensemble);
+    service_sessions_find(&service_names, &a.sessions, &a.counts);
 
     char *why = a.problem ? xstrdup(a.problem) : NULL;
     if (lists_disconnected && a.omission)
@@ -372,6 +392,7 @@ static int list_sessions(const struct globals *g, struct cluster_handle *ensembl
                         a.omission);
     else if (!lists_disconnected)
         print_answers(g, &a);
+    map_free(&service_names);
     answers_free(&a);
     return why ? talk_fail(EXIT_FAILED, why) : EXIT_DONE;
 }

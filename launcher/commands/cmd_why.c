@@ -9,6 +9,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/cluster/control_client.h"
+#include "launcher/cluster/members/service_sessions.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/incidents/incident_writes.h"
@@ -128,6 +129,15 @@ static void print_json(const struct why *w, const struct why_scene *s, const str
     json_decref(all);
 }
 
+static void name_service(struct why *w, const struct why_scene *s, int64_t session)
+{
+    struct map names = {0};
+    service_sessions_read(&names, s->cluster->dir, s->cluster->services, NULL);
+    const char *service = map_get(&names, (uint64_t)session);
+    if (service) why_name_service(w, s, session, service);
+    map_free(&names);
+}
+
 static int explain(const struct why_target *a, const struct globals *g, const struct why_scene *s)
 {
     struct why w = {0};
@@ -145,6 +155,7 @@ static int explain(const struct why_target *a, const struct globals *g, const st
                                                               (uint64_t)a->session)
                                                   : xasprintf("there is no zoo%" PRId64, a->server));
     }
+    if (a->session && s->cluster) name_service(&w, s, a->session);
     char *gap = events_gap(s->log);
     if (gap) why_add_once(&w.unknown, gap);
     free(gap);

@@ -1,5 +1,6 @@
 """Reads messages from tests/transcripts. A test can then check a whole sentence, and `make update` follows a change of its words."""
 
+import re
 from pathlib import Path
 
 TRANSCRIPTS = Path(__file__).resolve().parent.parent / "transcripts"
@@ -26,3 +27,9 @@ def service_text(name: str) -> str:
 def crash_of(service: str) -> str:
     """Returns the sentence about a service that has exited with the code 3."""
     return service_text("exit code 3").replace("NAME", service)
+
+
+def connection_changes(*names: str) -> str:
+    """Returns a pattern for the sentences that check_service_connections.c has recorded about the service a and zoo1, in this order."""
+    sentences = [line_after("unit/check_service_connections.txt", "== " + name) for name in names]
+    return ".*".join(re.sub(r"[\d.]+ m?s$", r"\\d", sentence) for sentence in sentences)

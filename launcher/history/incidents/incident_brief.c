@@ -14,7 +14,7 @@
 #include "launcher/terminal/fields.h"
 
 /* Thousands of sessions can expire together, and would hide the failure of the test. */
-enum { EXPIRIES_SHOWN = 20 };
+enum { EXPIRIES_SHOWN = 20, CONNECTIONS_SHOWN = 20 };
 
 /* Appends the time with milliseconds, as the logs of clients have it. */
 static void put_time(struct bytes *b, int64_t wall_us)
@@ -90,7 +90,7 @@ static void put_servers(struct bytes *b, const struct cluster_status *now)
 void incidents_put_brief(struct bytes *b, const struct incidents *in, const struct events_log *log, int64_t since_us,
                          const struct cluster_status *now)
 {
-    size_t next = 0, n_expiries = 0;
+    size_t next = 0, n_expiries = 0, n_connections = 0;
     for (size_t at = 0; at < log->n_events; at++) {
         for (; next < in->n && in->all[next].first <= at; next++) {
             int64_t began_us = events_wall_us(in->all[next].run, in->all[next].at_us);
@@ -105,13 +105,17 @@ void incidents_put_brief(struct bytes *b, const struct incidents *in, const stru
         bool is_listed =
             is_expiry || event->kind == TRACE_HIT || event->kind == TRACE_MISSED || event->kind == TRACE_WRITES_LOST;
         is_listed |= next > 0 && is_further_action(event, &log->events[in->all[next - 1].cause]);
-        if (!is_listed || wall_us < since_us) continue;
+        bool is_connection = event->kind == TRACE_SERVICE && FIELD_HAS(event, inferred_event, inferred);
+        if (!(is_listed || is_connection) || wall_us < since_us) continue;
+        if (is_connection && ++n_connections > CONNECTIONS_SHOWN) continue;
         if (is_expiry && ++n_expiries > EXPIRIES_SHOWN) continue;
         put_time(b, wall_us);
         put_event(b, event);
     }
 
     if (n_expiries > EXPIRIES_SHOWN) bytes_printf(b, "%zu sessions expired in total\n", n_expiries);
+    if (n_connections > CONNECTIONS_SHOWN)
+        bytes_printf(b, "the connections of services changed %zu times in total\n", n_connections);
     engine_put_line(b, now);
     put_servers(b, now);
 }

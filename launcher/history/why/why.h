@@ -59,6 +59,8 @@ void why_ensemble(struct why *w, const struct why_scene *s);
 bool why_server(struct why *w, const struct why_scene *s, int64_t id);
 /* Explains why this session ended. The log must contain its events. Returns false if there are none. */
 bool why_session(struct why *w, const struct why_scene *s, int64_t session);
+/* Adds the service to which the session of that answer belongs. */
+void why_name_service(struct why *w, const struct why_scene *s, int64_t session, const char *service);
 void why_free(struct why *w);
 
 /* --- an ensemble that is known only from its logs (why_logs.c) --- */
@@ -155,6 +157,10 @@ void why_add_delay(struct why *w, const struct why_scene *s, const struct event_
 /* Implemented in why_refusals.c. Adds the recent reasons for which a server, or any server (NO_SERVER), has refused
  * clients. Does not change w->well, because the servers work as they should. */
 void why_refusals(struct why *w, const struct why_scene *s, int64_t server);
+
+/* Implemented in why_services.c. Adds each service of `spawn` that has crashed, or only the one with this name. Does
+ * not change w->well, which is about the ensemble. */
+void why_crashed_services(struct why *w, const struct why_scene *s, const char *only);
 
 /* Implemented in why_advice.c. Adds the advice for a cause and the reason in its event, unless it is there already. */
 void why_advise(struct why *w, const char *cause, const char *reason);

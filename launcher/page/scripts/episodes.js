@@ -10,7 +10,7 @@ import { nameServers } from "./show.js";
  */
 /**
  * @typedef {{incident: number, t: number, at: string, kind: string, what: string, over: boolean, writes_stopped: boolean, facts: Event[],
- *   verdict: ?{text: string, remedy?: string}, writes: {fate: string, session: string}[], outages: {text: string}[]}} Incident
+ *   verdict: ?{text: string, cause?: string, remedy?: string}, writes: {fate: string, session: string}[], outages: {text: string}[]}} Incident
  *   An object of `timeline --json`.
  */
 /**

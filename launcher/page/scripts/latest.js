@@ -4,7 +4,7 @@ import { lengthOf } from "./incidents.js";
 import { describeLosses, hasLoss, lossesIn } from "./losses.js";
 import { isLost } from "./model.js";
 import { drawServiceOutput, isServiceCrash } from "./services.js";
-import { isOfService } from "./sessions.js";
+import { isOfService, withServices } from "./sessions.js";
 import { at, duration, html, prose, timeOfDay } from "./show.js";
 import { trafficRanAt } from "./traffic.js";
 import { drawChange } from "./verdict.js";
@@ -43,7 +43,8 @@ function describeEffect(incident, present, isLast) {
   const lasts = !over && Boolean(present.stopped);
   const cause = running < needed ? `there is no quorum (${running} of ${all} ${counted} run, ${needed} needed)` : outages.at(-1)?.text;
   const crashes = incident.facts.filter((event) => isServiceCrash(event) && event.t !== incident.t).map(({ says }) => says ?? "");
-  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", ...new Set(crashes), verdict?.text ?? ""].filter(Boolean);
+  const effects = [lasts && cause ? `No client can write, because ${cause}` : "", ...new Set(crashes),
+    withServices(verdict?.text ?? "")].filter(Boolean);
   const isAboutService = kind.startsWith("service");
   const none = kind === "boot" ? "Inject a fault. This card then shows what happened to the requests of your service, and what to change"
     : `the servers have reported no effect on a client${over ? "" : " yet"}`;
@@ -58,10 +59,13 @@ function describeEffect(incident, present, isLast) {
 }
 
 /** Returns what the user must change; "" if nothing. The clients of `traffic` are not the user's code. While they run, an incident needs
- * the session of another program, unless it has lost writes.
+ * the session of another program, unless it has lost writes. The remedy for a lost connection is to repeat a request, so it needs one that
+ * was interrupted.
  * @param {Incident} incident */
 function remedyOf(incident) {
   const { verdict, facts, writes, at: began } = incident;
+  if (verdict?.cause === "lost-connection" && !facts.some(({ fact }) => fact === "hit")) return "";
+
   const affected = [...facts.filter(({ fact }) => !["session-opened", "session-closed"].includes(fact)), ...writes];
   const isOnlyTraffic = trafficRanAt(Date.parse(began)) && !affected.some(({ session }) => isOfService(session));
   return isOnlyTraffic && !hasLoss(incident) ? "" : (verdict?.remedy ?? "");

@@ -9,6 +9,12 @@ const clients = new Map(); // by session: its connection, as the server describe
 
 const OWNERS_KEPT = 5000;
 const owners = new Map(); // by session, also after its end: the id of its process, or null
+const services = new Map(); // the same for the name of its service, if it has one
+
+/** Returns a text in which the service follows each of its sessions.
+ * @param {string} text */
+export const withServices = (text) =>
+  text.replace(/\bsession (0x[\da-f]+)\b/g, (words, session) => (services.has(session) ? `${words} of service ${services.get(session)}` : words));
 
 /** Returns true for a session that is known to belong to another program than `traffic`. */
 export const isOfService = (session) => owners.has(session) && !isTrafficProcess(owners.get(session));
@@ -43,9 +49,13 @@ export async function nameSessions(model) {
   due = Infinity;
   const rows = await read("sessions").catch(() => []);
   for (const session of programs.keys()) if (!sessions.has(session)) programs.delete(session);
-  for (const { session, pid, process } of rows) programs.set(session, process ? `${process}, process ${pid}` : "");
+  for (const { session, pid, process, service } of rows) {
+    programs.set(session, process ? `${service ? `service ${service}: ` : ""}${process}, process ${pid}` : "");
+    if (service) services.set(session, service);
+  }
   for (const { session, pid } of rows) owners.set(session, pid ?? owners.get(session) ?? null);
   for (const session of [...owners.keys()].slice(0, -OWNERS_KEPT)) owners.delete(session);
+  for (const session of services.keys()) if (!owners.has(session)) services.delete(session);
   due = performance.now() + PAUSE_MS;
   return rows.length > 0;
 }

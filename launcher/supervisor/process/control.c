@@ -236,7 +236,8 @@ static json_t *with_state(struct supervisor *s, const struct event_line *event)
 
 void tell(struct supervisor *s, const struct event_line *event)
 {
-    /* Events that clients cause are frequent. They are recorded, but sent only to commands that requested them. */
+    /* Events that clients cause are frequent. They are recorded, but sent only to commands that requested them.
+     * `watch` also needs them while there are services, to follow their connections. */
     bool sample = event->kind == TRACE_SAMPLE;
     bool traffic = trace_is_traffic(event->kind) && !sample && event->kind != TRACE_SESSION_EXPIRED &&
                    event->kind != TRACE_PEER_REJECTED;
@@ -246,7 +247,8 @@ void tell(struct supervisor *s, const struct event_line *event)
     if (s->events) events_add(s->events, event);
     list_each(l, &s->clients) {
         struct command_client *c = list_entry(l, struct command_client, link);
-        if (!c->listening || c->leaving || (traffic && !c->hears_all) || (sample && !c->hears_samples)) continue;
+        bool hears_sessions = c->hears_all || (c->hears_now && !list_empty(&s->services));
+        if (!c->listening || c->leaving || (traffic && !hears_sessions) || (sample && !c->hears_samples)) continue;
         if (event->kind == TRACE_KILLED && c->op && c->op == s->acting) begin_batch(c);
         client_send(c, c->hears_now ? with_state(s, event) : json_incref(event->line));
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/members/service_sessions.h"
 #include "launcher/cluster/members/sessions.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/system/text.h"
@@ -67,6 +68,7 @@ void counterexample_free(struct counterexample *v)
 struct process {
     int64_t pid; /* 0: unknown */
     char *name;
+    const char *service; /* borrowed from the status, or NULL */
 };
 
 struct circumstances {
@@ -78,10 +80,12 @@ struct circumstances {
     int64_t fault_ago_us;
 };
 
-static struct process process_of(const struct request_counts *counts, int64_t session)
+static struct process process_of(const struct request_counts *counts, const struct map *services, int64_t session)
 {
+    const char *service = map_get(services, (uint64_t)session);
     usage_each(item, &counts->processes)
-        if (item->session == session) return (struct process){item->number, xstrdup((const char *)item->text.p)};
+        if (item->session == session)
+            return (struct process){item->number, xstrdup((const char *)item->text.p), service};
     return (struct process){0};
 }
 
@@ -130,8 +134,11 @@ static struct circumstances circumstances_of(const struct counterexample *v, con
 
     struct request_counts counts;
     request_counts_read_clients(&counts, past->status->dir);
-    c.writer = process_of(&counts, v->session);
-    c.owner = process_of(&counts, v->owner);
+    struct map services = {0};
+    service_sessions_find(&services, &(struct sessions){.services = past->status->services}, &counts);
+    c.writer = process_of(&counts, &services, v->session);
+    c.owner = process_of(&counts, &services, v->owner);
+    map_free(&services);
     request_counts_free(&counts);
 
     struct events_log log;
@@ -153,6 +160,7 @@ static void put_session(struct bytes *b, int64_t session, const struct process *
         bytes_printf(b, " of process %" PRId64 " (%s)", process->pid, process->name);
     else
         bytes_printf(b, " of an unknown process");
+    if (process->service) bytes_printf(b, " of service %s", process->service);
 }
 
 static void put_transaction(struct bytes *b, const struct counterexample *v, const struct circumstances *c)

@@ -15,6 +15,8 @@
 #include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/tools/watch/watch.h"
+#include "launcher/tools/watch/watch_services.h"
+#include "os/clock.h"
 
 static struct {
     bool lines;
@@ -25,8 +27,10 @@ static const struct option_row option_rows[] = {
     OPT_SHOWN("json", NULL, "print every kind of event; docs/reference/events.md lists them"),
     {0}};
 
-struct seen_leaders {
+struct line_watcher {
     bool leading[256];
+    struct watch_services services;
+    int64_t began_us;
 };
 
 static void receive_json(void *arg, const json_t *event)
@@ -35,9 +39,8 @@ static void receive_json(void *arg, const json_t *event)
     talk_json(event);
 }
 
-static void receive_text(void *arg, const json_t *heard)
+static void print_line(struct line_watcher *w, const json_t *heard)
 {
-    struct seen_leaders *w = arg;
     struct bytes line = {0};
     const struct event_line event = event_line_of(heard);
     int64_t sid = event.sid;
@@ -61,12 +64,35 @@ static void receive_text(void *arg, const json_t *heard)
     bytes_free(&line);
 }
 
+static void print_connections(struct line_watcher *w, bool is_quiet)
+{
+    json_t *derived = watch_services_derive(&w->services, is_quiet);
+    for (size_t i = 0; i < json_array_size(derived); i++) {
+        const json_t *event = json_array_get(derived, i);
+        if (FIELD(event, any_event, t) >= w->began_us) print_line(w, event);
+    }
+    json_decref(derived);
+}
+
+static void receive_text(void *arg, const json_t *heard)
+{
+    struct line_watcher *w = arg;
+    if (watch_services_take(&w->services, heard)) print_line(w, heard);
+    print_connections(w, false);
+}
+
+static void use_quiet_time(void *arg)
+{
+    print_connections(arg, true);
+}
+
 static int watch_as_lines(const struct globals *g, struct cluster_handle *ensemble)
 {
-    struct seen_leaders watcher = {{false}};
-    struct event_listener listener = {g->json ? receive_json : receive_text, NULL, &watcher};
+    struct line_watcher watcher = {.services.dir = ensemble->cluster.dir, .began_us = clock_us()};
+    struct event_listener listener = {g->json ? receive_json : receive_text, use_quiet_time, &watcher};
     json_t *request = OBJECT(watch_request, (cmd, "watch"), (sessions, g->json), (samples, g->json));
     json_t *end = cluster_handle_request(ensemble, request, &listener);
+    watch_services_free(&watcher.services);
     return end ? talk_end(end) : EXIT_DONE;
 }
 

@@ -43,6 +43,7 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 #include "launcher/tools/watch/watch_child.h"
 #include "launcher/tools/watch/watch_keys.h"
 #include "launcher/tools/watch/watch_logs.h"
+#include "launcher/tools/watch/watch_services.h"
 #include "os/clock.h"
 
 /* Maximum interval between two updates of the screen, in milliseconds. It is shorter during an outage, to show its
@@ -70,6 +71,7 @@ struct screen {
     struct running_verb running_verbs[VERBS_AT_ONCE];
     struct watch_child children[CHILDREN];
     struct watch_log_reader logs;
+    struct watch_services services;
     SCREEN *terminal;
     struct cells shown;         /* the content of the terminal */
     struct watch_layout layout; /* of `shown` */
@@ -218,7 +220,7 @@ static void take_lines(struct screen *s)
     bool timed_out = false;
     for (json_t *line; !s->over && (line = cluster_handle_next(s->ensemble, 0, &timed_out)); json_decref(line)) {
         if (!FIELD_HAS(line, result_line, end)) {
-            watch_model_take(&s->model, line);
+            if (watch_services_take(&s->services, line)) watch_model_take(&s->model, line);
             continue;
         }
         s->over = true;
@@ -228,6 +230,13 @@ static void take_lines(struct screen *s)
     if (s->over || timed_out) return;
     s->over = true;
     s->why = xstrdup("the cluster was stopped");
+}
+
+static void take_connections(struct screen *s)
+{
+    json_t *derived = watch_services_derive(&s->services, false);
+    for (size_t i = 0; i < json_array_size(derived); i++) watch_model_take(&s->model, json_array_get(derived, i));
+    json_decref(derived);
 }
 
 static void take_answers(struct screen *s)
@@ -417,7 +426,7 @@ bool watch_screen_possible(void)
 
 int watch_screen(struct cluster_handle *ensemble, char **why)
 {
-    struct screen s = {.ensemble = ensemble};
+    struct screen s = {.ensemble = ensemble, .services.dir = ensemble->cluster.dir};
     take_past(&s);
     if (!begin(&s)) {
         watch_model_free(&s.model);
@@ -429,11 +438,13 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
         draw(&s);
         wait_a_while(&s);
         take_lines(&s);
+        take_connections(&s);
         take_answers(&s);
         take_output(&s);
         take_keys(&s);
     }
     finish(&s);
+    watch_services_free(&s.services);
     *why = s.why;
     return s.exit;
 }

@@ -44,6 +44,19 @@ module.exports = {
     return { card, row, count, markup: await countMarkup(page), header: await page.locator("#writes").innerText() };
   },
 
+  /** Resets the connections of all clients, and then expires their sessions. Returns the top card after each fault. */
+  async serviceSession(page, ...launcher) {
+    const run = (...words) => execFileSync(launcher[0], [...launcher.slice(1), ...words]);
+    await page.locator("[data-session][aria-label*='service a']").waitFor();
+    const cards = [];
+    for (const fault of ["drop-clients all", "expire --all"]) {
+      run(...fault.split(" "));
+      const card = page.locator("#latest", { hasText: fault.split(" ")[0] }).filter({ hasText: "session 0x" });
+      cards.push({ text: await card.innerText(), remedies: await card.locator(".remedy").count() });
+    }
+    return { cards };
+  },
+
   /** Runs a command with `--for` on a service, and waits for the end of that time. Returns the last entry of the strip. */
   async serviceFor(page, command, ...rest) {
     execFileSync(command, rest);

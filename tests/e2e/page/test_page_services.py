@@ -1,10 +1,13 @@
 """Tests the services of `spawn` on the page and in the reports. The scenes are in page_services.cjs."""
 import json
 import os
+import sys
 import urllib.parse
 
 import browser
 import harness
+import needs
+import sample_service
 import ui_case
 from ensemble import program, wait_for
 
@@ -88,6 +91,13 @@ class Services(Spawning, browser.Browser):
         self.ok(folder, "timeline", "--html", path)
         self.address = "file://" + path
         self.check_report()
+
+    @needs.SOCK_DIAG.required
+    def test_a_session_has_its_service_and_a_mere_reconnect_has_no_advice(self):
+        folder = self.page(1)
+        self.ok(folder, "spawn", "a", "--", sys.executable, "-B", sample_service.__file__, "a", "return")
+        cards = self.see("serviceSession", program("pseudo-cluster"), "-C", folder)["cards"]
+        self.assertEqual([("service a" in card["text"], card["remedies"]) for card in cards], [(True, 0), (True, 1)], cards)
 
     def test_the_report_of_run_shows_a_crashed_service(self):
         path = os.path.join(self.folder, "report.html")

@@ -12,12 +12,15 @@ import shutil
 import signal
 import struct
 import subprocess
+import sys
 import termios
 import time
 
 import harness
+import needs
 import network_case
 import recorded
+import sample_service
 from ensemble import DEADLINE, Timeout, built_with, program, wait_for
 
 
@@ -101,6 +104,14 @@ class Screen(Case):
     def see_writes(self, folder):
         """Waits until writes are available."""
         wait_for("writes", lambda: self.status(folder)["stopped_us"] is None)
+
+    @needs.SOCK_DIAG.required
+    def test_it_shows_the_connections_of_a_service(self):
+        folder = self.up(1)
+        self.ok(folder, "spawn", "a", "--", sys.executable, "-B", sample_service.__file__, "a", "return")
+        terminal = self.watch(folder, height=40)
+        self.ok(folder, "drop-clients", "all")
+        terminal.see("(?s)" + recorded.connection_changes("lost", "reconnected"))
 
     @harness.slow
     def test_it_shows_what_status_says(self):

@@ -1,0 +1,47 @@
+/* Adds the services of `spawn` to an answer: those that have crashed, and the one that has a session. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cluster/services.h"
+#include "launcher/history/why/why.h"
+
+/* Returns the last event of a service in the last run, or NULL. */
+static const struct event_line *last_event_of(const struct events_log *log, const char *name)
+{
+    for (size_t i = log->n_events; i > 0 && log->events[i - 1].run + 1 == log->n_runs; i--) {
+        const struct event_line *event = &log->events[i - 1];
+        if (event->kind == TRACE_SERVICE && strcmp(FIELD(event, TRACE_SERVICE, service), name) == 0) return event;
+    }
+    return NULL;
+}
+
+void why_crashed_services(struct why *w, const struct why_scene *s, const char *only)
+{
+    const json_t *services = s->cluster ? s->cluster->services : NULL;
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        const json_t *service = json_array_get(services, i);
+        const char *name = FIELD(service, status_service, name);
+        if (service_state_of(service) != SERVICE_CRASHED || (only && strcmp(name, only) != 0)) continue;
+
+        const struct event_line *exit = last_event_of(s->log, name);
+        char *state = service_state_text(service);
+        why_add(w, "service-crashed", NO_SERVER, exit ? exit->at_us : 0,
+                xasprintf("service %s has %s; `logs " SERVICE_PREFIX "%s` prints its output", name, state, name));
+        free(state);
+    }
+}
+
+void why_name_service(struct why *w, const struct why_scene *s, int64_t session, const char *service)
+{
+    char *id = xasprintf("0x%" PRIx64, (uint64_t)session), *summary = w->summary;
+    const char *found = strstr(summary, id);
+    if (found) {
+        const char *rest = found + strlen(id);
+        w->summary = xasprintf("%.*s of service %s%s", (int)(rest - summary), summary, service, rest);
+        free(summary);
+    }
+    free(id);
+    why_crashed_services(w, s, service);
+}

@@ -1,0 +1,95 @@
+"""Tests that the commands and the reports of a failed test show the services of `spawn`."""
+from __future__ import annotations
+
+import pathlib
+import re
+import subprocess
+import sys
+
+import launcher_case
+import needs
+import recorded
+import sample_service
+from ensemble import program, wait_for
+
+
+def sample(name: str, mode: str = "return") -> tuple[str, ...]:
+    return sys.executable, "-B", sample_service.__file__, name, mode
+
+
+class Case(launcher_case.Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.at = self.cluster()
+        self.do("up 1 --fast")
+
+    def do(self, command: str, *more: str) -> str:
+        return self.ok(self.at, *command.split(), *more)
+
+    def follow(self, *words: str) -> pathlib.Path:
+        """Runs a command until the end of the test. Returns the file with its output and its messages."""
+        path = pathlib.Path(self.folder, "followed")
+        with path.open("w") as output:
+            process = subprocess.Popen([program("pseudo-cluster"), "-C", self.at, *words], stdout=output, stderr=output, env=self.env)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return path
+
+
+class Output(Case):
+    def test_a_buffered_output_is_not_called_empty(self) -> None:
+        command = (sys.executable, "-c", "import os; print('the cause'); os._exit(1)")
+        self.assertIn("PYTHONUNBUFFERED", self.pc(self.at, "spawn", "a", "--", *command)[2])
+        self.assertIn("| the cause", self.pc(self.at, "spawn", "a", "--env", "PYTHONUNBUFFERED=1", "--", *command)[2])
+
+    def test_a_reader_reports_the_lines_that_it_skips(self) -> None:
+        log = pathlib.Path(self.done(self.at, "spawn", "a", "--lazy", "--", "echo", "first")["service"]["log"])
+        followed = self.follow("logs", "service:a", "-f")
+        wait_for("the first line", lambda: "first" in followed.read_text())
+
+        # The keeper shortens a log in place, and the file can be longer again when the reader looks.
+        with log.open("r+b", buffering=0) as file:
+            file.write(b"moved\n" * 20000)
+            wait_for("the note", lambda: "note: " in followed.read_text())
+            file.write(b"last\n")
+        wait_for("the next line", lambda: followed.read_text().endswith("last\n"))
+
+
+@needs.SOCK_DIAG.required
+class Names(Case):
+    def test_a_session_has_its_service(self) -> None:
+        self.do("sessions --mark start")
+        self.do("spawn a --", "sh", "-c", '"$@" | cat', "sh", *sample("a", "give-up"))
+        session, = self.objects(self.at, "sessions")
+        self.assertEqual(session["service"], "a")
+        self.assertIn("(service a)", self.do("sessions"))
+        self.assertIn("service a", self.done(self.at, "why", session["session"])["summary"])
+        self.assertIn("service a", self.pc(self.at, "assert", "writes-without-lock", "/a", "lock:/lock", "since:start", "=", "0")[2])
+
+        self.do("drop-clients all")
+        self.assertEqual([row["service"] for row in self.objects(self.at, "sessions", "--disconnected")], ["a"])
+
+    def test_why_names_a_crashed_service(self) -> None:
+        self.do("spawn a --", *sample("a", "crash"))
+        self.assertEqual(self.done(self.at, "why")["causes"], [])
+        self.do("expire --all")
+        self.assertEqual(self.pc(self.at, "wait", "services")[0], 1)
+        cause, = self.done(self.at, "why")["causes"]
+        self.assertEqual(cause["cause"], "service-crashed")
+        self.assertIn("last words", self.do(cause["text"].split("`")[1]))
+
+
+@needs.SOCK_DIAG.required
+class Connections(Case):
+    STORY = "(?s)" + recorded.connection_changes("lost", "reconnected", "lost", "new session")
+
+    def test_watch_shows_each_loss_and_return(self) -> None:
+        self.do("spawn a --", *sample("a"))
+        followed = self.follow("watch", "--lines")
+        wait_for("the first line", followed.read_text)
+        self.do("cli ls /")  # this session belongs to no service
+        self.do("restart 1")
+        self.do("wait clients")
+        self.do("expire --all")
+        wait_for("the new session", lambda: re.search(self.STORY, followed.read_text()))
+        self.assertEqual(followed.read_text().count("service a "), 4)
