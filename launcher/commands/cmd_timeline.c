@@ -9,6 +9,7 @@
 #include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
+#include "launcher/history/cards/card.h"
 #include "launcher/history/incidents/incident_brief.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/losses/loss_text.h"
@@ -185,9 +186,11 @@ static int show(const struct wish *w, const struct globals *g, const struct even
         first = in->n - 1;
     }
     if (first == end && !g->json) bytes_printf(&b, "there have been no incidents since that time\n");
+    bool has_cards = getenv(CARDS_VARIABLE) != NULL;
     for (size_t i = first; i < end; i++) {
         if (g->json) {
             json_t *one = incident_json(&in->all[i], log, cluster->call);
+            if (has_cards) card_add_json(one, &in->all[i], &in->all[first], &in->all[end - 1], log);
             talk_json(one);
             json_decref(one);
         } else {

@@ -87,17 +87,21 @@ json_t *fate_json(const struct write_fate *w)
     return all;
 }
 
-/* Appends the command of the shell for the write: "set /a". */
-static void put_what(struct bytes *b, const char *type, const char *path)
+const char *fate_command_of(const char *type)
 {
     static const struct {
         const char *type, *word;
     } words[] = {{"setData", "set"},           {"create2", "create"},         {"createContainer", "create"},
-                 {"createTTL", "create"},      {"deleteContainer", "delete"}, {"setACL", "setAcl"},
-                 {"error", "a failed request"}};
-    const char *word = type;
+                 {"createTTL", "create"},      {"deleteContainer", "delete"}, {"setACL", "setAcl"}};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strcmp(type, words[i].type) == 0) word = words[i].word;
+        if (strcmp(type, words[i].type) == 0) return words[i].word;
+    return type;
+}
+
+/* Appends the command of the shell for the write: "set /a". */
+static void put_what(struct bytes *b, const char *type, const char *path)
+{
+    const char *word = strcmp(type, "error") == 0 ? "a failed request" : fate_command_of(type);
     bytes_printf(b, "%s", word);
     if (*path) bytes_printf(b, strcmp(word, "multi") == 0 ? " of %s, ..." : " %s", path);
 }

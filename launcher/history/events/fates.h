@@ -79,6 +79,8 @@ static inline void fate_set_on(struct write_fate *w, int64_t sid)
 /* Appends the sentence: "create /lost (0x2900000003) was on zoo1 only, so it was discarded; its client got
  * ConnectionLoss". */
 void fate_put(struct bytes *b, const struct write_fate *w);
+/* Returns the command of the shell for a type of transaction, such as "set" for "setData", or else the type. */
+const char *fate_command_of(const char *type);
 /* Returns what the client must handle if it got ConnectionLoss and the fate is known; otherwise CAUSE_NONE. */
 enum client_cause fate_cause(const struct write_fate *w);
 /* Returns a list of the ids in w->on, and the object that `timeline --json` prints; new references. */

@@ -1,6 +1,8 @@
 // Chooses the columns of the section "Logs" from the merged ends of the logs (launcher/tools/data/log_columns.c). Pure.
 
-/** @typedef {import("./recoveries.js").Sync} Sync */
+/** @typedef {{id: number, mode: string, zxid: string, transactions: number, discarded: {zxid: string, type: string, path?: string}[],
+ *   discarded_text: string, mode_text: string}} Sync The last synchronisation of a server (launcher/history/cards/card_sync.c).
+ *   zxid: the last transaction that the server had then. discarded: the transactions that its events list, those with a path first. */
 /** @typedef {{id: number, last: string, snapshot: ?string, problem?: string}} Log */
 /** @typedef {{zxid: string, text: string, path: string, write: boolean, committed: boolean, gap: boolean, cells: string[]}} Txn
  *   cells: for each log, "logged", "missing", "before", "other" or "unknown". markSyncs() adds "received", "discarded" and "none".

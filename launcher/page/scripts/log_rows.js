@@ -3,13 +3,12 @@
 import { chooseColumns, isLogged, labelOf, markSyncs, widthOf } from "./log_layout.js";
 import { runs } from "./model.js";
 import { withoutTransit } from "./present.js";
-import { describeMode, lastSync, nameDiscarded } from "./recoveries.js";
 import { at, html, prose, read, setText, timeOfDay } from "./show.js";
 
 /** @typedef {import("./log_layout.js").Log} Log */
 /** @typedef {import("./log_layout.js").Txn} Txn */
 /** @typedef {import("./log_layout.js").Column} Column */
-/** @typedef {import("./recoveries.js").Sync} Sync */
+/** @typedef {import("./log_layout.js").Sync} Sync */
 /** @typedef {import("./present.js").Server} Server */
 /** @typedef {import("./present.js").State} Model */
 /** @typedef {import("./present.js").Reading} Reading */
@@ -81,10 +80,10 @@ function drawBetween({ isGap, snapshots }, log) {
  * @param {?Sync} sync */
 function drawNote(sync) {
   if (!sync || (sync.mode === "DIFF" && sync.transactions === 0)) return html("td", {});
-  const discarded = nameDiscarded(sync);
+  const discarded = sync.discarded_text;
   const received = [sync.mode === "SNAP" && "a snapshot", sync.transactions > 0 && sync.transactions.toLocaleString("en")].filter(Boolean).join(" and ");
   const text = [discarded && `discarded ${discarded}`, received && `received ${received}`].filter(Boolean).join(", ");
-  return html("td", { class: "note", title: `${describeMode(sync)}: ${text}` }, html("b", {}, sync.mode), html("span", {}, ` ${text}`));
+  return html("td", { class: "note", title: `${sync.mode_text}: ${text}` }, html("b", {}, sync.mode), html("span", {}, ` ${text}`));
 }
 
 /** Draws the reason why a server cannot load its disk.
@@ -180,9 +179,9 @@ export class LogRows {
     part("log-rows").addEventListener("mouseleave", () => setText(part("log-detail"), ""));
   }
 
-  /** @param {import("./recoveries.js").Incident[]} incidents Newest first. */
+  /** @param {{syncs?: Sync[]}[]} incidents Newest first. The newest one has the synchronisations. */
   takeIncidents(incidents) {
-    this.syncs = new Map([...this.model.servers.keys()].map((id) => [id, lastSync(id, incidents)]));
+    this.syncs = new Map(incidents[0]?.syncs?.map((sync) => [sync.id, sync]));
     this.seen = "";
     this.draw();
   }

@@ -223,10 +223,9 @@ function showEpisode() {
   if (!episode || !present.cluster) return;
   showLatest(episode, present, episode === episodes.at(-1), () => drawReplayButton(() => outageOf(shownEpisode())));
 
-  // A recovery can continue in later incidents.
   const { replay } = stage;
   const explained = episode.incidents.findLast(hasElection) ?? episode.incidents.findLast(hasSteps);
-  showSteps(replay ? [replay.incident] : recent.slice(0, recent.indexOf(explained) + 1).reverse(), replay, play);
+  showSteps(replay ? replay.incident : explained, replay, play);
 }
 
 // --- drawing ---

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/history/cards/card.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
@@ -71,9 +72,10 @@ int reader_start(struct ui_command *started, const struct evkeyvalq *query, cons
     return -1;
 }
 
-static void set_call(const void *call)
+static void set_variables(const void *call)
 {
     setenv(CALL_VARIABLE, call, 1);
+    setenv(CARDS_VARIABLE, "1", 1);
 }
 
 int reader_run(struct ui_command *started, char **words, const char *call, char **why)
@@ -92,7 +94,7 @@ int reader_run(struct ui_command *started, char **words, const char *call, char 
                                  .out = out[1],
                                  .err = err[1],
                                  .ignores_none = true,
-                                 .prepare = set_call,
+                                 .prepare = set_variables,
                                  .arg = call};
     *started = (struct ui_command){spawn(&reader, why), out[0], err[0]};
     free(program);

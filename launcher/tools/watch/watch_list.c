@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/history/cards/card.h"
 #include "launcher/history/incidents/incident_show.h"
-#include "launcher/tools/watch/watch_card.h"
 
 /* The columns of an entry's first row, and those of the lines of its card. */
 enum { SIGN_COLUMN = 1, CLOCK_COLUMN = 3, TITLE_COLUMN = 13 };
@@ -188,7 +188,8 @@ static int put_entry(const struct drawing *d, struct cells *c, int row, size_t i
     put_title(d, c, row, index, room > FOLDED);
     if (room <= FOLDED) return 1;
 
-    struct card card = card_of(entry, &d->history->log, cells_symbol(c, "→", "->"));
+    const char *key = entry->note ? entry->note->text : NULL;
+    struct card card = card_of(entry->incident, &d->history->log, key, cells_symbol(c, "→", "->"));
     int rows = 1 + put_card(c, row + 1, &card, entry->incident->at_us, fit_card(c, &card, room - 1));
     card_free(&card);
     return rows;
