@@ -13,6 +13,7 @@
 #include "launcher/cluster/services.h"
 #include "launcher/history/incidents/incidents.h"
 #include "launcher/terminal/fields.h"
+#include "launcher/testing/clients/own_exits.h"
 #include "os/clock.h"
 
 enum {
@@ -243,29 +244,51 @@ static size_t count_sessions(const struct away_clients *away, int64_t pid)
     return n;
 }
 
-/* Adds the processes of the services of `spawn`, whose exits have a verdict of their own. */
-static void add_spawned(struct map *pids, const struct away_clients *away)
+/* The state of a warning that is being written. */
+struct crash_search {
+    const struct away_clients *away;
+    bool includes_services; /* otherwise the exits of services are left to their verdict */
+    struct incidents in;    /* found at their first use */
+    bool has_service, has_other;
+};
+
+/* Returns the words after "process 7 (java)", which the caller frees; NULL if the exit needs no warning. */
+static char *exit_text(struct crash_search *s, const struct away_client *client)
 {
-    for (size_t i = 0; i < json_array_size(away->status.services); i++) {
-        int64_t keeper = FIELD(json_array_get(away->status.services, i), status_service, keeper);
-        usage_each(ancestor, &away->counts.ancestors)
-            if (ancestor->number == keeper) map_put(pids, (uint64_t)ancestor->session, pids);
+    const json_t *service = service_of_process(s->away, client->pid);
+    if (service && !s->includes_services) return NULL;
+    if (!s->in.all) incidents_find(&s->in, &s->away->trails.log);
+
+    if (service) {
+        const enum own_exit exit = own_exit_of(s->away, client, service, &s->in);
+        if (exit == OWN_EXIT_NONE) return NULL;
+
+        s->has_service = true;
+        return xasprintf(
+            "of the service %s has exited by itself%s", FIELD(service, status_service, name),
+            exit == OWN_EXIT_EARLY
+                ? ". The service exited with 0 before any fault. If it waits for input, use `spawn --stdin`"
+                : "");
     }
+
+    char *fault = cut_text(s->away, client, &s->in);
+    char *text = fault ? xasprintf("has exited after a fault had cut its connection. The fault was: %s", fault) : NULL;
+    s->has_other |= text != NULL;
+    free(fault);
+    return text;
 }
 
 /* Returns the warning about the crashed clients that have left selected znodes, or NULL. Adds the number of these
  * znodes to *n_left. */
-static char *warning_about(const struct away_clients *away, const struct ephemeral_selection *selection,
-                           int64_t *n_left)
+static char *warning_about(struct crash_search s, const struct ephemeral_selection *selection, int64_t *n_left)
 {
+    const struct away_clients *away = s.away;
     if (away->n_exited == 0) return NULL;
 
-    struct map killed = {0};  /* the pids that the test has killed before a fault, or has spawned */
+    struct map killed = {0};  /* the pids that the test has killed before a fault */
     struct map crashed = {0}; /* the pids that the warning covers */
     client_processes_read_killed(&killed, away->status.dir);
-    add_spawned(&killed, away);
 
-    struct incidents in = {0};
     struct bytes b = {0};
     size_t n = 0;
     for (size_t i = 0; i < away->n_exited; i++) {
@@ -277,37 +300,38 @@ static char *warning_about(const struct away_clients *away, const struct ephemer
             continue;
         }
 
-        if (!in.all) incidents_find(&in, &away->trails.log);
-        char *fault = cut_text(away, client, &in);
-        if (!fault) continue;
+        char *exit = exit_text(&s, client);
+        if (!exit) continue;
 
         map_put(&crashed, (uint64_t)client->pid, &crashed);
         *n_left += left.n;
         if (++n <= NAMED_MOST) {
-            bytes_printf(&b, "%s %" PRId64 " (%s) has exited after a fault had cut its connection. The fault was: %s. ",
-                         n == 1 ? "process" : "Process", client->pid, client->process, fault);
+            bytes_printf(&b, "%s %" PRId64 " (%s) %s. ", n == 1 ? "process" : "Process", client->pid, client->process,
+                         exit);
             bytes_printf(&b, "Its znode %s will disappear when the session 0x%" PRIx64 " expires. ", left.first,
                          (uint64_t)client->trail->session);
             size_t sessions = count_sessions(away, client->pid);
             if (sessions > 1) bytes_printf(&b, "It has left %zu sessions with ephemeral znodes. ", sessions);
         }
-        free(fault);
+        free(exit);
     }
-    incidents_free(&in);
+    incidents_free(&s.in);
     map_free(&killed);
     map_free(&crashed);
     if (n == 0) return NULL;
 
     if (n > NAMED_MOST) bytes_printf(&b, "In total, %zu such processes have exited. ", n);
-    bytes_printf(&b, "Look for an uncaught ConnectionLoss in the output of the process. To fail the test at such an "
-                     "exit, start the service with `spawn`. If the test intends this exit, end the session with "
-                     "`expire`");
+    if (s.has_service) bytes_printf(&b, "Look for the reason in the output of the service. ");
+    if (s.has_other)
+        bytes_printf(&b, "Look for an uncaught ConnectionLoss in the output of the process. To fail the test at such "
+                         "an exit, start the service with `spawn`. ");
+    bytes_printf(&b, "If the test intends this exit, end the session with `expire`");
     return bytes_text(&b);
 }
 
 char *crashed_clients_warning(const struct away_clients *away)
 {
-    return warning_about(away, &all_ephemerals, &(int64_t){0});
+    return warning_about((struct crash_search){.away = away}, &all_ephemerals, &(int64_t){0});
 }
 
 /* --- the owners of the znodes that a condition examines --- */
@@ -331,8 +355,12 @@ static bool has_exited_owner(const struct cluster *cluster, const struct cluster
     struct request_counts counts;
     request_counts_read_clients(&counts, cluster->dir);
 
+    /* Only zkserver reports lost connections. Any other server would be asked in vain at its client port, which a fault
+     * can block. */
+    const bool has_other_servers = counts.uncounted.n > 0 || status->attached || status->voters > (int64_t)status->n;
+
     bool has_owner = false;
-    if (has_exit(&counts, NULL, selection)) {
+    if (!has_other_servers && has_exit(&counts, NULL, selection)) {
         struct sessions sessions;
         sessions_read(&sessions, cluster, status);
         has_owner = has_exit(&counts, &sessions, selection);
@@ -352,7 +380,8 @@ char *crashed_owners_find(struct cluster_handle *ensemble, const struct cluster_
     struct away_clients away;
     char *unknown = NULL;
     bool is_known = away_clients_read(&away, ensemble, selection->client, BRIEF_RETURN_ANY, &unknown);
-    char *warning = is_known ? warning_about(&away, selection, n_left) : NULL;
+    const struct crash_search search = {.away = &away, .includes_services = true};
+    char *warning = is_known ? warning_about(search, selection, n_left) : NULL;
     free(unknown);
     away_clients_free(&away);
     return warning;

@@ -29,7 +29,8 @@ struct ephemeral_selection {
 };
 
 /* Returns a warning about the crashed clients that have left selected znodes, which the caller frees. *n_left is the
- * number of these znodes. Returns NULL if there are none, or if this is unknown. It waits for no client. */
+ * number of these znodes. They include each process of a service that has ended by itself (own_exits.h). Returns NULL
+ * if there are none, or if this is unknown. It waits for no client. */
 char *crashed_owners_find(struct cluster_handle *ensemble, const struct cluster_status *status,
                           const struct ephemeral_selection *selection, int64_t *n_left);
 

@@ -7,6 +7,7 @@ import shlex
 import signal
 import subprocess
 import sys
+import time
 
 import harness
 import launcher_case
@@ -86,6 +87,82 @@ class Case(launcher_case.Case):
     def assert_no_warning(self):
         wait_for("the end of the connections", lambda: not self.objects(self.at, "sessions"))
         self.assertEqual([self.warnings(command) for command in CHECKS[:2]], ["", ""])
+
+
+@needs.SOCK_DIAG.required
+class OwnExits(Case):
+    # Registers an ephemeral znode, and exits with the given status when the znode /base/NAME appears.
+    WAITING = """
+import os, select, sys, wire
+host, port = os.environ["ZOOKEEPER_CONNECT"].split(":")
+zk = wire.Conn((host, int(port)))
+zk.connect(timeout=30000)
+if zk.exists("/" + sys.argv[1]):
+    select.select([], [], [])
+zk.create("/" + sys.argv[1], flags=wire.EPHEMERAL)
+while not zk.exists("/base/" + sys.argv[1]):
+    select.select([], [], [], 0.02)
+os._exit(int(sys.argv[2]))
+"""
+
+    def spawn(self, name, status=0, options=(), wrapper=()):
+        self.env["PYTHONPATH"] = os.path.dirname(wire.__file__)
+        self.ok(self.at, "spawn", name, *options, "--", *wrapper, sys.executable, "-c", self.WAITING, name, str(status))
+        self.do(f"wait znode /{name}")
+
+    def described(self, name):
+        return next(service for service in self.status(self.at)["services"] if service["name"] == name)
+
+    def end(self, name):
+        """Returns when the process has exited, and when only a restarted one is connected."""
+        self.do(f"cli create /base/{name}")
+        wait_for("the exit", lambda: self.described(name)["state"] in ("exited", "crashed") or self.described(name).get("restarts"))
+        wait_for("the end of its connection", lambda: len(self.objects(self.at, "sessions")) == self.described(name).get("restarts", 0))
+
+    def test_an_exit_before_any_fault_names_stdin(self):
+        self.start()
+        self.spawn("a")
+        self.assertEqual(self.warnings("assert znode /a"), "")
+        self.end("a")
+        self.assertRegex(self.warnings("assert znode /a"), r"service a .*--stdin.* /a ")
+        self.assertEqual(self.warnings("assert children / >= 1"), "")
+
+    def test_a_start_script_hides_no_crash_after_a_fault(self):
+        self.start()
+        self.spawn("a", 3, wrapper=WRAPPER)
+        other = self.service()
+        self.do(f"expire {other.session}")
+        other.exit()
+        self.end("a")
+        warning = self.warnings("wait znode /a")
+        self.assertRegex(warning, r"service a .* /a ")
+        self.assertNotIn("--stdin", warning)
+
+    def test_a_kill_and_a_restart_cause_no_warning(self):
+        self.start()
+        self.spawn("a")
+        self.do("kill service:a")
+        self.spawn("b", 3, options=["--restart"])
+        self.end("b")
+        self.assertEqual(self.warnings("assert ephemerals = 2"), "")
+
+
+class BesideApache(Case):
+    @harness.peers
+    def test_a_true_condition_does_not_ask_a_blocked_member(self):
+        self.need_apache()
+        self.at = self.cluster()
+        self.do("up 3 --fast --engine apache:1 --timeout 180s")
+        self.do("cli -server 1 create /a")
+        self.do("slow-clients 3 --silent")
+
+        def is_prompt():
+            began = time.monotonic()
+            self.do("assert znode /a")
+            return time.monotonic() - began < 2
+
+        # A request to the blocked member takes 3 s each time, and a busy machine delays only some attempts.
+        self.assertTrue(any(is_prompt() for _ in range(3)))
 
 
 @needs.SOCK_DIAG.required
