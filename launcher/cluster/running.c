@@ -163,6 +163,14 @@ int running_own(const char *folder)
     return fd;
 }
 
+int running_open_owner(const char *folder)
+{
+    char *path = xasprintf("%s/%s", folder, OWNER_PATH);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    free(path);
+    return fd;
+}
+
 void running_release(const char *folder)
 {
     char *path = xasprintf("%s/%s", folder, OWNER_PATH);

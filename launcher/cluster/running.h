@@ -17,6 +17,9 @@ void running_follow(struct cluster *c);
 int running_own(const char *folder);
 /* Gives up the ownership, so that the folder is never deleted automatically. */
 void running_release(const char *folder);
+/* Opens the file that the owner of a folder keeps open, for appending. Returns -1 if the folder has no owner, so its
+ * ensemble is not temporary. */
+int running_open_owner(const char *folder);
 
 /* Returns the folders of all running clusters, sorted and terminated by NULL. The caller frees them with
  * running_free(). Removes killed supervisors from the list, and deletes their folders if the owner has exited. */

@@ -12,6 +12,7 @@
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/scenario.h"
+#include "launcher/testing/services/service_failures.h"
 #include "os/clock.h"
 
 /* Reading a znode and the end of an outage can need an election. */
@@ -124,7 +125,9 @@ static int run_assert(const struct command *self, struct globals *g, int argc, c
         exit = EXIT_FAILED;
     }
     assertion_free(&a);
-    return why ? talk_fail(exit, why) : exit;
+    if (why) talk_fail(exit, why);
+    if (exit == EXIT_FAILED) service_failures_print(g, NULL);
+    return exit;
 }
 
 const struct command cmd_assert = {

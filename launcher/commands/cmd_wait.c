@@ -19,6 +19,7 @@
 #include "launcher/testing/clients/client_wait.h"
 #include "launcher/testing/scenario/assertion.h"
 #include "launcher/testing/scenario/assertion_usage.h"
+#include "launcher/testing/services/service_failures.h"
 #include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
 #include "os/screen.h"
@@ -35,6 +36,7 @@ static int repeat_check(struct condition *w, struct globals *g, long timeout_ms,
 {
     enum { FIRST_US = 2000, LONGEST_US = 50000 };
     int64_t until_us = timeout_ms ? clock_us() + timeout_ms * US_PER_MS : INT64_MAX;
+    struct failure_lookout lookout = {0};
     for (int64_t pause_us = FIRST_US;; pause_us = pause_us * 2 < LONGEST_US ? pause_us * 2 : LONGEST_US) {
         char *reason = NULL;
         int exit = condition_check(w, g, until_us, a, &reason);
@@ -53,6 +55,12 @@ static int repeat_check(struct condition *w, struct globals *g, long timeout_ms,
         if (is_final) return EXIT_FAILED;
         if (exit != EXIT_DONE && (exit != EXIT_FAILED || !*why)) return exit;
         if (left_us <= 0) return EXIT_TIMEOUT;
+        if (service_failure_decides(&lookout, g)) {
+            char *unmet = *why;
+            *why = xasprintf("the wait has ended early, because a service has failed: %s", unmet);
+            free(unmet);
+            return EXIT_FAILED;
+        }
         struct timespec pause = {.tv_nsec = (long)(left_us < pause_us ? left_us : pause_us) * 1000};
         nanosleep(&pause, NULL);
     }
@@ -228,6 +236,7 @@ static int wait_for_services(const struct command *self, struct globals *g, int 
     interrupt_release();
 
     exit = print_verdict(g, &ensemble, &results);
+    if (exit != EXIT_DONE) service_failures_print(g, &results);
     service_results_free(&results);
     json_decref(ids);
     cluster_handle_close(&ensemble);
@@ -321,19 +330,16 @@ static json_t *make_request(int argc, char **argv, long timeout_ms)
     return NULL;
 }
 
-static int run_wait(const struct command *self, struct globals *g, int argc, char **argv)
+/* Waits for anything except the verdict about services. */
+static int wait_for_words(const struct command *self, struct globals *g, int argc, char **argv)
 {
-    int exit = EXIT_DONE;
-    if (!command_parse(self, g, argc, argv, &exit)) return exit;
-    if (optind < argc && !options.value_is_file && strcmp(argv[optind], "clients") == 0)
-        return wait_for_clients(self, g, argc - optind - 1, argv + optind + 1);
-    if (optind < argc && !options.value_is_file && strcmp(argv[optind], "services") == 0)
-        return wait_for_services(self, g, argc - optind - 1, argv + optind + 1);
+    if (argc > 0 && !options.value_is_file && strcmp(argv[0], "clients") == 0)
+        return wait_for_clients(self, g, argc - 1, argv + 1);
 
-    json_t *request = options.value_is_file ? NULL : make_request(argc - optind, argv + optind, limit_ms);
-    if (!request) return wait_for_condition(self, g, argc - optind, argv + optind, limit_ms);
+    json_t *request = options.value_is_file ? NULL : make_request(argc, argv, limit_ms);
+    if (!request) return wait_for_condition(self, g, argc, argv, limit_ms);
     struct cluster_handle ensemble;
-    exit = cluster_handle_open(&ensemble, g);
+    int exit = cluster_handle_open(&ensemble, g);
     if (exit) {
         json_decref(request);
         return exit;
@@ -344,6 +350,18 @@ static int run_wait(const struct command *self, struct globals *g, int argc, cha
     if (end) print_end(g, end);
     cluster_handle_close(&ensemble);
     return talk_end(end);
+}
+
+static int run_wait(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    if (optind < argc && !options.value_is_file && strcmp(argv[optind], "services") == 0)
+        return wait_for_services(self, g, argc - optind - 1, argv + optind + 1);
+
+    exit = wait_for_words(self, g, argc - optind, argv + optind);
+    if (exit == EXIT_FAILED || exit == EXIT_TIMEOUT) service_failures_print(g, NULL);
+    return exit;
 }
 
 const struct command cmd_wait = {
@@ -380,7 +398,8 @@ const struct command cmd_wait = {
              "  pseudo-cluster wait children /workers '>=' 3\n"
              "\n"
              "Active faults are listed on standard error. The wait fails at once if the condition cannot become true "
-             "any more, such as `always` after a violation.\n"
+             "any more, such as `always` after a violation. Under `run`, it also fails when a service of its test "
+             "fails by an exit that no command has reported.\n"
              "\n"
              "Exit codes: 0 done, 1 failed, 2 usage, 3 the cluster is not running, 4 there is no such server, service "
              "or mark, "

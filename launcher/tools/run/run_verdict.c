@@ -218,7 +218,11 @@ json_t *run_verdict(const struct run_outcome *outcome, const struct events_log *
     put_headline(&headline, outcome);
     bool by_client = put_errors(&error, test, bytes_slice(&output));
     run_outcome_put_problems(&error, outcome, "");
-    enum client_cause exact = by_client ? exact_cause(&excerpt, v.cause) : CAUSE_NONE;
+
+    /* The remedy for a lost connection is to repeat a request, so it needs one that was interrupted. */
+    bool was_interrupted =
+        v.effect != EFFECT_DISCONNECTED || excerpt.hit || error_text_find(bytes_slice(&output)).reported;
+    enum client_cause exact = by_client && was_interrupted ? exact_cause(&excerpt, v.cause) : CAUSE_NONE;
     const struct client_cause_text *cause = &client_causes[exact];
     if (incident)
         put_fault(&text, incident, &v);

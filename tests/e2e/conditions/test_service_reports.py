@@ -93,3 +93,38 @@ class Connections(Case):
         self.do("expire --all")
         wait_for("the new session", lambda: re.search(self.STORY, followed.read_text()))
         self.assertEqual(followed.read_text().count("service a "), 4)
+
+
+class Waits(Case):
+    def test_a_failed_check_names_each_failed_service(self) -> None:
+        for name, status in ("a", 3), ("b", 3), ("c", 0):
+            self.do(f"spawn {name} --lazy -- sh -c", f"exit {status}")
+        wait_for("the exits", lambda: not any(service["pid"] for service in self.status(self.at)["services"]))
+
+        # Outside of a test, a wait keeps its time.
+        for command, code in (("assert znode /none", 1), ("wait znode /none --timeout 200ms", 5), ("wait role 1 follower --timeout 10ms", 5),
+                              ("wait services service:a", 1)):
+            status, _, err = self.pc(self.at, *command.split())
+            self.assertEqual((status, [err.count(recorded.crash_of(name)) for name in "ab"], "service c" in err), (code, [1, 1], False), err)
+
+
+class Run(launcher_case.Case):
+    CRASH = "pseudo-cluster spawn a --lazy -- sh -c 'exit 3' >&2"
+
+    def run_script(self, script: str, *options: str) -> tuple[int, str, str]:
+        return self.pc(None, "run", "-q", "-n", "1", *options, "--", "sh", "-c", script)
+
+    def test_a_wait_ends_only_at_an_unreported_exit_of_its_own_test(self) -> None:
+        long, short = "pseudo-cluster wait znode /none --timeout 10s; echo $?", "pseudo-cluster wait znode /none --timeout 300ms; echo $?"
+        for steps, codes in (([self.CRASH, long, short], "1 5"),
+                             ([self.CRASH.replace("--lazy", ""), short], "5"),
+                             ([self.CRASH + " && pseudo-cluster heal --armed --defer class >&2", short], "5"),
+                             (["PSEUDO_CLUSTER_TEST=one " + self.CRASH, "PSEUDO_CLUSTER_TEST=two " + short], "5"),
+                             (["export PSEUDO_CLUSTER_TEST=one", self.CRASH, long], "1")):
+            with self.subTest(steps=steps):
+                status, out, err = self.run_script("\n".join(steps))
+                self.assertEqual((status, out.split()), (1, codes.split()), err)
+
+    def test_an_accepted_exit_does_not_end_a_wait(self) -> None:
+        script = "pseudo-cluster spawn a --lazy -- true && pseudo-cluster wait znode /none --timeout 300ms"
+        self.assertEqual(self.run_script(script)[0], 5)
