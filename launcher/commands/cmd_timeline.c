@@ -10,6 +10,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/history/cards/card.h"
+#include "launcher/history/events/service_connections.h"
 #include "launcher/history/incidents/incident_brief.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/losses/loss_text.h"
@@ -21,6 +22,8 @@
 #include "launcher/terminal/typed_time.h"
 #include "launcher/terminal/width.h"
 #include "launcher/testing/scenario/test_report.h"
+#include "launcher/testing/services/service_block.h"
+#include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
 
 struct wish {
@@ -63,9 +66,9 @@ static const struct option_row option_rows[] = {
     {"since", NULL, PARAM_TIME, "TIME",
      "print the incidents since this time: 10m (ago), 14:30, '2026-01-31 14:30:05' or @UNIX_TIME",
      .bare_is_seconds = true, .take = take_since, .to = &given.since_us},
-    OPT_FLAG(
-        "brief", &given.brief,
-        "print one line for each incident, triggered fault and expired session, and then the state of the servers"),
+    OPT_FLAG("brief", &given.brief,
+             "print one line for each incident, triggered fault and expired session, and then the state of the servers "
+             "and services"),
     OPT_FILE("html", "FILE", &given.html,
              "write a web page that replays each incident; if FILE is -, write it to standard output"),
     OPT_FILE("report", "FILE", &given.html, NULL), /* another name of --html */
@@ -212,15 +215,29 @@ static int show_incidents(const struct wish *w, const struct globals *g, const s
     return exit;
 }
 
-static void print_brief(const struct events_log *log, const struct cluster *cluster, int64_t since_us)
+/* Adds when the services have lost their connections. Only the text shows that. */
+static void add_connections(struct events_log *log, struct cluster_handle *ensemble)
+{
+    bool has_service = false;
+    for (size_t i = 0; i < log->n_events; i++) has_service |= log->events[i].kind == TRACE_SERVICE;
+    if (!has_service) return;
+
+    json_t *listing = services_list(ensemble, NULL);
+    service_connections_insert(log, ensemble->cluster.dir, FIELD(listing, result_line, services));
+    json_decref(listing);
+}
+
+static void print_brief(const struct events_log *log, struct cluster_handle *ensemble, int64_t since_us)
 {
     struct bytes b = {0};
     struct incidents in;
-    json_t *status = control_status(cluster);
+    json_t *status = control_status(&ensemble->cluster);
     const struct cluster_status now = cluster_status_of(status);
     incidents_find(&in, log);
     incidents_put_brief(&b, &in, log, since_us, &now);
     talk_print(&b);
+    if (now.services) service_blocks_put(&b, ensemble, NULL);
+    talk_data(&b);
     incidents_free(&in);
     json_decref(status);
 }
@@ -263,11 +280,12 @@ static int run_timeline(const struct command *self, struct globals *g, int argc,
     if (gap) terminal_line(stderr, "pseudo-cluster timeline: warning: %s", gap);
     free(gap);
 
+    if (!given.html && !g->json) add_connections(&log, &ensemble);
     if (given.html || given.samples_us) exit = read_samples(&log, &ensemble.cluster);
     if (!exit && given.samples_us)
         print_samples(&log, given.samples_us);
     else if (given.brief)
-        print_brief(&log, &ensemble.cluster, given.since_us);
+        print_brief(&log, &ensemble, given.since_us);
     else if (!exit)
         exit = show_incidents(&given, g, &log, &ensemble.cluster);
     events_log_free(&log);

@@ -94,6 +94,14 @@ class Connections(Case):
         wait_for("the new session", lambda: re.search(self.STORY, followed.read_text()))
         self.assertEqual(followed.read_text().count("service a "), 4)
 
+        # The timeline has the same lines, also after the end of the service. Its JSON has only the recorded events.
+        self.do("down")
+        for options in "--last 3", "--brief":
+            self.assertRegex(self.do("timeline " + options), self.STORY)
+        incidents = self.objects(self.at, "timeline")
+        self.assertEqual([incident["kind"] for incident in incidents][:4], ["boot", "service", "restart", "expire"])
+        self.assertEqual([event for incident in incidents for event in incident["facts"] if "inferred" in event], [])
+
 
 class Waits(Case):
     def test_a_failed_check_names_each_failed_service(self) -> None:
