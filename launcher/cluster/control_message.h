@@ -30,6 +30,7 @@ struct control_message {
     /* expire */
     struct hex session;
     const char *owner; /* a path, in hexadecimal */
+    bool close;        /* the events report the session as closed */
 
     /* reconfig */
     const char *members;

@@ -5,6 +5,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/services.h"
 #include "launcher/terminal/outcome.h"
+#include "launcher/testing/services/service_expiry.h"
 #include "launcher/testing/services/service_ready.h"
 #include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
@@ -13,7 +14,8 @@
 static void end_services(void *unused, struct cluster_handle *ensemble, const json_t *ids, json_t *end)
 {
     (void)unused;
-    struct service_results results = services_wait(ensemble, &(struct services_wait){.ids = ids, .ends = true});
+    struct service_results results =
+        services_wait(ensemble, &(struct services_wait){.ids = ids, .closes_sessions = true, .ends = true});
     service_results_report(&results, end);
     service_results_free(&results);
 }
@@ -55,11 +57,29 @@ static int start_services(const struct command *self, struct globals *g, json_t 
     return exit;
 }
 
+static int expire_service(const struct command *self, struct globals *g, json_t *request)
+{
+    struct cluster_handle ensemble;
+    int exit = cluster_handle_open(&ensemble, g);
+    if (!exit) {
+        char *why = NULL;
+        if (!service_expiry_prepare(&ensemble, request, &why)) exit = talk_fail(EXIT_REFUSED, why);
+        cluster_handle_close(&ensemble);
+    }
+    if (!exit) return fault_request(self, g, request, NULL);
+
+    json_decref(request);
+    return exit;
+}
+
 int verb_command_run(const struct command *self, struct globals *g, int argc, char **argv)
 {
     int exit = EXIT_DONE;
     json_t *request = fault_parse(self, g, argc, argv, &exit);
     if (!request) return exit;
+
+    bool expires = strcmp(self->name, "expire") == 0;
+    if (expires && FIELD_HAS(request, service_expiry_request, service)) return expire_service(self, g, request);
 
     bool starts = strcmp(self->name, "start") == 0 || strcmp(self->name, "restart") == 0;
     if (starts && target_has_service(FIELD(request, target_request, target))) return start_services(self, g, request);

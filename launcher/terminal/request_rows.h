@@ -67,5 +67,6 @@ REQUEST(keep_request, "keep",
         KEY(NUMBER, checker))
 REQUEST(services_request, "services end-services reset-restarts", KEY(JSON, ids))
 REQUEST(mark_service_request, "mark-service", KEY(NUMBER, id) KEY(NUMBER, pid) KEY(FLAG, blocked) KEY(NUMBER, reported_us))
+REQUEST(service_expiry_request, "expire close-sessions", KEY(TEXT, service) KEY(JSON, sessions))
 REQUEST(check_service_request, "check-service", KEY(NUMBER, id) KEY(NUMBER, until_us))
 REQUEST(ui_request, "ui", KEY(TEXT, folder))

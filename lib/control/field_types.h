@@ -33,6 +33,7 @@ struct hex {
 #define MEMBER_OF_STATE        const char *
 #define MEMBER_OF_ZXID_OR_NULL struct hex
 #define MEMBER_OF_SYNC_MODE    const char *
+#define MEMBER_OF_RARE_REASON  const char *
 #define MEMBER_OF_SNAP_REASON  const char *
 #define MEMBER_OF_REASON       const char *
 #define MEMBER_OF_LINK         const char *

@@ -85,6 +85,7 @@ static int64_t value_at(const struct trace_event *f, int index)
 
 static bool is_printed(enum trace_field type, int64_t v)
 {
+    if (type == FIELD_RARE_REASON) return v != REASON_NONE;
     if (type == FIELD_SNAP_REASON) return v > SNAP_REASON_NONE && v < SNAP_REASONS;
     return type != FIELD_NONE;
 }
@@ -102,6 +103,7 @@ static const char *field_text(enum trace_field type, int64_t v, char hex[24])
     case FIELD_STATE: return peer_state_name((enum peer_state)v);
     case FIELD_SYNC_MODE: return sync_mode_name((enum sync_mode)v);
     case FIELD_SNAP_REASON: return snap_reasons[v];
+    case FIELD_RARE_REASON:
     case FIELD_REASON: return reason_text((enum reason)v);
     case FIELD_LINK: return link_kind_name((enum link_kind)v);
     case FIELD_WEAK: return v < WEAK_COUNT ? weak_behaviours[v].name : "unknown";
@@ -147,7 +149,7 @@ void trace_text(struct bytes *b, const struct trace_event *f)
     for (int i = 0; row->fields[i].name; i++) {
         if (!is_printed(row->fields[i].type, value_at(f, i))) continue;
         enum trace_field type = row->fields[i].type;
-        const char *quote = type == FIELD_REASON || type == FIELD_SNAP_REASON ? "'" : "";
+        const char *quote = type == FIELD_REASON || type == FIELD_RARE_REASON || type == FIELD_SNAP_REASON ? "'" : "";
         if (type == FIELD_NUMBER)
             bytes_printf(b, " %s=%" PRId64, row->fields[i].name, value_at(f, i));
         else

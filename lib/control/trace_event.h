@@ -15,6 +15,7 @@ enum trace_field {
     FIELD_ZXID_OR_NULL, /* -1 is null in JSON, and "none" in text */
     FIELD_STATE,
     FIELD_SYNC_MODE,
+    FIELD_RARE_REASON, /* omitted if it is REASON_NONE */
     FIELD_SNAP_REASON, /* omitted if it is SNAP_REASON_NONE */
     FIELD_REASON,
     FIELD_LINK,
@@ -69,6 +70,7 @@ enum snap_reason {
     R(REASON_COUNTER_FULL, "zxid counter of the epoch exhausted")                                                      \
     R(REASON_ASKED, "step-down requested")                                                                             \
     R(REASON_ORDERED, "ordered")                                                                                       \
+    R(REASON_SERVICE_STOPPED, "the end of a test has stopped its service")                                             \
     R(REASON_SESSION_GONE, "session has expired or was closed")                                                        \
     R(REASON_PASSWORD, "wrong password")                                                                               \
     R(REASON_COMMIT_MISMATCH, "received a COMMIT without its PROPOSAL")                                                \

@@ -101,8 +101,8 @@ EVENT(TRACE_CLIENT_REFUSED, "client-refused", 'd', SERVER,
       "second and reason")
 EVENT(TRACE_SESSION_LEFT, "session-left", 'd', SERVER, VALUE(HEX, session) VALUE(REASON, reason),
       "the session's connection to this server was closed")
-EVENT(TRACE_SESSION_CLOSED, "session-closed", 'd', SERVER, VALUE(HEX, session),
-      "the client closed its session")
+EVENT(TRACE_SESSION_CLOSED, "session-closed", 'd', SERVER, VALUE(HEX, session) VALUE(RARE_REASON, reason),
+      "the client closed its session. With a `reason`, the end of a test closed it")
 EVENT(TRACE_SESSION_EXPIRED, "session-expired", 'i', SERVER,
       VALUE(HEX, session) VALUE(NUMBER, timeout) VALUE(REASON, reason),
       "the leader expired the session, after its timeout or because of the command `expire`")

@@ -158,7 +158,8 @@ static bool expiry_end_iteration(struct messages *o, struct expiry *x)
 }
 
 /* {"cmd":"expire","session":"0x1000..","id":9}, or "owner":"2f61" (a path in hexadecimal), or "all":true
- * Expires sessions; the answer has {"expired":1} and follows after the commit. */
+ * Expires sessions; the answer has {"expired":1} and follows after the commit. With "close":true, the events
+ * report them as closed. */
 static void expire(struct messages *o, struct slice line)
 {
     struct core_status now;
@@ -176,8 +177,9 @@ static void expire(struct messages *o, struct slice line)
         return;
     }
     list_append(&o->expiring, &x->link);
+    enum reason reason = control_field(line, "close").len > 0 ? REASON_SERVICE_STOPPED : REASON_ORDERED;
     for (size_t i = 0; i < x->n; i++) {
-        struct event e = {.type = EV_EXPIRE, .id = x->sessions[i]};
+        struct event e = {.type = EV_EXPIRE, .id = x->sessions[i], .reason = reason};
         net_step(o->net, &e);
     }
     if (x->n == 0 && expiry_end_iteration(o, x)) expiry_free(x);

@@ -41,7 +41,9 @@ enum event_type {
     EV_SNAPSHOT_MORE, /* the snapshot writer requests the next chunk */
     EV_SNAPSHOT_DONE, /* the snapshot at zxid is complete and durable */
     EV_SNAPSHOT_NOW,  /* a request for a snapshot; ignored unless this server serves and is writing none */
-    EV_EXPIRE, /* a request to expire the session `id` now; ignored unless this server leads and the session exists */
+    /* A request to expire the session `id` now; ignored unless this server leads and the session exists. With
+     * REASON_SERVICE_STOPPED, the session is reported as closed. */
+    EV_EXPIRE,
     /* A request for a new election; ignored unless this server leads an ensemble. If id is not 0, this server first
      * waits until the member `id` has its whole history. */
     EV_STEP_DOWN,

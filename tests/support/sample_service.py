@@ -6,6 +6,8 @@ usage: sample_service.py NAME MODE
   finish   exits with 0
   give-up  keeps running without a connection
   late     reconnects, and exits with 3 after half a second
+  renew    abandons its session, and opens a new one at once
+  unique   exits with 1 if its znode exists at its start. Its session timeout is 8 s
   timeout  has a short session timeout, and exits with 0 if a reply takes two thirds of it"""
 import contextlib
 import itertools
@@ -55,7 +57,9 @@ def main(name, mode):
         ping_until_late()
         return
 
-    zk = connect(None)
+    zk = connect(None, 8000 if mode == "unique" else 30000)
+    if mode == "unique" and zk.exists("/" + name):
+        sys.exit(1)
     serve(zk, name)
     if mode == "crash":
         print("warning: my last words \x1b[2J", file=sys.stderr)
@@ -66,7 +70,7 @@ def main(name, mode):
         signal.signal(signal.SIGALRM, lambda *_: os._exit(3))
         signal.setitimer(signal.ITIMER_REAL, 0.5)
     while mode != "finish":
-        zk = connect(zk.session)
+        zk = connect(None if mode == "renew" else zk.session)
         serve(zk, name)
 
 

@@ -37,6 +37,7 @@ struct apache {
     struct adapter_host host;
     struct apache_expiry *expiry; /* the operation that answers the control message expiry_id, or NULL */
     int64_t expiry_id;
+    bool expiry_closes;               /* that message has the field `close` */
     struct apache_reconfig *reconfig; /* the operation that answers the control message reconfig_id, or NULL */
     int64_t reconfig_id;
     struct stat conf_file; /* its configuration file when the list of members was read last */
@@ -365,7 +366,11 @@ static void message_step(struct apache *a, const json_t *message)
 static void on_expired_one(void *arg, int64_t session)
 {
     struct apache *a = arg;
-    adapter_event(a->channel, EVENT_OBJECT(TRACE_SESSION_EXPIRED, (session, session), (reason, "ordered")));
+    if (a->expiry_closes)
+        adapter_event(a->channel, EVENT_OBJECT(TRACE_SESSION_CLOSED, (session, session),
+                                               (reason, reason_text(REASON_SERVICE_STOPPED))));
+    else
+        adapter_event(a->channel, EVENT_OBJECT(TRACE_SESSION_EXPIRED, (session, session), (reason, "ordered")));
 }
 
 static void on_expired(void *arg, const struct apache_expired *what)
@@ -389,6 +394,7 @@ static void message_expire(struct apache *a, const json_t *message)
         return;
     }
     a->expiry_id = id_of(message);
+    a->expiry_closes = FIELD(message, control_message, close);
     a->expiry = apache_expire(a->base, host_of(a), port_of(a), message, on_expired_one, on_expired, a);
 }
 

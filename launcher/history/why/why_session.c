@@ -304,6 +304,9 @@ bool why_session(struct why *w, const struct why_scene *s, int64_t session)
         add(w, s, "unknown", l.refused, xasprintf("rejected it: %s", FIELD(trace_at(s, l.refused), any_event, reason)));
     } else if (l.end == SIZE_MAX) {
         explain_alive(w, s, &l);
+    } else if (strcmp(FIELD(trace_at(s, l.end), any_event, reason), reason_text(REASON_SERVICE_STOPPED)) == 0) {
+        why_print(w, false, xasprintf("session 0x%" PRIx64 " was closed at the end of a test", (uint64_t)session));
+        add(w, s, "closed", l.end, xstrdup("closed the session, because the end of the test had stopped its service"));
     } else if (trace_at(s, l.end)->kind == TRACE_SESSION_CLOSED) {
         why_print(w, false, xasprintf("session 0x%" PRIx64 " was closed by its client", (uint64_t)session));
         add(w, s, "closed", l.end, xstrdup("the client closed the session on this server"));

@@ -9,6 +9,7 @@ extern const struct op_type committed_ops[];
 extern const struct op_type damage_ops[];
 extern const struct op_type data_ops[];
 extern const struct op_type disarm_ops[];
+extern const struct op_type expire_ops[];
 extern const struct op_type follow_ops[];
 extern const struct op_type inject_ops[];
 extern const struct op_type kerberos_ops[];
@@ -35,9 +36,9 @@ extern const struct op_type usage_ops[];
 
 const struct op_type *const op_tables[] = {
     /* This entry is first, because its variants take each request whose target is a service. */
-    service_ops,   certificate_ops, client_ops,  cluster_ops,  committed_ops, damage_ops,        data_ops,
-    disarm_ops,    follow_ops,      inject_ops,  kerberos_ops, kill_ops,      kill_in_write_ops, kill_outage_ops,
-    lose_data_ops, members_ops,     message_ops, name_ops,     net_ops,       partition_ops,     pause_ops,
-    requests_ops,  restart_ops,     rolling_ops, snapshot_ops, start_ops,     step_ops,          traffic_ops,
-    up_ops,        usage_ops,       NULL,
+    service_ops,     certificate_ops, client_ops,  cluster_ops, committed_ops, damage_ops, data_ops,
+    disarm_ops,      expire_ops,      follow_ops,  inject_ops,  kerberos_ops,  kill_ops,   kill_in_write_ops,
+    kill_outage_ops, lose_data_ops,   members_ops, message_ops, name_ops,      net_ops,    partition_ops,
+    pause_ops,       requests_ops,    restart_ops, rolling_ops, snapshot_ops,  start_ops,  step_ops,
+    traffic_ops,     up_ops,          usage_ops,   NULL,
 };

@@ -7,7 +7,8 @@
  *   up (n), attach (to, probe), status, down, flush, ui, watch (every_ms, sessions, samples), wait (for; id, role)
  *   reset (name, epoch, unseen), traffic (start, stop)
  *   requests, record (ops_requests.c), follow (ops_follow.c), usage (ops_usage.c), committed (ops_committed.c)
- *   keep, services, mark-service, end-services (ops_service.c)
+ *   keep, services, mark-service, check-service, reset-restarts, end-services (ops_service.c)
+ *   close-sessions (ops_expire.c)
  *
  * Each request can also contain timeout_ms, and call, the command line prefix for suggested commands. During the
  * operation the command receives events, and once a second {"waiting":"zoo1 is electing"}. The last line is

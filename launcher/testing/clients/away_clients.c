@@ -256,10 +256,13 @@ static void find_away(struct away_search *s)
     const json_t *endings = FIELD(away->trails.flushed, result_line, endings);
     away->all = xcalloc(s->n + 1, sizeof *away->all);
     away->exited = xcalloc(s->n + 1, sizeof *away->exited);
+    away->replaced = xcalloc(s->n + 1, sizeof *away->replaced);
     for (struct client_session *one = s->all; one < s->all + s->n; one++) {
         one->client.earlier_us = earlier_us_of(one);
-        if (!one->is_selected || one->is_replaced) continue;
-        if (one->is_closed || !is_away(away, one)) {
+        if (!one->is_selected) continue;
+        if (one->is_replaced) {
+            away->replaced[away->n_replaced++] = one->client;
+        } else if (one->is_closed || !is_away(away, one)) {
             bool has_returned = one->serving_it || one->is_closed;
             if (has_returned && back_us_of(one) > away->last_back_us) away->last_back_us = back_us_of(one);
             if (one->serving_it) away->n_connected++;
@@ -302,9 +305,10 @@ static void clear_result(struct away_clients *away)
 {
     free(away->all);
     free(away->exited);
+    free(away->replaced);
     map_free(&away->replacements);
-    away->all = away->exited = NULL;
-    away->n = away->n_exited = away->n_connected = 0;
+    away->all = away->exited = away->replaced = NULL;
+    away->n = away->n_exited = away->n_replaced = away->n_connected = 0;
     away->last_back_us = 0;
 }
 

@@ -49,6 +49,9 @@ struct away_clients {
     struct away_client *exited;
     size_t n_exited;
 
+    /* The selected sessions that have ended, and that a later session of their process replaces. */
+    struct away_client *replaced;
+    size_t n_replaced;
     struct map replacements; /* the keys are the sessions that replace an ended one */
 
     enum brief_return brief_return;

@@ -20,6 +20,7 @@
 #include "launcher/testing/services/service_log.h"
 #include "os/clock.h"
 #include "os/process/child.h"
+#include "os/process/platform.h"
 
 enum {
     LOOK_EVERY_MS = 5,       /* for the exit of a check */

@@ -25,6 +25,15 @@ static char *fault_name(const struct incident *incident, const struct events_log
                                                  : xasprintf("the incident \"%s\"", incident->what);
 }
 
+/* The other faults can freeze a server or its connections. */
+static bool may_hide_loss(const struct incident *incident)
+{
+    static const char *const prompt[] = {"kill", "stop", "restart", "stepdown", "expire", "service-fault"};
+    for (size_t i = 0; i < sizeof prompt / sizeof *prompt; i++)
+        if (strcmp(incident->kind, prompt[i]) == 0) return false;
+    return true;
+}
+
 static void find_faults(struct service_evidence *e)
 {
     const struct events_log *log = &e->away.trails.log;
@@ -37,7 +46,8 @@ static void find_faults(struct service_evidence *e)
 
         e->changed_us = incident->marks[MARK_WRITTEN] ? incident->marks[MARK_WRITTEN] : incident->at_us;
         if (incident_is_fault(incident))
-            e->faults.all[e->faults.n++] = (struct test_fault){incident->at_us, fault_name(incident, log)};
+            e->faults.all[e->faults.n++] =
+                (struct test_fault){incident->at_us, fault_name(incident, log), may_hide_loss(incident)};
     }
     incidents_free(&in);
 }
@@ -92,6 +102,14 @@ static bool is_alive(const struct sessions *sessions, const struct session_trail
     return !trail->closed_us && !trail->expired_us;
 }
 
+static bool is_used(const struct away_clients *away, const struct session_trail *trail)
+{
+    bool has_request = usage_list_of(&away->counts.requests, trail->session).n > 0;
+    bool is_kept = !trail->disconnected_us && !trail->closed_us && !trail->expired_us &&
+                   usage_list_of(&away->counts.withheld, trail->session).n == 0;
+    return has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
+}
+
 /* Completes a session that is away, or that would be away if its process still existed. */
 static void take_absence(struct service_session *one, const struct service_evidence *e,
                          const struct away_client *client, bool has_exited)
@@ -131,7 +149,8 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
 
     /* A search of the connections can also find a process, but not after a fault has cut its connection. */
     struct map recorded = {0}, by_id = {0};
-    usage_each(process, &away->counts.processes) map_put(&recorded, (uint64_t)process->session, &recorded);
+    for (size_t i = away->counts.processes.n; i-- > 0;)
+        map_put(&recorded, (uint64_t)away->counts.processes.items[i].session, &away->counts.processes.items[i]);
 
     struct service_session *all = xcalloc(away->trails.n + 1, sizeof *all);
     size_t n = 0;
@@ -141,17 +160,17 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
         if (trail->connected_us < since_us || usage_list_of(&away->counts.own, trail->session).n > 0) continue;
 
         bool is_recorded = map_get(&recorded, (uint64_t)trail->session) != NULL;
+        bool is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL;
         has_unknown |= !is_recorded;
-        if (!is_recorded || selected_clients_match(&selected, trail->session) != MATCH_YES) continue;
+        if (!(is_recorded || is_replacement) || selected_clients_match(&selected, trail->session) != MATCH_YES)
+            continue;
 
-        all[n] =
-            (struct service_session){.id = trail->session,
-                                     .timeout_ms = trail->timeout_ms,
-                                     .opened_us = trail->opened_us,
-                                     .connected_us = trail->connected_us,
-                                     .is_alive = is_alive(&away->sessions, trail),
-                                     .has_request = usage_list_of(&away->counts.requests, trail->session).n > 0,
-                                     .is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL};
+        all[n] = (struct service_session){.id = trail->session,
+                                          .timeout_ms = trail->timeout_ms,
+                                          .opened_us = trail->opened_us,
+                                          .connected_us = trail->connected_us,
+                                          .is_alive = is_alive(&away->sessions, trail),
+                                          .is_used = is_used(away, trail)};
         map_put(&by_id, (uint64_t)trail->session, &all[n++]);
     }
 
@@ -159,6 +178,15 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
         const struct away_client *client = i < away->n ? &away->all[i] : &away->exited[i - away->n];
         struct service_session *one = map_get(&by_id, (uint64_t)client->trail->session);
         if (one) take_absence(one, e, client, i >= away->n);
+    }
+
+    /* The verdict counts the sessions itself, so it also needs those that seem to have a successor. */
+    for (const struct away_client *client = away->replaced; client < away->replaced + away->n_replaced; client++) {
+        struct service_session *one = map_get(&by_id, (uint64_t)client->trail->session);
+        if (!one) continue;
+
+        one->seems_replaced = true;
+        take_absence(one, e, client, request_counts_has_exited(&away->counts, map_get(&recorded, (uint64_t)one->id)));
     }
 
     facts->sessions = all;

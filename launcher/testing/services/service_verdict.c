@@ -2,6 +2,7 @@
 #include "launcher/testing/services/service_verdict.h"
 
 #include "base/text/typed.h"
+#include "launcher/testing/services/service_returns.h"
 
 enum {
     WATCH_US = WATCH_MS * US_PER_MS,
@@ -43,49 +44,12 @@ const struct test_fault *test_fault_before(const struct test_faults *faults, int
 
 /* --- sessions --- */
 
-static bool is_of_start(const struct service_session *session, int64_t started_us, int64_t exited_us)
-{
-    return session->connected_us >= started_us && session->opened_us <= exited_us;
-}
-
 /* Returns the first session of a start, or NULL. */
 static const struct service_session *first_session(const struct service_facts *f, int64_t started_us, int64_t exited_us)
 {
     for (size_t i = 0; i < f->n_sessions; i++)
-        if (is_of_start(&f->sessions[i], started_us, exited_us)) return &f->sessions[i];
+        if (service_session_is_of_start(&f->sessions[i], started_us, exited_us)) return &f->sessions[i];
     return NULL;
-}
-
-struct returns {
-    const struct service_session *missing; /* a session that is not back, preferably one that a server accepts */
-    int64_t back_us;                       /* when the last successor was opened */
-};
-
-/* Finds a successor for each session of a start that a fault has cut. A process that still runs needs one for each of
- * its sessions, because it can have given up one of several clients. A new process needs only one. */
-static struct returns find_returns(const struct service_facts *f, int64_t started_us, int64_t exited_us)
-{
-    struct returns found = {0};
-    const struct service_session *end = f->sessions + f->n_sessions, *unused = f->sessions;
-    for (const struct service_session *one = f->sessions; one < end; one++) {
-        bool is_cut = one->state == SESSION_CUT || one->state == SESSION_ORPHANED;
-        if (!is_cut || !is_of_start(one, started_us, exited_us) || one->cut_us > exited_us) continue;
-
-        bool needs_own = one->state == SESSION_CUT;
-        const struct service_session *next = needs_own && unused > one ? unused : one + 1;
-        for (; next < end; next++) {
-            bool is_later = next->opened_us > one->cut_us && next->opened_us <= exited_us;
-            if (is_later && next->has_request && !(needs_own && next->is_replacement)) break;
-        }
-
-        if (next < end) {
-            found.back_us = later(found.back_us, next->opened_us);
-            if (needs_own) unused = next + 1;
-        } else if (!found.missing || found.missing->access == ACCESS_BLOCKED) {
-            found.missing = one;
-        }
-    }
-    return found;
 }
 
 /* --- exits --- */
@@ -99,7 +63,7 @@ static struct service_verdict judge_exit(const struct service_facts *f, const st
     /* A corrected command must not inherit the failure of a mistyped one. */
     if (FIELD(event, listed_exit, reported) && FIELD(f->service, status_service, replaced)) return v;
 
-    if (f->knows_processes) v.session = find_returns(f, start->at_us, at_us).missing;
+    if (f->knows_processes) v.session = service_count_returns(f, start->at_us, at_us).missing;
     bool lacks_session = start->is_blocked && f->knows_processes && !first_session(f, start->at_us, at_us);
     if (service_event_is_crash(event))
         v.finding = FINDING_CRASHED;
@@ -218,7 +182,7 @@ static struct service_verdict judge_sessions(const struct service_facts *f, cons
     bool is_client = !*FIELD(f->service, status_service, ready) || start->is_blocked || f->n_sessions > 0;
     bool needs_first = !start->is_ready && is_client;
     const struct service_session *first = first_session(f, start->at_us, INT64_MAX);
-    const struct returns returns = find_returns(f, start->at_us, INT64_MAX);
+    const struct service_returns returns = service_count_returns(f, start->at_us, INT64_MAX);
 
     if (returns.missing || (needs_first && !first)) {
         enum client_access access = returns.missing ? returns.missing->access : f->access;

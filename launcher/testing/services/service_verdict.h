@@ -3,8 +3,8 @@
  * 1. An exit fails if it has a signal or a status other than 0, or if a fault had disconnected the service at that
  *    time. It does not fail if a command has caused it, or if --restart has followed it. A second `spawn` of the name
  *    excuses only an exit that `spawn`, `start` or `restart` has reported.
- * 2. Each session that a fault has cut must be back (clients/away_clients.h). A later session that has sent a request
- *    can take its place. A process for which no command has waited until it was ready must open a session.
+ * 2. Each session that a fault has cut must be back (clients/away_clients.h), or new ones must make up for it
+ *    (service_returns.h). A process for which no command has waited until it was ready must open a session.
  * 3. After such a return, the verdict watches for exits for WATCH_MS. It also waits for a cut that is about to happen.
  * 4. A service that is paused, or that no server accepts, only gets rule 1 and a warning.
  * 5. With --lazy, or if the processes of sessions are unknown, only statuses and signals count.
@@ -23,6 +23,9 @@ enum { WATCH_MS = 1000, BACK_WITHIN_MS = 30000 };
 struct test_fault {
     int64_t at_us;
     char *name; /* for messages: "`kill leader`" */
+
+    /* A server may not detect that a client has abandoned its connection during this fault. */
+    bool may_hide_loss;
 };
 
 /* The faults of the present run, the oldest first. */
@@ -37,15 +40,15 @@ struct service_session {
     int64_t id, timeout_ms;
     int64_t opened_us, connected_us; /* the latter is the start of its last connection */
     enum {
-        SESSION_SETTLED,   /* it is connected, closed or replaced, or no fault has ended its connection */
+        SESSION_SETTLED,   /* it is connected or closed, or no fault has ended its connection */
         SESSION_RETURNING, /* it has reconnected, but is not back yet */
         SESSION_CUT,       /* by a fault; its process exists */
         SESSION_ORPHANED   /* the same, but its process has exited */
     } state;
-    int64_t cut_us;   /* for the last two states: when the fault began */
-    bool is_alive;    /* it has neither expired nor been closed */
-    bool has_request; /* since its opening */
-    bool is_replacement;
+    int64_t cut_us;      /* for the last two states: when the fault began */
+    bool is_alive;       /* it has neither expired nor been closed */
+    bool is_used;        /* it has reached its client, which has sent a request or has kept it */
+    bool seems_replaced; /* by a later session of its process; this only selects the session for a message */
     enum client_access access;
 };
 

@@ -13,6 +13,7 @@
 #include "launcher/terminal/progress.h"
 #include "launcher/testing/services/service_check.h"
 #include "launcher/testing/services/service_evidence.h"
+#include "launcher/testing/services/service_expiry.h"
 #include "launcher/testing/services/service_text.h"
 #include "os/clock.h"
 
@@ -201,6 +202,8 @@ static void end_all(struct judging *j)
         set_result(&j->results.all[i], EXIT_FAILED, bytes_text(&text));
         service_evidence_free(&e);
     }
+
+    if (j->wait->closes_sessions) services_close_sessions(j->ensemble, FIELD(listing, result_line, services));
     json_decref(listing);
 }
 

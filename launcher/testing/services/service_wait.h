@@ -5,10 +5,11 @@
 #include "launcher/supervisor/cluster_handle.h"
 
 struct services_wait {
-    const json_t *ids; /* of the services to judge; NULL: all */
-    int64_t until_us;  /* replaces the time that a session gets; 0: it does not */
-    bool only_exits;   /* the test has failed already, so the verdict waits for nothing */
-    bool ends;         /* the services are ended afterwards */
+    const json_t *ids;    /* of the services to judge; NULL: all */
+    int64_t until_us;     /* replaces the time that a session gets; 0: it does not */
+    bool only_exits;      /* the test has failed already, so the verdict waits for nothing */
+    bool ends;            /* the services are ended afterwards */
+    bool closes_sessions; /* with `ends`: so are their sessions, because another test may use the ensemble */
 };
 
 struct service_result {

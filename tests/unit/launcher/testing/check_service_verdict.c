@@ -13,7 +13,7 @@ static struct service_session sessions[SESSIONS_MOST];
 static struct service_facts facts;
 static struct service_watch watch;
 static char fault_name[] = "`kill leader`";
-static struct test_fault fault = {(int64_t)FAULT_MS * US_PER_MS, fault_name};
+static struct test_fault fault = {(int64_t)FAULT_MS * US_PER_MS, .name = fault_name};
 static const struct test_faults faults = {&fault, 1};
 
 static int64_t us(int64_t ms)
@@ -38,7 +38,7 @@ static json_t *add_exit(int64_t at_ms, int status)
 static struct service_session *add_session(int64_t opened_ms)
 {
     struct service_session *one = &sessions[facts.n_sessions++];
-    *one = (struct service_session){.opened_us = us(opened_ms), .connected_us = us(opened_ms), .has_request = true};
+    *one = (struct service_session){.opened_us = us(opened_ms), .connected_us = us(opened_ms), .is_used = true};
     return one;
 }
 
@@ -127,6 +127,47 @@ TEST(a_service_that_was_blocked_cannot_finish_without_a_session)
     assert_verdict(WAIT_MS, FINDING_EXITED_BLOCKED, true);
 }
 
+TEST(a_second_spawn_excuses_only_a_reported_exit)
+{
+    json_t *exit = add_exit(1100, 1);
+    for (int c = 0; c < 4; c++) {
+        FIELD_SET(exit, listed_exit, reported, (c & 1) != 0);
+        FIELD_SET(service, status_service, replaced, (c & 2) != 0);
+        assert_verdict(WAIT_MS, c == 3 ? FINDING_PASSED : FINDING_CRASHED, true);
+    }
+}
+
+TEST(restarts_do_not_count_while_a_killed_session_is_alive)
+{
+    struct restart_count count = {.killed_us = us(FAULT_MS)};
+    const json_t *exit = add_exit(1500, 1);
+    sessions->is_alive = true;
+    for (int i = 0; i < 10; i++) ck_assert_int_gt(service_plan_restart(&facts, us(1100), exit, &count), 0);
+
+    /* The session of a failed start is no such session. */
+    sessions->is_alive = false;
+    add_session(1200)->is_alive = true;
+    const int64_t pauses_ms[] = {500, 1000, 2000, 0};
+    for (size_t i = 0; i < sizeof pauses_ms / sizeof *pauses_ms; i++)
+        ck_assert_int_eq(service_plan_restart(&facts, us(1100), exit, &count), pauses_ms[i]);
+}
+
+CASE("checks", setup, teardown)
+
+TEST(the_check_follows_the_watch_and_has_the_limit_of_a_session)
+{
+    FIELD_SET(service, status_service, can_check, true);
+    facts.back_us = us(1500);
+    assert_verdict(2499, FINDING_WATCHING, false);
+    assert_verdict(2500, FINDING_CHECKING, false);
+    ck_assert_int_eq(judge_at(2500).check_until_us, us(WAIT_MS + BACK_WITHIN_MS));
+
+    facts.check = CHECK_FAILED;
+    assert_verdict(WAIT_MS + BACK_WITHIN_MS, FINDING_CHECK_FAILED, true);
+    facts.check = CHECK_PASSED;
+    assert_verdict(3000, FINDING_PASSED, true);
+}
+
 CASE("returns", setup, teardown)
 
 TEST(a_session_gets_30_seconds_or_its_timeout)
@@ -146,13 +187,13 @@ TEST(the_watch_lasts_a_second_and_no_later_fault_prolongs_it)
     assert_verdict(2500, FINDING_PASSED, true);
 }
 
-TEST(a_later_session_counts_after_a_request)
+TEST(a_later_session_counts_when_it_is_used)
 {
     cut(sessions, false);
     struct service_session *later = add_session(1500);
-    later->has_request = false;
+    later->is_used = false;
     assert_verdict(WAIT_MS, FINDING_NOT_BACK, false);
-    later->has_request = true;
+    later->is_used = true;
     assert_verdict(WAIT_MS, FINDING_WATCHING, false);
 }
 
@@ -161,12 +202,31 @@ TEST(a_running_process_needs_a_successor_for_each_session)
     cut(sessions, false);
     cut(add_session(30), false);
     add_session(1500);
-    add_session(1600)->is_replacement = true;
     assert_verdict(5000, FINDING_NOT_BACK, false);
 
     cut(&sessions[0], true);
     cut(&sessions[1], true);
     assert_verdict(5000, FINDING_PASSED, true);
+}
+
+TEST(the_new_session_of_one_worker_does_not_hide_another_that_has_exited)
+{
+    cut(sessions, true);
+    cut(add_session(30), false);
+    sessions[1].seems_replaced = true;
+    add_session(1500);
+    ck_assert_ptr_eq(judge_at(5000).session, sessions);
+    assert_verdict(5000, FINDING_NOT_BACK, false);
+
+    add_session(1600);
+    assert_verdict(5000, FINDING_PASSED, true);
+}
+
+TEST(a_session_that_was_closed_before_the_fault_replaces_none)
+{
+    add_session(500);
+    cut(sessions, false);
+    assert_verdict(5000, FINDING_NOT_BACK, false);
 }
 
 TEST(a_lasting_fault_excuses_only_the_sessions_that_it_blocks)

@@ -1,0 +1,114 @@
+/* Compares the number of lost sessions with the number of new ones. */
+#include "launcher/testing/services/service_returns.h"
+
+#include <stdlib.h>
+
+#include "base/text/typed.h"
+#include "base/xalloc.h"
+
+enum {
+    APART_US = TIMES_APART_MS * US_PER_MS,
+
+    /* On a busy machine, the exit of a server can be recorded this long after its clients have moved. */
+    EXIT_RECORDED_US = 1000 * US_PER_MS
+};
+
+struct lost_session {
+    const struct service_session *session;
+    int64_t held_us; /* the service has certainly had it until this time, if it was opened earlier */
+};
+
+struct counting {
+    const struct service_facts *facts;
+    int64_t exited_us;
+    struct lost_session *lost;
+    size_t n_lost;
+};
+
+bool service_session_is_of_start(const struct service_session *session, int64_t started_us, int64_t exited_us)
+{
+    return session->connected_us >= started_us && session->opened_us <= exited_us;
+}
+
+static bool is_lost(const struct service_session *one, int64_t exited_us)
+{
+    return (one->state == SESSION_CUT || one->state == SESSION_ORPHANED) && one->cut_us <= exited_us;
+}
+
+/* Returns the time of the first fault that can have cut a session. Its cut_us is only the last such fault. */
+static int64_t first_cause_us(const struct test_faults *faults, const struct service_session *one)
+{
+    const struct test_fault *before = test_fault_before(faults, one->connected_us - APART_US - 1);
+    for (size_t i = before ? (size_t)(before - faults->all) + 1 : 0; i < faults->n; i++) {
+        const struct test_fault *fault = &faults->all[i];
+        if (fault->at_us > one->cut_us) break;
+        if (fault->may_hide_loss || fault->at_us >= one->cut_us - EXIT_RECORDED_US) return fault->at_us;
+    }
+    return one->cut_us;
+}
+
+/* Returns true if the first session explains a deficit better than the second, which is older or NULL. */
+static bool is_more_likely(const struct service_session *one, const struct service_session *other)
+{
+    return !other || other->seems_replaced || !one->seems_replaced;
+}
+
+/* Compares the sessions that the service had at a moment, and has lost, with those that it has opened since. */
+static struct service_returns count_at(const struct counting *c, int64_t at_us)
+{
+    const int64_t border_us = at_us - APART_US;
+    const struct service_session *accepted = NULL, *blocked = NULL;
+    size_t n_needed = 0, n_blocked = 0;
+    bool has_orphan = false;
+    for (const struct lost_session *lost = c->lost; lost < c->lost + c->n_lost; lost++) {
+        const struct service_session *one = lost->session;
+        bool is_older = one->opened_us < border_us;
+        if (is_older && lost->held_us < at_us) continue;
+
+        n_needed += is_older && one->state == SESSION_CUT;
+        has_orphan |= is_older && one->state == SESSION_ORPHANED;
+        n_blocked += one->access == ACCESS_BLOCKED;
+        if (one->access == ACCESS_BLOCKED)
+            blocked = one;
+        else if (is_more_likely(one, accepted))
+            accepted = one;
+    }
+    n_needed += has_orphan || n_needed == 0;
+
+    size_t n_new = 0;
+    for (const struct service_session *one = c->facts->sessions; one < c->facts->sessions + c->facts->n_sessions;
+         one++) {
+        bool is_new = one->opened_us >= border_us && one->opened_us <= c->exited_us;
+        if (is_new && one->is_used && !is_lost(one, c->exited_us) && ++n_new == n_needed)
+            return (struct service_returns){.back_us = one->opened_us};
+    }
+    return (struct service_returns){.missing = n_new + n_blocked >= n_needed ? blocked : accepted};
+}
+
+struct service_returns service_count_returns(const struct service_facts *facts, int64_t started_us, int64_t exited_us)
+{
+    struct counting c = {facts, exited_us, .lost = xcalloc(facts->n_sessions + 1, sizeof *c.lost)};
+    for (size_t i = 0; i < facts->n_sessions; i++) {
+        const struct service_session *one = &facts->sessions[i];
+        if (is_lost(one, exited_us) && service_session_is_of_start(one, started_us, exited_us))
+            c.lost[c.n_lost++] = (struct lost_session){one, first_cause_us(facts->faults, one)};
+    }
+
+    struct service_returns all = {0};
+    int64_t counted_us = INT64_MIN;
+    for (const struct lost_session *lost = c.lost; lost < c.lost + c.n_lost; lost++) {
+        /* A lasting fault also cuts later sessions. If such a session is unused, it can be the late answer to an
+         * abandoned attempt, so each other session replaces it. */
+        const struct service_session *one = lost->session;
+        int64_t at_us = one->opened_us > lost->held_us ? one->opened_us : lost->held_us;
+        if (!one->is_used && one->opened_us >= lost->held_us - APART_US) at_us = started_us;
+        if (at_us == counted_us) continue;
+
+        counted_us = at_us;
+        const struct service_returns returns = count_at(&c, at_us);
+        if (returns.back_us > all.back_us) all.back_us = returns.back_us;
+        if (returns.missing && (!all.missing || all.missing->access == ACCESS_BLOCKED)) all.missing = returns.missing;
+    }
+    free(c.lost);
+    return all;
+}

@@ -1,0 +1,30 @@
+/* Decides whether a service has got back the sessions that faults have cut. Pure.
+ *
+ * It counts, and pairs no session with a successor. For each fault, the service must since have opened as many
+ * sessions as it has lost of those that it had at that fault, and at least one. A session that is itself lost is no
+ * replacement. A session that the service has closed is never lost. The sessions of all processes that have exited need
+ * only one replacement together.
+ *
+ * The times come from several processes, and a server can detect a loss long after the client. Each doubt about the
+ * order therefore lowers the number of lost sessions, and raises that of the new ones. */
+#ifndef LAUNCHER_SERVICE_RETURNS_H
+#define LAUNCHER_SERVICE_RETURNS_H
+
+#include "launcher/testing/services/service_verdict.h"
+
+/* The times that two processes give the same moment differ by at most this much. */
+enum { TIMES_APART_MS = 50 };
+
+struct service_returns {
+    const struct service_session *missing; /* a lost session if too few are back; one that a server accepts, if any */
+    int64_t back_us;                       /* when the last necessary replacement was opened; 0 if none was needed */
+};
+
+/* Counts the sessions of one start of the service. exited_us: the end of that start, or INT64_MAX. The result borrows
+ * from the facts. */
+struct service_returns service_count_returns(const struct service_facts *facts, int64_t started_us, int64_t exited_us);
+
+/* Returns true if the session has had a connection during that start. */
+bool service_session_is_of_start(const struct service_session *session, int64_t started_us, int64_t exited_us);
+
+#endif

@@ -1,0 +1,158 @@
+"""Tests how the sessions of a service end and return, and what the commands for a service report."""
+import os
+import pathlib
+import shlex
+import shutil
+import signal
+import subprocess
+import unittest
+
+import harness
+import needs
+from ensemble import program, wait_for
+from service_case import IDLE, Case, sample
+
+
+def together(*commands: tuple[str, ...]) -> tuple[str, ...]:
+    """Returns a start script that runs several processes, and replaces none of them."""
+    return "sh", "-c", "".join(shlex.join(command) + " & " for command in commands) + "wait"
+
+
+@needs.SOCK_DIAG.required
+class Returns(Case):
+    servers = 3
+
+    def test_abandoned_sessions_need_no_successor_of_their_own(self) -> None:
+        self.spawn("a", sample("a", "renew"))
+        self.do("restart all --rolling")
+        self.assert_green()
+
+        connected = {row["session"] for row in self.objects(self.at, "sessions")}
+        opened = {event["session"] for incident in self.objects(self.at, "timeline") for event in incident["facts"] if event["fact"] == "session-opened"}
+        for session in opened - connected:
+            self.pc(self.at, "expire", session)
+        self.do("assert expirations service:a >= 1")
+        self.assert_green()
+
+    def test_the_new_session_of_one_worker_does_not_hide_the_exit_of_another(self) -> None:
+        self.spawn("a", together(sample("fragile", "crash"), sample("sound")), "--ready", "ephemerals = 2", "--check", "sleep 0.1")
+        self.assertEqual(self.done(self.at, "expire", "service:a")["expired"], 2)
+        self.do("wait znode /sound")
+        self.fails(5, "wait services --timeout 500ms")
+
+
+@needs.SOCK_DIAG.required
+class Ends(Case):
+    servers = 3
+
+    def test_expire_selects_only_the_sessions_of_the_service(self) -> None:
+        self.spawn("a", sample("a", "give-up"))
+        self.spawn("b", sample("b"))
+        self.assertEqual(self.done(self.at, "expire", "service:a")["expired"], 1)
+        self.do("assert expirations service:a = 1")
+        self.do("assert expirations service:b = 0")
+
+        self.assertEqual(self.done(self.at, "expire", "service:a")["outcome"], "nothing")
+        self.fails(4, "expire service:c")
+        self.fails(2, "expire service:a/b")
+
+    def test_the_end_of_a_test_closes_them_without_a_fault(self) -> None:
+        self.spawn("shared", sample("shared"))
+        self.do("heal --armed --defer class")
+        self.spawn("a", sample("a"))
+        session = next(row["session"] for row in self.objects(self.at, "sessions") if "/a" in row["owns"])
+        self.do("heal --armed")
+
+        self.assertIn("test", self.do("why", session))
+        self.do("wait znode /a = absent --timeout 5s")
+        self.do("assert znode /shared")
+        self.do("assert expirations = 0")
+        self.assertNotIn("expire", [incident["kind"] for incident in self.objects(self.at, "timeline")])
+        self.assertEqual(self.done(self.at, "heal", "--armed")["outcome"], "nothing")
+
+    def test_without_a_leader_they_remain_without_a_warning(self) -> None:
+        self.spawn("a", sample("a"))
+        self.do("kill service:a")
+        self.do("kill 1,2")
+        self.assertEqual(self.fails(0, "heal --armed"), "")
+        self.do("start down")
+        self.do("assert ephemerals = 1")
+
+    @harness.peers
+    def test_with_an_apache_leader_only_known_sessions_end(self) -> None:
+        self.need_apache()
+        self.at = self.cluster("mixed")
+        self.do("up 3 --engine apache:2")
+        if self.status(self.at)["leader"] == 1:
+            self.do("kill 1")
+            self.do("start 1")
+        self.spawn("a", sample("a"))  # it connects to the first server
+        self.assertIn("--owner", self.fails(4, "expire service:a"))
+
+        self.do("heal --armed")
+        self.do("wait znode /a = absent --timeout 5s")
+        self.assertNotIn("expire", [incident["kind"] for incident in self.objects(self.at, "timeline")])
+
+
+class Restarts(Case):
+    @harness.slow
+    def test_failed_starts_do_not_count_while_the_killed_session_is_alive(self) -> None:
+        self.spawn("a", sample("a", "unique"), "--restart")
+        self.do("kill service:a")
+        self.do("start service:a")
+        self.assert_green()
+        self.assertGreater(self.services()["a"]["restarts"], 3)
+
+    def test_a_second_spawn_keeps_a_crash_that_no_command_has_reported(self) -> None:
+        command = ("sh", "-c", "test -e lock && exit 7; touch lock; exec " + shlex.join(IDLE))
+        self.spawn("a", command, "--lazy", "--check", "test -e lock")
+        self.do("kill service:a --for 10ms")
+        self.await_state("a", "crashed")
+        self.spawn("a", IDLE, "--lazy")
+        self.fails(1, "wait services")
+
+    def test_a_second_spawn_excuses_a_crash_that_restart_has_reported(self) -> None:
+        self.spawn("a", ("sh", "-c", 'mkdir lock && exec "$@"', "sh", *sample("a")))
+        self.fails(1, "restart service:a")
+        self.spawn("a", IDLE, "--lazy")
+        self.assert_green()
+
+
+class Notes(Case):
+    @harness.slow
+    def test_stop_and_restart_report_their_sigkill(self) -> None:
+        for name in "a", "b":
+            self.spawn(name, ("sh", "-c", f'trap "" TERM; touch {name}; exec ' + shlex.join(IDLE)), "--lazy", "--check", f"test -e {name}")
+        self.assertIn("SIGKILL", self.done(self.at, "stop", "service:a")["note"])
+        self.assertIn("SIGKILL", self.done(self.at, "restart", "service:b")["note"])
+        self.assertNotIn("SIGKILL", self.done(self.at, "start", "service:a")["note"])
+
+    @harness.slow
+    @needs.PROC.required
+    @needs.OTHER_USER.required
+    @unittest.skipUnless(shutil.which("setpriv"), "needs root and setpriv")
+    def test_a_refused_signal_fails_the_command(self) -> None:
+        spawn = [program("pseudo-cluster"), "-C", self.at, "spawn", "a", "--lazy", "--", "setpriv", "--reuid", "65534", *IDLE]
+        subprocess.run(["setpriv", "--bounding-set", "-kill", *spawn], env=self.env, check=True, capture_output=True)
+        pid = self.services()["a"]["pid"]
+        self.addCleanup(os.kill, pid, signal.SIGKILL)
+        wait_for("the change of the user", lambda: pathlib.Path(f"/proc/{pid}/comm").read_text() == "tail\n")
+
+        for command in "pause", "kill":
+            self.fails(1, f"{command} service:a")
+            self.assertEqual(self.services()["a"]["state"], "running")
+
+    @harness.slow
+    @needs.SOCK_DIAG.required
+    def test_a_timeout_names_the_process_of_a_foreign_session(self) -> None:
+        os.mkfifo(pathlib.Path(self.folder, "order"))
+        env = {**self.env, "ZOOKEEPER_CONNECT": self.status(self.at)["connect"]}
+        with subprocess.Popen(["sh", "-c", 'read _ <order && exec "$@"', "sh", *sample("a")], cwd=self.folder, env=env) as daemon:
+            try:
+                message = self.fails(5, "spawn a --timeout 3s -- sh -c", "echo >order; exec " + shlex.join(IDLE))
+            finally:
+                daemon.kill()
+        self.assertIn(f"process {daemon.pid} ", message)
+
+    def test_a_condition_that_is_too_long_is_a_wrong_usage(self) -> None:
+        self.fails(2, "spawn a --ready", "znode /a = " + "x" * 100000, "--", *IDLE)
