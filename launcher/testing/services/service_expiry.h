@@ -10,8 +10,8 @@
  * caller frees, if they cannot be known. */
 bool service_expiry_prepare(struct cluster_handle *ensemble, json_t *request, char **why);
 
-/* Closes the known sessions of stopped services. That is no fault, and no expiry. Without a leader that has a quorum,
- * it does nothing. It ignores failures, because the sessions then expire later. services: an array of struct
+/* Closes the known sessions of stopped services. The close is no fault, and no expiry. Without a leader that has a
+ * quorum, it does nothing. It ignores failures, because the sessions then expire later. services: an array of struct
  * status_service, which need not be in the status any more. */
 void services_close_sessions(struct cluster_handle *ensemble, const json_t *services);
 

@@ -5,12 +5,21 @@ import shlex
 import shutil
 import signal
 import subprocess
+import sys
 import unittest
 
 import harness
 import needs
 from ensemble import program, wait_for
 from service_case import IDLE, Case, sample
+
+RESET_RESTARTS = """
+import socket
+s = socket.socket(socket.AF_UNIX)
+s.connect("control.sock")
+s.sendall(b'{"cmd":"reset-restarts"}\\n')
+s.makefile().read()
+"""
 
 
 def together(*commands: tuple[str, ...]) -> tuple[str, ...]:
@@ -102,6 +111,15 @@ class Restarts(Case):
         self.do("start service:a")
         self.assert_green()
         self.assertGreater(self.services()["a"]["restarts"], 3)
+
+    @harness.slow
+    def test_a_request_gives_a_service_its_restarts_again(self) -> None:
+        self.spawn("a", IDLE, "--lazy", "--restart")
+        for restarts in 1, 2, 3, 4:
+            if restarts == 4:
+                subprocess.run([sys.executable, "-c", RESET_RESTARTS], cwd=os.path.join(self.at, "run"), check=True, timeout=30)
+            os.kill(self.await_state("a", "running")["pid"], signal.SIGKILL)
+            wait_for("the restart", lambda n=restarts: self.services()["a"]["restarts"] == n)
 
     def test_a_second_spawn_keeps_a_crash_that_no_command_has_reported(self) -> None:
         command = ("sh", "-c", "test -e lock && exit 7; touch lock; exec " + shlex.join(IDLE))
