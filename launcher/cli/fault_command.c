@@ -276,7 +276,7 @@ int fault_request(const struct command *self, const struct globals *g, json_t *r
         fault_verdict_add(end, g, allows_missed);
 
     const json_t *services = FIELD(end, result_line, service_ids);
-    if (step && services) step->run(step->arg, &ensemble, services, end);
+    if (step && end) step->run(step->arg, &ensemble, services, end);
     json_object_del(end, FIELD_KEY(result_line, service_ids));
     interrupt_release();
 

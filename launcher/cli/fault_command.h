@@ -9,7 +9,8 @@
  * NULL if the command must return *exit. */
 json_t *fault_parse(const struct command *self, struct globals *g, int argc, char **argv, int *exit);
 
-/* A step of the command for the services that the answer names. It can change that answer before it is printed. */
+/* A step of the command for the services that the answer names. ids is NULL if it names none. The step can change that
+ * answer before it is printed. */
 struct cluster_handle;
 struct service_step {
     void (*run)(void *arg, struct cluster_handle *ensemble, const json_t *ids, json_t *end);

@@ -5,18 +5,35 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/services.h"
 #include "launcher/terminal/outcome.h"
+#include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_expiry.h"
 #include "launcher/testing/services/service_ready.h"
+#include "launcher/testing/services/service_text.h"
 #include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"
 
-/* Judges and ends the services of the test that `heal --armed` has ended. */
+/* Judges and ends the services of the test that `heal --armed` has ended. If that test fails, the error gets the blocks
+ * of these services, and of those that continue. */
 static void end_services(void *unused, struct cluster_handle *ensemble, const json_t *ids, json_t *end)
 {
     (void)unused;
-    struct service_results results =
-        services_wait(ensemble, &(struct services_wait){.ids = ids, .closes_sessions = true, .ends = true});
+    struct service_results results = {0};
+    if (ids)
+        results = services_wait(ensemble, &(struct services_wait){.ids = ids, .closes_sessions = true, .ends = true});
     service_results_report(&results, end);
+
+    struct bytes blocks = {0};
+    int exit = (int)FIELD(end, result_line, exit);
+    if (exit != EXIT_DONE) {
+        for (size_t i = 0; i < results.n; i++)
+            if (results.all[i].block) bytes_printf(&blocks, "%s", results.all[i].block);
+        service_blocks_put(&blocks, ensemble, NULL);
+    }
+    if (blocks.len > 0) {
+        blocks.len--; /* an error does not end with a line feed */
+        result_add_failure(end, exit, bytes_text(&blocks));
+    }
+    bytes_free(&blocks);
     service_results_free(&results);
 }
 

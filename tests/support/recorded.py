@@ -29,6 +29,11 @@ def crash_of(service: str) -> str:
     return service_text("exit code 3").replace("NAME", service)
 
 
+def block_of(service: str) -> str:
+    """Returns the beginning of the block that a failed test has for a running service."""
+    return service_text("block").replace("NAME", service)
+
+
 def connection_changes(*names: str) -> str:
     """Returns a pattern for the sentences that check_service_connections.c has recorded about the service a and zoo1, in this order."""
     sentences = [line_after("unit/check_service_connections.txt", "== " + name) for name in names]

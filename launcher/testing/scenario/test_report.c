@@ -63,10 +63,11 @@ struct page_test {
     json_t *script;
     int64_t script_exit;
     json_t *failed, *output, *script_output, *why, *verdict;
-    const char *engine;
+    const char *engine, *services;
 };
 
-void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why)
+void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why,
+                       const char *services)
 {
     char *path = path_in(folder);
     json_t *all = OBJECT(page_test, (command, command_json(r->command)), (exit, r->exit), (took_us, r->took_us),
@@ -75,6 +76,7 @@ void test_report_write(const char *folder, const struct test_result *r, json_t *
                          (output, output_json(r->output)), (script_output, output_json(r->script_output)),
                          (why, output_json(why)), (verdict, json_incref(verdict)));
     if (r->engine) FIELD_SET(all, page_test, engine, r->engine);
+    if (*services) FIELD_SET(all, page_test, services, services);
     if (json_dump_file(all, path, JSON_COMPACT) != 0)
         terminal_line(stderr, "pseudo-cluster: cannot write %s: %s", path, strerror(errno));
     json_decref(all);

@@ -23,12 +23,13 @@ struct test_result {
 /* Appends the words of a command so that a shell can repeat it. */
 void test_command_put(struct bytes *b, char *const *command);
 
-/* Writes the result, with its verdict (page/report.h) and the answer of `why`. A failure is reported on standard error.
- */
-void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why);
+/* Writes the result, with its verdict (page/report.h), the answer of `why`, and the blocks of the services. A failure
+ * is reported on standard error. */
+void test_report_write(const char *folder, const struct test_result *r, json_t *verdict, const struct bytes *why,
+                       const char *services);
 /* Returns {"command", "exit", "took_us", "script", "script_exit", "failed", "output", "script_output", "why",
- * "verdict", "engine"}; NULL if the cluster is not that of a `run --report`. failed: the assertions that did not hold,
- * each with `name` and `is`. A new reference. */
+ * "verdict", "engine", "services"}; NULL if the cluster is not that of a `run --report`. failed: the assertions that
+ * did not hold, each with `name` and `is`. A new reference. */
 json_t *test_report_read(const char *folder);
 
 #endif

@@ -113,10 +113,8 @@ static void put_summary(struct bytes *b, const struct block_sessions *found, con
 {
     if (found->n_connected > 0) {
         bytes_printf(b, ", %zu connected session%s", found->n_connected, plural(found->n_connected));
-    } else if (platform_clients_problem()) {
-        bytes_printf(b, ", unknown sessions");
-    } else if (found->has_unknown) {
-        bytes_printf(b, ", no known connection");
+    } else if (found->has_unknown || platform_clients_problem()) {
+        bytes_printf(b, ", and it is unknown whether it is connected");
     } else if (found->lost_us) {
         bytes_printf(b, ", no connection for ");
         put_age(b, e, found->lost_us);

@@ -11,6 +11,7 @@
 #include "launcher/cluster/status_fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/terminal/progress.h"
+#include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_check.h"
 #include "launcher/testing/services/service_evidence.h"
 #include "launcher/testing/services/service_expiry.h"
@@ -140,6 +141,20 @@ static const json_t *find_by_id(const json_t *listing, const json_t *id)
     return NULL;
 }
 
+/* Stores the blocks, because the test can still fail after the services have ended. */
+static void describe_all(struct judging *j, const json_t *listing, const struct service_evidence *e)
+{
+    for (struct service_result *result = j->results.all; result < j->results.all + j->results.n; result++) {
+        const json_t *service = service_find(FIELD(listing, result_line, services), result->name);
+        if (FIELD(service, status_service, id) != result->id) continue;
+
+        struct bytes block = {0};
+        service_block_put(&block, service, &e->away, result->exit == EXIT_DONE);
+        free(result->block);
+        result->block = bytes_text(&block);
+    }
+}
+
 /* Judges each service that has not failed, because it can still exit while the wait for another one lasts. Returns true
  * if all have a final result, or if one has failed. */
 static bool judge_all(struct judging *j, const json_t *listing)
@@ -159,6 +174,7 @@ static bool judge_all(struct judging *j, const json_t *listing)
         }
         has_failure |= result->exit != EXIT_DONE;
     }
+    if (j->wait->ends && (are_final || has_failure)) describe_all(j, listing, &e);
     service_evidence_free(&e);
 
     if (awaits_for) progress_begin("waiting for the end of a fault with --for");
@@ -219,6 +235,7 @@ static void judging_begin(struct judging *j, const json_t *listing)
         const json_t *service = json_array_get(services, i);
         json_array_append(j->ids, FIELD_JSON(service, status_service, id));
         j->all[i].watch = (struct service_watch){clock_us(), j->wait->until_us, .only_exits = j->wait->only_exits};
+        j->results.all[i].id = FIELD(service, status_service, id);
         j->results.all[i].name = xstrdup(FIELD(service, status_service, name));
     }
 }
@@ -260,6 +277,7 @@ void service_results_free(struct service_results *results)
     for (size_t i = 0; i < results->n; i++) {
         free(results->all[i].name);
         free(results->all[i].text);
+        free(results->all[i].block);
     }
     free(results->all);
 }

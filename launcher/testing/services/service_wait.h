@@ -13,9 +13,11 @@ struct services_wait {
 };
 
 struct service_result {
+    int64_t id;
     char *name;
-    int exit;   /* EXIT_DONE, EXIT_FAILED or EXIT_TIMEOUT */
-    char *text; /* the failure, in several lines; with EXIT_DONE, a warning or NULL */
+    char *block; /* with `ends`: the service before its end (service_block.h); otherwise NULL */
+    int exit;    /* EXIT_DONE, EXIT_FAILED or EXIT_TIMEOUT */
+    char *text;  /* the failure, in several lines; with EXIT_DONE, a warning or NULL */
 };
 
 struct service_results {

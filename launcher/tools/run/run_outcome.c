@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/xalloc.h"
 #include "launcher/history/incidents/missed_faults.h"
@@ -21,6 +22,7 @@ void run_outcome_free(struct run_outcome *o)
     for (size_t i = 0; i < o->n; i++) {
         free(o->checks[i].name);
         free(o->checks[i].reason);
+        free(o->checks[i].block);
     }
     free(o->checks);
     *o = (struct run_outcome){0};
@@ -127,6 +129,7 @@ void run_outcome_take_services(struct run_outcome *o, const struct service_resul
         char *name = xasprintf("service:%s", one->name);
         run_outcome_add(o, CHECK_SERVICE, one->exit ? CHECK_FAILED : result, name,
                         one->text ? xstrdup(one->text) : NULL);
+        if (one->block) o->checks[o->n - 1].block = xstrdup(one->block);
         free(name);
     }
 }
@@ -159,6 +162,22 @@ void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, cons
         if (c->kind != CHECK_SERVICE) bytes_printf(b, "%s: ", c->name);
         bytes_printf(b, "%s\n", c->reason);
     }
+}
+
+/* Returns true for the command of a fixture, which exits with the code that it reads. */
+static bool is_of_fixture(char *const *command)
+{
+    return command && command[1] && command[2] && strstr(command[2], "read -r code; exit \"${code:-1}\"");
+}
+
+void run_outcome_put_services(struct bytes *b, const struct run_outcome *o, const char *prefix)
+{
+    int exit = run_outcome_exit(o);
+    bool is_signal_of_fixture = exit == RUN_EXIT_REPORTED || exit == RUN_EXIT_UNDECIDED;
+    if (exit == EXIT_DONE || (is_signal_of_fixture && is_of_fixture(o->test->command))) return;
+
+    for (size_t i = 0; i < o->n; i++)
+        if (o->checks[i].block) bytes_printf(b, "%s%s", prefix, o->checks[i].block);
 }
 
 struct scenario_test *run_outcome_tests(const struct run_outcome *o, const char *details)

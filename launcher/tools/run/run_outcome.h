@@ -8,8 +8,11 @@
 #include "launcher/testing/scenario/test_report.h"
 #include "launcher/testing/services/service_wait.h"
 
-/* A fixture that does not know whether its test has passed ends its command with this exit code. */
-enum { RUN_EXIT_UNDECIDED = 99 };
+/* Exit codes with which a fixture ends its command. */
+enum {
+    RUN_EXIT_REPORTED = 98, /* its test has failed, and it has printed the blocks of the services */
+    RUN_EXIT_UNDECIDED = 99 /* it does not know whether its test has passed */
+};
 
 enum check_kind {
     CHECK_ASSERTION,
@@ -35,6 +38,7 @@ struct run_check {
     enum check_result result;
     char *name;
     char *reason; /* NULL if it has passed */
+    char *block;  /* of a service (service_block.h), or NULL */
     int64_t took_us;
 };
 
@@ -63,6 +67,8 @@ int run_outcome_exit(const struct run_outcome *o);
 const struct run_check *run_outcome_problem(const struct run_outcome *o);
 /* Appends a line for each check after the command. */
 void run_outcome_put_problems(struct bytes *b, const struct run_outcome *o, const char *prefix);
+/* Appends the block of each service after the prefix, if the run has failed and no fixture has printed them. */
+void run_outcome_put_services(struct bytes *b, const struct run_outcome *o, const char *prefix);
 /* Returns the checks as o->n tests for TAP and JUnit. The caller frees the array, which borrows its strings. details:
  * for the last test that has failed, or "". */
 struct scenario_test *run_outcome_tests(const struct run_outcome *o, const char *details);

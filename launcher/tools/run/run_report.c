@@ -17,6 +17,7 @@
 #include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
+#include "launcher/testing/services/service_handover.h"
 #include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/run/run_verdict.h"
 #include "os/clock.h"
@@ -53,6 +54,33 @@ static bool run_own(const char **argv, const char *file)
 
 /* --- the events --- */
 
+/* Continues after the test has ended the supervisor of `run`. Adds the services that `down` has ended, and those of a
+ * supervisor that the test has started with `up`. Returns the answer of that one to `flush`; NULL if there is none. */
+static json_t *follow_restart(struct run_outcome *o, const struct cluster_handle *ensemble)
+{
+    struct service_results services = {0};
+    struct cluster_handle successor;
+    json_t *flushed = NULL;
+    char *why = NULL;
+    if (cluster_handle_open_folder(&successor, ensemble->cluster.dir, &why) == 0) {
+        bool has_failed = run_outcome_exit(o) != EXIT_DONE && run_outcome_exit(o) != RUN_EXIT_UNDECIDED;
+        services = services_wait(&successor, &(struct services_wait){.only_exits = has_failed, .ends = true});
+        flushed = cluster_handle_request(&successor, OBJECT(flush_request, (cmd, "flush")), NULL);
+        cluster_handle_close(&successor);
+    }
+    free(why);
+
+    service_handover_read(&services, ensemble->owner_fd);
+    run_outcome_take_services(o, &services);
+    service_results_free(&services);
+
+    if (flushed && o->test->script)
+        run_outcome_add(
+            o, CHECK_EVENTS, CHECK_SKIPPED, "event log",
+            xstrdup("cannot check the faults that preceded `up`, because the test had stopped the ensemble"));
+    return flushed;
+}
+
 /* Reads the event log, and adds its faults and its gap to the record. */
 static void take_events(struct reporting *r, struct cluster_handle *ensemble)
 {
@@ -62,6 +90,7 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
     bool only_for_faults = !test->script && !r->options->html && run_outcome_exit(r->outcome) == EXIT_DONE;
     json_t *request = OBJECT(flush_request, (cmd, "flush"), (if_disturbed, only_for_faults));
     json_t *flushed = cluster_handle_request(ensemble, request, NULL);
+    if (!flushed) flushed = follow_restart(r->outcome, ensemble);
     if (FIELD(flushed, result_line, undisturbed)) {
         json_decref(flushed);
         return;
@@ -139,11 +168,13 @@ static void write_html(const struct reporting *r)
 {
     const char *path = r->options->html;
     if (r->has_log) {
-        struct bytes why = {0};
+        struct bytes why = {0}, services = {0};
         int64_t expired;
         json_t *verdict = find_verdict(r, &expired);
         ask_why(&why, r->folder, expired);
-        test_report_write(r->folder, r->outcome->test, verdict, &why);
+        run_outcome_put_services(&services, r->outcome, "");
+        test_report_write(r->folder, r->outcome->test, verdict, &why, bytes_text(&services));
+        bytes_free(&services);
         json_decref(verdict);
         bytes_free(&why);
     }
@@ -165,12 +196,15 @@ static void write_html(const struct reporting *r)
 static void write_junit(const struct reporting *r, const char *verdict)
 {
     const struct test_result *test = r->outcome->test;
-    struct scenario_test *tests = run_outcome_tests(r->outcome, verdict);
-    struct bytes text = {0};
+    struct bytes text = {0}, details = {0};
+    bytes_printf(&details, "%s", verdict);
+    run_outcome_put_services(&details, r->outcome, "");
+    struct scenario_test *tests = run_outcome_tests(r->outcome, bytes_text(&details));
     scenario_junit(&text, test->script, test->engine, clock_us() - test->began_us, tests, r->outcome->n);
     char *why = NULL;
     if (output_file_write(r->options->junit, OUTPUT_FOLDERS_CREATE, &text, &why) != 0)
         run_outcome_add(r->outcome, CHECK_REPORT, CHECK_FAILED, "--junit", why);
+    bytes_free(&details);
     bytes_free(&text);
     free(tests);
 }
@@ -194,6 +228,7 @@ static void print_messages(const struct reporting *r, const char *verdict)
     if (test->skipped)
         terminal_line(stderr, "pseudo-cluster: the scenario %s was skipped: %s", test->script, test->skipped);
     run_outcome_put_problems(&text, r->outcome, "pseudo-cluster: ");
+    run_outcome_put_services(&text, r->outcome, "pseudo-cluster: ");
     if (!r->options->quiet) {
         if (test->script_exit)
             terminal_line(stderr, "pseudo-cluster: the scenario %s failed with exit code %d", test->script,

@@ -1,8 +1,10 @@
 """Tests that the commands and the reports of a failed test show the services of `spawn`."""
 from __future__ import annotations
 
+import json
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 
@@ -132,6 +134,48 @@ class Run(launcher_case.Case):
             with self.subTest(steps=steps):
                 status, out, err = self.run_script("\n".join(steps))
                 self.assertEqual((status, out.split()), (1, codes.split()), err)
+
+    def test_each_report_of_a_failure_has_the_block_of_each_service(self) -> None:
+        script = pathlib.Path(self.folder, "faults.sh")
+        spawn = "spawn b --lazy -- sh -c 'echo b-$0; exec tail -f /dev/null' works\nuntil logs service:b | grep -q works; do :; done\n"
+        for end, status in (("exit 99", 1), ("drop-reply --no-wait", 1), (self.CRASH, 1), ("down; false", 1), ("true", 0)):
+            with self.subTest(end=end):
+                script.write_text(spawn + end + "\n")
+                page = () if "down" in end else ("--report", "result.html")  # `down` deletes the events
+                code, _, err = self.pc(None, "run", "-q", "-n", "1", "--faults", str(script), "--junit", "result.xml", *page)
+                self.assertEqual(code, status, err)
+                for text in err, *(pathlib.Path(self.folder, name).read_text() for name in ("result.xml", *page[1:])):
+                    self.assertEqual((recorded.block_of("b") in text, "| b-works" in text), (status == 1,) * 2, text[-2000:])
+
+    def test_only_a_fixture_can_omit_the_blocks(self) -> None:
+        for status in 98, 99:
+            code, _, err = self.run_script(f"pseudo-cluster spawn b --lazy -- tail -f /dev/null; exit {status}")
+            self.assertEqual((code, recorded.block_of("b") in err), (status, True), err)
+
+    @needs.SOCK_DIAG.required
+    def test_a_block_has_the_time_since_a_lost_connection(self) -> None:
+        spawns = "".join(f"pseudo-cluster spawn {name} -- {shlex.join(sample(name, mode))}\n" for name, mode in (("a", "give-up"), ("b", "return")))
+        _, out, err = self.run_script(spawns + "pseudo-cluster drop-clients all; pseudo-cluster wait clients service:b; pseudo-cluster --json sessions; false")
+        session = json.loads(out.splitlines()[-1])["session"]
+        self.assertRegex(err, r"service a: .*\d m?s\.\n  session 0x\w+: .*\d m?s ago\n")
+        self.assertRegex(err, rf"service b: .* 1 connected .*\n  session {session}: .*zoo1.* 1 ephemeral")
+
+    def test_down_does_not_erase_a_crash(self) -> None:
+        crash = self.CRASH + "; until pseudo-cluster status | grep -q crashed; do :; done; "
+        for script in crash + "pseudo-cluster down", crash + "pseudo-cluster down --clean", "pseudo-cluster down; pseudo-cluster up 1; " + crash + "true":
+            status, _, err = self.run_script(f"exec 2>/dev/null; {script}")
+            self.assertEqual((status, err.count(recorded.crash_of("a"))), (1, 1), err)
+
+    def test_down_and_up_cause_no_warning(self) -> None:
+        self.assertEqual(self.run_script("pseudo-cluster down >/dev/null && pseudo-cluster up 1 >/dev/null 2>&1"), (0, "", ""))
+
+    @needs.SOCK_DIAG.required
+    def test_the_report_advises_no_repetition_without_an_interrupted_request(self) -> None:
+        script = f"pseudo-cluster spawn a -- {shlex.join(sample('a'))}; pseudo-cluster drop-clients all; pseudo-cluster wait clients; false"
+        self.run_script(script, "--report", "result.html")
+        recorded_data = pathlib.Path(self.folder, "result.html").read_text().split('id="recorded">')[1].split("</script>")[0]
+        verdict = json.loads(recorded_data)["test"]["verdict"]
+        self.assertEqual(("reconnected" in verdict["text"], verdict.get("remedy") or ""), (True, ""), verdict)
 
     def test_an_accepted_exit_does_not_end_a_wait(self) -> None:
         script = "pseudo-cluster spawn a --lazy -- true && pseudo-cluster wait znode /none --timeout 300ms"

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "launcher/cluster/services.h"
+#include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/tools/watch/watch_keys.h"
 #include "os/process/loan.h"
@@ -29,6 +30,21 @@ TEST(a_service_without_a_server_gets_a_warning)
 
     service_put_verdict(&b, service, &(struct service_verdict){.finding = FINDING_BLOCKED});
     ck_golden("no server", bytes_text(&b));
+    bytes_free(&b);
+    json_decref(service);
+}
+
+TEST(a_block_begins_with_the_state)
+{
+    static const struct away_clients nothing;
+    json_t *service = OBJECT(status_service, (name, "NAME"), (state, "running"));
+    struct bytes b = {0};
+
+    /* The rest of the line depends on the system. */
+    service_block_put(&b, service, &nothing, false);
+    char *text = bytes_text(&b);
+    text[strcspn(text, ",")] = '\0';
+    ck_golden("block", text);
     bytes_free(&b);
     json_decref(service);
 }
