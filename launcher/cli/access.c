@@ -158,6 +158,20 @@ static void unset(void *arg, const char *name, const char *value)
     unsetenv(name);
 }
 
+static void set_variable(void *arg, const char *name, const char *value)
+{
+    (void)arg;
+    if (value)
+        setenv(name, value, 1);
+    else
+        unsetenv(name);
+}
+
+void access_export(const struct access *a)
+{
+    access_variables(a, set_variable, NULL);
+}
+
 void access_forget(void)
 {
     pass_stale(0, unset, NULL);

@@ -13,6 +13,8 @@ typedef void access_variable(void *arg, const char *name, const char *value);
 /* Passes each environment variable to take(). The values exist only during the call. The value is NULL if this process
  * has the variable from another cluster, and it has to be removed. */
 void access_variables(const struct access *a, access_variable *take, void *arg);
+/* Sets and removes these variables in this process. */
+void access_export(const struct access *a);
 
 /* Removes the variables from this process that `env` has set for a cluster with TLS, SASL or Kerberos. */
 void access_forget(void);

@@ -1,6 +1,7 @@
 /* Finds programs, and the shortest command that calls them. */
 #include "launcher/system/program.h"
 
+#include <libgen.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,4 +106,27 @@ char *program_zkserver(char **why)
                            : xstrdup("cannot find zkserver in the folder of pseudo-cluster or on PATH; build it, or "
                                      "set PSEUDO_CLUSTER_ZKSERVER to its path");
     return whole;
+}
+
+static void append_to_path(const char *folder)
+{
+    /* PATH cannot quote its separator. */
+    if (strchr(folder, ':')) return;
+
+    /* Without PATH, programs search the default folders of the system, and they must still do so. */
+    char system_path[256] = "";
+    confstr(_CS_PATH, system_path, sizeof system_path);
+    const char *before = getenv("PATH");
+
+    char *path = xasprintf("%s:%s", before ? before : system_path, folder);
+    setenv("PATH", path, 1);
+    free(path);
+}
+
+void program_export_own(void)
+{
+    char *own = platform_own_path();
+    setenv("PSEUDO_CLUSTER", own ? own : "pseudo-cluster", 1);
+    if (own) append_to_path(dirname(own));
+    free(own);
 }

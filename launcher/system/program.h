@@ -22,4 +22,7 @@ char *program_on_path(const char *name);
  * one or on PATH. Returns NULL with *why if there is none. */
 char *program_zkserver(char **why);
 
+/* Sets $PSEUDO_CLUSTER to this program, and appends its folder to PATH, for all later children. */
+void program_export_own(void);
+
 #endif

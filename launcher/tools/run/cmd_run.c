@@ -28,7 +28,7 @@
 #include "launcher/testing/workload/traffic_options.h"
 #include "launcher/tools/run/run_report.h"
 #include "launcher/tools/run/run_surroundings.h"
-#include "launcher/tools/run/run_twin.h"
+#include "launcher/twin/run_twin.h"
 #include "os/clock.h"
 #include "os/process/child.h"
 #include "os/screen.h"
@@ -239,7 +239,7 @@ static void end_services(struct cluster_handle *ensemble)
 static void run_both(struct run_request *w, const char *folder, struct cluster_handle *ensemble)
 {
     char *why = NULL;
-    run_export_programs();
+    program_export_own();
     pass_signals();
     if (w->traffic) traffic.pid = w->report.traffic = run_start_own(w->traffic, NULL);
     command.began_us = clock_us();
@@ -347,15 +347,6 @@ static int take_options(const struct command *self, struct globals *g, int argc,
     return EXIT_DONE;
 }
 
-static void set_variable(void *arg, const char *name, const char *value)
-{
-    (void)arg;
-    if (value)
-        setenv(name, value, 1);
-    else
-        unsetenv(name);
-}
-
 static int run_run(const struct command *self, struct globals *g, int argc, char **argv)
 {
     bool over = false;
@@ -364,11 +355,11 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
     struct cluster_handle ensemble;
     command_doubt_settings(self, &given.topology, given.engine);
     if (!given.engine) engine_warn_of_variable(self->name);
-    if (given.original.n && (exit = run_twin(&given.original, &given.topology, &given.n, given.report.quiet)))
-        return exit;
+    if (given.original.n) exit = run_twin(&given.original, &given.topology, &given.n, self->name, given.report.quiet);
+    if (exit) return exit;
     struct access lent;
     if (run_borrow(&lent, &given.topology, given.engine, given.scenario || given.traffic || given.sandbox)) {
-        access_variables(&lent, set_variable, NULL);
+        access_export(&lent);
         given.report.html = NULL; /* the record of requests belongs to `explore` */
         run_both(&given, lent.dir, NULL);
         return command.exit;
@@ -382,7 +373,7 @@ static int run_run(const struct command *self, struct globals *g, int argc, char
                                              .timeout_option = "--start-timeout"};
     exit = cluster_handle_start(&ensemble, g, &options);
     if (exit) return exit;
-    access_variables(&(struct access){ensemble.cluster.dir, ensemble.connect}, set_variable, NULL);
+    access_export(&(struct access){ensemble.cluster.dir, ensemble.connect});
     const char *engine = other_engine(&given, &ensemble);
     given.script.has_other_engine = engine != NULL;
     if (!given.report.quiet) {

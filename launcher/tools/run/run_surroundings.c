@@ -1,40 +1,14 @@
-/* Exports the programs to the command of `run`, enters its sandbox, and borrows the server of `explore`. */
+/* Enters the sandbox of `run`, and borrows the server of `explore`. */
 #include "launcher/tools/run/run_surroundings.h"
 
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/xalloc.h"
 #include "launcher/system/exits.h"
-#include "launcher/system/platform.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/terminal/talk.h"
 #include "os/process/loan.h"
-
-static void append_to_path(const char *folder)
-{
-    /* PATH cannot quote its separator. */
-    if (strchr(folder, ':')) return;
-
-    /* Without PATH, programs search the default folders of the system, and they must still do so. */
-    char system_path[256] = "";
-    confstr(_CS_PATH, system_path, sizeof system_path);
-    const char *before = getenv("PATH");
-
-    char *path = xasprintf("%s:%s", before ? before : system_path, folder);
-    setenv("PATH", path, 1);
-    free(path);
-}
-
-void run_export_programs(void)
-{
-    char *own = platform_own_path();
-    setenv("PSEUDO_CLUSTER", own ? own : "pseudo-cluster", 1);
-    if (own) append_to_path(dirname(own));
-    free(own);
-}
 
 int run_enter_sandbox(struct topology *t)
 {

@@ -16,7 +16,4 @@ int run_enter_sandbox(struct topology *t);
  * engine: the value of --engine, or NULL. */
 bool run_borrow(struct access *a, const struct topology *t, const char *engine, bool needs_own);
 
-/* Sets $PSEUDO_CLUSTER to this program, and appends its folder to PATH, for all later children. */
-void run_export_programs(void);
-
 #endif

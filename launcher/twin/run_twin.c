@@ -1,7 +1,8 @@
-/* Gives the temporary ensemble of `run` the members and settings of another one. */
-#include "launcher/tools/run/run_twin.h"
+/* Gives the temporary ensemble of `run` or `drill` the members and settings of another one. */
+#include "launcher/twin/run_twin.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
@@ -19,19 +20,20 @@ static void print_rows(const struct twin *t, const struct twin_source *source, e
     bytes_free(&b);
 }
 
-int run_twin(const struct twin_source *source, struct topology *topology, long *voters, bool quiet)
+int run_twin(const struct twin_source *source, struct topology *topology, long *voters, const char *command, bool quiet)
 {
     struct original original = {0};
     struct twin twin = {0};
     char *why = NULL;
     bool ok = original_read(&original, source, &why) && twin_plan(&twin, &original, topology, &why);
+    char *reason = xasprintf("`%s` skips fsync, unless you add --set forceSync=yes", command);
     if (ok && !topology_sets(topology, "forceSync"))
-        twin_note(&twin, TWIN_DIFFERS, xstrdup("default"), xstrdup("forceSync=yes"), xstrdup("no"),
-                  "`run` skips fsync, unless you add --set forceSync=yes");
+        twin_note(&twin, TWIN_DIFFERS, xstrdup("default"), xstrdup("forceSync=yes"), xstrdup("no"), reason);
     if (ok && (!quiet || twin.unknown)) print_rows(&twin, source, quiet ? TWIN_ROWS_UNKNOWN : TWIN_ROWS_ALL);
-    if (ok) twin_print_warnings(&twin, "run");
+    if (ok) twin_print_warnings(&twin, command);
     *voters = (long)(twin.servers - twin.observers);
     twin_free(&twin);
     original_free(&original);
+    free(reason);
     return ok ? 0 : talk_fail(EXIT_NO_ENSEMBLE, why);
 }
