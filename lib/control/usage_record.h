@@ -66,6 +66,8 @@ enum usage_flag {
     USAGE_OF_LAUNCHER = 4,
     USAGE_RESTORING = 8, /* the client has reconnected, and has not yet shown that it has restored all its watches */
     USAGE_IDLE = 16,     /* the client has sent nothing for a second */
+    USAGE_SILENT = 32,   /* the client has sent no ping and no request on this connection */
+    USAGE_CAPPED = 64,   /* the client has requested a longer session timeout than it has got */
 
     USAGE_LOCAL = 32, /* USAGE_SESSION: it exists only on this server */
 

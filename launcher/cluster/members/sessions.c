@@ -121,6 +121,8 @@ static void read_report(struct sessions *s, struct server_listing *l, const char
                                               .from = xstrdup((const char *)item->text.p),
                                               .is_first = item->flags & USAGE_FIRST_CONNECTION,
                                               .is_own = item->flags & USAGE_OF_LAUNCHER,
+                                              .is_silent = item->flags & USAGE_SILENT,
+                                              .is_shortened = item->flags & USAGE_CAPPED,
                                               .is_restoring = is_restoring(item, l->server)});
     take_processes(s, s->n - connections.n, &processes);
     usage_list_free(&processes);
@@ -154,11 +156,13 @@ static void read_connections(struct sessions *s, const struct server_listing *l,
         char *line = xasprintf("%.*s", SLICE_ARG(one));
         const char *from = strchr(line, '/'), *end = from ? strrchr(from, '[') : NULL;
         const char *sid = strstr(line, ",sid="), *timeout = strstr(line, ",to=");
+        bool has_only_connected = strstr(line, ",recved=1,") != NULL;
         if (end && sid)
             add_connection(s,
                            (struct connection){.session = (int64_t)strtoull(sid + strlen(",sid="), NULL, 16),
                                                .timeout_ms = timeout ? strtoll(timeout + strlen(",to="), NULL, 10) : 0,
                                                .at = l,
+                                               .is_silent = has_only_connected,
                                                .from = xasprintf("%.*s", (int)(end - from - 1), from + 1)});
         free(line);
     }

@@ -31,6 +31,8 @@ struct connection {
     bool is_first; /* the session is known to have had no other connection */
     bool is_own;   /* it has opened a session of the launcher */
     bool is_restoring; /* it has just reconnected, so some of its watches may be missing */
+    bool is_silent;    /* it is known to have carried no ping and no request */
+    bool is_shortened; /* its client is known to have requested a longer timeout */
     pid_t pid;     /* 0: unknown */
     char process[32];
 };

@@ -28,6 +28,8 @@ struct usage_link {
     bool is_own;   /* of the launcher */
     bool is_first; /* it has created its session */
     bool is_restoring; /* see USAGE_RESTORING */
+    bool is_silent;    /* see USAGE_SILENT */
+    int32_t wanted_ms; /* the session timeout that the client has requested */
     int64_t active_us; /* while it is restoring: the time of its last frame */
     int64_t session;
 };
@@ -65,6 +67,8 @@ static void take_connect(struct usage_link *link, struct slice frame)
                                 .is_own = connect_is_of_launcher(frame),
                                 .is_first = connect.session_id == 0,
                                 .is_restoring = connect.session_id != 0,
+                                .is_silent = true,
+                                .wanted_ms = connect.timeout,
                                 .active_us = clock_us(),
                                 .session = connect.session_id};
 }
@@ -82,6 +86,16 @@ static void follow_restoring(struct usage_link *link, struct slice frame)
     bool has_watches = header.type == OP_SET_WATCHES || header.type == OP_SET_WATCHES2;
     link->is_restoring = has_credentials || (has_watches && frame.len >= LONG_FRAME);
     link->active_us = clock_us();
+}
+
+/* Returns true for the frames that a library sends by itself while it connects. */
+static bool is_handshake(struct slice frame)
+{
+    struct request_header header = {0};
+    struct cursor c = cursor_slice(frame);
+    request_header_get(&c, &header);
+    return header.type == OP_AUTH || header.type == OP_SASL || header.type == OP_SET_WATCHES ||
+           header.type == OP_SET_WATCHES2;
 }
 
 /* Handles the first request of a connection that counts. */
@@ -130,6 +144,7 @@ void usage_take_event(struct messages *o, const struct event *e)
         return;
     }
     if (link->is_restoring) follow_restoring(link, e->frame);
+    if (link->is_silent) link->is_silent = is_handshake(e->frame);
 
     int32_t op = op_of(o->usage, e->frame);
     if (op == OP_ERROR || op == OP_CLOSE_SESSION) return;
@@ -192,6 +207,8 @@ static uint8_t connection_flags(const struct usage_link *link, const struct core
     bool has_queued_watches = !link->is_first && link->state == LINK_IS_CONNECTED && client->queued > 0;
     if (link->is_restoring || has_queued_watches) flags |= USAGE_RESTORING;
     if (client->queued == 0 && clock_us() - link->active_us >= IDLE_US) flags |= USAGE_IDLE;
+    if (link->is_silent) flags |= USAGE_SILENT;
+    if (link->wanted_ms > client->timeout_ms) flags |= USAGE_CAPPED;
     return flags;
 }
 
