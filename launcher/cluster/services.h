@@ -102,10 +102,10 @@ void service_put_event(struct bytes *b, const json_t *event);
 
 /* --- checks --- */
 
-enum check_state { CHECK_PENDING, CHECK_PASSED, CHECK_FAILED /* until its limit */ };
+enum health_state { HEALTH_PENDING, HEALTH_PASSED, HEALTH_FAILED /* until its limit */ };
 
 /* The result of one run of --check. It has one of the fields `exit`, `signal`, `timed_out` and `error`. */
-struct check_result {
+struct health_result {
     int64_t check; /* the serial of its order */
     int64_t exit, took_us;
     const char *signal, *output;
@@ -132,7 +132,7 @@ enum keeper_order {
 
     /* These orders do not change the state of the service. */
     ORDER_RESET_RESTARTS,
-    ORDER_CHECK, /* a struct check_result follows, unless another check or a cancellation precedes it */
+    ORDER_CHECK, /* a struct health_result follows, unless another check or a cancellation precedes it */
     ORDER_CANCEL_CHECK,
     KEEPER_ORDERS
 };
@@ -141,7 +141,8 @@ const char *keeper_order_name(enum keeper_order order);
 /* Returns KEEPER_ORDERS for an unknown name. */
 enum keeper_order keeper_order_named(const char *name);
 
-/* An order, or its answer. Each other line of a keeper is a struct check_result, or has the fields of TRACE_SERVICE. */
+/* An order, or its answer. Each other line of a keeper is a struct health_result, or has the fields of TRACE_SERVICE.
+ */
 struct keeper_line {
     const char *order;
     int64_t serial;

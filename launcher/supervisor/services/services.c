@@ -142,8 +142,8 @@ static void take_refusal(struct service *service, const json_t *report)
 
 static void take_report(struct service *service, const json_t *report)
 {
-    bool is_awaited_result = service->check && FIELD(report, check_result, check) == service->check;
-    if (is_awaited_result && !service->check_result) service->check_result = json_deep_copy(report);
+    bool is_awaited_result = service->check && FIELD(report, health_result, check) == service->check;
+    if (is_awaited_result && !service->health_result) service->health_result = json_deep_copy(report);
 
     if (service_change_of(report) == CHANGE_REFUSED) take_refusal(service, report);
     if (service_change_of(report) == CHANGE_STARTED) take_start(service, report);
@@ -248,9 +248,9 @@ void service_begin_check(struct service *service, int64_t until_us)
 
 void service_end_check(struct service *service)
 {
-    if (!service->check_result && service_can_check(service)) send_order(service, ORDER_CANCEL_CHECK, json_object());
-    json_decref(service->check_result);
-    service->check_result = NULL;
+    if (!service->health_result && service_can_check(service)) send_order(service, ORDER_CANCEL_CHECK, json_object());
+    json_decref(service->health_result);
+    service->health_result = NULL;
     service->check = 0;
     supervisor_end_iteration_soon(service->of); /* another command can be waiting for its check */
 }
@@ -301,7 +301,7 @@ void service_remove(struct service *service)
     event_free(service->reversion);
     json_decref(service->request);
     json_decref(service->events);
-    json_decref(service->check_result);
+    json_decref(service->health_result);
     free(service);
 }
 

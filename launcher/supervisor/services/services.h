@@ -29,8 +29,8 @@ struct service {
     bool was_forced;  /* SIGKILL has followed SIGTERM */
     bool has_refused; /* its last event is CHANGE_REFUSED */
 
-    int64_t check;        /* the serial of the order for the running check, or 0 */
-    json_t *check_result; /* of that check; NULL until it has arrived */
+    int64_t check;         /* the serial of the order for the running check, or 0 */
+    json_t *health_result; /* of that check; NULL until it has arrived */
 
     bool is_ending;   /* its keeper has received ORDER_END */
     bool is_replaced; /* a later service has its name, so only the verdict includes it */

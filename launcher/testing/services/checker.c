@@ -83,7 +83,7 @@ static void report(struct checking *c, json_t *result)
     int64_t took_us = clock_us() - c->began_us;
     char *output = end_check(c);
     control_request(&c->keeper,
-                    FIELDS_SET(result, check_result, (check, c->serial), (took_us, took_us), (output, output)));
+                    FIELDS_SET(result, health_result, (check, c->serial), (took_us, took_us), (output, output)));
     free(output);
 }
 
@@ -107,18 +107,18 @@ static void begin_check(struct checking *c, const json_t *order)
 
     service_log_add(&c->log, slice_str(why));
     free(why);
-    report(c, OBJECT(check_result, (exit, EXIT_NO_EXEC)));
+    report(c, OBJECT(health_result, (exit, EXIT_NO_EXEC)));
 }
 
 static void look_at_check(struct checking *c)
 {
     int status = 0;
     if (child_poll(c->shell, &status) != c->shell) {
-        if (clock_us() >= c->until_us) report(c, OBJECT(check_result, (timed_out, true)));
+        if (clock_us() >= c->until_us) report(c, OBJECT(health_result, (timed_out, true)));
     } else if (WIFSIGNALED(status)) {
-        report(c, OBJECT(check_result, (signal, signal_name(WTERMSIG(status)))));
+        report(c, OBJECT(health_result, (signal, signal_name(WTERMSIG(status)))));
     } else {
-        report(c, OBJECT(check_result, (exit, WEXITSTATUS(status))));
+        report(c, OBJECT(health_result, (exit, WEXITSTATUS(status))));
     }
 }
 

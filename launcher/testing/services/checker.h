@@ -24,7 +24,7 @@ void checker_close(struct checker *c);
 /* Passes ORDER_CHECK or ORDER_CANCEL_CHECK on. Either one ends a running check, which then has no result. Returns false
  * if the checker has exited. */
 bool checker_order(struct checker *c, const json_t *order);
-/* Returns the next struct check_result, a new reference; NULL if none has arrived. It never waits. */
+/* Returns the next struct health_result, a new reference; NULL if none has arrived. It never waits. */
 json_t *checker_next_result(struct checker *c);
 
 #endif

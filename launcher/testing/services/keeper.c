@@ -146,12 +146,12 @@ static void report_refusal(struct keeper *k, int number)
 static void report_check(struct keeper *k)
 {
     for (json_t *result; (result = checker_next_result(&k->checker));) {
-        if (FIELD(result, check_result, check) == k->check) k->check = 0;
+        if (FIELD(result, health_result, check) == k->check) k->check = 0;
         report(k, result);
     }
     if (!k->check || k->checker.control.fd >= 0) return;
 
-    report(k, OBJECT(check_result, (check, k->check), (error, "the process that runs the checks has been killed")));
+    report(k, OBJECT(health_result, (check, k->check), (error, "the process that runs the checks has been killed")));
     k->check = 0;
 }
 

@@ -25,19 +25,19 @@ enum {
 static void take_answer(struct service_check *c, json_t *end)
 {
     json_t *result = json_incref(FIELD(end, check_answer, result));
-    if (!result) result = OBJECT(check_result, (error, FIELD_OR(end, result_line, error, "the cluster has stopped")));
+    if (!result) result = OBJECT(health_result, (error, FIELD_OR(end, result_line, error, "the cluster has stopped")));
     json_decref(end);
 
-    int64_t took_us = FIELD(result, check_result, took_us), pause_us = took_us;
+    int64_t took_us = FIELD(result, health_result, took_us), pause_us = took_us;
     if (pause_us < PAUSE_LEAST_US) pause_us = PAUSE_LEAST_US;
     if (pause_us > PAUSE_MOST_US) pause_us = PAUSE_MOST_US;
     c->next_us = clock_us() + pause_us;
-    if (FIELD_OR(result, check_result, exit, EXIT_FAILED) == EXIT_DONE) c->state = CHECK_PASSED;
-    if (FIELD_HAS(result, check_result, error)) c->state = CHECK_FAILED;
+    if (FIELD_OR(result, health_result, exit, EXIT_FAILED) == EXIT_DONE) c->state = HEALTH_PASSED;
+    if (FIELD_HAS(result, health_result, error)) c->state = HEALTH_FAILED;
 
     /* The limit can also end a check that has just begun. The previous result then explains more. */
-    bool has_just_begun = took_us < FIELD(c->result, check_result, took_us) + FIRST_LEAST_US;
-    if (c->result && FIELD(result, check_result, timed_out) && has_just_begun) {
+    bool has_just_begun = took_us < FIELD(c->result, health_result, took_us) + FIRST_LEAST_US;
+    if (c->result && FIELD(result, health_result, timed_out) && has_just_begun) {
         json_decref(result);
         return;
     }
@@ -79,11 +79,11 @@ static void read_answer(struct service_check *c, int timeout_ms)
 void service_check_poll(struct service_check *c, const struct cluster *cluster, int64_t id, int64_t until_us)
 {
     if (c->is_running) read_answer(c, 0);
-    if (c->is_running || c->state != CHECK_PENDING) return;
+    if (c->is_running || c->state != HEALTH_PENDING) return;
 
     int64_t now_us = clock_us();
     if (c->result && now_us >= until_us)
-        c->state = CHECK_FAILED;
+        c->state = HEALTH_FAILED;
     else if (now_us >= c->next_us)
         begin_check(c, cluster, id, until_us);
 }
@@ -93,7 +93,7 @@ void service_check_once(struct service_check *c, const struct cluster *cluster, 
     service_check_clear(c);
     begin_check(c, cluster, id, until_us);
     if (c->is_running) read_answer(c, -1);
-    if (c->state == CHECK_PENDING) c->state = CHECK_FAILED;
+    if (c->state == HEALTH_PENDING) c->state = HEALTH_FAILED;
 }
 
 void service_check_clear(struct service_check *c)
@@ -106,21 +106,21 @@ void service_check_clear(struct service_check *c)
 void service_check_put_failure(struct bytes *b, const struct service_check *c)
 {
     const json_t *result = c->result;
-    if (FIELD_HAS(result, check_result, error)) {
-        bytes_printf(b, "its check has no result (%s).", FIELD(result, check_result, error));
+    if (FIELD_HAS(result, health_result, error)) {
+        bytes_printf(b, "its check has no result (%s).", FIELD(result, health_result, error));
         return;
     }
 
-    if (FIELD(result, check_result, timed_out)) {
+    if (FIELD(result, health_result, timed_out)) {
         bytes_printf(b, "its check was killed, because it had not finished after ");
-        put_duration(b, FIELD(result, check_result, took_us));
-    } else if (FIELD_HAS(result, check_result, signal)) {
-        bytes_printf(b, "its check exited because of %s", FIELD(result, check_result, signal));
+        put_duration(b, FIELD(result, health_result, took_us));
+    } else if (FIELD_HAS(result, health_result, signal)) {
+        bytes_printf(b, "its check exited because of %s", FIELD(result, health_result, signal));
     } else {
-        bytes_printf(b, "its check exited with %" PRId64, FIELD(result, check_result, exit));
+        bytes_printf(b, "its check exited with %" PRId64, FIELD(result, health_result, exit));
     }
 
-    const char *output = FIELD(result, check_result, output);
+    const char *output = FIELD(result, health_result, output);
     bytes_printf(b, *output ? ". The output of the check ends with:" : ". The check has sent no output.");
     for (struct slice rest = slice_str(output), line; text_line(&rest, &line);)
         bytes_printf(b, "\n  | %.*s", SLICE_ARG(line));

@@ -14,8 +14,8 @@
 
 /* Zero-initialised: no check has run. */
 struct service_check {
-    enum check_state state;
-    json_t *result;  /* the struct check_result that explains CHECK_FAILED, or NULL */
+    enum health_state state;
+    json_t *result;  /* the struct health_result that explains HEALTH_FAILED, or NULL */
     int64_t next_us; /* the earliest time for the next check */
 
     /* The request for the running check. The end of this connection cancels that check. */
@@ -31,7 +31,7 @@ void service_check_once(struct service_check *c, const struct cluster *cluster, 
 /* Cancels the running check, and frees the result. The struct can be used again. */
 void service_check_clear(struct service_check *c);
 
-/* Appends the reason for CHECK_FAILED: "its check exited with 7.", and the output of the check as further lines. */
+/* Appends the reason for HEALTH_FAILED: "its check exited with 7.", and the output of the check as further lines. */
 void service_check_put_failure(struct bytes *b, const struct service_check *c);
 
 #endif

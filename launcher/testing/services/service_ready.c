@@ -245,7 +245,7 @@ static enum ready_state look(struct readiness *r)
 
     if (is_up || r->check.is_running)
         service_check_poll(&r->check, &r->ensemble->cluster, r->wait->id, r->wait->until_us);
-    if (is_up && r->check.state == CHECK_PASSED) return READY_NOW;
+    if (is_up && r->check.state == HEALTH_PASSED) return READY_NOW;
     return is_blocked ? READY_BLOCKED : READY_NOT_YET;
 }
 
@@ -286,7 +286,7 @@ static void report_end(struct readiness *r, json_t *end)
     if (has_finished && r->has_check)
         service_check_once(&r->check, &r->ensemble->cluster, r->wait->id, r->wait->until_us);
 
-    if (has_finished && r->check.state != CHECK_FAILED) {
+    if (has_finished && r->check.state != HEALTH_FAILED) {
         if (!r->first_session_us && !r->has_other_servers && !r->condition.parsed && r->needs_session)
             terminal_line(stderr,
                           "pseudo-cluster: warning: %s, and has had no session. If that is intended, use --lazy",
@@ -298,7 +298,7 @@ static void report_end(struct readiness *r, json_t *end)
         bytes_printf(&b, " before it was ready.");
         service_put_output(&b, r->service, exit);
         if (service_state_of(r->service) == SERVICE_CRASHED) service_put_crash_advice(&b, r->service, exit);
-        if (r->check.state == CHECK_FAILED) {
+        if (r->check.state == HEALTH_FAILED) {
             bytes_printf(&b, "\nAfter that exit, ");
             service_check_put_failure(&b, &r->check);
         }
@@ -316,7 +316,7 @@ static void report_timeout(const struct readiness *r, json_t *end)
 {
     const char *name = FIELD(r->service, status_service, name);
     struct bytes b = {0};
-    bool has_failed_check = !r->unmet && r->check.result && r->check.state != CHECK_PASSED;
+    bool has_failed_check = !r->unmet && r->check.result && r->check.state != HEALTH_PASSED;
     bool lacks_session = !r->unmet && !has_failed_check && !r->first_session_us;
     bool has_timed_out = clock_us() >= r->wait->until_us;
     bytes_printf(&b, "%sservice %s ", has_timed_out ? "timeout: " : "", name);
@@ -373,7 +373,7 @@ static enum ready_state poll_until_ready(struct readiness *r)
 
         /* The limit also ends a running check, whose output is needed. */
         bool has_timed_out = clock_us() >= r->wait->until_us && !r->check.is_running;
-        if (state != READY_NOT_YET || has_timed_out || r->check.state == CHECK_FAILED) break;
+        if (state != READY_NOT_YET || has_timed_out || r->check.state == HEALTH_FAILED) break;
 
         /* The pause leaves at least half of the time to the service. */
         int64_t took_ms = (clock_us() - began_us) / US_PER_MS;

@@ -13,7 +13,7 @@
 #include "os/files/text.h"
 
 #define BEFORE_OUTPUT  " Its output ends with:"
-#define WITHOUT_OUTPUT " No output has arrived. It may be buffered: for Python, set PYTHONUNBUFFERED=1."
+#define WITHOUT_OUTPUT " No output has arrived. It may be buffered" PYTHON_BUFFER_ADVICE "."
 
 /* Each line of the output gets a prefix, so that no reader takes it for a message of pseudo-cluster. */
 void service_put_output(struct bytes *b, const json_t *service, const json_t *exit)
@@ -43,7 +43,8 @@ void service_put_crash_advice(struct bytes *b, const json_t *service, const json
         bytes_printf(b, "\nThis status usually means that a program is missing. In a script, check the interpreter "
                         "after #!, and that the lines end with LF, not CRLF");
     else if (FIELD(service, status_service, restart))
-        bytes_printf(b, "\n--restart has already started the service again %d times", SERVICE_RESTARTS_MOST);
+        bytes_printf(b, "\n--restart has already started the service again %" PRId64 " times",
+                     FIELD(service, status_service, restarts));
     else
         bytes_printf(b, "\nIf production restarts the service after such an exit, spawn it with --restart");
 }

@@ -4,6 +4,9 @@
 
 #include "launcher/testing/services/service_verdict.h"
 
+/* The advice in the message about a service without output. */
+#define PYTHON_BUFFER_ADVICE ": for Python, set PYTHONUNBUFFERED=1"
+
 /* Appends the message for a failure, a warning or a session that is still missing. A failure has several lines, of
  * which the last has no line feed. */
 void service_put_verdict(struct bytes *b, const json_t *service, const struct service_verdict *verdict);

@@ -227,7 +227,7 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
 {
     enum service_state state = service_state_of(f->service);
     bool is_due = FIELD(f->service, status_service, can_check) && (state == SERVICE_RUNNING || state == SERVICE_EXITED);
-    if (!is_due || f->check == CHECK_PASSED) return (struct service_verdict){FINDING_PASSED, .is_final = true};
+    if (!is_due || f->check == HEALTH_PASSED) return (struct service_verdict){FINDING_PASSED, .is_final = true};
 
     if (f->access == ACCESS_BLOCKED || f->has_blocked_process) return watch_blocked(f, watch);
     watch->blocked_us = 0;
@@ -235,7 +235,7 @@ static struct service_verdict judge_check(const struct service_facts *f, struct 
     struct service_verdict v = {FINDING_CHECKING, .allowed_ms = BACK_WITHIN_MS};
     for (size_t i = 0; i < f->n_sessions; i++) v.allowed_ms = later(v.allowed_ms, f->sessions[i].timeout_ms);
     v.check_until_us = watch->until_us ? watch->until_us : watch->since_us + (v.allowed_ms * US_PER_MS);
-    if (f->check == CHECK_PENDING) return v;
+    if (f->check == HEALTH_PENDING) return v;
 
     /* A check can also fail before its limit, if its process cannot be started. */
     v.finding = FINDING_CHECK_FAILED;

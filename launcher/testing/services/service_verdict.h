@@ -62,8 +62,8 @@ struct service_facts {
     bool lacks_evidence;       /* the sessions should be known, but are not */
 
     /* The caller that waits sets these two. */
-    bool awaits_for;        /* a fault whose --for was active at the start of the wait has not ended */
-    enum check_state check; /* of the checks since the first of the latest verdicts with FINDING_CHECKING */
+    bool awaits_for;         /* a fault whose --for was active at the start of the wait has not ended */
+    enum health_state check; /* of the checks since the first of the latest verdicts with FINDING_CHECKING */
 
     /* If its server is about to detect a fault, and then to close its connection: the latest time for that. Else 0. */
     int64_t cut_by_us;

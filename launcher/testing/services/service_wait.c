@@ -63,8 +63,9 @@ static int64_t last_due_us(const json_t *listing, int64_t until_us)
     return last_us;
 }
 
-static void set_result(struct service_result *result, int exit, char *text)
+static void set_result(struct service_result *result, enum service_finding finding, int exit, char *text)
 {
+    result->finding = finding;
     free(result->text);
     result->exit = exit;
     result->text = text;
@@ -122,7 +123,7 @@ static bool judge_one(struct judging *j, size_t at, struct service_evidence *e, 
     bool is_final = v.is_final || v.has_timed_out;
     int exit = v.has_timed_out ? EXIT_TIMEOUT : EXIT_DONE;
     if (service_verdict_fails(&v)) exit = EXIT_FAILED;
-    if (is_final) set_result(&j->results.all[at], exit, verdict_text(service, &v, &one->check, e->problem));
+    if (is_final) set_result(&j->results.all[at], v.finding, exit, verdict_text(service, &v, &one->check, e->problem));
 
     if (is_final && !facts.knows_processes && !e->problem)
         j->results.note = "only the statuses and signals of services were checked. The processes of sessions are "
@@ -170,7 +171,8 @@ static bool judge_all(struct judging *j, const json_t *listing)
         } else {
             const char *why =
                 listing ? FIELD_OR(listing, result_line, error, "its test has ended") : "the cluster has stopped";
-            set_result(result, EXIT_FAILED, xasprintf("cannot check service %s, because %s", result->name, why));
+            set_result(result, FINDING_NO_EVIDENCE, EXIT_FAILED,
+                       xasprintf("cannot check service %s, because %s", result->name, why));
         }
         has_failure |= result->exit != EXIT_DONE;
     }
@@ -215,7 +217,7 @@ static void end_all(struct judging *j)
         const struct service_verdict verdict = service_judge(&facts, &watch);
         struct bytes text = {0};
         service_put_verdict(&text, service, &verdict);
-        set_result(&j->results.all[i], EXIT_FAILED, bytes_text(&text));
+        set_result(&j->results.all[i], verdict.finding, EXIT_FAILED, bytes_text(&text));
         service_evidence_free(&e);
     }
 

@@ -3,6 +3,7 @@
 #define LAUNCHER_SERVICE_WAIT_H
 
 #include "launcher/supervisor/cluster_handle.h"
+#include "launcher/testing/services/service_verdict.h"
 
 struct services_wait {
     const json_t *ids;    /* of the services to judge; NULL: all */
@@ -15,9 +16,10 @@ struct services_wait {
 struct service_result {
     int64_t id;
     char *name;
-    char *block; /* with `ends`: the service before its end (service_block.h); otherwise NULL */
-    int exit;    /* EXIT_DONE, EXIT_FAILED or EXIT_TIMEOUT */
-    char *text;  /* the failure, in several lines; with EXIT_DONE, a warning or NULL */
+    char *block;                  /* with `ends`: the service before its end (service_block.h); otherwise NULL */
+    int exit;                     /* EXIT_DONE, EXIT_FAILED or EXIT_TIMEOUT */
+    char *text;                   /* the failure, in several lines; with EXIT_DONE, a warning or NULL */
+    enum service_finding finding; /* the reason for the text */
 };
 
 struct service_results {

@@ -308,8 +308,8 @@ static bool check_done(struct op *o)
 {
     struct check_turn *turn = o->state;
     struct service *service = service_by_id(o->supervisor, turn->id);
-    if (service && turn->is_ordered && service->check_result) {
-        FIELD_SET(o->fields, check_answer, result, json_incref(service->check_result));
+    if (service && turn->is_ordered && service->health_result) {
+        FIELD_SET(o->fields, check_answer, result, json_incref(service->health_result));
         return true;
     }
     if (!service || !service_can_check(service)) {

@@ -162,9 +162,9 @@ TEST(the_check_follows_the_watch_and_has_the_limit_of_a_session)
     assert_verdict(2500, FINDING_CHECKING, false);
     ck_assert_int_eq(judge_at(2500).check_until_us, us(WAIT_MS + BACK_WITHIN_MS));
 
-    facts.check = CHECK_FAILED;
+    facts.check = HEALTH_FAILED;
     assert_verdict(WAIT_MS + BACK_WITHIN_MS, FINDING_CHECK_FAILED, true);
-    facts.check = CHECK_PASSED;
+    facts.check = HEALTH_PASSED;
     assert_verdict(3000, FINDING_PASSED, true);
 }
 
