@@ -177,6 +177,7 @@ const scenes = {
   /** Does what a newcomer tries in the first minute. session: a client's session. Returns what the page shows. */
   async minute(page, session) {
     const caption = () => page.locator("#caption").textContent(); // the last one is hidden, because the election has it
+    const nextFrame = () => page.evaluate(() => new Promise((drawn) => requestAnimationFrame(drawn)));
     const seen = { actions: await page.locator("#chosen [data-words]").evaluateAll((all) => all.map((button) => button.dataset.words)) };
     for (seen.tabs = 0; !(await page.locator(".server:focus").count()) && seen.tabs < 40; seen.tabs++) await page.keyboard.press("Tab");
     await page.locator(`[data-session="${session}"][aria-label*=" of "]`).click();
@@ -187,9 +188,11 @@ const scenes = {
     seen.captions = [];
     do {
       await page.keyboard.press("ArrowRight");
+      await nextFrame(); // it draws the caption and the slider
       seen.captions.push(await caption());
     } while (seen.captions.length < 60 && (await page.locator("#replay-at").inputValue()) !== "1000");
     await page.locator("#replay-back").click();
+    await nextFrame();
     seen.back = await caption();
     const down = await page.locator(".server.dead").getAttribute("data-server");
     await press(page, `restart ${down}`, "#causes");

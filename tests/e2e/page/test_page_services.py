@@ -1,12 +1,14 @@
 """Tests the services of `spawn` on the page and in the reports. The scenes are in page_services.cjs."""
 import json
 import os
+import re
 import sys
 import urllib.parse
 
 import browser
 import harness
 import needs
+import recorded
 import sample_service
 import ui_case
 from ensemble import program, wait_for
@@ -81,7 +83,7 @@ class Services(Spawning, browser.Browser):
         worker = self.spawn(folder)
         self.ok(folder, "kill", "leader")
         seen = self.see("serviceCrash", worker["pid"])
-        self.assertRegex(seen["card"], r"(?s)kill leader.*worker.* 3\b")
+        self.assertRegex(seen["card"], "(?s)kill leader.*" + re.escape(recorded.crash_of("worker")))
         self.assertIn(MARKUP, seen["card"])
         self.assertNotIn("no effect", seen["card"])
         self.assertEqual((seen["row"].split(), seen["markup"]), (["worker", "crashed", "(exit", "3)"], 0))
