@@ -44,6 +44,7 @@ static void put_introduction(struct bytes *b)
                     "  pseudo-cluster restart down         # start the killed server again\n"
                     "  pseudo-cluster ui                   # see the ensemble in a browser\n"
                     "  pseudo-cluster down                 # stop the servers\n"
+                    "  pseudo-cluster drill -- ./service   # does your service survive faults?\n"
                     "  pseudo-cluster run -- pytest        # test against a temporary ensemble\n"
                     "  pseudo-cluster explore -- pytest    # repeat the tests with faults\n"
                     "  pseudo-cluster postmortem *.log     # explain an outage from its logs\n");

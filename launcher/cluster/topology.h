@@ -82,8 +82,9 @@ struct topology {
         TOPOLOGY_ROW(TAKE, TO, 'W', PARAM_TEXT, "weights", "3,1,1",                                                    \
                      "voting weights of zoo1, zoo2, ..., or ID=WEIGHT pairs such as 2=0,4=3 (default: 1). A server "   \
                      "with weight 0 cannot become leader")
-#define SERVER_OPTIONS(TAKE, TO)                                                                                       \
-    TOPOLOGY_ROW(TAKE, TO, 'T', PARAM_TIME, "tick", "TIME", "set tickTime, for example 200ms (default: 2000ms)"),      \
+#define SERVER_OPTIONS(TAKE, TO) SERVER_OPTIONS_WITH_TICK(TAKE, TO, "2000ms")
+#define SERVER_OPTIONS_WITH_TICK(TAKE, TO, TICK)                                                                       \
+    TOPOLOGY_ROW(TAKE, TO, 'T', PARAM_TIME, "tick", "TIME", "set tickTime, for example 200ms (default: " TICK ")"),    \
         TOPOLOGY_ROW(TAKE, TO, 'S', PARAM_TEXT, "set", "KEY=VALUE",                                                    \
                      "add this line to the zoo.cfg of every server; can be repeated", .repeats = true),                \
         TOPOLOGY_ROW(TAKE, TO, 'Z', PARAM_FLAG, "production", NULL,                                                    \

@@ -6,7 +6,7 @@
 /* clang-format off */
 #define COMMANDS(G, C, V)                                                                                              \
     G("start", "Start and inspect") C(up) C(status) C(attach) V(VERBS_MEMBERS) C(down) C(ps) C(sessions) C(env) C(cli) \
-    G("tests", "Test your service") C(run) C(spawn) C(explore) C(traffic) C(wait) C(assert) C(torture)                 \
+    G("tests", "Test your service") C(drill) C(run) C(spawn) C(explore) C(traffic) C(wait) C(assert) C(torture)        \
     G("faults", "Inject and remove faults") V(VERBS_FAULTS) C(every)                                                   \
     G("explain", "Find out what happened") C(ui) C(learn) C(watch) C(follow) C(timeline) C(why) C(logs) C(postmortem)  \
     G("data", "Read and replace data") C(tree) C(log) C(diff) V(VERBS_DATA) C(save) C(reset) C(export) C(import)       \

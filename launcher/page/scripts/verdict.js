@@ -47,16 +47,24 @@ function drawRequests({ usual, faulty, usual_title: usualTitle, faulty_title: fa
 
 const drawSource = ({ file, line, code }) => html("p", { class: "source" }, html("b", {}, `${file}, line ${line}`), code ? html("code", {}, code) : null);
 
+/** Draws the routine of a service before and after a fault of `drill`. The lines that only one of them has are marked. */
+function drawRoutines(before, after) {
+  const draw = (title, text, other) => html("div", {}, html("b", {}, title),
+    html("ul", {}, ...text.split("\n").map((line) => html("li", { class: other.split("\n").includes(line) ? "" : "differs" }, line))));
+  return html("div", { class: "routines" }, draw("Routine before the fault", before, after), draw("Routine after the fault", after, before));
+}
+
 /** Draws the remedy of a verdict. */
 export const drawChange = (remedy) => html("p", { class: "remedy" }, html("b", {}, "What to change"), " ", html("span", {}, ...prose(remedy)));
 
 /** Draws the object of report_verdict_json(). */
-export function drawVerdict({ good, headline, text, details, error, source, remedy, requests, again }, id) {
+export function drawVerdict({ good, headline, text, details, error, source, remedy, requests, again, before, after }, id) {
   return html("section", { id, class: good ? "verdict passed" : "verdict" },
     html("h2", {}, ...prose(headline)),
     html("div", { class: "answered" },
       text ? html("p", { class: "happened" }, ...prose(text.trim(), true)) : null,
       details ? html("pre", {}, details) : null,
+      before ? drawRoutines(before, after) : null,
       error ? html("pre", { class: "error quoted" }, error.replace(/^ +/gm, "")) : null,
       source ? drawSource(source) : null,
       remedy ? drawChange(remedy) : null,

@@ -134,6 +134,7 @@ bool script_read(struct script *s, const char *file, char **why)
 static const struct homonym {
     const char *name, *condition;
 } homonyms[] = {
+    {"drill", NULL},
     {"env", NULL},
     {"export", NULL},
     {"ps", NULL},

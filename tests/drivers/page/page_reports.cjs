@@ -213,6 +213,14 @@ module.exports = {
     return module.exports.change(page);
   },
 
+  /** Returns the faults that link to a failure of `drill`, and the lines of the routines before and after it. */
+  async drill(page) {
+    const card = page.locator("section", { hasText: "Routine before the fault" });
+    await card.waitFor();
+    return { rows: await page.getByRole("row").getByRole("link").allInnerTexts(), marked: await page.locator("section i").count(),
+      routines: await card.getByRole("list").evaluateAll((all) => all.map((list) => [...list.children].map((line) => line.innerText))) };
+  },
+
   /** Returns the least height of the texts in the charts on a phone, the width of the page, and the terms of the glossary. */
   async onPhone(page) {
     await page.setViewportSize({ width: 390, height: 844 });

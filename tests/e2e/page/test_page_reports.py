@@ -92,6 +92,16 @@ class Verdicts(browser.Browser):
                 self.assertIn([*usual, "set /visits = 1 ok reply lost"], seen["rows"])
                 self.assertEqual("Without the" in seen["card"], bool(usual))
 
+    def test_a_drill_has_its_table_and_both_routines(self):
+        path = os.path.join(self.folder, "report.html")
+        program_text = "import os, signal, kazoo.client as k; c = k.KazooClient(os.environ['ZOOKEEPER_CONNECT'], 4); c.start(60)\n" \
+                       "c.create('/<i>worker', ephemeral=True); signal.pause()"
+        self.objects(None, "drill", "--only", "session-expired", "--within", "1s", "--report", path, "--", sys.executable, "-c", program_text, code=1)
+        self.address = "file://" + path
+        seen = self.see("drill")
+        self.assertEqual((seen["rows"], seen["marked"]), (["session expired"], 0))
+        self.assertEqual([["/<i>worker" in line for line in routine] for routine in seen["routines"]], [[False, True], [False]])
+
     def test_each_cell_of_torture_has_its_replay(self):
         path = os.path.join(self.folder, "report.html")
         self.ok(None, "torture", "--recovery", "--only", "SNAP kill history-stored sync-sent", "--report", path)

@@ -6,6 +6,7 @@ import pathlib
 import re
 import shlex
 import subprocess
+import sys
 
 import ensemble
 import harness
@@ -143,12 +144,19 @@ class Json(network_case.Case):
         run("traffic", "--for", "2s")
         self.assertEqual(len(self.objects(None, "learn", "2")), 1)
         self.assertGreater(len(self.objects(None, "explore", "--faults", "request-lost", "--", ensemble.program("zkcli"), "create", "/a")), 1)
+        self.objects(None, "drill", "--", "true", code=4)
         self.assertTrue(self.objects(None, "postmortem", os.path.join(DOCS, "..", "outage", "zk1.log")))
         self.attached(self.status(folder)["connect"])
         self.examples(run)
         self.watched(folder)
         run("status", code=3)
         self.assertEqual(self.seen, set(self.verbs()) - SCRIPTS)
+
+    @harness.slow
+    def test_a_drill_with_a_failure(self):
+        lines = self.objects(None, "drill", "--only", "leader-dies,session-expired", "--within", "1s", "--keep", "--", sys.executable,
+                             os.path.join(DOCS, "..", "..", "examples", "forgetful.py"), code=1)
+        self.assertEqual([line.get("result") for line in lines], [None, "survived", "failed", None])
 
     def break_everything(self, run):
         for args in (("kill", "leader"), ("restart", "all"), ("restart", "all", "--rolling"), ("stop", "follower"), ("up",), ("pause", "follower"), ("resume", "all"),

@@ -16,7 +16,7 @@ from transcript_player import TOP
 
 LIMIT_S = 1500  # the test builds the programs beside other tests
 # The exit codes of the commands that show a failure, in the order of the pages.
-FAILURES = (("./pseudo-cluster run -q -- sh", 1), ("./pseudo-cluster explore", 1),
+FAILURES = (("./pseudo-cluster drill", 1), ("./pseudo-cluster explore", 1),
             ("pseudo-cluster isolate", 3), ("python3 -m pytest -q --tb=line shop", 1))
 # The guide expects that zoo2 wins an election against zoo1. A script can kill the leader before zoo2 has read the last transaction.
 EQUAL_LOGS = "until pseudo-cluster diff 1 2 --newest >/dev/null; do :; done"
@@ -84,5 +84,5 @@ class Readme(launcher_case.Case):
         if done.returncode == 77:
             self.skipTest("the guide needs the program sqlite3")
         self.assertEqual(done.returncode, 0, done.stdout[-4000:])
-        for printed in ("3 servers up", "loaded snapshot", "1 passed", "reply lost", "step sync-sent", "synchronised: TRUNC", "assert 2 == 1"):
+        for printed in ("3 servers up", "loaded snapshot", "/worker was not created again", "1 passed", "reply lost", "step sync-sent", "synchronised: TRUNC", "assert 2 == 1"):
             self.assertIn(printed, done.stdout)

@@ -80,21 +80,24 @@ const drawTest = ({ exit, script_exit: scriptExit, took_us: took, output, script
   html("section", { id: "test", "aria-label": "Test" }, html("h2", {}, `The test took ${duration(took)}${engine ? ` with the engine ${engine}` : ""}`),
     drawOutput("Last output of the command", output, exit !== 0 && !verdict?.error), drawOutput("Last output of the fault script", scriptOutput, scriptExit !== 0 && !verdict?.error), drawOutput("Output of `why` after the test", why, false));
 
-/** Lists the result of each fault of `explore`, with links to the findings. */
+/** Lists the result of each fault of `explore` or `drill`, with links to the findings. */
 const drawResults = (results) =>
   html("section", { class: "results" }, html("h2", {}, "All results"), html("table", { class: "rows" }, ...results.map(({ name: fault, result, finding }) =>
     html("tr", { class: finding ? "finding" : "" }, html("td", {}, finding ? html("a", { href: `#f${finding}` }, fault) : fault), html("td", {}, result)))));
+
+const findings = (explored?.findings ?? []).map((finding, i) => drawVerdict(finding, `f${i + 1}`));
+const results = explored?.results.length > 0 && drawResults(explored.results);
 
 document.title = verdict ? verdict.headline.replaceAll("`", "") : explored ? `explore: ${name}` : `Timeline of ${name}`;
 at("latest").before(...[
   verdict && (verdict.outage ? drawOutageReport(verdict) : drawVerdict(verdict, "verdict")), test && drawTest(test), drawRecordedServices(incidents),
   ...(recovery ? drawRecovery(recovery, showIncidentsOf) : []),
-  ...(explored?.findings ?? []).map((finding, i) => drawVerdict(finding, `f${i + 1}`)), explored?.results.length > 0 && drawResults(explored.results),
+  ...(explored?.tool === "drill" ? [results, ...findings] : [...findings, results]),
 ].filter(Boolean));
 document.body.classList.add("report");
 for (const id of ["writes", "older", "replay-live"]) at(id).hidden = true;
 for (const id of ["data", "chosen", "services", "why", "connect", "election", "logs", "strip", "latency", "traffic-now", "sharing"]) at(id).remove();
-setText(at("name"), test ? "run" : explored ? `explore -- ${name}` : name);
+setText(at("name"), test ? "run" : explored ? `${explored.tool ?? "explore"} -- ${name}` : name);
 at("incidents").classList.add("all");
 incidents.reverse();
 const OPENED = 10; // incidents whose details are shown at first

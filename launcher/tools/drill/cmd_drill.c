@@ -1,0 +1,226 @@
+/* Implements `pseudo-cluster drill`: its options and its help. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text/quote.h"
+#include "base/text/typed.h"
+#include "base/xalloc.h"
+#include "launcher/cli/command.h"
+#include "launcher/cluster/engine_text.h"
+#include "launcher/system/output_file.h"
+#include "launcher/system/program.h"
+#include "launcher/terminal/talk.h"
+#include "launcher/terminal/wrap.h"
+#include "launcher/testing/scenario/test_report.h"
+#include "launcher/testing/services/service_ready.h"
+#include "launcher/tools/drill/lanes.h"
+#include "launcher/twin/run_twin.h"
+
+enum { SHORT_TICK_MS = 500, WITHIN_MS = 30000, JOBS_MOST = 64, HELP_COLUMN = 20 };
+
+static struct drill_options given = {
+    .instances = 1, .jobs = 1, .within_ms = WITHIN_MS, .service.timeout_ms = READY_WITHIN_MS};
+static long servers;
+static unsigned only, skipped;
+static struct twin_source original;
+
+static char *take_faults(const struct option_row *row, const char *value)
+{
+    char *copy = xstrdup(value), *rest = copy, *why = NULL;
+    for (char *name; !why && (name = strsep(&rest, ","));) {
+        const struct drill_fault *fault = drill_fault_named(name);
+        if (fault) {
+            *(unsigned *)row->to |= 1U << (fault - drill_faults);
+            continue;
+        }
+
+        struct bytes b = {0};
+        bytes_printf(&b, "--%s: there is no fault '%s'. The faults are", row->name, name);
+        for (size_t i = 0; i < DRILL_FAULTS; i++) bytes_printf(&b, "%s %s", i ? "," : "", drill_faults[i].name);
+        why = bytes_text(&b);
+    }
+    free(copy);
+    return why;
+}
+
+static char *take_pattern(const struct option_row *row, const char *value)
+{
+    (void)row;
+    if (*value != '/' && *value != '*') return xasprintf("--ignore takes a path such as '/cache/*', not '%s'", value);
+    if (!given.ignored) given.ignored = json_array();
+    json_array_append_new(given.ignored, json_string_nocheck(value));
+    return NULL;
+}
+
+static const struct option_row option_rows[] = {
+    OPT_NUMBER("instances", "N", &given.instances, 1, INSTANCES_MOST, "run the command N times at once (default: 1)"),
+    OPT_TEXT("setup", "COMMAND", &given.setup,
+             "run this shell command on each new ensemble, before the service starts"),
+    OPT_LIST("only", "FAULTS", take_faults, &only, "inject only the faults in this comma-separated list"),
+    OPT_LIST("skip", "FAULTS", take_faults, &skipped, "omit the faults in this comma-separated list"),
+    OPT_LIST("ignore", "PATTERN", take_pattern, NULL,
+             "leave the paths that match PATTERN out of the routine, such as a watch that is set on demand. * matches "
+             "any text; can be repeated"),
+    OPT_MS("within", &given.within_ms,
+           "time for the routine to return, after the abandoned sessions have expired (default: 30s)"),
+    OPT_NUMBER("j,jobs", "N", &given.jobs, 1, JOBS_MOST,
+               "use N ensembles at once, each with its own instances (default: 1)"),
+    SERVICE_OPTION_ROWS(given.service),
+    OPT_FILE("report", "FILE", &given.html,
+             "write a web page with the results, and the routine before and after each failure"),
+    OPT_FLAG("tap", &given.tap,
+             "print a TAP 14 report, with one test for each fault; other output goes to standard error"),
+    OPT_FILE("junit", "FILE", &given.junit, "write a JUnit XML report, with one test for each fault"),
+    OPT_FLAG("k,keep", &given.keep, "after a failure, keep the folder of its ensemble, and print its path"),
+    OPT_NUMBER("n", "N", &servers, 1, MEMBERS_MOST, "number of servers (default: 3)"),
+    TWIN_OPTIONS(&original, "FILE", "copy the members and settings of your own ensemble; see `up`"),
+    MEMBERS_OPTIONS(topology_take, &given.ensemble.topology),
+    SERVER_OPTIONS_WITH_TICK(topology_take, &given.ensemble.topology, "500ms"),
+    OPT_TEXT("engine", "ENGINE", &given.ensemble.engine, "the server implementation, as for `run` (default: zkserver)"),
+    OPT_MS("start-timeout", &given.ensemble.timeout_ms,
+           "maximum time to wait until all servers serve (default: 30s; 5m with Apache ZooKeeper)"),
+    {0}};
+
+/* --- the line that repeats a fault --- */
+
+/* Returns the row of an option as it was typed, and whether the next word is its value. Returns NULL for another word.
+ */
+static const struct option_row *find_row(const char *word, bool *takes_next)
+{
+    bool is_long = strncmp(word, "--", 2) == 0;
+    size_t len = is_long ? strcspn(word + 2, "=") : 1;
+    for (const struct option_row *row = option_rows; row->name && *word == '-' && word[1]; row++) {
+        bool has_letter = row->name[1] == ',' || !row->name[1];
+        const char *name = is_long && row->name[1] == ',' ? row->name + 2 : row->name;
+        bool is_named =
+            is_long ? strlen(name) == len && strncmp(name, word + 2, len) == 0 : has_letter && *name == word[1];
+        if (!is_named) continue;
+
+        *takes_next = row->value && *row->value != '[' && !word[len + 1 + is_long];
+        return row;
+    }
+    *takes_next = false;
+    return NULL;
+}
+
+/* Returns the options that a single fault needs, which the caller frees. The others select faults or reports. */
+static char *repeated_options(int n, char **words)
+{
+    static const char *const left_out[] = {"only", "skip", "j,jobs", "report", "tap", "junit"};
+    struct bytes b = {0};
+    for (int i = 1; i < n; i++) {
+        bool takes_next;
+        const struct option_row *row = find_row(words[i], &takes_next);
+        bool is_repeated = strcmp(words[i], "--") != 0 && strcmp(words[i], "--json") != 0;
+        for (size_t k = 0; row && k < sizeof left_out / sizeof *left_out; k++)
+            is_repeated &= strcmp(row->name, left_out[k]) != 0;
+
+        for (int k = i; is_repeated && k <= i + takes_next; k++) {
+            bytes_u8(&b, ' ');
+            put_word(&b, words[k]);
+        }
+        i += takes_next;
+    }
+    return bytes_text(&b);
+}
+
+/* --- the command --- */
+
+/* Returns an error in the command line, which the caller frees, or NULL. */
+static char *find_conflict(const struct globals *g)
+{
+    const struct topology *t = &given.ensemble.topology;
+    const char *conflict = twin_source_conflict(&original, t, servers > 0);
+    if (g->dir || g->name) conflict = "`drill` creates temporary clusters; remove -C and --name";
+    if (given.tap && g->json) conflict = "--tap and --json both use the standard output; remove one of them";
+    if (given.jobs > 1 && (t->first_port || t->port_base > 0))
+        conflict = "-j runs several ensembles, which cannot share fixed ports; remove -j, or --port and --ports";
+    if (!given.chosen) conflict = "--only and --skip leave no fault";
+    if (!*given.service.spec.argv) conflict = "a command is missing, for example: drill -- python3 worker.py";
+    if (conflict) return xstrdup(conflict);
+
+    char *why = service_options_problem(&given.service);
+    const char *reports[] = {given.junit, given.html};
+    for (size_t i = 0; i < sizeof reports / sizeof *reports && !why; i++)
+        if (reports[i]) output_file_check(reports[i], OUTPUT_FOLDERS_CREATE, &why);
+    return why;
+}
+
+/* Completes the options of the ensemble. Returns 0, or an exit code after printing the error. */
+static int plan_ensemble(const struct command *self)
+{
+    struct cluster_handle_options *e = &given.ensemble;
+    command_doubt_settings(self, &e->topology, e->engine);
+    if (!e->engine) engine_warn_of_variable(self->name);
+    int exit = original.n ? run_twin(&original, &e->topology, &servers, self->name, false) : EXIT_DONE;
+
+    given.has_short_tick = !original.n && !e->topology.tick_ms && !topology_sets(&e->topology, "tickTime");
+    if (given.has_short_tick) e->topology.tick_ms = SHORT_TICK_MS;
+    given.has_short_tick &= !topology_sets(&e->topology, "maxSessionTimeout");
+
+    topology_drop_requirements(&e->topology);
+    e->n = servers ? (size_t)servers : 3;
+    e->timeout_option = "--start-timeout";
+    return exit;
+}
+
+static int run_drill(const struct command *self, struct globals *g, int argc, char **argv)
+{
+    int exit = EXIT_DONE;
+    if (!command_parse(self, g, argc, argv, &exit)) return exit;
+    given.globals = g;
+    given.service.spec.argv = argv + optind;
+    given.chosen = (only ? only : (1U << DRILL_FAULTS) - 1) & ~skipped;
+
+    char *why = find_conflict(g);
+    exit = why ? command_usage(self, "%s", why) : plan_ensemble(self);
+    free(why);
+    if (exit) return exit;
+
+    struct bytes command = {0};
+    test_command_put(&command, argv + optind);
+    given.command = bytes_text(&command);
+    given.again = repeated_options(optind, argv);
+    given.program = program_call("pseudo-cluster"); /* before PATH changes */
+    program_export_own();
+
+    struct drill_output output = {.options = &given};
+    lanes_run(&given, &output);
+    return drill_output_end(&output);
+}
+
+static void put_faults(struct bytes *b)
+{
+    bytes_printf(b, "\nFaults\n");
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        bytes_printf(b, "  %-*s", HELP_COLUMN - 2, drill_faults[i].name);
+        put_wrapped(b, drill_faults[i].help, HELP_COLUMN, HELP_COLUMN);
+    }
+}
+
+const struct command cmd_drill = {
+    .name = "drill",
+    .args = "[--instances N] [--check COMMAND] [--] COMMAND",
+    .summary = "Test whether a running service survives ten faults.",
+    .help =
+        "Starts the service on a temporary ensemble, and learns its routine: its sessions, ephemeral znodes, watches "
+        "and regular requests. After each fault, the service must keep running, reconnect, pass its --check, and "
+        "return to that routine. A difference is reported only if a run without a fault does not show it.\n"
+        "\n"
+        "Each instance gets the variables of `env`, $PSEUDO_CLUSTER_INSTANCE (1, 2, ...), its own $TMPDIR, and "
+        "$PORT, the first of ten free ports. Its standard input is open, and PYTHONUNBUFFERED is set. After a "
+        "failure, it starts on a fresh ensemble with an empty $TMPDIR.\n",
+    .put_rows = put_faults,
+    .options = option_rows,
+    .notes = "Examples\n"
+             "  pseudo-cluster drill -- python3 worker.py\n"
+             "  pseudo-cluster drill -j 10 --instances 2 --restart -- ./start.sh\n"
+             "  pseudo-cluster drill --check 'curl -f localhost:$PORT' -- ./start.sh\n"
+             "\n"
+             "Exit codes: 0 no fault has failed, 1 a fault has failed, or a report was not written, 2 usage, 4 the "
+             "service fails or ends without a fault, or each fault was omitted, 125 an ensemble did not start or has "
+             "failed.\n",
+    .operands = OPERANDS_COMMAND,
+    .operand_rows = OPERAND_ROWS(OPERAND("command", PARAM_TEXT, .repeats = true)),
+    .run = run_drill,
+};

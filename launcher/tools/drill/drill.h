@@ -1,0 +1,71 @@
+/* `drill`: the options, and the lines that its lanes send. README.md in this folder describes the parts. */
+#ifndef LAUNCHER_DRILL_H
+#define LAUNCHER_DRILL_H
+
+#include "launcher/supervisor/cluster_handle.h"
+#include "launcher/terminal/fields.h"
+#include "launcher/testing/services/service_launch.h"
+
+/* The parsed command line. Its texts are borrowed. */
+struct drill_options {
+    const struct globals *globals;
+    struct cluster_handle_options ensemble;
+    struct service_options service; /* without a name */
+    long instances, jobs;
+    long within_ms;
+    const char *setup;   /* a shell command, or NULL */
+    json_t *ignored;     /* the patterns of --ignore, or NULL */
+    unsigned chosen;     /* a bit for each selected fault of drill_faults.h */
+    bool has_short_tick; /* the user has not chosen the tick */
+
+    bool keep, tap;
+    const char *junit, *html; /* paths, or NULL */
+    const char *command;      /* the service's command, as a shell would read it */
+    const char *program;      /* the word with which the user calls this program */
+    const char *again;        /* the options that repeat a fault, each after a blank */
+};
+
+/* --- the lines of a lane; docs/reference/json.md describes those that --json prints --- */
+
+/* The routine before the first fault. */
+struct drill_routine_line {
+    const char *routine;
+    int64_t sessions, ephemerals, watches;
+    json_t *notes;
+};
+
+#define DRILL_SURVIVED "survived"
+#define DRILL_FAILED   "failed"
+#define DRILL_OMITTED  "omitted"
+
+/* The result of a fault. */
+struct drill_result_line {
+    const char *fault, *result, *summary;
+    int64_t instance, took_us, back_us;
+    json_t *dropped; /* struct drill_difference */
+
+    /* Only after a failure. */
+    const char *headline, *evidence, *remedy, *before, *after, *again, *kept;
+    json_t *differences; /* struct drill_difference */
+};
+
+struct drill_difference {
+    const char *rule, *path, *text;
+    int64_t expected, found;
+};
+
+/* The lines that are not printed. */
+struct drill_private_line {
+    const char *waiting; /* the step that the lane has begun */
+    int64_t supervisor;  /* the pid of a new ensemble's supervisor */
+    int64_t setup_group; /* the process group of --setup, or 0 if it has ended */
+    const char *problem; /* why the lane has stopped, with `exit`; "" if it has printed the reason */
+    int64_t exit;
+};
+
+/* The last line. */
+struct drill_end_line {
+    int64_t faults, survived, failed, omitted;
+};
+
+#endif

@@ -1,0 +1,272 @@
+/* Computes each format from the same lines, so that all of them agree. */
+#include "launcher/tools/drill/drill_output.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+#include "client/shell/terminal.h"
+#include "launcher/page/report.h"
+#include "launcher/system/output_file.h"
+#include "launcher/terminal/talk.h"
+#include "launcher/terminal/width.h"
+#include "launcher/terminal/wrap.h"
+#include "launcher/testing/scenario/scenario.h"
+#include "launcher/testing/services/service_text.h"
+#include "os/clock.h"
+#include "os/files/text.h"
+
+enum { SUMMARY_COLUMN = 24 };
+
+#define NOT_TRIED "the drill stopped before this fault had a result"
+
+static bool has_result(const json_t *line, const char *result)
+{
+    return strcmp(FIELD(line, drill_result_line, result), result) == 0;
+}
+
+static bool is_chosen(const struct drill_output *o, size_t fault)
+{
+    return o->options->chosen & 1U << fault;
+}
+
+/* With --tap, the standard output belongs to that format. Frees the text. */
+static void print_text(const struct drill_output *o, struct bytes *text)
+{
+    if (!o->options->globals->json) terminal_write(o->options->tap ? stderr : stdout, text->data, text->len);
+    fflush(stdout);
+    bytes_free(text);
+}
+
+/* --- while the drill runs --- */
+
+static void put_routine(struct bytes *b, const json_t *routine)
+{
+    char *text = xasprintf("routine: %s", FIELD(routine, drill_routine_line, routine));
+    put_wrapped(b, text, 0, 2);
+    free(text);
+
+    const json_t *notes = FIELD(routine, drill_routine_line, notes);
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        text = xasprintf("note: %s", json_string_value(json_array_get(notes, i)));
+        put_wrapped(b, text, 0, 2);
+        free(text);
+    }
+}
+
+static void put_row(struct bytes *b, const struct drill_fault *fault, const json_t *result)
+{
+    const char *word = has_result(result, DRILL_SURVIVED) ? "ok" : "skip";
+    bytes_printf(b, "%-6s%-18s", has_result(result, DRILL_FAILED) ? "FAIL" : word, fault->title);
+    wrap_in_column(b, FIELD(result, drill_result_line, summary), SUMMARY_COLUMN, width_of_output());
+}
+
+void drill_output_take(struct drill_output *o, json_t *line)
+{
+    const struct drill_fault *fault = drill_fault_named(FIELD(line, drill_result_line, fault));
+    if (!fault && o->routine) return; /* each lane reports its first routine */
+
+    struct bytes text = {0};
+    if (fault) {
+        o->results[fault - drill_faults] = json_incref(line);
+        put_row(&text, fault, line);
+    } else {
+        o->routine = json_incref(line);
+        put_routine(&text, line);
+        bytes_printf(&text, "\n");
+    }
+    if (o->options->globals->json) talk_json(line);
+    print_text(o, &text);
+}
+
+void drill_output_stop(struct drill_output *o, int exit, const char *problem)
+{
+    if (o->problem) return;
+    o->exit = exit;
+    o->problem = xstrdup(problem);
+}
+
+/* --- the end --- */
+
+/* Appends the lines of a text with an indentation. The lines that the service has printed are not broken. */
+static void put_indented(struct bytes *b, const char *text)
+{
+    for (struct slice rest = slice_str(text), line; text_line(&rest, &line);) {
+        char *one = xasprintf("%.*s", SLICE_ARG(line));
+        bytes_printf(b, "  ");
+        if (*one == ' ')
+            bytes_printf(b, "%s\n", one);
+        else
+            put_wrapped(b, one, 2, *one == '-' ? 4 : 2);
+        free(one);
+    }
+}
+
+static void put_failure(struct bytes *b, const struct drill_fault *fault, const json_t *result)
+{
+    bytes_printf(b, "%s: %s\n", fault->title, FIELD(result, drill_result_line, headline));
+    put_indented(b, FIELD(result, drill_result_line, evidence));
+    put_indented(b, FIELD(result, drill_result_line, remedy));
+    if (FIELD_HAS(result, drill_result_line, kept))
+        bytes_printf(b, "  the folder was kept: %s\n", FIELD(result, drill_result_line, kept));
+    bytes_printf(b, "  again: %s\n", FIELD(result, drill_result_line, again));
+}
+
+static struct drill_end_line count_results(const struct drill_output *o)
+{
+    struct drill_end_line counts = {0};
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        counts.faults += is_chosen(o, i);
+        counts.survived += has_result(o->results[i], DRILL_SURVIVED);
+        counts.failed += has_result(o->results[i], DRILL_FAILED);
+        counts.omitted += has_result(o->results[i], DRILL_OMITTED);
+    }
+    return counts;
+}
+
+/* Returns "6 of 10 faults survived", which the caller frees. */
+static char *sum_text(const struct drill_end_line *counts)
+{
+    struct bytes b = {0};
+    int64_t untried = counts->faults - counts->survived - counts->failed - counts->omitted;
+    bytes_printf(&b, "%" PRId64 " of %" PRId64 " fault%s survived", counts->survived, counts->faults,
+                 plural(counts->faults));
+    if (counts->omitted) bytes_printf(&b, ", %" PRId64 " omitted", counts->omitted);
+    if (untried) bytes_printf(&b, ", %" PRId64 " not tried", untried);
+    return bytes_text(&b);
+}
+
+static void write_report(struct drill_output *o, const char *path, struct bytes *text)
+{
+    char *why = NULL;
+    if (output_file_write(path, OUTPUT_FOLDERS_CREATE, text, &why) != 0) drill_output_stop(o, EXIT_FAILED, why);
+    free(why);
+    bytes_free(text);
+}
+
+/* Writes TAP and JUnit XML. A problem is a further test, so that no reader takes the rest for a success. */
+static void write_tests(struct drill_output *o)
+{
+    struct scenario_test tests[DRILL_FAULTS + 1];
+    struct bytes details[DRILL_FAULTS] = {0};
+    size_t n = 0;
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        const json_t *result = o->results[i];
+        const char *summary = FIELD_OR(result, drill_result_line, summary, NOT_TRIED);
+        bool has_failed = has_result(result, DRILL_FAILED),
+             is_skipped = !has_failed && !has_result(result, DRILL_SURVIVED);
+        if (has_failed) put_failure(&details[i], &drill_faults[i], result);
+        if (is_chosen(o, i))
+            tests[n++] = (struct scenario_test){.name = drill_faults[i].name,
+                                                .passed = !has_failed,
+                                                .why = summary,
+                                                .took_us = FIELD(result, drill_result_line, took_us),
+                                                .details = bytes_text(&details[i]),
+                                                .skipped = is_skipped ? summary : NULL};
+    }
+    if (o->problem)
+        tests[n++] = (struct scenario_test){.name = "drill", .why = *o->problem ? o->problem : "no ensemble started"};
+
+    struct bytes text = {0};
+    if (o->options->tap) {
+        scenario_tap(&text, tests, n);
+        talk_data(&text);
+    }
+    if (o->options->junit) {
+        scenario_junit(&text, "drill", o->options->ensemble.engine, clock_us() - o->options->globals->started_us, tests,
+                       n);
+        write_report(o, o->options->junit, &text);
+    }
+
+    bytes_free(&text);
+    for (size_t i = 0; i < DRILL_FAULTS; i++) bytes_free(&details[i]);
+}
+
+/* The field `explored` of a report, and an element of its `results`. */
+struct drill_page {
+    const char *tool, *summary;
+    json_t *findings, *results;
+};
+
+struct drill_page_row {
+    const char *name, *result;
+    int64_t finding;
+};
+
+static json_t *failure_verdict(const struct drill_fault *fault, const json_t *result)
+{
+    char *headline = xasprintf("%s: %s", fault->title, FIELD(result, drill_result_line, headline));
+    json_t *verdict =
+        report_verdict_json(&(struct report_verdict){.headline = headline,
+                                                     .details = FIELD(result, drill_result_line, evidence),
+                                                     .remedy = FIELD(result, drill_result_line, remedy),
+                                                     .again = FIELD(result, drill_result_line, again)});
+    free(headline);
+    return FIELDS_SET(verdict, drill_result_line, (before, FIELD(result, drill_result_line, before)),
+                      (after, FIELD(result, drill_result_line, after)));
+}
+
+static void write_page(struct drill_output *o, const char *sum, bool is_good)
+{
+    json_t *findings = json_array(), *rows = json_array();
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        const json_t *result = o->results[i];
+        bool has_failed = has_result(result, DRILL_FAILED);
+        if (has_failed) json_array_append_new(findings, failure_verdict(&drill_faults[i], result));
+        if (!is_chosen(o, i)) continue;
+
+        char *text = xasprintf("%s: %s", FIELD_OR(result, drill_result_line, result, DRILL_OMITTED),
+                               FIELD_OR(result, drill_result_line, summary, NOT_TRIED));
+        json_array_append_new(rows, OBJECT(drill_page_row, (name, drill_faults[i].title), (result, text),
+                                           (finding, has_failed ? json_array_size(findings) : 0)));
+        free(text);
+    }
+
+    struct bytes routine = {0}, page = {0};
+    if (o->routine) put_routine(&routine, o->routine);
+    json_t *verdict = report_verdict_json(&(struct report_verdict){
+        .is_good = is_good, .headline = sum, .details = bytes_text(&routine), .error = o->problem});
+    json_t *drilled = OBJECT(drill_page, (tool, "drill"), (summary, sum), (findings, findings), (results, rows));
+    report_page_put(&page, &(struct report){.name = o->options->command, .verdict = verdict, .explored = drilled});
+    write_report(o, o->options->html, &page);
+
+    json_decref(verdict);
+    json_decref(drilled);
+    bytes_free(&routine);
+}
+
+int drill_output_end(struct drill_output *o)
+{
+    const struct drill_end_line counts = count_results(o);
+    if (counts.survived + counts.failed == 0) drill_output_stop(o, EXIT_REFUSED, "each selected fault was omitted");
+
+    struct bytes text = {0};
+    char *sum = sum_text(&counts);
+    for (size_t i = 0; i < DRILL_FAULTS; i++) {
+        if (!has_result(o->results[i], DRILL_FAILED)) continue;
+        bytes_printf(&text, "\n");
+        put_failure(&text, &drill_faults[i], o->results[i]);
+    }
+    if (counts.survived + counts.failed + counts.omitted > 0) bytes_printf(&text, "\n%s\n", sum);
+    print_text(o, &text);
+
+    /* A file that cannot be written is a problem, so the page comes before the formats that list problems. */
+    if (o->options->html) write_page(o, sum, !o->problem && counts.failed == 0);
+    write_tests(o);
+
+    int exit = counts.failed ? EXIT_FAILED : EXIT_DONE;
+    if (o->problem) exit = o->exit;
+    json_t *end = OBJECT(result_line, (end, "drill"), (exit, exit));
+    FIELDS_SET(end, drill_end_line, (faults, counts.faults), (survived, counts.survived), (failed, counts.failed),
+               (omitted, counts.omitted));
+    if (o->problem && *o->problem) result_add_failure(end, o->exit, o->problem);
+    if (o->options->globals->json) talk_json(end);
+    if (FIELD_HAS(end, result_line, error)) talk_end(json_incref(end));
+
+    for (size_t i = 0; i < DRILL_FAULTS; i++) json_decref(o->results[i]);
+    json_decref(o->routine);
+    free(o->problem);
+    free(sum);
+    json_decref(end);
+    return exit;
+}

@@ -1,0 +1,25 @@
+/* Prints the results of a drill as text or JSON, and writes them as TAP, JUnit XML and a web page. */
+#ifndef LAUNCHER_DRILL_OUTPUT_H
+#define LAUNCHER_DRILL_OUTPUT_H
+
+#include "launcher/tools/drill/drill_faults.h"
+
+/* The caller sets `options`, and the rest is zero. */
+struct drill_output {
+    const struct drill_options *options;
+    json_t *routine;               /* a struct drill_routine_line, or NULL */
+    json_t *results[DRILL_FAULTS]; /* a struct drill_result_line for each fault that has one */
+
+    /* Why the drill has stopped early. The text is "" if the reason has been printed. */
+    int exit;
+    char *problem;
+};
+
+/* Prints and stores the line of a routine or a result. */
+void drill_output_take(struct drill_output *o, json_t *line);
+/* Stores the first problem, and copies its text. */
+void drill_output_stop(struct drill_output *o, int exit, const char *problem);
+/* Prints the failures and the sum, writes the reports, and frees the content. Returns the exit code. */
+int drill_output_end(struct drill_output *o);
+
+#endif

@@ -1,0 +1,44 @@
+/* Searches blocks of ports. A block has ten ports for an instance, and an eleventh that serves as its lock. */
+#include "launcher/tools/drill/instance_ports.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/map.h"
+#include "os/files/file.h"
+
+enum { PORTS_OFFERED = 10, BLOCK_SIZE = 20, FIRST_PORT = 10000, LEAST_ROOM = 2000, USUAL_EPHEMERAL = 32768 };
+
+/* Returns the end of the ports to search. If the ephemeral range leaves no room, that range cannot be avoided. */
+static long find_end(void)
+{
+    struct bytes text = {0};
+    file_read(&text, "/proc/sys/net/ipv4/ip_local_port_range", FILE_ANY_SIZE);
+    long first_ephemeral = strtol(bytes_text(&text), NULL, 10);
+    bytes_free(&text);
+
+    bool is_lower = first_ephemeral >= FIRST_PORT + LEAST_ROOM && first_ephemeral < USUAL_EPHEMERAL;
+    return is_lower ? first_ephemeral : USUAL_EPHEMERAL;
+}
+
+static bool are_free(uint16_t first)
+{
+    struct ports probes = {0};
+    int n = 0;
+    while (n < PORTS_OFFERED && ports_reserve(&probes, "0.0.0.0", (uint16_t)(first + n))) n++;
+    ports_release(&probes);
+    return n == PORTS_OFFERED;
+}
+
+uint16_t instance_ports_take(struct ports *locks)
+{
+    uint64_t n_blocks = (uint64_t)(find_end() - FIRST_PORT) / BLOCK_SIZE;
+    uint64_t start = hash_u64((uint64_t)getpid()) % n_blocks;
+    for (uint64_t i = 0; i < n_blocks; i++) {
+        uint16_t first = (uint16_t)(FIRST_PORT + ((start + i) % n_blocks * BLOCK_SIZE));
+        int n_locks = locks->count;
+        if (ports_reserve(locks, "127.0.0.1", first + PORTS_OFFERED) && are_free(first)) return first;
+        ports_release_above(locks, n_locks);
+    }
+    return 0;
+}

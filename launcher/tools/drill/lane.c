@@ -1,0 +1,196 @@
+/* The order of the steps of a lane: the start, the routine, the fault, the judgement, and the run without a fault. */
+#include "launcher/tools/drill/lane.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/text/typed.h"
+#include "base/xalloc.h"
+#include "launcher/system/exits.h"
+#include "launcher/testing/services/service_block.h"
+#include "launcher/tools/drill/result_line.h"
+#include "os/clock.h"
+
+enum {
+    /* The wait for a steady routine. A service that never has one is tried with the steady parts. */
+    START_PATIENCE_US = 3 * ROUTINE_US,
+    RECOVERY_PATIENCE_US = ROUTINE_US,
+
+    GAP_MOST_US = 1 * US_PER_S, /* between two samples of a routine */
+    BLOCKS_MOST = 3
+};
+
+struct lane {
+    struct testbed testbed;
+    struct sampler sampler;
+    struct routine routine; /* the last calm seconds of the open testbed */
+    bool has_started;       /* the service has started once */
+    int64_t calm_age_us;    /* the longest time for which a fresh service has run without a fault */
+};
+
+/* --- a fresh service --- */
+
+static void add_advice(struct testbed *testbed, const char *advice)
+{
+    char *problem = xasprintf("%s\n%s", testbed->problem, advice);
+    free(testbed->problem);
+    testbed->problem = problem;
+}
+
+static void fail_without_fault(struct lane *l, const struct trial_judgement *calm)
+{
+    testbed_fail(&l->testbed, EXIT_REFUSED, xasprintf("the service has ended without a fault: %s", calm->message));
+    add_advice(&l->testbed, "`drill` needs a service that keeps running. To test a short command, use `explore`");
+}
+
+/* Starts the service on a fresh ensemble, and learns its routine. Returns false after testbed_fail(). */
+static bool open_lane(struct lane *l)
+{
+    struct trial_judgement calm = {0};
+    if (testbed_open(&l->testbed)) {
+        testbed_report_step("learning the routine");
+        trial_await_calm(&l->sampler, START_PATIENCE_US, &l->routine, &calm);
+    }
+
+    /* A service that has run before does not simply end, so something outside the ensemble has changed. */
+    if (calm.message && l->has_started) testbed_fail(&l->testbed, EXIT_REFUSED, xstrdup(calm.message));
+    if (calm.message && !l->has_started) fail_without_fault(l, &calm);
+    bool is_refused = l->testbed.exit == EXIT_REFUSED;
+    if (is_refused && l->has_started)
+        add_advice(&l->testbed, "The service has started once, but not again on a fresh ensemble. Its data belong in "
+                                "$TMPDIR, which is empty for each new ensemble");
+    else if (is_refused && !calm.message)
+        add_advice(&l->testbed,
+                   "`drill` needs a service that starts and keeps running. To test a short command, use `explore`");
+    if (is_refused && (l->testbed.options->jobs > 1 || l->testbed.options->instances > 1))
+        add_advice(&l->testbed,
+                   "Several instances run at once, so each needs its own ports from $PORT, and its data in $TMPDIR");
+    trial_judgement_free(&calm);
+    if (l->testbed.problem) return false;
+
+    if (!l->has_started) testbed_report(routine_line_new(&l->sampler, &l->routine));
+    l->has_started = true;
+    return true;
+}
+
+/* Returns the folder that --keep has kept, which the caller frees, or NULL. */
+static char *close_lane(struct lane *l, bool has_failed)
+{
+    sampler_clear(&l->sampler);
+    return testbed_close(&l->testbed, has_failed);
+}
+
+/* --- one fault --- */
+
+/* Starts the servers that the fault has left down, and learns the routine for the next fault. */
+static void recover(struct lane *l, const struct drill_fault *fault, struct trial_judgement *j)
+{
+    testbed_report_step("%s: waiting until all is calm", fault->title);
+    json_t *end = cluster_handle_status(&l->testbed.ensemble);
+    const struct cluster_status status = cluster_status_in(end);
+    bool is_one_down = false;
+    servers_each(server, &status) is_one_down |= server_is_down(server);
+    json_decref(end);
+
+    if (is_one_down && !testbed_run(&l->testbed, "start down")) return;
+    if (clock_us() - l->sampler.at_us > GAP_MOST_US) sampler_restart(&l->sampler);
+    trial_await_calm(&l->sampler, RECOVERY_PATIENCE_US, &l->routine, j);
+}
+
+/* Returns the blocks of the instances that a failure shows, which the caller frees. */
+static char *describe_instances(struct lane *l, int culprit)
+{
+    struct bytes b = {0};
+    for (int instance = 1; instance <= l->testbed.options->instances; instance++) {
+        char *name = xasprintf(INSTANCE_NAME, instance);
+        if (culprit ? instance == culprit : instance <= BLOCKS_MOST) service_blocks_put(&b, &l->testbed.ensemble, name);
+        free(name);
+    }
+    return bytes_text(&b);
+}
+
+/* Runs the service without a fault, to see whether it differs or ends as well. Returns why that has left the judgement
+ * unconfirmed, or NULL. */
+static const char *confirm(struct lane *l, struct trial_record *record, struct trial_judgement *j)
+{
+    if (!open_lane(l)) return j->kind == JUDGED_ROUTINE ? "not compared with a run without a fault" : NULL;
+
+    testbed_report_step("%s: running the service without a fault, for a comparison", record->fault->title);
+    struct trial_judgement calm = {0};
+    trial_control(&l->sampler, record->before, j, &record->dropped, &calm);
+    if (!calm.message && !l->testbed.problem) trial_await_calm(&l->sampler, RECOVERY_PATIENCE_US, &l->routine, &calm);
+
+    bool has_ended = calm.message != NULL;
+    if (has_ended) fail_without_fault(l, &calm);
+    if (!l->testbed.problem) l->calm_age_us = j->age_us > l->calm_age_us ? j->age_us : l->calm_age_us;
+    trial_judgement_free(&calm);
+    return has_ended ? "the service also ends without a fault" : NULL;
+}
+
+static void try_fault(struct lane *l, const struct drill_fault *fault)
+{
+    if (!l->testbed.is_open && !open_lane(l)) return;
+    if (!services_reset_restarts(&l->testbed.ensemble, NULL)) {
+        testbed_fail(&l->testbed, EXIT_NO_ENSEMBLE, xstrdup("the keeper process of an instance does not respond"));
+        return;
+    }
+
+    testbed_report_step("%s: %s", fault->title, fault->help);
+    int64_t began_us = clock_us();
+    struct routine before = l->routine;
+    l->routine = (struct routine){0};
+    struct strike strike = {.testbed = &l->testbed, .sampler = &l->sampler, .routine = &before};
+    drill_fault_inject(fault, &strike);
+
+    struct trial_judgement j = {0};
+    if (!l->testbed.problem && !strike.omitted) j = trial_judge(&l->sampler, fault, &before);
+    bool is_disturbed = strike.omitted && strike.story;
+    if (!l->testbed.problem && !is_disturbed && j.kind == JUDGED_BACK) recover(l, fault, &j);
+
+    /* A failure leaves the service in an unknown state, so the next fault gets a fresh one. */
+    bool has_result = !l->testbed.problem, is_back = j.kind == JUDGED_BACK && !is_disturbed;
+    char *blocks = has_result && !is_back ? describe_instances(l, j.instance ? j.instance : strike.instance) : NULL;
+    char *kept = has_result && !is_back ? close_lane(l, !is_disturbed && j.kind != JUDGED_FINISHED) : NULL;
+    struct trial_record record = {l->testbed.options, fault, &strike, &before, &j, .blocks = blocks, .kept = kept};
+
+    bool has_ended = j.kind == JUDGED_EXITED || j.kind == JUDGED_FINISHED;
+    bool needs_control = j.kind == JUDGED_ROUTINE || (has_ended && j.age_us > l->calm_age_us);
+    if (has_result && needs_control) {
+        record.unconfirmed = confirm(l, &record, &j);
+        has_result = l->testbed.exit != EXIT_NO_ENSEMBLE;
+        if (!l->testbed.problem && j.kind != JUDGED_BACK) free(close_lane(l, false));
+    }
+
+    record.took_us = clock_us() - began_us;
+    if (has_result) testbed_report(result_line_new(&record));
+    free(record.dropped.all);
+    free(kept);
+    free(blocks);
+    free(strike.story);
+    free(strike.omitted);
+    trial_judgement_free(&j);
+    routine_free(&before);
+}
+
+void lane_run(struct drill_options *options, int queue)
+{
+    /* spawn() has blocked all signals for an exec that does not follow. */
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+
+    struct lane l = {.testbed.options = options};
+    l.sampler.testbed = &l.testbed;
+    for (uint8_t index; !l.testbed.problem && read(queue, &index, 1) == 1;) try_fault(&l, &drill_faults[index]);
+
+    char *kept = close_lane(&l, l.testbed.problem != NULL);
+    if (kept) {
+        char *advice = xasprintf("The folder was kept: %s", kept);
+        add_advice(&l.testbed, advice);
+        free(advice);
+    }
+    if (l.testbed.problem)
+        testbed_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));
+    _exit(EXIT_DONE);
+}

@@ -1,0 +1,267 @@
+/* Words the routine, and the result of a fault with its evidence and its remedy. */
+#include "launcher/tools/drill/result_line.h"
+
+#include <stdlib.h>
+
+#include "base/text/quote.h"
+#include "base/xalloc.h"
+#include "launcher/system/platform.h"
+#include "launcher/system/text.h"
+#include "launcher/testing/services/service_text.h"
+#include "launcher/tools/drill/routine_text.h"
+
+enum { DIFFERENCES_SHOWN = 8, DIFFERENCES_LISTED = 1000, IGNORES_SHOWN = 3, SHORT_TICK_TIMEOUT_US = 10 * US_PER_S };
+
+/* --- the routine --- */
+
+static void add_note(json_t *notes, const char *note)
+{
+    json_array_append_new(notes, json_string(note));
+}
+
+static json_t *make_notes(const struct sampler *o, const struct routine *routine)
+{
+    const struct drill_options *options = o->testbed->options;
+    json_t *notes = json_array();
+    if (routine_is_empty(routine)) add_note(notes, "the routine is empty, so only exits and connections are checked");
+
+    bool may_be_shortened = o->has_other_servers && o->timeout_us == SHORT_TICK_TIMEOUT_US;
+    if (options->has_short_tick && o->is_shortened)
+        add_note(notes, "the tick of 500 ms has shortened a session timeout to 10 s. To keep it, use --tick");
+    else if (options->has_short_tick && may_be_shortened)
+        add_note(notes, "the tick of 500 ms may have shortened a session timeout to 10 s. To keep it, use --tick");
+
+    if (o->has_other_servers)
+        add_note(notes, "Apache ZooKeeper reports neither requests nor watches on children. So the rules for regular "
+                        "requests, for regular writes, for writes in turns and for these watches are omitted");
+    else if (o->lacks_requests)
+        add_note(notes, "the servers cannot count all requests, so the rules for requests and writes are omitted");
+
+    if (options->instances > 1 && platform_clients_problem())
+        add_note(notes, "this system does not report the processes of sessions. So the rule for writes in turns is "
+                        "omitted, and a fault of one instance strikes the first one");
+    return notes;
+}
+
+json_t *routine_line_new(const struct sampler *o, const struct routine *routine)
+{
+    struct bytes text = {0};
+    routine_put_brief(&text, routine);
+    json_t *line =
+        OBJECT(drill_routine_line, (routine, bytes_text(&text)), (sessions, routine_total(routine, RULE_SESSIONS)),
+               (ephemerals, routine_total(routine, RULE_EPHEMERALS)), (watches, routine_total(routine, RULE_WATCH)),
+               (notes, make_notes(o, routine)));
+    bytes_free(&text);
+    return line;
+}
+
+/* --- the parts of a failure --- */
+
+static void put_difference(struct bytes *b, const struct trial_record *r, const struct routine_difference *d)
+{
+    routine_put_difference(b, d, r->before, &r->judgement->after, r->strike->has_killed);
+}
+
+static json_t *list_differences(const struct trial_record *r, const struct routine_differences *differences)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i < differences->n && i < DIFFERENCES_LISTED; i++) {
+        const struct routine_difference *d = &differences->all[i];
+        struct bytes text = {0};
+        put_difference(&text, r, d);
+        json_array_append_new(all, OBJECT(drill_difference, (rule, routine_rule_name(d->item->rule)),
+                                          (path, NULL_UNLESS(*d->item->key, d->item->key)), (expected, d->expected),
+                                          (found, d->found), (text, bytes_text(&text))));
+        bytes_free(&text);
+    }
+    return all;
+}
+
+/* Appends the first sentence of the verdict, without its period. */
+static void put_verdict_briefly(struct bytes *b, const char *message)
+{
+    static const char timeout[] = "timeout: ";
+    struct bytes line = {0};
+    service_put_headline(&line, message + (strncmp(message, timeout, strlen(timeout)) ? 0 : strlen(timeout)));
+    if (line.len > 0 && line.data[line.len - 1] == '.') line.len--;
+    bytes_put(b, line.data, line.len);
+    bytes_free(&line);
+}
+
+static void put_summary(struct bytes *b, const struct trial_record *r)
+{
+    const struct trial_judgement *j = r->judgement;
+    if (j->kind != JUDGED_ROUTINE) {
+        put_verdict_briefly(b, j->message);
+        return;
+    }
+
+    put_difference(b, r, &j->differences.all[0]);
+    size_t n_others = j->differences.n - 1;
+    if (n_others) bytes_printf(b, ", and %zu more difference%s", n_others, plural(n_others));
+}
+
+/* A mistake of the service: what it does wrong, and what to change. */
+struct diagnosis {
+    const char *headline, *remedy;
+};
+
+static struct diagnosis diagnose_routine(const struct drill_fault *fault, const struct routine_difference *d)
+{
+    bool has_more = d->found > d->expected;
+    enum client_cause lost = fault->strikes == STRIKES_PROCESS ? CAUSE_OLD_EPHEMERAL : CAUSE_LOST_SESSION;
+    switch (d->item->rule) {
+    case RULE_SILENT:
+        return (struct diagnosis){"the client hangs after it has connected",
+                                  "Do not wait for a reply in a listener or a watcher. Send the request from another "
+                                  "thread."};
+    case RULE_SESSIONS:
+        if (has_more)
+            return (struct diagnosis){"the service keeps more sessions than before",
+                                      "Keep one client, which reconnects by itself, or close the old client before you "
+                                      "create a new one."};
+        return (struct diagnosis){"the service does not reconnect", NULL};
+    case RULE_EPHEMERALS:
+        if (has_more)
+            return (struct diagnosis){"the service keeps more ephemeral znodes than before",
+                                      client_causes[CAUSE_SEQUENTIAL].remedy};
+        return (struct diagnosis){"the service does not restore its ephemeral znode", client_causes[lost].remedy};
+    case RULE_WATCH:
+        return (struct diagnosis){"the service does not set its watch again", client_causes[CAUSE_LOST_WATCH].remedy};
+    case RULE_TURNS:
+        return (struct diagnosis){"two instances do the work of one", client_causes[CAUSE_TWO_OWNERS].remedy};
+    default:
+        return (struct diagnosis){"the service does not resume its regular work",
+                                  client_causes[CAUSE_NOT_CAUGHT].remedy};
+    }
+}
+
+static struct diagnosis diagnose(const struct drill_fault *fault, const struct trial_judgement *j)
+{
+    if (j->kind == JUDGED_EXITED)
+        return (struct diagnosis){"the service exits", client_causes[fault->after_exit].remedy};
+    if (j->kind == JUDGED_CHECK)
+        return (struct diagnosis){"the check of the service fails",
+                                  "If the service needs more time to recover, use --within."};
+
+    struct diagnosis found = {"the service does not reconnect", NULL};
+    if (j->kind == JUDGED_ROUTINE) found = diagnose_routine(fault, &j->differences.all[0]);
+    if (!found.remedy && fault->after_absence == CAUSE_NONE)
+        found.remedy = "Pass all servers of $ZOOKEEPER_CONNECT to the client.";
+    if (!found.remedy) found.remedy = client_causes[fault->after_absence].remedy;
+    return found;
+}
+
+/* Appends the options with which the user can declare the behaviour as intended. */
+static void put_options(struct bytes *b, const struct trial_record *r)
+{
+    const struct trial_judgement *j = r->judgement;
+    const struct service_spec *spec = &r->options->service.spec;
+    if (j->kind == JUDGED_EXITED && !spec->restarts)
+        bytes_printf(b, " If production restarts the service after such an exit, use --restart.");
+    if (j->kind == JUDGED_ABSENT && !spec->is_lazy)
+        bytes_printf(b, " If the service connects only on demand, use --lazy.");
+
+    size_t n = 0;
+    for (size_t i = 0; i < j->differences.n && n < IGNORES_SHOWN; i++) {
+        if (j->differences.all[i].item->rule != RULE_WATCH) continue;
+        bytes_printf(b,
+                     n++ ? " --ignore " : " If the service sets a watch only on demand, as for a cache, use --ignore ");
+        put_word(b, j->differences.all[i].item->key);
+    }
+    if (n > 0) bytes_printf(b, ".");
+}
+
+static void put_evidence(struct bytes *b, const struct trial_record *r)
+{
+    const struct trial_judgement *j = r->judgement;
+    bytes_printf(b, "%s\n", r->strike->story);
+    if (j->kind == JUDGED_CHECK) {
+        bytes_printf(b, "%s\n", j->message);
+        return;
+    }
+
+    if (j->kind == JUDGED_ROUTINE) {
+        put_duration(b, j->waited_us);
+        bytes_printf(b, " later, the routine had these differences, which a run without a fault does not have:\n");
+    } else {
+        put_verdict_briefly(b, j->message);
+        bytes_printf(b, ".\n");
+    }
+    for (size_t i = 0; i < j->differences.n && i < DIFFERENCES_SHOWN; i++) {
+        bytes_printf(b, "- ");
+        put_difference(b, r, &j->differences.all[i]);
+        bytes_printf(b, "\n");
+    }
+    if (j->differences.n > DIFFERENCES_SHOWN) bytes_printf(b, "- and %zu more\n", j->differences.n - DIFFERENCES_SHOWN);
+    bytes_printf(b, "%s", r->blocks ? r->blocks : "");
+}
+
+static void add_failure(json_t *line, const struct trial_record *r)
+{
+    const struct diagnosis diagnosis = diagnose(r->fault, r->judgement);
+    struct bytes evidence = {0}, remedy = {0}, before = {0}, after = {0};
+    put_evidence(&evidence, r);
+    testbed_drop_buffer_advice(bytes_text(&evidence));
+    bytes_printf(&remedy, "%s", diagnosis.remedy);
+    put_options(&remedy, r);
+    routine_put_lines(&before, r->before);
+    routine_put_lines(&after, &r->judgement->after);
+
+    const struct drill_options *o = r->options;
+    char *again = xasprintf("%s drill --only %s%s -- %s", o->program, r->fault->name, o->again, o->command);
+    FIELDS_SET(line, drill_result_line, (headline, diagnosis.headline), (evidence, bytes_text(&evidence)),
+               (remedy, bytes_text(&remedy)), (differences, list_differences(r, &r->judgement->differences)),
+               (before, bytes_text(&before)), (after, bytes_text(&after)), (again, again));
+
+    bytes_free(&evidence);
+    bytes_free(&remedy);
+    bytes_free(&before);
+    bytes_free(&after);
+    free(again);
+}
+
+/* --- the line --- */
+
+static void put_survival(struct bytes *b, const struct trial_record *r)
+{
+    if (r->judgement->kind == JUDGED_FINISHED) {
+        put_verdict_briefly(b, r->judgement->message);
+        bytes_printf(b, ", which --lazy accepts");
+    } else if (r->dropped.n > 0) {
+        bytes_printf(b, "differs only as it does without a fault: ");
+        put_difference(b, r, &r->dropped.all[0]);
+    } else if (routine_is_empty(r->before)) {
+        bytes_printf(b, "still running");
+    } else {
+        bytes_printf(b, "back after %.1f s", (double)r->judgement->back_us / US_PER_S);
+    }
+}
+
+json_t *result_line_new(const struct trial_record *r)
+{
+    const struct trial_judgement *j = r->judgement;
+    struct bytes summary = {0};
+    const char *result = DRILL_OMITTED;
+    if (r->strike->omitted) {
+        bytes_printf(&summary, "%s", r->strike->omitted);
+    } else if (r->unconfirmed) {
+        bytes_printf(&summary, "%s: ", r->unconfirmed);
+        put_summary(&summary, r);
+    } else if (j->kind == JUDGED_BACK || j->kind == JUDGED_FINISHED) {
+        result = DRILL_SURVIVED;
+        put_survival(&summary, r);
+    } else {
+        result = DRILL_FAILED;
+        put_summary(&summary, r);
+    }
+
+    bool is_back = strcmp(result, DRILL_SURVIVED) == 0 && j->kind == JUDGED_BACK && r->dropped.n == 0;
+    json_t *line = OBJECT(drill_result_line, (fault, r->fault->name), (result, result), (summary, bytes_text(&summary)),
+                          (instance, NULL_UNLESS(r->strike->instance, r->strike->instance)), (took_us, r->took_us),
+                          (back_us, NULL_UNLESS(is_back, j->back_us)), (dropped, list_differences(r, &r->dropped)),
+                          (kept, r->kept));
+    if (strcmp(result, DRILL_FAILED) == 0) add_failure(line, r);
+    bytes_free(&summary);
+    return line;
+}

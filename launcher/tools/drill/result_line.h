@@ -1,0 +1,26 @@
+/* Words what a lane has found, as the lines that drill.h declares. Each function returns a new reference. */
+#ifndef LAUNCHER_RESULT_LINE_H
+#define LAUNCHER_RESULT_LINE_H
+
+#include "launcher/tools/drill/trial.h"
+
+/* Returns the line with the first routine, and with notes about what cannot be checked. */
+json_t *routine_line_new(const struct sampler *o, const struct routine *routine);
+
+/* All pointers are borrowed. */
+struct trial_record {
+    const struct drill_options *options;
+    const struct drill_fault *fault;
+    const struct strike *strike;
+    const struct routine *before;
+    const struct trial_judgement *judgement;
+    struct routine_differences dropped; /* they have also occurred without a fault */
+    const char *blocks;                 /* of the instances that a failure shows, or NULL */
+    const char *kept;                   /* the folder of --keep, or NULL */
+    const char *unconfirmed;            /* why the run without a fault has had no result, or NULL */
+    int64_t took_us;
+};
+
+json_t *result_line_new(const struct trial_record *r);
+
+#endif

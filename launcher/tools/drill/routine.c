@@ -1,0 +1,479 @@
+/* Collects samples, summarises them as a routine, and compares two routines. */
+#include "launcher/tools/drill/routine.h"
+
+#include <stdlib.h>
+
+#include "base/xalloc.h"
+
+enum {
+    /* Requests are regular if they span this time, which a burst after a reconnect does not. */
+    REGULAR_SPAN_US = 1500 * 1000,
+    /* The last one must be this recent, which it is not if the sender has stopped. */
+    REGULAR_AGE_US = 2500 * 1000,
+
+    SEQUENCE_DIGITS = 10,
+    NO_SEQUENCE = -1,
+
+    /* The weights of the signs of a leader. Members also register with sequential znodes, so that sign is the weakest.
+     */
+    LEADS_BY_OWNERSHIP = 4,
+    LEADS_BY_WRITES = 2,
+    LEADS_BY_SEQUENCE = 1
+};
+
+/* What one session or instance has contributed to an item in one sample. */
+struct sighting {
+    enum routine_rule rule;
+    uint64_t id;
+    char *key, *example;
+    int64_t who; /* the session for RULE_SENDERS and RULE_WRITERS, the instance for RULE_TURNS and RULE_EPHEMERALS */
+    int64_t count;
+    int64_t sequence; /* the lowest number of its sequential znodes, or NO_SEQUENCE */
+    bool updates;     /* it includes a write that is no create */
+};
+
+#define RULE_NAME_OF(id, name) name,
+const char *routine_rule_name(enum routine_rule rule)
+{
+    static const char *const names[] = {ROUTINE_RULES(RULE_NAME_OF)};
+    return names[rule];
+}
+
+bool routine_rule_is_about_requests(enum routine_rule rule)
+{
+    return rule == RULE_TURNS || rule == RULE_WRITERS || rule == RULE_SENDERS;
+}
+
+/* The maps of this file contain indexes, because their arrays grow. These functions add 1, so that no value is NULL. */
+static void index_put(struct map *m, uint64_t key, size_t index)
+{
+    map_put(m, key, (void *)(uintptr_t)(index + 1)); /* NOLINT(performance-no-int-to-ptr) */
+}
+
+static bool index_get(const struct map *m, uint64_t key, size_t *index)
+{
+    uintptr_t value = (uintptr_t)map_get(m, key);
+    *index = value - 1;
+    return value != 0;
+}
+
+/* --- patterns --- */
+
+static bool is_digit(uint8_t c)
+{
+    return c >= '0' && c <= '9';
+}
+
+static bool is_in_word(uint8_t c)
+{
+    return is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+}
+
+/* Returns the length of the UUID with which the text begins, or 0. A group of a UUID can consist of letters. */
+static size_t uuid_length(const uint8_t *p, size_t len)
+{
+    static const char shape[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+    if (len < sizeof shape - 1) return 0;
+    for (size_t i = 0; shape[i]; i++) {
+        bool is_hex = is_digit(p[i]) || ((p[i] | 0x20) >= 'a' && (p[i] | 0x20) <= 'f');
+        if (shape[i] == '-' ? p[i] != '-' : !is_hex) return 0;
+    }
+    return sizeof shape - 1;
+}
+
+void routine_pattern_put(struct bytes *b, struct slice path)
+{
+    size_t len = path.len > 0 ? (size_t)path.len : 0;
+    for (size_t at = 0; at < len;) {
+        size_t end = at + uuid_length(path.p + at, len - at);
+        bool varies = end > at;
+        for (; end < len && is_in_word(path.p[end]); end++) varies |= is_digit(path.p[end]);
+        if (end == at) end++;
+
+        if (varies)
+            bytes_u8(b, '*');
+        else
+            bytes_put(b, path.p + at, end - at);
+        at = end;
+    }
+}
+
+/* --- samples --- */
+
+static uint64_t id_of_item(enum routine_rule rule, struct bytes *key)
+{
+    return hash_bytes(hash_u64(rule), bytes_text(key), key->len);
+}
+
+static uint64_t id_of_sighting(uint64_t id, int64_t who)
+{
+    return hash_u64(id + hash_u64((uint64_t)who));
+}
+
+/* Counts a path for a rule, and returns its sighting, which is valid until the next call. */
+static struct sighting *sample_add(struct routine_sample *s, enum routine_rule rule, int64_t who, struct slice path)
+{
+    struct bytes key = {0};
+    if (rule == RULE_TURNS)
+        bytes_put(&key, path.p, (size_t)path.len);
+    else
+        routine_pattern_put(&key, path);
+    uint64_t id = id_of_item(rule, &key);
+
+    size_t at;
+    if (!index_get(&s->index, id_of_sighting(id, who), &at)) {
+        if (s->n == s->cap) {
+            s->cap = (2 * s->cap) + 16;
+            s->all = xrealloc(s->all, s->cap * sizeof *s->all);
+        }
+        at = s->n++;
+        index_put(&s->index, id_of_sighting(id, who), at);
+        s->all[at] = (struct sighting){
+            rule, id, xstrdup(bytes_text(&key)), xasprintf("%.*s", SLICE_ARG(path)), who, .sequence = NO_SEQUENCE};
+    }
+    bytes_free(&key);
+
+    s->all[at].count++;
+    return &s->all[at];
+}
+
+void sample_add_session(struct routine_sample *s)
+{
+    sample_add(s, RULE_SESSIONS, 0, SLICE_OF(""));
+}
+
+void sample_add_silent_session(struct routine_sample *s)
+{
+    sample_add(s, RULE_SILENT, 0, SLICE_OF(""));
+}
+
+static int64_t sequence_of(struct slice path)
+{
+    if (path.len < SEQUENCE_DIGITS) return NO_SEQUENCE;
+
+    int64_t number = 0;
+    for (const uint8_t *p = path.p + path.len - SEQUENCE_DIGITS; p < path.p + path.len; p++) {
+        if (!is_digit(*p)) return NO_SEQUENCE;
+        number = (10 * number) + (*p - '0');
+    }
+    return number;
+}
+
+void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance)
+{
+    sample_add(s, RULE_NAME, 0, path);
+
+    struct slice parent = path;
+    while (parent.len > 1 && parent.p[parent.len - 1] != '/') parent.len--;
+    if (parent.len > 1) parent.len--;
+    struct sighting *seen = sample_add(s, RULE_EPHEMERALS, instance, parent);
+
+    int64_t sequence = sequence_of(path);
+    bool is_lowest = seen->sequence == NO_SEQUENCE || sequence < seen->sequence;
+    if (sequence != NO_SEQUENCE && is_lowest) seen->sequence = sequence;
+}
+
+void sample_add_watch(struct routine_sample *s, struct slice path)
+{
+    sample_add(s, RULE_WATCH, 0, path);
+}
+
+void sample_add_request(struct routine_sample *s, int64_t session)
+{
+    sample_add(s, RULE_SENDERS, session, SLICE_OF(""));
+}
+
+void sample_add_write(struct routine_sample *s, int64_t session, int instance, struct slice path, bool creates)
+{
+    sample_add(s, RULE_WRITERS, session, path);
+    if (instance) sample_add(s, RULE_TURNS, instance, path)->updates |= !creates;
+}
+
+void sample_free(struct routine_sample *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        free(s->all[i].key);
+        free(s->all[i].example);
+    }
+    free(s->all);
+    map_free(&s->index);
+    *s = (struct routine_sample){0};
+}
+
+/* --- routines --- */
+
+/* The sums for an item while the samples are read. */
+struct tally {
+    struct routine_item item;
+    size_t n_samples;   /* that contain the item */
+    size_t last_sample; /* the index of the last of them */
+
+    /* For requests: the regular senders were all active from the first of these times to the second. */
+    int64_t shared_since_us, shared_until_us;
+};
+
+/* The requests of one sender for one item. */
+struct activity {
+    size_t tally;
+    int64_t first_us, last_us;
+};
+
+struct summary {
+    struct tally *tallies;
+    struct activity *activities;
+    size_t n_tallies, n_activities;
+    struct map tally_index, activity_index;
+};
+
+/* Adds the value of a state in its last sample to its range. */
+static void tally_end_sample(struct tally *t)
+{
+    if (t->n_samples == 1 || t->item.latest < t->item.least) t->item.least = t->item.latest;
+    if (t->item.latest > t->item.most) t->item.most = t->item.latest;
+    t->item.latest = 0;
+}
+
+static void summary_add(struct summary *sum, const struct sighting *seen, size_t sample, int64_t at_us)
+{
+    size_t at;
+    if (!index_get(&sum->tally_index, seen->id, &at)) {
+        at = sum->n_tallies++;
+        index_put(&sum->tally_index, seen->id, at);
+        sum->tallies[at] = (struct tally){{seen->rule, seen->id, xstrdup(seen->key), .example = xstrdup(seen->example)},
+                                          .n_samples = 1,
+                                          .last_sample = sample,
+                                          .shared_until_us = INT64_MAX};
+    }
+
+    struct tally *t = &sum->tallies[at];
+    if (!routine_rule_is_about_requests(seen->rule)) {
+        if (t->last_sample != sample) {
+            tally_end_sample(t);
+            t->n_samples++;
+            t->last_sample = sample;
+        }
+        t->item.latest += seen->count;
+        return;
+    }
+
+    size_t sender;
+    if (!index_get(&sum->activity_index, id_of_sighting(seen->id, seen->who), &sender)) {
+        sender = sum->n_activities++;
+        index_put(&sum->activity_index, id_of_sighting(seen->id, seen->who), sender);
+        sum->activities[sender] = (struct activity){at, .first_us = at_us};
+    }
+    sum->activities[sender].last_us = at_us;
+}
+
+static void summary_count_senders(struct summary *sum, int64_t now_us)
+{
+    for (const struct activity *a = sum->activities; a < sum->activities + sum->n_activities; a++) {
+        struct tally *t = &sum->tallies[a->tally];
+        t->item.most++;
+        if (a->last_us - a->first_us < REGULAR_SPAN_US || now_us - a->last_us > REGULAR_AGE_US) continue;
+
+        /* A sender that has taken over from another one does not add to their number. */
+        bool overlaps = a->first_us < t->shared_until_us && a->last_us > t->shared_since_us;
+        if (!overlaps) continue;
+        t->item.least++;
+        if (a->first_us > t->shared_since_us) t->shared_since_us = a->first_us;
+        if (a->last_us < t->shared_until_us) t->shared_until_us = a->last_us;
+    }
+}
+
+static int by_rule_and_key(const void *a, const void *b)
+{
+    const struct routine_item *x = a, *y = b;
+    return x->rule != y->rule ? (int)x->rule - (int)y->rule : strcmp(x->key, y->key);
+}
+
+/* Returns true if one session writes all paths that have the pattern of this one, and not each session its own. */
+static bool has_one_writer(const struct routine *r, const char *path)
+{
+    struct bytes pattern = {0};
+    routine_pattern_put(&pattern, slice_str(path));
+    const struct routine_item *writers = map_get(&r->index, id_of_item(RULE_WRITERS, &pattern));
+    bytes_free(&pattern);
+    return writers->most == 1;
+}
+
+/* Returns the weight with which a sighting shows that its instance leads. */
+static int weigh_lead(const struct routine *r, const struct routine_sample *s, const struct sighting *seen)
+{
+    const struct routine_item *item = map_get(&r->index, seen->id);
+    if (!seen->who || !routine_item_is_expected(item)) return 0;
+    if (seen->rule == RULE_TURNS) return seen->updates && has_one_writer(r, seen->key) ? LEADS_BY_WRITES : 0;
+    if (seen->rule != RULE_EPHEMERALS) return 0;
+
+    bool is_first = seen->sequence != NO_SEQUENCE;
+    if (seen->count == item->latest) return LEADS_BY_OWNERSHIP;
+    for (int64_t other = 1; other <= INSTANCES_MOST; other++) {
+        size_t at;
+        if (!index_get(&s->index, id_of_sighting(seen->id, other), &at)) continue;
+        is_first &= s->all[at].sequence == NO_SEQUENCE || s->all[at].sequence >= seen->sequence;
+    }
+    return is_first ? LEADS_BY_SEQUENCE : 0;
+}
+
+/* Returns the only instance with the strongest signs of a leader, or 0. Each sign counts once, however often it occurs.
+ */
+static int find_leader(const struct routine *r, const struct routine_sample *samples, size_t n)
+{
+    int signs[INSTANCES_MOST + 1] = {0};
+    for (const struct routine_sample *s = samples; s < samples + n; s++) {
+        for (size_t i = 0; i < s->n; i++) {
+            const struct sighting *seen = &s->all[i];
+            bool is_sign = seen->rule == RULE_TURNS || (seen->rule == RULE_EPHEMERALS && s == &samples[n - 1]);
+            if (is_sign) signs[seen->who] |= weigh_lead(r, s, seen);
+        }
+    }
+
+    int leader = 0, strongest = 0;
+    for (int instance = 1; instance <= INSTANCES_MOST; instance++) {
+        if (signs[instance] >= strongest) leader = signs[instance] > strongest ? instance : 0;
+        if (signs[instance] > strongest) strongest = signs[instance];
+    }
+    return leader;
+}
+
+struct routine routine_of(const struct routine_sample *samples, size_t n)
+{
+    size_t n_sightings = 1;
+    for (size_t i = 0; i < n; i++) n_sightings += samples[i].n;
+    struct summary sum = {.tallies = xmalloc(n_sightings * sizeof *sum.tallies),
+                          .activities = xmalloc(n_sightings * sizeof *sum.activities)};
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < samples[i].n; k++) summary_add(&sum, &samples[i].all[k], i, samples[i].at_us);
+    summary_count_senders(&sum, samples[n - 1].at_us);
+
+    struct routine r = {.items = xcalloc(sum.n_tallies + 1, sizeof *r.items), .n = sum.n_tallies, .is_steady = true};
+    for (size_t i = 0; i < r.n; i++) {
+        struct tally *t = &sum.tallies[i];
+        if (!routine_rule_is_about_requests(t->item.rule)) {
+            int64_t latest = t->last_sample == n - 1 ? t->item.latest : 0;
+            tally_end_sample(t);
+            t->item.latest = latest;
+            if (t->n_samples < n) t->item.least = 0;
+        }
+        r.items[i] = t->item;
+
+        bool is_state = t->item.rule == RULE_SESSIONS || t->item.rule == RULE_EPHEMERALS || t->item.rule == RULE_WATCH;
+        if (is_state && !routine_item_is_expected(&t->item)) r.is_steady = false;
+    }
+
+    qsort(r.items, r.n, sizeof *r.items, by_rule_and_key);
+    for (size_t i = 0; i < r.n; i++) map_put(&r.index, r.items[i].id, &r.items[i]);
+    r.leader = find_leader(&r, samples, n);
+
+    free(sum.tallies);
+    free(sum.activities);
+    map_free(&sum.tally_index);
+    map_free(&sum.activity_index);
+    return r;
+}
+
+void routine_free(struct routine *r)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        free(r->items[i].key);
+        free(r->items[i].example);
+    }
+    free(r->items);
+    map_free(&r->index);
+    *r = (struct routine){0};
+}
+
+bool routine_item_is_expected(const struct routine_item *item)
+{
+    switch (item->rule) {
+    case RULE_SILENT: return false;
+    case RULE_WATCH:
+    case RULE_WRITERS:
+    case RULE_SENDERS: return item->least > 0;
+    case RULE_TURNS: return item->least == 1 && item->most == 1;
+    default: return item->least == item->most;
+    }
+}
+
+size_t routine_count(const struct routine *r, enum routine_rule rule)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < r->n; i++) n += r->items[i].rule == rule && routine_item_is_expected(&r->items[i]);
+    return n;
+}
+
+struct routine_item routine_counterpart(const struct routine *r, const struct routine_item *item)
+{
+    const struct routine_item *found = map_get(&r->index, item->id);
+    return found ? *found : (struct routine_item){item->rule, item->id, item->key, .example = item->example};
+}
+
+/* --- the comparison --- */
+
+/* Fills in a difference whose item and expected value are set. Returns false if the item is back. */
+static bool differs(struct routine_difference *d, const struct routine_item *now, bool is_lazy)
+{
+    switch (now->rule) {
+    case RULE_WATCH:
+        /* A watch that has fired is missing until the client sets it again. */
+        d->expected = 1;
+        d->is_certain = now->most == 0;
+        d->is_present = now->latest == 0;
+        return d->is_present;
+
+    case RULE_WRITERS:
+    case RULE_SENDERS:
+        /* More work than before is no defect, for example while a new process fills its cache. */
+        d->found = now->most;
+        d->is_certain = now->most < d->expected;
+        return now->least < d->expected;
+
+    case RULE_TURNS:
+        /* Two writers without an overlap have only handed the work over. */
+        d->found = now->least;
+        d->is_certain = now->least > 1;
+        return now->most > 1;
+
+    case RULE_SILENT:
+        d->found = now->latest;
+        d->is_certain = now->least > 0;
+        return now->latest > 0;
+
+    default: {
+        bool needs_all = !(is_lazy && now->rule == RULE_SESSIONS);
+        d->found = now->latest;
+        d->is_certain = now->least > d->expected || (needs_all && now->most < d->expected);
+        d->is_present = now->latest > d->expected || (needs_all && now->latest < d->expected);
+        return now->most > d->expected || (needs_all && now->least < d->expected);
+    }
+    }
+}
+
+static int by_item(const void *a, const void *b)
+{
+    const struct routine_difference *x = a, *y = b;
+    return by_rule_and_key(x->item, y->item);
+}
+
+struct routine_differences routine_compare(const struct routine *before, const struct routine *after, bool is_lazy)
+{
+    struct routine_differences found = {.all = xcalloc(before->n + after->n + 1, sizeof *found.all)};
+    for (const struct routine_item *item = before->items; item < before->items + before->n; item++) {
+        if (item->rule == RULE_NAME || !routine_item_is_expected(item)) continue;
+
+        struct routine_difference d = {item, .expected = item->least};
+        const struct routine_item now = routine_counterpart(after, item);
+        if (differs(&d, &now, is_lazy)) found.all[found.n++] = d;
+    }
+
+    /* A number that the earlier routine lacks was steadily 0. */
+    for (const struct routine_item *now = after->items; now < after->items + after->n; now++) {
+        bool is_number = now->rule == RULE_SESSIONS || now->rule == RULE_EPHEMERALS;
+        bool must_be_zero = now->rule == RULE_SILENT || (is_number && !map_get(&before->index, now->id));
+        struct routine_difference d = {.item = now};
+        if (must_be_zero && differs(&d, now, is_lazy)) found.all[found.n++] = d;
+    }
+
+    qsort(found.all, found.n, sizeof *found.all, by_item);
+    return found;
+}

@@ -1,0 +1,110 @@
+/* The routine of a service: what the ensemble sees of it while nothing happens, over all its instances. Pure.
+ *
+ * A sample lists what was seen at one moment. A routine is the summary of the samples of some seconds. After a fault,
+ * routine_compare() finds the steady parts of the earlier routine that are not back. */
+#ifndef LAUNCHER_ROUTINE_H
+#define LAUNCHER_ROUTINE_H
+
+#include "base/bytes.h"
+#include "base/map.h"
+
+enum { INSTANCES_MOST = 32 };
+
+/* The duration of the samples of a routine. Requests that are at most half as far apart are always regular. */
+enum { ROUTINE_US = 4000 * 1000 };
+
+/* Each row: identifier, name for --json. The first difference in this order names a failure. */
+#define ROUTINE_RULES(R)                                                                                               \
+    R(SILENT, "silent")         /* no session is connected without a ping or a request */                              \
+    R(SESSIONS, "sessions")     /* the number of sessions */                                                           \
+    R(TURNS, "turns")           /* at most one instance writes this very znode */                                      \
+    R(EPHEMERALS, "ephemerals") /* the number of ephemeral znodes under a parent */                                    \
+    R(WATCH, "watch")           /* a path is watched */                                                                \
+    R(WRITERS, "writers")       /* at least this number of sessions write a path regularly */                          \
+    R(SENDERS, "senders")       /* at least this number of sessions send requests regularly */                         \
+    R(NAME, "name")             /* the ephemeral znodes with one pattern; only messages use this */
+
+#define RULE_ENUM(id, name) RULE_##id,
+enum routine_rule { ROUTINE_RULES(RULE_ENUM) RULES };
+const char *routine_rule_name(enum routine_rule rule);
+/* Returns true if the rule counts the senders of requests. The other rules describe a state. */
+bool routine_rule_is_about_requests(enum routine_rule rule);
+
+/* Appends a path in which '*' replaces each UUID, and each word that contains a digit. A word consists of letters and
+ * digits. */
+void routine_pattern_put(struct bytes *b, struct slice path);
+
+/* --- samples --- */
+
+struct sighting;
+
+/* Zero-initialised is valid and empty. */
+struct routine_sample {
+    int64_t at_us;
+    struct sighting *all;
+    size_t n, cap;
+    struct map index;
+};
+
+/* In these functions, an instance is a number from 1, or 0 if it is unknown. They copy the path. */
+void sample_add_session(struct routine_sample *s);
+void sample_add_silent_session(struct routine_sample *s);
+void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance);
+void sample_add_watch(struct routine_sample *s, struct slice path);
+/* Add requests that have arrived since the previous sample. creates: the write is a create. */
+void sample_add_request(struct routine_sample *s, int64_t session);
+void sample_add_write(struct routine_sample *s, int64_t session, int instance, struct slice path, bool creates);
+void sample_free(struct routine_sample *s);
+
+/* --- routines --- */
+
+struct routine_item {
+    enum routine_rule rule;
+    uint64_t id;   /* the hash of the rule and the key */
+    char *key;     /* the pattern of a path, or of the parent for RULE_EPHEMERALS; the path for RULE_TURNS; or "" */
+    char *example; /* one path that was seen, or "" */
+
+    /* For a state: its range in the samples. For requests: the number of regular senders, and that of all senders. */
+    int64_t least, most;
+    int64_t latest; /* for a state: its value in the last sample */
+};
+
+/* Zero-initialised is valid and empty. */
+struct routine {
+    struct routine_item *items; /* sorted by rule and key */
+    size_t n;
+    struct map index; /* id -> item */
+    bool is_steady;   /* the sessions, ephemeral znodes and watches are the same in all samples */
+    int leader;       /* the instance that appears to lead, or 0 */
+};
+
+/* Summarises at least one sample. The oldest one comes first. The caller calls routine_free(). */
+struct routine routine_of(const struct routine_sample *samples, size_t n);
+void routine_free(struct routine *r);
+
+/* Returns true if the item is steady or regular, so that a later routine must have it. */
+bool routine_item_is_expected(const struct routine_item *item);
+/* Returns the number of expected items of a rule. */
+size_t routine_count(const struct routine *r, enum routine_rule rule);
+/* Returns the counterpart of an item in another routine. If there is none, the numbers of the result are 0. */
+struct routine_item routine_counterpart(const struct routine *r, const struct routine_item *item);
+
+/* --- the comparison --- */
+
+/* The pointers are borrowed from the two routines. */
+struct routine_difference {
+    const struct routine_item *item; /* of the earlier routine, or of the later one if only that has it */
+    int64_t expected, found;
+    bool is_certain; /* no sample has the expected value. Otherwise the samples do not yet show that it is back */
+    bool is_present; /* the last sample shows the difference; always false for requests */
+};
+
+struct routine_differences {
+    struct routine_difference *all; /* in the order of the rules; the caller frees it */
+    size_t n;
+};
+
+/* is_lazy: the service connects only on demand, so it may have fewer sessions. */
+struct routine_differences routine_compare(const struct routine *before, const struct routine *after, bool is_lazy);
+
+#endif

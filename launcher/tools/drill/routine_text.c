@@ -1,0 +1,173 @@
+/* Words a routine and its differences. */
+#include "launcher/tools/drill/routine_text.h"
+
+#include <inttypes.h>
+
+/* The limits of a description: the parts of one kind, and the bytes of a path. */
+struct extent {
+    size_t parts, path_bytes;
+    const char *separator;
+};
+
+static const struct extent brief = {2, 40, ", "}, lines = {30, 200, "\n"};
+
+/* The rules that a description shows, in its order, each with the noun for its further parts. */
+static const struct {
+    enum routine_rule rule;
+    const char *others;
+} shown[] = {{RULE_SESSIONS, ""},
+             {RULE_NAME, "ephemeral znodes"},
+             {RULE_WATCH, "watches"},
+             {RULE_SENDERS, ""},
+             {RULE_WRITERS, "written paths"}};
+
+bool routine_is_empty(const struct routine *r)
+{
+    for (size_t i = 0; i < r->n; i++)
+        if (routine_item_is_expected(&r->items[i])) return false;
+    return true;
+}
+
+int64_t routine_total(const struct routine *r, enum routine_rule rule)
+{
+    int64_t total = 0;
+    for (size_t i = 0; i < r->n; i++)
+        if (r->items[i].rule == rule && routine_item_is_expected(&r->items[i])) total += r->items[i].least;
+    return total;
+}
+
+/* Appends the path of an item, or its pattern if it stands for several. The middle of a long one is left out. */
+static void put_path(struct bytes *b, const struct routine_item *item, size_t most)
+{
+    bool is_one = item->most == 1 && item->rule != RULE_WRITERS && item->rule != RULE_EPHEMERALS;
+    const char *path = is_one ? item->example : item->key;
+    size_t len = strlen(path), head = most / 2, tail = len - head;
+    if (len <= most) {
+        bytes_put(b, path, len);
+        return;
+    }
+
+    /* The cuts lie between characters of UTF-8. */
+    while (head > 0 && (path[head] & 0xc0) == 0x80) head--;
+    while ((path[tail] & 0xc0) == 0x80) tail++;
+    bytes_printf(b, "%.*s...%s", (int)head, path, path + tail);
+}
+
+static void put_part(struct bytes *b, const struct routine_item *item, size_t path_bytes)
+{
+    int64_t n = item->least;
+    switch (item->rule) {
+    case RULE_SESSIONS: bytes_printf(b, "%" PRId64 " session%s", n, plural(n)); return;
+    case RULE_SENDERS: bytes_printf(b, "regular requests from %" PRId64 " session%s", n, plural(n)); return;
+    case RULE_WRITERS: bytes_printf(b, "regular writes from %" PRId64 " session%s to ", n, plural(n)); break;
+    case RULE_WATCH:
+        if (n == 1) bytes_printf(b, "a watch on ");
+        if (n > 1) bytes_printf(b, "%" PRId64 " watches on ", n);
+        break;
+    default:
+        if (n == 1) bytes_printf(b, "the ephemeral znode ");
+        if (n > 1) bytes_printf(b, "%" PRId64 " ephemeral znodes ", n);
+        break;
+    }
+    put_path(b, item, path_bytes);
+}
+
+static void put_routine(struct bytes *b, const struct routine *r, const struct extent *extent)
+{
+    size_t start = b->len;
+    for (size_t k = 0; k < sizeof shown / sizeof *shown; k++) {
+        /* A single further part is shown, because its count would be as long. */
+        size_t n_parts = 0, n_shown = routine_count(r, shown[k].rule);
+        if (n_shown > extent->parts + 1) n_shown = extent->parts;
+
+        int64_t n_others = 0;
+        for (const struct routine_item *item = r->items; item < r->items + r->n; item++) {
+            if (item->rule != shown[k].rule || !routine_item_is_expected(item)) continue;
+            if (n_parts++ >= n_shown) {
+                n_others += item->rule == RULE_WRITERS ? 1 : item->least;
+                continue;
+            }
+
+            if (b->len > start) bytes_printf(b, "%s", extent->separator);
+            put_part(b, item, extent->path_bytes);
+        }
+        if (n_others) bytes_printf(b, "%s%" PRId64 " more %s", extent->separator, n_others, shown[k].others);
+    }
+    if (b->len == start) bytes_printf(b, "nothing that lasts");
+}
+
+void routine_put_brief(struct bytes *b, const struct routine *r)
+{
+    put_routine(b, r, &brief);
+}
+
+void routine_put_lines(struct bytes *b, const struct routine *r)
+{
+    put_routine(b, r, &lines);
+}
+
+/* --- differences --- */
+
+static bool is_child(const char *pattern, const char *parent)
+{
+    size_t len = (size_t)(strrchr(pattern, '/') - pattern);
+    return len == 0 ? strcmp(parent, "/") == 0 : strlen(parent) == len && strncmp(pattern, parent, len) == 0;
+}
+
+/* Returns the one znode that is missing under a parent, or NULL if its name is unknown. */
+static const struct routine_item *find_missing(const struct routine_difference *d, const struct routine *before,
+                                               const struct routine *after)
+{
+    const struct routine_item *missing = NULL;
+    for (const struct routine_item *name = before->items; name < before->items + before->n; name++) {
+        if (name->rule != RULE_NAME || !is_child(name->key, d->item->key)) continue;
+        if (routine_counterpart(after, name).most >= name->least) continue;
+        if (missing || name->most > 1) return NULL;
+        missing = name;
+    }
+    return d->found == d->expected - 1 ? missing : NULL;
+}
+
+static void put_ephemerals(struct bytes *b, const struct routine_difference *d, const struct routine *before,
+                           const struct routine *after, bool was_killed)
+{
+    const struct routine_item *missing = find_missing(d, before, after);
+    put_path(b, missing ? missing : d->item, lines.path_bytes);
+    if (missing)
+        bytes_printf(b, was_killed ? " has vanished with the session of the killed process" : " was not created again");
+    else
+        bytes_printf(b, " has %" PRId64 " ephemeral znode%s instead of %" PRId64, d->found, plural(d->found),
+                     d->expected);
+}
+
+void routine_put_difference(struct bytes *b, const struct routine_difference *d, const struct routine *before,
+                            const struct routine *after, bool was_killed)
+{
+    switch (d->item->rule) {
+    case RULE_SILENT: bytes_printf(b, "a session has sent no ping or request since it connected"); break;
+    case RULE_EPHEMERALS: put_ephemerals(b, d, before, after, was_killed); break;
+    case RULE_SESSIONS:
+        bytes_printf(b, "the service has %" PRId64 " connected session%s instead of %" PRId64, d->found,
+                     plural(d->found), d->expected);
+        break;
+    case RULE_WATCH:
+        bytes_printf(b, "no session watches ");
+        put_path(b, d->item, lines.path_bytes);
+        bytes_printf(b, " any more");
+        break;
+    case RULE_TURNS:
+        bytes_printf(b, "%" PRId64 " instances send writes to ", d->found);
+        put_path(b, d->item, lines.path_bytes);
+        bytes_printf(b, " in turns");
+        break;
+    default:
+        if (d->found == 0)
+            bytes_printf(b, "the service has stopped its regular ");
+        else
+            bytes_printf(b, "%" PRId64 " of %" PRId64 " sessions ha%s stopped sending ", d->expected - d->found,
+                         d->expected, d->expected - d->found == 1 ? "s" : "ve");
+        bytes_printf(b, d->item->rule == RULE_WRITERS ? "writes to " : "requests");
+        put_path(b, d->item, lines.path_bytes);
+        break;
+    }
+}

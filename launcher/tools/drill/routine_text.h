@@ -1,0 +1,21 @@
+/* Words a routine and its differences. Pure. */
+#ifndef LAUNCHER_ROUTINE_TEXT_H
+#define LAUNCHER_ROUTINE_TEXT_H
+
+#include "launcher/tools/drill/routine.h"
+
+/* Returns true if a later routine has nothing to bring back. */
+bool routine_is_empty(const struct routine *r);
+/* Returns the number of sessions, ephemeral znodes or watches that were there all the time. */
+int64_t routine_total(const struct routine *r, enum routine_rule rule);
+
+/* Appends "1 session, the ephemeral znode /worker, a watch on /config". It fits into ten lines of a terminal. */
+void routine_put_brief(struct bytes *b, const struct routine *r);
+/* Appends more of the routine, with a line for each part. */
+void routine_put_lines(struct bytes *b, const struct routine *r);
+
+/* Appends "/worker was not created again". was_killed: the owner of a missing znode has been killed. */
+void routine_put_difference(struct bytes *b, const struct routine_difference *d, const struct routine *before,
+                            const struct routine *after, bool was_killed);
+
+#endif

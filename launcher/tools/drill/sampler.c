@@ -1,0 +1,285 @@
+/* Turns the lists of sessions and the counts of requests into samples. */
+#include "launcher/tools/drill/sampler.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+#include "base/text/typed.h"
+#include "base/xalloc.h"
+#include "control/request_trace.h"
+#include "launcher/cluster/members/sessions.h"
+#include "launcher/cluster/services.h"
+#include "launcher/system/platform.h"
+#include "os/clock.h"
+#include "wire/proto.h"
+
+#define COUNTS_MARK "drill"
+
+enum {
+    /* The pause is a multiple of the time of a look, so that thousands of watches leave the processors to the service.
+     */
+    PAUSE_LEAST_MS = 200,
+    PAUSE_MOST_MS = 1000,
+    PAUSE_FACTOR = 8,
+
+    SAMPLES_LEAST = 4,
+    COUNTERS_MOST = 5000, /* after this number, a new mark makes the following looks cheap again */
+    ANSWER_WITHIN_US = 60 * US_PER_S,
+    ANCESTORS_MOST = 64
+};
+
+static bool is_ignored(const struct sampler *s, struct slice path)
+{
+    const json_t *patterns = s->testbed->options->ignored;
+    for (size_t i = 0; i < json_array_size(patterns); i++)
+        if (wildcard_matches(slice_str(json_string_value(json_array_get(patterns, i))), path)) return true;
+    return false;
+}
+
+/* --- processes --- */
+
+static int instance_of_session(const struct sampler *s, int64_t session)
+{
+    const struct instance *instance = map_get(&s->instances, (uint64_t)session);
+    if (instance) return (int)(instance - s->testbed->instances);
+    return s->testbed->options->instances == 1 ? 1 : 0;
+}
+
+/* Each process of an instance descends from its keeper. */
+static void find_instance(struct sampler *s, const struct connection *c, const json_t *services)
+{
+    pid_t pid = c->pid;
+    for (int i = 0; pid > 1 && i < ANCESTORS_MOST && !map_get(&s->instances, (uint64_t)c->session); i++) {
+        pid = platform_parent_of(pid);
+        for (size_t k = 0; k < json_array_size(services); k++) {
+            const json_t *service = json_array_get(services, k);
+            if (pid && FIELD(service, status_service, keeper) == pid)
+                map_put(&s->instances, (uint64_t)c->session,
+                        &s->testbed->instances[testbed_instance_of(s->testbed, FIELD(service, status_service, id))]);
+        }
+    }
+}
+
+static void take_services(struct sampler *s, const json_t *services)
+{
+    s->ended = 0;
+    for (size_t i = json_array_size(services); i-- > 0;) {
+        const json_t *service = json_array_get(services, i);
+        int instance = testbed_instance_of(s->testbed, FIELD(service, status_service, id));
+        if (instance && !service_state_is_alive(service_state_of(service))) s->ended = instance;
+        s->is_unsettled |= service_state_of(service) == SERVICE_STARTING;
+    }
+}
+
+/* --- sessions --- */
+
+/* Fills `connected` with the sessions as keys. */
+static void take_connections(struct sampler *s, struct routine_sample *sample, const struct sessions *all,
+                             struct map *connected)
+{
+    struct map earlier = {0};
+    for (size_t i = 0; i < s->n_connected; i++) map_put(&earlier, (uint64_t)s->connected[i].id, s);
+    s->connected = xrealloc(s->connected, (all->n + 1) * sizeof *s->connected);
+    s->n_connected = 0;
+
+    connections_each(c, all) {
+        /* A session that moves can be listed by two servers. */
+        uint64_t id = (uint64_t)c->session;
+        if (map_put(connected, id, s)) continue;
+
+        find_instance(s, c, all->services);
+        s->connected[s->n_connected++] =
+            (struct sampled_session){c->session, instance_of_session(s, c->session), c->pid};
+        if (c->timeout_ms * US_PER_MS > s->timeout_us) s->timeout_us = c->timeout_ms * US_PER_MS;
+        s->is_shortened |= c->is_shortened;
+
+        /* Chance decides whether a look meets a session that lasts for one request. */
+        if (map_get(&earlier, id)) map_put(&s->lasting, id, s);
+        if (!map_get(&s->lasting, id)) continue;
+        sample_add_session(sample);
+        if (c->is_silent) sample_add_silent_session(sample);
+        s->is_unsettled |= c->is_silent;
+    }
+    map_free(&earlier);
+
+    map_free(&s->live);
+    usage_each(item, &all->live) map_put(&s->live, (uint64_t)item->session, s);
+    usage_each(item, &all->disconnected) {
+        bool owns_znodes = usage_list_of(&all->ephemerals, item->session).n > 0;
+        s->is_unsettled |= owns_znodes || map_get(&s->lasting, (uint64_t)item->session);
+    }
+}
+
+/* The znode of an abandoned session is about to vanish, so it does not count. */
+static void take_znodes(const struct sampler *s, struct routine_sample *sample, const struct sessions *all,
+                        const struct map *connected)
+{
+    usage_each(item, &all->ephemerals) {
+        bool counts = item->server == all->leader && map_get(connected, (uint64_t)item->session);
+        if (counts && !is_ignored(s, item->text))
+            sample_add_ephemeral(sample, item->text, instance_of_session(s, item->session));
+    }
+
+    /* Apache ZooKeeper lists no child watches. In a mixed ensemble, they would seem lost when their client moves. */
+    usage_each(item, &all->watches) {
+        bool is_listed_by_all = !s->has_other_servers || item->type != WATCH_KIND_CHILD;
+        if (is_listed_by_all && map_get(connected, (uint64_t)item->session) && !is_ignored(s, item->text))
+            sample_add_watch(sample, item->text);
+    }
+}
+
+/* --- requests --- */
+
+static void take_counter(struct sampler *s, struct routine_sample *sample, const struct usage_item *counter)
+{
+    s->lacks_requests |= (counter->flags & USAGE_SHORTENED) != 0;
+
+    struct usage_part part;
+    for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
+        if (is_ignored(s, part.path)) continue;
+
+        sample_add_request(sample, counter->session);
+        if (request_op_writes(part.type))
+            sample_add_write(sample, counter->session, instance_of_session(s, counter->session), part.path,
+                             part.type == OP_CREATE);
+    }
+}
+
+static void set_mark(struct sampler *s)
+{
+    char *why = NULL;
+    if (request_mark_set(s->testbed->ensemble.cluster.dir, COUNTS_MARK, &why) != 0)
+        testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, why);
+    map_free(&s->counts);
+}
+
+/* Adds the counters that have grown since the last look. */
+static void take_requests(struct sampler *s, struct routine_sample *sample)
+{
+    if (!s->has_baseline) {
+        set_mark(s);
+        return;
+    }
+
+    struct request_counts counts;
+    char *why = NULL;
+    if (request_counts_read_since(&counts, s->testbed->ensemble.cluster.dir, COUNTS_MARK, &why) != 0)
+        testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, why);
+    s->lacks_requests |= counts.uncounted.n > 0;
+
+    usage_each(counter, &counts.requests) {
+        uint64_t seed = hash_u64((uint64_t)counter->session) + hash_u64((uint64_t)counter->type);
+        uint64_t key = hash_bytes(seed, counter->text.p, (size_t)counter->text.len);
+        void *value = (void *)(uintptr_t)counter->number; /* NOLINT(performance-no-int-to-ptr) */
+        if (map_put(&s->counts, key, value) != value) take_counter(s, sample, counter);
+    }
+
+    if (counts.requests.n > COUNTERS_MOST) set_mark(s);
+    request_counts_free(&counts);
+}
+
+/* --- looks --- */
+
+/* Returns true if each server that has clients has listed them, and the leader has listed the ephemeral znodes. */
+static bool have_all_answered(const struct sessions *all)
+{
+    for (const struct server_listing *l = all->listings; l < all->listings + all->n_listings; l++) {
+        bool lacks_watches = l->state == LISTING_WORDS && !l->has_data_watches;
+        if (l->state == LISTING_FAILED || l->state == LISTING_PAUSED || lacks_watches) return false;
+    }
+    return sessions_of_leader(all) != NULL;
+}
+
+static void keep_sample(struct sampler *s, struct routine_sample sample)
+{
+    s->samples = xrealloc(s->samples, (s->n_samples + 1) * sizeof *s->samples);
+    s->samples[s->n_samples++] = sample;
+
+    while (s->n_samples > SAMPLES_LEAST && s->samples[1].at_us <= sample.at_us - ROUTINE_US) {
+        sample_free(&s->samples[0]);
+        memmove(s->samples, s->samples + 1, --s->n_samples * sizeof *s->samples);
+    }
+}
+
+static void take_sample(struct sampler *s, const struct sessions *all)
+{
+    struct routine_sample sample = {.at_us = s->at_us};
+    struct map connected = {0};
+    take_connections(s, &sample, all, &connected);
+    take_znodes(s, &sample, all, &connected);
+    if (!s->lacks_requests) take_requests(s, &sample);
+    map_free(&connected);
+
+    if (s->has_baseline)
+        keep_sample(s, sample);
+    else
+        sample_free(&sample);
+    s->has_baseline = true;
+    s->valid_us = s->at_us;
+}
+
+bool sampler_look(struct sampler *s)
+{
+    int64_t pause_ms = PAUSE_FACTOR * s->took_us / US_PER_MS;
+    if (pause_ms < PAUSE_LEAST_MS) pause_ms = PAUSE_LEAST_MS;
+    if (s->has_baseline || s->at_us > s->valid_us)
+        poll(NULL, 0, pause_ms < PAUSE_MOST_MS ? (int)pause_ms : PAUSE_MOST_MS);
+
+    s->at_us = clock_us();
+    if (!s->valid_us) s->valid_us = s->at_us - 1;
+    json_t *end = cluster_handle_status(&s->testbed->ensemble);
+    if (!end) return testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, xstrdup("the ensemble has stopped"));
+
+    const struct cluster_status status = cluster_status_in(end);
+    struct sessions sessions;
+    sessions_read(&sessions, &s->testbed->ensemble.cluster, &status);
+    s->has_other_servers = s->testbed->owner.cluster.apaches != 0;
+    s->lacks_requests |= s->has_other_servers;
+
+    bool is_valid = have_all_answered(&sessions);
+    s->is_unsettled = !is_valid;
+    take_services(s, status.services);
+    if (is_valid) take_sample(s, &sessions);
+
+    if (s->at_us - s->valid_us > ANSWER_WITHIN_US) {
+        char *problem = sessions_problem(&sessions);
+        testbed_fail(s->testbed, EXIT_NO_ENSEMBLE,
+                     problem ? problem
+                             : xstrdup("the servers have not listed their sessions and watches for a minute"));
+    }
+
+    sessions_free(&sessions);
+    json_decref(end);
+    s->took_us = clock_us() - s->at_us;
+    return !s->testbed->problem;
+}
+
+void sampler_restart(struct sampler *s)
+{
+    while (s->n_samples > 0) sample_free(&s->samples[--s->n_samples]);
+    s->has_baseline = false;
+    s->at_us = s->valid_us = 0;
+}
+
+bool sampler_is_complete(const struct sampler *s)
+{
+    bool is_current = s->n_samples >= SAMPLES_LEAST && s->valid_us == s->at_us;
+    return is_current && s->at_us - s->samples[0].at_us >= ROUTINE_US;
+}
+
+struct routine sampler_routine(const struct sampler *s)
+{
+    return s->n_samples > 0 ? routine_of(s->samples, s->n_samples) : (struct routine){0};
+}
+
+void sampler_clear(struct sampler *s)
+{
+    sampler_restart(s);
+    free(s->samples);
+    free(s->connected);
+    map_free(&s->live);
+    map_free(&s->lasting);
+    map_free(&s->instances);
+    map_free(&s->counts);
+    *s = (struct sampler){.testbed = s->testbed};
+}

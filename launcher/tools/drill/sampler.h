@@ -1,0 +1,53 @@
+/* Takes the samples of a routine from the servers of a testbed, and follows the sessions and processes of the service.
+ *
+ * The ensemble is private, so each session belongs to the service unless it is one of the launcher. A check runs only
+ * between two series of samples, and its processes are gone afterwards, so its sessions are never connected in one. */
+#ifndef LAUNCHER_SAMPLER_H
+#define LAUNCHER_SAMPLER_H
+
+#include "launcher/tools/drill/testbed.h"
+
+struct sampled_session {
+    int64_t id;
+    int instance; /* 0: unknown */
+    pid_t pid;    /* 0: unknown */
+};
+
+/* The caller sets `testbed`, and the rest is zero. It belongs to one ensemble. */
+struct sampler {
+    struct testbed *testbed;
+    struct routine_sample *samples; /* the oldest first; they cover ROUTINE_US as soon as the series is that long */
+    size_t n_samples;
+    bool has_baseline; /* the series has had its first look, which gives no sample */
+
+    /* The last look. */
+    int64_t at_us, took_us;
+    int ended; /* an instance that has exited and is not started again, or 0 */
+    struct sampled_session *connected;
+    size_t n_connected;
+    struct map live;   /* the keys are the sessions that have not ended */
+    bool is_unsettled; /* an instance is restarting, or a session may still expire, reconnect, or send its first ping */
+
+    /* All looks. */
+    int64_t timeout_us;     /* the longest timeout of a session, or 0 */
+    bool is_shortened;      /* a session has requested a longer timeout than it has got */
+    bool lacks_requests;    /* a server does not count requests, or no longer records their exact paths */
+    bool has_other_servers; /* they run Apache ZooKeeper */
+    struct map lasting;     /* the keys are the sessions that were connected in two successive looks */
+    struct map instances;   /* session -> its struct instance in the testbed */
+    struct map counts;      /* the hash of a counter of requests -> its last value */
+    int64_t valid_us;       /* the last look at which all servers answered */
+};
+
+/* Waits for a moment, and looks at the servers. Returns false after testbed_fail(). */
+bool sampler_look(struct sampler *s);
+/* Drops the samples, because something has disturbed the service. */
+void sampler_restart(struct sampler *s);
+/* Returns true if the samples are enough for a routine. */
+bool sampler_is_complete(const struct sampler *s);
+/* Returns the routine of the samples, which is empty if there are none. The caller calls routine_free(). */
+struct routine sampler_routine(const struct sampler *s);
+/* Frees the content, so that the sampler can serve for another ensemble. */
+void sampler_clear(struct sampler *s);
+
+#endif

@@ -1,0 +1,333 @@
+/* Starts and ends the ensemble and the instances of a testbed, and sends commands to them. */
+#include "launcher/tools/drill/testbed.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/xalloc.h"
+#include "launcher/cli/access.h"
+#include "launcher/cli/fault_command.h"
+#include "launcher/cluster/cluster_status.h"
+#include "launcher/cluster/members/client_processes.h"
+#include "launcher/cluster/services.h"
+#include "launcher/system/spawn.h"
+#include "launcher/system/text.h"
+#include "launcher/testing/services/service_log.h"
+#include "launcher/testing/services/service_ready.h"
+#include "launcher/testing/services/service_text.h"
+#include "launcher/tools/drill/instance_ports.h"
+#include "os/clock.h"
+#include "os/files/folder.h"
+#include "os/files/text.h"
+#include "os/process/child.h"
+
+enum {
+    SETUP_POLL_MS = 10,
+    COMMAND_WITHIN_MS = 300 * 1000, /* a start of Apache ZooKeeper on a busy machine needs much of this */
+    COMMAND_WORDS_MOST = 8
+};
+
+void testbed_drop_buffer_advice(char *message)
+{
+    size_t len = strlen(PYTHON_BUFFER_ADVICE);
+    for (char *at = message; (at = strstr(at, PYTHON_BUFFER_ADVICE));) memmove(at, at + len, strlen(at + len) + 1);
+}
+
+bool testbed_fail(struct testbed *t, int exit, char *problem)
+{
+    if (t->problem) {
+        free(problem);
+    } else {
+        t->exit = exit;
+        t->problem = problem;
+        testbed_drop_buffer_advice(problem);
+    }
+    return false;
+}
+
+void testbed_report(json_t *line)
+{
+    talk_json(line);
+    json_decref(line);
+}
+
+void testbed_report_step(const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    char *step = xvasprintf(format, args);
+    va_end(args);
+
+    testbed_report(OBJECT(drill_private_line, (waiting, step)));
+    free(step);
+}
+
+/* --- commands --- */
+
+/* The parser of the command gives the request its defaults, and the name that messages use for the fault. */
+static json_t *request_line(struct testbed *t, const char *line)
+{
+    char *copy = xstrdup(line), *rest = copy, *argv[COMMAND_WORDS_MOST + 1] = {0};
+    int argc = 0, exit = EXIT_DONE;
+    while (rest && argc < COMMAND_WORDS_MOST) argv[argc++] = strsep(&rest, " ");
+
+    command_restart_options();
+    json_t *request = fault_parse(command_find(argv[0]), &t->globals, argc, argv, &exit);
+    free(copy);
+    if (!request) abort();
+
+    if (!strstr(line, "--timeout")) FIELD_SET(request, any_request, timeout_ms, COMMAND_WITHIN_MS);
+    client_processes_note_killed(t->ensemble.cluster.dir);
+    return cluster_handle_request(&t->ensemble, request, NULL);
+}
+
+json_t *testbed_request(struct testbed *t, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    char *line = xvasprintf(format, args);
+    va_end(args);
+
+    json_t *end = request_line(t, line);
+    free(line);
+    return end;
+}
+
+bool testbed_run(struct testbed *t, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    char *line = xvasprintf(format, args);
+    va_end(args);
+
+    json_t *end = request_line(t, line);
+    bool is_done = FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE;
+    if (!is_done)
+        testbed_fail(
+            t, EXIT_NO_ENSEMBLE,
+            xasprintf("`%s` has failed: %s", line, FIELD_OR(end, result_line, error, "the ensemble has stopped")));
+    json_decref(end);
+    free(line);
+    return is_done;
+}
+
+void testbed_order(struct testbed *t, const char *verb, int instance)
+{
+    if (strcmp(verb, "start") == 0) t->instances[instance].started_us = clock_us();
+
+    /* The verdict reports an exit, which is the only reason for a refusal. */
+    json_t *end = testbed_request(t, "%s " SERVICE_PREFIX INSTANCE_NAME, verb, instance);
+    int64_t exit = FIELD_OR(end, result_line, exit, EXIT_FAILED);
+    if (exit != EXIT_DONE && exit != EXIT_REFUSED)
+        testbed_fail(t, EXIT_NO_ENSEMBLE,
+                     xasprintf("cannot %s instance %d: %s", verb, instance,
+                               FIELD_OR(end, result_line, error, "the ensemble has stopped")));
+    json_decref(end);
+}
+
+/* --- variables --- */
+
+/* Returns the variables of an instance, or those of --setup for the number 0; a new reference. Returns NULL after
+ * testbed_fail(). */
+static json_t *make_variables(struct testbed *t, int number)
+{
+    struct instance *instance = &t->instances[number];
+    if (number && !instance->port) instance->port = instance_ports_take(&t->port_locks);
+    if (number && !instance->port) {
+        testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot find ten free ports for $PORT: %s", strerror(errno)));
+        return NULL;
+    }
+
+    char *folder = xasprintf("%s/tmp/%d", t->ensemble.cluster.dir, number);
+    if (folder_create(folder) != 0) {
+        testbed_fail(t, EXIT_NO_ENSEMBLE, xasprintf("cannot create the folder %s: %s", folder, strerror(errno)));
+        free(folder);
+        return NULL;
+    }
+
+    json_t *variables = json_array();
+    service_add_variable(variables, xasprintf("TMPDIR=%s", folder));
+    service_add_variable(variables, xstrdup("PYTHONUNBUFFERED=1"));
+    if (number) service_add_variable(variables, xasprintf("PSEUDO_CLUSTER_INSTANCE=%d", number));
+    if (number) service_add_variable(variables, xasprintf("PORT=%d", instance->port));
+    json_array_extend(variables, t->options->service.variables);
+    free(folder);
+    return variables;
+}
+
+/* --- --setup --- */
+
+struct setup_surroundings {
+    struct access access;
+    const json_t *variables;
+};
+
+static void enter_setup(const void *surroundings)
+{
+    const struct setup_surroundings *s = surroundings;
+    access_export(&s->access);
+    for (size_t i = 0; i < json_array_size(s->variables); i++)
+        putenv((char *)json_string_value(json_array_get(s->variables, i)));
+}
+
+/* The command kills this group if the lane cannot. */
+static void set_setup_group(struct testbed *t, pid_t group)
+{
+    t->setup_group = group;
+    testbed_report(OBJECT(drill_private_line, (setup_group, group)));
+}
+
+static char *describe_failed_setup(bool has_exited, int status, const char *log)
+{
+    struct bytes b = {0};
+    if (!has_exited)
+        bytes_printf(&b, "--setup has not exited within the time of --timeout.");
+    else if (WIFSIGNALED(status))
+        bytes_printf(&b, "--setup was killed by signal %d.", WTERMSIG(status));
+    else
+        bytes_printf(&b, "--setup exited with %d.", WEXITSTATUS(status));
+
+    char *output = service_log_read_end(log);
+    if (*output) bytes_printf(&b, " Its output ends with:");
+    for (struct slice rest = slice_str(output), line; text_line(&rest, &line);)
+        bytes_printf(&b, "\n  | %.*s", SLICE_ARG(line));
+    free(output);
+    return bytes_text(&b);
+}
+
+static bool run_setup(struct testbed *t)
+{
+    const struct drill_options *o = t->options;
+    json_t *variables = make_variables(t, 0);
+    if (!variables) return false;
+
+    testbed_report_step("running --setup");
+    const struct setup_surroundings surroundings = {{t->ensemble.cluster.dir, t->owner.connect}, variables};
+    char *log = cluster_path(&t->ensemble.cluster, "logs/setup.log"), *why = NULL;
+    pid_t pid = spawn(&(struct spawn){.argv = (char *[]){"/bin/sh", "-c", (char *)o->setup, NULL},
+                                      .dir = o->service.spec.folder,
+                                      .in = SPAWN_DEV_NULL,
+                                      .log = log,
+                                      .own_group = true,
+                                      .dies_with_parent = true,
+                                      .prepare = enter_setup,
+                                      .arg = &surroundings},
+                      &why);
+    json_decref(variables);
+    if (pid < 0) testbed_fail(t, EXIT_NO_ENSEMBLE, why);
+    if (pid > 0) set_setup_group(t, pid);
+
+    int status = 0;
+    bool has_exited = false;
+    int64_t until_us = clock_us() + (o->service.timeout_ms * US_PER_MS);
+    while (pid > 0 && !(has_exited = child_poll(pid, &status) != 0) && clock_us() < until_us)
+        poll(NULL, 0, SETUP_POLL_MS);
+    if (pid > 0 && (!has_exited || status != 0))
+        testbed_fail(t, EXIT_REFUSED, describe_failed_setup(has_exited, status, log));
+
+    /* Without a member, the number of the group can pass to another process. */
+    if (pid > 0 && kill(-pid, 0) != 0) set_setup_group(t, 0);
+    free(log);
+    return !t->problem;
+}
+
+/* --- instances --- */
+
+int testbed_instance_of(const struct testbed *t, int64_t id)
+{
+    int number = (int)t->options->instances;
+    while (number > 0 && t->instances[number].id != id) number--;
+    return number;
+}
+
+static bool launch_instance(struct testbed *t, int number)
+{
+    struct service_options service = t->options->service;
+    service.variables = make_variables(t, number);
+    if (!service.variables) return false;
+
+    char *name = xasprintf(INSTANCE_NAME, number), *why = NULL;
+    service.spec.name = name;
+    service.spec.keeps_stdin = true;
+    t->instances[number].started_us = clock_us();
+    int exit = service_launch(&t->ensemble, &service, &t->instances[number].id, &why);
+    json_decref(service.variables);
+    free(name);
+    return exit == EXIT_DONE || testbed_fail(t, EXIT_REFUSED, why);
+}
+
+/* All instances start before the first wait, because an instance may need the others to become ready. */
+static bool start_instances(struct testbed *t)
+{
+    const struct drill_options *o = t->options;
+    struct map earlier;
+    ready_list_sessions(&earlier, &t->ensemble);
+    t->globals.started_us = clock_us();
+    for (int number = 1; number <= o->instances && !t->problem; number++) launch_instance(t, number);
+
+    for (int number = 1; number <= o->instances && !t->problem; number++) {
+        testbed_report_step("waiting until instance %d is ready", number);
+        const struct ready_wait wait = {.globals = &t->globals,
+                                        .earlier = &earlier,
+                                        .id = t->instances[number].id,
+                                        .until_us = clock_us() + (o->service.timeout_ms * US_PER_MS)};
+        json_t *end = json_object();
+        service_await_ready(&t->ensemble, &wait, end);
+        if (FIELD(end, result_line, exit)) testbed_fail(t, EXIT_REFUSED, xstrdup(FIELD(end, result_line, error)));
+        json_decref(end);
+    }
+
+    t->start_took_us = clock_us() - t->globals.started_us;
+    map_free(&earlier);
+    return !t->problem;
+}
+
+/* --- begin and end --- */
+
+static bool start_ensemble(struct testbed *t)
+{
+    testbed_report_step("starting an ensemble");
+    if (cluster_handle_start(&t->owner, t->options->globals, &t->options->ensemble) != 0)
+        return testbed_fail(t, EXIT_NO_ENSEMBLE, xstrdup(""));
+
+    /* A keeper cannot be started from a handle that keeps its connection. */
+    t->is_open = true;
+    t->globals = (struct globals){.dir = t->owner.cluster.dir};
+    if (cluster_handle_locate(&t->ensemble, &t->globals) != 0) return testbed_fail(t, EXIT_NO_ENSEMBLE, xstrdup(""));
+
+    json_t *status = cluster_handle_status(&t->ensemble);
+    testbed_report(OBJECT(drill_private_line, (supervisor, cluster_status_in(status).supervisor)));
+    json_decref(status);
+    return true;
+}
+
+bool testbed_open(struct testbed *t)
+{
+    return start_ensemble(t) && (!t->options->setup || run_setup(t)) && start_instances(t);
+}
+
+char *testbed_close(struct testbed *t, bool has_failed)
+{
+    if (!t->is_open) return NULL;
+    t->is_open = false;
+    testbed_report_step("stopping the service");
+
+    /* The services end first, so that they can close their sessions. */
+    json_decref(cluster_handle_request(&t->ensemble, OBJECT(services_request, (cmd, "end-services")), NULL));
+    cluster_handle_close(&t->ensemble);
+    if (t->setup_group) kill(-t->setup_group, SIGKILL);
+    set_setup_group(t, 0);
+
+    t->owner.keep = has_failed && t->options->keep;
+    char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
+    t->options->ensemble.topology = t->owner.cluster.topology;
+    t->owner.cluster.topology = (struct topology){0};
+    cluster_handle_close(&t->owner);
+
+    while (child_poll(CHILD_ANY, NULL) > 0) continue;
+    return kept;
+}

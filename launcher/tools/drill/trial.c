@@ -1,0 +1,292 @@
+/* Decides when a service is calm, when it has survived a fault, and which differences a fault has caused. */
+#include "launcher/tools/drill/trial.h"
+
+#include <stdlib.h>
+
+#include "base/text/typed.h"
+#include "base/xalloc.h"
+#include "launcher/cluster/services.h"
+#include "launcher/testing/services/service_text.h"
+#include "launcher/testing/services/service_wait.h"
+#include "os/clock.h"
+
+enum {
+    /* The service gets this time to react to the expiry of its last abandoned session. */
+    REACTION_US = 1 * US_PER_S,
+
+    /* A service can abandon sessions without end. So the wait for them lasts at most this many session timeouts. */
+    SETTLE_TIMEOUTS = 3,
+    SETTLE_TIMEOUT_LEAST_US = 10 * US_PER_S,
+
+    /* `wait services` and the check get this time even if --within has passed. */
+    VERDICT_LEAST_US = 2 * US_PER_S,
+
+    /* A run without a fault lasts this much longer than the judged one, because its times vary. */
+    CONTROL_MARGIN_US = 2 * US_PER_S
+};
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+void trial_judgement_free(struct trial_judgement *j)
+{
+    free(j->message);
+    free(j->differences.all);
+    routine_free(&j->after);
+    *j = (struct trial_judgement){0};
+}
+
+/* --- the verdict of `wait services` --- */
+
+/* Stores the first failure in *j, if there is one. until_us: 0 to judge only the exits. */
+static void take_verdict(struct testbed *testbed, int64_t until_us, struct trial_judgement *j)
+{
+    /* A service that --setup has spawned is no instance, so it is not judged. */
+    json_t *ids = json_array();
+    for (int instance = 1; instance <= testbed->options->instances; instance++)
+        json_array_append_new(ids, json_integer(testbed->instances[instance].id));
+    const struct services_wait wait = {.ids = ids, .until_us = until_us, .only_exits = !until_us};
+    struct service_results results = services_wait(&testbed->ensemble, &wait);
+    json_decref(ids);
+    if (results.n == 0) testbed_fail(testbed, EXIT_NO_ENSEMBLE, xstrdup("the ensemble has stopped"));
+
+    for (size_t i = 0; i < results.n && !j->message; i++) {
+        const struct service_result *result = &results.all[i];
+        if (result->exit == EXIT_DONE) continue;
+
+        j->instance = testbed_instance_of(testbed, result->id);
+        j->message = xstrdup(result->text);
+        if (result->finding >= FINDING_CRASHED)
+            j->kind = JUDGED_EXITED;
+        else if (result->finding == FINDING_CHECK_FAILED)
+            j->kind = JUDGED_CHECK;
+        else if (result->finding != FINDING_NO_EVIDENCE)
+            j->kind = JUDGED_ABSENT;
+        else
+            testbed_fail(testbed, EXIT_NO_ENSEMBLE, xstrdup(result->text));
+    }
+    service_results_free(&results);
+}
+
+/* Judges an instance that has ended. `wait services` accepts an exit with 0 that no lost connection precedes. */
+static void take_exit(struct testbed *testbed, int instance, struct trial_judgement *j)
+{
+    take_verdict(testbed, 0, j);
+    if (j->message) return;
+
+    j->kind = testbed->options->service.spec.is_lazy ? JUDGED_FINISHED : JUDGED_EXITED;
+    j->instance = instance;
+
+    json_t *ids = json_pack("[I]", (json_int_t)testbed->instances[instance].id);
+    json_t *listing = services_list(&testbed->ensemble, ids);
+    const json_t *service = json_array_get(FIELD(listing, result_line, services), 0);
+    const json_t *events = FIELD(service, status_service, events);
+    const json_t *exit = json_array_get(events, json_array_size(events) - 1);
+    struct bytes b = {0};
+    service_put_event(&b, exit);
+    bytes_printf(&b, ".");
+    service_put_output(&b, service, exit);
+    j->message = bytes_text(&b);
+    json_decref(listing);
+    json_decref(ids);
+}
+
+static void take_age(const struct testbed *testbed, struct trial_judgement *j)
+{
+    bool is_exit = j->kind == JUDGED_EXITED || j->kind == JUDGED_FINISHED;
+    for (int instance = 1; instance <= testbed->options->instances; instance++)
+        if (!is_exit || instance == j->instance)
+            j->age_us = later(j->age_us, clock_us() - testbed->instances[instance].started_us);
+}
+
+/* Takes the next look. Returns false if the testbed has failed, or if an instance has ended. */
+static bool look(struct sampler *s, struct trial_judgement *j)
+{
+    if (!sampler_look(s)) return false;
+    if (!s->ended) return true;
+
+    take_exit(s->testbed, s->ended, j);
+    take_age(s->testbed, j);
+    return false;
+}
+
+/* --- before a fault --- */
+
+void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *routine, struct trial_judgement *j)
+{
+    for (int64_t until_us = 0;;) {
+        if (sampler_is_complete(s)) {
+            if (!until_us) until_us = s->at_us + patience_us;
+            struct routine now = sampler_routine(s);
+            if (now.is_steady || s->at_us >= until_us) {
+                routine_free(routine);
+                *routine = now;
+                return;
+            }
+            routine_free(&now);
+        }
+        if (!look(s, j)) return;
+    }
+}
+
+/* --- after a fault --- */
+
+/* The times of the wait after a fault. */
+struct waiting {
+    int64_t began_us;
+    int64_t settled_us; /* the last moment at which a session or a restart was pending */
+    int64_t present_us; /* the first look since which the last sample has had no difference; 0 if it has one */
+    bool is_checked;
+};
+
+/* Compares the last seconds with the earlier routine, and stores the result in *j. */
+static void compare(const struct sampler *s, const struct routine *before, struct trial_judgement *j)
+{
+    free(j->differences.all);
+    routine_free(&j->after);
+    j->after = sampler_routine(s);
+    j->differences = routine_compare(before, &j->after, s->testbed->options->service.spec.is_lazy);
+
+    /* The counts of the servers can become too coarse between the two routines. */
+    size_t kept = 0;
+    for (size_t i = 0; i < j->differences.n; i++) {
+        bool is_unknown = s->lacks_requests && routine_rule_is_about_requests(j->differences.all[i].item->rule);
+        if (!is_unknown) j->differences.all[kept++] = j->differences.all[i];
+    }
+    j->differences.n = kept;
+}
+
+static void keep_certain(struct routine_differences *d)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < d->n; i++)
+        if (d->all[i].is_certain) d->all[kept++] = d->all[i];
+    d->n = kept;
+}
+
+static void note_presence(struct waiting *w, const struct sampler *s, const struct routine_differences *d)
+{
+    bool differs = false;
+    for (size_t i = 0; i < d->n; i++) differs |= d->all[i].is_present;
+    if (differs)
+        w->present_us = 0;
+    else if (!w->present_us)
+        w->present_us = s->at_us;
+}
+
+/* Returns true if the wait is over after this look. */
+static bool judge_look(struct sampler *s, const struct drill_fault *fault, struct waiting *w, struct trial_judgement *j)
+{
+    const struct drill_options *options = s->testbed->options;
+    int64_t settle_until_us = w->began_us + (SETTLE_TIMEOUTS * later(s->timeout_us, SETTLE_TIMEOUT_LEAST_US));
+    if (s->is_unsettled && s->at_us < settle_until_us) w->settled_us = later(w->settled_us, s->at_us);
+    if (s->at_us < w->settled_us + REACTION_US) {
+        testbed_report_step("%s: waiting until each session is back or has expired", fault->title);
+        return false;
+    }
+
+    /* A routine also lasts for the time in which exits are watched. */
+    if (!sampler_is_complete(s)) {
+        testbed_report_step("%s: watching the service", fault->title);
+        return false;
+    }
+
+    /* The check comes first, because it can make the service restore what it needs only on demand. */
+    int64_t until_us = w->settled_us + (options->within_ms * US_PER_MS);
+    if (options->service.spec.check && !w->is_checked) {
+        testbed_report_step("%s: waiting for the check", fault->title);
+        take_verdict(s->testbed, later(until_us, clock_us() + VERDICT_LEAST_US), j);
+        w->is_checked = true;
+        sampler_restart(s);
+        return j->message || s->testbed->problem;
+    }
+
+    if (j->differences.n > 0 && s->at_us < until_us) {
+        const struct routine_item *item = j->differences.all[0].item;
+        testbed_report_step("%s: waiting for the routine (%s%s%s)", fault->title, routine_rule_name(item->rule),
+                            *item->key ? " " : "", item->key);
+        return false;
+    }
+
+    testbed_report_step("%s: waiting for the verdict", fault->title);
+    take_verdict(s->testbed, w->is_checked ? 0 : later(until_us, clock_us() + VERDICT_LEAST_US), j);
+    keep_certain(&j->differences);
+    if (!j->message && j->differences.n > 0) j->kind = JUDGED_ROUTINE;
+    return true;
+}
+
+struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before)
+{
+    /* A new process needs about as long as the first one did. */
+    struct waiting w = {.began_us = clock_us()};
+    w.settled_us = w.began_us + (fault->strikes == STRIKES_PROCESS ? s->testbed->start_took_us : 0);
+
+    struct trial_judgement j = {0};
+    sampler_restart(s);
+    while (look(s, &j)) {
+        if (s->n_samples > 0) {
+            compare(s, before, &j);
+            note_presence(&w, s, &j.differences);
+        }
+        if (judge_look(s, fault, &w, &j)) break;
+    }
+
+    if (j.kind != JUDGED_ROUTINE) j.differences.n = 0;
+    j.waited_us = clock_us() - w.began_us;
+    j.back_us = w.present_us ? w.present_us - w.began_us : j.waited_us;
+    take_age(s->testbed, &j);
+    return j;
+}
+
+/* --- without a fault --- */
+
+/* How an item that has differed after the fault behaves without one. It differs there unless it stays as soon as it is
+ * there, which it may not be while the service starts. */
+enum behaviour { NOT_THERE_YET, STAYS, VARIES };
+
+/* Updates the behaviours of the suspects. Returns true if all of them vary. */
+static bool follow_suspects(const struct routine_differences *suspects, const struct routine_differences *now,
+                            enum behaviour *behaviours)
+{
+    struct map by_id = {0};
+    for (size_t i = 0; i < now->n; i++) map_put(&by_id, now->all[i].item->id, &now->all[i]);
+
+    bool all_vary = suspects->n > 0;
+    for (size_t i = 0; i < suspects->n; i++) {
+        const struct routine_difference *d = map_get(&by_id, suspects->all[i].item->id);
+        if (behaviours[i] == NOT_THERE_YET && !d) behaviours[i] = STAYS;
+        if (behaviours[i] == STAYS && d && d->is_certain) behaviours[i] = VARIES;
+        all_vary &= behaviours[i] == VARIES;
+    }
+    map_free(&by_id);
+    return all_vary;
+}
+
+void trial_control(struct sampler *s, const struct routine *before, struct trial_judgement *j,
+                   struct routine_differences *dropped, struct trial_judgement *calm)
+{
+    struct routine_differences *suspects = &j->differences;
+    enum behaviour *behaviours = xcalloc(suspects->n + 1, sizeof *behaviours);
+    int64_t until_us = s->testbed->instances[1].started_us + j->age_us + CONTROL_MARGIN_US;
+    if (suspects->n > 0) until_us = later(until_us, clock_us() + j->waited_us);
+
+    do {
+        if (!sampler_is_complete(s)) continue;
+        compare(s, before, calm);
+        if (follow_suspects(suspects, &calm->differences, behaviours)) break;
+    } while (s->at_us < until_us && look(s, calm));
+
+    *dropped = (struct routine_differences){.all = xcalloc(suspects->n + 1, sizeof *dropped->all)};
+    size_t kept = 0;
+    for (size_t i = 0; i < suspects->n; i++) {
+        if (behaviours[i] == STAYS)
+            suspects->all[kept++] = suspects->all[i];
+        else
+            dropped->all[dropped->n++] = suspects->all[i];
+    }
+    suspects->n = kept;
+    if (j->kind == JUDGED_ROUTINE && kept == 0) j->kind = JUDGED_BACK;
+    free(behaviours);
+}
