@@ -141,83 +141,107 @@ static void lose_reply(struct strike *s)
 
 /* --- one instance --- */
 
-static bool may_be_of_instance(const struct strike *s, const struct sampled_session *session)
+/* The sessions that a fault of one instance must expire. */
+struct expiry {
+    int64_t *sessions;
+    size_t n;
+    bool are_known; /* false: they are those of all instances, because their processes are unknown */
+    int64_t began_us;
+};
+
+/* The caller frees `sessions`. */
+static struct expiry expiry_begin(const struct strike *s)
 {
-    bool is_lasting = map_get(&s->sampler->lasting, (uint64_t)session->id) != NULL;
-    return is_lasting && (session->instance == s->instance || session->instance == 0);
+    const struct sampler *o = s->sampler;
+    struct expiry e = {xcalloc(o->n_connected + 1, sizeof *e.sessions), .are_known = true, .began_us = clock_us()};
+    for (const struct sampled_session *one = o->connected; one < o->connected + o->n_connected; one++) {
+        bool is_of_other = one->instance && one->instance != s->instance;
+        if (is_of_other || !map_get(&o->lasting, (uint64_t)one->id)) continue;
+        e.sessions[e.n++] = one->id;
+        e.are_known &= one->instance != 0;
+    }
+    return e;
 }
 
-/* Waits until the sessions of the instance have expired. If their instance is unknown, it waits for the longest
- * timeout, and until one has expired. */
-static void await_expiry(struct strike *s)
+/* Decides by the last look. Of unknown sessions, one must have expired, and the longest timeout must have passed. */
+static bool has_expired(const struct sampler *o, const struct expiry *e)
 {
-    struct sampler *o = s->sampler;
-    int64_t *sessions = xcalloc(o->n_connected + 1, sizeof *sessions), began_us = clock_us();
-    size_t n = 0, n_live = 0;
-    bool are_known = true;
-    for (size_t i = 0; i < o->n_connected; i++) {
-        if (!may_be_of_instance(s, &o->connected[i])) continue;
-        sessions[n++] = o->connected[i].id;
-        are_known &= o->connected[i].instance != 0;
-    }
-
-    int64_t timeout_ends_us = began_us + o->timeout_us;
-    for (bool is_over = n == 0; !is_over && sampler_look(o);) {
-        n_live = 0;
-        for (size_t i = 0; i < n; i++) n_live += map_get(&o->live, (uint64_t)sessions[i]) != NULL;
-
-        bool has_expired = are_known ? n_live == 0 : n_live < n && o->at_us > timeout_ends_us + BEYOND_TIMEOUT_US;
-        is_over = has_expired || o->at_us > timeout_ends_us + EXPIRY_LATE_US;
-    }
-    if (are_known && n_live > 0) s->omitted = xasprintf("a session of instance %d did not expire", s->instance);
-
-    sleep_until(n > 0 ? clock_us() + TAKEOVER_US : began_us + WITHOUT_SESSION_US);
-    free(sessions);
+    size_t n_live = 0;
+    for (size_t i = 0; i < e->n; i++) n_live += map_get(&o->live, (uint64_t)e->sessions[i]) != NULL;
+    if (e->are_known) return n_live == 0;
+    return n_live < e->n && o->at_us > e->began_us + o->timeout_us + BEYOND_TIMEOUT_US;
 }
 
-/* Cuts each process of the instance that has a session, and returns their number. A process that has just closed its
- * connection cannot be cut. */
-static size_t cut_processes(struct strike *s)
+static void await_expiry(struct strike *s, const struct expiry *e)
+{
+    int64_t until_us = e->began_us + s->sampler->timeout_us + EXPIRY_LATE_US;
+    while (!has_expired(s->sampler, e) && clock_us() < until_us && sampler_look(s->sampler)) continue;
+
+    /* If the sessions are unknown, the instance may have none. */
+    if (e->are_known && !has_expired(s->sampler, e))
+        s->omitted = xasprintf("a session of instance %d did not expire", s->instance);
+    sleep_until(e->n > 0 ? clock_us() + TAKEOVER_US : e->began_us + WITHOUT_SESSION_US);
+}
+
+static bool try_cut(struct strike *s, char *client)
+{
+    json_t *end = testbed_request(s->testbed, "drop-clients --cut --client %s", client);
+    bool is_cut = FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE;
+    json_decref(end);
+    free(client);
+    return is_cut;
+}
+
+/* Cuts each process of the instance that has a session. Returns false if none was cut. */
+static bool cut_processes(struct strike *s)
 {
     const struct sampler *o = s->sampler;
     struct map tried = {0};
-    size_t n = 0;
+    bool has_cut = false;
     for (const struct sampled_session *one = o->connected; one < o->connected + o->n_connected; one++) {
-        if (one->instance != s->instance || !one->pid || map_put(&tried, (uint64_t)one->pid, &tried)) continue;
-
-        json_t *end = testbed_request(s->testbed, "drop-clients --cut --client %ld", (long)one->pid);
-        n += FIELD_OR(end, result_line, exit, EXIT_FAILED) == EXIT_DONE;
-        json_decref(end);
+        bool is_new = one->instance == s->instance && one->pid && !map_put(&tried, (uint64_t)one->pid, &tried);
+        if (is_new) has_cut |= try_cut(s, xasprintf("%ld", (long)one->pid));
     }
     map_free(&tried);
-    return n;
+
+    /* The relays of Apache ZooKeeper can find a single process, although they cannot name its sessions. */
+    return has_cut || try_cut(s, xasprintf(SERVICE_PREFIX INSTANCE_NAME, s->instance));
 }
 
 static void cut_instance(struct strike *s)
 {
     /* A fault for all clients includes the processes that connect later, and needs no knowledge of them. */
     bool cuts_all = s->testbed->options->instances == 1 || count_lasting(s->sampler) == 0;
-    int64_t began_us = clock_us();
     if (cuts_all && !testbed_run(s->testbed, "drop-clients all --cut")) return;
-    if (!cuts_all && cut_processes(s) == 0) {
+    if (!cuts_all && !cut_processes(s)) {
         s->omitted = xstrdup("the connections of one instance cannot be identified");
         return;
     }
 
-    await_expiry(s);
+    /* That fault also cuts the looks at Apache ZooKeeper, so the expiry is checked afterwards. A server rounds a
+     * timeout up to its tick, which is at most half as long. */
+    struct expiry e = expiry_begin(s);
+    bool is_hidden = cuts_all && s->sampler->has_other_servers && e.n > 0;
+    if (is_hidden)
+        sleep_until(e.began_us + (s->sampler->timeout_us * 3 / 2) + BEYOND_TIMEOUT_US);
+    else
+        await_expiry(s, &e);
+
     char *who = cuts_all ? xstrdup("The service") : xasprintf("Instance %d", s->instance);
-    set_timed_story(s, xasprintf("%s reached no server for", who), began_us);
+    set_timed_story(s, xasprintf("%s reached no server for", who), e.began_us);
+    if (testbed_run(s->testbed, "heal") && is_hidden) await_expiry(s, &e);
     free(who);
-    testbed_run(s->testbed, "heal");
+    free(e.sessions);
 }
 
 static void freeze_instance(struct strike *s)
 {
-    int64_t began_us = clock_us();
     testbed_order(s->testbed, "pause", s->instance);
-    await_expiry(s);
+    struct expiry e = expiry_begin(s);
+    await_expiry(s, &e);
     testbed_order(s->testbed, "resume", s->instance);
-    set_timed_story(s, xasprintf("Instance %d was paused for", s->instance), began_us);
+    set_timed_story(s, xasprintf("Instance %d was paused for", s->instance), e.began_us);
+    free(e.sessions);
 }
 
 static void restart_instance(struct strike *s)

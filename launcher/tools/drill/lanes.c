@@ -88,7 +88,7 @@ static void read_lane(struct lanes *lanes, struct lane_process *lane)
     bytes_grew(&lane->unread, (size_t)n);
     for (;;) {
         const struct slice rest = bytes_slice(&lane->unread);
-        const uint8_t *end = rest.len > 0 ? memchr(rest.p, '\n', (size_t)rest.len) : NULL;
+        const uint8_t *end = rest.p ? memchr(rest.p, '\n', (size_t)rest.len) : NULL;
         if (!end) return;
         take_line(lanes, lane, slice_of(rest.p, (size_t)(end - rest.p)));
         bytes_consume(&lane->unread, (size_t)(end - rest.p) + 1);
@@ -131,8 +131,8 @@ static void start_lanes(struct lanes *lanes)
 {
     uint8_t faults[DRILL_FAULTS];
     size_t n = 0;
-    for (uint8_t i = 0; i < DRILL_FAULTS; i++)
-        if (lanes->options->chosen & 1U << i) faults[n++] = i;
+    for (size_t i = 0; i < DRILL_FAULTS; i++)
+        if (lanes->options->chosen & 1U << i) faults[n++] = (uint8_t)i;
 
     int ends[2];
     char *why = NULL;

@@ -5,7 +5,6 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
-#include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/tools/drill/routine_text.h"
@@ -37,9 +36,11 @@ static json_t *make_notes(const struct sampler *o, const struct routine *routine
     else if (o->lacks_requests)
         add_note(notes, "the servers cannot count all requests, so the rules for requests and writes are omitted");
 
-    if (options->instances > 1 && platform_clients_problem())
-        add_note(notes, "this system does not report the processes of sessions. So the rule for writes in turns is "
-                        "omitted, and a fault of one instance strikes the first one");
+    bool lacks_instance = false;
+    for (size_t i = 0; i < o->n_connected; i++) lacks_instance |= o->connected[i].instance == 0;
+    if (lacks_instance)
+        add_note(notes, "the processes of sessions are unknown. So the rule for writes in turns is omitted, and a "
+                        "fault of one instance may miss the one that leads");
     return notes;
 }
 
