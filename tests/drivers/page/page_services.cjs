@@ -64,6 +64,11 @@ module.exports = {
     return { last: await page.locator("#strip button").last().innerText() };
   },
 
+  /** Returns the visible text of a report about its test. */
+  async recordedTest(page) {
+    return { text: await page.locator("#test").innerText(), markup: await countMarkup(page) };
+  },
+
   /** Returns the part of a report about the service `worker`. */
   async recordedService(page) {
     return { text: await rowOf(page, "worker").innerText(), markup: await countMarkup(page) };

@@ -9,6 +9,7 @@ import browser
 import harness
 import needs
 import recorded
+import recorded
 import sample_service
 import ui_case
 from ensemble import program, wait_for
@@ -107,6 +108,14 @@ class Services(Spawning, browser.Browser):
         self.assertEqual(self.pc(None, "run", "--report", path, "--", "sh", "-c", script, MARKUP)[0], 1)
         self.address = "file://" + path
         self.check_report()
+
+    def test_the_report_of_a_failed_test_shows_a_running_service(self):
+        path = os.path.join(self.folder, "report.html")
+        script = 'pseudo-cluster spawn worker --lazy -- "$@"; until pseudo-cluster logs service:worker | grep -q marquee; do :; done; false'
+        self.assertEqual(self.pc(None, "run", "-n", "1", "--report", path, "--", "sh", "-c", script, "sh", *WORKER)[0], 1)
+        self.address = "file://" + path
+        seen = self.see("recordedTest")
+        self.assertEqual((recorded.block_of("worker") in seen["text"], MARKUP in seen["text"], seen["markup"]), (True, True, 0), seen)
 
     def check_report(self):
         seen = self.see("recordedService")

@@ -76,9 +76,10 @@ function drawOutput(title, text, open) {
 
 /** Draws what the test of `run` has printed, and the answer of `why` at its end. A text is closed if the verdict already has its
  * essence. */
-const drawTest = ({ exit, script_exit: scriptExit, took_us: took, output, script_output: scriptOutput, why, engine }) =>
+const drawTest = ({ exit, script_exit: scriptExit, took_us: took, output, script_output: scriptOutput, why, engine, services }) =>
   html("section", { id: "test", "aria-label": "Test" }, html("h2", {}, `The test took ${duration(took)}${engine ? ` with the engine ${engine}` : ""}`),
-    drawOutput("Last output of the command", output, exit !== 0 && !verdict?.error), drawOutput("Last output of the fault script", scriptOutput, scriptExit !== 0 && !verdict?.error), drawOutput("Output of `why` after the test", why, false));
+    drawOutput("Last output of the command", output, exit !== 0 && !verdict?.error), drawOutput("Last output of the fault script", scriptOutput, scriptExit !== 0 && !verdict?.error),
+    drawOutput("Services at the end of the test", services, true), drawOutput("Output of `why` after the test", why, false));
 
 /** Lists the result of each fault of `explore` or `drill`, with links to the findings. */
 const drawResults = (results) =>
