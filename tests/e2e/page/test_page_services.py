@@ -9,7 +9,6 @@ import browser
 import harness
 import needs
 import recorded
-import recorded
 import sample_service
 import ui_case
 from ensemble import program, wait_for
@@ -84,7 +83,7 @@ class Services(Spawning, browser.Browser):
         worker = self.spawn(folder)
         self.ok(folder, "kill", "leader")
         seen = self.see("serviceCrash", worker["pid"])
-        self.assertRegex(seen["card"], "(?s)kill leader.*" + re.escape(recorded.crash_of("worker")))
+        self.assertRegex(seen["card"], "(?si)kill leader.*" + re.escape(recorded.crash_of("worker")))
         self.assertIn(MARKUP, seen["card"])
         self.assertNotIn("no effect", seen["card"])
         self.assertEqual((seen["row"].split(), seen["markup"]), (["worker", "crashed", "(exit", "3)"], 0))
