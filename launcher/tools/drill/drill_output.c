@@ -59,6 +59,10 @@ static void put_row(struct bytes *b, const struct drill_fault *fault, const json
     const char *word = has_result(result, DRILL_SURVIVED) ? "ok" : "skip";
     bytes_printf(b, "%-6s%-18s", has_result(result, DRILL_FAILED) ? "FAIL" : word, fault->title);
     wrap_in_column(b, FIELD(result, drill_result_line, summary), SUMMARY_COLUMN, width_of_output());
+
+    /* The folder is kept before the run without a fault has decided. */
+    if (FIELD_HAS(result, drill_result_line, kept) && !has_result(result, DRILL_FAILED))
+        bytes_printf(b, "%*sthe folder was kept: %s\n", SUMMARY_COLUMN, "", FIELD(result, drill_result_line, kept));
 }
 
 void drill_output_take(struct drill_output *o, json_t *line)

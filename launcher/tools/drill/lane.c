@@ -40,8 +40,21 @@ static void add_advice(struct testbed *testbed, const char *advice)
 
 static void fail_without_fault(struct lane *l, const struct trial_judgement *calm)
 {
-    testbed_fail(&l->testbed, EXIT_REFUSED, xasprintf("the service has ended without a fault: %s", calm->message));
-    add_advice(&l->testbed, "`drill` needs a service that keeps running. To test a short command, use `explore`");
+    testbed_fail(&l->testbed, EXIT_REFUSED, xasprintf("without any fault, %s", calm->message));
+}
+
+/* Adds the likely reasons why the service does not run without a fault. */
+static void explain_refusal(struct lane *l, bool is_at_start)
+{
+    struct testbed *t = &l->testbed;
+    if (t->exit != EXIT_REFUSED || !t->has_instances) return;
+
+    add_advice(t, "`drill` needs a service that keeps running. To test a short command, use `explore`");
+    if (is_at_start && l->has_started)
+        add_advice(t, "The service has started before, on another ensemble. Its data belong in $TMPDIR, which is empty "
+                      "for each new ensemble");
+    if (is_at_start && (t->options->jobs > 1 || t->options->instances > 1))
+        add_advice(t, "Several instances run at once, so each needs its own ports from $PORT, and its data in $TMPDIR");
 }
 
 /* Starts the service on a fresh ensemble, and learns its routine. Returns false after testbed_fail(). */
@@ -52,20 +65,8 @@ static bool open_lane(struct lane *l)
         testbed_report_step("learning the routine");
         trial_await_calm(&l->sampler, START_PATIENCE_US, &l->routine, &calm);
     }
-
-    /* A service that has run before does not simply end, so something outside the ensemble has changed. */
-    if (calm.message && l->has_started) testbed_fail(&l->testbed, EXIT_REFUSED, xstrdup(calm.message));
-    if (calm.message && !l->has_started) fail_without_fault(l, &calm);
-    bool is_refused = l->testbed.exit == EXIT_REFUSED;
-    if (is_refused && l->has_started)
-        add_advice(&l->testbed, "The service has started once, but not again on a fresh ensemble. Its data belong in "
-                                "$TMPDIR, which is empty for each new ensemble");
-    else if (is_refused && !calm.message)
-        add_advice(&l->testbed,
-                   "`drill` needs a service that starts and keeps running. To test a short command, use `explore`");
-    if (is_refused && (l->testbed.options->jobs > 1 || l->testbed.options->instances > 1))
-        add_advice(&l->testbed,
-                   "Several instances run at once, so each needs its own ports from $PORT, and its data in $TMPDIR");
+    if (calm.message) fail_without_fault(l, &calm);
+    explain_refusal(l, true);
     trial_judgement_free(&calm);
     if (l->testbed.problem) return false;
 
@@ -110,7 +111,7 @@ static char *describe_instances(struct lane *l, int culprit)
     return bytes_text(&b);
 }
 
-/* Runs the service without a fault, to see whether it differs or ends as well. Returns why that has left the judgement
+/* Runs the service without a fault, to see whether it differs or fails as well. Returns why that has left the judgement
  * unconfirmed, or NULL. */
 static const char *confirm(struct lane *l, struct trial_record *record, struct trial_judgement *j)
 {
@@ -121,11 +122,12 @@ static const char *confirm(struct lane *l, struct trial_record *record, struct t
     trial_control(&l->sampler, record->before, j, &record->dropped, &calm);
     if (!calm.message && !l->testbed.problem) trial_await_calm(&l->sampler, RECOVERY_PATIENCE_US, &l->routine, &calm);
 
-    bool has_ended = calm.message != NULL;
-    if (has_ended) fail_without_fault(l, &calm);
+    bool has_failed = calm.message != NULL;
+    if (has_failed) fail_without_fault(l, &calm);
+    explain_refusal(l, false);
     if (!l->testbed.problem) l->calm_age_us = j->age_us > l->calm_age_us ? j->age_us : l->calm_age_us;
     trial_judgement_free(&calm);
-    return has_ended ? "the service also ends without a fault" : NULL;
+    return has_failed ? "the service also fails without a fault" : NULL;
 }
 
 static void try_fault(struct lane *l, const struct drill_fault *fault)
@@ -154,8 +156,9 @@ static void try_fault(struct lane *l, const struct drill_fault *fault)
     char *kept = has_result && !is_back ? close_lane(l, !is_disturbed && j.kind != JUDGED_FINISHED) : NULL;
     struct trial_record record = {l->testbed.options, fault, &strike, &before, &j, .blocks = blocks, .kept = kept};
 
-    bool has_ended = j.kind == JUDGED_EXITED || j.kind == JUDGED_FINISHED;
-    bool needs_control = j.kind == JUDGED_ROUTINE || (has_ended && j.age_us > l->calm_age_us);
+    /* Only a fault cuts a session, but time alone can cause each other failure. */
+    bool may_be_by_age = j.kind != JUDGED_BACK && j.kind != JUDGED_ABSENT;
+    bool needs_control = j.kind == JUDGED_ROUTINE || (may_be_by_age && j.age_us > l->calm_age_us);
     if (has_result && needs_control) {
         record.unconfirmed = confirm(l, &record, &j);
         has_result = l->testbed.exit != EXIT_NO_ENSEMBLE;

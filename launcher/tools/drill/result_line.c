@@ -203,7 +203,7 @@ static void add_failure(json_t *line, const struct trial_record *r)
     const struct diagnosis diagnosis = diagnose(r->fault, r->judgement);
     struct bytes evidence = {0}, remedy = {0}, before = {0}, after = {0};
     put_evidence(&evidence, r);
-    testbed_drop_buffer_advice(bytes_text(&evidence));
+    testbed_adapt_advice(bytes_text(&evidence));
     bytes_printf(&remedy, "%s", diagnosis.remedy);
     put_options(&remedy, r);
     routine_put_lines(&before, r->before);

@@ -24,7 +24,7 @@ static const struct {
 bool routine_is_empty(const struct routine *r)
 {
     for (size_t i = 0; i < r->n; i++)
-        if (routine_item_is_expected(&r->items[i])) return false;
+        if (r->items[i].rule != RULE_TURNS && routine_item_is_expected(&r->items[i])) return false;
     return true;
 }
 

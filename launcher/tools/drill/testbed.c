@@ -31,10 +31,20 @@ enum {
     COMMAND_WORDS_MOST = 8
 };
 
-void testbed_drop_buffer_advice(char *message)
+/* The replacement must not be longer. */
+static void replace_all(char *text, const char *old, const char *replacement)
 {
-    size_t len = strlen(PYTHON_BUFFER_ADVICE);
-    for (char *at = message; (at = strstr(at, PYTHON_BUFFER_ADVICE));) memmove(at, at + len, strlen(at + len) + 1);
+    size_t old_len = strlen(old), len = strlen(replacement);
+    for (char *at = text; (at = strstr(at, old)); at += len) {
+        memmove(at + len, at + old_len, strlen(at + old_len) + 1);
+        for (size_t i = 0; i < len; i++) at[i] = replacement[i];
+    }
+}
+
+void testbed_adapt_advice(char *message)
+{
+    replace_all(message, PYTHON_BUFFER_ADVICE, "");
+    replace_all(message, ", spawn it with --", ", use --");
 }
 
 bool testbed_fail(struct testbed *t, int exit, char *problem)
@@ -44,7 +54,7 @@ bool testbed_fail(struct testbed *t, int exit, char *problem)
     } else {
         t->exit = exit;
         t->problem = problem;
-        testbed_drop_buffer_advice(problem);
+        testbed_adapt_advice(problem);
     }
     return false;
 }
@@ -266,6 +276,7 @@ static bool start_instances(struct testbed *t)
     const struct drill_options *o = t->options;
     struct map earlier;
     ready_list_sessions(&earlier, &t->ensemble);
+    t->has_instances = true;
     t->globals.started_us = clock_us();
     for (int number = 1; number <= o->instances && !t->problem; number++) launch_instance(t, number);
 
@@ -313,7 +324,7 @@ bool testbed_open(struct testbed *t)
 char *testbed_close(struct testbed *t, bool has_failed)
 {
     if (!t->is_open) return NULL;
-    t->is_open = false;
+    t->is_open = t->has_instances = false;
     testbed_report_step("stopping the service");
 
     /* The services end first, so that they can close their sessions. */

@@ -19,6 +19,7 @@ struct instance {
 struct testbed {
     struct drill_options *options; /* the testbed borrows its topology while it is open */
     bool is_open;
+    bool has_instances;             /* --setup has succeeded, and their start has begun */
     struct cluster_handle owner;    /* the ensemble ends with this connection */
     struct cluster_handle ensemble; /* for requests */
     struct globals globals;         /* they select the ensemble */
@@ -55,8 +56,8 @@ bool testbed_run(struct testbed *t, const char *format, ...) __attribute__((form
  */
 void testbed_order(struct testbed *t, const char *verb, int instance);
 
-/* Removes the advice to set PYTHONUNBUFFERED from a message about instances, because they have that variable. */
-void testbed_drop_buffer_advice(char *message);
+/* Adapts the advice in a message of `spawn`: `drill` has the same options, and has set PYTHONUNBUFFERED. */
+void testbed_adapt_advice(char *message);
 
 /* Sends a line of drill.h to the command, and steals the reference. */
 void testbed_report(json_t *line);

@@ -73,10 +73,12 @@ static void take_verdict(struct testbed *testbed, int64_t until_us, struct trial
 /* Judges an instance that has ended. `wait services` accepts an exit with 0 that no lost connection precedes. */
 static void take_exit(struct testbed *testbed, int instance, struct trial_judgement *j)
 {
-    take_verdict(testbed, 0, j);
+    /* If --lazy accepts the exit, the check and the other instances still count. */
+    bool is_lazy = testbed->options->service.spec.is_lazy;
+    take_verdict(testbed, is_lazy ? clock_us() + (testbed->options->within_ms * US_PER_MS) : 0, j);
     if (j->message) return;
 
-    j->kind = testbed->options->service.spec.is_lazy ? JUDGED_FINISHED : JUDGED_EXITED;
+    j->kind = is_lazy ? JUDGED_FINISHED : JUDGED_EXITED;
     j->instance = instance;
 
     json_t *ids = json_pack("[I]", (json_int_t)testbed->instances[instance].id);
@@ -277,6 +279,12 @@ void trial_control(struct sampler *s, const struct routine *before, struct trial
         compare(s, before, calm);
         if (follow_suspects(suspects, &calm->differences, behaviours)) break;
     } while (s->at_us < until_us && look(s, calm));
+
+    const struct drill_options *options = s->testbed->options;
+    if (options->service.spec.check && !calm->message && !s->testbed->problem) {
+        take_verdict(s->testbed, clock_us() + later(options->within_ms * US_PER_MS, VERDICT_LEAST_US), calm);
+        sampler_restart(s);
+    }
 
     *dropped = (struct routine_differences){.all = xcalloc(suspects->n + 1, sizeof *dropped->all)};
     size_t kept = 0;

@@ -34,7 +34,8 @@ void trial_await_calm(struct sampler *s, int64_t patience_us, struct routine *ro
 struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before);
 
 /* Watches a fresh service without a fault, for as long as the judged one has run. Moves the differences that it shows
- * as well from the judgement to *dropped, whose array the caller frees. An exit is stored in *calm. */
+ * as well from the judgement to *dropped, whose array the caller frees. An exit, or a failure of the check, is stored
+ * in *calm. */
 void trial_control(struct sampler *s, const struct routine *before, struct trial_judgement *j,
                    struct routine_differences *dropped, struct trial_judgement *calm);
 

@@ -210,11 +210,14 @@ class Faults(Case):
 
     def test_what_also_happens_without_a_fault_is_no_failure(self) -> None:
         ends = ["--lazy", "--only", "outage", "--", sys.executable, "-c", "import time; time.sleep(8); exit(5)"]
-        warm, ended = self.side_by_side(lambda: self.drill("--only", "leader-dies", "--within", "6s", *service("warms-up"))["leader-dies"],
-                                        lambda: self.drill(*ends, code=4))
+        once = ["--lazy", "--only", "leader-dies", "--within", "1s", "--check", 'mkdir "$TMPDIR/once"', "--", *IDLE]
+        warm, ended, unrepeatable = self.side_by_side(
+            lambda: self.drill("--only", "leader-dies", "--within", "6s", *service("warms-up"))["leader-dies"],
+            lambda: self.drill(*ends, code=4), lambda: self.drill(*once, code=4))
         self.assertEqual((warm["result"], warm["dropped"][0]["path"]), ("survived", "/cache"))
         self.assertEqual((ended["outage"]["result"], ended["end"]["failed"]), ("omitted", 0))
         self.assertIn("`explore`", ended["end"]["error"])
+        self.assertEqual(unrepeatable["leader-dies"]["result"], "omitted")
 
     def test_the_check_decides_and_a_failure_gets_a_fresh_start(self) -> None:
         # The check fails while a server is down. The service refuses a folder that it has used before.
@@ -226,9 +229,8 @@ class Faults(Case):
         self.assertIn("| degraded", fresh["leader-dies"]["evidence"])
         self.assertEqual(fresh["rolling-restart"]["result"], "survived")
         self.assertEqual([os.path.realpath(folder) for folder in self.folders()], [os.path.realpath(fresh["leader-dies"]["kept"])])
-        self.assertEqual(pathlib.Path(self.folder, "setups").read_text(), "\n\n")
-        first_port, second_port = pathlib.Path(self.folder, "ports").read_text().split()
-        self.assertEqual(first_port, second_port)
+        self.assertEqual(pathlib.Path(self.folder, "setups").read_text(), "\n\n\n")  # the second one is for the run without a fault
+        self.assertEqual(len(set(pathlib.Path(self.folder, "ports").read_text().split())), 1)
         self.assertEqual(stuck["leader-dies"]["result"], "failed")
         self.assertIn("$TMPDIR", stuck["end"]["error"])
 
