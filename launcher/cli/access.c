@@ -10,8 +10,8 @@
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/security/kerberos.h"
 #include "launcher/cluster/security/security.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/system/plain_path.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/terminal/talk.h"
 #include "secure/jaas.h"
 

@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/program.h"
 #include "launcher/system/spawn.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* The answer of the supervisor. */

@@ -9,14 +9,14 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/control_client.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why_damage.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/outcome.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
-#include "launcher/terminal/fields.h"
-#include "launcher/terminal/outcome.h"
 #include "launcher/terminal/wrap.h"
 
 /* Appends the state of the targets: "zoo1 is follower, zoo2 is leader". */

@@ -6,8 +6,8 @@
 #include "client/shell/terminal.h"
 #include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/missed_faults.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
-#include "launcher/terminal/fields.h"
 
 /* Prints the warnings, and appends the errors. */
 static void judge(struct bytes *errors, const struct events_log *log, const json_t *end, bool allows_missed)

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 
 int recorded_open(const struct globals *g, struct cluster_handle *e, struct events_log *log, int64_t session)

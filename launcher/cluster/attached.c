@@ -9,7 +9,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/view.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 
 #define POSSIBLE "status, watch, timeline, why, wait, assert, tree, diff, export FILE.json, env, ps and down"

@@ -1,7 +1,7 @@
 /* Decodes the status of a cluster. launcher/supervisor/process/status.c encodes it. */
 #include "launcher/cluster/cluster_status.h"
 
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 
 const char *obstacle_name(enum obstacle obstacle)
 {

@@ -6,9 +6,9 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/apache/release.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/files/real_path.h"
 
 static const char *const names[] = {

@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <string.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static const char *const names[SERVER_STATES] = {
     [SERVER_DOWN] = "down",

@@ -3,7 +3,7 @@
 #define LAUNCHER_SERVER_STATE_H
 
 #include "launcher/cluster/view.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 enum server_state {
     /* The states of a process. supervise.h has the transitions between them. */

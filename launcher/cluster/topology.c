@@ -12,10 +12,10 @@
 #include "base/xalloc.h"
 #include "conf/conf.h"
 #include "launcher/cluster/apache/release.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/files/text.h"
 #include "os/names/names.h"
 

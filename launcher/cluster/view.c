@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static const char *const role_names[] = {
     [ROLE_NONE] = "-",        [ROLE_LOOKING] = "looking",   [ROLE_FOLLOWER] = "follower",

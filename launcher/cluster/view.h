@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "control/status_numbers.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 enum role { ROLE_NONE, ROLE_LOOKING, ROLE_FOLLOWER, ROLE_LEADER, ROLE_OBSERVER, ROLE_STANDALONE };
 

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 /* --- counting --- */
 

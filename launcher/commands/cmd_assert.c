@@ -6,8 +6,8 @@
 
 #include "client/shell/terminal.h"
 #include "launcher/cli/command.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/assertion.h"

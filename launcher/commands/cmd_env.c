@@ -7,9 +7,9 @@
 #include "launcher/cli/command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/view.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 static struct {

@@ -4,7 +4,7 @@
 
 #include "launcher/cli/command.h"
 #include "launcher/cli/guesses.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/verb.h"
 

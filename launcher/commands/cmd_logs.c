@@ -14,14 +14,14 @@
 #include "launcher/cli/command.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/control_client.h"
-#include "launcher/cluster/services.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/view.h"
 #include "launcher/logs/log_time.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* STAMP: length of the time at the beginning of a line, "2026-11-20 14:28:33.886". */

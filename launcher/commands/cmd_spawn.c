@@ -8,7 +8,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/services/service_launch.h"

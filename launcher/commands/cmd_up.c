@@ -17,10 +17,10 @@
 #include "launcher/cluster/members/kind.h"
 #include "launcher/cluster/view.h"
 #include "launcher/commands/up_private.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/outcome.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/globals.h"
-#include "launcher/terminal/outcome.h"
 #include "launcher/terminal/talk.h"
 #include "os/clock.h"
 

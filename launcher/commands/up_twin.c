@@ -1,6 +1,6 @@
 /* The part of `up` that concerns a twin (--like). */
 #include "launcher/commands/up_private.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 
 /* The field that --like adds to the status or to the plan. */

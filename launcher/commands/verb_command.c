@@ -3,8 +3,8 @@
 
 #include "base/text/typed.h"
 #include "launcher/cli/fault_command.h"
-#include "launcher/cluster/services.h"
-#include "launcher/terminal/outcome.h"
+#include "launcher/protocol/outcome.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_expiry.h"
 #include "launcher/testing/services/service_ready.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/ledger.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "store/check/salvage.h"
 #include "store/server_files.h"
 #include "wire/proto.h"

@@ -2,7 +2,7 @@
 #include "launcher/logs/apache_events.h"
 
 #include "control/trace_event.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static bool is_sid(int32_t id)
 {

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "launcher/page/pages.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/testing/output/source_line.h"
 
 /* Appends JSON so that no text in it can end its element: '<' occurs only in strings, and is escaped there. */

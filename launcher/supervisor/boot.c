@@ -13,10 +13,10 @@
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/setup.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/launch.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/advice.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/terminal/talk.h"
 

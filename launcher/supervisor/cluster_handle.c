@@ -13,10 +13,10 @@
 #include "launcher/cluster/running.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/records/conf_files.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/boot.h"
 #include "launcher/system/plain_path.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "os/files/remedy.h"
 

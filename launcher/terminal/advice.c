@@ -7,7 +7,7 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 static void add_to_list(struct advice *a, const char *argument)
 {

@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 
 char *take_none(json_t *request, size_t n, char *const *words)
 {

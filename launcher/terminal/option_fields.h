@@ -2,7 +2,7 @@
 #ifndef LAUNCHER_OPTION_FIELDS_H
 #define LAUNCHER_OPTION_FIELDS_H
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 struct option_object {
     const char *name, *type;

@@ -13,9 +13,9 @@
 #include "base/share.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/option_fields.h"
 #include "launcher/terminal/typed_path.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "os/files/text.h"
 
 int talk_fail(int code, char *why)

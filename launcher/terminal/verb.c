@@ -10,9 +10,9 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 #include "client/shell/words.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 const struct verb *verb_find(const char *name)

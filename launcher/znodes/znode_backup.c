@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/znodes/znode_file_private.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/acl_text.h"

@@ -10,7 +10,7 @@
 #include "base/text/base64.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "wire/acl_text.h"
 
 /* --- JSON --- */

@@ -10,7 +10,7 @@
  *   struct slice   a string or null, only for RESULT_SET() of zkcli
  *   json_t *       a list, an object or any other value
  *
- * The server writes fields with FIELD_PUT(). The launcher reads and writes them with launcher/terminal/fields.h. */
+ * The server writes fields with FIELD_PUT(). The launcher reads and writes them with launcher/protocol/fields.h. */
 #ifndef CONTROL_FIELD_TYPES_H
 #define CONTROL_FIELD_TYPES_H
 

@@ -1,5 +1,5 @@
 /* The kinds of events, one row each. The enum of kinds, the JSON of the core's events, the launcher's access to the
- * fields (launcher/terminal/fields.h) and the tables of docs/reference/events.md all come from these rows. After a
+ * fields (launcher/protocol/fields.h) and the tables of docs/reference/events.md all come from these rows. After a
  * change, run `make update`.
  *
  *   EVENT(kind, name, level, source, fields, meaning)

@@ -61,7 +61,7 @@ def event_tables() -> dict[str, str]:
 def request_fields() -> dict[str, list[str]]:
     """Returns the fields of each request."""
     fields_of: dict[str, list[str]] = {}
-    for names, fields in rows("launcher/terminal/request_rows.h"):
+    for names, fields in rows("launcher/protocol/request_rows.h"):
         for name in names.split(" "):
             fields_of.setdefault(name, []).extend(fields)
     return fields_of
@@ -126,7 +126,7 @@ STATEMENTS = [
     ("TRACE_EVENT(0, TRACE_SNAPSHOT, %s)", ".zxid = 1", [".behaviour = 1", '.zxid = "1"', ".zxid = 1.5"]),
     ("RESULT_SET(NULL, %s)", "code, 1", ["codes, 1", "stat, 1"]),
 ]
-HEADERS = ["base/text/json_writer.h", "client/shell/zkcli_result.h", "launcher/cluster/status_fields.h"]
+HEADERS = ["base/text/json_writer.h", "client/shell/zkcli_result.h", "launcher/protocol/status_fields.h"]
 
 
 def check_compiler() -> list[str]:

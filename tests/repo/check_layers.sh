@@ -12,7 +12,7 @@ archives="libadmin.a libclient.a libconf.a libcore.a libfaults.a liblauncher.a l
 pure="lib/base lib/wire lib/control server/tree server/zab server/request"
 common="lib/os lib/secure server/conf server/store"
 running_server="server/net server/admin server/runtime server/faults server/cli"
-launcher="system terminal logs disks cluster znodes history supervisor cli testing twin page tools commands"
+launcher="system protocol terminal logs disks cluster znodes history supervisor cli testing twin page tools commands"
 # The folders of launcher/cluster/setup, in the same order.
 stages="records read plan write clean"
 # The folders of launcher/supervisor, in the same order.
@@ -373,6 +373,7 @@ plant_includes() {
     plant launcher/commands/planted.h '/* A planted header. */'
     plant launcher/planted/planted.h '/* In no layer. */'
     plant launcher/supervisor/ops/ops.c 'if (v->member->engine == ENGINE_APACHE) return;'
+    plant launcher/protocol/fields.c '#include "launcher/terminal/talk.h"'
     plant launcher/cluster/cluster.c '#include "launcher/commands/planted.h"'
     plant launcher/tools/explore/planted.h '#include "launcher/supervisor/ops/ops.h"'
     plant launcher/tools/ui/ui.c '#include "launcher/tools/explore/planted.h"'
@@ -405,6 +406,7 @@ plant_includes() {
     expect_found 'proto.c:.*lib/wire includes "runtime/planted.h"'
     expect_found 'elsewhere/planted.h:.*in no layer'
     expect_found 'planted/planted.h:.*in no layer'
+    expect_found 'protocol/fields.c:.*higher layer launcher/terminal'
     expect_found 'cluster.c:.*includes "launcher/commands/planted.h"'
     expect_found 'explore/planted.h:.*parts of the supervisor are private'
     expect_found 'ui.c:.*tools never include each other'

@@ -23,8 +23,8 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/view.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "wire/proto.h"
 

@@ -12,7 +12,7 @@
 #include "launcher/cluster/apache/wallclock.h"
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/members/adapter.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* The process has stopped itself at the step, so this interval does not change where the fault strikes. */
 enum { POLL_US = 10 * 1000 };

@@ -17,7 +17,7 @@
 #include "launcher/cluster/setup/records/made.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "os/files/text.h"
 
 /* --- the request --- */

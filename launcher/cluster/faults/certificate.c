@@ -10,8 +10,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/terminal/operands.h"
 
 static const char *check(json_t *request)

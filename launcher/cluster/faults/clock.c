@@ -2,11 +2,11 @@
  *
  * The wall clock is used only in transactions. A restart resets it. */
 #include "base/xalloc.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)

@@ -3,7 +3,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)

@@ -2,10 +2,10 @@
 #include <inttypes.h>
 
 #include "base/share.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 static const char *check(json_t *request)
 {

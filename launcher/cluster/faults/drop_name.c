@@ -1,7 +1,7 @@
 /* A host name that does not resolve. */
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 static void store(json_t *faults, const json_t *request)
 {

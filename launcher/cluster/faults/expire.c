@@ -6,8 +6,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/services.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
 #include "launcher/terminal/operands.h"
 
 static char *take(json_t *request, size_t n, char *const *words)

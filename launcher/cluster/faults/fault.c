@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 const struct session_cause fault_cuts_sessions[] = {{.cause = "server-cut",
                                                      .did = "disconnected the client's server from other servers",

@@ -3,7 +3,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/operands.h"
 
 /* `heal 1 2` could mean only the link between the two servers. */

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "launcher/cluster/faults/common/at_step.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 /* A second request can add the other direction. */
 static void store(json_t *faults, const json_t *request)

@@ -4,10 +4,10 @@
 
 #include "base/text/typed.h"
 #include "control/crash_point.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/at_step.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 static const char *check(json_t *request)
 {

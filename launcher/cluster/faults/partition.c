@@ -3,9 +3,9 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Joins words without the blanks around commas and slashes. Returns false if only a blank separates two targets,
  * because "1 2" could also mean zoo12. */

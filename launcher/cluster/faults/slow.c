@@ -1,7 +1,7 @@
 /* Latency of the links between servers. */
 #include "base/text/typed.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 
 static void store(json_t *faults, const json_t *request)
 {

@@ -3,11 +3,11 @@
 
 #include "base/share.h"
 #include "base/text/typed.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 enum { GB = 1000 * 1000 * 1000 };
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 struct bufferevent *adapter_channel(struct event_base *base, int fd, bufferevent_data_cb on_order, void *arg)

@@ -8,8 +8,8 @@
 #include <jansson.h>
 
 #include "launcher/cluster/apache/apache_member.h"
-#include "launcher/cluster/control_message.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 
 /* Takes ownership of fd, the server's end of a channel. on_order is called when control messages have arrived. */
 struct bufferevent *adapter_channel(struct event_base *base, int fd, bufferevent_data_cb on_order, void *arg);

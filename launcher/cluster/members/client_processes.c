@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
 

@@ -7,9 +7,9 @@
 #include "base/xalloc.h"
 #include "control/committed_fields.h"
 #include "launcher/cluster/control_client.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* Returns the last line of the answer, a new reference; NULL with *why on failure. */

@@ -12,8 +12,8 @@
 #include "launcher/cluster/members/adapter.h"
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/view.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* SOON_US: time after a change in which further changes are likely. COUNT_US: interval of `mntr`. */

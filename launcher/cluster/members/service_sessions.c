@@ -2,7 +2,7 @@
 #include "launcher/cluster/members/service_sessions.h"
 
 #include "launcher/cluster/members/client_processes.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 
 void service_sessions_find(struct map *names, const struct sessions *sessions, const struct request_counts *counts)
 {

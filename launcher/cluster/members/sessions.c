@@ -18,11 +18,11 @@
 #include "launcher/cluster/members/fourletter.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/security/security.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
 #include "launcher/terminal/advice.h"
-#include "launcher/terminal/fields.h"
 
 enum { WITHIN_MS = 3000 };
 

@@ -2,7 +2,7 @@
 #include "launcher/cluster/network/relayed_client.h"
 
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 
 /* Returns the beginning of a buffer, which is enough for the session in a connect request or response. */
 static struct slice first_bytes(struct evbuffer *in)

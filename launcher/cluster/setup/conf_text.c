@@ -5,7 +5,7 @@
 
 #include "conf/client_port.h"
 #include "conf/conf.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 #include "os/files/text.h"
 #include "wire/properties.h"
 

@@ -6,8 +6,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/cards/card_private.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* A server that the quorum has not needed can join this long after the first write, in microseconds. */
 enum { LATE_US = 1000 * 1000 };

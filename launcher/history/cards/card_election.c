@@ -7,7 +7,7 @@
 #include "base/xalloc.h"
 #include "launcher/history/cards/card_private.h"
 #include "launcher/history/incidents/election.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* The votes of a server in one round. Each vote is better than the previous one, so there are few. */
 enum { VOTES_MOST = 8 };

@@ -4,7 +4,7 @@
 #include "base/xalloc.h"
 #include "launcher/history/cards/card_private.h"
 #include "launcher/history/events/timeline.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* Thousands of sessions can expire in one incident, and the screen is drawn several times in a second. */
 enum { EVENTS_LISTED = 200 };

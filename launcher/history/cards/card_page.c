@@ -2,7 +2,7 @@
 #include <stdbool.h>
 
 #include "launcher/history/cards/card_private.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* The types Step and Card of election.js. Times are in microseconds since the beginning of the incident. */
 struct page_step {

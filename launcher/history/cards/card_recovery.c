@@ -5,7 +5,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/cards/card_private.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* The sentences in one step of the page. */
 enum { SENTENCES_MOST = 4 };

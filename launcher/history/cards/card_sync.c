@@ -5,7 +5,7 @@
 
 #include "launcher/history/cards/card_private.h"
 #include "launcher/history/incidents/incident_writes.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 enum { WRITES_NAMED = 3 };
 

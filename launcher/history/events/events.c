@@ -16,9 +16,9 @@
 #include "launcher/history/events/events_schema.h"
 #include "launcher/history/events/fates_table.h"
 #include "launcher/history/events/model.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/fork_guard.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "os/files/mapped.h"
 

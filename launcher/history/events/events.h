@@ -18,7 +18,7 @@
 
 #include "launcher/cluster/availability.h"
 #include "launcher/history/events/fates.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 #define EVENTS_PATH "run/events.db"
 enum { EVENTS_VERSION = 2 };

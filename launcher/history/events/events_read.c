@@ -10,7 +10,7 @@
 #include "launcher/history/events/events.h"
 #include "launcher/history/events/events_schema.h"
 #include "launcher/history/events/fates_table.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "os/files/remedy.h"
 
 /* --- events --- */

@@ -7,7 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/events/fates_table.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 #define OUTAGE_COLUMNS                                                                                                 \
     "(id integer primary key, run integer not null, since integer not null, until integer, cause text not null)"

@@ -5,7 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/events/events_schema.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* Runs a statement that sqlite3_mprintf() has made, and frees it. */
 static bool run_made(sqlite3 *db, char *sql)

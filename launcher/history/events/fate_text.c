@@ -6,7 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "launcher/history/events/fates.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 enum { SIDS = 256 };
 

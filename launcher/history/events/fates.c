@@ -8,7 +8,7 @@
 #include "base/map.h"
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "wire/proto.h"
 
 /* WRITES_KEPT: the latest writes whose fate is updated. LEADERS_KEPT: the latest elections that can decide it. */

@@ -15,7 +15,7 @@
 
 #include "base/bytes.h"
 #include "launcher/history/requests/client_cause.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 enum fate {
     FATE_OPEN,      /* the next leader decides */

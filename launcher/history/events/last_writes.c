@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static void add(struct last_writes *w, int64_t zxid, bool committed, const json_t *what)
 {

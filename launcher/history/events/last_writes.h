@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 enum { LAST_WRITES = 3 };
 

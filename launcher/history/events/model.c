@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 /* A server whose process is started and ended by events. */
 struct server_past {

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 enum detail {
     DETAIL_TIMELINE, /* events that are important when a leader fails */

@@ -7,7 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/members/service_sessions.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 
 struct followed_service {

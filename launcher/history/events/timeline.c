@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/wrap.h"
 
 /* Identical sentences of several servers are merged into one line if they are at most TOGETHER_US apart, in

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 #include "launcher/history/events/sentence.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 /* Width of the column with the servers' names. */
 enum { NAMES_COLUMN = 10 };

@@ -2,8 +2,8 @@
 #include "control/weak.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/requests/client_cause.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 static void put_write(struct bytes *b, const json_t *event)
 {

@@ -4,8 +4,8 @@
 
 #include <inttypes.h>
 
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 enum { SIDS = 256 };
 

@@ -10,8 +10,8 @@
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/incidents/incident_writes.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Thousands of sessions can expire together, and would hide the failure of the test. */
 enum { EXPIRIES_SHOWN = 20, CONNECTIONS_SHOWN = 20 };

@@ -8,17 +8,17 @@
 #include <time.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/events/timeline.h"
 #include "launcher/history/incidents/election.h"
 #include "launcher/history/incidents/incident_step.h"
 #include "launcher/history/incidents/incident_verdict.h"
 #include "launcher/history/incidents/incident_writes.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/advice.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 
 enum { TEXT_COLUMN = 25 };

@@ -6,8 +6,8 @@
 
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/server_state.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 void step_put_title(struct bytes *b, const struct event_line *step)
 {

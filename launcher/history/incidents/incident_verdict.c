@@ -7,7 +7,7 @@
 
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_writes.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static bool is_selected(const struct client_filter *only, int64_t session, int64_t at_us)
 {

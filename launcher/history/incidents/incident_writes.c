@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* Returns whether the time is in the incident. It ends when the next one begins. */
 static bool contains(const struct incident *i, const struct events_log *log, struct fate_time t)

@@ -9,10 +9,10 @@
 #include "base/bytes.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_step.h"
-#include "launcher/cluster/services.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/incident_step.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
 
 /* In microseconds. TOGETHER_US: events of the same kind within this time belong to one incident, even if no common
  * command caused them. EXPLAINS_US: a fault can be the cause of a loss up to this time later, because servers detect

@@ -8,7 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/incidents/waiting_faults.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static void add(struct missed_faults *m, struct missed_fault fault)
 {

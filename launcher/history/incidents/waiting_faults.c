@@ -7,7 +7,7 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/faults/common/at_step.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static bool same_text(const struct event_line *a, const struct event_line *b, const char *key)
 {

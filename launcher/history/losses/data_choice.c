@@ -7,7 +7,7 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 
 /* Stops the servers that have a process. ids: NULL stands for all servers. */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text/utf8.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/wrap.h"
 

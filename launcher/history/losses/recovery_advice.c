@@ -7,8 +7,8 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/history/why/return.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 
 static const char *const loss_names[] = {

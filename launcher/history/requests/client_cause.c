@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "wire/proto.h"
 
 const struct client_cause_text client_causes[CLIENT_CAUSES] = {

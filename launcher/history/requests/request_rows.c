@@ -1,7 +1,7 @@
 /* Converts recorded requests to the rows of a report. */
 #include "launcher/history/requests/request_rows.h"
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/proto.h"
 

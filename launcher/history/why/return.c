@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 
 bool is_ended_by_fault(const struct server_status *server)
 {

@@ -8,12 +8,12 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/availability.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/strays.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why_damage.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 
 /* --- access to the status and the event log --- */

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/history/losses/recovery_advice.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/program.h"
 #include "launcher/terminal/wrap.h"
 

@@ -5,13 +5,13 @@
 
 #include "base/xalloc.h"
 #include "control/exit_code.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/losses/data_choice.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 bool why_has_other_data(const struct why_scene *s, const struct server_status *row)
 {

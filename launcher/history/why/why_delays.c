@@ -6,8 +6,8 @@
 #include "base/xalloc.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* A delay explains the present state for this time, in microseconds. */
 enum { RECENT_US = 60 * US_PER_S };

@@ -9,8 +9,8 @@
 #include "launcher/history/incidents/election.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/wrap.h"
 
 const struct event_line *why_logs_event(const struct events_log *log)

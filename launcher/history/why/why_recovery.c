@@ -8,7 +8,7 @@
 #include "launcher/cluster/view.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* Returns the index of the server's last fault at a step, unless it has served since; otherwise SIZE_MAX. */
 static size_t open_step(const struct why_scene *s, int64_t id)

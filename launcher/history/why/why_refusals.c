@@ -3,8 +3,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* A refusal is shown for this time, because some clients wait minutes between their attempts. */
 enum { RECENT_US = 300 * US_PER_S };

@@ -6,12 +6,12 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/strays.h"
 #include "launcher/cluster/view.h"
 #include "launcher/history/why/return.h"
 #include "launcher/history/why/why.h"
 #include "launcher/history/why/why_damage.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
 
 static const json_t *faults_of(const struct why_scene *s, int64_t id)

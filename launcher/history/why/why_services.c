@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/services.h"
 
 /* Returns the last event of a service in the last run, or NULL. */
 static const struct event_line *last_event_of(const struct events_log *log, const char *name)

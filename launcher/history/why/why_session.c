@@ -8,8 +8,8 @@
 #include "launcher/cluster/faults/fault.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* A fault that closes connections caused a disconnect that follows within this time, in microseconds. */
 enum { DROPPED_US = 1000000 };

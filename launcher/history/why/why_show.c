@@ -6,8 +6,8 @@
 #include "launcher/history/incidents/election.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/history/why/why.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/width.h"
 #include "launcher/terminal/wrap.h"
 

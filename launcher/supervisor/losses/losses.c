@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/control_message.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/history/losses/loss_text.h"
 #include "launcher/history/losses/loss_verdict.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/last_copy.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/outage.h"

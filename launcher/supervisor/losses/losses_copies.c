@@ -5,9 +5,9 @@
 
 #include "base/text/quote.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/disks/disk_reader.h"
 #include "launcher/history/losses/loss_text.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/status.h"

@@ -11,6 +11,7 @@
 #include "launcher/disks/diagnosis.h"
 #include "launcher/history/disks/member_disks.h"
 #include "launcher/history/losses/recovery_advice.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/process/data_health.h"
@@ -18,7 +19,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/runner.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 #include "store/check/salvage.h"
 
 /* The last survey of one server. */

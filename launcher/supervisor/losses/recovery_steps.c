@@ -10,9 +10,9 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/file_damage.h"
 #include "launcher/disks/disk_repair.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/process/data_health.h"
-#include "launcher/terminal/fields.h"
 
 /* Frees the folder and the text. */
 static void add_step(json_t *steps, const struct server *v, char *folder, char *text)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/last_copy.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/process/first_leader.h"

@@ -5,9 +5,9 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/network/hostnames.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/disks/data_files.h"
 #include "launcher/disks/disk_reader.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/losses/start_order.h"

@@ -5,17 +5,17 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/file_damage.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/disks/diagnosis.h"
 #include "launcher/disks/disk_repair.h"
 #include "launcher/history/losses/recovery_advice.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 void damaged_server_put(struct bytes *b, const struct server *v)
 {

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/control.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 struct ending {

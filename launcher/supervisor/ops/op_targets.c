@@ -5,6 +5,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/targets.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/start_advice.h"
@@ -12,7 +13,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* --- selection --- */

@@ -24,10 +24,11 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/attached.h"
 #include "launcher/cluster/control_client.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/losses/loss_text.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
@@ -40,7 +41,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 enum {

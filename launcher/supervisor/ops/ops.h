@@ -7,11 +7,11 @@
 #ifndef LAUNCHER_OPS_H
 #define LAUNCHER_OPS_H
 
+#include "launcher/protocol/outcome.h"
 #include "launcher/supervisor/launch.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/terminal/advice.h"
-#include "launcher/terminal/outcome.h"
 
 /* The phases that all operations pass. */
 enum op_phase {

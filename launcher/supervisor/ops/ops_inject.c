@@ -8,7 +8,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
@@ -22,7 +23,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 struct injecting *injecting(const struct op *o)

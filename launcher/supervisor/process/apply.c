@@ -8,12 +8,12 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/admin_port.h"
-#include "launcher/cluster/control_message.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/spawn.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 int64_t server_message(struct server *v, json_t *message)

@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "control/exit_code.h"
 #include "launcher/cluster/changes/reconfig.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
@@ -17,7 +18,6 @@
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Processes the last event of a server that exits because of a control message. Records a crash at a step of a write;
  * an immediate one has been recorded before. */

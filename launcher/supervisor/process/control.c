@@ -17,9 +17,9 @@
 #include "launcher/cluster/control_socket.h"
 #include "launcher/history/events/events.h"
 #include "launcher/history/events/timeline.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 /* BACKLOG_MOST: a command is disconnected if more bytes than this are waiting for it. */
 enum { BACKLOG_MOST = 4 << 20, ACCEPT_AGAIN_MS = 100 };

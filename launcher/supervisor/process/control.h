@@ -4,8 +4,8 @@
 
 #include <event2/bufferevent.h>
 
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/supervisor.h"
-#include "launcher/terminal/fields.h"
 
 /* A command that is connected to the supervisor. */
 struct command_client {

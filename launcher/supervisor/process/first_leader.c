@@ -1,10 +1,10 @@
 /* Holds servers back until the others have voted for the highest id. */
 #include "launcher/supervisor/process/first_leader.h"
 
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/apply.h"
-#include "launcher/terminal/fields.h"
 
 bool member_can_lead(const struct member *m)
 {

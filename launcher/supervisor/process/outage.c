@@ -6,10 +6,10 @@
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/network/zk_run.h"
 #include "launcher/cluster/security/security.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* Delay before a failed probe is repeated, in milliseconds. It doubles after each failure. */

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/fork_guard.h"
 #include "launcher/system/spawn.h"
-#include "launcher/terminal/fields.h"
 #include "os/process/child.h"
 #include "os/process/platform.h"
 

@@ -1,8 +1,8 @@
 /* Records that the machine has slept. Otherwise the log would show lost leaders and expired sessions without a cause.
  */
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
-#include "launcher/terminal/fields.h"
 
 /* A server may run a moment before the supervisor after a sleep. Its events must follow the event `slept`. */
 enum { BEFORE_US = 1000000 };

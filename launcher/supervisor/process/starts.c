@@ -9,7 +9,7 @@
 #include "launcher/cluster/changes/restart.h"
 #include "launcher/cluster/setup/read/read.h"
 #include "launcher/cluster/setup/records/start_record.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "os/files/text.h"
 
 bool notice_has_line(struct slice lines, struct slice wanted)

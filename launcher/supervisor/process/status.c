@@ -13,15 +13,15 @@
 #include "control/weak.h"
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/setup/conf_text.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/votes.h"
 #include "launcher/disks/diagnosis.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/signal_name.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "wire/membership.h"
 
 struct server *leader_now(struct supervisor *s)

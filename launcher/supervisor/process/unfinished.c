@@ -9,11 +9,11 @@
 #include "control/write_brief.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/disks/disk_reader.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 #include "store/applied.h"
 
 struct write_list {

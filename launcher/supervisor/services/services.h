@@ -1,9 +1,9 @@
 /* The supervisor's records of the services of `spawn`. It sends orders to their keepers, and turns their reports into
- * events. It starts no process for a service, and never receives its command (cluster/services.h). */
+ * events. It starts no process for a service, and never receives its command (protocol/services.h). */
 #ifndef LAUNCHER_SUPERVISOR_SERVICES_H
 #define LAUNCHER_SUPERVISOR_SERVICES_H
 
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/supervisor/process/control.h"
 
 struct service {

@@ -5,7 +5,7 @@
 
 #include "base/share.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/status_fields.h"
 
 /* Returns the element of `blocked` or `slowed` that follows the client, or NULL. */
 static const json_t *find_chosen(const json_t *list, struct client_key client)

@@ -10,9 +10,9 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/members/client_processes.h"
-#include "launcher/cluster/services.h"
 #include "launcher/history/incidents/incidents.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/clients/own_exits.h"
 #include "os/clock.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text/typed.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 
 /* A keeper reports the exit of a service at most this long after its socket has closed, except on a busy machine. */
 enum { REPORT_US = 1000 * US_PER_MS };

@@ -6,7 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/incidents/missed_faults.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static void take_session_event(struct session_trails *t, const struct event_line *event)
 {

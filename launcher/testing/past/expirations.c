@@ -9,9 +9,9 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/members/committed.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/testing/clients/selected_clients.h"
 #include "wire/proto.h"
 

@@ -11,7 +11,7 @@
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
 #include "control/request_trace.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/clients/earlier_sessions.h"
 #include "launcher/testing/clients/selected_clients.h"

@@ -6,7 +6,7 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/members/usage.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/option_fields.h"
 #include "launcher/terminal/typed_path.h"
 #include "wire/proto.h"

@@ -12,10 +12,10 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "os/screen.h"
 

@@ -8,7 +8,7 @@
 #include "base/text/quote.h"
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/znodes/znode_text.h"
 

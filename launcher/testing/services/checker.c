@@ -12,7 +12,7 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/signal_name.h"

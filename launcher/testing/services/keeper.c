@@ -11,8 +11,8 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/limits.h"
 #include "launcher/system/platform.h"

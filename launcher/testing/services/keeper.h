@@ -1,7 +1,7 @@
 /* The keeper: the process that `spawn` leaves behind as the parent of a service.
  *
  * Only the keeper has the commands of the service and of its check (checker.h). It carries out the orders of the
- * supervisor, reports each start and exit, and copies the output to the log (cluster/services.h). It ends the service
+ * supervisor, reports each start and exit, and copies the output to the log (protocol/services.h). It ends the service
  * if its connection to the supervisor ends.
  *
  * A service is its whole process group. On Linux, the keeper adopts orphans, so the service includes the descendants

@@ -10,7 +10,7 @@
 #define LAUNCHER_SERVICE_CHECK_H
 
 #include "launcher/cluster/control_client.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 
 /* Zero-initialised: no check has run. */
 struct service_check {

@@ -7,8 +7,8 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
 #include "launcher/history/incidents/incidents.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "launcher/testing/clients/crashed_clients.h"
 #include "launcher/testing/clients/selected_clients.h"

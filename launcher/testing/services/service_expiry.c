@@ -5,7 +5,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/members/client_processes.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 
 enum {
     SESSIONS_MOST = 2500, /* in one request, whose length is limited */

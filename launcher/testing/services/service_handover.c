@@ -7,7 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/running.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "os/files/file.h"
 #include "os/files/text.h"
 

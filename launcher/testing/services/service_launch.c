@@ -6,7 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cli/access.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/testing/services/service_ready.h"
 #include "launcher/testing/services/service_wait.h"

@@ -10,7 +10,7 @@
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
 #include "launcher/cluster/members/client_processes.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/testing/services/service_check.h"

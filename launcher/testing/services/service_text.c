@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/exits.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/services/service_log.h"

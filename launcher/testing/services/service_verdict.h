@@ -15,7 +15,7 @@
 #ifndef LAUNCHER_SERVICE_VERDICT_H
 #define LAUNCHER_SERVICE_VERDICT_H
 
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/clients/client_access.h"
 
 enum { WATCH_MS = 1000, BACK_WITHIN_MS = 30000 };

@@ -7,7 +7,7 @@
 #include "base/xalloc.h"
 #include "launcher/cli/command.h"
 #include "launcher/cluster/view.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/data/differences.h"
 #include "launcher/tools/data/selection.h"

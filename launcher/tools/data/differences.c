@@ -8,7 +8,7 @@
 #include "base/map.h"
 #include "base/xalloc.h"
 #include "launcher/cluster/view.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/progress.h"
 #include "launcher/tools/data/txn_text.h"
 #include "launcher/znodes/txn_parts.h"

@@ -8,7 +8,7 @@
 
 #include "base/xalloc.h"
 #include "control/ledger.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/znodes/znode_text.h"

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "control/request_trace.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/znodes/txn_parts.h"
 #include "launcher/znodes/znode_text.h"
 #include "wire/proto.h"

@@ -2,8 +2,8 @@
 #ifndef LAUNCHER_DRILL_H
 #define LAUNCHER_DRILL_H
 
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/testing/services/service_launch.h"
 
 /* The parsed command line. Its texts are borrowed. */

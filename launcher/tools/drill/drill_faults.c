@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/outcome.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/outcome.h"
 #include "launcher/tools/drill/stand_in.h"
 #include "os/clock.h"
 

@@ -8,7 +8,7 @@
 #include "base/xalloc.h"
 #include "control/request_trace.h"
 #include "launcher/cluster/members/sessions.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/platform.h"
 #include "os/clock.h"
 #include "wire/proto.h"

@@ -13,7 +13,7 @@
 #include "launcher/cli/fault_command.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/members/client_processes.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/spawn.h"
 #include "launcher/system/text.h"
 #include "launcher/testing/services/service_log.h"

@@ -5,7 +5,7 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/testing/services/service_wait.h"
 #include "os/clock.h"

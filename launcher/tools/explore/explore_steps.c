@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #include "launcher/cli/access.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/explore/report/explore_output.h"
 
 struct step_fields {

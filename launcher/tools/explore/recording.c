@@ -6,7 +6,7 @@
 
 #include "base/text/base64.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 /* A replay cannot derive these gaps from the evidence. They come from the plan and from the course of the runs. */
 static const enum gap stored_gaps[] = {GAP_OTHER_SERVER, GAP_ONLY_COMBINED, GAP_RARE,    GAP_NOT_CHOSEN, GAP_NO_PLACE,

@@ -3,7 +3,7 @@
 #define LAUNCHER_WAY_FIELDS_H
 
 #include "control/waypoint.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* The result. */
 struct way_object {

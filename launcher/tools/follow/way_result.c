@@ -5,7 +5,7 @@
 
 #include "base/xalloc.h"
 #include "client/zk.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/follow/way.h"
 #include "launcher/tools/follow/way_fields.h"
 

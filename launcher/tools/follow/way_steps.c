@@ -10,8 +10,8 @@
 
 #include "base/xalloc.h"
 #include "client/zk.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/follow/way.h"
 #include "launcher/tools/follow/way_fields.h"
 

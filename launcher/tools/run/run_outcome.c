@@ -7,8 +7,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/incidents/missed_faults.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
-#include "launcher/terminal/fields.h"
 
 void run_outcome_add(struct run_outcome *o, enum check_kind kind, enum check_result result, const char *name,
                      char *reason)

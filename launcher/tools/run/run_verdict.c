@@ -6,8 +6,8 @@
 
 #include "launcher/history/requests/request_rows.h"
 #include "launcher/page/report.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/system/exits.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/testing/output/capture.h"
 #include "launcher/testing/output/error_text.h"
 #include "wire/proto.h"

@@ -12,8 +12,8 @@
 #include "control/exit_code.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/view.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 enum {

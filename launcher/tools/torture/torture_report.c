@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
 
 /* An interval without acknowledged writes is an outage from this length on, in microseconds. */
 enum { OUTAGE_US = 200000 };

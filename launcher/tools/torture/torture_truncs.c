@@ -10,8 +10,8 @@
 #include "launcher/cluster/engine.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/history/events/events.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/torture/verdict/rules.h"
 
 /* Returns the last line of the supervisor's answer, a new reference; NULL if there is none. */

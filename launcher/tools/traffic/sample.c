@@ -3,7 +3,7 @@
 
 #include "client/zk.h"
 #include "control/trace_event.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static void add_errors(struct sample *s, int32_t err, int64_t n)
 {

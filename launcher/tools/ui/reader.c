@@ -9,10 +9,10 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/cards/card.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/supervisor/cluster_handle.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/spawn.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/tools/ui/ui_private.h"
 
 /* The characters that a value may contain. They exclude file names. */

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/event_line.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/event_line.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
 enum { SIGNATURE = 32 }; /* bytes of an HMAC-SHA256 */

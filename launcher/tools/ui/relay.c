@@ -7,8 +7,8 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
 /* In bytes: the largest read of the output, and the end of the messages that is kept. */

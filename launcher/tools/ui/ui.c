@@ -20,8 +20,8 @@
 #include "base/xalloc.h"
 #include "launcher/page/lessons.h"
 #include "launcher/page/pages.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/http_server.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/tools/ui/ui_private.h"
 

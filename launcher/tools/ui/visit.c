@@ -7,7 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/events/sentence.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/ui/ui_private.h"
 
 /* A browser is disconnected if more bytes than this are waiting for it. */

@@ -9,8 +9,8 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/server_state.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/terminal/event_line.h"
 #include "launcher/tools/watch/watch_list.h"
 
 /* --- the clients of `traffic`, in two lines (watch_traffic.c) --- */

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 #include "launcher/tools/watch/watch.h"
 #include "launcher/tools/watch/watch_keys.h"

@@ -6,7 +6,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/cards/card.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 /* Events of several processes arrive out of order, and those of Apache ZooKeeper only when its log is read. An event is
  * sorted into the events of the last LATE_US, but into LATE_EVENTS at most. */

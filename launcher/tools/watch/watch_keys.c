@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/terminal/verb.h"
 
 /* The keys that act on the selection. Without one, the descriptions of the verbs determine their targets. */

@@ -6,12 +6,12 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/cluster/services.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/cluster/view.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/watch/watch.h"
 
 /* --- servers --- */

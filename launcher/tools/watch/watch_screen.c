@@ -1,6 +1,6 @@
 /* Draws the screen of `watch` with ncurses and handles keys. Without ncurses, `watch` prints lines. */
+#include "launcher/protocol/outcome.h"
 #include "launcher/terminal/advice.h"
-#include "launcher/terminal/outcome.h"
 #include "launcher/tools/watch/watch.h"
 
 #ifdef HAVE_CONFIG_H
@@ -37,8 +37,8 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 
 #include "base/xalloc.h"
 #include "launcher/cluster/view.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/verb.h"
 #include "launcher/tools/watch/watch_child.h"
 #include "launcher/tools/watch/watch_keys.h"

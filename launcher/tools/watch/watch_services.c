@@ -5,8 +5,8 @@
 
 #include "base/text/typed.h"
 #include "launcher/cluster/cluster_status.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* The time that a server gets to record the process of a new session. */

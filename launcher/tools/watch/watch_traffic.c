@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/watch/watch.h"
 
 enum { SECOND_US = 1000000, ERRORS_US = 10 * SECOND_US };

@@ -1,7 +1,7 @@
 /* The options of the faults at one request, and what is stored about one that is armed. */
 #include "launcher/cluster/faults/common/at_request.h"
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 const struct option_row at_request_params[] = {
     {"path", "path", PARAM_PATH, .value = "PATH",

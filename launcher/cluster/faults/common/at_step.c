@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 
 #define STORED_AS FIELD_KEY(status_faults, at_step)
 

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 
 #include "base/share.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 struct client_pace client_pace_of(const json_t *options)
 {

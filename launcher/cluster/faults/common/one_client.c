@@ -7,9 +7,9 @@
 #include "base/share.h"
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/control_message.h"
-#include "launcher/cluster/status_fields.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/terminal/operands.h"
 
 static int count_names(const json_t *request)

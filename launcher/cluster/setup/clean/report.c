@@ -8,8 +8,8 @@
 #include "launcher/cluster/setup/clean/clean_private.h"
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/records/start_record.h"
+#include "launcher/protocol/event_line.h"
 #include "launcher/system/inside.h"
-#include "launcher/terminal/event_line.h"
 #include "store/dir.h"
 #include "store/server_files.h"
 

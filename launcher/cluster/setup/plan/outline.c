@@ -4,7 +4,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/plan/plan.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static const char *const ports_reasons[] = {
     [PLAN_PORTS_FREE] = "any free ports",

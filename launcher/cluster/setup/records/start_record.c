@@ -9,7 +9,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/conf_text.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "os/files/text.h"
 
 enum { RECORD_FORMAT = 1 };

@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/faults/certificates.h"
 #include "launcher/system/http_server.h"
-#include "launcher/terminal/fields.h"
 
 enum { BACKLOG = 64 };
 

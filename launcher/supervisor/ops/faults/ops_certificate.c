@@ -4,14 +4,14 @@
 
 #include "base/xalloc.h"
 #include "conf/conf.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/faults/certificates.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Creates the certificates of all targets. Returns false if the operation was refused. */
 static bool issue_all(struct op *o, enum certificate_use use, enum certificate_fault f)

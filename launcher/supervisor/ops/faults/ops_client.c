@@ -9,9 +9,10 @@
 
 #include "base/text/typed.h"
 #include "base/xalloc.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
@@ -19,7 +20,6 @@
 #include "launcher/system/platform.h"
 #include "launcher/system/sandbox.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/znodes/znode_text.h"
 #include "os/clock.h"
 

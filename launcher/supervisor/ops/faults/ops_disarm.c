@@ -14,12 +14,12 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_request.h"
-#include "launcher/cluster/status_fields.h"
 #include "launcher/history/incidents/missed_faults.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/services/services.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 static void begin_period(struct supervisor *s)

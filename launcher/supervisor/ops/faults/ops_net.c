@@ -6,7 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/control_message.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
@@ -15,7 +16,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 json_t *cut_links(const struct supervisor *s)

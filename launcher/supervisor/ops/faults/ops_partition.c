@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Stores the side of each server by its index, and makes these servers the targets. Sides count from 1, and 0 is no
  * side. Returns false if the request was refused. */

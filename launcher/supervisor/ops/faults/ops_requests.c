@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/control_message.h"
 #include "launcher/cluster/faults/common/at_request.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
-#include "launcher/terminal/fields.h"
 
 static bool begin_requests(struct op *o, const json_t *request)
 {

@@ -12,11 +12,11 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/faults/common/at_step.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/jobs.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 static void set_trap(struct supervisor *s, size_t server, struct step_trap trap)
 {

@@ -5,6 +5,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/events/events.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
@@ -12,7 +13,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* The state of `wait`. */

@@ -3,11 +3,11 @@
 
 #include "base/xalloc.h"
 #include "control/committed_fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* A server drops its answer if the channel is full. The time doubles, so that a slow server can answer. */

@@ -12,10 +12,10 @@
 #include "control/crash_point.h"
 #include "control/waypoint.h"
 #include "launcher/cluster/members/kind.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 /* A server that does not answer within this time does not delay the others. */
 enum { ANSWER_WITHIN_US = 5 * 1000 * 1000 };

@@ -6,12 +6,12 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/children.h"
 #include "launcher/supervisor/process/control.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/platform.h"
-#include "launcher/terminal/fields.h"
 
 #define LOG_PATH "logs/traffic.log"
 

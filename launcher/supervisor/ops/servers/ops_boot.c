@@ -4,7 +4,8 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/cluster/status_fields.h"
+#include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
@@ -17,7 +18,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 enum boot_phase {
     BOOT_STARTING, /* the servers load their data, vote or synchronise */

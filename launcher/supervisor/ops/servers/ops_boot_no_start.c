@@ -1,10 +1,10 @@
 /* The boot of `up --no-start`: reports the status, and leaves all servers down until another command starts them. */
 #include "launcher/disks/disk_reader.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/kdc.h"
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Lets the status show the highest zxid in each server's data. Returns the servers that have no transaction. */
 static member_set read_zxids(struct supervisor *s)

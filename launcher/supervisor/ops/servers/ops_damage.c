@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/file_damage.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/ops/damaged_servers.h"
 #include "launcher/supervisor/ops/interruption.h"
@@ -13,7 +14,6 @@
 #include "launcher/supervisor/ops/servers/ops_restart.h"
 #include "launcher/supervisor/process/data_health.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 struct damaging {
     enum store_part part;

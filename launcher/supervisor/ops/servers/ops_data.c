@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/losses.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/children.h"
@@ -11,7 +12,6 @@
 #include "launcher/supervisor/process/first_leader.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/znodes/saves.h"
 #include "os/clock.h"
 

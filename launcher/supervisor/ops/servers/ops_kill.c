@@ -5,9 +5,9 @@
  * `kill` are in ops_kill_outage.c, ops_kill_in_write.c and ops_step.c. */
 #include "launcher/supervisor/ops/servers/ops_kill.h"
 
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 /* The survivors detect a closed connection at once, unless a cut link hides it. They then need syncLimit, which is too
  * long for the command. */

@@ -6,10 +6,10 @@
 #include "base/xalloc.h"
 #include "control/crash_point.h"
 #include "launcher/cluster/faults/common/at_step.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/servers/ops_kill.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 
 static bool refuse_other_server(struct op *o, const struct server *target, const struct server *leader)
 {

@@ -4,11 +4,11 @@
  * leader. After the kill, the survivors detect the loss at once, but their votes wait in the cut links. This also works
  * for Apache members, because their links go through relays. */
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/servers/ops_kill.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 enum outage_phase {
     CHECKING,      /* the request can still be refused, and no link is cut */

@@ -51,6 +51,7 @@
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/targets.h"
 #include "launcher/cluster/votes.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/process/apply.h"
@@ -58,7 +59,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "store/server_files.h"
 

@@ -8,13 +8,13 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/changes/reconfig.h"
-#include "launcher/cluster/control_message.h"
+#include "launcher/protocol/control_message.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/servers/ops_members.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 #include "wire/proto.h"
 

@@ -8,6 +8,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/changes/member_change.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/start_order.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/op_jobs.h"
@@ -16,7 +17,6 @@
 #include "launcher/supervisor/process/outage.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 enum progress { SERVER_STAYS, SERVER_WAITS, SERVER_STOPS, SERVER_STARTS, SERVER_DONE };

@@ -7,11 +7,11 @@
 
 #include "base/xalloc.h"
 #include "control/snapshot_fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/process/apply.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* The pause before a server that could not begin its snapshot is asked again. */

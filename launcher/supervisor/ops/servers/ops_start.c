@@ -2,12 +2,12 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/ops/interruption.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/servers/ops_restart.h"
 #include "launcher/supervisor/ops/start_advice.h"
 #include "launcher/supervisor/process/status.h"
-#include "launcher/terminal/fields.h"
 #include "os/clock.h"
 
 /* The other servers react within milliseconds, unless a fault prevents it. */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/supervisor/losses/recovery.h"
 #include "launcher/supervisor/ops/op_jobs.h"
 #include "launcher/supervisor/ops/servers/ops_members.h"
@@ -11,7 +12,6 @@
 #include "launcher/supervisor/process/starts.h"
 #include "launcher/supervisor/process/status.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 
 /* Returns true if the servers run with exactly these options, so that a script can repeat its `up`. */
 static bool has_options(const struct cluster *c, const json_t *options)

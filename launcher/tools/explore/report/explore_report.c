@@ -4,7 +4,7 @@
 
 #include "launcher/history/requests/request_rows.h"
 #include "launcher/page/report.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/explore/report/explore_output.h"
 
 struct explore_page_fields {

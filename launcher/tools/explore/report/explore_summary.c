@@ -1,5 +1,5 @@
 /* The summary of an exploration, as text and as JSON. Pure. */
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/explore/report/explore_output.h"
 
 void estimate_put(struct bytes *b, int64_t us)

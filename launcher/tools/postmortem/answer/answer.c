@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "launcher/history/incidents/incident_show.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
 struct why_scene answer_scene(const struct events_log *log)

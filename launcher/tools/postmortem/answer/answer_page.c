@@ -3,7 +3,7 @@
 
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/page/report.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/answer/answer.h"
 
 /* Limits that keep the page of a month of logs small enough for a browser. */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/wrap.h"
 #include "launcher/tools/postmortem/answer/answer.h"
 #include "launcher/tools/postmortem/answer/evidence.h"

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/postmortem/infer/claims.h"
 
 /* A line that is not kept, or must be hidden, is written again from its record. */

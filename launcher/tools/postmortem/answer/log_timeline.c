@@ -1,7 +1,7 @@
 /* Merges the lines about roles and connections of all servers. The answer prints them if they prove no conclusion. */
 #include <stdlib.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
 /* The steps of one server in an answer. */

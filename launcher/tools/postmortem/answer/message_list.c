@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 
 /* The limit of each list. A group needs about 3 KB of memory. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/answer/evidence.h"
 #include "launcher/tools/postmortem/answer/message_list.h"
 

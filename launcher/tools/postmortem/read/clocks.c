@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/read/logs.h"
 
 /* In microseconds. LOGGED_LATE_US: the sender may log an event this much later than it has sent it. AGREE_US: bounds

@@ -6,7 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "base/xalloc.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/tools/postmortem/read/logs_reader.h"
 
 /* STREAMS_MOST: prefixes in one file; lines with further ones are treated as lines without a prefix. SEARCHED_LINES:

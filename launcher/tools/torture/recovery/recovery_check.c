@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/tools/torture/recovery/recovery_clients.h"
 #include "os/clock.h"
 #include "os/files/folder.h"

@@ -10,7 +10,7 @@
 #include "client/zk.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/faults/fault.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/torture/recovery/recovery_clients.h"
 #include "launcher/tools/torture/torture_load.h"

@@ -13,8 +13,8 @@
 
 #include "base/xalloc.h"
 #include "launcher/history/incidents/incident_show.h"
+#include "launcher/protocol/fields.h"
 #include "launcher/system/capacity.h"
-#include "launcher/terminal/fields.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/tools/torture/recovery/recovery_output.h"
 #include "launcher/tools/torture/recovery/recovery_trial.h"

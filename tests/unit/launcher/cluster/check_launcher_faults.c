@@ -6,7 +6,7 @@
 #include "launcher/cluster/faults/common/at_step.h"
 #include "launcher/cluster/faults/common/injected.h"
 #include "launcher/cluster/faults/common/one_client.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 #include "tests/lib/golden.h"
 #include "tests/lib/unit.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "launcher/cluster/faults/common/injected.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 #include "tests/lib/golden.h"
 #include "tests/lib/unit.h"
 

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/services/service_block.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/tools/watch/watch_keys.h"

@@ -2,7 +2,7 @@
 #include <check.h>
 
 #include "base/text/typed.h"
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 #include "launcher/testing/services/service_verdict.h"
 #include "tests/lib/unit.h"
 

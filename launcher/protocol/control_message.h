@@ -1,9 +1,9 @@
-/* The fields of the control messages that several files write or read (launcher/terminal/fields.h). server/faults
+/* The fields of the control messages that several files write or read (launcher/protocol/fields.h). server/faults
  * describes each message. A message with only one writer is declared beside that writer. */
 #ifndef LAUNCHER_CONTROL_MESSAGE_H
 #define LAUNCHER_CONTROL_MESSAGE_H
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 struct control_message {
     const char *cmd;

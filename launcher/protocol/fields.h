@@ -12,7 +12,7 @@
 #define LAUNCHER_FIELDS_H
 
 #include "control/event_fields.h"
-#include "launcher/terminal/event_line.h"
+#include "launcher/protocol/event_line.h"
 
 /* --- reading --- */
 
@@ -122,7 +122,7 @@ json_t *field_from_json(json_t *value);
 #define KEY(type, name) MEMBER_OF_##type name;
 #define REQUEST(tag, names, fields) struct tag { const char *cmd, *line, *call; int64_t timeout_ms; fields };
 /* clang-format on */
-#include "launcher/terminal/request_rows.h"
+#include "launcher/protocol/request_rows.h"
 #undef KEY
 #undef REQUEST
 

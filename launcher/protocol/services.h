@@ -7,7 +7,7 @@
 #define LAUNCHER_SERVICES_H
 
 #include "base/bytes.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 #define SERVICE_PREFIX "service:"
 /* The log of a service in the cluster's folder, as a format for its name. */

@@ -1,10 +1,10 @@
 /* Converts between outcomes and their names. */
-#include "launcher/terminal/outcome.h"
+#include "launcher/protocol/outcome.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 static const char *const names[OUTCOMES] = {
     [OUTCOME_WRITE] = "write",

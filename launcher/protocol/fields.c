@@ -1,5 +1,5 @@
 /* Creates the JSON values and objects for the macros of fields.h. */
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 #include <inttypes.h>
 

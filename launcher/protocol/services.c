@@ -1,5 +1,5 @@
 /* Converts the names, states and events of services to text and back. */
-#include "launcher/cluster/services.h"
+#include "launcher/protocol/services.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

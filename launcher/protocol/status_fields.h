@@ -1,8 +1,8 @@
-/* The fields of the objects in `status --json` (launcher/terminal/fields.h). docs/reference/json.md describes them. */
+/* The fields of the objects in `status --json` (launcher/protocol/fields.h). docs/reference/json.md describes them. */
 #ifndef LAUNCHER_STATUS_FIELDS_H
 #define LAUNCHER_STATUS_FIELDS_H
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 struct status_cluster {
     const char *name, *dir, *connect, *hostnames, *headless, *tls, *attached, *stopped_cause, *stopped_text;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text/utf8.h"
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 
 int64_t event_sid(const json_t *line)
 {

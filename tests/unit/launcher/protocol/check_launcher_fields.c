@@ -1,7 +1,7 @@
 /* Tests of the JSON that the macros of fields.h write. tests/repo/check_fields.py tests what must not compile. */
 #include <stdlib.h>
 
-#include "launcher/terminal/fields.h"
+#include "launcher/protocol/fields.h"
 #include "tests/lib/unit.h"
 
 struct example {
