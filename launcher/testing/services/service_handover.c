@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/running.h"
 #include "launcher/protocol/fields.h"
+#include "launcher/protocol/services.h"
 #include "os/files/file.h"
 #include "os/files/text.h"
 
@@ -69,4 +70,31 @@ void service_handover_read(struct service_results *results, int owner_fd)
         json_decref(line);
     }
     bytes_free(&stored);
+}
+
+static bool is_crash(const struct event_line *event)
+{
+    bool has_failed = FIELD(event, TRACE_SERVICE, exit) != 0 || *FIELD(event, TRACE_SERVICE, signal);
+    return service_change_of(event->line) == CHANGE_EXITED && has_failed && !FIELD(event, TRACE_SERVICE, ordered) &&
+           !FIELD(event, TRACE_SERVICE, restarts);
+}
+
+void service_handover_read_log(struct service_results *results, const struct events_log *log)
+{
+    json_t *seen = json_object();
+    for (size_t i = log->n_events; i > 0; i--) {
+        const struct event_line *event = &log->events[i - 1];
+        const char *name = event->kind == TRACE_SERVICE ? FIELD(event, TRACE_SERVICE, service) : NULL;
+        if (!name || json_object_get(seen, name)) continue;
+        json_object_set_new(seen, name, json_true());
+        if (!is_crash(event)) continue;
+
+        struct bytes text = {0};
+        service_put_event(&text, event->line);
+        results->all = xrealloc(results->all, (results->n + 1) * sizeof *results->all);
+        results->all[results->n++] =
+            (struct service_result){.name = xstrdup(name), .exit = EXIT_FAILED, .text = xstrdup(bytes_text(&text))};
+        bytes_free(&text);
+    }
+    json_decref(seen);
 }

@@ -5,6 +5,7 @@
 #ifndef LAUNCHER_SERVICE_HANDOVER_H
 #define LAUNCHER_SERVICE_HANDOVER_H
 
+#include "launcher/history/events/events.h"
 #include "launcher/testing/services/service_wait.h"
 
 /* Judges the exits of the services, ends them, and stores the results. Does nothing unless the ensemble in this folder
@@ -12,5 +13,8 @@
 void service_handover_write(const char *dir);
 /* Adds the stored results. owner_fd: of the handle that has started the ensemble. */
 void service_handover_read(struct service_results *results, int owner_fd);
+/* Adds a failure for each service that has crashed according to the event log, and has not started again. This is for
+ * an ensemble that `up` has started in place of the temporary one: its `down` stores no results, but keeps the log. */
+void service_handover_read_log(struct service_results *results, const struct events_log *log);
 
 #endif

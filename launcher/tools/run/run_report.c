@@ -106,6 +106,12 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
                                 FIELD(flushed, result_line, deferred), r->options->allows_missed);
         why = events_gap(&r->log);
     }
+    if (r->has_log && !flushed) {
+        struct service_results crashed = {0};
+        service_handover_read_log(&crashed, &r->log);
+        run_outcome_take_services(r->outcome, &crashed);
+        service_results_free(&crashed);
+    }
 
     /* A plain command may delete the folder of its ensemble. */
     if (why && (r->has_log || test->script))

@@ -162,7 +162,8 @@ class Run(launcher_case.Case):
 
     def test_down_does_not_erase_a_crash(self) -> None:
         crash = self.CRASH + "; until pseudo-cluster status | grep -q crashed; do :; done; "
-        for script in crash + "pseudo-cluster down", crash + "pseudo-cluster down --clean", "pseudo-cluster down; pseudo-cluster up 1; " + crash + "true":
+        again = "pseudo-cluster down; pseudo-cluster up 1; " + crash
+        for script in crash + "pseudo-cluster down", crash + "pseudo-cluster down --clean", again + "true", again + "pseudo-cluster down":
             status, _, err = self.run_script(f"exec 2>/dev/null; {script}")
             self.assertEqual((status, err.count(recorded.crash_of("a"))), (1, 1), err)
 
