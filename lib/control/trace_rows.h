@@ -91,8 +91,10 @@ EVENT(TRACE_INHERITED, "inherited", 'd', SERVER, VALUE(HEX, zxid) VALUE(NUMBER, 
       "not in that log is lost")
 EVENT(TRACE_SESSION_OPENED, "session-opened", 'd', SERVER, VALUE(HEX, session) VALUE(NUMBER, timeout),
       "a client opened a session at this server")
-EVENT(TRACE_SESSION_RESUMED, "session-resumed", 'd', SERVER, VALUE(HEX, session) VALUE(NUMBER, timeout),
-      "a client reconnected to its session at this server")
+EVENT(TRACE_SESSION_RESUMED, "session-resumed", 'd', SERVER,
+      VALUE(HEX, session) VALUE(NUMBER, timeout) VALUE(RARE_REASON, reason),
+      "a client reconnected to its session at this server. With a `reason`, that server is about to close all "
+      "connections")
 EVENT(TRACE_SESSION_REFUSED, "session-refused", 'd', SERVER, VALUE(HEX, session) VALUE(REASON, reason),
       "a client tried to reconnect to a session that does not exist")
 EVENT(TRACE_CLIENT_REFUSED, "client-refused", 'd', SERVER,

@@ -7,6 +7,7 @@ usage: sample_service.py NAME MODE
   give-up  keeps running without a connection
   late     reconnects, and exits with 3 after half a second
   renew    abandons its session, and opens a new one at once
+  tires    reconnects once, and then behaves like renew
   unique   exits with 1 if its znode exists at its start. Its session timeout is 8 s
   timeout  has a short session timeout, and exits with 0 if a reply takes two thirds of it"""
 import contextlib
@@ -72,6 +73,8 @@ def main(name, mode):
     while mode != "finish":
         zk = connect(None if mode == "renew" else zk.session)
         serve(zk, name)
+        if mode == "tires":
+            mode = "renew"
 
 
 if __name__ == "__main__":

@@ -123,7 +123,8 @@ static void follow(struct service_connections *c, const struct event_line *event
 
     int64_t id = FIELD(event, any_event, session);
     struct followed_session *session = map_get(&c->sessions, (uint64_t)id);
-    bool connects = event->kind == TRACE_SESSION_OPENED || event->kind == TRACE_SESSION_RESUMED;
+    bool resumes = event->kind == TRACE_SESSION_RESUMED && !*FIELD(event, TRACE_SESSION_RESUMED, reason);
+    bool connects = event->kind == TRACE_SESSION_OPENED || resumes;
     if (connects && !session) {
         session = xmalloc(sizeof *session);
         *session = (struct followed_session){.id = id, .server = NO_SERVER};

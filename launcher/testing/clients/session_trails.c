@@ -30,6 +30,9 @@ static void take_session_event(struct session_trails *t, const struct event_line
         trail->earlier_reset_us = trail->is_reset ? trail->disconnected_us : 0;
         trail->disconnected_us = trail->expired_us = trail->refused_us = 0;
         trail->has_socket_end = trail->is_reset = false;
+
+        /* A leader that has lost its quorum accepts sessions for a moment, and reports no end of these connections. */
+        if (*FIELD(event, TRACE_SESSION_RESUMED, reason)) trail->disconnected_us = event->at_us;
     }
 
     /* The former server can report the end of its connection after the client has moved. */

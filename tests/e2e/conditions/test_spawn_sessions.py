@@ -43,6 +43,19 @@ class Returns(Case):
         self.do("assert expirations service:a >= 1")
         self.assert_green()
 
+    def test_a_session_that_a_leader_without_a_quorum_has_resumed_is_lost_with_that_quorum(self) -> None:
+        self.do("down --clean")
+        self.do("up 3")  # the leader keeps its clients for up to one tick
+        servers = sorted(self.status(self.at)["servers"], key=lambda server: server["role"] == "leader")
+        self.spawn("a", sample("a", "tires"), "--env", "ZOOKEEPER_CONNECT=" + ",".join(server["client"] for server in servers[1:]))
+        first = self.objects(self.at, "sessions")[0]["session"]
+        self.do("kill followers")
+        self.do("start down")
+        self.assert_green()
+
+        self.do("expire", first)
+        self.assertEqual(self.fails(0, "wait services --timeout 10s"), "")
+
     def test_the_new_session_of_one_worker_does_not_hide_the_exit_of_another(self) -> None:
         self.spawn("a", together(sample("fragile", "crash"), sample("sound")), "--ready", "ephemerals = 2", "--check", "sleep 0.1")
         self.assertEqual(self.done(self.at, "expire", "service:a")["expired"], 2)
