@@ -300,8 +300,8 @@ static bool has_word(const char *name, const char *host, size_t len)
         bool begins_word = at == name || !isalnum((unsigned char)at[-1]);
         is_named = begins_word && strncasecmp(at, host, len) == 0 && !isalnum((unsigned char)at[len]);
 
-        /* A further number is a date, as in zk101-2024.cfg. */
-        is_named = is_named && !strpbrk(at + len, "0123456789");
+        /* A further number is a date, as in zk101-2024.cfg or 2024-zk101.cfg. */
+        is_named = is_named && !strpbrk(at + len, "0123456789") && strcspn(name, "0123456789") >= (size_t)(at - name);
     }
     return is_named;
 }

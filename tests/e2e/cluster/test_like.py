@@ -163,6 +163,7 @@ spec:
                    "variants": {"zoo.cfg": member, "zoo-dev.cfg": old, "zoo-test.cfg": old},
                    "dated": {"zoo.cfg": member, **{"zoo-%d.cfg" % year: old for year in range(2021, 2026)}},
                    "days": {"zoo.cfg": member, **{"zoo-2024-01-0%d.cfg" % day: old for day in (1, 2, 3)}},
+                   "date-first": {"zoo.cfg": member, "2023-01-zookeeper.cfg": alone + "initLimit=5\nsyncLimit=2\nserver.1=zookeeper:2888:3888\n"},
                    "ports": {"zoo.cfg": old, **{"zoo-%d.cfg" % port: member.replace("2181", str(port)) for port in (2181, 2182, 2183)}},
                    "hosts": {"zoo.cfg": alone, "zk101-2024.cfg": by_host.replace("server.3", "server.4"), **{"zk10%d.cfg" % i: by_host for i in (1, 2, 3)}},
                    "both": {"zoo.cfg": alone, "zoo-2024.cfg": old, **numbered},
