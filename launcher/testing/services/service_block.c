@@ -181,6 +181,30 @@ void service_block_put(struct bytes *b, const json_t *service, const struct away
     bytes_u8(b, '\n');
 }
 
+/* Reads the evidence, which is incomplete with Apache ZooKeeper. That program lists its sessions at its client port, so
+ * it is not asked while a fault blocks that port. */
+static void read_evidence(struct away_clients *e, struct cluster_handle *ensemble)
+{
+    *e = (struct away_clients){.end = cluster_handle_status(ensemble), .at_us = clock_us()};
+    e->status = cluster_status_in(e->end);
+    request_counts_read_clients(&e->counts, ensemble->cluster.dir);
+    if (e->counts.uncounted.n > 0) {
+        for (struct server_status *server = e->status.servers; server < e->status.servers + e->status.n; server++) {
+            if (!client_is_blocked_at(server, (struct client_key){.session = -1, .is_strict = true})) continue;
+            server->state = SERVER_SILENT;
+            server->serving = false;
+        }
+        sessions_read(&e->sessions, &ensemble->cluster, &e->status);
+        return;
+    }
+
+    char *why = NULL;
+    away_clients_free(e);
+    away_clients_read(e, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
+    if (!e->at_us) e->at_us = clock_us();
+    free(why);
+}
+
 void service_blocks_put(struct bytes *b, struct cluster_handle *ensemble, const char *name)
 {
     json_t *listing = services_list(ensemble, NULL);
@@ -190,11 +214,8 @@ void service_blocks_put(struct bytes *b, struct cluster_handle *ensemble, const 
         return;
     }
 
-    /* The evidence is incomplete with Apache ZooKeeper, and the block then has fewer facts. */
     struct away_clients evidence;
-    char *why = NULL;
-    away_clients_read(&evidence, ensemble, (struct client_word){.by = CLIENT_NONE}, BRIEF_RETURN_ANY, &why);
-    if (!evidence.at_us) evidence.at_us = clock_us();
+    read_evidence(&evidence, ensemble);
 
     /* A later service with the same name has replaced the log of an earlier one. */
     for (size_t i = 0; i < json_array_size(services); i++) {
@@ -204,7 +225,6 @@ void service_blocks_put(struct bytes *b, struct cluster_handle *ensemble, const 
         if (is_selected && service_find(services, own) == service) service_block_put(b, service, &evidence, true);
     }
 
-    free(why);
     away_clients_free(&evidence);
     json_decref(listing);
 }
