@@ -213,9 +213,10 @@ EVENT(TRACE_MISSED, "missed", 'd', SUPERVISOR, KEY(TEXT, verb) KEY(TEXT, reason)
       "a fault found no client, ended `undetected`, or `failed` after `--no-wait`")
 EVENT(TRACE_SERVICE, "service", 'd', SUPERVISOR,
       KEY(TEXT, service) KEY(TEXT, change) KEY(NUMBER, pid) KEY(TEXT, signal) KEY(NUMBER, exit) KEY(FLAG, ordered)
-      KEY(FLAG, restarts) KEY(TEXT, output),
+      KEY(FLAG, restarts) KEY(FLAG, uncounted) KEY(TEXT, output),
       "`change` is started, ready, blocked (by a fault), killed, stopped, paused, resumed, refused (that signal), "
-      "exited, or lost (its keeper was killed). An exit is `ordered` if a command caused it")
+      "exited, or lost (its keeper was killed). An exit is `ordered` if a command caused it, and `uncounted` if "
+      "it uses up no restart")
 EVENT(TRACE_UNAVAILABLE, "unavailable", 'd', SUPERVISOR, KEY(TEXT, cause) KEY(TEXT, text) KEY(NUMBER, since),
       "an [outage](#availability) began. If the cause of the outage changes, the event is sent again, and `since` is "
       "the time at which the outage began")

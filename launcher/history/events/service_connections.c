@@ -7,6 +7,7 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/members/service_sessions.h"
+#include "launcher/history/events/stale_resumes.h"
 #include "launcher/protocol/services.h"
 #include "launcher/system/text.h"
 
@@ -25,6 +26,7 @@ struct followed_session {
 };
 
 struct service_connections {
+    struct served_epochs epochs;
     const char *dir;
     json_t *services; /* of the status, or NULL */
     json_t *queue, *derived;
@@ -112,6 +114,7 @@ static bool ends_all_connections(const struct event_line *event)
 
 static void follow(struct service_connections *c, const struct event_line *event, const struct map *names)
 {
+    served_epochs_take(&c->epochs, event);
     if (ends_all_connections(event)) {
         size_t at = 0;
         for (const struct map_slot *slot; (slot = map_next(&c->sessions, &at));) {
@@ -131,7 +134,7 @@ static void follow(struct service_connections *c, const struct event_line *event
         name_session(c, session, names);
         map_put(&c->sessions, (uint64_t)id, session);
     }
-    if (!session) return;
+    if (!session || is_stale_resume(&c->epochs, event, session->server)) return;
 
     /* The former server can report the end of its connection after the client has moved. */
     bool has_left = event->kind == TRACE_SESSION_LEFT && event->sid == session->server;
@@ -161,6 +164,7 @@ void service_connections_free(struct service_connections *c)
     }
     map_free(&c->sessions);
     map_free(&c->starts);
+    served_epochs_free(&c->epochs);
     json_decref(c->services);
     json_decref(c->queue);
     free(c);

@@ -118,6 +118,7 @@ static void take_exit(struct service *service, const json_t *report)
     bool is_ordered = FIELD(report, TRACE_SERVICE, ordered), restarts = FIELD(report, TRACE_SERVICE, restarts);
     json_t *more = OBJECT(TRACE_SERVICE, (signal, FIELD_OR(report, TRACE_SERVICE, signal, NULL)), (ordered, is_ordered),
                           (restarts, restarts), (output, FIELD_OR(report, TRACE_SERVICE, output, NULL)));
+    if (FIELD(report, TRACE_SERVICE, uncounted)) FIELD_SET(more, TRACE_SERVICE, uncounted, true);
     if (FIELD_HAS(report, TRACE_SERVICE, exit))
         FIELD_SET(more, TRACE_SERVICE, exit, FIELD(report, TRACE_SERVICE, exit));
     record(service, CHANGE_EXITED, FIELD(report, any_event, t), more);

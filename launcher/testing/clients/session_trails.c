@@ -5,12 +5,16 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/history/events/stale_resumes.h"
 #include "launcher/history/incidents/missed_faults.h"
 #include "launcher/protocol/fields.h"
 
-static void take_session_event(struct session_trails *t, const struct event_line *event)
+static void take_session_event(struct session_trails *t, const struct served_epochs *epochs,
+                               const struct event_line *event)
 {
     struct session_trail *trail = session_trails_get(t, FIELD(event, any_event, session));
+    if (!trail->disconnected_us && is_stale_resume(epochs, event, trail->server)) return;
+
     if (event->kind == TRACE_SESSION_CLOSED) trail->closed_us = event->at_us;
     if (event->kind == TRACE_SESSION_EXPIRED) trail->expired_us = event->at_us;
     if (event->kind == TRACE_SESSION_REFUSED && !trail->refused_us) {
@@ -47,19 +51,26 @@ static void take_session_event(struct session_trails *t, const struct event_line
  * first such event after each last connection. */
 static void take_server_stops(struct session_trails *t)
 {
-    struct map next_stop = {0}; /* server -> event */
+    struct map next_stop = {0}, next_signal = {0}; /* server -> event */
     for (size_t i = t->log.n_events; i-- > 0;) {
         struct event_line *event = &t->log.events[i];
         if (event->run + 1 != t->log.n_runs) break;
         if (event->kind == TRACE_EXITED || event->kind == TRACE_NOT_SERVING)
             map_put(&next_stop, (uint64_t)event->sid, event);
+        if (event->kind == TRACE_KILLED || event->kind == TRACE_STOPPED)
+            map_put(&next_signal, (uint64_t)event->sid, event);
         if (event->kind != TRACE_SESSION_OPENED && event->kind != TRACE_SESSION_RESUMED) continue;
 
         struct session_trail *trail = session_trails_get(t, FIELD(event, any_event, session));
         const struct event_line *stop = map_get(&next_stop, (uint64_t)event->sid);
         bool is_last_connection = trail->connected_us == event->at_us;
-        if (stop && is_last_connection && !trail->disconnected_us) trail->disconnected_us = stop->at_us;
+        if (!stop || !is_last_connection || trail->disconnected_us) continue;
+
+        const struct event_line *signal = map_get(&next_signal, (uint64_t)event->sid);
+        trail->disconnected_us = stop->at_us;
+        trail->signalled_us = signal && signal->at_us <= stop->at_us ? signal->at_us : 0;
     }
+    map_free(&next_signal);
     map_free(&next_stop);
 }
 
@@ -78,11 +89,15 @@ bool session_trails_read(struct session_trails *t, struct cluster_handle *ensemb
         return false;
     }
 
+    struct served_epochs epochs = {0};
     for (size_t i = 0; i < t->log.n_events; i++) {
         const struct event_line *event = &t->log.events[i];
-        bool is_about_session = trace_is_traffic(event->kind) && FIELD(event, any_event, session);
-        if (is_about_session && event->run + 1 == t->log.n_runs) take_session_event(t, event);
+        if (event->run + 1 != t->log.n_runs) continue;
+
+        served_epochs_take(&epochs, event);
+        if (trace_is_traffic(event->kind) && FIELD(event, any_event, session)) take_session_event(t, &epochs, event);
     }
+    served_epochs_free(&epochs);
     take_server_stops(t);
     return true;
 }

@@ -18,6 +18,7 @@ struct session_trail {
     /* The last connection. */
     int64_t server; /* its id, or NO_SERVER */
     int64_t connected_us, disconnected_us;
+    int64_t signalled_us;     /* if its server has exited: the kill or stop that has caused that */
     int64_t earlier_reset_us; /* when the connection before it has ended with a reset */
     bool is_resumed;          /* it is not the first one */
     bool has_socket_end;      /* it has ended on its own, and not with all connections of its server */

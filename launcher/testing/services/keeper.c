@@ -100,10 +100,15 @@ static bool copy_output(struct keeper *k)
 /* Returns the pause before --restart starts the service after this exit, or 0 if it does not. */
 static int64_t plan_restart(struct keeper *k, const json_t *exit)
 {
-    struct service_evidence e;
-    service_evidence_read(&e, k->ensemble);
     json_t *service = OBJECT(status_service, (keeper, getpid()), (spawned_us, k->began_us), (lazy, k->spec->is_lazy));
-    const struct service_facts facts = service_evidence_of(&e, service);
+    struct service_evidence e = {0};
+    struct service_facts facts = {.service = service, .faults = &e.faults};
+
+    /* A server that does not answer would delay the restart. */
+    if (service_restart_needs_sessions(service, exit, &k->restarts)) {
+        service_evidence_read(&e, k->ensemble);
+        facts = service_evidence_of(&e, service);
+    }
     int64_t pause_ms = service_plan_restart(&facts, k->run.started_us, exit, &k->restarts);
 
     free((void *)facts.sessions);
@@ -132,6 +137,7 @@ static void report_exit(struct keeper *k)
     if (is_ordered) k->restarts.killed_us = at_us;
     int64_t pause_ms = k->spec->restarts && !is_ordered ? plan_restart(k, line) : 0;
     if (pause_ms) k->start_us = at_us + (pause_ms * US_PER_MS);
+    if (pause_ms && k->restarts.killed_us) FIELD_SET(line, TRACE_SERVICE, uncounted, true);
 
     FIELD_SET(line, TRACE_SERVICE, restarts, k->start_us != 0);
     report(k, FIELD_SET(line, keeper_line, was_forced, run->was_forced));

@@ -6,12 +6,7 @@
 #include "base/text/typed.h"
 #include "base/xalloc.h"
 
-enum {
-    APART_US = TIMES_APART_MS * US_PER_MS,
-
-    /* On a busy machine, the exit of a server can be recorded this long after its clients have moved. */
-    EXIT_RECORDED_US = 1000 * US_PER_MS
-};
+enum { APART_US = TIMES_APART_MS * US_PER_MS };
 
 struct lost_session {
     const struct service_session *session;
@@ -35,16 +30,28 @@ static bool is_lost(const struct service_session *one, int64_t exited_us)
     return (one->state == SESSION_CUT || one->state == SESSION_ORPHANED) && one->cut_us <= exited_us;
 }
 
-/* Returns the time of the first fault that can have cut a session. Its cut_us is only the last such fault. */
-static int64_t first_cause_us(const struct test_faults *faults, const struct service_session *one)
+static int64_t earliest_effect_us(const struct test_fault *fault)
+{
+    return fault->at_us - (fault->is_detected ? APART_US : 0);
+}
+
+/* Returns the time until which the service has certainly had a session. Its cut_us is only the last fault that can have
+ * cut it. */
+static int64_t held_until_us(const struct test_faults *faults, const struct service_session *one)
 {
     const struct test_fault *before = test_fault_before(faults, one->connected_us - APART_US - 1);
-    for (size_t i = before ? (size_t)(before - faults->all) + 1 : 0; i < faults->n; i++) {
-        const struct test_fault *fault = &faults->all[i];
-        if (fault->at_us > one->cut_us) break;
-        if (fault->may_hide_loss || fault->at_us >= one->cut_us - EXIT_RECORDED_US) return fault->at_us;
+    const struct test_fault *last = test_fault_before(faults, one->cut_us);
+    int64_t held_us = earliest_effect_us(last);
+
+    /* A fault that began before the connection can strike again, as a rolling restart does. */
+    if (before && before < last && one->lost_us < held_us) held_us = one->lost_us;
+
+    for (const struct test_fault *fault = before ? before + 1 : faults->all; fault < last; fault++) {
+        int64_t effect_us = earliest_effect_us(fault);
+        if (fault->hides_until_us < one->lost_us && one->lost_us > effect_us) effect_us = one->lost_us;
+        if (effect_us < held_us) held_us = effect_us;
     }
-    return one->cut_us;
+    return held_us;
 }
 
 /* Returns true if the first session explains a deficit better than the second, which is older or NULL. */
@@ -56,13 +63,12 @@ static bool is_more_likely(const struct service_session *one, const struct servi
 /* Compares the sessions that the service had at a moment, and has lost, with those that it has opened since. */
 static struct service_returns count_at(const struct counting *c, int64_t at_us)
 {
-    const int64_t border_us = at_us - APART_US;
     const struct service_session *accepted = NULL, *blocked = NULL;
     size_t n_needed = 0, n_blocked = 0;
     bool has_orphan = false;
     for (const struct lost_session *lost = c->lost; lost < c->lost + c->n_lost; lost++) {
         const struct service_session *one = lost->session;
-        bool is_older = one->opened_us < border_us;
+        bool is_older = one->opened_us < at_us;
         if (is_older && lost->held_us < at_us) continue;
 
         n_needed += is_older && one->state == SESSION_CUT;
@@ -78,7 +84,7 @@ static struct service_returns count_at(const struct counting *c, int64_t at_us)
     size_t n_new = 0;
     for (const struct service_session *one = c->facts->sessions; one < c->facts->sessions + c->facts->n_sessions;
          one++) {
-        bool is_new = one->opened_us >= border_us && one->opened_us <= c->exited_us;
+        bool is_new = one->opened_us >= at_us && one->opened_us <= c->exited_us;
         if (is_new && one->is_used && !is_lost(one, c->exited_us) && ++n_new == n_needed)
             return (struct service_returns){.back_us = one->opened_us};
     }
@@ -91,7 +97,7 @@ struct service_returns service_count_returns(const struct service_facts *facts, 
     for (size_t i = 0; i < facts->n_sessions; i++) {
         const struct service_session *one = &facts->sessions[i];
         if (is_lost(one, exited_us) && service_session_is_of_start(one, started_us, exited_us))
-            c.lost[c.n_lost++] = (struct lost_session){one, first_cause_us(facts->faults, one)};
+            c.lost[c.n_lost++] = (struct lost_session){one, held_until_us(facts->faults, one)};
     }
 
     struct service_returns all = {0};
@@ -100,8 +106,8 @@ struct service_returns service_count_returns(const struct service_facts *facts, 
         /* A lasting fault also cuts later sessions. If such a session is unused, it can be the late answer to an
          * abandoned attempt, so each other session replaces it. */
         const struct service_session *one = lost->session;
-        int64_t at_us = one->opened_us > lost->held_us ? one->opened_us : lost->held_us;
-        if (!one->is_used && one->opened_us >= lost->held_us - APART_US) at_us = started_us;
+        int64_t at_us = one->opened_us - APART_US > lost->held_us ? one->opened_us - APART_US : lost->held_us;
+        if (!one->is_used && one->opened_us >= lost->held_us) at_us = started_us;
         if (at_us == counted_us) continue;
 
         counted_us = at_us;

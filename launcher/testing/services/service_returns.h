@@ -5,14 +5,15 @@
  * replacement. A session that the service has closed is never lost. The sessions of all processes that have exited need
  * only one replacement together.
  *
- * The times come from several processes, and a server can detect a loss long after the client. Each doubt about the
- * order therefore lowers the number of lost sessions, and raises that of the new ones. */
+ * The time of a command precedes its effect. Each other time is that of a report, which can be late, and a server can
+ * detect a loss long after the client. Each doubt about the order lowers the number of lost sessions, and raises that
+ * of the new ones. */
 #ifndef LAUNCHER_SERVICE_RETURNS_H
 #define LAUNCHER_SERVICE_RETURNS_H
 
 #include "launcher/testing/services/service_verdict.h"
 
-/* The times that two processes give the same moment differ by at most this much. */
+/* A process reports an event at most this much later. */
 enum { TIMES_APART_MS = 50 };
 
 struct service_returns {

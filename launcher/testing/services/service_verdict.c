@@ -108,21 +108,42 @@ static bool has_killed_session(const struct service_facts *f, int64_t killed_us)
     return false;
 }
 
+bool service_restart_needs_sessions(const json_t *service, const json_t *exit, const struct restart_count *count)
+{
+    return count->killed_us || (!service_event_is_crash(exit) && !FIELD(service, status_service, lazy));
+}
+
 int64_t service_plan_restart(const struct service_facts *facts, int64_t started_us, const json_t *exit,
                              struct restart_count *count)
 {
-    if (judge_exit(facts, &(struct start){.at_us = started_us}, exit).finding == FINDING_PASSED) return 0;
-
     /* A service can refuse to start while the znode of its predecessor exists. That znode is a part of the fault. */
-    if (has_killed_session(facts, count->killed_us)) return UNCOUNTED_RESTART_MS;
+    if (!has_killed_session(facts, count->killed_us)) count->killed_us = 0;
+
+    if (judge_exit(facts, &(struct start){.at_us = started_us}, exit).finding == FINDING_PASSED) return 0;
+    if (count->killed_us) return UNCOUNTED_RESTART_MS;
     return count->n < SERVICE_RESTARTS_MOST ? (int64_t)FIRST_RESTART_MS << count->n++ : 0;
+}
+
+/* Uncounted restarts must not hide a service that crashes again and again. If it has needed more than its restarts,
+ * returns when the present process will have outlived the last one whose exit was not counted. Otherwise returns 0. */
+static int64_t proven_us(const struct service_facts *f)
+{
+    const json_t *events = FIELD(f->service, status_service, events);
+    int64_t started_us = 0, lived_us = 0, n_restarts = 0;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        if (service_change_of(event) == CHANGE_STARTED) started_us = FIELD(event, any_event, t);
+        if (FIELD(event, TRACE_SERVICE, uncounted)) lived_us = FIELD(event, any_event, t) - started_us;
+        n_restarts += FIELD(event, TRACE_SERVICE, restarts) && !FIELD(event, TRACE_SERVICE, ordered);
+    }
+    return lived_us && n_restarts > SERVICE_RESTARTS_MOST ? started_us + lived_us : 0;
 }
 
 /* --- a service that runs --- */
 
 static struct service_verdict watch_exits(const struct service_facts *f, const struct service_watch *watch)
 {
-    bool has_ended = f->at_us >= watch->watch_until_us;
+    bool has_ended = f->at_us >= later(watch->watch_until_us, proven_us(f) + WATCH_US);
     return (struct service_verdict){has_ended ? FINDING_PASSED : FINDING_WATCHING, .is_final = has_ended};
 }
 

@@ -24,8 +24,10 @@ struct test_fault {
     int64_t at_us;
     char *name; /* for messages: "`kill leader`" */
 
-    /* A server may not detect that a client has abandoned its connection during this fault. */
-    bool may_hide_loss;
+    bool is_detected; /* no command has caused it, so at_us can be later than its effect */
+
+    /* Until this time, a server may not detect that a client has abandoned its connection. 0 if it always does. */
+    int64_t hides_until_us;
 };
 
 /* The faults of the present run, the oldest first. */
@@ -46,6 +48,7 @@ struct service_session {
         SESSION_ORPHANED   /* the same, but its process has exited */
     } state;
     int64_t cut_us;      /* for the last two states: when the fault began */
+    int64_t lost_us;     /* for them: the earliest time of the loss, unless a fault has hidden it */
     bool is_alive;       /* it has neither expired nor been closed */
     bool is_used;        /* it has reached its client, which has sent a request or has kept it */
     bool seems_replaced; /* by a later session of its process; this only selects the session for a message */
@@ -131,8 +134,11 @@ bool service_verdict_fails(const struct service_verdict *verdict);
 /* What --restart remembers. The caller sets killed_us, and may reset n. */
 struct restart_count {
     int n;
-    int64_t killed_us; /* the last exit that a command has caused, or 0 */
+    int64_t killed_us; /* the last exit that a command has caused, or 0. An exit counts only if this is 0 afterwards */
 };
+
+/* Returns true if service_plan_restart() needs more facts than the service and an empty list of faults. */
+bool service_restart_needs_sessions(const json_t *service, const json_t *exit, const struct restart_count *count);
 
 /* Decides whether --restart follows an exit that no command has caused, and updates *count. Returns the pause before
  * the start in ms, or 0 if there is no restart. Of the service, it needs only the field `lazy`. */

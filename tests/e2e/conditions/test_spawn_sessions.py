@@ -7,9 +7,11 @@ import signal
 import subprocess
 import sys
 import unittest
+from typing import Any
 
 import harness
 import needs
+import wire
 from ensemble import program, wait_for
 from service_case import IDLE, Case, sample
 
@@ -55,6 +57,30 @@ class Returns(Case):
 
         self.do("expire", first)
         self.assertEqual(self.fails(0, "wait services --timeout 10s"), "")
+
+    def test_a_former_leader_that_answers_an_old_attempt_does_not_take_the_session(self) -> None:
+        self.do("down --clean")
+        self.do("up 3 --fast --tick 200ms --set maxSessionTimeout=60000")
+        _, follower, leader = sorted(self.status(self.at)["servers"], key=lambda server: server["role"] == "leader")
+
+        def connect(server: dict[str, Any]) -> wire.Conn:
+            host, _, port = server["client"].rpartition(":")
+            return wire.Conn((host, int(port)))
+
+        with connect(follower) as zk:
+            session = zk.connect(timeout=30000)
+            zk.exists("/")
+            self.do("pause leader")
+            self.do("wait epoch >", str(leader["epoch"]))
+            self.do("wait serving = 2")
+
+        with connect(follower) as zk, connect(leader) as attempt:
+            zk.resume(session)
+            attempt.sock.settimeout(0.01)
+            self.assertRaises(AssertionError, attempt.resume, session)  # the paused server does not answer
+            self.do("resume", leader["name"])
+            self.do("wait serving = 3")
+            self.do("wait clients --timeout 10s")
 
     def test_the_new_session_of_one_worker_does_not_hide_the_exit_of_another(self) -> None:
         self.spawn("a", together(sample("fragile", "crash"), sample("sound")), "--ready", "ephemerals = 2", "--check", "sleep 0.1")

@@ -104,10 +104,19 @@ static void cut(struct client *c, int64_t at_ms, int64_t hidden_ms, bool expires
     }
 }
 
+/* A command records its fault before the effect. Each other fault has the delay of the supervisor. */
 static void add_fault(int64_t at_ms, bool may_hide_loss)
 {
-    h.faults[h.n_faults++] =
-        (struct test_fault){(at_ms + h.delays_ms[SERVERS]) * US_PER_MS, .may_hide_loss = may_hide_loss};
+    bool is_detected = below(2);
+    int64_t recorded_ms = at_ms + (is_detected ? h.delays_ms[SERVERS] : 0);
+    int64_t previous_us = h.n_faults ? h.faults[h.n_faults - 1].at_us : 0;
+    if (recorded_ms * US_PER_MS < previous_us) {
+        is_detected = true;
+        recorded_ms = at_ms + h.delays_ms[SERVERS];
+    }
+
+    h.faults[h.n_faults++] = (struct test_fault){recorded_ms * US_PER_MS, .is_detected = is_detected,
+                                                 .hides_until_us = may_hide_loss ? INT64_MAX : 0};
     h.calm_ms = at_ms;
 }
 
@@ -122,6 +131,15 @@ static void inject_fault(void)
         for (struct client *c = h.clients; c < h.clients + h.n_clients; c++)
             if (c->session && below(3)) cut(c, at_ms, hides ? below(TIMEOUT_MS) : 0, expires);
         at_ms = h.calm_ms + some_time(1000);
+    }
+
+    /* A repair makes the servers detect each loss. */
+    if (!hides || below(2)) return;
+    int64_t *until_us = &h.faults[h.n_faults - 1].hides_until_us;
+    *until_us = 1;
+    for (const struct true_session *one = h.sessions; one < h.sessions + h.n_sessions; one++) {
+        int64_t detected_us = (one->reported_lost_ms - TIMES_APART_MS) * US_PER_MS;
+        if (detected_us > *until_us) *until_us = detected_us;
     }
 }
 
@@ -166,6 +184,7 @@ static void list_sessions(struct service_session *all, const struct test_faults 
 
         all[i].state = real->is_orphaned ? SESSION_ORPHANED : SESSION_CUT;
         all[i].cut_us = fault->at_us;
+        all[i].lost_us = real->reported_lost_ms > at_ms ? INT64_MAX : (lost_ms - TIMES_APART_MS) * US_PER_MS;
     }
     qsort(all, h.n_sessions, sizeof *all, by_opening);
 }

@@ -45,7 +45,7 @@ static struct service_session *add_session(int64_t opened_ms)
 static void cut(struct service_session *one, bool has_exited)
 {
     one->state = has_exited ? SESSION_ORPHANED : SESSION_CUT;
-    one->cut_us = fault.at_us;
+    one->cut_us = one->lost_us = fault.at_us;
 }
 
 /* The service is ready, and has one session. */
@@ -227,6 +227,36 @@ TEST(a_session_that_was_closed_before_the_fault_replaces_none)
     add_session(500);
     cut(sessions, false);
     assert_verdict(5000, FINDING_NOT_BACK, false);
+}
+
+TEST(a_session_from_just_before_a_command_replaces_none)
+{
+    add_session(FAULT_MS - 1);
+    cut(sessions, false);
+    assert_verdict(5000, FINDING_NOT_BACK, false);
+}
+
+TEST(an_earlier_fault_explains_a_loss_only_while_it_can_hide_that)
+{
+    struct test_fault both[] = {{us(400), .hides_until_us = us(450)}, fault};
+    facts.faults = &(struct test_faults){both, 2};
+    add_session(500);
+    cut(sessions, false);
+    assert_verdict(5000, FINDING_NOT_BACK, false);
+
+    both[0].hides_until_us = INT64_MAX;
+    assert_verdict(5000, FINDING_PASSED, true);
+}
+
+TEST(after_many_restarts_a_process_must_outlive_its_predecessor)
+{
+    for (int64_t at_ms = 4010; at_ms < 20000; at_ms += 5000) {
+        FIELDS_SET(add_exit(at_ms, 1), TRACE_SERVICE, (restarts, true), (uncounted, true));
+        add_event(CHANGE_STARTED, at_ms + 1000, SERVICE_RUNNING);
+    }
+    add_session(20100);
+    assert_verdict(24010 + WATCH_MS - 1, FINDING_WATCHING, false);
+    assert_verdict(24010 + WATCH_MS, FINDING_PASSED, true);
 }
 
 TEST(a_lasting_fault_excuses_only_the_sessions_that_it_blocks)
