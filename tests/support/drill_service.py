@@ -10,6 +10,7 @@ usage: drill_service.py [DEFECT]
   hangs            waits for a reply in its listener
   one-host         uses only the first server
   impatient        exits if its first connection takes a second
+  fails-fast       is impatient, and also exits when it loses its connection
   exits            exits with 3 when its session has expired
   finishes         exits with 0 when its session has expired
   warms-up         no defect: it writes /cache only for its first seconds
@@ -31,7 +32,7 @@ def connect():
     hosts = os.environ["ZOOKEEPER_CONNECT"]
     retry = {"max_tries": -1, "max_delay": 0.5}
     zk = KazooClient(hosts.split(",")[0] if DEFECT == "one-host" else hosts, timeout=float(os.environ.get("TIMEOUT", "4")), connection_retry=retry)
-    zk.start(timeout=1 if DEFECT == "impatient" else 3600)
+    zk.start(timeout=1 if DEFECT in ("impatient", "fails-fast") else 3600)
     return zk
 
 
@@ -86,6 +87,8 @@ def main():
     def listen(state):
         if state == KazooState.LOST and DEFECT in ("exits", "finishes"):
             os._exit(3 if DEFECT == "exits" else 0)
+        if state == KazooState.SUSPENDED and DEFECT == "fails-fast":
+            os._exit(3)
         if state == KazooState.CONNECTED and DEFECT == "hangs":
             zk.exists("/")
         if state == KazooState.CONNECTED:

@@ -59,6 +59,7 @@ struct drill_private_line {
     const char *waiting; /* the step that the lane has begun */
     int64_t supervisor;  /* the pid of a new ensemble's supervisor */
     int64_t setup_group; /* the process group of --setup, or 0 if it has ended */
+    const char *keeps;   /* a folder that --keep keeps */
     const char *problem; /* why the lane has stopped, with `exit`; "" if it has printed the reason */
     int64_t exit;
 };

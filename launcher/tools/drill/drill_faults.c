@@ -18,12 +18,21 @@ enum {
     TAKEOVER_US = 500 * US_PER_MS,     /* after an expiry, for another instance to react before the fault ends */
     EXPIRY_LATE_US = 20 * US_PER_S, /* a session that outlasts its timeout by this time is not affected by the fault */
     AFTER_ATTEMPT_US = 3 * US_PER_S,
-    STAND_IN_POLL_MS = 200
+    POLL_MS = 200
 };
 
-static void sleep_until(int64_t until_us)
+/* A service that exits whenever it lacks a connection must not use up its restarts while the fault lasts. */
+static void excuse_exits(struct strike *s)
 {
-    for (int64_t now_us; (now_us = clock_us()) < until_us;) poll(NULL, 0, (int)((until_us - now_us) / US_PER_MS) + 1);
+    if (s->testbed->options->service.spec.restarts) services_reset_restarts(&s->testbed->ensemble, NULL);
+}
+
+static void hold_fault_until(struct strike *s, int64_t until_us)
+{
+    for (int64_t now_us; (now_us = clock_us()) < until_us; excuse_exits(s)) {
+        int64_t left_ms = ((until_us - now_us) / US_PER_MS) + 1;
+        poll(NULL, 0, left_ms < POLL_MS ? (int)left_ms : POLL_MS);
+    }
 }
 
 /* Sets the story to a text, the time since a moment, and a period. Takes ownership of the text. */
@@ -96,8 +105,8 @@ static void kill_all_servers(struct strike *s)
     if (!testbed_run(s->testbed, "kill all")) return;
 
     int64_t began_us = clock_us();
-    sleep_until(began_us +
-                (count_lasting(s->sampler) ? s->sampler->timeout_us + BEYOND_TIMEOUT_US : WITHOUT_SESSION_US));
+    hold_fault_until(
+        s, began_us + (count_lasting(s->sampler) ? s->sampler->timeout_us + BEYOND_TIMEOUT_US : WITHOUT_SESSION_US));
     set_timed_story(s, xstrdup("All servers were down for"), began_us);
     testbed_run(s->testbed, "start all");
 }
@@ -136,7 +145,7 @@ static void lose_reply(struct strike *s)
     }
 
     testbed_run(s->testbed, "drop-clients all");
-    s->story = xstrdup("The service does not write regularly, so its connections were reset.");
+    s->story = xstrdup("No regular write could lose its reply, so the connections were reset.");
 }
 
 /* --- one instance --- */
@@ -175,12 +184,12 @@ static bool has_expired(const struct sampler *o, const struct expiry *e)
 static void await_expiry(struct strike *s, const struct expiry *e)
 {
     int64_t until_us = e->began_us + s->sampler->timeout_us + EXPIRY_LATE_US;
-    while (!has_expired(s->sampler, e) && clock_us() < until_us && sampler_look(s->sampler)) continue;
+    while (!has_expired(s->sampler, e) && clock_us() < until_us && sampler_look(s->sampler)) excuse_exits(s);
 
     /* If the sessions are unknown, the instance may have none. */
     if (e->are_known && !has_expired(s->sampler, e))
         s->omitted = xasprintf("a session of instance %d did not expire", s->instance);
-    sleep_until(e->n > 0 ? clock_us() + TAKEOVER_US : e->began_us + WITHOUT_SESSION_US);
+    hold_fault_until(s, e->n > 0 ? clock_us() + TAKEOVER_US : e->began_us + WITHOUT_SESSION_US);
 }
 
 static bool try_cut(struct strike *s, char *client)
@@ -223,7 +232,7 @@ static void cut_instance(struct strike *s)
     struct expiry e = expiry_begin(s);
     bool is_hidden = cuts_all && s->sampler->has_other_servers && e.n > 0;
     if (is_hidden)
-        sleep_until(e.began_us + (s->sampler->timeout_us * 3 / 2) + BEYOND_TIMEOUT_US);
+        hold_fault_until(s, e.began_us + (s->sampler->timeout_us * 3 / 2) + BEYOND_TIMEOUT_US);
     else
         await_expiry(s, &e);
 
@@ -277,8 +286,8 @@ static void start_without_quorum(struct strike *s)
 
     testbed_order(s->testbed, "start", s->instance);
     int64_t began_us = clock_us(), until_us = began_us + (options->within_ms * US_PER_MS);
-    for (bool has_tried = false; clock_us() < until_us && is_instance_alive(s);) {
-        if (!stand_in_serve(&stand_in, STAND_IN_POLL_MS) || has_tried) continue;
+    for (bool has_tried = false; clock_us() < until_us && is_instance_alive(s); excuse_exits(s)) {
+        if (!stand_in_serve(&stand_in, POLL_MS) || has_tried) continue;
         has_tried = true;
         until_us = clock_us() + AFTER_ATTEMPT_US;
     }

@@ -90,6 +90,17 @@ void drill_output_stop(struct drill_output *o, int exit, const char *problem)
     o->problem = xstrdup(problem);
 }
 
+void drill_output_name_folder(struct drill_output *o, const char *folder)
+{
+    if (!o->problem) return;
+    for (size_t i = 0; i < DRILL_FAULTS; i++)
+        if (strcmp(FIELD(o->results[i], drill_result_line, kept), folder) == 0) return;
+
+    char *problem = xasprintf("%s\nThe folder was kept: %s", o->problem, folder);
+    free(o->problem);
+    o->problem = problem;
+}
+
 /* --- the end --- */
 
 /* Appends the lines of a text with an indentation. The lines that the service has printed are not broken. */

@@ -19,6 +19,8 @@ struct drill_output {
 void drill_output_take(struct drill_output *o, json_t *line);
 /* Stores the first problem, and copies its text. */
 void drill_output_stop(struct drill_output *o, int exit, const char *problem);
+/* Adds a kept folder to the problem, if there is one and no result names that folder. */
+void drill_output_name_folder(struct drill_output *o, const char *folder);
 /* Prints the failures and the sum, writes the reports, and frees the content. Returns the exit code. */
 int drill_output_end(struct drill_output *o);
 

@@ -24,9 +24,10 @@ enum {
 struct lane {
     struct testbed testbed;
     struct sampler sampler;
-    struct routine routine; /* the last calm seconds of the open testbed */
-    bool has_started;       /* the service has started once */
-    int64_t calm_age_us;    /* the longest time for which a fresh service has run without a fault */
+    struct routine routine;             /* the last calm seconds of the open testbed */
+    const struct drill_fault *previous; /* the last fault on the open testbed, or NULL */
+    bool has_started;                   /* the service has started once */
+    int64_t calm_age_us;                /* the longest time for which a fresh service has run without a fault */
 };
 
 /* --- a fresh service --- */
@@ -79,6 +80,7 @@ static bool open_lane(struct lane *l)
 static char *close_lane(struct lane *l, bool has_failed)
 {
     sampler_clear(&l->sampler);
+    l->previous = NULL;
     return testbed_close(&l->testbed, has_failed);
 }
 
@@ -150,14 +152,18 @@ static void try_fault(struct lane *l, const struct drill_fault *fault)
     bool is_disturbed = strike.omitted && strike.story;
     if (!l->testbed.problem && !is_disturbed && j.kind == JUDGED_BACK) recover(l, fault, &j);
 
+    const struct drill_fault *previous = l->previous;
+    if (strike.story) l->previous = fault;
+
     /* A failure leaves the service in an unknown state, so the next fault gets a fresh one. */
     bool has_result = !l->testbed.problem, is_back = j.kind == JUDGED_BACK && !is_disturbed;
     char *blocks = has_result && !is_back ? describe_instances(l, j.instance ? j.instance : strike.instance) : NULL;
     char *kept = has_result && !is_back ? close_lane(l, !is_disturbed && j.kind != JUDGED_FINISHED) : NULL;
-    struct trial_record record = {l->testbed.options, fault, &strike, &before, &j, .blocks = blocks, .kept = kept};
+    struct trial_record record = {l->testbed.options, fault,       previous, &strike, &before, &j,
+                                  .blocks = blocks,   .kept = kept};
 
     /* Only a fault cuts a session, but time alone can cause each other failure. */
-    bool may_be_by_age = j.kind != JUDGED_BACK && j.kind != JUDGED_ABSENT;
+    bool may_be_by_age = j.kind != JUDGED_BACK && j.kind != JUDGED_ABSENT && j.kind != JUDGED_HUNG;
     bool needs_control = j.kind == JUDGED_ROUTINE || (may_be_by_age && j.age_us > l->calm_age_us);
     if (has_result && needs_control) {
         record.unconfirmed = confirm(l, &record, &j);
@@ -187,12 +193,7 @@ void lane_run(struct drill_options *options, int queue)
     l.sampler.testbed = &l.testbed;
     for (uint8_t index; !l.testbed.problem && read(queue, &index, 1) == 1;) try_fault(&l, &drill_faults[index]);
 
-    char *kept = close_lane(&l, l.testbed.problem != NULL);
-    if (kept) {
-        char *advice = xasprintf("The folder was kept: %s", kept);
-        add_advice(&l.testbed, advice);
-        free(advice);
-    }
+    free(close_lane(&l, l.testbed.problem != NULL));
     if (l.testbed.problem)
         testbed_report(OBJECT(drill_private_line, (problem, l.testbed.problem), (exit, l.testbed.exit)));
     _exit(EXIT_DONE);

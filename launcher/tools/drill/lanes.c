@@ -39,6 +39,7 @@ struct lanes {
     int queue;
     struct lane_process all[DRILL_FAULTS];
     size_t n;
+    json_t *kept;    /* the folders that --keep has kept */
     json_t *printed; /* the messages of the lanes, as keys; each lane has the same ones */
 };
 
@@ -60,6 +61,8 @@ static void take_line(struct lanes *lanes, struct lane_process *lane, struct sli
         lane->supervisor = (pid_t)FIELD(line, drill_private_line, supervisor);
     } else if (FIELD_HAS(line, drill_private_line, setup_group)) {
         lane->setup_group = (pid_t)FIELD(line, drill_private_line, setup_group);
+    } else if (FIELD_HAS(line, drill_private_line, keeps)) {
+        json_array_append_new(lanes->kept, json_string_nocheck(FIELD(line, drill_private_line, keeps)));
     } else if (FIELD_HAS(line, drill_private_line, problem)) {
         drill_output_stop(lanes->output, (int)FIELD(line, drill_private_line, exit),
                           FIELD(line, drill_private_line, problem));
@@ -159,10 +162,12 @@ static void show_progress(const struct lanes *lanes)
 
     int64_t took_us = clock_us() - lanes->options->globals->started_us;
     if (!step || took_us < PROGRESS_AFTER_US) return;
+
+    double took_s = (double)took_us / (double)US_PER_S;
     if (n_others)
-        progress_show("%.0f s  %s (and %zu more)", (double)took_us / US_PER_S, step, n_others);
+        progress_show("%.0f s  %s (and %zu more)", took_s, step, n_others);
     else
-        progress_show("%.0f s  %s", (double)took_us / US_PER_S, step);
+        progress_show("%.0f s  %s", took_s, step);
 }
 
 /* Waits for a moment. Returns false if all lanes have exited. */
@@ -176,7 +181,7 @@ static bool serve(struct lanes *lanes)
     }
     if (!is_one_running) return false;
 
-    poll(fds, lanes->n, POLL_MS);
+    poll(fds, (nfds_t)lanes->n, POLL_MS);
     for (size_t i = 0; i < lanes->n; i++)
         if (fds[i].revents) read_lane(lanes, &lanes->all[i]);
     show_progress(lanes);
@@ -192,15 +197,26 @@ static void await_supervisors(const struct lanes *lanes)
             poll(NULL, 0, EXIT_POLL_MS);
 }
 
+/* A closed terminal ends the drill as Ctrl-C does, so that the processes of --setup end with it. */
+static volatile sig_atomic_t has_hung_up;
+
+static void take_hangup(int number)
+{
+    (void)number;
+    has_hung_up = 1;
+}
+
 void lanes_run(struct drill_options *options, struct drill_output *output)
 {
-    struct lanes lanes = {.options = options, .output = output, .printed = json_object()};
+    struct lanes lanes = {.options = options, .output = output, .kept = json_array(), .printed = json_object()};
     interrupt_note();
     start_lanes(&lanes);
+    void (*at_hangup)(int) = signal(SIGHUP, SIG_IGN);
+    if (at_hangup != SIG_IGN) signal(SIGHUP, take_hangup);
 
     bool is_stopping = false;
     do {
-        if (interrupted())
+        if (interrupted() || has_hung_up)
             drill_output_stop(output, EXIT_INTERRUPTED, "interrupted; the remaining faults were not tried");
         for (size_t i = 0; i < lanes.n && output->problem && !is_stopping; i++)
             if (lanes.all[i].fd >= 0) kill(lanes.all[i].pid, SIGKILL);
@@ -210,10 +226,14 @@ void lanes_run(struct drill_options *options, struct drill_output *output)
     await_supervisors(&lanes);
     progress_hide();
     interrupt_release();
+    signal(SIGHUP, at_hangup);
+    for (size_t i = 0; i < json_array_size(lanes.kept); i++)
+        drill_output_name_folder(output, json_string_value(json_array_get(lanes.kept, i)));
 
     for (size_t i = 0; i < lanes.n; i++) {
         bytes_free(&lanes.all[i].unread);
         free(lanes.all[i].step);
     }
+    json_decref(lanes.kept);
     json_decref(lanes.printed);
 }

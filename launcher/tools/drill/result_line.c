@@ -107,21 +107,23 @@ struct diagnosis {
     const char *headline, *remedy;
 };
 
+static const struct diagnosis hang = {
+    "the client hangs after it has connected",
+    "Do not wait for a reply in a listener or a watcher. Send the request from another thread."};
+
 static struct diagnosis diagnose_routine(const struct drill_fault *fault, const struct routine_difference *d)
 {
     bool has_more = d->found > d->expected;
     enum client_cause lost = fault->strikes == STRIKES_PROCESS ? CAUSE_OLD_EPHEMERAL : CAUSE_LOST_SESSION;
     switch (d->item->rule) {
-    case RULE_SILENT:
-        return (struct diagnosis){"the client hangs after it has connected",
-                                  "Do not wait for a reply in a listener or a watcher. Send the request from another "
-                                  "thread."};
+    case RULE_SILENT: return hang;
     case RULE_SESSIONS:
         if (has_more)
             return (struct diagnosis){"the service keeps more sessions than before",
                                       "Keep one client, which reconnects by itself, or close the old client before you "
                                       "create a new one."};
         return (struct diagnosis){"the service does not reconnect", NULL};
+    case RULE_NAME:
     case RULE_EPHEMERALS:
         if (has_more)
             return (struct diagnosis){"the service keeps more ephemeral znodes than before",
@@ -141,6 +143,7 @@ static struct diagnosis diagnose(const struct drill_fault *fault, const struct t
 {
     if (j->kind == JUDGED_EXITED)
         return (struct diagnosis){"the service exits", client_causes[fault->after_exit].remedy};
+    if (j->kind == JUDGED_HUNG) return hang;
     if (j->kind == JUDGED_CHECK)
         return (struct diagnosis){"the check of the service fails",
                                   "If the service needs more time to recover, use --within."};
@@ -168,9 +171,16 @@ static void put_options(struct bytes *b, const struct trial_record *r)
         if (j->differences.all[i].item->rule != RULE_WATCH) continue;
         bytes_printf(b,
                      n++ ? " --ignore " : " If the service sets a watch only on demand, as for a cache, use --ignore ");
-        put_word(b, j->differences.all[i].item->key);
+
+        /* In --ignore, a '*' matches any text, so this pattern would match the paths of other rules. */
+        const struct routine_item *item = j->differences.all[i].item;
+        put_word(b, strncmp(item->key, "/*", 2) == 0 ? item->example : item->key);
     }
     if (n > 0) bytes_printf(b, ".");
+
+    const struct routine_difference *first = j->differences.n ? j->differences.all : NULL;
+    if (first && first->item->rule == RULE_EPHEMERALS && first->found > first->expected)
+        bytes_printf(b, " If a job creates such a znode only for a while, exclude its path with --ignore.");
 }
 
 static void put_evidence(struct bytes *b, const struct trial_record *r)
@@ -189,6 +199,9 @@ static void put_evidence(struct bytes *b, const struct trial_record *r)
         put_verdict_briefly(b, j->message);
         bytes_printf(b, ".\n");
     }
+    if (j->kind == JUDGED_EXITED && r->previous)
+        bytes_printf(b, "The service had passed %s on this ensemble, so that fault can also be the cause.\n",
+                     r->previous->name);
     for (size_t i = 0; i < j->differences.n && i < DIFFERENCES_SHOWN; i++) {
         bytes_printf(b, "- ");
         put_difference(b, r, &j->differences.all[i]);
@@ -235,7 +248,7 @@ static void put_survival(struct bytes *b, const struct trial_record *r)
     } else if (routine_is_empty(r->before)) {
         bytes_printf(b, "still running");
     } else {
-        bytes_printf(b, "back after %.1f s", (double)r->judgement->back_us / US_PER_S);
+        bytes_printf(b, "back after %.1f s", (double)r->judgement->back_us / (double)US_PER_S);
     }
 }
 

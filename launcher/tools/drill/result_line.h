@@ -11,6 +11,7 @@ json_t *routine_line_new(const struct sampler *o, const struct routine *routine)
 struct trial_record {
     const struct drill_options *options;
     const struct drill_fault *fault;
+    const struct drill_fault *previous; /* on the same ensemble, or NULL */
     const struct strike *strike;
     const struct routine *before;
     const struct trial_judgement *judgement;

@@ -41,7 +41,7 @@ const char *routine_rule_name(enum routine_rule rule)
 
 bool routine_rule_is_about_requests(enum routine_rule rule)
 {
-    return rule == RULE_TURNS || rule == RULE_WRITERS || rule == RULE_SENDERS;
+    return rule == RULE_TURNS || rule == RULE_WRITERS || rule == RULE_SENDERS || rule == RULE_JOBS;
 }
 
 /* The maps of this file contain indexes, because their arrays grow. These functions add 1, so that no value is NULL. */
@@ -98,11 +98,18 @@ void routine_pattern_put(struct bytes *b, struct slice path)
     }
 }
 
+static struct slice parent_of(struct slice path)
+{
+    while (path.len > 1 && path.p[path.len - 1] != '/') path.len--;
+    if (path.len > 1) path.len--;
+    return path;
+}
+
 /* --- samples --- */
 
-static uint64_t id_of_item(enum routine_rule rule, struct bytes *key)
+static uint64_t id_of_item(enum routine_rule rule, struct slice key)
 {
-    return hash_bytes(hash_u64(rule), bytes_text(key), key->len);
+    return hash_bytes(hash_u64(rule), key.p, (size_t)key.len);
 }
 
 static uint64_t id_of_sighting(uint64_t id, int64_t who)
@@ -118,7 +125,7 @@ static struct sighting *sample_add(struct routine_sample *s, enum routine_rule r
         bytes_put(&key, path.p, (size_t)path.len);
     else
         routine_pattern_put(&key, path);
-    uint64_t id = id_of_item(rule, &key);
+    uint64_t id = id_of_item(rule, slice_str(bytes_text(&key)));
 
     size_t at;
     if (!index_get(&s->index, id_of_sighting(id, who), &at)) {
@@ -163,10 +170,7 @@ void sample_add_ephemeral(struct routine_sample *s, struct slice path, int insta
 {
     sample_add(s, RULE_NAME, 0, path);
 
-    struct slice parent = path;
-    while (parent.len > 1 && parent.p[parent.len - 1] != '/') parent.len--;
-    if (parent.len > 1) parent.len--;
-    struct sighting *seen = sample_add(s, RULE_EPHEMERALS, instance, parent);
+    struct sighting *seen = sample_add(s, RULE_EPHEMERALS, instance, parent_of(path));
 
     int64_t sequence = sequence_of(path);
     bool is_lowest = seen->sequence == NO_SEQUENCE || sequence < seen->sequence;
@@ -178,14 +182,21 @@ void sample_add_watch(struct routine_sample *s, struct slice path)
     sample_add(s, RULE_WATCH, 0, path);
 }
 
-void sample_add_request(struct routine_sample *s, int64_t session)
+static int64_t job_of(int64_t session, struct slice path)
+{
+    return (int64_t)hash_bytes(hash_u64((uint64_t)session), path.p, (size_t)path.len);
+}
+
+void sample_add_request(struct routine_sample *s, int64_t session, struct slice path)
 {
     sample_add(s, RULE_SENDERS, session, SLICE_OF(""));
+    sample_add(s, RULE_JOBS, job_of(session, path), SLICE_OF(""));
 }
 
 void sample_add_write(struct routine_sample *s, int64_t session, int instance, struct slice path, bool creates)
 {
     sample_add(s, RULE_WRITERS, session, path);
+    sample_add(s, RULE_JOBS, job_of(session, path), path);
     if (instance) sample_add(s, RULE_TURNS, instance, path)->updates |= !creates;
 }
 
@@ -292,7 +303,7 @@ static bool has_one_writer(const struct routine *r, const char *path)
 {
     struct bytes pattern = {0};
     routine_pattern_put(&pattern, slice_str(path));
-    const struct routine_item *writers = map_get(&r->index, id_of_item(RULE_WRITERS, &pattern));
+    const struct routine_item *writers = map_get(&r->index, id_of_item(RULE_WRITERS, slice_str(bytes_text(&pattern))));
     bytes_free(&pattern);
     return writers->most == 1;
 }
@@ -386,7 +397,8 @@ void routine_free(struct routine *r)
 bool routine_item_is_expected(const struct routine_item *item)
 {
     switch (item->rule) {
-    case RULE_SILENT: return false;
+    case RULE_SILENT:
+    case RULE_JOBS: return false;
     case RULE_WATCH:
     case RULE_WRITERS:
     case RULE_SENDERS: return item->least > 0;
@@ -434,6 +446,12 @@ static bool differs(struct routine_difference *d, const struct routine_item *now
         d->is_certain = now->least > 1;
         return now->most > 1;
 
+    case RULE_NAME:
+        d->found = now->latest;
+        d->is_certain = now->most < d->expected;
+        d->is_present = now->latest < d->expected;
+        return now->least < d->expected;
+
     case RULE_SILENT:
         d->found = now->latest;
         d->is_certain = now->least > 0;
@@ -455,16 +473,70 @@ static int by_item(const void *a, const void *b)
     return by_rule_and_key(x->item, y->item);
 }
 
+/* Returns true if fewer sessions do as many jobs as before, because one instance has taken over those of another. */
+static bool have_jobs_moved(const struct routine *before, const struct routine *after, const struct routine_item *item)
+{
+    if (item->rule != RULE_WRITERS && item->rule != RULE_SENDERS) return false;
+
+    uint64_t id = id_of_item(RULE_JOBS, slice_str(item->key));
+    const struct routine_item *then = map_get(&before->index, id), *now = map_get(&after->index, id);
+    return then && now && then->least >= item->least && now->least >= then->least;
+}
+
+/* Returns the key for the items of a rule under one parent, or 0 if no sibling can replace this item. The children of
+ * the root have nothing in common. */
+static uint64_t id_of_siblings(const struct routine_item *item)
+{
+    struct slice parent = parent_of(slice_str(item->key));
+    bool has_role = item->rule == RULE_WATCH || item->rule == RULE_WRITERS || item->rule == RULE_NAME;
+    return has_role && parent.len > 1 ? id_of_item(item->rule, parent) : 0;
+}
+
+/* A name without a digit can also change, such as that of the leader's host. So each new path can replace one missing
+ * sibling. Counts these paths for each id_of_siblings(). */
+static struct map count_newcomers(const struct routine *before, const struct routine *after)
+{
+    struct map counts = {0};
+    for (const struct routine_item *now = after->items; now < after->items + after->n; now++) {
+        uint64_t id = id_of_siblings(now);
+        if (!id || !routine_item_is_expected(now) || map_get(&before->index, now->id)) continue;
+
+        size_t n;
+        index_put(&counts, id, index_get(&counts, id, &n) ? n + 1 : 1);
+    }
+    return counts;
+}
+
+static bool take_newcomer(struct map *counts, const struct routine_item *missing)
+{
+    size_t n;
+    if (!index_get(counts, id_of_siblings(missing), &n) || n == 0) return false;
+    index_put(counts, id_of_siblings(missing), n - 1);
+    return true;
+}
+
+static bool is_compared(const struct routine *before, const struct routine_item *item)
+{
+    if (item->rule != RULE_NAME) return routine_item_is_expected(item);
+
+    const struct routine_item *parent =
+        map_get(&before->index, id_of_item(RULE_EPHEMERALS, parent_of(slice_str(item->key))));
+    return routine_item_is_expected(item) && parent && !routine_item_is_expected(parent);
+}
+
 struct routine_differences routine_compare(const struct routine *before, const struct routine *after, bool is_lazy)
 {
     struct routine_differences found = {.all = xcalloc(before->n + after->n + 1, sizeof *found.all)};
+    struct map newcomers = count_newcomers(before, after);
     for (const struct routine_item *item = before->items; item < before->items + before->n; item++) {
-        if (item->rule == RULE_NAME || !routine_item_is_expected(item)) continue;
+        if (!is_compared(before, item)) continue;
 
         struct routine_difference d = {item, .expected = item->least};
         const struct routine_item now = routine_counterpart(after, item);
-        if (differs(&d, &now, is_lazy)) found.all[found.n++] = d;
+        if (!differs(&d, &now, is_lazy) || have_jobs_moved(before, after, item)) continue;
+        if (now.most > 0 || !take_newcomer(&newcomers, item)) found.all[found.n++] = d;
     }
+    map_free(&newcomers);
 
     /* A number that the earlier routine lacks was steadily 0. */
     for (const struct routine_item *now = after->items; now < after->items + after->n; now++) {

@@ -22,7 +22,8 @@ enum { ROUTINE_US = 4000 * 1000 };
     R(WATCH, "watch")           /* a path is watched */                                                                \
     R(WRITERS, "writers")       /* at least this number of sessions write a path regularly */                          \
     R(SENDERS, "senders")       /* at least this number of sessions send requests regularly */                         \
-    R(NAME, "name")             /* the ephemeral znodes with one pattern; only messages use this */
+    R(NAME, "ephemerals")       /* the ephemeral znodes with one pattern, if the number under their parent varies */   \
+    R(JOBS, "jobs")             /* the pairs of a session and a path with regular requests; it is never a difference */
 
 #define RULE_ENUM(id, name) RULE_##id,
 enum routine_rule { ROUTINE_RULES(RULE_ENUM) RULES };
@@ -52,7 +53,7 @@ void sample_add_silent_session(struct routine_sample *s);
 void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance);
 void sample_add_watch(struct routine_sample *s, struct slice path);
 /* Add requests that have arrived since the previous sample. creates: the write is a create. */
-void sample_add_request(struct routine_sample *s, int64_t session);
+void sample_add_request(struct routine_sample *s, int64_t session, struct slice path);
 void sample_add_write(struct routine_sample *s, int64_t session, int instance, struct slice path, bool creates);
 void sample_free(struct routine_sample *s);
 

@@ -131,7 +131,8 @@ static const struct routine_item *find_missing(const struct routine_difference *
 static void put_ephemerals(struct bytes *b, const struct routine_difference *d, const struct routine *before,
                            const struct routine *after, bool was_killed)
 {
-    const struct routine_item *missing = find_missing(d, before, after);
+    const struct routine_item *missing = d->expected == 1 ? d->item : NULL;
+    if (d->item->rule == RULE_EPHEMERALS) missing = find_missing(d, before, after);
     put_path(b, missing ? missing : d->item, lines.path_bytes);
     if (missing)
         bytes_printf(b, was_killed ? " has vanished with the session of the killed process" : " was not created again");
@@ -145,6 +146,7 @@ void routine_put_difference(struct bytes *b, const struct routine_difference *d,
 {
     switch (d->item->rule) {
     case RULE_SILENT: bytes_printf(b, "a session has sent no ping or request since it connected"); break;
+    case RULE_NAME:
     case RULE_EPHEMERALS: put_ephemerals(b, d, before, after, was_killed); break;
     case RULE_SESSIONS:
         bytes_printf(b, "the service has %" PRId64 " connected session%s instead of %" PRId64, d->found,

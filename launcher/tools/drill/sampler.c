@@ -78,8 +78,9 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
                              struct map *connected)
 {
     struct map earlier = {0};
-    for (size_t i = 0; i < s->n_connected; i++) map_put(&earlier, (uint64_t)s->connected[i].id, s);
-    s->connected = xrealloc(s->connected, (all->n + 1) * sizeof *s->connected);
+    struct sampled_session *previous = s->connected;
+    for (size_t i = 0; i < s->n_connected; i++) map_put(&earlier, (uint64_t)previous[i].id, &previous[i]);
+    s->connected = xmalloc((all->n + 1) * sizeof *s->connected);
     s->n_connected = 0;
 
     connections_each(c, all) {
@@ -88,19 +89,25 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
         if (map_put(connected, id, s)) continue;
 
         find_instance(s, c, all->services);
-        s->connected[s->n_connected++] =
-            (struct sampled_session){c->session, instance_of_session(s, c->session), c->pid};
+        const struct sampled_session *then = map_get(&earlier, id);
+        int64_t silent_us = then && then->silent_us ? then->silent_us : s->at_us;
+        s->connected[s->n_connected++] = (struct sampled_session){c->session, instance_of_session(s, c->session),
+                                                                  c->pid, c->is_silent ? silent_us : 0};
+
+        /* Each library pings after a third of the timeout. */
+        if (c->is_silent && s->at_us - silent_us > c->timeout_ms * US_PER_MS * 2 / 3) s->hung_us = s->at_us;
         if (c->timeout_ms * US_PER_MS > s->timeout_us) s->timeout_us = c->timeout_ms * US_PER_MS;
         s->is_shortened |= c->is_shortened;
 
         /* Chance decides whether a look meets a session that lasts for one request. */
-        if (map_get(&earlier, id)) map_put(&s->lasting, id, s);
+        if (then) map_put(&s->lasting, id, s);
         if (!map_get(&s->lasting, id)) continue;
         sample_add_session(sample);
         if (c->is_silent) sample_add_silent_session(sample);
         s->is_unsettled |= c->is_silent;
     }
     map_free(&earlier);
+    free(previous);
 
     map_free(&s->live);
     usage_each(item, &all->live) map_put(&s->live, (uint64_t)item->session, s);
@@ -138,7 +145,7 @@ static void take_counter(struct sampler *s, struct routine_sample *sample, const
     for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
         if (is_ignored(s, part.path)) continue;
 
-        sample_add_request(sample, counter->session);
+        sample_add_request(sample, counter->session, part.path);
         if (request_op_writes(part.type))
             sample_add_write(sample, counter->session, instance_of_session(s, counter->session), part.path,
                              part.type == OP_CREATE);

@@ -11,6 +11,8 @@ struct sampled_session {
     int64_t id;
     int instance; /* 0: unknown */
     pid_t pid;    /* 0: unknown */
+
+    int64_t silent_us; /* the first look since which it has sent nothing on its connection; 0 if it has */
 };
 
 /* The caller sets `testbed`, and the rest is zero. It belongs to one ensemble. */
@@ -30,6 +32,7 @@ struct sampler {
 
     /* All looks. */
     int64_t timeout_us;     /* the longest timeout of a session, or 0 */
+    int64_t hung_us;        /* the last look at a session that was silent for most of its timeout, or 0 */
     bool is_shortened;      /* a session has requested a longer timeout than it has got */
     bool lacks_requests;    /* a server does not count requests, or no longer records their exact paths */
     bool has_other_servers; /* they run Apache ZooKeeper */

@@ -67,7 +67,7 @@ static bool is_new_client(int fd)
 bool stand_in_serve(struct stand_in *s, int within_ms)
 {
     bool has_attempt = false;
-    if (poll(s->listeners, s->n, within_ms) <= 0) return false;
+    if (poll(s->listeners, (nfds_t)s->n, within_ms) <= 0) return false;
     for (size_t i = 0; i < s->n; i++) {
         int fd = s->listeners[i].revents ? accept(s->listeners[i].fd, NULL, NULL) : -1;
         if (fd < 0) continue;

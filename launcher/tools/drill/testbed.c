@@ -335,6 +335,7 @@ char *testbed_close(struct testbed *t, bool has_failed)
 
     t->owner.keep = has_failed && t->options->keep;
     char *kept = t->owner.keep ? xstrdup(t->owner.cluster.dir) : NULL;
+    if (kept) testbed_report(OBJECT(drill_private_line, (keeps, kept)));
     t->options->ensemble.topology = t->owner.cluster.topology;
     t->owner.cluster.topology = (struct topology){0};
     cluster_handle_close(&t->owner);

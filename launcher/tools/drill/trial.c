@@ -8,6 +8,7 @@
 #include "launcher/protocol/services.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/testing/services/service_wait.h"
+#include "launcher/tools/drill/routine_text.h"
 #include "os/clock.h"
 
 enum {
@@ -219,6 +220,18 @@ static bool judge_look(struct sampler *s, const struct drill_fault *fault, struc
     return true;
 }
 
+/* A silent session expires, so the verdict only reports a missing one, and --lazy would accept that. */
+static void take_hang(const struct sampler *s, const struct routine *before, struct trial_judgement *j)
+{
+    bool has_passed_verdict = j->kind == JUDGED_BACK || j->kind == JUDGED_ROUTINE;
+    bool lacks_session = has_passed_verdict && (int64_t)s->n_connected < routine_total(before, RULE_SESSIONS);
+    if (j->kind != JUDGED_ABSENT && !lacks_session) return;
+
+    j->kind = JUDGED_HUNG;
+    free(j->message);
+    j->message = xstrdup("a session has reconnected, and has then sent no ping or request.");
+}
+
 struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *fault, const struct routine *before)
 {
     /* A new process needs about as long as the first one did. */
@@ -235,6 +248,7 @@ struct trial_judgement trial_judge(struct sampler *s, const struct drill_fault *
         if (judge_look(s, fault, &w, &j)) break;
     }
 
+    if (s->hung_us > w.began_us) take_hang(s, before, &j);
     if (j.kind != JUDGED_ROUTINE) j.differences.n = 0;
     j.waited_us = clock_us() - w.began_us;
     j.back_us = w.present_us ? w.present_us - w.began_us : j.waited_us;

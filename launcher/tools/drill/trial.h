@@ -11,6 +11,7 @@ struct trial_judgement {
         JUDGED_FINISHED, /* an instance has exited, and --lazy accepts that */
         JUDGED_EXITED,
         JUDGED_ABSENT, /* a session is not back */
+        JUDGED_HUNG,   /* the same, and one has reconnected without sending anything */
         JUDGED_CHECK,  /* the command of --check fails */
         JUDGED_ROUTINE
     } kind;

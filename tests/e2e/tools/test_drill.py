@@ -129,16 +129,26 @@ class CommandLine(Case):
         self.ok(None, "run", "-n", "1", "--faults", "s.sh")
         self.assertEqual(pathlib.Path(self.folder, "ran").read_text(), "the tool\n")
 
+    def test_keep_names_each_folder(self) -> None:
+        error = self.drill("-j", "3", "--keep", "--", "false", code=4)["end"]["error"]
+        self.assertEqual({folder.name in error for folder in self.folders()}, {True})
+
     def test_ctrl_c_leaves_no_process_and_no_folder(self) -> None:
+        self.interrupt(signal.SIGINT)
+
+    def test_a_closed_terminal_leaves_no_process_and_no_folder(self) -> None:
+        self.interrupt(signal.SIGHUP)
+
+    def interrupt(self, number: int) -> None:
         pids = pathlib.Path(self.folder, "pids")
         pids.touch()
         helper = "tail -f /dev/null & echo $! >>pids"
         drill = subprocess.Popen([program("pseudo-cluster"), "drill", "-j", "2", "--lazy", "--setup", helper, "--", "sh", "-c", helper + "; wait"],
                                  cwd=self.folder, env=self.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                                 preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+                                 preexec_fn=lambda: signal.signal(number, signal.SIG_DFL))
         self.addCleanup(drill.kill)
         wait_for("four processes", lambda: len(pids.read_text().split()) == 4)
-        drill.send_signal(signal.SIGINT)
+        drill.send_signal(number)
         self.assertEqual(drill.wait(self.limit), 130)
         self.assertEqual(self.folders(), [])
         wait_for("the end of the killed processes", lambda: not any(is_running(int(pid)) for pid in pids.read_text().split()))
@@ -193,6 +203,14 @@ class Faults(Case):
         self.assertIn("KazooTimeoutError", impatient["evidence"])
         self.assertIn("$ZOOKEEPER_CONNECT", one_host["remedy"])
         self.assertIn("connect", hangs["summary"])
+        self.assertIn("listener", hangs["remedy"])
+
+    def test_lazy_excuses_no_hang_and_an_outage_uses_up_no_restart(self) -> None:
+        # Each process exits within a second if it has no connection, and the outage lasts for 11 s.
+        fails_fast = ["--restart", "--only", "outage", "--env", "TIMEOUT=10", *service("fails-fast")]
+        hangs, restarted = self.side_by_side(lambda: self.failure("leader-dies", "--lazy", *service("hangs")), lambda: self.drill(*fails_fast))
+        self.assertIn("listener", hangs["remedy"])
+        self.assertEqual(restarted["outage"]["result"], "survived")
 
     def test_the_options_that_the_remedies_name_make_the_service_pass(self) -> None:
         def follow_remedy() -> dict[str, Any]:

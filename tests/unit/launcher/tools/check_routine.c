@@ -175,6 +175,45 @@ TEST(two_writers_in_turns_differ_but_a_handover_does_not)
     ck_assert_int_eq(found.all[0].item->rule, RULE_TURNS);
 }
 
+TEST(one_instance_may_take_over_the_jobs_of_another_but_not_drop_them)
+{
+    add_writes("/progress/job1", 1, 0, LAST, 1);
+    add_writes("/progress/job2", 2, 0, LAST, 1);
+    finish(&before);
+
+    add_writes("/progress/job1", 2, 0, LAST, 1);
+    add_writes("/progress/job2", 2, 0, LAST, 1);
+    assert_differences(0, 0, false);
+    add_writes("/progress/job2", 2, 0, LAST, 1);
+    assert_differences(1, 1, false);
+}
+
+TEST(a_new_sibling_replaces_one_missing_path_except_under_the_root)
+{
+    add_watch("/hosts/alpha", 0, LAST);
+    add_watch("/hosts/beta", 0, LAST);
+    add_watch("/config", 0, LAST);
+    finish(&before);
+
+    add_watch("/hosts/gamma", 0, LAST);
+    add_watch("/other", 0, LAST);
+    assert_differences(2, 2, false);
+    ck_assert_str_eq(found.all[0].item->key, "/config");
+}
+
+TEST(a_steady_znode_must_return_although_its_sibling_comes_and_goes)
+{
+    add_ephemeral("/app/worker", 1, 0, LAST);
+    add_ephemeral("/app/busy", 1, 3, 9);
+    finish(&before);
+
+    add_ephemeral("/app/busy", 1, 3, 9);
+    assert_differences(1, 1, false);
+    ck_assert_str_eq(found.all[0].item->key, "/app/worker");
+    add_ephemeral("/app/worker", 1, 0, LAST);
+    assert_differences(0, 0, false);
+}
+
 TEST(the_leader_has_what_no_other_instance_has)
 {
     for (int signs = 0; signs <= 3; signs++) {
