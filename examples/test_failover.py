@@ -10,3 +10,4 @@ def test_data_survive_the_leader(zookeeper: Ensemble) -> None:
     assert result["outcome"] == "write"  # a new leader has acknowledged a write
     assert client.retry(client.get, "/paid")[0] == b"100"
     client.stop()
+    client.close()

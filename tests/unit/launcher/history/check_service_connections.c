@@ -1,6 +1,7 @@
 /* Tests the events about the connections of services, and records their sentences (tests/support/recorded.py). */
 #include <check.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "control/usage_record.h"
 #include "launcher/history/events/sentence.h"

@@ -238,8 +238,11 @@ TEST(a_session_from_just_before_a_command_replaces_none)
 
 TEST(an_earlier_fault_explains_a_loss_only_while_it_can_hide_that)
 {
-    struct test_fault both[] = {{us(400), .hides_until_us = us(450)}, fault};
-    facts.faults = &(struct test_faults){both, 2};
+    static struct test_fault both[2];
+    static const struct test_faults two = {both, 2};
+    both[0] = (struct test_fault){us(400), .hides_until_us = us(450)};
+    both[1] = fault;
+    facts.faults = &two;
     add_session(500);
     cut(sessions, false);
     assert_verdict(5000, FINDING_NOT_BACK, false);
