@@ -94,7 +94,7 @@ static void put_age(struct bytes *b, const struct away_clients *e, int64_t at_us
 static void put_state(struct bytes *b, const json_t *service, const struct away_clients *e)
 {
     char *state = service_state_text(service);
-    bytes_printf(b, "service %s: %s", FIELD(service, status_service, name), state);
+    bytes_printf(b, "Service %s: %s", FIELD(service, status_service, name), state);
     free(state);
 
     const json_t *events = FIELD(service, status_service, events);

@@ -1,7 +1,7 @@
 /* The block that the report of a failed test has for each service: its state, its sessions, and the end of its output.
  * A block states only facts, and waits for no verdict.
  *
- *   service a: running, pid 4711, no connection for 3.2 s.
+ *   Service a: running, pid 4711, no connection for 3.2 s.
  *     session 0x100a2b30000: lost its connection 3.2 s ago, and has expired
  *     Its output ends with:
  *     | RuntimeError: the worker gave up */

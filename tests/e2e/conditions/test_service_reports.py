@@ -157,8 +157,8 @@ class Run(launcher_case.Case):
         spawns = "".join(f"pseudo-cluster spawn {name} -- {shlex.join(sample(name, mode))}\n" for name, mode in (("a", "give-up"), ("b", "return")))
         _, out, err = self.run_script(spawns + "pseudo-cluster drop-clients all; pseudo-cluster wait clients service:b; pseudo-cluster --json sessions; false")
         session = json.loads(out.splitlines()[-1])["session"]
-        self.assertRegex(err, r"service a: .*\d m?s\.\n  session 0x\w+: .*\d m?s ago\n")
-        self.assertRegex(err, rf"service b: .* 1 connected .*\n  session {session}: .*zoo1.* 1 ephemeral")
+        self.assertRegex(err, r"Service a: .*\d m?s\.\n  session 0x\w+: .*\d m?s ago\n")
+        self.assertRegex(err, rf"Service b: .* 1 connected .*\n  session {session}: .*zoo1.* 1 ephemeral")
 
     def test_down_does_not_erase_a_crash(self) -> None:
         crash = self.CRASH + "; until pseudo-cluster status | grep -q crashed; do :; done; "

@@ -385,7 +385,7 @@ class Run(launcher_case.Case):
 
     def test_a_failed_command_keeps_its_code_and_waits_for_no_session(self):
         status, _, err = self.run_script("give-up", "exit 9")
-        self.assertEqual((status, recorded.block_of("a") in err, "--lazy" in err), (9, True, False), err)
+        self.assertEqual((status, recorded.block_of("a") in err, "service a" in err), (9, True, False), err)
 
     def test_a_killed_test_leaves_no_process(self):
         script = "pseudo-cluster --json spawn a --lazy -- tail -f /dev/null; read never"
