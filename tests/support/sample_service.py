@@ -8,6 +8,7 @@ usage: sample_service.py NAME MODE
   late     reconnects, and exits with 3 after half a second
   renew    abandons its session, and opens a new one at once
   tires    reconnects once, and then behaves like renew
+  impatient  behaves like renew, also if a ping takes a second
   unique   exits with 1 if its znode exists at its start. Its session timeout is 8 s
   timeout  has a short session timeout, and exits with 0 if a reply takes two thirds of it"""
 import contextlib
@@ -36,13 +37,14 @@ def connect(session, timeout_ms=30000):
     return None
 
 
-def serve(zk, name):
+def serve(zk, name, is_impatient=False):
     """Returns when the connection has ended."""
-    with zk, contextlib.suppress(OSError, wire.Closed):
+    with zk, contextlib.suppress(OSError, wire.Closed, *[AssertionError] * is_impatient):
         zk.sock.settimeout(60)
         if not zk.exists("/" + name):
             zk.create("/" + name, flags=wire.EPHEMERAL)
-        while not select.select([zk.sock], [], [], 5)[0]:
+        zk.sock.settimeout(1 if is_impatient else 60)
+        while not select.select([zk.sock], [], [], 0.1 if is_impatient else 5)[0]:
             zk.ping()
 
 
@@ -61,7 +63,7 @@ def main(name, mode):
     zk = connect(None, 8000 if mode == "unique" else 30000)
     if mode == "unique" and zk.exists("/" + name):
         sys.exit(1)
-    serve(zk, name)
+    serve(zk, name, mode == "impatient")
     if mode == "crash":
         print("warning: my last words \x1b[2J", file=sys.stderr)
         sys.exit(3)
@@ -71,7 +73,7 @@ def main(name, mode):
         signal.signal(signal.SIGALRM, lambda *_: os._exit(3))
         signal.setitimer(signal.ITIMER_REAL, 0.5)
     while mode != "finish":
-        zk = connect(None if mode == "renew" else zk.session)
+        zk = connect(None if mode in ("renew", "impatient") else zk.session)
         serve(zk, name)
         if mode == "tires":
             mode = "renew"

@@ -8,6 +8,7 @@
 
 void served_epochs_take(struct served_epochs *e, const struct event_line *event)
 {
+    if (event->kind == TRACE_READ_ONLY) free(map_del(&e->by_server, (uint64_t)event->sid));
     if (event->kind != TRACE_SERVING) return;
 
     int64_t *epoch = xmalloc(sizeof *epoch);

@@ -10,7 +10,7 @@
 
 /* Zero-initialised is valid and empty. */
 struct served_epochs {
-    struct map by_server; /* the epoch in which a server has last begun to serve */
+    struct map by_server; /* the epoch in which a server has last begun to serve, unless it is read-only */
 };
 
 /* Call this for each event of a run, in their order. */

@@ -310,7 +310,7 @@ static void carry_out(struct keeper *k, enum keeper_order order)
     case ORDER_STOP:
     case ORDER_RESTART: terminate(k, SERVICE_STOP_WITHIN_MS); break;
     case ORDER_END: terminate(k, END_WITHIN_MS); break;
-    case ORDER_RESET_RESTARTS: k->restarts.n = 0; break;
+    case ORDER_RESET_RESTARTS: k->restarts.n = k->restarts.n_uncounted = 0; break;
     default: break;
     }
 

@@ -26,21 +26,12 @@ static char *fault_name(const struct incident *incident, const struct events_log
                                                  : xasprintf("the incident \"%s\"", incident->what);
 }
 
-static bool is_of_kind(const struct incident *incident, const char *const *kinds)
+static bool is_detected(const struct incident *incident)
 {
-    while (*kinds && strcmp(incident->kind, *kinds) != 0) kinds++;
-    return *kinds != NULL;
-}
-
-static struct test_fault fault_of(const struct incident *incident, const struct events_log *log)
-{
-    static const char *const detected[] = {"crash", "lost", "sleep", "service-fault", NULL};
-
-    /* The other faults can freeze a server or its connections. */
-    static const char *const prompt[] = {"kill", "stop", "restart", "stepdown", "expire", "service-fault", NULL};
-
-    return (struct test_fault){incident->at_us, fault_name(incident, log), is_of_kind(incident, detected),
-                               is_of_kind(incident, prompt) ? 0 : INT64_MAX};
+    static const char *const kinds[] = {"crash", "lost", "sleep", "service-fault"};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (strcmp(incident->kind, kinds[i]) == 0) return true;
+    return false;
 }
 
 static void find_faults(struct service_evidence *e)
@@ -49,16 +40,14 @@ static void find_faults(struct service_evidence *e)
     struct incidents in;
     incidents_find(&in, log);
     e->faults.all = xcalloc(in.n + 1, sizeof *e->faults.all);
-    for (size_t i = 0, n_repaired = 0; i < in.n; i++) {
+    for (size_t i = 0; i < in.n; i++) {
         const struct incident *incident = &in.all[i];
         if (incident->run != &log->runs[log->n_runs - 1]) continue;
 
         e->changed_us = incident->marks[MARK_WRITTEN] ? incident->marks[MARK_WRITTEN] : incident->at_us;
-        if (incident_is_fault(incident)) e->faults.all[e->faults.n++] = fault_of(incident, log);
-
-        static const char *const repairs[] = {"heal", "resume", NULL};
-        for (; is_of_kind(incident, repairs) && n_repaired < e->faults.n; n_repaired++)
-            if (e->faults.all[n_repaired].hides_until_us) e->faults.all[n_repaired].hides_until_us = incident->at_us;
+        if (incident_is_fault(incident))
+            e->faults.all[e->faults.n++] =
+                (struct test_fault){incident->at_us, fault_name(incident, log), is_detected(incident)};
     }
     incidents_free(&in);
 }
@@ -121,15 +110,19 @@ static bool is_used(const struct away_clients *away, const struct session_trail 
     return has_request || is_kept || map_get(&away->replacements, (uint64_t)trail->session);
 }
 
-/* An expiry, a signal and the end of serving are recorded before the client can react. The end of a single connection
- * is recorded afterwards. */
-static int64_t earliest_loss_us(const struct away_client *client)
+/* An expiry, a reset, a signal and the end of serving are recorded before the client can react. If the client has
+ * closed the connection, its server records that afterwards. */
+static int64_t earliest_loss_us(const struct away_clients *away, const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
-    if (!client->lost_us) return INT64_MAX;
-    if (has_expired_first(trail)) return trail->expired_us;
-    if (trail->has_socket_end) return client->lost_us - ((int64_t)TIMES_APART_MS * US_PER_MS);
-    return trail->signalled_us ? trail->signalled_us : client->lost_us;
+    int64_t lost_us = client->lost_us ? client->lost_us : INT64_MAX, hidden_us = client_hidden_us(away, client);
+    if (has_expired_first(trail))
+        lost_us = trail->expired_us;
+    else if (trail->has_socket_end && !trail->is_reset)
+        lost_us -= (int64_t)TIMES_APART_MS * US_PER_MS;
+    else if (trail->signalled_us)
+        lost_us = trail->signalled_us;
+    return hidden_us < lost_us ? hidden_us : lost_us;
 }
 
 /* Completes a session that is away, or that would be away if its process still existed. */
@@ -157,7 +150,7 @@ static void take_absence(struct service_session *one, const struct service_evide
 
     one->state = has_exited ? SESSION_ORPHANED : SESSION_CUT;
     one->cut_us = fault->at_us;
-    one->lost_us = earliest_loss_us(client);
+    one->lost_us = earliest_loss_us(&e->away, client);
 }
 
 /* Finds the sessions of the descendants of a keeper. */

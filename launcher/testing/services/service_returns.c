@@ -36,22 +36,13 @@ static int64_t earliest_effect_us(const struct test_fault *fault)
 }
 
 /* Returns the time until which the service has certainly had a session. Its cut_us is only the last fault that can have
- * cut it. */
+ * cut it, and no loss precedes the first one. */
 static int64_t held_until_us(const struct test_faults *faults, const struct service_session *one)
 {
-    const struct test_fault *before = test_fault_before(faults, one->connected_us - APART_US - 1);
-    const struct test_fault *last = test_fault_before(faults, one->cut_us);
-    int64_t held_us = earliest_effect_us(last);
-
-    /* A fault that began before the connection can strike again, as a rolling restart does. */
-    if (before && before < last && one->lost_us < held_us) held_us = one->lost_us;
-
-    for (const struct test_fault *fault = before ? before + 1 : faults->all; fault < last; fault++) {
-        int64_t effect_us = earliest_effect_us(fault);
-        if (fault->hides_until_us < one->lost_us && one->lost_us > effect_us) effect_us = one->lost_us;
-        if (effect_us < held_us) held_us = effect_us;
-    }
-    return held_us;
+    int64_t first_us = earliest_effect_us(faults->all);
+    int64_t last_us = earliest_effect_us(test_fault_before(faults, one->cut_us));
+    int64_t lost_us = one->lost_us > first_us ? one->lost_us : first_us;
+    return lost_us < last_us ? lost_us : last_us;
 }
 
 /* Returns true if the first session explains a deficit better than the second, which is older or NULL. */

@@ -103,6 +103,9 @@ void service_put_verdict(struct bytes *b, const json_t *service, const struct se
                      "the faults with `heal --all`",
                      name);
         break;
+    case FINDING_UNPROVEN:
+        bytes_printf(b, "service %s has failed several times, and its new process has not yet run for longer", name);
+        break;
     case FINDING_CHANGING:
         bytes_printf(b, "service %s is still %s", name, FIELD(service, status_service, state));
         break;

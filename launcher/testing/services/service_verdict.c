@@ -9,7 +9,6 @@ enum {
     EVIDENCE_WITHIN_US = 3000 * US_PER_MS,
 
     FIRST_RESTART_MS = 500, /* each further restart waits twice as long, so that a short outage can end */
-    UNCOUNTED_RESTART_MS = 1000,
 
     /* Without the processes of sessions, these times replace the evidence of a return. Apache's Java client needs up to
      * 2 s to reconnect, and a session of another client can stay disconnected until it expires. */
@@ -120,8 +119,12 @@ int64_t service_plan_restart(const struct service_facts *facts, int64_t started_
     if (!has_killed_session(facts, count->killed_us)) count->killed_us = 0;
 
     if (judge_exit(facts, &(struct start){.at_us = started_us}, exit).finding == FINDING_PASSED) return 0;
-    if (count->killed_us) return UNCOUNTED_RESTART_MS;
-    return count->n < SERVICE_RESTARTS_MOST ? (int64_t)FIRST_RESTART_MS << count->n++ : 0;
+    if (!count->killed_us && count->n >= SERVICE_RESTARTS_MOST) return 0;
+
+    int n_earlier = count->n + count->n_uncounted;
+    count->n += !count->killed_us;
+    count->n_uncounted += count->killed_us != 0;
+    return (int64_t)FIRST_RESTART_MS << (n_earlier < SERVICE_RESTARTS_MOST ? n_earlier : SERVICE_RESTARTS_MOST - 1);
 }
 
 /* Uncounted restarts must not hide a service that crashes again and again. If it has needed more than its restarts,
@@ -136,14 +139,16 @@ static int64_t proven_us(const struct service_facts *f)
         if (FIELD(event, TRACE_SERVICE, uncounted)) lived_us = FIELD(event, any_event, t) - started_us;
         n_restarts += FIELD(event, TRACE_SERVICE, restarts) && !FIELD(event, TRACE_SERVICE, ordered);
     }
-    return lived_us && n_restarts > SERVICE_RESTARTS_MOST ? started_us + lived_us : 0;
+    return lived_us && n_restarts > SERVICE_RESTARTS_MOST ? started_us + lived_us + WATCH_US : 0;
 }
 
 /* --- a service that runs --- */
 
 static struct service_verdict watch_exits(const struct service_facts *f, const struct service_watch *watch)
 {
-    bool has_ended = f->at_us >= later(watch->watch_until_us, proven_us(f) + WATCH_US);
+    if (f->at_us < proven_us(f)) return (struct service_verdict){.finding = FINDING_UNPROVEN};
+
+    bool has_ended = f->at_us >= watch->watch_until_us;
     return (struct service_verdict){has_ended ? FINDING_PASSED : FINDING_WATCHING, .is_final = has_ended};
 }
 

@@ -25,9 +25,6 @@ struct test_fault {
     char *name; /* for messages: "`kill leader`" */
 
     bool is_detected; /* no command has caused it, so at_us can be later than its effect */
-
-    /* Until this time, a server may not detect that a client has abandoned its connection. 0 if it always does. */
-    int64_t hides_until_us;
 };
 
 /* The faults of the present run, the oldest first. */
@@ -48,7 +45,7 @@ struct service_session {
         SESSION_ORPHANED   /* the same, but its process has exited */
     } state;
     int64_t cut_us;      /* for the last two states: when the fault began */
-    int64_t lost_us;     /* for them: the earliest time of the loss, unless a fault has hidden it */
+    int64_t lost_us;     /* for them: the earliest time at which the client can have lost the connection */
     bool is_alive;       /* it has neither expired nor been closed */
     bool is_used;        /* it has reached its client, which has sent a request or has kept it */
     bool seems_replaced; /* by a later session of its process; this only selects the session for a message */
@@ -97,6 +94,7 @@ enum service_finding {
 
     FINDING_UNDETECTED, /* its server has not detected a fault yet */
     FINDING_AWAITS_FOR,
+    FINDING_UNPROVEN, /* it has needed many restarts, and its process is younger than one that has failed */
     FINDING_CHECKING, /* the caller must repeat the check until `check_until_us` */
 
     /* Warnings. */
@@ -131,9 +129,9 @@ struct service_verdict {
 struct service_verdict service_judge(const struct service_facts *facts, struct service_watch *watch);
 bool service_verdict_fails(const struct service_verdict *verdict);
 
-/* What --restart remembers. The caller sets killed_us, and may reset n. */
+/* What --restart remembers. The caller sets killed_us, and may reset both numbers. */
 struct restart_count {
-    int n;
+    int n, n_uncounted;
     int64_t killed_us; /* the last exit that a command has caused, or 0. An exit counts only if this is 0 afterwards */
 };
 

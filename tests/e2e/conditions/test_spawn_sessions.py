@@ -82,6 +82,23 @@ class Returns(Case):
             self.do("wait serving = 3")
             self.do("wait clients --timeout 10s")
 
+    def test_a_session_from_before_a_loss_is_no_successor_even_during_another_fault(self) -> None:
+        later = ("sh", "-c", 'until [ -e go ]; do sleep 0.01; done; exec "$@"', "sh", *sample("later"))
+        self.spawn("a", together(sample("a", "give-up"), later), "--cwd", self.folder)
+        self.do("slow all --delay 5ms")
+        pathlib.Path(self.folder, "go").touch()
+        self.do("wait znode /later")
+        self.do("expire --owner /a")
+        self.fails(5, "wait services --timeout 2s")
+
+    def test_a_session_that_was_abandoned_at_a_paused_server_was_lost_at_that_pause(self) -> None:
+        followers = [server for server in self.status(self.at)["servers"] if server["role"] == "follower"]
+        self.spawn("a", sample("a", "impatient"), "--env", "ZOOKEEPER_CONNECT=" + ",".join(server["client"] for server in followers))
+        self.do("pause", followers[0]["name"])
+        self.do("wait sessions", followers[1]["name"], ">=", "1")
+        self.do("kill", followers[0]["name"])
+        self.assertEqual(self.fails(0, "wait services --timeout 10s"), "")
+
     def test_the_new_session_of_one_worker_does_not_hide_the_exit_of_another(self) -> None:
         self.spawn("a", together(sample("fragile", "crash"), sample("sound")), "--ready", "ephemerals = 2", "--check", "sleep 0.1")
         self.assertEqual(self.done(self.at, "expire", "service:a")["expired"], 2)

@@ -36,6 +36,7 @@ struct true_session {
     int server;
     int64_t opened_ms, connected_ms;
     int64_t reported_lost_ms; /* by the clock of the reporting process; 0 unless it is lost for good */
+    int64_t hidden_ms;        /* since when a fault has hidden the loss from its server; 0 if none has */
     bool is_orphaned, is_used;
 };
 
@@ -92,6 +93,7 @@ static void cut(struct client *c, int64_t at_ms, int64_t hidden_ms, bool expires
 
     /* The supervisor reports the exit of a server, and the leader reports an expiry. */
     old->reported_lost_ms = at_ms + hidden_ms + h.delays_ms[below(SERVERS + 1)];
+    old->hidden_ms = hidden_ms ? at_ms : 0;
     old->is_orphaned = c->habit == HABIT_WORKER;
     c->session = open_session(back_ms);
     if (c->habit == HABIT_ON_DEMAND && below(2)) c->session = NULL;
@@ -105,7 +107,7 @@ static void cut(struct client *c, int64_t at_ms, int64_t hidden_ms, bool expires
 }
 
 /* A command records its fault before the effect. Each other fault has the delay of the supervisor. */
-static void add_fault(int64_t at_ms, bool may_hide_loss)
+static void add_fault(int64_t at_ms)
 {
     bool is_detected = below(2);
     int64_t recorded_ms = at_ms + (is_detected ? h.delays_ms[SERVERS] : 0);
@@ -115,8 +117,7 @@ static void add_fault(int64_t at_ms, bool may_hide_loss)
         recorded_ms = at_ms + h.delays_ms[SERVERS];
     }
 
-    h.faults[h.n_faults++] = (struct test_fault){recorded_ms * US_PER_MS, .is_detected = is_detected,
-                                                 .hides_until_us = may_hide_loss ? INT64_MAX : 0};
+    h.faults[h.n_faults++] = (struct test_fault){recorded_ms * US_PER_MS, .is_detected = is_detected};
     h.calm_ms = at_ms;
 }
 
@@ -125,21 +126,12 @@ static void inject_fault(void)
 {
     bool hides = below(3) == 0, expires = !hides && below(4) == 0;
     int64_t at_ms = h.calm_ms + some_time(3000);
-    add_fault(at_ms, hides);
+    add_fault(at_ms);
 
     for (int64_t strikes = hides ? 1 : 1 + below(3); strikes > 0; strikes--) {
         for (struct client *c = h.clients; c < h.clients + h.n_clients; c++)
             if (c->session && below(3)) cut(c, at_ms, hides ? below(TIMEOUT_MS) : 0, expires);
         at_ms = h.calm_ms + some_time(1000);
-    }
-
-    /* A repair makes the servers detect each loss. */
-    if (!hides || below(2)) return;
-    int64_t *until_us = &h.faults[h.n_faults - 1].hides_until_us;
-    *until_us = 1;
-    for (const struct true_session *one = h.sessions; one < h.sessions + h.n_sessions; one++) {
-        int64_t detected_us = (one->reported_lost_ms - TIMES_APART_MS) * US_PER_MS;
-        if (detected_us > *until_us) *until_us = detected_us;
     }
 }
 
@@ -185,6 +177,8 @@ static void list_sessions(struct service_session *all, const struct test_faults 
         all[i].state = real->is_orphaned ? SESSION_ORPHANED : SESSION_CUT;
         all[i].cut_us = fault->at_us;
         all[i].lost_us = real->reported_lost_ms > at_ms ? INT64_MAX : (lost_ms - TIMES_APART_MS) * US_PER_MS;
+        if (real->hidden_ms && real->hidden_ms * US_PER_MS < all[i].lost_us)
+            all[i].lost_us = real->hidden_ms * US_PER_MS;
     }
     qsort(all, h.n_sessions, sizeof *all, by_opening);
 }
@@ -233,7 +227,7 @@ TEST(a_client_that_gives_up_at_the_last_fault_is_red)
     for (uint64_t seed = 1; seed <= SEEDS / 10; seed++) {
         make_history(seed, true);
         int64_t at_ms = h.calm_ms + TIMEOUT_MS;
-        add_fault(at_ms, false);
+        add_fault(at_ms);
         h.clients[0].session->reported_lost_ms = at_ms + TIMES_APART_MS;
         h.clients[0].session->is_orphaned = below(2);
         for (size_t i = 1; i < h.n_clients; i++) cut(&h.clients[i], at_ms + TIMES_APART_MS, 0, true);

@@ -142,12 +142,13 @@ TEST(restarts_do_not_count_while_a_killed_session_is_alive)
     struct restart_count count = {.killed_us = us(FAULT_MS)};
     const json_t *exit = add_exit(1500, 1);
     sessions->is_alive = true;
-    for (int i = 0; i < 10; i++) ck_assert_int_gt(service_plan_restart(&facts, us(1100), exit, &count), 0);
+    for (int i = 0; i < 10; i++)
+        ck_assert_int_eq(service_plan_restart(&facts, us(1100), exit, &count), i < 2 ? 500 << i : 2000);
 
     /* The session of a failed start is no such session. */
     sessions->is_alive = false;
     add_session(1200)->is_alive = true;
-    const int64_t pauses_ms[] = {500, 1000, 2000, 0};
+    const int64_t pauses_ms[] = {2000, 2000, 2000, 0};
     for (size_t i = 0; i < sizeof pauses_ms / sizeof *pauses_ms; i++)
         ck_assert_int_eq(service_plan_restart(&facts, us(1100), exit, &count), pauses_ms[i]);
 }
@@ -236,18 +237,18 @@ TEST(a_session_from_just_before_a_command_replaces_none)
     assert_verdict(5000, FINDING_NOT_BACK, false);
 }
 
-TEST(an_earlier_fault_explains_a_loss_only_while_it_can_hide_that)
+TEST(an_earlier_fault_explains_a_loss_only_if_it_has_hidden_that)
 {
     static struct test_fault both[2];
     static const struct test_faults two = {both, 2};
-    both[0] = (struct test_fault){us(400), .hides_until_us = us(450)};
+    both[0] = (struct test_fault){.at_us = us(400)};
     both[1] = fault;
     facts.faults = &two;
     add_session(500);
     cut(sessions, false);
     assert_verdict(5000, FINDING_NOT_BACK, false);
 
-    both[0].hides_until_us = INT64_MAX;
+    sessions->lost_us = both[0].at_us;
     assert_verdict(5000, FINDING_PASSED, true);
 }
 
@@ -258,7 +259,7 @@ TEST(after_many_restarts_a_process_must_outlive_its_predecessor)
         add_event(CHANGE_STARTED, at_ms + 1000, SERVICE_RUNNING);
     }
     add_session(20100);
-    assert_verdict(24010 + WATCH_MS - 1, FINDING_WATCHING, false);
+    assert_verdict(24010 + WATCH_MS - 1, FINDING_UNPROVEN, false);
     assert_verdict(24010 + WATCH_MS, FINDING_PASSED, true);
 }
 
