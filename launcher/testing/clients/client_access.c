@@ -7,15 +7,19 @@
 #include "launcher/cluster/faults/common/one_client.h"
 #include "launcher/protocol/status_fields.h"
 
+static bool follows(const json_t *chosen, struct client_key client)
+{
+    const struct chosen_client rule = one_client_rule(chosen);
+    bool is_of_process = rule.pid && rule.pid == client.pid;
+    for (size_t k = 0; k < rule.n_spared; k++) is_of_process &= rule.spared[k] != client.session;
+    return is_of_process || rule.session == client.session;
+}
+
 /* Returns the element of `blocked` or `slowed` that follows the client, or NULL. */
 static const json_t *find_chosen(const json_t *list, struct client_key client)
 {
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const struct chosen_client rule = one_client_rule(json_array_get(list, i));
-        bool is_of_process = rule.pid && rule.pid == client.pid;
-        for (size_t k = 0; k < rule.n_spared; k++) is_of_process &= rule.spared[k] != client.session;
-        if (is_of_process || rule.session == client.session) return json_array_get(list, i);
-    }
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (follows(json_array_get(list, i), client)) return json_array_get(list, i);
     return NULL;
 }
 
@@ -83,6 +87,15 @@ enum client_access client_access_of(const struct cluster_status *status, const j
 bool client_is_blocked_at(const struct server_status *server, struct client_key client)
 {
     return block_at(server, client).verb != NULL;
+}
+
+bool client_is_among_blocked(const json_t *blocked, int64_t server, struct client_key client)
+{
+    for (size_t i = 0; i < json_array_size(blocked); i++) {
+        const json_t *entry = json_array_get(blocked, i), *chosen = json_array_get(entry, 1);
+        if (json_integer_value(json_array_get(entry, 0)) == server && (!chosen || follows(chosen, client))) return true;
+    }
+    return false;
 }
 
 int64_t client_delay_us(const struct server_status *server, struct client_key client)

@@ -25,6 +25,8 @@ enum client_access client_access_of(const struct cluster_status *status, const j
 
 /* Returns true if a fault for clients rejects the client at this server, or drops all its replies. */
 bool client_is_blocked_at(const struct server_status *server, struct client_key client);
+/* Returns true if the field `blocked` of an event `fault` can apply to the client at this server. */
+bool client_is_among_blocked(const json_t *blocked, int64_t server, struct client_key client);
 /* Returns the longest time for which `slow-clients` delays a reply of this server to the client. */
 int64_t client_delay_us(const struct server_status *server, struct client_key client);
 

@@ -144,26 +144,28 @@ static struct faults_met find_faults(const struct away_client *client, const str
     return met;
 }
 
-int64_t client_hidden_us(const struct away_clients *away, const struct away_client *client)
+int64_t client_hidden_us(const struct away_clients *away, const struct away_client *client, int64_t last_fault_us)
 {
     const struct session_trail *trail = client->trail;
+    const struct client_key key = {trail->session, .pid = client->pid};
     const struct events_log *log = &away->trails.log;
     int64_t paused_us = INT64_MAX, blocked_us = INT64_MAX;
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
         if (event->run + 1 != log->n_runs || event->at_us < trail->connected_us) continue;
-        if (client->lost_us && event->at_us > client->lost_us) break;
-
-        bool is_of_server = event->sid == trail->server;
-        bool is_starving = FIELD(event, TRACE_FAULT, silent) ||
-                           FIELD(event, TRACE_FAULT, delay_us) >= trail->timeout_ms * US_PER_MS / 3;
-        bool may_block = is_fault_of(event, "drop-clients") || (is_fault_of(event, "slow-clients") && is_starving);
-        if (may_block && selects(event, trail) && event->at_us < blocked_us) blocked_us = event->at_us;
-        if (event->kind == TRACE_PAUSED && is_of_server && event->at_us < paused_us) paused_us = event->at_us;
 
         /* After a repair, the server detects at once that the client has left. */
-        if (client->lost_us && event->at_us >= client->lost_us - SAME_MOMENT_US) continue;
-        if (is_fault_of(event, "heal")) blocked_us = INT64_MAX;
-        if (event->kind == TRACE_RESUMED && is_of_server) paused_us = INT64_MAX;
+        bool is_at_end = client->lost_us && event->at_us >= client->lost_us - SAME_MOMENT_US;
+        if (is_at_end && event->at_us > last_fault_us) continue;
+
+        if (event->sid == trail->server && event->kind == TRACE_RESUMED) paused_us = INT64_MAX;
+        if (event->sid == trail->server && event->kind == TRACE_PAUSED && event->at_us < paused_us)
+            paused_us = event->at_us;
+        if (!is_fault_of(event, "drop-clients") && !is_fault_of(event, "heal")) continue;
+
+        if (!client_is_among_blocked(FIELD(event, TRACE_FAULT, blocked), trail->server, key))
+            blocked_us = INT64_MAX;
+        else if (event->at_us < blocked_us)
+            blocked_us = event->at_us;
     }
     return paused_us < blocked_us ? paused_us : blocked_us;
 }

@@ -15,8 +15,8 @@
  * it was back. */
 bool client_was_cut(const struct away_clients *away, const struct away_client *client);
 /* Returns since when the server of a lost connection has been unable to detect that the client has left, because it was
- * paused or a fault has blocked this client. Returns INT64_MAX if it has always been able to. */
-int64_t client_hidden_us(const struct away_clients *away, const struct away_client *client);
+ * paused or has blocked this client; INT64_MAX if it was able to. last_fault_us: the last fault before the loss. */
+int64_t client_hidden_us(const struct away_clients *away, const struct away_client *client, int64_t last_fault_us);
 
 /* Returns a warning about the selected clients that have crashed, which the caller frees; NULL if there are none. */
 char *crashed_clients_warning(const struct away_clients *away);

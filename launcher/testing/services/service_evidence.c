@@ -112,22 +112,19 @@ static bool is_used(const struct away_clients *away, const struct session_trail 
 
 /* An expiry, a reset, a signal and the end of serving are recorded before the client can react. If the client has
  * closed the connection, its server records that afterwards. */
-static int64_t earliest_loss_us(const struct away_clients *away, const struct away_client *client)
+static int64_t recorded_loss_us(const struct away_client *client)
 {
     const struct session_trail *trail = client->trail;
-    int64_t lost_us = client->lost_us ? client->lost_us : INT64_MAX, hidden_us = client_hidden_us(away, client);
-    if (has_expired_first(trail))
-        lost_us = trail->expired_us;
-    else if (trail->has_socket_end && !trail->is_reset)
-        lost_us -= (int64_t)TIMES_APART_MS * US_PER_MS;
-    else if (trail->signalled_us)
-        lost_us = trail->signalled_us;
-    return hidden_us < lost_us ? hidden_us : lost_us;
+    if (!client->lost_us) return INT64_MAX;
+    if (has_expired_first(trail)) return trail->expired_us;
+    if (trail->has_socket_end && !trail->is_reset) return client->lost_us - ((int64_t)TIMES_APART_MS * US_PER_MS);
+    return trail->signalled_us ? trail->signalled_us : client->lost_us;
 }
 
-/* Completes a session that is away, or that would be away if its process still existed. */
+/* Completes a session that is away, or that would be away if its process still existed. newest: pid -> the last session
+ * of that process. */
 static void take_absence(struct service_session *one, const struct service_evidence *e,
-                         const struct away_client *client, bool has_exited)
+                         const struct away_client *client, bool has_exited, const struct map *newest)
 {
     const json_t *endings = FIELD(e->away.trails.flushed, result_line, endings);
     const struct client_key key = {one->id, client->pid, .is_strict = true};
@@ -150,7 +147,13 @@ static void take_absence(struct service_session *one, const struct service_evide
 
     one->state = has_exited ? SESSION_ORPHANED : SESSION_CUT;
     one->cut_us = fault->at_us;
-    one->lost_us = earliest_loss_us(&e->away, client);
+    one->lost_us = recorded_loss_us(client);
+
+    /* A client has left unnoticed only if its own process has shown that, by its exit or by another session. */
+    const struct service_session *next = map_get(newest, (uint64_t)client->pid);
+    int64_t hidden_us = client_hidden_us(&e->away, client, fault->at_us);
+    bool has_left = has_exited || (next && next->opened_us > hidden_us);
+    if (has_left && hidden_us < one->lost_us) one->lost_us = hidden_us;
 }
 
 /* Finds the sessions of the descendants of a keeper. */
@@ -164,7 +167,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     away_clients_find(away, word);
 
     /* A search of the connections can also find a process, but not after a fault has cut its connection. */
-    struct map recorded = {0}, by_id = {0};
+    struct map recorded = {0}, by_id = {0}, newest = {0};
     for (size_t i = away->counts.processes.n; i-- > 0;)
         map_put(&recorded, (uint64_t)away->counts.processes.items[i].session, &away->counts.processes.items[i]);
 
@@ -175,11 +178,10 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
         const struct session_trail *trail = away->trails.all[i];
         if (trail->connected_us < since_us || usage_list_of(&away->counts.own, trail->session).n > 0) continue;
 
-        bool is_recorded = map_get(&recorded, (uint64_t)trail->session) != NULL;
+        const struct usage_item *process = map_get(&recorded, (uint64_t)trail->session);
         bool is_replacement = map_get(&away->replacements, (uint64_t)trail->session) != NULL;
-        has_unknown |= !is_recorded;
-        if (!(is_recorded || is_replacement) || selected_clients_match(&selected, trail->session) != MATCH_YES)
-            continue;
+        has_unknown |= !process;
+        if (!(process || is_replacement) || selected_clients_match(&selected, trail->session) != MATCH_YES) continue;
 
         all[n] = (struct service_session){.id = trail->session,
                                           .timeout_ms = trail->timeout_ms,
@@ -187,13 +189,14 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
                                           .connected_us = trail->connected_us,
                                           .is_alive = is_alive(&away->sessions, trail),
                                           .is_used = is_used(away, trail)};
+        if (process) map_put(&newest, (uint64_t)process->number, &all[n]);
         map_put(&by_id, (uint64_t)trail->session, &all[n++]);
     }
 
     for (size_t i = 0; i < away->n + away->n_exited; i++) {
         const struct away_client *client = i < away->n ? &away->all[i] : &away->exited[i - away->n];
         struct service_session *one = map_get(&by_id, (uint64_t)client->trail->session);
-        if (one) take_absence(one, e, client, i >= away->n);
+        if (one) take_absence(one, e, client, i >= away->n, &newest);
     }
 
     /* The verdict counts the sessions itself, so it also needs those that seem to have a successor. */
@@ -202,7 +205,8 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
         if (!one) continue;
 
         one->seems_replaced = true;
-        take_absence(one, e, client, request_counts_has_exited(&away->counts, map_get(&recorded, (uint64_t)one->id)));
+        bool has_exited = request_counts_has_exited(&away->counts, map_get(&recorded, (uint64_t)one->id));
+        take_absence(one, e, client, has_exited, &newest);
     }
 
     facts->sessions = all;
@@ -215,6 +219,7 @@ static void find_sessions(struct service_facts *facts, struct service_evidence *
     facts->knows_processes = n > 0 || !has_unknown;
     map_free(&recorded);
     map_free(&by_id);
+    map_free(&newest);
     selected_clients_free(&selected);
     free(pid);
 }

@@ -23,6 +23,24 @@ s.sendall(b'{"cmd":"reset-restarts"}\\n')
 s.makefile().read()
 """
 
+TWO_CLIENTS = """
+import multiprocessing, os, select, signal, sys, threading
+import sample_service, wire
+
+def client(name, address):
+    while name == "later" and not os.path.exists("go"):
+        select.select([], [], [], 0.01)
+    host, _, port = address.rpartition(":")
+    zk = wire.Conn((host, int(port)))
+    zk.connect(timeout=30000)
+    sample_service.serve(zk, name)
+
+kind = threading.Thread if sys.argv[1] == "thread" else multiprocessing.get_context("fork").Process
+kind(target=client, args=("later", sys.argv[3])).start()
+client("a", sys.argv[2])
+signal.pause()
+"""
+
 
 def together(*commands: tuple[str, ...]) -> tuple[str, ...]:
     """Returns a start script that runs several processes, and replaces none of them."""
@@ -82,28 +100,70 @@ class Returns(Case):
             self.do("wait serving = 3")
             self.do("wait clients --timeout 10s")
 
-    def test_a_session_from_before_a_loss_is_no_successor_even_during_another_fault(self) -> None:
-        later = ("sh", "-c", 'until [ -e go ]; do sleep 0.01; done; exec "$@"', "sh", *sample("later"))
-        self.spawn("a", together(sample("a", "give-up"), later), "--cwd", self.folder)
-        self.do("slow all --delay 5ms")
-        pathlib.Path(self.folder, "go").touch()
-        self.do("wait znode /later")
-        self.do("expire --owner /a")
-        self.fails(5, "wait services --timeout 2s")
-
-    def test_a_session_that_was_abandoned_at_a_paused_server_was_lost_at_that_pause(self) -> None:
-        followers = [server for server in self.status(self.at)["servers"] if server["role"] == "follower"]
-        self.spawn("a", sample("a", "impatient"), "--env", "ZOOKEEPER_CONNECT=" + ",".join(server["client"] for server in followers))
-        self.do("pause", followers[0]["name"])
-        self.do("wait sessions", followers[1]["name"], ">=", "1")
-        self.do("kill", followers[0]["name"])
-        self.assertEqual(self.fails(0, "wait services --timeout 10s"), "")
-
     def test_the_new_session_of_one_worker_does_not_hide_the_exit_of_another(self) -> None:
         self.spawn("a", together(sample("fragile", "crash"), sample("sound")), "--ready", "ephemerals = 2", "--check", "sleep 0.1")
         self.assertEqual(self.done(self.at, "expire", "service:a")["expired"], 2)
         self.do("wait znode /sound")
         self.fails(5, "wait services --timeout 500ms")
+
+
+@needs.SOCK_DIAG.required
+class HiddenLosses(Case):
+    """A paused server, or one that blocks a client, does not detect that this client has left."""
+    servers = 3
+
+    def setUp(self) -> None:
+        super().setUp()
+        followers = [server for server in self.status(self.at)["servers"] if server["role"] == "follower"]
+        self.first, self.second = (server["name"] for server in followers)
+        self.addresses = [server["client"] for server in followers]
+
+    def assert_replaced(self, before: list[str], after: list[str]) -> None:
+        """A correct service opens its next session between these commands."""
+        self.spawn("a", sample("a", "impatient"), "--env", "ZOOKEEPER_CONNECT=" + ",".join(self.addresses))
+        for command in before:
+            self.do(command)
+        self.do("wait sessions", self.second, ">=", "1")
+        for command in after:
+            self.do(command)
+        self.assertEqual(self.fails(0, "wait services --timeout 10s"), "")
+
+    def assert_not_replaced(self, before: list[str], after: list[str], where: str = "thread") -> None:
+        """A second client opens its session between these commands. The first client never reconnects."""
+        command = sys.executable, "-B", "-c", TWO_CLIENTS, where, *self.addresses
+        self.spawn("a", command, "--cwd", self.folder, "--env", "PYTHONPATH=" + os.path.dirname(wire.__file__))
+        for line in before:
+            self.do(line)
+        pathlib.Path(self.folder, "go").touch()
+        self.do("wait znode /later")
+        for line in after:
+            self.do(line)
+        self.fails(5, "wait services --timeout 1s")
+
+    def test_a_session_that_was_abandoned_at_a_paused_server_was_lost_at_that_pause(self) -> None:
+        self.assert_replaced([f"pause {self.first}"], [f"kill {self.first}"])
+
+    def test_the_end_of_another_fault_does_not_end_a_block(self) -> None:
+        block = [f"drop-clients {self.first} --cut", f"slow {self.second} --delay 1ms", f"heal {self.second}"]
+        self.assert_replaced(block, [f"kill {self.first}"])
+
+    def test_a_block_of_one_client_hides_its_loss(self) -> None:
+        self.assert_replaced([f"drop-clients {self.first} --cut --owner /a"], [f"kill {self.first}"])
+
+    def test_a_delay_hides_nothing(self) -> None:
+        self.assert_not_replaced(["slow all --delay 5ms"], ["expire --owner /a"])
+
+    def test_missing_replies_hide_nothing(self) -> None:
+        self.assert_not_replaced([f"slow-clients {self.first} --silent"], [f"kill {self.first}"])
+
+    def test_a_resumed_server_hides_nothing(self) -> None:
+        self.assert_not_replaced([f"pause {self.first}"], [f"resume {self.first}", "expire --owner /a"])
+
+    def test_a_healed_block_hides_nothing(self) -> None:
+        self.assert_not_replaced([f"drop-clients {self.first} --cut"], ["heal", "expire --owner /a"])
+
+    def test_the_session_of_another_process_does_not_show_that_a_client_has_left(self) -> None:
+        self.assert_not_replaced([f"pause {self.first}"], [f"kill {self.first}"], where="process")
 
 
 @needs.SOCK_DIAG.required

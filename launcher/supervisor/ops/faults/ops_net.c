@@ -8,6 +8,7 @@
 #include "base/xalloc.h"
 #include "launcher/protocol/control_message.h"
 #include "launcher/protocol/fields.h"
+#include "launcher/protocol/status_fields.h"
 #include "launcher/supervisor/ops/ops.h"
 #include "launcher/supervisor/ops/ops_inject.h"
 #include "launcher/supervisor/process/apply.h"
@@ -33,11 +34,32 @@ json_t *cut_links(const struct supervisor *s)
     return all;
 }
 
+/* Returns the field `blocked` of the event `fault`, as a new reference; NULL if no client is blocked. */
+static json_t *blocked_clients(const struct supervisor *s)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i < s->n; i++) {
+        const json_t *faults = s->faults.faults[i], *clients = FIELD(faults, status_faults, blocked);
+        int id = s->servers[i].member->id;
+        if (FIELD(faults, status_faults, cuts_clients) || FIELD(faults, status_faults, cuts_share))
+            json_array_append_new(all, json_pack("[i]", id));
+
+        for (size_t k = 0; k < json_array_size(clients); k++) {
+            json_t *client = json_array_get(clients, k);
+            if (FIELD(client, status_client, cut)) json_array_append_new(all, json_pack("[i, O]", id, client));
+        }
+    }
+    if (json_array_size(all) > 0) return all;
+
+    json_decref(all);
+    return NULL;
+}
+
 void op_headline_of_client(struct op *o, const char *text, json_t *sessions)
 {
     struct supervisor *s = o->supervisor;
     json_t *event = OBJECT(TRACE_FAULT, (verb, o->name), (text, text), (targets, op_target_ids(o)), (cut, cut_links(s)),
-                           (sessions, json_incref(sessions)));
+                           (sessions, json_incref(sessions)), (blocked, blocked_clients(s)));
 
     if (strcmp(o->name, "slow-clients") == 0) {
         const struct client_pace pace = client_pace_of(o->request);
@@ -67,7 +89,7 @@ void op_report_step(struct op *o, const struct server *v, char *text)
     struct supervisor *s = o->supervisor;
     json_t *targets = v ? json_pack("[i]", v->member->id) : op_target_ids(o);
     SEND_EVENT(s, TRACE_FAULT, clock_us(), NO_SERVER, (verb, o->name), (text, text), (targets, targets),
-               (cut, cut_links(s)));
+               (cut, cut_links(s)), (blocked, blocked_clients(s)));
     free(text);
 }
 
