@@ -6,6 +6,7 @@
 
 #include "base/map.h"
 #include "os/files/file.h"
+#include "os/process/proc_folder.h"
 
 enum { PORTS_OFFERED = 10, BLOCK_SIZE = 20, FIRST_PORT = 10000, LEAST_ROOM = 2000, USUAL_EPHEMERAL = 32768 };
 
@@ -13,7 +14,7 @@ enum { PORTS_OFFERED = 10, BLOCK_SIZE = 20, FIRST_PORT = 10000, LEAST_ROOM = 200
 static long find_end(void)
 {
     struct bytes text = {0};
-    file_read(&text, "/proc/sys/net/ipv4/ip_local_port_range", FILE_ANY_SIZE);
+    file_read(&text, PROC_FOLDER "/sys/net/ipv4/ip_local_port_range", FILE_ANY_SIZE);
     long first_ephemeral = strtol(bytes_text(&text), NULL, 10);
     bytes_free(&text);
 
