@@ -8,7 +8,7 @@ usage: sample_service.py NAME MODE
   late     reconnects, and exits with 3 after half a second
   renew    abandons its session, and opens a new one at once
   tires    reconnects once, and then behaves like renew
-  impatient  behaves like renew, also if a ping takes a second
+  impatient  behaves like renew, also if a ping takes two thirds of its session timeout of 3 s
   unique   exits with 1 if its znode exists at its start. Its session timeout is 8 s
   timeout  has a short session timeout, and exits with 0 if a reply takes two thirds of it"""
 import contextlib
@@ -43,7 +43,7 @@ def serve(zk, name, is_impatient=False):
         zk.sock.settimeout(60)
         if not zk.exists("/" + name):
             zk.create("/" + name, flags=wire.EPHEMERAL)
-        zk.sock.settimeout(1 if is_impatient else 60)
+        zk.sock.settimeout(2 if is_impatient else 60)
         while not select.select([zk.sock], [], [], 0.1 if is_impatient else 5)[0]:
             zk.ping()
 
@@ -60,7 +60,7 @@ def main(name, mode):
         ping_until_late()
         return
 
-    zk = connect(None, 8000 if mode == "unique" else 30000)
+    zk = connect(None, {"unique": 8000, "impatient": 3000}.get(mode, 30000))
     if mode == "unique" and zk.exists("/" + name):
         sys.exit(1)
     serve(zk, name, mode == "impatient")

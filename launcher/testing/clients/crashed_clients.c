@@ -102,13 +102,17 @@ static bool selects(const struct event_line *fault, const struct session_trail *
     return has_session && (json_array_size(targets) == 0 || numbers_contain(targets, trail->server));
 }
 
+/* A client pings after a third of its session timeout, and disconnects after two thirds. */
+static int64_t tolerated_silence_us(const struct session_trail *trail)
+{
+    return trail->timeout_ms * US_PER_MS / 3;
+}
+
 static struct faults_met find_faults(const struct away_client *client, const struct events_log *log)
 {
     const struct session_trail *trail = client->trail;
     int64_t until_us = client->lost_us ? client->lost_us + SAME_MOMENT_US : INT64_MAX;
-
-    /* A client pings after a third of its session timeout, and gives up after two thirds. */
-    const int64_t tolerated_us = trail->timeout_ms * US_PER_MS / 3;
+    const int64_t tolerated_us = tolerated_silence_us(trail);
 
     struct faults_met met = {0};
     int64_t blocked_us = 0; /* when the present block began; 0 if there is none */
@@ -167,7 +171,9 @@ int64_t client_hidden_us(const struct away_clients *away, const struct away_clie
         else if (event->at_us < blocked_us)
             blocked_us = event->at_us;
     }
-    return paused_us < blocked_us ? paused_us : blocked_us;
+
+    int64_t silent_us = paused_us < blocked_us ? paused_us : blocked_us;
+    return silent_us == INT64_MAX ? INT64_MAX : silent_us + tolerated_silence_us(trail);
 }
 
 static bool was_cut(const struct away_clients *away, const struct away_client *client, const struct faults_met *met)

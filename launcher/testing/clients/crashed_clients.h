@@ -14,8 +14,8 @@
 /* Returns true if a fault has ended the last connection of a client, or if the client has left before it had shown that
  * it was back. */
 bool client_was_cut(const struct away_clients *away, const struct away_client *client);
-/* Returns since when the server of a lost connection has been unable to detect that the client has left, because it was
- * paused or has blocked this client; INT64_MAX if it was able to. last_fault_us: the last fault before the loss. */
+/* A paused server, or one that blocks a client, cannot detect that this client has left. Returns the earliest time of
+ * such a hidden loss, or INT64_MAX. last_fault_us: the last fault before the recorded loss. */
 int64_t client_hidden_us(const struct away_clients *away, const struct away_client *client, int64_t last_fault_us);
 
 /* Returns a warning about the selected clients that have crashed, which the caller frees; NULL if there are none. */

@@ -27,17 +27,19 @@ TWO_CLIENTS = """
 import multiprocessing, os, select, signal, sys, threading
 import sample_service, wire
 
-def client(name, address):
+def client(name, address, timeout_ms):
     while name == "later" and not os.path.exists("go"):
         select.select([], [], [], 0.01)
+    if name == "later" and sys.argv[4] == "late":
+        select.select([], [], [], 4.1)  # over a third of the first client's session timeout
     host, _, port = address.rpartition(":")
     zk = wire.Conn((host, int(port)))
-    zk.connect(timeout=30000)
+    zk.connect(timeout=timeout_ms)
     sample_service.serve(zk, name)
 
 kind = threading.Thread if sys.argv[1] == "thread" else multiprocessing.get_context("fork").Process
-kind(target=client, args=("later", sys.argv[3])).start()
-client("a", sys.argv[2])
+kind(target=client, args=("later", sys.argv[3], 30000)).start()
+client("a", sys.argv[2], 12000 if sys.argv[4] == "late" else 30000)
 signal.pause()
 """
 
@@ -128,9 +130,9 @@ class HiddenLosses(Case):
             self.do(command)
         self.assertEqual(self.fails(0, "wait services --timeout 10s"), "")
 
-    def assert_not_replaced(self, before: list[str], after: list[str], where: str = "thread") -> None:
+    def assert_not_replaced(self, before: list[str], after: list[str], where: str = "thread", when: str = "late") -> None:
         """A second client opens its session between these commands. The first client never reconnects."""
-        command = sys.executable, "-B", "-c", TWO_CLIENTS, where, *self.addresses
+        command = sys.executable, "-B", "-c", TWO_CLIENTS, where, *self.addresses, when
         self.spawn("a", command, "--cwd", self.folder, "--env", "PYTHONPATH=" + os.path.dirname(wire.__file__))
         for line in before:
             self.do(line)
@@ -161,6 +163,9 @@ class HiddenLosses(Case):
 
     def test_a_healed_block_hides_nothing(self) -> None:
         self.assert_not_replaced([f"drop-clients {self.first} --cut"], ["heal", "expire --owner /a"])
+
+    def test_no_client_leaves_at_the_beginning_of_a_pause(self) -> None:
+        self.assert_not_replaced([f"pause {self.first}"], [f"kill {self.first}"], when="at once")
 
     def test_the_session_of_another_process_does_not_show_that_a_client_has_left(self) -> None:
         self.assert_not_replaced([f"pause {self.first}"], [f"kill {self.first}"], where="process")
