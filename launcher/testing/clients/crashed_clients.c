@@ -157,7 +157,7 @@ int64_t client_hidden_us(const struct away_clients *away, const struct away_clie
     for (const struct event_line *event = log->events; event < log->events + log->n_events; event++) {
         if (event->run + 1 != log->n_runs || event->at_us < trail->connected_us) continue;
 
-        /* After a repair, the server detects at once that the client has left. */
+        /* A repair just before the recorded loss has only revealed it, unless another fault has followed. */
         bool is_at_end = client->lost_us && event->at_us >= client->lost_us - SAME_MOMENT_US;
         if (is_at_end && event->at_us > last_fault_us) continue;
 

@@ -51,7 +51,7 @@ struct service_run {
     int status;      /* of the first process that has failed, or 0 */
     int64_t started_us;
     int64_t kill_us; /* the time for SIGKILL, in RUN_STOPPING and RUN_CRASHED */
-    bool has_grace;  /* the last order has asked for an orderly exit */
+    bool has_grace;  /* the last order has requested an orderly exit */
     bool was_forced; /* that exit has taken too long */
 };
 

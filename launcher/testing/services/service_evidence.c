@@ -149,10 +149,10 @@ static void take_absence(struct service_session *one, const struct service_evide
     one->cut_us = fault->at_us;
     one->lost_us = recorded_loss_us(client);
 
-    /* A client has left unnoticed only if its own process has shown that, by its exit or by another session. */
-    const struct service_session *next = map_get(newest, (uint64_t)client->pid);
+    /* A hidden loss needs evidence from the client's own process: its exit, or a later session. */
+    const struct service_session *last = map_get(newest, (uint64_t)client->pid);
     int64_t hidden_us = client_hidden_us(&e->away, client, fault->at_us);
-    bool has_left = has_exited || (next && next->opened_us > hidden_us);
+    bool has_left = has_exited || (last && last->opened_us > hidden_us);
     if (has_left && hidden_us < one->lost_us) one->lost_us = hidden_us;
 }
 

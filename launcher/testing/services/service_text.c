@@ -104,7 +104,7 @@ void service_put_verdict(struct bytes *b, const json_t *service, const struct se
                      name);
         break;
     case FINDING_UNPROVEN:
-        bytes_printf(b, "service %s has failed several times, and its new process has not yet run for longer", name);
+        bytes_printf(b, "service %s keeps failing, and its new process has not yet outlived the last failed one", name);
         break;
     case FINDING_CHANGING:
         bytes_printf(b, "service %s is still %s", name, FIELD(service, status_service, state));

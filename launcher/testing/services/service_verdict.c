@@ -115,15 +115,17 @@ bool service_restart_needs_sessions(const json_t *service, const json_t *exit, c
 int64_t service_plan_restart(const struct service_facts *facts, int64_t started_us, const json_t *exit,
                              struct restart_count *count)
 {
-    /* A service can refuse to start while the znode of its predecessor exists. That znode is a part of the fault. */
+    /* A service can refuse to start while the znode of its predecessor exists. Such a znode belongs to the fault. */
     if (!has_killed_session(facts, count->killed_us)) count->killed_us = 0;
 
     if (judge_exit(facts, &(struct start){.at_us = started_us}, exit).finding == FINDING_PASSED) return 0;
     if (!count->killed_us && count->n >= SERVICE_RESTARTS_MOST) return 0;
 
     int n_earlier = count->n + count->n_uncounted;
-    count->n += !count->killed_us;
-    count->n_uncounted += count->killed_us != 0;
+    if (count->killed_us)
+        count->n_uncounted++;
+    else
+        count->n++;
     return (int64_t)FIRST_RESTART_MS << (n_earlier < SERVICE_RESTARTS_MOST ? n_earlier : SERVICE_RESTARTS_MOST - 1);
 }
 

@@ -52,7 +52,7 @@ struct service_session {
     enum client_access access;
 };
 
-/* What is known about a service at one moment. Pointers are borrowed. */
+/* The facts about a service at one moment. Pointers are borrowed. */
 struct service_facts {
     int64_t at_us;
     const json_t *service; /* a struct status_service with its events */
@@ -79,7 +79,7 @@ struct service_facts {
     int64_t changed_us;    /* the last fault, repair or end of an outage */
 };
 
-/* What the verdict remembers between two moments. The caller sets the first three members. */
+/* The state of the verdict between two moments. The caller sets the first three members. */
 struct service_watch {
     int64_t since_us;       /* the start of the wait, or the end of the last --for */
     int64_t until_us;       /* the caller's limit, which replaces the time for a session; 0: it has none */
