@@ -106,6 +106,7 @@ struct events_log {
     /* If events about sessions of the last run have been deleted: the time of the oldest remaining one. Else 0 */
     int64_t traffic_pruned_us;
     char *unwritten; /* why the last events are not in the file, or NULL; see events_take_flush() */
+    json_t *flushed; /* the supervisor's last line for the request `flush`; NULL if no supervisor runs */
 };
 
 /* Reads the log. traffic: includes events that clients cause, about sessions and rejected peers. session: if not 0,
@@ -120,8 +121,8 @@ bool events_read_samples(struct events_log *log, const char *path, char **why);
 void events_log_free(struct events_log *log);
 
 /* Adds what the file cannot show: whether its last events are missing. reply: the supervisor's last line for the
- * request `flush` before the file was read; NULL if no supervisor runs. */
-void events_take_flush(struct events_log *log, const json_t *reply);
+ * request `flush` before the file was read; NULL if no supervisor runs. Steals the reference. */
+void events_take_flush(struct events_log *log, json_t *reply);
 /* Returns a sentence about events that are missing since the last start or `reset`, which the caller frees. Returns
  * NULL if the log is complete. */
 char *events_gap(const struct events_log *log);

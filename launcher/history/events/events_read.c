@@ -227,11 +227,13 @@ void events_log_free(struct events_log *log)
     free(log->outages);
     free(log->events);
     free(log->unwritten);
+    json_decref(log->flushed);
     *log = (struct events_log){0};
 }
 
-void events_take_flush(struct events_log *log, const json_t *reply)
+void events_take_flush(struct events_log *log, json_t *reply)
 {
+    log->flushed = reply;
     const struct events_run *run = log->n_runs ? &log->runs[log->n_runs - 1] : NULL;
     int64_t n = FIELD(reply, result_line, unwritten);
     bool cut_off = !reply && run && run->supervisor && !run->ended_us;

@@ -253,7 +253,7 @@ static void find_away(struct away_search *s)
         if (has_client(s, away->trails.all[i])) s->all[s->n++] = session_of(s, away->trails.all[i]);
     find_replacements(s);
 
-    const json_t *endings = FIELD(away->trails.flushed, result_line, endings);
+    const json_t *endings = FIELD(away->trails.log.flushed, result_line, endings);
     away->all = xcalloc(s->n + 1, sizeof *away->all);
     away->exited = xcalloc(s->n + 1, sizeof *away->exited);
     away->replaced = xcalloc(s->n + 1, sizeof *away->replaced);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/history/events/stale_resumes.h"
 #include "launcher/history/incidents/missed_faults.h"
 #include "launcher/protocol/fields.h"
@@ -77,13 +78,7 @@ static void take_server_stops(struct session_trails *t)
 bool session_trails_read(struct session_trails *t, struct cluster_handle *ensemble, char **why)
 {
     *t = (struct session_trails){0};
-    t->flushed = cluster_handle_request(ensemble, OBJECT(flush_request, (cmd, "flush")), NULL);
-    char *path = cluster_path(&ensemble->cluster, EVENTS_PATH);
-    bool is_read = events_read(&t->log, path, true, 0, why);
-    free(path);
-    if (!is_read) return false;
-
-    events_take_flush(&t->log, t->flushed);
+    if (!recorded_read(&t->log, ensemble, (struct recorded_query){.traffic = true}, why)) return false;
     if (t->log.unwritten) {
         *why = xstrdup(t->log.unwritten);
         return false;
@@ -108,7 +103,6 @@ void session_trails_free(struct session_trails *t)
     free((void *)t->all);
     map_free(&t->by_session);
     events_log_free(&t->log);
-    json_decref(t->flushed);
 }
 
 struct session_trail *session_trails_get(struct session_trails *t, int64_t session)
@@ -129,7 +123,7 @@ struct session_trail *session_trails_get(struct session_trails *t, int64_t sessi
 
 bool session_trails_in_setup(const struct session_trails *t, int64_t at_us)
 {
-    return fault_periods_contain(FIELD(t->flushed, result_line, deferred), at_us);
+    return fault_periods_contain(FIELD(t->log.flushed, result_line, deferred), at_us);
 }
 
 bool session_trail_is_of_earlier_test(const struct session_trail *trail, int64_t test_began_us)

@@ -30,7 +30,6 @@ struct session_trails {
     size_t n, cap;
     struct map by_session;
     struct events_log log;
-    json_t *flushed; /* the last line of the supervisor's answer to `flush` */
 };
 
 /* Reads the trails. Returns false with *why if the event log is unreadable or lacks its last events. In each case, the

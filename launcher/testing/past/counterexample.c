@@ -143,10 +143,8 @@ static struct circumstances circumstances_of(const struct counterexample *v, con
 
     struct events_log log;
     char *why = NULL;
-    if (expiries_read(&log, past->ensemble, &why)) {
-        if (log.n_events > 0) take_events(&c, v, &log);
-        events_log_free(&log);
-    }
+    if (expiries_read(&log, past->ensemble, &why) && log.n_events > 0) take_events(&c, v, &log);
+    events_log_free(&log);
     free(why);
     return c;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/cluster/members/committed.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
@@ -38,13 +39,7 @@ struct expiry_counting {
 
 bool expiries_read(struct events_log *log, struct cluster_handle *ensemble, char **why)
 {
-    json_t *flushed = cluster_handle_request(ensemble, OBJECT(flush_request, (cmd, "flush")), NULL);
-    char *path = cluster_path(&ensemble->cluster, EVENTS_PATH);
-    bool is_read = events_read(log, path, true, EVENTS_EXPIRIES, why);
-    if (is_read) events_take_flush(log, flushed);
-    json_decref(flushed);
-    free(path);
-    return is_read;
+    return recorded_read(log, ensemble, (struct recorded_query){.traffic = true, .session = EVENTS_EXPIRIES}, why);
 }
 
 /* --- the events --- */

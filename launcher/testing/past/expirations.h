@@ -7,7 +7,7 @@
 #include "launcher/testing/past/counterexample.h"
 #include "launcher/testing/scenario/assertion_usage.h"
 
-/* Reads the events about the ensemble and about the sessions with an expiry. Returns false with *why on failure. */
+/* Reads the events about the ensemble and about the sessions with an expiry. Returns like recorded_read(). */
 bool expiries_read(struct events_log *log, struct cluster_handle *ensemble, char **why);
 
 /* Counts the expired sessions of the selected clients. *first is the first expiry, if there is any; it has no zxid.

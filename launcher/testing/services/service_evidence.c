@@ -126,7 +126,7 @@ static int64_t recorded_loss_us(const struct away_client *client)
 static void take_absence(struct service_session *one, const struct service_evidence *e,
                          const struct away_client *client, bool has_exited, const struct map *newest)
 {
-    const json_t *endings = FIELD(e->away.trails.flushed, result_line, endings);
+    const json_t *endings = FIELD(e->away.trails.log.flushed, result_line, endings);
     const struct client_key key = {one->id, client->pid, .is_strict = true};
     one->access =
         has_exited ? access_for_new_session(&e->away.status, endings) : client_access_of(&e->away.status, endings, key);
@@ -253,7 +253,7 @@ static int64_t find_coming_cut(const struct service_evidence *e, const struct se
 /* Returns true if a fault for one client blocks a running process of the service. */
 static bool has_blocked_process(const struct away_clients *away, const json_t *service)
 {
-    const json_t *endings = FIELD(away->trails.flushed, result_line, endings);
+    const json_t *endings = FIELD(away->trails.log.flushed, result_line, endings);
     pid_t *all = NULL, keeper = (pid_t)FIELD(service, status_service, keeper);
     bool is_blocked = false;
     for (size_t i = keeper ? platform_descendants(keeper, &all) : 0; i-- > 0;) {
@@ -271,7 +271,7 @@ struct service_facts service_evidence_of(struct service_evidence *e, const json_
         .at_us = away->at_us,
         .service = service,
         .faults = &e->faults,
-        .access = access_for_new_session(&away->status, FIELD(away->trails.flushed, result_line, endings)),
+        .access = access_for_new_session(&away->status, FIELD(away->trails.log.flushed, result_line, endings)),
         .has_blocked_process = FIELD(service, status_service, can_check) && has_blocked_process(away, service),
         .lacks_evidence = e->problem != NULL,
         .has_disconnected = away->sessions.disconnected.n > 0,

@@ -9,6 +9,7 @@
 
 #include "base/xalloc.h"
 #include "client/shell/terminal.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/history/events/sentence.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/output_file.h"
@@ -55,17 +56,16 @@ static bool run_own(const char **argv, const char *file)
 /* --- the events --- */
 
 /* Continues after the test has ended the supervisor of `run`. Adds the services that `down` has ended, and those of a
- * supervisor that the test has started with `up`. Returns the answer of that one to `flush`; NULL if there is none. */
-static json_t *follow_restart(struct run_outcome *o, const struct cluster_handle *ensemble)
+ * supervisor that the test has started with `up`. */
+static void follow_restart(struct run_outcome *o, const struct cluster_handle *ensemble)
 {
     struct service_results services = {0};
     struct cluster_handle successor;
-    json_t *flushed = NULL;
     char *why = NULL;
-    if (cluster_handle_open_folder(&successor, ensemble->cluster.dir, &why) == 0) {
+    bool has_successor = cluster_handle_open_folder(&successor, ensemble->cluster.dir, &why) == 0;
+    if (has_successor) {
         bool has_failed = run_outcome_exit(o) != EXIT_DONE && run_outcome_exit(o) != RUN_EXIT_UNDECIDED;
         services = services_wait(&successor, &(struct services_wait){.only_exits = has_failed, .ends = true});
-        flushed = cluster_handle_request(&successor, OBJECT(flush_request, (cmd, "flush")), NULL);
         cluster_handle_close(&successor);
     }
     free(why);
@@ -74,11 +74,10 @@ static json_t *follow_restart(struct run_outcome *o, const struct cluster_handle
     run_outcome_take_services(o, &services);
     service_results_free(&services);
 
-    if (flushed && o->test->script)
+    if (has_successor && o->test->script)
         run_outcome_add(
             o, CHECK_EVENTS, CHECK_SKIPPED, "event log",
             xstrdup("cannot check the faults that preceded `up`, because the test had stopped the ensemble"));
-    return flushed;
 }
 
 /* Reads the event log, and adds its faults and its gap to the record. */
@@ -86,22 +85,27 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
 {
     const struct test_result *test = r->outcome->test;
 
-    /* A test that has passed without a fault needs no event log. Creating one would take a quarter of a short run. */
-    bool only_for_faults = !test->script && !r->options->html && run_outcome_exit(r->outcome) == EXIT_DONE;
-    json_t *request = OBJECT(flush_request, (cmd, "flush"), (if_disturbed, only_for_faults));
-    json_t *flushed = cluster_handle_request(ensemble, request, NULL);
-    if (!flushed) flushed = follow_restart(r->outcome, ensemble);
-    if (FIELD(flushed, result_line, undisturbed)) {
-        json_decref(flushed);
-        return;
-    }
-    char *why = NULL, *path = cluster_path(&ensemble->cluster, EVENTS_PATH);
+    /* A test that has passed without a fault needs no event log. Creating one would take a quarter of a short run. Only
+     * a verdict needs the events of sessions, of which a long test has many. */
+    bool has_passed = run_outcome_exit(r->outcome) == EXIT_DONE;
+    struct recorded_query query = {.traffic = r->options->html || (test->script && !has_passed),
+                                   .if_disturbed = !test->script && !r->options->html && has_passed};
+    char *why = NULL;
+    r->has_log = recorded_read(&r->log, ensemble, query, &why);
 
-    /* Only a verdict needs the events of sessions, of which a long test has many. */
-    bool needs_sessions = r->options->html || (test->script && run_outcome_exit(r->outcome) != EXIT_DONE);
-    r->has_log = events_read(&r->log, path, needs_sessions, 0, &why);
+    /* The services of a later supervisor can fail the test, so the verdict may now need the events of sessions. */
+    if (!r->log.flushed) {
+        follow_restart(r->outcome, ensemble);
+        events_log_free(&r->log);
+        free(why);
+        why = NULL;
+        query = (struct recorded_query){.traffic = r->options->html || test->script};
+        r->has_log = recorded_read_aside(&r->log, &ensemble->cluster, query, &why);
+    }
+
+    const json_t *flushed = r->log.flushed;
+    if (FIELD(flushed, result_line, undisturbed)) r->has_log = false;
     if (r->has_log) {
-        events_take_flush(&r->log, flushed);
         run_outcome_take_faults(r->outcome, &r->log, FIELD(flushed, result_line, judged_us),
                                 FIELD(flushed, result_line, deferred), r->options->allows_missed);
         why = events_gap(&r->log);
@@ -117,9 +121,7 @@ static void take_events(struct reporting *r, struct cluster_handle *ensemble)
     if (why && (r->has_log || test->script))
         run_outcome_add(r->outcome, CHECK_EVENTS, CHECK_SKIPPED, "event log",
                         xasprintf("cannot check whether all faults were triggered: %s", why));
-    json_decref(flushed);
     free(why);
-    free(path);
 }
 
 /* Prints a sentence with the remedy for each client that a weak guarantee has affected, and at most a few of them. */
@@ -270,6 +272,6 @@ int run_report(struct run_outcome *o, struct cluster_handle *ensemble, const str
     print_messages(&r, bytes_text(&verdict));
 
     bytes_free(&verdict);
-    if (r.has_log) events_log_free(&r.log);
+    events_log_free(&r.log);
     return run_outcome_exit(o);
 }

@@ -6,23 +6,13 @@
 #include <string.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/cluster/engine.h"
 #include "launcher/cluster/members/kind.h"
 #include "launcher/history/events/events.h"
 #include "launcher/protocol/fields.h"
-#include "launcher/supervisor/cluster_handle.h"
 #include "launcher/tools/torture/verdict/rules.h"
-
-/* Returns the last line of the supervisor's answer, a new reference; NULL if there is none. */
-static json_t *ask(const struct cluster *cluster, const char *command)
-{
-    json_t *end = NULL;
-    char *why = NULL;
-    cluster_request_if_running(cluster, OBJECT(any_request, (cmd, command)), &end, &why);
-    free(why);
-    return end;
-}
 
 /* Returns the id of the leader whose TRUNC the event reports, or 0. A learner may reconnect before it replaces its
  * data. */
@@ -37,7 +27,7 @@ static int64_t trunc_sender(const struct event_line *event)
 static void add_first(struct verdict *v, const struct events_log *log, const json_t *status, int64_t since_us)
 {
     static const size_t no_operations[] = {SIZE_MAX};
-    const struct cluster_status members = cluster_status_in(status);
+    const struct cluster_status members = cluster_status_of(status);
     for (size_t i = 0; i < log->n_events; i++) {
         const struct event_line *event = &log->events[i];
         bool is_recent = event->run + 1 == log->n_runs && event->at_us >= since_us;
@@ -59,21 +49,19 @@ static void add_first(struct verdict *v, const struct events_log *log, const jso
 
 bool truncs_check(struct verdict *v, const struct cluster *cluster, int64_t since_us, char **why)
 {
-    json_t *status = ask(cluster, "status"), *flushed = ask(cluster, "flush");
-    char *path = cluster_path(cluster, EVENTS_PATH);
+    json_t *status = control_status(cluster);
     struct events_log log;
+    bool is_read = recorded_read_aside(&log, cluster, (struct recorded_query){0}, why);
 
-    if (!status || !flushed) {
+    if (!status || !log.flushed) {
+        free(*why);
         *why = xstrdup("the supervisor does not answer");
-    } else if (events_read(&log, path, false, 0, why)) {
+    } else if (is_read) {
         add_first(v, &log, status, since_us);
-        events_take_flush(&log, flushed);
         if (log.unwritten) *why = xstrdup(log.unwritten);
-        events_log_free(&log);
     }
 
-    free(path);
-    json_decref(flushed);
+    events_log_free(&log);
     json_decref(status);
     return *why == NULL;
 }

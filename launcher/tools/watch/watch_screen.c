@@ -36,6 +36,7 @@ int watch_screen(struct cluster_handle *ensemble, char **why)
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/cluster/view.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/text.h"
@@ -396,23 +397,15 @@ static void take_keys(struct screen *s)
 /* Fills the timeline with the recorded events of this run. The supervisor sends the later ones. */
 static void take_past(struct screen *s)
 {
-    /* The connection of the screen is busy with its request. */
-    struct cluster_handle second;
-    char *why = NULL;
-    if (cluster_handle_open_folder(&second, s->ensemble->cluster.dir, &why) == 0) {
-        json_decref(cluster_handle_request(&second, OBJECT(flush_request, (cmd, "flush")), NULL));
-        cluster_handle_close(&second);
-    }
-
     struct events_log log;
-    char *path = cluster_path(&s->ensemble->cluster, EVENTS_PATH);
-    if (!why && events_read(&log, path, false, 0, &why)) {
+    char *why = NULL;
+    if (recorded_read_aside(&log, &s->ensemble->cluster, (struct recorded_query){0}, &why) && log.flushed) {
         watch_history_load(&s->model.history, &log);
     } else {
         s->model.now_us = clock_us();
         watch_model_note(&s->model, "the earlier events cannot be read; `timeline` gives the reason");
+        events_log_free(&log);
     }
-    free(path);
     free(why);
 }
 

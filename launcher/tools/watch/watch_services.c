@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "base/text/typed.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/cluster/cluster_status.h"
 #include "launcher/protocol/fields.h"
-#include "launcher/supervisor/cluster_handle.h"
 #include "os/clock.h"
 
 /* The time that a server gets to record the process of a new session. */
@@ -18,19 +18,14 @@ static void take_recorded(struct watch_services *w)
     struct cluster_handle second;
     char *why = NULL;
     if (cluster_handle_open_folder(&second, w->dir, &why) == 0) {
-        json_decref(cluster_handle_request(&second, OBJECT(flush_request, (cmd, "flush")), NULL));
-
         struct events_log log;
-        char *path = cluster_path(&second.cluster, EVENTS_PATH);
-        if (events_read(&log, path, true, 0, &why)) {
-            for (size_t i = 0; i < log.n_events; i++) {
-                if (log.events[i].run + 1 != log.n_runs) continue;
-                service_connections_take(w->connections, &log.events[i]);
-                w->recorded_us = log.events[i].at_us;
-            }
-            events_log_free(&log);
+        recorded_read(&log, &second, (struct recorded_query){.traffic = true}, &why);
+        for (size_t i = 0; i < log.n_events; i++) {
+            if (log.events[i].run + 1 != log.n_runs) continue;
+            service_connections_take(w->connections, &log.events[i]);
+            w->recorded_us = log.events[i].at_us;
         }
-        free(path);
+        events_log_free(&log);
         cluster_handle_close(&second);
     }
     free(why);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cli/recorded.h"
 #include "launcher/history/incidents/incident_show.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/capacity.h"
@@ -45,9 +46,8 @@ static json_t *incidents_of(struct rig *r, const struct trial *t)
     json_t *all = json_array();
     struct events_log log;
     struct incidents in;
-    char *why = NULL, *path = cluster_path(&r->ensemble.cluster, EVENTS_PATH);
-    json_decref(cluster_handle_request(&r->ensemble, OBJECT(flush_request, (cmd, "flush")), NULL));
-    if (events_read(&log, path, false, 0, &why)) {
+    char *why = NULL;
+    if (recorded_read(&log, &r->ensemble, (struct recorded_query){0}, &why)) {
         incidents_find(&in, &log);
         for (const struct incident *i = in.all; i < in.all + in.n; i++) {
             bool follows = t->result == TRIAL_FAILED && (json_array_size(all) > 0 || i + 1 == in.all + in.n);
@@ -55,10 +55,9 @@ static json_t *incidents_of(struct rig *r, const struct trial *t)
                 json_array_append_new(all, incident_json(i, &log, "pseudo-cluster"));
         }
         incidents_free(&in);
-        events_log_free(&log);
     }
+    events_log_free(&log);
     free(why);
-    free(path);
     return all;
 }
 
