@@ -156,7 +156,7 @@ static void try_path(struct admin_state *v, struct fuzz_script *s)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char zoo[] = "dataDir=/nonexistent\nclientPort=2181\nadmin.commandURL=/commands/\n";
+    static const char zoo[] = "dataDir=/dev/null/zk\nclientPort=2181\nadmin.commandURL=/commands/\n";
     struct fuzz_script s = script_over(data, size);
     uint8_t what = script_u8(&s);
     struct conf c;

@@ -57,7 +57,7 @@ static void try_words(struct fuzz_script *s)
     struct slice whitelist = script_run(s);
     char *text = whitelist.len > 0 ? xasprintf("%.*s", (int)whitelist.len, (const char *)whitelist.p) : xstrdup("*");
     struct conf c;
-    static const char zoo[] = "dataDir=/nonexistent\nclientPort=2181\n";
+    static const char zoo[] = "dataDir=/dev/null/zk\nclientPort=2181\n";
     int rc = conf_parse(&c, "zoo.cfg", zoo, sizeof zoo - 1, NULL);
     assert(rc == 0);
     free(c.whitelist);

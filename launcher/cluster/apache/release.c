@@ -115,7 +115,9 @@ bool release_named(const char *version)
 static char *installed_version(void)
 {
     const char *home = getenv("ZOOKEEPER_HOME");
-    char *pattern = xasprintf("%s/lib/zookeeper-[0-9]*.jar", home && *home ? home : "/nonexistent"), *version = NULL;
+    if (!home || !*home) return NULL;
+
+    char *pattern = xasprintf("%s/lib/zookeeper-[0-9]*.jar", home), *version = NULL;
     glob_t found;
     if (glob(pattern, 0, NULL, &found) == 0) {
         const char *name = strrchr(found.gl_pathv[0], '/') + sizeof "zookeeper-";

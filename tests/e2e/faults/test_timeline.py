@@ -242,9 +242,10 @@ class Timeline(Case):
         recorded = json.loads(re.search(r'(?s)<script type="application/json" id="recorded">(.*?)</script>', page)[1])
         self.assertEqual(recorded["name"], os.path.basename(folder))
         self.assertEqual(recorded["incidents"], self.incidents(folder, "--last", "50"))
-        status, out, err = self.pc(folder, "timeline", "--html", "/nonexistent/t.html")
+        missing = os.path.join(folder, "missing", "t.html")
+        status, out, err = self.pc(folder, "timeline", "--html", missing)
         self.assertEqual(status, 1)
-        self.assertIn("/nonexistent/t.html", err)
+        self.assertIn(missing, err)
 
     def test_nothing_recorded(self):
         folder = self.cluster("empty")

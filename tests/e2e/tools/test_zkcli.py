@@ -31,6 +31,13 @@ SET = """set path data [-s] [-v version] [-b]
  -v <arg>   Set with an expected version"""
 
 
+def missing_file(test):
+    """Returns a path in an empty folder that belongs to the test."""
+    folder = tempfile.mkdtemp()
+    test.addCleanup(os.rmdir, folder)
+    return os.path.join(folder, "missing")
+
+
 def in_one_form(text):
     """Returns the output of a shell of any release in the same form."""
     for old, new in ("get [-s] [-w] path", GET), ("set [-s] [-v version] path data", SET):
@@ -347,7 +354,7 @@ class BesideApache(harness.Case):
             "reconfig -file %s" % files["grouped"], "reconfig -remove %d" % gone, "reconfig -file %s" % files["all"],
             "reconfig -v 5 -remove %d" % gone, "reconfig -remove x", "reconfig -remove 1,2,3", "reconfig -add nonsense", "reconfig -remove 9",
             "reconfig -add server.8=127.0.0.1:1:2;3,server.9=127.0.0.1:4:5;6 -remove %d" % gone, "reconfig -members server.1=127.0.0.1:1:2;3",
-            "reconfig -file %s" % files["wrong"], "reconfig -file /nonexistent", "config -w", "config -c",
+            "reconfig -file %s" % files["wrong"], "reconfig -file %s" % missing_file(self), "config -w", "config -c",
         ]
         said = [[self.any_version(in_one_form(x)) for x in shells.said(c, commands)[1]] for c in (shells.apache_shell(ens.hosts), [self.zkcli[0], "-server", ens.hosts])]
         wrong = ["> %s\n-- expected:\n%s-- zkcli:\n%s" % x for x in zip(commands, *said) if x[1] != x[2]]
@@ -476,7 +483,7 @@ class Scripts(harness.Case):
             status, _, err = self.cli("ls", "/", options=["-client-configuration", f.name])
             self.assertEqual(status, 3)  # the port does not use TLS
             self.assertIn("TLS", err)
-        self.assertEqual(self.cli("ls", "/", options=["-client-configuration", "/nonexistent"])[0], 2)
+        self.assertEqual(self.cli("ls", "/", options=["-client-configuration", missing_file(self)])[0], 2)
 
     def test_data_from_elsewhere(self):
         data = bytes(range(256)) * 3
@@ -491,8 +498,9 @@ class Scripts(harness.Case):
         for text in ("@x", "-"):
             self.assertEqual(self.cli("set", "/file", "--", text)[0], 0)
             self.assertEqual(self.cli("get", "/file")[1], text + "\n")
-        status, _, err = self.cli("set", "/file", "@/nonexistent")
-        self.assertEqual((status, "/nonexistent" in err), (1, True))
+        missing = missing_file(self)
+        status, _, err = self.cli("set", "/file", "@" + missing)
+        self.assertEqual((status, missing in err), (1, True))
 
     def test_a_reader_that_has_seen_enough(self):
         read, write = os.pipe()

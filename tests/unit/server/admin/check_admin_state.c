@@ -195,7 +195,7 @@ static const struct core_config config = {.sid = 1,
 
 static void begin(void)
 {
-    static const char text[] = "dataDir=/nonexistent\nclientPort=2181\n4lw.commands.whitelist=ruok,gtmk,stmk,wchc\n";
+    static const char text[] = "dataDir=/dev/null/zk\nclientPort=2181\n4lw.commands.whitelist=ruok,gtmk,stmk,wchc\n";
     ck_assert_int_eq(conf_parse(&conf, "zoo.cfg", text, sizeof text - 1, NULL), 0);
     core = core_new(&config);
     admin_state = (struct admin_state){
@@ -290,7 +290,7 @@ TEST(where_pages_are)
 
 static void begin_alone(void)
 {
-    static const char text[] = "dataDir=/nonexistent\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n"
+    static const char text[] = "dataDir=/dev/null/zk\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n"
                                "readonlymode.enabled=true\nlocalSessionsEnabled=true\n"
                                "4lw.commands.whitelist=stat,mntr,conf\n"
                                "server.1=127.0.0.1:2888:3888\nserver.2=127.0.0.1:2889:3889\n";

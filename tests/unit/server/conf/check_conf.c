@@ -239,8 +239,13 @@ TEST(bad_values)
     rejects(LEAST "peerType=part\n");
     rejects(LEAST "minSessionTimeout=90000\n");
     rejects(LEAST "a=\\u00g0\n");
-    ck_assert_int_eq(conf_read(&c, "/nonexistent/zoo.cfg", &why), -1);
-    ck_golden("bad values", why);
+
+    char dir[] = "/tmp/check_conf.XXXXXX", path[64];
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    snprintf(path, sizeof path, "%s/missing/zoo.cfg", dir);
+    ck_assert_int_eq(conf_read(&c, path, &why), -1);
+    rmdir(dir);
+    ck_golden_in(dir, "bad values", why);
     conf_free(&c);
 }
 
