@@ -24,7 +24,7 @@
  * USAGE_PROCESS names a process that had received SIGKILL before a fault. */
 #define USAGE_AWAITED "awaited"
 
-enum { USAGE_FORMAT = 2 };
+enum { USAGE_FORMAT = 3 };
 
 enum usage_kind {
     USAGE_END, /* the rest of the file is unused */
@@ -84,6 +84,10 @@ struct usage_record {
     int16_t type;
     uint32_t len; /* of the text that follows, without its padding to a multiple of 8 bytes */
     int64_t session, number;
+
+    /* For USAGE_REQUESTS. A request without an answer has no result. NoNode is a success of `exists`. */
+    uint32_t successes; /* modulo 2^32 */
+    int32_t error;      /* of the last request that was refused, or 0 */
 };
 
 /* Returns the size of a record with a text of this length, including the padding. */

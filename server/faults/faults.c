@@ -35,6 +35,7 @@ static void begin(struct supervision *s, struct net *net, struct security *secur
     faults_of(s)->applied = applied_open(conf->data_log_dir);
     control_await_release(faults_of(s)->control);
     term_begin(m);
+    usage_begin(m);
     s->has_copy = m->has_copy;
     m->has_copy = false; /* a restore begins again with other data */
 }

@@ -106,6 +106,8 @@ void recorder_end(struct messages *o);
 
 /* --- what clients cost (usage/usage.c) --- */
 
+/* Called after messages_begin(), so that the results of requests are counted. */
+void usage_begin(struct messages *o);
 /* Counts the event if it is a request of a client. Called after each step of the core, before the reply is sent. */
 void usage_take_event(struct messages *o, const struct event *e);
 /* Records the clients of the sessions that were opened in this iteration. */

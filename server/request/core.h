@@ -30,6 +30,10 @@ void core_step(struct core *c, const struct event *e, struct update *u);
  * the core. */
 typedef void core_applied_fn(void *arg, struct slice txn);
 void core_observe(struct core *c, core_applied_fn *fn, void *arg);
+/* Makes each later step call fn for each request that it answers. The error of a multi is that of the operation that
+ * has failed. fn may only read the core. */
+typedef void core_answered_fn(void *arg, int64_t client, int32_t xid, int32_t opcode, int32_t error);
+void core_observe_answers(struct core *c, core_answered_fn *fn, void *arg);
 
 /* Asserts what must be true between two steps: the sessions, clients, queues and pending replies fit each other and the
  * data. Its duration grows with their number, so only tests call it. core_step() asserts the part that takes constant

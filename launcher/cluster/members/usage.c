@@ -48,7 +48,11 @@ void usage_list_merge(struct usage_list *l)
     for (size_t i = 0; i < l->n; i++) {
         struct usage_item *item = &l->items[i];
         bool has_twin = i + 1 < l->n && compare_items(item, item + 1) == 0;
-        if (has_twin) item[1].number += item->number;
+        if (has_twin) {
+            item[1].number += item->number;
+            item[1].successes += item->successes;
+            if (!item[1].error) item[1].error = item->error;
+        }
         if (has_twin || item->number == 0)
             free((void *)item->text.p);
         else
@@ -116,7 +120,8 @@ static int read_after_mark(const char *dir, const char *name, int64_t server, in
         if (r.kind == USAGE_SEGMENT) marks = r.number;
         if (r.kind == USAGE_REQUESTS && marks < mark) continue;
         if (r.kind >= USAGE_KINDS || !lists[r.kind]) continue;
-        usage_list_add(lists[r.kind], (struct usage_item){server, r.session, number_of(&r), r.type, r.flags, text});
+        usage_list_add(lists[r.kind], (struct usage_item){server, r.session, number_of(&r), r.type, r.flags, text,
+                                                          r.successes, r.error});
     }
     bytes_free(&content);
     free(path);

@@ -12,6 +12,8 @@ struct usage_item {
     int64_t number; /* 1 for a watch and for an ephemeral znode */
     int type, flags;
     struct slice text; /* owned by the list; a zero byte follows it */
+    uint32_t successes;
+    int32_t error;
 };
 
 /* Zero-initialised is valid and empty. */

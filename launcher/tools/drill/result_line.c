@@ -8,6 +8,7 @@
 #include "launcher/system/text.h"
 #include "launcher/testing/services/service_text.h"
 #include "launcher/tools/drill/routine_text.h"
+#include "wire/proto.h"
 
 enum { DIFFERENCES_SHOWN = 8, DIFFERENCES_LISTED = 1000, IGNORES_SHOWN = 3, SHORT_TICK_TIMEOUT_US = 10 * US_PER_S };
 
@@ -111,6 +112,19 @@ static const struct diagnosis hang = {
     "the client hangs after it has connected",
     "Do not wait for a reply in a listener or a watcher. Send the request from another thread."};
 
+static const char *remedy_for_error(int32_t error)
+{
+    switch (error) {
+    case ZK_NO_AUTH: return "Send the credentials on each new connection, and give them to each new client.";
+    case ZK_NO_NODE: return "Create the znode and its parents again if a request finds them missing.";
+    case ZK_BAD_VERSION: return "Read the version again after a write whose result is unknown, and after BadVersion.";
+    case ZK_NODE_EXISTS:
+        return "A create can succeed although its reply is lost, and a delete can be lost. After NodeExists, check "
+               "whether the znode is your own.";
+    default: return "Handle this error, instead of sending the same request again.";
+    }
+}
+
 static struct diagnosis diagnose_routine(const struct drill_fault *fault, const struct routine_difference *d)
 {
     bool has_more = d->found > d->expected;
@@ -129,7 +143,10 @@ static struct diagnosis diagnose_routine(const struct drill_fault *fault, const 
             return (struct diagnosis){"the service keeps more ephemeral znodes than before",
                                       client_causes[CAUSE_SEQUENTIAL].remedy};
         return (struct diagnosis){"the service does not restore its ephemeral znode", client_causes[lost].remedy};
+    case RULE_RESULTS:
+        return (struct diagnosis){"the requests of the service are refused", remedy_for_error(d->error)};
     case RULE_WATCH:
+    case RULE_WATCHERS:
         return (struct diagnosis){"the service does not set its watch again", client_causes[CAUSE_LOST_WATCH].remedy};
     case RULE_TURNS:
         return (struct diagnosis){"two instances do the work of one", client_causes[CAUSE_TWO_OWNERS].remedy};

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/xalloc.h"
+#include "control/request_trace.h"
 
 enum {
     /* Requests are regular if they span this time, which a burst after a reconnect does not. */
@@ -30,6 +31,10 @@ struct sighting {
     int64_t count;
     int64_t sequence; /* the lowest number of its sequential znodes, or NO_SEQUENCE */
     bool updates;     /* it includes a write that is no create */
+
+    /* For RULE_KIND. */
+    int32_t op, error;
+    int64_t sent, succeeded;
 };
 
 #define RULE_NAME_OF(id, name) name,
@@ -41,7 +46,8 @@ const char *routine_rule_name(enum routine_rule rule)
 
 bool routine_rule_is_about_requests(enum routine_rule rule)
 {
-    return rule == RULE_TURNS || rule == RULE_WRITERS || rule == RULE_SENDERS || rule == RULE_JOBS;
+    bool is_about_kinds = rule == RULE_KIND || rule == RULE_RESULTS;
+    return is_about_kinds || rule == RULE_TURNS || rule == RULE_WRITERS || rule == RULE_SENDERS || rule == RULE_JOBS;
 }
 
 /* The maps of this file contain indexes, because their arrays grow. These functions add 1, so that no value is NULL. */
@@ -117,10 +123,13 @@ static uint64_t id_of_sighting(uint64_t id, int64_t who)
     return hash_u64(id + hash_u64((uint64_t)who));
 }
 
-/* Counts a path for a rule, and returns its sighting, which is valid until the next call. */
-static struct sighting *sample_add(struct routine_sample *s, enum routine_rule rule, int64_t who, struct slice path)
+/* Counts a path for a rule, and returns its sighting, which is valid until the next call. word: the operation with
+ * which the key begins, or NULL. */
+static struct sighting *sample_add_named(struct routine_sample *s, enum routine_rule rule, int64_t who,
+                                         const char *word, struct slice path)
 {
     struct bytes key = {0};
+    if (word) bytes_printf(&key, "%s%s", word, path.len > 0 ? " " : "");
     if (rule == RULE_TURNS)
         bytes_put(&key, path.p, (size_t)path.len);
     else
@@ -142,6 +151,11 @@ static struct sighting *sample_add(struct routine_sample *s, enum routine_rule r
 
     s->all[at].count++;
     return &s->all[at];
+}
+
+static struct sighting *sample_add(struct routine_sample *s, enum routine_rule rule, int64_t who, struct slice path)
+{
+    return sample_add_named(s, rule, who, NULL, path);
 }
 
 void sample_add_session(struct routine_sample *s)
@@ -177,9 +191,11 @@ void sample_add_ephemeral(struct routine_sample *s, struct slice path, int insta
     if (sequence != NO_SEQUENCE && is_lowest) seen->sequence = sequence;
 }
 
-void sample_add_watch(struct routine_sample *s, struct slice path)
+void sample_add_watch(struct routine_sample *s, struct slice path, int instance)
 {
-    sample_add(s, RULE_WATCH, 0, path);
+    /* A path with a digit can belong to one instance. An instance counts once, however many watches it has. */
+    bool has_digit = !slice_equal(slice_str(sample_add(s, RULE_WATCH, 0, path)->key), path);
+    if (instance && s->instances > 1 && !has_digit) sample_add(s, RULE_WATCHERS, instance, path)->count = 1;
 }
 
 static int64_t job_of(int64_t session, struct slice path)
@@ -198,6 +214,18 @@ void sample_add_write(struct routine_sample *s, int64_t session, int instance, s
     sample_add(s, RULE_WRITERS, session, path);
     sample_add(s, RULE_JOBS, job_of(session, path), path);
     if (instance) sample_add(s, RULE_TURNS, instance, path)->updates |= !creates;
+}
+
+void sample_add_results(struct routine_sample *s, int32_t op, struct slice path, int64_t sent, int64_t succeeded,
+                        int32_t error)
+{
+    if (succeeded > 0) sample_add_named(s, RULE_RESULTS, 0, request_op_word(op), path);
+
+    struct sighting *seen = sample_add_named(s, RULE_KIND, 0, request_op_word(op), path);
+    seen->op = op;
+    seen->sent += sent;
+    seen->succeeded += succeeded;
+    if (error) seen->error = error;
 }
 
 void sample_free(struct routine_sample *s)
@@ -266,6 +294,11 @@ static void summary_add(struct summary *sum, const struct sighting *seen, size_t
         t->item.latest += seen->count;
         return;
     }
+
+    t->item.op = seen->op;
+    t->item.sent += seen->sent;
+    t->item.succeeded += seen->succeeded;
+    if (seen->error) t->item.error = seen->error;
 
     size_t sender;
     if (!index_get(&sum->activity_index, id_of_sighting(seen->id, seen->who), &sender)) {
@@ -364,7 +397,8 @@ struct routine routine_of(const struct routine_sample *samples, size_t n)
             int64_t latest = t->last_sample == n - 1 ? t->item.latest : 0;
             tally_end_sample(t);
             t->item.latest = latest;
-            if (t->n_samples < n) t->item.least = 0;
+            bool lacks_instance = t->item.rule == RULE_WATCHERS && t->item.least < samples[0].instances;
+            if (t->n_samples < n || lacks_instance) t->item.least = 0;
         }
         r.items[i] = t->item;
 
@@ -394,12 +428,30 @@ void routine_free(struct routine *r)
     *r = (struct routine){0};
 }
 
+void routine_forget_watch(struct routine *r, const char *pattern)
+{
+    const enum routine_rule rules[] = {RULE_WATCH, RULE_WATCHERS};
+    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
+        struct routine_item *item = map_get(&r->index, id_of_item(rules[i], slice_str(pattern)));
+        if (item) item->least = 0;
+    }
+}
+
+const char *routine_kind_pattern(const struct routine_item *kind)
+{
+    const char *blank = strchr(kind->key, ' ');
+    return blank ? blank + 1 : "";
+}
+
 bool routine_item_is_expected(const struct routine_item *item)
 {
     switch (item->rule) {
     case RULE_SILENT:
+    case RULE_KIND:
     case RULE_JOBS: return false;
+    case RULE_RESULTS:
     case RULE_WATCH:
+    case RULE_WATCHERS:
     case RULE_WRITERS:
     case RULE_SENDERS: return item->least > 0;
     case RULE_TURNS: return item->least == 1 && item->most == 1;
@@ -432,6 +484,19 @@ static bool differs(struct routine_difference *d, const struct routine_item *now
         d->is_certain = now->most == 0;
         d->is_present = now->latest == 0;
         return d->is_present;
+
+    case RULE_WATCHERS:
+        /* RULE_WATCH decides about a path that no instance watches. */
+        d->found = now->latest;
+        d->is_certain = now->most < d->expected;
+        d->is_present = now->most > 0 && now->latest < d->expected;
+        return d->is_present;
+
+    case RULE_KIND:
+        /* It is the counterpart of RULE_RESULTS. A kind that is no longer sent has no error, as after a contention. */
+        d->error = now->error;
+        d->is_certain = now->least > 0;
+        return now->error && now->succeeded == 0;
 
     case RULE_WRITERS:
     case RULE_SENDERS:
@@ -532,7 +597,12 @@ struct routine_differences routine_compare(const struct routine *before, const s
         if (!is_compared(before, item)) continue;
 
         struct routine_difference d = {item, .expected = item->least};
-        const struct routine_item now = routine_counterpart(after, item);
+        struct routine_item sought = *item;
+        if (item->rule == RULE_RESULTS) {
+            sought.rule = RULE_KIND;
+            sought.id = id_of_item(RULE_KIND, slice_str(item->key));
+        }
+        const struct routine_item now = routine_counterpart(after, &sought);
         if (!differs(&d, &now, is_lazy) || have_jobs_moved(before, after, item)) continue;
         if (now.most > 0 || !take_newcomer(&newcomers, item)) found.all[found.n++] = d;
     }

@@ -19,10 +19,13 @@ enum { ROUTINE_US = 4000 * 1000 };
     R(SESSIONS, "sessions")     /* the number of sessions */                                                           \
     R(TURNS, "turns")           /* at most one instance writes this very znode */                                      \
     R(EPHEMERALS, "ephemerals") /* the number of ephemeral znodes under a parent */                                    \
+    R(RESULTS, "results")       /* a kind of request that is still sent regularly succeeds */                          \
     R(WATCH, "watch")           /* a path is watched */                                                                \
+    R(WATCHERS, "watchers")     /* each of several instances watches this very path */                                 \
     R(WRITERS, "writers")       /* at least this number of sessions write a path regularly */                          \
     R(SENDERS, "senders")       /* at least this number of sessions send requests regularly */                         \
     R(NAME, "ephemerals")       /* the ephemeral znodes with one pattern, if the number under their parent varies */   \
+    R(KIND, "kinds")            /* an operation with a pattern, over all instances; it is never a difference */        \
     R(JOBS, "jobs")             /* the pairs of a session and a path with regular requests; it is never a difference */
 
 #define RULE_ENUM(id, name) RULE_##id,
@@ -42,6 +45,7 @@ struct sighting;
 /* Zero-initialised is valid and empty. */
 struct routine_sample {
     int64_t at_us;
+    int instances; /* of the service */
     struct sighting *all;
     size_t n, cap;
     struct map index;
@@ -51,10 +55,14 @@ struct routine_sample {
 void sample_add_session(struct routine_sample *s);
 void sample_add_silent_session(struct routine_sample *s);
 void sample_add_ephemeral(struct routine_sample *s, struct slice path, int instance);
-void sample_add_watch(struct routine_sample *s, struct slice path);
+/* The instance is 0 for a path that not each instance has to watch. */
+void sample_add_watch(struct routine_sample *s, struct slice path, int instance);
 /* Add requests that have arrived since the previous sample. creates: the write is a create. */
 void sample_add_request(struct routine_sample *s, int64_t session, struct slice path);
 void sample_add_write(struct routine_sample *s, int64_t session, int instance, struct slice path, bool creates);
+/* Adds the requests of an operation of request_op(), and the answers. error: of one that was refused, or 0. */
+void sample_add_results(struct routine_sample *s, int32_t op, struct slice path, int64_t sent, int64_t succeeded,
+                        int32_t error);
 void sample_free(struct routine_sample *s);
 
 /* --- routines --- */
@@ -62,12 +70,19 @@ void sample_free(struct routine_sample *s);
 struct routine_item {
     enum routine_rule rule;
     uint64_t id;   /* the hash of the rule and the key */
-    char *key;     /* the pattern of a path, or of the parent for RULE_EPHEMERALS; the path for RULE_TURNS; or "" */
+
+    /* The pattern of a path, or "". RULE_EPHEMERALS has that of the parent, and RULE_TURNS has the path. For RULE_KIND
+     * and RULE_RESULTS, the operation precedes the pattern, as in "set /offsets". */
+    char *key;
     char *example; /* one path that was seen, or "" */
 
     /* For a state: its range in the samples. For requests: the number of regular senders, and that of all senders. */
     int64_t least, most;
     int64_t latest; /* for a state: its value in the last sample */
+
+    /* For RULE_KIND. */
+    int32_t op, error; /* error: of a request that was refused, or 0 */
+    int64_t sent, succeeded;
 };
 
 /* Zero-initialised is valid and empty. */
@@ -83,6 +98,11 @@ struct routine {
 struct routine routine_of(const struct routine_sample *samples, size_t n);
 void routine_free(struct routine *r);
 
+/* Excuses a later routine from the watches with this pattern. */
+void routine_forget_watch(struct routine *r, const char *pattern);
+
+/* Returns the pattern of the path in the key of a kind, which is "" for an operation without a path. */
+const char *routine_kind_pattern(const struct routine_item *kind);
 /* Returns true if the item is steady or regular, so that a later routine must have it. */
 bool routine_item_is_expected(const struct routine_item *item);
 /* Returns the number of expected items of a rule. */
@@ -96,6 +116,7 @@ struct routine_item routine_counterpart(const struct routine *r, const struct ro
 struct routine_difference {
     const struct routine_item *item; /* of the earlier routine, or of the later one if only that has it */
     int64_t expected, found;
+    int32_t error;   /* for RULE_RESULTS */
     bool is_certain; /* no sample has the expected value. Otherwise the samples do not yet show that it is back */
     bool is_present; /* the last sample shows the difference; always false for requests */
 };

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "client/zk.h"
+
 /* The limits of a description: the parts of one kind, and the bytes of a path. */
 struct extent {
     size_t parts, path_bytes;
@@ -39,7 +41,7 @@ int64_t routine_total(const struct routine *r, enum routine_rule rule)
 /* Appends the path of an item, or its pattern if it stands for several. The middle of a long one is left out. */
 static void put_path(struct bytes *b, const struct routine_item *item, size_t most)
 {
-    bool is_one = item->most == 1 && item->rule != RULE_WRITERS && item->rule != RULE_EPHEMERALS;
+    bool is_one = item->most == 1 && (item->rule == RULE_NAME || item->rule == RULE_WATCH);
     const char *path = is_one ? item->example : item->key;
     size_t len = strlen(path), head = most / 2, tail = len - head;
     if (len <= most) {
@@ -156,6 +158,16 @@ void routine_put_difference(struct bytes *b, const struct routine_difference *d,
         bytes_printf(b, "no session watches ");
         put_path(b, d->item, lines.path_bytes);
         bytes_printf(b, " any more");
+        break;
+    case RULE_WATCHERS:
+        bytes_printf(b, "only %" PRId64 " of %" PRId64 " instances watch%s ", d->found, d->expected,
+                     d->found == 1 ? "es" : "");
+        put_path(b, d->item, lines.path_bytes);
+        break;
+    case RULE_RESULTS:
+        bytes_printf(b, "each `");
+        put_path(b, d->item, lines.path_bytes);
+        bytes_printf(b, "` is refused with %s", zk_error_text(d->error));
         break;
     case RULE_TURNS:
         bytes_printf(b, "%" PRId64 " instances send writes to ", d->found);

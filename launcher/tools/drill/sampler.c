@@ -38,7 +38,7 @@ static bool is_ignored(const struct sampler *s, struct slice path)
 
 /* --- processes --- */
 
-static int instance_of_session(const struct sampler *s, int64_t session)
+int sampler_instance_of(const struct sampler *s, int64_t session)
 {
     const struct instance *instance = map_get(&s->instances, (uint64_t)session);
     if (instance) return (int)(instance - s->testbed->instances);
@@ -91,7 +91,7 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
         find_instance(s, c, all->services);
         const struct sampled_session *then = map_get(&earlier, id);
         int64_t silent_us = then && then->silent_us ? then->silent_us : s->at_us;
-        s->connected[s->n_connected++] = (struct sampled_session){c->session, instance_of_session(s, c->session),
+        s->connected[s->n_connected++] = (struct sampled_session){c->session, sampler_instance_of(s, c->session),
                                                                   c->pid, c->is_silent ? silent_us : 0};
 
         /* Each library pings after a third of the timeout. */
@@ -118,38 +118,71 @@ static void take_connections(struct sampler *s, struct routine_sample *sample, c
 }
 
 /* The znode of an abandoned session is about to vanish, so it does not count. */
-static void take_znodes(const struct sampler *s, struct routine_sample *sample, const struct sessions *all,
+static void take_znodes(struct sampler *s, struct routine_sample *sample, const struct sessions *all,
                         const struct map *connected)
 {
+    usage_list_free(&s->ephemerals);
+    usage_list_free(&s->watches);
+
+    struct map ephemeral_paths = {0};
     usage_each(item, &all->ephemerals) {
+        map_put(&ephemeral_paths, hash_bytes(0, item->text.p, (size_t)item->text.len), s);
         bool counts = item->server == all->leader && map_get(connected, (uint64_t)item->session);
-        if (counts && !is_ignored(s, item->text))
-            sample_add_ephemeral(sample, item->text, instance_of_session(s, item->session));
+        if (!counts || is_ignored(s, item->text)) continue;
+
+        usage_list_add(&s->ephemerals, *item);
+        sample_add_ephemeral(sample, item->text, sampler_instance_of(s, item->session));
     }
+
+    /* An unknown session may have the watch that its instance seems to lack. */
+    bool are_known = true;
+    for (size_t i = 0; i < s->n_connected; i++) are_known &= s->connected[i].instance != 0;
 
     /* Apache ZooKeeper lists no child watches. In a mixed ensemble, they would seem lost when their client moves. */
     usage_each(item, &all->watches) {
         bool is_listed_by_all = !s->has_other_servers || item->type != WATCH_KIND_CHILD;
-        if (is_listed_by_all && map_get(connected, (uint64_t)item->session) && !is_ignored(s, item->text))
-            sample_add_watch(sample, item->text);
+        if (!is_listed_by_all || !map_get(connected, (uint64_t)item->session) || is_ignored(s, item->text)) continue;
+
+        /* The owner of an ephemeral znode, such as a leader, need not watch it. */
+        bool is_ephemeral = map_get(&ephemeral_paths, hash_bytes(0, item->text.p, (size_t)item->text.len)) != NULL;
+        usage_list_add(&s->watches, *item);
+        sample_add_watch(sample, item->text, are_known && !is_ephemeral ? sampler_instance_of(s, item->session) : 0);
     }
+    map_free(&ephemeral_paths);
 }
 
 /* --- requests --- */
 
+/* Stores the value of a counter, and returns its growth since the last look. */
+static int64_t take_growth(struct sampler *s, uint64_t key, uint32_t value)
+{
+    if (value == 0) return 0;
+    void *last = map_put(&s->counts, key, (void *)(uintptr_t)value); /* NOLINT(performance-no-int-to-ptr) */
+    return (uint32_t)(value - (uintptr_t)last);
+}
+
 static void take_counter(struct sampler *s, struct routine_sample *sample, const struct usage_item *counter)
 {
+    uint64_t seed = hash_u64((uint64_t)counter->session) + hash_u64((uint64_t)counter->type);
+    uint64_t key = hash_bytes(seed, counter->text.p, (size_t)counter->text.len);
+    int64_t sent = take_growth(s, key, (uint32_t)counter->number);
+    int64_t succeeded = take_growth(s, key + 1, counter->successes);
+    if (sent == 0 && succeeded == 0) return;
     s->lacks_requests |= (counter->flags & USAGE_SHORTENED) != 0;
 
-    struct usage_part part;
+    /* As in request_path(), the first operation that is no check names a multi. */
+    struct usage_part part, naming = {OP_CHECK, SLICE_OF("")};
     for (struct slice rest = counter->text; usage_part_next(&rest, counter->type, &part);) {
-        if (is_ignored(s, part.path)) continue;
+        if (naming.type == OP_CHECK && (part.type != OP_CHECK || naming.path.len == 0)) naming = part;
+        if (sent == 0 || is_ignored(s, part.path)) continue;
 
         sample_add_request(sample, counter->session, part.path);
         if (request_op_writes(part.type))
-            sample_add_write(sample, counter->session, instance_of_session(s, counter->session), part.path,
+            sample_add_write(sample, counter->session, sampler_instance_of(s, counter->session), part.path,
                              part.type == OP_CREATE);
     }
+    if (!is_ignored(s, naming.path))
+        sample_add_results(sample, counter->type, naming.path, sent, succeeded, counter->error);
 }
 
 static void set_mark(struct sampler *s)
@@ -174,12 +207,7 @@ static void take_requests(struct sampler *s, struct routine_sample *sample)
         testbed_fail(s->testbed, EXIT_NO_ENSEMBLE, why);
     s->lacks_requests |= counts.uncounted.n > 0;
 
-    usage_each(counter, &counts.requests) {
-        uint64_t seed = hash_u64((uint64_t)counter->session) + hash_u64((uint64_t)counter->type);
-        uint64_t key = hash_bytes(seed, counter->text.p, (size_t)counter->text.len);
-        void *value = (void *)(uintptr_t)counter->number; /* NOLINT(performance-no-int-to-ptr) */
-        if (map_put(&s->counts, key, value) != value) take_counter(s, sample, counter);
-    }
+    usage_each(counter, &counts.requests) take_counter(s, sample, counter);
 
     if (counts.requests.n > COUNTERS_MOST) set_mark(s);
     request_counts_free(&counts);
@@ -210,7 +238,7 @@ static void keep_sample(struct sampler *s, struct routine_sample sample)
 
 static void take_sample(struct sampler *s, const struct sessions *all)
 {
-    struct routine_sample sample = {.at_us = s->at_us};
+    struct routine_sample sample = {.at_us = s->at_us, .instances = (int)s->testbed->options->instances};
     struct map connected = {0};
     take_connections(s, &sample, all, &connected);
     take_znodes(s, &sample, all, &connected);
@@ -284,6 +312,8 @@ void sampler_clear(struct sampler *s)
     sampler_restart(s);
     free(s->samples);
     free(s->connected);
+    usage_list_free(&s->watches);
+    usage_list_free(&s->ephemerals);
     map_free(&s->live);
     map_free(&s->lasting);
     map_free(&s->instances);

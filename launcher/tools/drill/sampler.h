@@ -5,6 +5,7 @@
 #ifndef LAUNCHER_SAMPLER_H
 #define LAUNCHER_SAMPLER_H
 
+#include "launcher/cluster/members/usage.h"
 #include "launcher/tools/drill/testbed.h"
 
 struct sampled_session {
@@ -27,6 +28,7 @@ struct sampler {
     int ended; /* an instance that has exited and is not started again, or 0 */
     struct sampled_session *connected;
     size_t n_connected;
+    struct usage_list watches, ephemerals; /* those that count in a sample; the lists are not merged */
     struct map live;   /* the keys are the sessions that have not ended */
     bool is_unsettled; /* an instance is restarting, or a session may still expire, reconnect, or send its first ping */
 
@@ -38,12 +40,14 @@ struct sampler {
     bool has_other_servers; /* they run Apache ZooKeeper */
     struct map lasting;     /* the keys are the sessions that were connected in two successive looks */
     struct map instances;   /* session -> its struct instance in the testbed */
-    struct map counts;      /* the hash of a counter of requests -> its last value */
+    struct map counts;      /* the hash of a counter of requests -> its last value; the next key has its successes */
     int64_t valid_us;       /* the last look at which all servers answered */
 };
 
 /* Waits for a moment, and looks at the servers. Returns false after testbed_fail(). */
 bool sampler_look(struct sampler *s);
+/* Returns the instance of a session, or 0 if it is unknown. */
+int sampler_instance_of(const struct sampler *s, int64_t session);
 /* Drops the samples, because something has disturbed the service. */
 void sampler_restart(struct sampler *s);
 /* Returns true if the samples are enough for a routine. */

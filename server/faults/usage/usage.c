@@ -18,6 +18,12 @@
 #include "tree/watch.h"
 #include "wire/client_records.h"
 
+/* A counted request that has no answer yet. */
+struct unanswered {
+    int32_t xid, opcode;
+    struct usage_record *record;
+};
+
 /* A client connection. */
 struct usage_link {
     enum {
@@ -32,6 +38,7 @@ struct usage_link {
     int32_t wanted_ms; /* the session timeout that the client has requested */
     int64_t active_us; /* while it is restoring: the time of its last frame */
     int64_t session;
+    struct bytes unanswered; /* struct unanswered, in the order of the answers */
 };
 
 enum { OPCODES = 128 };
@@ -43,6 +50,13 @@ struct usage {
     struct usage_link *links; /* by id */
     size_t n_links;
     struct arrivals *arrivals;
+
+    /* The core can answer a request in the step in which it arrives, and so before it is counted. */
+    struct early_answer {
+        bool exists;
+        int64_t client;
+        int32_t error;
+    } early;
 };
 
 static struct usage_link *link_at(struct usage *u, int64_t id)
@@ -127,13 +141,56 @@ static int32_t op_of(struct usage *u, struct slice frame)
     return u->ops[opcode];
 }
 
+static void take_answer(void *messages, int64_t client, int32_t xid, int32_t opcode, int32_t error)
+{
+    struct usage *u = ((struct messages *)messages)->usage;
+    if (!u) return;
+
+    struct bytes *unanswered = &link_at(u, client)->unanswered;
+    if (bytes_waiting(unanswered) == 0) {
+        u->early = (struct early_answer){true, client, error};
+        return;
+    }
+
+    /* The requests that are not counted, such as pings, are answered in between. */
+    struct unanswered first;
+    memcpy(&first, bytes_slice(unanswered).p, sizeof first);
+    if (first.xid != xid || first.opcode != opcode) return;
+    count_file_add_result(first.record, error);
+    bytes_consume(unanswered, sizeof first);
+}
+
+void usage_begin(struct messages *o)
+{
+    core_observe_answers(o->core, take_answer, o);
+}
+
+static void count_request(struct usage *u, struct usage_link *link, int32_t op, struct slice frame,
+                          struct early_answer early)
+{
+    const struct unanswered request = {(int32_t)be32_get(frame.p), (int32_t)be32_get(frame.p + 4),
+                                       count_file_add_request(&u->counts, link->session, op, frame)};
+    if (!request.record) return;
+
+    if (early.exists)
+        count_file_add_result(request.record, early.error);
+    else
+        bytes_put(&link->unanswered, &request, sizeof request);
+}
+
 void usage_take_event(struct messages *o, const struct event *e)
 {
+    if (!o->usage) return;
+    struct early_answer early = o->usage->early;
+    early.exists &= early.client == e->id;
+    o->usage->early.exists = false;
+
     bool is_relevant = (e->type == EV_LINK_FRAME || e->type == EV_LINK_UP) && e->kind == LINK_CLIENT;
-    if (!is_relevant || !o->usage) return;
+    if (!is_relevant) return;
 
     struct usage_link *link = link_at(o->usage, e->id);
     if (e->type == EV_LINK_UP) {
+        bytes_free(&link->unanswered);
         *link = (struct usage_link){.state = LINK_IS_NEW};
         arrivals_take_link(o->usage->arrivals, e->id);
         return;
@@ -149,7 +206,7 @@ void usage_take_event(struct messages *o, const struct event *e)
     int32_t op = op_of(o->usage, e->frame);
     if (op == OP_ERROR || op == OP_CLOSE_SESSION) return;
     if (link->state == LINK_IS_CONNECTED) begin_counting(o, link, e->id);
-    if (!link->is_own) count_file_add_request(&o->usage->counts, link->session, op, e->frame);
+    if (!link->is_own) count_request(o->usage, link, op, e->frame, early);
 }
 
 void usage_free(struct messages *o)
@@ -157,6 +214,7 @@ void usage_free(struct messages *o)
     if (!o->usage) return;
     count_file_close(&o->usage->counts);
     arrivals_free(o->usage->arrivals);
+    for (size_t i = 0; i < o->usage->n_links; i++) bytes_free(&o->usage->links[i].unanswered);
     free(o->usage->links);
     free(o->usage->prefix);
     free(o->usage);

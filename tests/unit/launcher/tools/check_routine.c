@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/tools/drill/routine_text.h"
 #include "tests/lib/unit.h"
+#include "wire/proto.h"
 
 /* A routine has these samples. */
 enum { SAMPLES = 21, STEP_US = ROUTINE_US / (SAMPLES - 1), LAST = SAMPLES - 1 };
@@ -26,7 +27,7 @@ static void add_ephemeral(const char *path, int instance, int first, int last)
 
 static void add_watch(const char *path, int first, int last)
 {
-    for (int at = first; at <= last; at++) sample_add_watch(&samples[at], slice_str(path));
+    for (int at = first; at <= last; at++) sample_add_watch(&samples[at], slice_str(path), 0);
 }
 
 /* The session has the number of its instance. */
@@ -133,6 +134,64 @@ TEST(only_a_steady_watch_must_return)
     assert_differences(1, 0, false);
     add_watch("/config", LAST, LAST);
     assert_differences(0, 0, false);
+}
+
+static void add_watchers(const char *path, int instances)
+{
+    for (int at = 0; at < SAMPLES; at++) {
+        samples[at].instances = 3;
+        for (int i = 0; i < 2 * instances; i++) sample_add_watch(&samples[at], slice_str(path), 1 + (i / 2));
+    }
+}
+
+TEST(a_path_that_each_instance_watched_must_be_watched_by_each_again)
+{
+    add_watchers("/all", 3);
+    add_watchers("/some", 2);
+    add_watchers("/all1", 3);
+    finish(&before);
+
+    for (int n = 0; n <= 3; n++) {
+        add_watchers("/all", n);
+        add_watchers("/some", 1);
+        add_watchers("/all1", 1);
+        assert_differences(n < 3, n < 3, false);
+        if (n < 3) ck_assert_int_eq(found.all[0].item->rule, n ? RULE_WATCHERS : RULE_WATCH);
+    }
+
+    routine_forget_watch(&before, "/all");
+    add_watchers("/all", 1);
+    add_watchers("/some", 1);
+    add_watchers("/all1", 1);
+    assert_differences(0, 0, false);
+}
+
+static void add_results(const char *path, int32_t error, int first, int last)
+{
+    for (int at = first; at <= last; at++)
+        sample_add_results(&samples[at], OP_SET_DATA, slice_str(path), 1, !error, error);
+}
+
+TEST(a_kind_that_succeeded_differs_only_if_it_is_still_regular_and_never_succeeds)
+{
+    add_results("/offsets/p1", ZK_OK, 0, LAST);
+    add_results("/taken", ZK_BAD_VERSION, 0, LAST);
+    finish(&before);
+
+    assert_differences(0, 0, false);
+    add_results("/offsets/p2", ZK_NO_AUTH, 0, LAST);
+    add_results("/offsets/p3", ZK_OK, 3, 3);
+    assert_differences(0, 0, false);
+    add_results("/offsets/p2", ZK_NO_AUTH, 3, 5);
+    assert_differences(1, 0, false);
+    add_results("/offsets/p2", ZK_NO_AUTH, 0, LAST);
+    add_results("/taken", ZK_BAD_VERSION, 0, LAST);
+    assert_differences(1, 1, false);
+
+    struct bytes b = {0};
+    routine_put_difference(&b, &found.all[0], &before, &after, false);
+    ck_assert_str_eq(bytes_text(&b), "each `set /offsets/*` is refused with NoAuth");
+    bytes_free(&b);
 }
 
 TEST(a_silent_session_always_differs)
