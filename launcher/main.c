@@ -11,6 +11,7 @@
 #include "launcher/cli/command.h"
 #include "launcher/cli/guesses.h"
 #include "launcher/system/program.h"
+#include "launcher/system/secrets.h"
 #include "launcher/terminal/talk.h"
 #include "launcher/testing/scenario/script.h"
 #include "launcher/tools/ui/ui.h"
@@ -63,7 +64,7 @@ int main(int argc, char **argv)
     process_raise_file_limit();
     loan_take_variable();
     mapped_copy_when_full();
-    int exit = run_command(argc, argv);
+    int exit = run_command(argc, secrets_hide_arguments(argc, argv));
     if (process_flush()) return exit;
     screen_print(stderr, "pseudo-cluster: the output is incomplete: cannot write to standard output: %s\n",
                  strerror(errno));

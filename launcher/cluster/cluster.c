@@ -17,6 +17,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/network/dial.h"
 #include "launcher/cluster/setup/records/conf_files.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/system/program.h"
 #include "os/files/folder.h"
@@ -173,6 +174,19 @@ void cluster_add_notice(struct cluster *c, char *line)
     free(line);
 }
 
+/* Closes the state folder to other users if it contains `dir`. A link leads to a folder of the user, which keeps its
+ * mode. */
+static void protect_state_folder(const char *dir)
+{
+    struct stat st;
+    char *state = cluster_state_path("");
+    if (state && strncmp(dir, state, strlen(state)) == 0) {
+        state[strlen(state) - 1] = '\0';
+        if (lstat(state, &st) == 0 && S_ISDIR(st.st_mode) && (st.st_mode & 077)) chmod(state, PRIVATE_FOLDER);
+    }
+    free(state);
+}
+
 int cluster_make_dir(struct cluster *c, char **why)
 {
     struct stat st;
@@ -185,9 +199,11 @@ int cluster_make_dir(struct cluster *c, char **why)
                          "the cluster's files in another folder: add --name NAME to each command",
                          c->dir);
 
-    if (folder_create(c->dir) == 0) return 0;
-    return fail_with(why, "cannot create the folder %s: %s; %s, or choose another folder with -C DIR", c->dir,
-                     strerror(errno), file_remedy(errno));
+    if (folder_create(c->dir) != 0)
+        return fail_with(why, "cannot create the folder %s: %s; %s, or choose another folder with -C DIR", c->dir,
+                         strerror(errno), file_remedy(errno));
+    protect_state_folder(c->dir);
+    return 0;
 }
 
 char *cluster_path(const struct cluster *c, const char *inside)

@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 #include "client/hosts.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/protocol/event_line.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/supervisor/cluster_handle.h"
@@ -98,7 +99,7 @@ static int store_apache(struct cluster *c, const struct state *s, char **why)
     int exit = 0;
     for (size_t i = 0; !exit && i < (t->n_members ? t->n_members : 1); i++) {
         char *inside = xasprintf("data/zoo%d", t->n_members ? t->members[i].id : 1), *path = cluster_path(c, inside);
-        if (mkdir(path, 0777) == 0) made_note(c->dir, MADE_DATA, inside);
+        if (mkdir(path, PRIVATE_FOLDER) == 0) made_note(c->dir, MADE_DATA, inside);
         exit = apache_write(s, path, why);
         made_note_apache(c->dir, inside);
         free(inside);

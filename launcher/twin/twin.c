@@ -14,6 +14,7 @@
 #include "conf/conf.h"
 #include "conf/portability.h"
 #include "launcher/system/limits.h"
+#include "launcher/system/secrets.h"
 #include "wire/membership.h"
 
 #define NO_TLS  "keys and certificates are not copied; `up --tls` creates new ones"
@@ -83,23 +84,10 @@ void twin_note(struct twin *t, enum twin_cause cause, char *place, char *line, c
     t->defaults += cause == TWIN_DEFAULT;
 }
 
-static bool is_secret(const char *key)
-{
-    static const char *const words[] = {"password", "passwd", "secret", "digest", "token"};
-    const struct conf_option *o = conf_option_find(key);
-    if (o && (o->flags & CONF_SECRET)) return true;
-    char *lower = xstrdup(key);
-    bool secret = false;
-    for (char *p = lower; *p; p++) *p = (char)tolower((unsigned char)*p);
-    for (size_t i = 0; i < sizeof words / sizeof *words && !o; i++) secret |= strstr(lower, words[i]) != NULL;
-    free(lower);
-    return secret;
-}
-
 static void note_line(struct twin *t, enum twin_cause cause, const struct original_line *l, const char *twin,
                       const char *reason)
 {
-    char *line = xasprintf("%s=%s", l->key, is_secret(l->key) ? "***" : l->value);
+    char *line = xasprintf("%s=%s", l->key, setting_is_secret(l->key) ? SECRET_MASK : l->value);
     if (json_object_get(t->noted, line))
         free(line);
     else
@@ -346,7 +334,7 @@ static void take_line(struct twin *t, const struct original *o, size_t at, const
     } else if (i < n) {
         bool same = strcmp(rules[i].twin, l->value) == 0 || (!*rules[i].twin && is_default(key, l->value));
         if (!same) note(t, l, rules[i].twin, rules[i].reason);
-    } else if (is_secret(key)) {
+    } else if (setting_is_secret(key)) {
         note(t, l, "", "secrets are not copied; set your own with `up --set`");
     } else if (enforces_more(&o->confs[at], key)) {
         note(t, l, "", NO_SASL);

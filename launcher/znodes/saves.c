@@ -16,6 +16,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/view.h"
 #include "launcher/protocol/fields.h"
 #include "launcher/system/exits.h"
@@ -523,8 +524,8 @@ int save_write(const struct cluster *c, const char *name, const struct state *s,
     int result = -1;
     struct tree_snapshot *snap = tree_snapshot_begin(s->tree);
     made_open(c->dir);
-    if (mkdir(all, 0777) == 0) made_note(c->dir, MADE_FOLDER, SAVES);
-    if (!delete_save_files(c, draft) || mkdir(draft, 0777) != 0) {
+    if (mkdir(all, PRIVATE_FOLDER) == 0) made_note(c->dir, MADE_FOLDER, SAVES);
+    if (!delete_save_files(c, draft) || mkdir(draft, PRIVATE_FOLDER) != 0) {
         *why = xasprintf("cannot create the folder %s: %s", draft, strerror(errno));
     } else {
         made_note(c->dir, MADE_FILLED, draft);

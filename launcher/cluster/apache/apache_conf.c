@@ -14,6 +14,7 @@
 #include "launcher/cluster/network/relay.h"
 #include "launcher/cluster/setup/records/conf_files.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "os/files/real_path.h"
 #include "os/files/text.h"
 
@@ -92,8 +93,8 @@ static bool copy(const struct member *m, const char *path, uint16_t port, char *
     bytes_printf(&text,
                  "# Copy of %s. The process listens at another client port, because clients connect through a proxy.\n",
                  m->cfg);
-    bool ok =
-        put_lines(&text, m->cfg, m->id, why) && put_listens(&text, m, path, port, why) && file_write(path, &text, why);
+    bool ok = put_lines(&text, m->cfg, m->id, why) && put_listens(&text, m, path, port, why) &&
+              conf_file_write(path, &text, why);
     bytes_free(&text);
     return ok;
 }

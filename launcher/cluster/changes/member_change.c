@@ -15,6 +15,7 @@
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/protocol/fields.h"
@@ -132,7 +133,7 @@ static bool change_file(const char *from, const char *to, const struct setting_m
     struct bytes text;
     bool ok = text_read(&text, from, "zoo.cfg", why) == 0;
     if (ok) conf_change(&text, sets);
-    ok = ok && file_write(to, &text, why);
+    ok = ok && conf_file_write(to, &text, why);
     text_free(&text);
     return ok;
 }

@@ -9,6 +9,7 @@
 #include "launcher/cluster/apache/apache_conf.h"
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "os/files/text.h"
@@ -156,7 +157,7 @@ static bool write_again(const struct cluster *c, size_t at, struct failure *f)
     struct slice list = c->reconfigures && *present ? slice_str(present) : bytes_slice(&planned);
     conf_put_with_list(&text, bytes_slice(&planned), list);
     if (ok) ok = folder_make(folder, &f->text);
-    if (ok) ok = file_write(m->cfg, &text, &f->text);
+    if (ok) ok = conf_file_write(m->cfg, &text, &f->text);
     if (ok) start_record_generated(c, m, bytes_slice(&text));
 
     text_free(&planned);

@@ -8,6 +8,7 @@
 #include "launcher/cluster/network/relay.h"
 #include "launcher/cluster/setup/clean/clean.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 
@@ -47,6 +48,7 @@ static bool prepare_attached(struct cluster *c, struct failure *f)
 {
     start_records_new(c);
     made_renew(".", NULL, 0);
+    modes_protect_made(NULL, 0);
     for (size_t i = 0; i < c->n; i++) c->members[i].ports = PLAN_PORTS_THEIRS;
     members_quorum(&c->quorum, c->members, c->n);
 
@@ -73,6 +75,7 @@ bool cluster_prepare(struct cluster *c, size_t n, find_abandoned_fn *find, struc
 
     /* The data change while the files still describe the previous members, so a crash only repeats these steps. */
     made_renew(".", c->members, c->n);
+    modes_protect_made(c->members, c->n);
     if (!clean_leaving(c, &plan, f)) goto out;
     if (!write_imports(c, &plan, f)) goto out;
     if (!write_handover(c, &plan, f)) goto out;

@@ -5,9 +5,11 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/xalloc.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/testing/services/service_excerpt.h"
 #include "os/files/remedy.h"
 
@@ -24,7 +26,8 @@ enum {
 
 bool service_log_open(struct service_log *log, const char *path, char **why)
 {
-    *log = (struct service_log){.fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    *log = (struct service_log){.fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, PRIVATE_FILE)};
+    if (log->fd >= 0) fchmod(log->fd, PRIVATE_FILE); /* the file of an earlier service can have another mode */
     if (log->fd < 0) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
     return log->fd >= 0;
 }

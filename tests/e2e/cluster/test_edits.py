@@ -225,7 +225,7 @@ class Options(Case):
         self.assertRegex(self.again("3", "--fast", "--tick", "1s"), r"dropped .*: --observers 1\n")
         self.assertEqual(self.again("3", "--fast", "--tick", "2s"), "")
         self.edit("maxClientCnxns", 7)
-        self.assertRegex(self.again(), r"edits .*: maxClientCnxns;")
+        self.assertRegex(self.again(), r"edits .*: maxClientCnxns=7;")
 
     def test_another_number_than_in_confs(self):
         self.assertIn("confs/", self.own("1", "--ports", "auto"))

@@ -5,6 +5,7 @@
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/conf_text.h"
 #include "launcher/cluster/setup/plan/plan.h"
+#include "launcher/system/secrets.h"
 #include "os/files/text.h"
 
 /* A twin can have dozens of settings. */
@@ -120,7 +121,20 @@ static size_t put_options(struct bytes *b, const char *words, json_t *previous, 
 
 /* --- confs/ --- */
 
-/* Adds the keys that the user has set in the member's source, and that have another value in the plan. */
+/* Adds the user's line for this key, with a secret masked. */
+static void add_line(json_t *lines, const json_t *settings, const char *key)
+{
+    const char *value = settings_get(settings, key);
+    if (value && setting_is_secret(key)) value = SECRET_MASK;
+
+    char *line = value ? setting_line(&(struct setting){.key = (char *)key, .value = (char *)value})
+                       : xasprintf("the removal of %s", key);
+    json_object_set_new_nocheck(lines, line, json_true());
+    free(line);
+}
+
+/* Adds the settings that the user has written in the member's source, and that have another value in the plan. A file
+ * of the user remains, so its keys suffice. A generated file is overwritten, so its whole lines are added. */
 static void add_unused(json_t *keys, const struct cluster *c, size_t at, const struct member_facts *facts)
 {
     if (json_object_size(facts->settings) == 0) return;
@@ -129,8 +143,17 @@ static void add_unused(json_t *keys, const struct cluster *c, size_t at, const s
     conf_put(&text, c, at, facts->users_text);
     json_t *planned = settings_parse(bytes_slice(&text));
     json_t *edited = settings_edited(facts->generated, facts->settings, PART_SETTINGS);
-    settings_each_key(key, edited)
-        if (!settings_agree(facts->settings, planned, key)) json_object_set_new(keys, key, json_true());
+    json_t *servers = settings_edited(facts->generated, facts->settings, PART_SERVERS);
+    if (facts->generated) json_object_update(edited, servers);
+    json_decref(servers);
+
+    settings_each_key(key, edited) {
+        if (settings_agree(facts->settings, planned, key)) continue;
+        if (c->members[at].own)
+            json_object_set_new(keys, key, json_true());
+        else
+            add_line(keys, facts->settings, key);
+    }
 
     text_free(&text);
     json_decref(planned);

@@ -598,8 +598,13 @@ bool folder_make(const char *path, char **why)
 
 bool file_write(const char *path, const struct bytes *text, char **why)
 {
+    return file_write_with_mode(path, text, 0666, why);
+}
+
+bool file_write_with_mode(const char *path, const struct bytes *text, mode_t mode, char **why)
+{
     made_expect(".", path);
-    bool ok = file_replace(path, text->data, text->len, 0666);
+    bool ok = file_replace(path, text->data, text->len, mode);
     if (!ok) *why = xasprintf("cannot write %s: %s; %s", path, strerror(errno), file_remedy(errno));
     return ok;
 }

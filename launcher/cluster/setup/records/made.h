@@ -16,6 +16,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "launcher/cluster/member.h"
 
@@ -102,5 +103,7 @@ bool member_has_managed_data(const struct member *m);
  * must be the cluster's folder. They return false with *why on failure. */
 bool folder_make(const char *path, char **why);
 bool file_write(const char *path, const struct bytes *text, char **why);
+/* The umask applies to the mode. */
+bool file_write_with_mode(const char *path, const struct bytes *text, mode_t mode, char **why);
 
 #endif

@@ -10,6 +10,7 @@
 #include "launcher/cluster/network/hostnames.h"
 #include "launcher/cluster/security/security.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/disks/disk_reader.h"
@@ -76,7 +77,7 @@ bool write_conf(const struct cluster *c, size_t at, struct failure *f)
     char *folder = conf_folder(m->cfg);
     bool ok = conf_compose(&text, c, at, f);
     if (ok) ok = folder_make(folder, &f->text);
-    if (ok) ok = file_write(m->cfg, &text, &f->text);
+    if (ok) ok = conf_file_write(m->cfg, &text, &f->text);
     if (ok) {
         conf_drop_lists(m->cfg);
         start_record_generated(c, m, bytes_slice(&text));

@@ -11,10 +11,12 @@
 
 #include "base/xalloc.h"
 #include "launcher/cluster/setup/records/made.h"
+#include "launcher/cluster/setup/records/modes.h"
 #include "launcher/cluster/setup/records/start_record.h"
 #include "launcher/cluster/setup/write/write.h"
 #include "launcher/system/platform.h"
 #include "launcher/system/text.h"
+#include "os/files/folder.h"
 #include "os/files/lock.h"
 #include "store/dir.h"
 #include "store/layout.h"
@@ -158,8 +160,11 @@ bool member_move_data_aside(const struct member *m, struct failure *f)
 
     size_t moved = 0;
     if (ok) ok = data_folders_empty(previous[0], previous[n - 1], f);
-    for (size_t i = 0; i < n && ok; i++)
+    for (size_t i = 0; i < n && ok; i++) {
+        /* The move reports why the folder cannot be created. */
+        if (server_files_exist(folders[i], FILES_DATA | FILES_APACHE)) mkdir(previous[i], PRIVATE_FOLDER);
         ok = server_files_move(folders[i], FILES_OF_SERVER, previous[i], &moved, &f->text) == 0;
+    }
     data_locks_release(&locks);
 
     /* The data of the user remain the user's in their new place. */
@@ -198,7 +203,10 @@ static bool make_folders(const struct member *m, struct failure *f)
     bool makes_log = *m->log_dir != '/' || owns_log;
     if (!folder_make(m->data_dir, &f->text)) return false;
     if (makes_log && !folder_make(m->log_dir, &f->text)) return false;
+    if (!makes_log) folder_create(m->log_dir);
 
+    if (is_data_new) chmod(m->data_dir, PRIVATE_FOLDER);
+    if (is_log_new) chmod(m->log_dir, PRIVATE_FOLDER);
     if (owns_data && owns_log) {
         if (is_data_new) made_note(".", MADE_DATA, m->data_dir);
         if (is_log_new && !dir_same(m->data_dir, m->log_dir)) made_note(".", MADE_DATA, m->log_dir);
